@@ -24,7 +24,7 @@ type plan struct {
 	workers []maker
 	keeping keeping // of the agent databases; usually each node has its maker's
 	enrols  bool    // agents enrol at all nodes
-	listens bool    // agents connect to all nodes, which are ours
+	listens bool    // agents connect to all nodes
 }
 
 // The ways in which two makers meet.

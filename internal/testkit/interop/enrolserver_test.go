@@ -5,12 +5,8 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
-	"syscall"
-	"time"
 )
 
 // authSection is that of a node in a home of theirs, much as shipped.
@@ -64,68 +60,13 @@ func (c *cluster) startEnrolment() {
 		}
 	}
 	for _, n := range c.nodes() {
-		wait(c.t, patience, func() string {
-			conn, err := net.DialTimeout("tcp", n.enrolAddress(), time.Second)
-			if err != nil {
-				return err.Error() + n.tail()
-			}
-			conn.Close()
-			return ""
-		})
+		n.waitForPort(n.enrolPort)
 	}
 }
 
 func (n *node) startAuthd() {
-	t := n.cluster.t
-	t.Helper()
-	output, err := os.OpenFile(n.home+".authd.out", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer output.Close() // the process has its own handle
-	cmd := exec.Command(filepath.Join(n.cluster.reference, "authd"), n.home, strconv.Itoa(n.enrolPort), "-d")
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = output, output, attributes()
-	if err := cmd.Start(); err != nil {
-		t.Fatalf("start the enrolment server of %s: %v", n, err)
-	}
-	ended := make(chan struct{})
-	go func() { // waited for below
-		defer close(ended)
-		_ = cmd.Wait()
-	}()
-	n.authd = &process{cmd: cmd, ended: ended}
-	t.Cleanup(func() { // before the node ends
-		n.stopAuthd()
-		if t.Failed() {
-			t.Log(n.authdTail())
-		}
-	})
-}
-
-// stopAuthd ends the enrolment server, if it runs.
-func (n *node) stopAuthd() {
-	p := n.authd
-	if p == nil {
-		return
-	}
-	n.authd = nil
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	select {
-	case <-p.ended:
-	case <-time.After(20 * time.Second):
-		n.cluster.t.Errorf("the enrolment server of %s does not end", n)
-		_ = p.cmd.Process.Kill()
-		<-p.ended
-	}
-}
-
-func (n *node) authdTail() string {
-	content, err := os.ReadFile(n.home + ".authd.out")
-	if err != nil {
-		return err.Error()
-	}
-	lines := strings.Split(strings.TrimSpace(string(content)), "\n")
-	return "--- enrolment server of " + n.String() + ":\n" + strings.Join(lines[max(0, len(lines)-20):], "\n")
+	n.cluster.t.Helper()
+	n.stopAuthd = n.startDaemon("authd", strconv.Itoa(n.enrolPort), "-d")
 }
 
 // needEnrolment skips a test where the reference has no enrolment programs.

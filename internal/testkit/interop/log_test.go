@@ -50,13 +50,8 @@ func (n *node) waitFor(before int, pattern string) {
 
 // tail is the end of the log and of the output, for a failure.
 func (n *node) tail() string {
-	lines := n.lines()
-	text := "\n--- " + n.String() + ":\n" + strings.Join(lines[max(0, len(lines)-15):], "\n")
-	if output, err := os.ReadFile(n.outputPath()); err == nil {
-		lines = strings.Split(strings.TrimSpace(string(output)), "\n")
-		text += "\n--- its output:\n" + strings.Join(lines[max(0, len(lines)-5):], "\n")
-	}
-	return text
+	return "\n--- " + n.String() + ":\n" + lastLines(filepath.Join(n.home, "logs/cluster.log"), 15) +
+		"\n--- its output:\n" + lastLines(n.outputPath(), 5)
 }
 
 var (

@@ -39,9 +39,10 @@ type node struct {
 	keeping keeping
 	cluster *cluster
 
-	enrolPort int      // where agents enrol, when they do
-	authd     *process // the original's enrolment server, when it runs
-	agentPort int      // where agents connect, when they do
+	enrolPort    int    // where agents enrol, when they do
+	stopAuthd    func() // ends the original's enrolment server
+	agentPort    int    // where agents connect, when they do
+	stopListener func() // ends the original's listener and analysis
 
 	process  *process
 	leaving  int       // how long the log was when the test began to end the nodes; 0 before

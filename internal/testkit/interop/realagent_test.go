@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -101,6 +102,44 @@ func (a *realAgent) failLogin(user string, at *node) {
 	})
 }
 
+// startListeners starts the original's listener and analysis beside each real node.
+// It inserts the groups there, as the database module of an installation would.
+func (c *cluster) startListeners(groups ...string) {
+	c.t.Helper()
+	for _, n := range c.nodes() {
+		if n.maker == ours {
+			continue
+		}
+		for _, group := range groups {
+			n.tell("global insert-agent-group " + group)
+		}
+		n.agentPort = freePort(c.t)
+		n.stopListener = n.startDaemon("listener", strconv.Itoa(n.agentPort))
+		n.waitForPort(n.agentPort)
+	}
+}
+
+// insertFirstAgent waits for the first key at each real worker and inserts the
+// agent's row, as the database module of an installation would.
+func (c *cluster) insertFirstAgent() {
+	c.t.Helper()
+	for _, w := range c.workers {
+		if w.followsFiles() {
+			continue
+		}
+		var fields []string
+		wait(c.t, agentPatience, func() string {
+			if fields = strings.Fields(w.read(keysFile)); len(fields) != 4 {
+				return w.String() + " doesn't have the agent's key"
+			}
+			return ""
+		})
+		w.tell("global insert-agent " + text(map[string]any{
+			"id": 1, "name": fields[1], "register_ip": fields[2], "internal_key": fields[3], "date_add": 0,
+		}))
+	}
+}
+
 // agentPatience covers a restart of the agent, or its way to the next node.
 const agentPatience = 2 * time.Minute
 
@@ -113,17 +152,25 @@ func TestRealAgent(t *testing.T) {
 		if !c.offers("agent") {
 			t.Skip("the reference has no agent")
 		}
+		if (p.master == theirs || slices.Contains(p.workers, theirs)) && (!c.offers("authd") || !c.offers("listener")) {
+			t.Skip("the reference has no authd or no listener")
+		}
 		c.explain(
 			explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|No key for )`, "an agent without a node asks for a new key"},
 			explanation{"our worker", `WARNING: \[Analysis\] \[Ruleset\] .*Could not open file 'etc/lists/`, "a new worker has no lists yet"},
 			explanation{"our", `WARNING: .* Alerts name no MITRE techniques`, "nobody has made that database"},
+			explanation{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "nobody has made that database"},
+			explanation{"our worker", `WARNING: .*local_rules\.xml:\d+: \(761[79]\)`, "the example rule of a real master needs a parent that the starter rules lack"},
 		)
 		c.master.write(shared+"web/agent.conf", "<agent_config>\n<labels><label key=\"site\">web</label></labels>\n</agent_config>\n")
 		c.start()
 		c.waitInStep()
+		c.startEnrolment()
+		c.startListeners("default", "web")
 		w1, w2 := c.workers[0], c.workers[1]
 
 		a := c.startAgent("real", w1, w2)
+		c.insertFirstAgent()
 		a.settle(2, "default", w1) // new files make it start again
 		a.failLogin("first", w1)
 
@@ -132,16 +179,25 @@ func TestRealAgent(t *testing.T) {
 		a.failLogin("second", w1)
 
 		restart := request{module: "wazuh.agent", function: "restart_agents", kind: distributed, args: map[string]any{"agent_list": []string{"001"}}, nodes: c.names()}
-		if answer := c.master.askByOurs("dapi", restart.json()); !strings.Contains(answer, `"total_affected_items":1`) && !strings.Contains(answer, `"total_affected_items": 1`) {
+		// Ask at a worker: the socket of a real master can't distribute a request.
+		if answer := w1.askByOurs("dapi", restart.json()); !strings.Contains(answer, `"total_affected_items":1`) && !strings.Contains(answer, `"total_affected_items": 1`) {
 			t.Errorf("restart: %s", answer)
 		}
 		a.settle(4, "web", w1)
 		a.failLogin("third", w1)
 
+		c.explain(interrupted()...)
 		w1.end(syscall.SIGKILL)
+		if w1.maker == theirs {
+			w1.stopListener()
+		}
 		a.settle(4, "web", w2)
 		a.failLogin("fourth", w2)
 		w1.start()
 		c.verify()
-	}, plan{master: ours, workers: []maker{ours, ours}, enrols: true, listens: true})
+	},
+		plan{master: ours, workers: []maker{ours, ours}, enrols: true, listens: true},
+		plan{master: ours, workers: []maker{theirs, ours}, enrols: true, listens: true},
+		plan{master: theirs, workers: []maker{ours, theirs}, enrols: true, listens: true},
+	)
 }
