@@ -47,7 +47,7 @@ func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Uplo
 	defer stage.Close()
 	log.Info(fmt.Sprintf("Files to create: %d | Files to update: %d | Files to delete: %d",
 		len(diff.Missing), len(diff.Shared), len(diff.Extra)))
-	if !diff.Empty() {
+	if !diff.Empty() && !c.postponeWipe(log, diff) {
 		if progress, err = c.move(ctx, log, stage, diff); err != nil {
 			return false, err
 		}

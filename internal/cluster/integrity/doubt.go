@@ -73,3 +73,21 @@ func (c *comparing) passing(log *slog.Logger, problems []filetree.Problem) bool 
 		"files", len(problems), "first", problems[0].Path)
 	return true
 }
+
+// postponeWipe reports whether to ignore a package that deletes all files of the
+// worker. A 4.7.5 master that has just started compares with an empty list until it
+// has hashed its files; obeying would leave the worker without keys and local rules
+// for a round. That master permits the next check only after hashing, so one package
+// is ignored for each connection.
+func (c *comparing) postponeWipe(log *slog.Logger, diff manifest.Difference) bool {
+	c.mu.Lock()
+	own := c.own
+	c.mu.Unlock()
+	wipes := own != nil && len(diff.Extra) == diff.Len() && len(diff.Extra) == own.Len()
+	if !wipes || c.wipePostponed || c.s.PeerIsTestudo() {
+		return false
+	}
+	c.wipePostponed = true
+	log.Info("The master lists no files; it may still be starting. This node keeps its files until the next check.")
+	return true
+}

@@ -49,3 +49,27 @@ func TestDoubt_AFileThatIsNotWhatWasAnnounced(t *testing.T) {
 		}
 	})
 }
+
+// A 4.7.5 master that hasn't hashed its files yet calls all files of a worker extra.
+// The worker deletes them only when the master repeats that.
+func TestDoubt_AMasterThatListsNoFiles(t *testing.T) {
+	const keys, rules = "etc/client.keys", "etc/rules/x.xml"
+	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
+		worker := c.Node("1")
+		worker.Write(keys, "keys")
+		worker.Write(rules, "rules")
+		var seen []string // the worker's files before each package
+		wipe := func(ctx context.Context, s *session.Session) error {
+			seen = append(seen, worker.Read(keys)+" "+worker.Read(rules))
+			extra := []string{entry(keys, "etc/", "keys"), entry(rules, "etc/rules/", "rules")}
+			return sends(metadata(nil, extra, nil))(ctx, s)
+		}
+		h := serveHostile(t, c, wipe, wipe, wipe)
+		c.Plain = true
+		c.StartWorker("1")
+		h.wait()
+		if len(seen) != 3 || seen[1] != "keys rules" || strings.Count(seen[2], "no such file") != 2 {
+			t.Fatalf("before each package the files were %q", seen)
+		}
+	})
+}

@@ -84,7 +84,8 @@ type comparing struct {
 	w *Worker
 	s *session.Session
 
-	doubted map[string]bool // files of the last package that were not what was announced; guarded by w.apply
+	doubted       map[string]bool // files of the last package that were not what was announced; guarded by w.apply
+	wipePostponed bool            // see postponeWipe; guarded by w.apply
 
 	mu       sync.Mutex
 	applying int                // packages announced or being applied
