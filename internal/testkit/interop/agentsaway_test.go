@@ -131,7 +131,7 @@ func testDatabaseAway(t *testing.T, p plan) {
 	}
 	n.stopDatabase()
 	n.waitFor(0, databaseGone)
-	c.master.write(rules, "<group name=\"meanwhile\"/>\n")
+	c.master.write(rules, ruleFile("meanwhile"))
 	c.waitEqual()
 	n.startDatabase()
 	k.report(1, all)

@@ -74,7 +74,7 @@ func fewFiles(c *cluster) []step {
 	m := c.master
 	return []step{
 		{"create", func() {
-			m.write("etc/rules/new_rules.xml", "<group/>\n")
+			m.write("etc/rules/new_rules.xml", "<!-- no rules yet -->\n")
 			m.write(shared+"web/agent.conf", "<agent_config/>\n")
 			m.write(shared+"deep/er/still/file.txt", "deep\n")
 			m.write("var/multigroups/abcdef01/merged.mg", "merged\n")
@@ -83,7 +83,7 @@ func fewFiles(c *cluster) []step {
 		}},
 		{"empty file", func() { m.write(lists+"empty", "") }},
 		{"change", func() {
-			m.write(rules, "<group name=\"changed\"/>\n")
+			m.write(rules, ruleFile("changed"))
 			m.write(keysFile, "001 agent any 0123456789abcdef\n002 other any 0123456789abcdef\n")
 		}},
 		{"to empty and back", func() {
@@ -92,8 +92,8 @@ func fewFiles(c *cluster) []step {
 		}},
 		{"worker's own changes are undone", func() {
 			for _, w := range c.workers {
-				w.write(rules, "<group name=\"mine\"/>\n")
-				w.write("etc/decoders/mine.xml", "<decoder/>\n")
+				w.write(rules, ruleFile("mine"))
+				w.write("etc/decoders/mine.xml", `<decoder name="mine"><prematch>^mine</prematch></decoder>`)
 				w.remove(lists + "empty")
 			}
 		}},
@@ -170,4 +170,9 @@ func (n *node) acceptShrink() {
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("accept the shrink: %v: %s", err, output)
 	}
+}
+
+// ruleFile returns a valid rule file: nodes of ours load each one that changes.
+func ruleFile(description string) string {
+	return `<group name="interop"><rule id="100900" level="0"><match>^interop</match><description>` + description + "</description></rule></group>\n"
 }

@@ -27,7 +27,7 @@ func alike() []request {
 		f(manager, "read_ossec_conf", nil),
 		f(manager, "read_ossec_conf", map[string]any{"section": "ruleset"}),
 		f(manager, "read_ossec_conf", map[string]any{"section": "nonsense"}),
-		f(manager, "get_config", map[string]any{"component": "analysis", "config": "global"}),
+		f(manager, "get_config", map[string]any{"component": "mail", "config": "global"}), // runs at neither node
 		f("wazuh.stats", "hourly", nil),
 		f("wazuh.rule", "get_rules", map[string]any{"rule_ids": []int{5716, 100001, 7}, "select": []string{"id", "level", "groups"}}),
 		f("wazuh.rule", "get_rules_files", map[string]any{"limit": 3}),

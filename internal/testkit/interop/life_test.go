@@ -27,7 +27,7 @@ func TestLongLife(t *testing.T) {
 		if c.master.maker == theirs {
 			c.master.waitFor(2, groupsSent) // the checksum, to our worker
 		}
-		c.master.write(rules, "<group name=\"late\"/>\n")
+		c.master.write(rules, ruleFile("late"))
 		c.verify()
 	}, mixedUnder(theirs), mixedUnder(ours))
 }

@@ -89,6 +89,15 @@ func (n *node) unexplained(known []explanation) []string {
 	return append(append(bad, n.crashes(known)...), n.databaseComplaints(known)...)
 }
 
+// starterRules explains the lines of a worker whose starter ruleset meets the files
+// of its master.
+func starterRules() []explanation {
+	return []explanation{
+		{"our worker", `WARNING: .*Could not open file 'etc/lists/`, "a worker begins without lists, and a real master has other ones"},
+		{"our worker", `WARNING: .*local_rules\.xml:\d+: \(761[79]\)`, "the example rule of a real master needs a parent that the starter rules lack"},
+	}
+}
+
 // parting explains the lines of nodes that are being ended, or whose peer is.
 func parting() []explanation {
 	return []explanation{

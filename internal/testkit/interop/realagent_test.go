@@ -157,10 +157,8 @@ func TestRealAgent(t *testing.T) {
 		}
 		c.explain(
 			explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|No key for )`, "an agent without a node asks for a new key"},
-			explanation{"our worker", `WARNING: \[Analysis\] \[Ruleset\] .*Could not open file 'etc/lists/`, "a new worker has no lists yet"},
 			explanation{"our", `WARNING: .* Alerts name no MITRE techniques`, "nobody has made that database"},
 			explanation{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "nobody has made that database"},
-			explanation{"our worker", `WARNING: .*local_rules\.xml:\d+: \(761[79]\)`, "the example rule of a real master needs a parent that the starter rules lack"},
 		)
 		c.master.write(shared+"web/agent.conf", "<agent_config>\n<labels><label key=\"site\">web</label></labels>\n</agent_config>\n")
 		c.start()

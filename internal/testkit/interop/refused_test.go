@@ -141,6 +141,6 @@ func testDuplicateName(t *testing.T, p plan) {
 	first.stop()
 	c.workers = []*node{second}
 	second.waitFor(0, connected)
-	c.master.write(rules, "<group name=\"for the second\"/>\n")
+	c.master.write(rules, ruleFile("for the second"))
 	c.verify()
 }

@@ -25,7 +25,7 @@ func testRestart(t *testing.T, p plan) {
 			n.end(signal)
 			number++
 			c.master.write(fmt.Sprintf("%sbetween%d", lists, number), "while one of us was away\n")
-			c.master.write(rules, fmt.Sprintf("<group name=\"g%d\"/>\n", number))
+			c.master.write(rules, ruleFile(fmt.Sprint("round ", number)))
 			c.comeBack(n)
 			c.waitInStep()
 			t.Log("in step after", signal, "to", n, "between transfers")
@@ -113,7 +113,7 @@ func testFrozen(t *testing.T, p plan) {
 		if err := n.process.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 			t.Fatal(err)
 		}
-		c.master.write(rules, "<group name=\"while "+n.name+" stood still\"/>\n")
+		c.master.write(rules, ruleFile("while "+n.name+" stood still"))
 		<-time.After(8 * time.Second)
 		if err := n.process.cmd.Process.Signal(syscall.SIGCONT); err != nil {
 			t.Fatal(err)

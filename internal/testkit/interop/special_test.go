@@ -53,7 +53,7 @@ func TestSeparators_FromTheirs(t *testing.T) {
 		for name, content := range withSeparators() {
 			c.master.write(lists+"separator "+name, content)
 		}
-		c.master.write(rules, "<group name=\"beside them\"/>\n")
+		c.master.write(rules, ruleFile("beside them"))
 		c.waitInStep()
 		c.verify()
 	}, oursUnderTheirs)
@@ -173,7 +173,7 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 	if c.master.maker == theirs {
 		c.master.write(lists+"their\ttab", "a master's own")
 	}
-	c.master.write(rules, "<group name=\"beside them\"/>\n")
+	c.master.write(rules, ruleFile("beside them"))
 	c.master.write(lists+"beside", "them\n")
 	wait(t, patience, func() string {
 		for _, path := range []string{rules, lists + "beside"} {
