@@ -95,6 +95,7 @@ type checking struct {
 	m       *Master
 	s       *session.Session
 	limit   sizeLimit
+	arrival sync.Once         // by run, or by a check that overtakes it
 	changed chan struct{}     // poked at each new generation
 	failing logging.Recurring // checks
 	unsent  logging.Recurring // packages
@@ -139,7 +140,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 func (c *checking) run(ctx context.Context) {
 	defer c.m.enter(c)()
 	defer c.left()
-	c.arrived()
+	c.arrival.Do(c.arrived)
 	defer c.m.local.subscribe(c.changed)()
 	for {
 		select {
@@ -198,6 +199,7 @@ func (c *checking) lock() (release func()) {
 
 // check is the task of one metadata package: compare, and send what differs.
 func (c *checking) check(ctx context.Context, d *session.Delivery) {
+	c.arrival.Do(c.arrived)
 	defer c.lock()()
 	log := c.s.Log().With(logging.Task(taskCheck))
 	log.Info("Starting.")
@@ -284,6 +286,7 @@ func isOddlyNamed(items manifest.Items, e manifest.Entry) bool {
 // digest answers a Testudo worker's question whether its tree is the master's:
 // "in step", "differs" or "busy".
 func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+	c.arrival.Do(c.arrived)
 	sum, err := manifest.ParseDigest(string(payload))
 	if err != nil {
 		return session.Reply{}, fmt.Errorf("digest: %w", err)
