@@ -89,7 +89,7 @@ func (b *eventBench) run(ctx context.Context, rate float64, probes *alertProbes)
 	if r.Sent, err = b.send(ctx, rate, countsBefore.processed, probes); err != nil {
 		return r, err
 	}
-	counts, err := b.settle(ctx, countsBefore.processed+r.Sent)
+	counts, err := b.target.settle(ctx, countsBefore.processed+r.Sent)
 	if err != nil {
 		return r, err
 	}
@@ -104,7 +104,7 @@ func (b *eventBench) run(ctx context.Context, rate float64, probes *alertProbes)
 	}
 	sent := float64(max(r.Sent, 1))
 	r.PerSecond = sent / took.Seconds()
-	r.Lost = countsBefore.processed + r.Sent - counts.processed
+	r.Lost = max(countsBefore.processed+r.Sent-counts.processed, 0) // a node raises events too
 	r.Alerts = counts.alerts - countsBefore.alerts
 	r.CPU, r.ClientCPU = micros(usage.CPU-usageBefore.CPU)/sent, (own-ownBefore)/sent
 	r.PeakRSS = usage.PeakRSS
@@ -152,20 +152,27 @@ func (b *eventBench) send(ctx context.Context, rate float64, processed int, prob
 	}
 }
 
-// settle waits until so many events are analysed, or no further ones are.
-func (b *eventBench) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
+// settle waits until the count of processed events is reached, or stands still for
+// eventSettle.
+func (t *eventTarget) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
+	turn := time.NewTicker(sendEvery)
+	defer turn.Stop()
 	for since := time.Now(); ; {
-		now, err := b.target.counts(ctx)
+		now, err := t.counts(ctx)
 		if err != nil || now.processed >= processed {
 			return now, err
 		}
 		if now != counts {
 			counts, since = now, time.Now()
 		}
-		if time.Since(since) > time.Second || time.Since(since) > eventSettle {
+		if time.Since(since) > eventSettle {
 			return now, nil
 		}
-		time.Sleep(time.Millisecond)
+		select {
+		case <-turn.C:
+		case <-ctx.Done():
+			return now, ctx.Err()
+		}
 	}
 }
 

@@ -72,7 +72,7 @@ func (b *lineBench) run(ctx context.Context, rate float64) (r EventRun, err erro
 	}
 	began := time.Now()
 	r.Sent = b.send(ctx, rate)
-	counts, err := b.settle(ctx, before.processed+r.Sent)
+	counts, err := b.target.settle(ctx, before.processed+r.Sent)
 	if err != nil {
 		return r, err
 	}
@@ -138,29 +138,6 @@ func (b *lineBench) send(ctx context.Context, rate float64) (sent int) {
 			due--
 		}
 		<-turn.C
-	}
-}
-
-// settle waits until so many events are analysed, or no further ones are.
-func (b *lineBench) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
-	turn := time.NewTicker(sendEvery)
-	defer turn.Stop()
-	for since := time.Now(); ; {
-		now, err := b.target.counts(ctx)
-		if err != nil || now.processed >= processed {
-			return now, err
-		}
-		if now != counts {
-			counts, since = now, time.Now()
-		}
-		if time.Since(since) > eventSettle {
-			return now, nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return now, ctx.Err()
-		}
 	}
 }
 
