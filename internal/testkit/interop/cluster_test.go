@@ -115,7 +115,7 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	}
 	c := &cluster{t: t, reference: needReference(t), program: executable, dir: dir, port: freePort(t), settings: quick(), keeping: p.keeping, enrols: p.enrols, listens: p.listens}
 	t.Cleanup(c.close)
-	c.explain(starterRules()...)
+	c.explain(incompleteRuleset()...)
 	for _, f := range change {
 		f(c.settings)
 	}

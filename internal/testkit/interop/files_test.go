@@ -74,7 +74,7 @@ func fewFiles(c *cluster) []step {
 	m := c.master
 	return []step{
 		{"create", func() {
-			m.write("etc/rules/new_rules.xml", "<!-- no rules yet -->\n")
+			m.write("etc/rules/new_rules.xml", strings.Replace(ruleFile("new"), "100900", "100901", 1))
 			m.write(shared+"web/agent.conf", "<agent_config/>\n")
 			m.write(shared+"deep/er/still/file.txt", "deep\n")
 			m.write("var/multigroups/abcdef01/merged.mg", "merged\n")

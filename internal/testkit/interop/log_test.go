@@ -89,12 +89,12 @@ func (n *node) unexplained(known []explanation) []string {
 	return append(append(bad, n.crashes(known)...), n.databaseComplaints(known)...)
 }
 
-// starterRules explains the lines of a worker whose starter ruleset meets the files
-// of its master.
-func starterRules() []explanation {
+// incompleteRuleset explains the lines of a worker whose ruleset refers to lists and
+// rules that it doesn't have.
+func incompleteRuleset() []explanation {
 	return []explanation{
 		{"our worker", `WARNING: .*Could not open file 'etc/lists/`, "a worker begins without lists, and a real master has other ones"},
-		{"our worker", `WARNING: .*local_rules\.xml:\d+: \(761[79]\)`, "the example rule of a real master needs a parent that the starter rules lack"},
+		{"our worker", `WARNING: .*\.xml:\d+: \(76(10|16|17|19|20)\)`, "rules need those lists, and the example rule of a real master needs a parent that the starter rules lack"},
 	}
 }
 
