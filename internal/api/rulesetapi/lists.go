@@ -18,12 +18,15 @@ import (
 // entry is one line of a list: a key, and a value that may be empty.
 type entry struct{ key, value string }
 
-// parseList reads the lines of a list as the analysis of events does: what is
-// no entry is passed over.
+// commentKey marks a comment in the lists that 4.7.5 ships.
+const commentKey = "TEMPLATE"
+
+// parseList returns the entries of a list. It skips comments and, like the analysis
+// of events, malformed lines.
 func parseList(text []byte) []entry {
 	var entries []entry
 	for line := range bytes.Lines(text) {
-		if e, _, err := parseEntry(trimLine(line)); err == nil {
+		if e, _, err := parseEntry(trimLine(line)); err == nil && e.key != commentKey {
 			entries = append(entries, e)
 		}
 	}

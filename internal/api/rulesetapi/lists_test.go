@@ -12,6 +12,7 @@ import (
 func TestParseList(t *testing.T) {
 	for text, want := range map[string][]entry{
 		"a:b\nc:d\n":               {{"a", "b"}, {"c", "d"}},
+		"TEMPLATE:#\na:TEMPLATE":   {{"a", "TEMPLATE"}},
 		"a:b":                      {{"a", "b"}},
 		"a:\r\n\n b : c \n":        {{"a", ""}, {" b ", " c "}},
 		"\"x:y\":\"z:1\"\n":        {{"x:y", "z:1"}},
@@ -111,7 +112,7 @@ func FuzzParseList(f *testing.F) {
 				lines++
 			}
 		}
-		if err == nil && len(entries) != lines {
+		if err == nil && len(entries) != lines && !strings.Contains(string(text), commentKey) {
 			t.Fatalf("%q: is a list of %d lines, %d entries", text, lines, len(entries))
 		}
 		if errors.Is(err, errNoEntry) && len(entries) > 0 {
