@@ -69,7 +69,7 @@ func TestControl_Recorded(t *testing.T) {
 
 func TestState_Recorded(t *testing.T) {
 	home := newHome(t)
-	s, _ := start(t, recordedConfig(home))
+	s, stop := start(t, recordedConfig(home))
 	type line struct{ Name, Text string }
 	for _, l := range recording.Lines[line](t, "golden/analysis/control.jsonl") {
 		if l.Name == "state-file" {
@@ -79,7 +79,15 @@ func TestState_Recorded(t *testing.T) {
 			}
 		}
 	}
+	stop() // waits for the task that writes the file
 	if _, err := os.Stat(filepath.Join(home, "var/run/wazuh-analysisd.state")); err != nil {
-		t.Log("the first state file is written in the background:", err)
+		t.Error(err)
+	}
+}
+
+func TestUsage_BeforeTheInboxesOpen(t *testing.T) {
+	s := &Service{workers: []*worker{{inbox: newInbox(nil)}}}
+	if got := s.usage(); got != 0 {
+		t.Errorf("usage = %v, want 0", got)
 	}
 }

@@ -172,13 +172,13 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
 
-	close(s.ready)
 	s.running.Store(true)
 	defer s.running.Store(false)
 	for _, w := range s.workers {
 		w.inbox.open(max(1, s.c.Settings.Options.Queues.Event/len(s.workers)))
 		workers.Go(func() { w.run(running) })
 	}
+	close(s.ready)
 	tasks := s.tasks()
 	failed := make(chan error, len(tasks))
 	for _, task := range tasks {

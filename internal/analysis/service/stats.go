@@ -170,7 +170,7 @@ func (s *Service) usage() float64 {
 		messages, limit := w.inbox.waiting()
 		waiting, room = waiting+messages, room+limit
 	}
-	return float64(waiting) / float64(room)
+	return float64(waiting) / float64(max(room, 1)) // no room before the inboxes open
 }
 
 type agentStats struct {
