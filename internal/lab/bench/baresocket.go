@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+
+	"testudo/internal/lab/fleet"
 )
 
 const (
@@ -79,13 +82,13 @@ type bareProcess struct {
 
 // startBareProcess starts this very program once more, with a hidden verb that
 // runs BareSocket on the listener it inherits, until its standard input ends.
-func startBareProcess(ctx context.Context, dir string) (p *bareProcess, err error) {
+func startBareProcess(ctx context.Context, dir string) (_ *bareProcess, err error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	p = new(bareProcess)
-	if p.dir, err = os.MkdirTemp(dir, "bare-"); err != nil {
+	p := new(bareProcess)
+	if p.dir, err = os.MkdirTemp(cmp.Or(dir, fleet.TempDir()), "bare-"); err != nil {
 		return nil, err
 	}
 	defer func() {

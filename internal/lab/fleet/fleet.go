@@ -65,7 +65,7 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 		}
 	}
 	if f.dir == "" {
-		if f.dir, err = os.MkdirTemp(shortTemporary(), "testudo-"); err != nil {
+		if f.dir, err = os.MkdirTemp(TempDir(), "testudo-"); err != nil {
 			return f, fmt.Errorf("make a directory for the homes: %w", err)
 		}
 		f.temporary = true
@@ -77,9 +77,8 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 // sockets in the homes below still have an address.
 const socketRoom = 40
 
-// shortTemporary is where temporary directories are made, or /tmp where that has
-// too long a path.
-func shortTemporary() string {
+// TempDir returns os.TempDir, or /tmp if that path is too long for sockets below it.
+func TempDir() string {
 	if dir := os.TempDir(); len(dir) <= socketRoom {
 		return dir
 	}
