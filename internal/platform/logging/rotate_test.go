@@ -178,7 +178,7 @@ func TestLog_ArchiveCannotBeWritten(t *testing.T) {
 		}
 		stop := run(t, l)
 		l.Logger().Info("first day")
-		time.Sleep(24*time.Hour + 5*time.Minute)
+		time.Sleep(time.Until(midnightAfter(time.Now())) + 5*time.Minute)
 		synctest.Wait()
 		text := read(t, filepath.Join(dir, "cluster.log"))
 		if n := strings.Count(text, "Error rotating the log."); n != 1 {
