@@ -138,6 +138,7 @@ func TestRefusals_Many(t *testing.T) {
 	good := n.dial("tcp", line(threeKeys, 2))
 	good.startUp()
 	const messages = 1000
+	began := time.Now()
 	wrong := n.dial("udp", "001 web-01 any wrong")
 	for i := range messages {
 		wrong.send("#!-agent startup ")
@@ -149,8 +150,31 @@ func TestRefusals_Many(t *testing.T) {
 	if got := next(t, n.events); !strings.HasSuffix(got, "a:x") {
 		t.Errorf("event %q", got)
 	}
-	if lines := strings.Count(n.log.String(), "\n"); lines > 300 {
-		t.Errorf("the log has %d lines", lines)
+	log := n.log.String()
+	limit := 200 + int(2*time.Since(began).Seconds())
+	for _, code := range []string{"(1404)", "(1106)"} {
+		if lines := strings.Count(log, code); lines == 0 || lines > limit {
+			t.Errorf("the log has %d lines with %s, want 1 to %d", lines, code, limit)
+		}
+	}
+}
+
+// TestRefusals_GarbageHidesNoOtherReason checks that the log names an agent with a wrong
+// key after garbage has reached the limit of lines.
+func TestRefusals_GarbageHidesNoOtherReason(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	for range 300 {
+		scanner := n.dial("tcp", threeKeys)
+		scanner.sendWire([]byte("!garbage"))
+		scanner.expectClosed()
+		scanner.conn.Close()
+	}
+	wrong := n.dial("tcp", "001 web-01 any wrong")
+	wrong.send("#!-agent startup ")
+	wrong.expectClosed()
+	if !strings.Contains(n.log.String(), "from agent '001'") {
+		t.Error("the log doesn't name the agent with the wrong key")
 	}
 }
 

@@ -21,7 +21,7 @@ func (l *Listener) event(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	}
 	if len(text) < 2 || text[1] != ':' {
 		l.lose(BadEvent, 1)
-		l.refusals.Error("(1106): String not correctly formatted.", slog.String("from", from.String()))
+		l.refusals[Malformed].Error("(1106): String not correctly formatted.", slog.String("from", from.String()))
 		return nil
 	}
 	if bytes.HasPrefix(text[2:], []byte("keepalive")) {

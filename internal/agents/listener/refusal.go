@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+
+	"testudo/internal/platform/logging"
 )
 
 // refusal is why a message isn't accepted.
@@ -43,6 +45,17 @@ func (r Reason) String() string {
 	return [...]string{"malformed", "unknown agent", "wrong address", "wrong key", "repeated", "in use"}[r]
 }
 
+// refusalLogs has a rate-limited logger for each Reason, so that a port scanner's garbage
+// doesn't hide the line about an agent with a wrong key.
+type refusalLogs [reasons]*slog.Logger
+
+func newRefusalLogs(log *slog.Logger) (logs refusalLogs) {
+	for reason := range logs {
+		logs[reason] = logging.Limited(log)
+	}
+	return logs
+}
+
 // requestKey tells Config.UnknownKey of a message without a matching key.
 func (l *Listener) requestKey(err error) {
 	if r, isRefusal := errors.AsType[refusal](err); isRefusal && r.query != "" && l.c.UnknownKey != nil {
@@ -61,8 +74,9 @@ func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	if !known {
 		return
 	}
-	l.refusals.Log(context.Background(), r.level, r.text, slog.String("from", from.String()))
+	log := l.refusals[r.reason]
+	log.Log(context.Background(), r.level, r.text, slog.String("from", from.String()))
 	if r.undecrypted && connection > 0 {
-		l.refusals.Warn(fmt.Sprintf("Decrypt the message fail, socket %d", connection))
+		log.Warn(fmt.Sprintf("Decrypt the message fail, socket %d", connection))
 	}
 }

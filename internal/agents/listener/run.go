@@ -42,7 +42,7 @@ type Listener struct {
 	conns map[*conn]struct{}
 
 	count    counts
-	refusals *slog.Logger // of lines that agents and strangers cause
+	refusals refusalLogs
 	failing  logging.Recurring
 	serving  atomic.Bool
 
@@ -80,8 +80,8 @@ func New(c Config) (*Listener, error) {
 		return nil, errors.New("listen for agents: neither TCP nor UDP is set")
 	}
 	c = c.withDefaults()
-	refusals := logging.Limited(c.Log)
-	counters, err := newCounters(c, refusals)
+	refusals := newRefusalLogs(c.Log)
+	counters, err := newCounters(c, refusals[Repeated])
 	if err != nil {
 		return nil, err
 	}

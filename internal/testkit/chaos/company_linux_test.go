@@ -151,9 +151,11 @@ func TestLine_BadCompany(t *testing.T) {
 	var running sync.WaitGroup
 	running.Go(func() { line.Run(ctx) })
 
+	began := time.Now()
 	event := c.frame(2, c.key.Secret, "1:a:x")
 	c.visit("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
-	c.tasks.Wait() // so that the log has room for it
+	c.visit("malformed id", []byte("\x02\x00\x00\x00!x"))
+	c.tasks.Wait() // before garbage reaches the log's limit for malformed messages
 	c.stay()       // silent
 	slow := c.frame(1, c.key.Secret, "#!-agent startup ")
 	c.stay(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)
@@ -187,7 +189,10 @@ func TestLine_BadCompany(t *testing.T) {
 			t.Errorf("the log lacks %q", want)
 		}
 	}
-	if lines := strings.Count(log, "\n"); lines > 500 {
-		t.Errorf("the log has %d lines", lines)
+	// Each of the three floods may have 200 lines, then two a second, each with a line
+	// about those left out. The node has fewer than 100 lines of its own.
+	limit := 100 + 3*(200+int(4*time.Since(began).Seconds()))
+	if lines := strings.Count(log, "\n"); lines > limit {
+		t.Errorf("the log has %d lines, want at most %d", lines, limit)
 	}
 }
