@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -27,6 +28,8 @@ func (a *someAgent) attempt() (has, final bool) {
 	at := a.below(3)
 	node := []string{"m", "w1", "w2"}[at]
 	r := a.Ask(Registration{Agent: a.agent, Node: node, Name: a.name, Address: a.address})
+	a.tracef("%s asks %s for %s at %s", a.agent, node, a.name, a.address)
+	defer func() { a.tracef("%s hears from %s: id %q, refusal %q", a.agent, node, r.Entry.ID, r.Text) }()
 	request := enrolment.Request{Name: a.name, Address: a.address}
 	var reg *registrar.Registration
 	var err error
@@ -187,7 +190,11 @@ func oneHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	if !restarted {
 		final.Rows = s.rows.entries()
 	}
-	return s.Count(), s.Check(final)
+	findings := s.Check(final)
+	if len(findings) > 0 {
+		t.Logf("history of seed %d:\n%s", seed, strings.Join(s.trace, "\n"))
+	}
+	return s.Count(), findings
 }
 
 // Thousands of histories of the registrars of a master and two workers over one

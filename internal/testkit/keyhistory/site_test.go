@@ -115,6 +115,9 @@ type site struct {
 	dir      string
 	lives    int
 
+	traceMu sync.Mutex
+	trace   []string // shown if the history has findings
+
 	mu      sync.RWMutex
 	master  *process
 	workers []*workerLife
@@ -172,6 +175,13 @@ func (s *site) newMaster() *process {
 	return p
 }
 
+// tracef adds a line to the trace.
+func (s *site) tracef(format string, args ...any) {
+	s.traceMu.Lock()
+	defer s.traceMu.Unlock()
+	s.trace = append(s.trace, time.Now().UTC().Format("04:05.000 ")+fmt.Sprintf(format, args...))
+}
+
 func (s *site) check(err error) {
 	if err != nil && !errors.Is(err, context.Canceled) {
 		s.t.Error(err)
@@ -184,6 +194,7 @@ func (s *site) restart(killed bool) {
 	defer s.Disturb("m")()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.tracef("master restarts; killed: %t", killed)
 	s.stop(killed)
 	s.master = s.newMaster()
 }
@@ -240,8 +251,11 @@ func (s *site) use(f func(p *process)) (lost bool) {
 // answer asks the master's socket.
 func (s *site) answer(message []byte) (answer []byte, err error) {
 	if s.use(func(p *process) { answer = p.Answer(p.life, message) }) {
+		s.tracef("master ends during %s", message)
 		return nil, errAway
 	}
+	parsed, _ := enrolment.ParseAnswer(answer)
+	s.tracef("master answers %s: id %q, refusal %v", message, parsed.ID, parsed.Refusal)
 	return answer, nil
 }
 
@@ -273,6 +287,7 @@ func (s *site) ask(ctx context.Context, _ string, request []byte) ([]byte, error
 	}
 	over()
 	if err == nil && s.in(s.cuts) || ctx.Err() != nil {
+		s.tracef("worker misses the answer to %s", envelope.Message)
 		s.Disturb("m")()
 		return nil, errAway
 	}
