@@ -14,7 +14,7 @@ type story struct {
 	keys strings.Builder
 }
 
-func newStory() *story { return &story{History: &History{Master: "m", Grace: time.Second}} }
+func newStory() *story { return &story{History: &History{Master: "m", Grace: time.Hour}} }
 
 func keyOf(id int) string { return fmt.Sprintf("%064x", id) }
 
@@ -196,6 +196,44 @@ func TestCheck_Refusals(t *testing.T) {
 			s.enrolAs(Registration{Name: "a1"}, "ERROR: Invalid group: webERROR: Unable to add agent")
 			s.has(line(1, "a1"))
 		}, []Kind{NotAsked}},
+	})
+}
+
+// A worker that misses the master's answer retries. The first attempt may have made a
+// key, even if the master refuses the second.
+func TestCheck_RefusedRetry(t *testing.T) {
+	ask := func(s *story, agent, node string) *Registration {
+		return s.Ask(Registration{Agent: agent, Node: node, Name: "a1"})
+	}
+	behind := func(waiters ...string) func(*story) {
+		return func(s *story) {
+			r := ask(s, "a1", "w")
+			s.Disturb("m")()
+			for _, agent := range waiters {
+				defer s.Answer(ask(s, agent, "m"), duplicate)
+			}
+			s.Answer(r, duplicate)
+			s.has(line(1, "a1"))
+		}
+	}
+	replacedAfter := func(disturbed string) func(*story) {
+		return func(s *story) {
+			s.enrol("a1", accepted(1, "a1"))
+			r := ask(s, "x", "w")
+			s.Disturb(disturbed)()
+			s.Answer(r, duplicate)
+		}
+	}
+	judge(t, map[string]verdict{
+		"nobody waits":                          {behind(), []Kind{ShutOut}},
+		"one agent waits":                       {behind("x"), []Kind{ShutOut}},
+		"two agents wait":                       {behind("x", "y"), nil},
+		"replaced a key that the master doubts": {replacedAfter("m"), nil},
+		"replaced a confirmed key":              {replacedAfter("w"), []Kind{Lost}},
+		"no cause to retry": {func(s *story) {
+			s.Answer(ask(s, "a1", "w"), duplicate)
+			s.has(line(1, "a1"))
+		}, []Kind{NoReason, NotAsked}},
 	})
 }
 

@@ -29,7 +29,7 @@ const (
 	Unknown Outcome = iota
 	// Done is an answer that promises it.
 	Done
-	// Refused is an answer that says that nothing was done, and never will be.
+	// Refused is an answer that says that the last attempt did nothing, and never will.
 	Refused
 )
 
@@ -42,6 +42,9 @@ type Span struct {
 
 // before says that a span was over when the other began.
 func (s Span) before(o Span) bool { return s.End < o.Start }
+
+// overlaps reports whether two spans share an instant.
+func (s Span) overlaps(o Span) bool { return !s.before(o) && !o.before(s) }
 
 // Entry is an agent with its key, as in client.keys.
 type Entry struct{ ID, Name, Address, Key string }
@@ -83,7 +86,8 @@ type History struct {
 	// KeepsRemoved says that removed agents stay in client.keys unless purged.
 	KeepsRemoved bool
 	// Grace is how long after an answer of a worker the master may not have heard
-	// that the agent has its key. Until then another may take its place.
+	// that the agent has its key. Until then another may take its place. A worker
+	// may also retry a request that takes longer.
 	Grace time.Duration
 
 	mu            sync.Mutex

@@ -50,14 +50,44 @@ func (c *checking) removal(r *Registration) *Removal {
 	return nil
 }
 
+// rivals returns the other registrations for the name or the address of r.
+func (c *checking) rivals(r *Registration) (rivals []*Registration) {
+	for _, o := range c.byName[r.Name] {
+		if o != r {
+			rivals = append(rivals, o)
+		}
+	}
+	for _, o := range c.byAddress[r.Address] {
+		if o.Name != r.Name {
+			rivals = append(rivals, o)
+		}
+	}
+	return rivals
+}
+
+// mayHaveRegistered reports whether the master may have made a key for r. That includes a
+// duplicate at a worker that may have retried, after a lost or late answer: the refusal
+// is about the last attempt only.
+func (c *checking) mayHaveRegistered(r *Registration) bool {
+	if r.Outcome != Refused {
+		return true
+	}
+	return r.isDuplicate() && r.Node != c.Master && (c.disturbed(r.Node, r.Span) || r.Over.Sub(r.Began) > c.Grace)
+}
+
+func (r *Registration) isDuplicate() bool { return strings.HasPrefix(r.Text, "Duplicate ") }
+
+// disturbed reports whether node or the master was out of order during s. "" is any node.
+func (c *checking) disturbed(node string, s Span) bool {
+	return slices.ContainsFunc(c.disturbances, func(d *Disturbance) bool {
+		return (d.Node == node || d.Node == c.Master || node == "") && d.overlaps(s)
+	})
+}
+
 // replacement is a registration that may have taken the place of another.
 func (c *checking) replacement(r *Registration) *Registration {
-	rivals := slices.Clone(c.byName[r.Name])
-	if r.Address != anyAddress {
-		rivals = append(rivals, c.byAddress[r.Address]...)
-	}
-	for _, o := range rivals {
-		if o == r || o.Entry == r.Entry && o.Outcome == Done || o.Outcome == Refused || c.effect(o).before(r.Span) {
+	for _, o := range c.rivals(r) {
+		if o.Entry == r.Entry && o.Outcome == Done || !c.mayHaveRegistered(o) || c.effect(o).before(r.Span) {
 			continue
 		}
 		if o.Forced || c.undelivered(r, o) {
@@ -88,36 +118,46 @@ func (c *checking) undelivered(r, later *Registration) bool {
 	if r.Node != c.Master && later.Began.Sub(r.Over) < c.Grace {
 		return true
 	}
-	return slices.ContainsFunc(c.disturbances, func(d *Disturbance) bool {
-		return (d.Node == r.Node || d.Node == c.Master || r.Node == "") && d.End > r.Start && d.Start < c.effect(later).End
-	})
+	return c.disturbed(r.Node, Span{Start: r.Start, End: c.effect(later).End})
 }
 
 // checkRefusal looks for what a refusal may have had as its reason. Only duplicates
 // are; other texts are the concern of other tests.
 func (c *checking) checkRefusal(r *Registration) {
-	if !strings.HasPrefix(r.Text, "Duplicate ") {
+	if !r.isDuplicate() {
 		return
 	}
-	rivals := slices.Clone(c.byName[r.Name])
-	if r.Address != anyAddress {
-		rivals = append(rivals, c.byAddress[r.Address]...)
-	}
-	own := false
-	for _, o := range rivals {
+	own := c.mayHaveRegistered(r)
+	for _, o := range c.rivals(r) {
 		switch {
-		case o == r || o.Outcome == Refused || o.Start > r.End || c.goneBefore(o, r):
-		case o.Outcome == Unknown && o.Agent == r.Agent && !o.Broken:
+		case !c.mayHaveRegistered(o) || o.Start > r.End || c.goneBefore(o, r):
+		case o.Outcome != Done && o.Agent == r.Agent && !o.Broken:
 			own = true
 		default:
 			return
 		}
 	}
-	if own {
-		c.find(ShutOut, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
-	} else {
+	switch {
+	case !own:
 		c.find(NoReason, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
+	case !c.crowded(r):
+		c.find(ShutOut, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
 	}
+}
+
+// maxWaiters is how many requests may wait for one held registration. The master refuses
+// further ones (docs/extensions.md).
+const maxWaiters = 2
+
+// crowded reports whether other agents may have left r no room to wait.
+func (c *checking) crowded(r *Registration) bool {
+	waiters := 0
+	for _, o := range c.rivals(r) {
+		if o.Agent != r.Agent && o.overlaps(r.Span) {
+			waiters++
+		}
+	}
+	return waiters >= maxWaiters
 }
 
 // goneBefore says that an agent had certainly been removed before a request.
@@ -128,15 +168,15 @@ func (c *checking) goneBefore(o, r *Registration) bool {
 }
 
 // checkLines looks for lines of client.keys that nobody asked for. A worker may
-// have asked its master several times for one request: all but the last then left
-// nothing but, perhaps, the line of a removed agent.
+// have asked its master several times for one request. If the last attempt got a key,
+// the others left at most the line of a removed agent.
 func (c *checking) checkLines() {
 	asked := func(e Entry, live bool) bool {
 		return slices.ContainsFunc(c.byName[e.Name], func(r *Registration) bool {
 			switch {
 			case r.Outcome == Done && r.Entry.ID == e.ID:
 				return true
-			case r.Outcome == Unknown || !live && r.Node != c.Master:
+			case r.Outcome != Done && c.mayHaveRegistered(r) || !live && r.Node != c.Master:
 				return r.Address == bare(e.Address)
 			}
 			return false
