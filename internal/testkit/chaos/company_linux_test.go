@@ -189,8 +189,8 @@ func TestLine_BadCompany(t *testing.T) {
 			t.Errorf("the log lacks %q", want)
 		}
 	}
-	// Each of the three floods may have 200 lines, then two a second, each with a line
-	// about those left out. The node has fewer than 100 lines of its own.
+	// Each of the three floods may log 200 lines at once. After that it may log four a
+	// second: two refusals and two counts of suppressed lines. 100 lines are for start-up.
 	limit := 100 + 3*(200+int(4*time.Since(began).Seconds()))
 	if lines := strings.Count(log, "\n"); lines > limit {
 		t.Errorf("the log has %d lines, want at most %d", lines, limit)
