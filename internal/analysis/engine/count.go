@@ -28,6 +28,7 @@ type counter struct {
 	places []memory.Place
 	values []uint64
 	texts  []uint64 // numbers of the events whose texts are shown
+	seen   int      // events that the last count found, the current one included; 0 if it lacks a field that must be the same
 }
 
 // mix adds a value to a hash.
@@ -94,10 +95,12 @@ func differ(c *rule.Counts, a, b []uint64) bool {
 // rule. It marks the event and the newest one counted, so that rules of the
 // same or a lower level start again from there.
 func (w *Worker) count(c *rule.Counts) bool {
+	w.counter.seen = 0
 	chain, ok := w.chain(c)
 	if !ok {
 		return false
 	}
+	w.counter.seen = 1
 	m := w.memory
 	if w.rules.counts.shared[c] {
 		counting := w.engine.counting
@@ -119,6 +122,7 @@ func (w *Worker) count(c *rule.Counts) bool {
 			return false
 		}
 		for range walk.Times() {
+			w.counter.seen++
 			if accepted < maxEarlier && (accepted < c.Earlier || !c.Regex) {
 				w.counter.texts = append(w.counter.texts, walk.Number())
 			}

@@ -5,10 +5,6 @@ package ruleset
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"strings"
-	"syscall"
 
 	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/list"
@@ -61,15 +57,23 @@ type Ruleset struct {
 // Load reads the ruleset of a home. It returns warnings also when it succeeds.
 // On ErrRefused the last problems are the reason.
 func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
-	l := loading{home: home, settings: s}
+	source, err := Read(home, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	return source.Compile()
+}
+
+// Compile makes a ruleset of the files, with the results of Load.
+func (s *Source) Compile() (*Ruleset, []*Problem, error) {
+	l := loading{source: s}
 	r, err := l.load()
 	return r, l.problems, err
 }
 
-// loading is the state of Load.
+// loading is the state of Compile.
 type loading struct {
-	home     string
-	settings Settings
+	source   *Source
 	problems rulexml.Problems
 
 	literals, fieldLiterals literals
@@ -111,42 +115,26 @@ func (l *loading) load() (*Ruleset, error) {
 		Scanner: match.NewScanner(l.literals.texts), FieldScanner: match.NewScanner(l.fieldLiterals.texts)}, nil
 }
 
-// read returns the content of a file. A file that can't be read is left out with
-// a warning.
-func (l *loading) read(name string) ([]byte, bool) {
-	text, err := os.ReadFile(inHome(l.home, name))
-	if err == nil {
-		return text, true
-	}
-	var number syscall.Errno
-	errors.As(err, &number)
-	reason := number.Error()
-	l.problems = append(l.problems, &Problem{
-		File: name, Warning: true, Unread: !errors.Is(err, fs.ErrNotExist),
-		Text: fmt.Sprintf("(1103): Could not open file '%s' due to [(%d)-(%s)].", name, int(number), strings.ToUpper(reason[:1])+reason[1:]),
-	})
-	return nil, false
-}
-
 // lists reads the CDB lists. Rules can name a list with or without .cdb.
 func (l *loading) lists() map[string]*list.List {
 	lists := make(map[string]*list.List)
-	for _, name := range l.settings.lists() {
-		text, ok := l.read(name)
-		if !ok || lists[name] != nil {
-			continue
+	for _, f := range l.source.Lists {
+		switch {
+		case f.Err != nil:
+			l.problems = append(l.problems, f.unread())
+		case lists[f.Name] == nil:
+			lists[f.Name] = list.Parse(string(f.Text))
+			lists[f.Name+".cdb"] = lists[f.Name]
 		}
-		lists[name] = list.Parse(string(text))
-		lists[name+".cdb"] = lists[name]
 	}
 	return lists
 }
 
 // decoders reads the decoder files.
 func (l *loading) decoders() (*decoder.Set, error) {
-	s := l.settings
+	s := l.source
 	loader := decoder.NewLoader(decoder.Options{MaxFields: s.DecoderOrderSize, Literal: l.literals.number})
-	if err := l.readAll("decoder", s.decoders(), loader); err != nil {
+	if err := l.readAll("decoder", s.Decoders, loader); err != nil {
 		return nil, err
 	}
 	set := loader.Set()
@@ -159,13 +147,13 @@ func (l *loading) decoders() (*decoder.Set, error) {
 
 // rules reads the rule files.
 func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*rule.Tree, error) {
-	s := l.settings
+	s := l.source
 	loader := rule.NewLoader(rule.Options{
 		HasDecoder: decoders.Has, Lists: lists,
 		Timeframe: s.DefaultTimeframe, MaxFields: s.DecoderOrderSize,
 		Literal: l.literals.number, FieldLiteral: l.fieldLiterals.number,
 	})
-	if err := l.readAll("rule", s.rules(), loader); err != nil {
+	if err := l.readAll("rule", s.Rules, loader); err != nil {
 		return nil, err
 	}
 	l.problems = append(l.problems, loader.Problems()...)
@@ -178,18 +166,16 @@ type loader interface {
 	Problems() rulexml.Problems
 }
 
-// readAll gives the selected files to a loader. If one is refused, it takes over
-// the problems and returns an error.
-func (l *loading) readAll(kind string, s selection, to loader) error {
-	files, err := s.files(l.home)
-	if err != nil {
-		return err
-	}
-	for _, name := range files {
-		text, ok := l.read(name)
-		if ok && !to.Read(name, text) {
+// readAll gives files to a loader. If one is refused, it takes over the problems
+// and returns an error.
+func (l *loading) readAll(kind string, files []File, to loader) error {
+	for _, f := range files {
+		switch {
+		case f.Err != nil:
+			l.problems = append(l.problems, f.unread())
+		case !to.Read(f.Name, f.Text):
 			l.problems = append(l.problems, to.Problems()...)
-			return fmt.Errorf("%w: %s file %s", ErrRefused, kind, name)
+			return fmt.Errorf("%w: %s file %s", ErrRefused, kind, f.Name)
 		}
 	}
 	return nil

@@ -1,0 +1,63 @@
+package ruleset
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+)
+
+// Source is the text of a ruleset: its files in the order of loading, and the
+// options that change their meaning.
+type Source struct {
+	Decoders, Lists, Rules []File
+
+	DefaultTimeframe int // see Settings
+	DecoderOrderSize int
+}
+
+// File is one file of a Source.
+type File struct {
+	Name string // as the settings name it
+	Text []byte
+	Err  error // why the file can't be read; Compile leaves it out with a warning
+}
+
+// Read reads the files that the settings select. It fails only if a directory
+// can't be listed.
+func Read(home string, s Settings) (*Source, error) {
+	decoders, err := s.decoders().files(home)
+	if err != nil {
+		return nil, err
+	}
+	rules, err := s.rules().files(home)
+	if err != nil {
+		return nil, err
+	}
+	return &Source{
+		Decoders: readFiles(home, decoders), Lists: readFiles(home, s.lists()), Rules: readFiles(home, rules),
+		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize,
+	}, nil
+}
+
+func readFiles(home string, names []string) []File {
+	files := make([]File, len(names))
+	for i, name := range names {
+		text, err := os.ReadFile(inHome(home, name))
+		files[i] = File{Name: name, Text: text, Err: err}
+	}
+	return files
+}
+
+// unread returns the warning about a file that can't be read.
+func (f *File) unread() *Problem {
+	var number syscall.Errno
+	errors.As(f.Err, &number)
+	reason := number.Error()
+	return &Problem{
+		File: f.Name, Warning: true, Unread: !errors.Is(f.Err, fs.ErrNotExist),
+		Text: fmt.Sprintf("(1103): Could not open file '%s' due to [(%d)-(%s)].", f.Name, int(number), strings.ToUpper(reason[:1])+reason[1:]),
+	}
+}
