@@ -43,13 +43,20 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	var key string
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	if err == nil {
-		s = Spec{Metrics: s.Metrics, EnrolBind: s.EnrolBind, hasRuleset: hasRuleset(dir)}
+		s = Spec{Metrics: s.Metrics, EnrolBind: s.EnrolBind}
 	} else if s, key, err = s.complete(); err != nil {
 		return Report{}, err
 	}
 	files, err := s.files()
 	if err != nil {
 		return Report{}, err
+	}
+	if !hasRuleset(dir) {
+		shipped, err := shippedRuleset()
+		if err != nil {
+			return Report{}, err
+		}
+		files = append(shipped, files...)
 	}
 	existed, err := openOrMake(dir)
 	if err != nil {
@@ -74,16 +81,6 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 		report.Key = key
 	}
 	return report, err
-}
-
-// hasRuleset tells whether a home has decoders or rules of a product.
-func hasRuleset(dir string) bool {
-	for _, part := range []string{"ruleset/decoders", "ruleset/rules"} {
-		if files, err := os.ReadDir(filepath.Join(dir, part)); err == nil && len(files) > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 func wantEmpty(dir string) error {

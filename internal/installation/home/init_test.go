@@ -67,13 +67,15 @@ func TestInit_CompleteHome(t *testing.T) {
 		"queue/": 0o750, "queue/alerts/": 0o770, "queue/cluster/": 0o770, "queue/db/": 0o770,
 		"queue/diff/": 0o750, "queue/fts/": 0o750, "queue/rids/": 0o770, "queue/sockets/": 0o770,
 		"ruleset/": 0o750, "ruleset/decoders/": 0o750, "ruleset/rules/": 0o750, "stats/": 0o750,
-		"ruleset/decoders/0010-testudo_decoders.xml": 0o640, "ruleset/rules/0010-testudo_rules.xml": 0o640,
 		"var/": 0o750, "var/multigroups/": 0o770, "var/run/": 0o770,
 		"etc/client.keys": 0o640, "etc/ossec.conf": 0o660, "etc/testudo.yaml": 0o660,
 		"etc/internal_options.conf": 0o640, "etc/local_internal_options.conf": 0o640,
 		"etc/decoders/local_decoder.xml": 0o660, "etc/lists/backup-critical": 0o660,
 		"etc/rules/local_rules.xml": 0o660, "etc/shared/default/agent.conf": 0o660,
 		"etc/sslmanager.cert": 0o640, "etc/sslmanager.key": 0o640,
+	}
+	for _, name := range shippedNames(t) {
+		want[name] = 0o640
 	}
 	if diff := cmp.Diff(want, modes(t, dir)); diff != "" {
 		t.Errorf("home (-want +got):\n%s", diff)
@@ -351,10 +353,10 @@ func TestInit_AddsAMissingRuleset(t *testing.T) {
 	if _, err := Init(dir, masterSpec(), false); err != nil {
 		t.Fatal(err)
 	}
-	decoders, rules := "ruleset/decoders/0010-testudo_decoders.xml", "ruleset/rules/0010-testudo_rules.xml"
+	shipped := shippedNames(t)
 	for _, test := range []struct{ removed, want []string }{
-		{removed: []string{decoders}, want: nil}, // somebody's choice
-		{removed: []string{decoders, rules}, want: []string{decoders, rules}},
+		{removed: shipped[:1], want: nil}, // somebody's choice
+		{removed: shipped, want: shipped},
 	} {
 		for _, name := range test.removed {
 			if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {

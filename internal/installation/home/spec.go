@@ -31,8 +31,6 @@ type Spec struct {
 
 	AgentPort int    // where agents connect; 0 is 1514, -1 is nowhere
 	AgentBind string // the address of that; empty is all of the machine's
-
-	hasRuleset bool // the home needs no decoders and rules to begin with
 }
 
 // ErrSpec is returned (wrapped) when a Spec describes no node that could start.
@@ -137,11 +135,6 @@ func (s Spec) files() ([]starterFile, error) {
 		{KeysPath, 0o640, true, []byte{}},
 		{config.SettingsPath, 0o660, false, settings},
 		{config.ConfPath, 0o660, false, conf},
-	}
-	if !s.hasRuleset {
-		files = slices.Insert(files, 0,
-			starterFile{"ruleset/decoders/0010-testudo_decoders.xml", 0o640, false, nil},
-			starterFile{"ruleset/rules/0010-testudo_rules.xml", 0o640, false, nil})
 	}
 	for i := range files {
 		if files[i].content != nil || files[i].path == config.ConfPath {
