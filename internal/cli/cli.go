@@ -53,6 +53,7 @@ type root struct {
 	Groups   groupsCmd   `cmd:"" help:"List, create and remove groups of agents."`
 	DB       dbCmd       `cmd:"" name:"db" help:"Back up, restore and check a node's agent database."`
 	Logtest  logtestCmd  `cmd:"" help:"Show which decoder, fields and rule a log line gets."`
+	Ruleset  rulesetCmd  `cmd:"" help:"Check and test rules and decoders."`
 	Demo     demoCmd     `cmd:"" help:"Show a cluster at work on this machine."`
 	Simulate simulateCmd `cmd:"" help:"Try a cluster with simulated agents."`
 	Bench    benchCmd    `cmd:"" help:"Measure clusters on this machine."`

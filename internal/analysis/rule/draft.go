@@ -8,6 +8,7 @@ import (
 // draft is a rule while rule files are read. Later rules can overwrite it.
 type draft struct {
 	file string
+	line int
 
 	id, level, frequency, timeframe int
 	ignore, maxSize, accuracy       int

@@ -151,7 +151,7 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	if len(element.Attrs) == 0 {
 		return f.refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
 	}
-	d := &draft{groups: group, file: f.name}
+	d := &draft{groups: group, file: f.name, line: element.Line}
 	if err := f.attributes(d, position, element.Attrs); err != nil {
 		return err
 	}

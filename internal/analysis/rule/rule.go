@@ -3,6 +3,9 @@
 package rule
 
 import (
+	"strings"
+	"unicode"
+
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/match"
 )
@@ -13,6 +16,7 @@ type Rule struct {
 
 	Index    int    // position in Tree.Rules
 	File     string // file that the rule, or what overwrote it, comes from
+	Line     int    // of the <rule> element in File
 	Category string // decoder type of the events that a root is for
 
 	Conditions []Condition // all must hold, in this order
@@ -66,4 +70,9 @@ type Counts struct {
 type Counter struct {
 	Counts *Counts
 	Times  int // how often it counts each event: once for each place of the counted rule when it counts a group
+}
+
+// SplitGroups returns the names in the group text of a rule.
+func SplitGroups(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }

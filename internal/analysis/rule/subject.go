@@ -53,3 +53,10 @@ func (s *subjects) dynamic(name string) Subject {
 	s.names = append(s.names, name)
 	return number
 }
+
+// StaticField returns the slot of a field by its name in lower case, false for a
+// dynamic field.
+func StaticField(name string) (event.Field, bool) {
+	s, ok := staticFields[name]
+	return event.Field(s), ok
+}

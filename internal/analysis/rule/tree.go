@@ -27,7 +27,7 @@ func (l *Loader) Tree() *Tree {
 // finish returns the rule of a draft, without its relations.
 func (l *Loader) finish(d *draft) *Rule {
 	r := &Rule{
-		draft: d, Rule: d.shown, File: d.file, Category: d.category,
+		draft: d, Rule: d.shown, File: d.file, Line: d.line, Category: d.category,
 		Conditions: d.finished(), NoAlert: d.noAlert, Ignore: int64(d.ignore),
 		Parts: l.subjects.parts(*d.description),
 	}

@@ -1,0 +1,130 @@
+// Package ruletest reads the test files that people keep beside their rules, runs
+// them through the engine, and finds the rules that have no test. The format is in
+// docs/writing-rules.md.
+package ruletest
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rule"
+)
+
+// Case is one test: logs for a fresh engine, and expectations about the last of them.
+type Case struct {
+	File string
+	Line int
+	Name string
+
+	logs     []log
+	expected []expectation
+	inverted bool // "log N fail": at least one expectation must be wrong
+}
+
+// log is an event to feed.
+type log struct {
+	text, location string
+	agent          string // "" for the node itself
+	agentName      string
+	at             time.Time
+	count          int
+}
+
+// message returns the log as it arrives at the analysis.
+func (l *log) message() string {
+	location := l.location
+	if l.agent != "" {
+		location = "[" + l.agent + "] (" + l.agentName + ") any->" + location
+	}
+	return "1:" + event.EscapeLocation(location) + ":" + l.text
+}
+
+// none is the value of a rule, level or decoder that an event doesn't have.
+const none = "none"
+
+// expectation is a line such as "rule = 5710" or "not field srcip = 192.0.2.7".
+type expectation struct {
+	line   int
+	key    string // rule, level, decoder, group, description or field
+	field  string // name of the field
+	value  string
+	negate bool
+}
+
+func (x *expectation) String() string {
+	text := x.show(x.value)
+	if x.negate {
+		return "not " + text
+	}
+	return text
+}
+
+// show returns the key with a value, as a failure names them.
+func (x *expectation) show(value string) string {
+	switch x.key {
+	case "field":
+		return "field " + x.field + " " + strconv.Quote(value)
+	case "description":
+		return "description " + strconv.Quote(value)
+	}
+	return x.key + " " + value
+}
+
+// check returns whether an event meets the expectation, and what the event has.
+func (x *expectation) check(e *event.Event, v *event.Verdict) (met bool, got string) {
+	value, present := x.actual(e, v)
+	got, met = x.show(value), value == x.value
+	switch {
+	case x.key == "field" && !present:
+		got = "no such field"
+	case x.key == "rule" && present:
+		got += " (" + v.Description + ")"
+	case x.key == "group" && present:
+		met = slices.Contains(rule.SplitGroups(value), x.value)
+	}
+	return met != x.negate, got
+}
+
+// actual returns the event's value for the key. A missing field counts as empty.
+func (x *expectation) actual(e *event.Event, v *event.Verdict) (value string, present bool) {
+	switch {
+	case x.key == "field":
+		return field(e, x.field)
+	case x.key == "decoder" && e.Decoder != nil:
+		return e.Decoder.Name, true
+	case x.key == "decoder" || v.Rule == nil:
+		return none, false
+	case x.key == "rule":
+		return strconv.Itoa(v.Rule.ID), true
+	case x.key == "level":
+		return strconv.Itoa(v.Rule.Level), true
+	case x.key == "group":
+		return v.Rule.Groups, true
+	}
+	return v.Description, true
+}
+
+// field returns a decoded field, or else a part of the syslog header.
+func field(e *event.Event, name string) (string, bool) {
+	name = strings.ToLower(name)
+	if slot, ok := rule.StaticField(name); ok && e.Static.Has(slot) {
+		return e.Static.Get(slot)
+	}
+	for _, f := range e.Dynamic {
+		if strings.EqualFold(f.Name, name) {
+			return f.Value, true
+		}
+	}
+	switch name {
+	case "user": // as in the <order> of a decoder
+		return e.Static.Get(event.DstUser)
+	case "hostname":
+		return e.Hostname, true
+	case "program_name":
+		return e.Program, e.HasProgram
+	}
+	return "", false
+}

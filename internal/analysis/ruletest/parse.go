@@ -1,0 +1,230 @@
+package ruletest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/textfile"
+)
+
+// Mistake is a line of a test file that can't be used.
+type Mistake struct {
+	File string `json:"file"`
+	Line int    `json:"line,omitempty"`
+	Text string `json:"text"`
+}
+
+// maxRepeat bounds the value of repeat.
+const maxRepeat = 100_000
+
+// firstLog has the settings with which each case begins. The day is a Wednesday.
+var firstLog = log{location: "/var/log/test", at: time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC), count: 1}
+
+// Parse returns the cases of a test file. It leaves out sections that have mistakes.
+func Parse(file string, content []byte) ([]Case, []Mistake) {
+	text, err := textfile.Clean(content)
+	if unreadable, ok := errors.AsType[*textfile.Error](err); ok {
+		return nil, []Mistake{{file, unreadable.Line, unreadable.Cause}}
+	}
+	p := parser{file: file}
+	for i, line := range strings.Split(text, "\n") {
+		if err := p.read(i+1, strings.Trim(line, blanks)); err != nil {
+			p.fail(i+1, err)
+		}
+	}
+	p.endSection()
+	return p.cases, p.mistakes
+}
+
+// blanks are cut from both ends of keys and values.
+const blanks = " \t"
+
+type parser struct {
+	file     string
+	cases    []Case
+	mistakes []Mistake
+	section  *section // nil before the first one
+}
+
+// section is a [section] being read. It makes one case, or one for each label in
+// the original's "log LABEL pass".
+type section struct {
+	Case
+	cases   []Case
+	last    int // index of the case that got the last log
+	next    log // settings for the next log
+	pending int // line of a setting that no log has followed yet, 0 if none
+	broken  bool
+}
+
+func (p *parser) fail(line int, err error) {
+	p.mistakes = append(p.mistakes, Mistake{p.file, line, err.Error()})
+	if p.section != nil {
+		p.section.broken = true
+	}
+}
+
+func (p *parser) read(number int, line string) error {
+	if line == "" || line[0] == '#' || line[0] == ';' {
+		return nil
+	}
+	if line[0] == '[' {
+		p.endSection()
+		name, closed := strings.CutSuffix(line[1:], "]")
+		p.section = &section{Case: Case{File: p.file, Line: number, Name: strings.TrimSpace(name)}, next: firstLog}
+		if !closed {
+			return errors.New("the name of a case must end with ]")
+		}
+		return nil
+	}
+	key, value, ok := strings.Cut(line, "=")
+	words := strings.Fields(key)
+	switch {
+	case !ok || len(words) == 0:
+		return errors.New("expected KEY = VALUE, [name of a case] or # comment")
+	case p.section == nil:
+		return errors.New("this line belongs to no case; put [name of the case] before it")
+	}
+	return p.section.set(number, words, strings.Trim(value, blanks))
+}
+
+func (p *parser) endSection() {
+	s := p.section
+	switch {
+	case s == nil || s.broken:
+	case len(s.cases) == 0:
+		p.fail(s.Line, errors.New("the case has no log; add log = TEXT"))
+	case len(s.expected) == 0:
+		p.fail(s.Line, errors.New("the case expects nothing; add rule = ID"))
+	case s.pending != 0:
+		p.fail(s.pending, errors.New("this line applies to the logs after it, and there are none; move it up"))
+	default:
+		for _, c := range s.cases {
+			c.expected = s.expected
+			p.cases = append(p.cases, c)
+		}
+	}
+}
+
+// set reads a line whose key consists of words.
+func (s *section) set(line int, words []string, value string) error {
+	key := strings.ToLower(strings.Join(words, " "))
+	if key == "log" || strings.HasPrefix(key, "log ") {
+		return s.addLog(line, key, value)
+	}
+	switch key {
+	case "repeat":
+		return s.repeat(value)
+	case "location", "agent", "wait", "time":
+		s.pending = line
+		return s.next.set(key, value)
+	}
+	return s.expect(line, words, value)
+}
+
+func (s *section) addLog(line int, key, text string) error {
+	if text == "" {
+		return errors.New("the log is empty")
+	}
+	c := s.Case
+	if key != "log" {
+		c.Line, c.Name, c.inverted = line, s.Name+", "+key, strings.HasSuffix(key, " fail")
+		if !c.inverted && !strings.HasSuffix(key, " pass") {
+			return fmt.Errorf("unknown key %.40q; write log, log N pass or log N fail", key)
+		}
+	}
+	if s.last = slices.IndexFunc(s.cases, func(other Case) bool { return other.Name == c.Name }); s.last < 0 {
+		s.last, s.cases = len(s.cases), append(s.cases, c)
+	}
+	s.next.text, s.pending = text, 0
+	s.cases[s.last].logs = append(s.cases[s.last].logs, s.next)
+	return nil
+}
+
+func (s *section) repeat(value string) error {
+	count, err := strconv.Atoi(value)
+	if err != nil || count < 1 || count > maxRepeat {
+		return fmt.Errorf("repeat must be a number from 1 to %d, not %.40q", maxRepeat, value)
+	}
+	if len(s.cases) == 0 || s.pending != 0 {
+		return errors.New("repeat must follow the log that it repeats")
+	}
+	logs := s.cases[s.last].logs
+	logs[len(logs)-1].count = count
+	return nil
+}
+
+// set changes where or when logs arrive.
+func (l *log) set(key, value string) error {
+	switch key {
+	case "location":
+		if value == "" || value[0] == '[' {
+			return errors.New("location must name the source of the log, such as /var/log/auth.log")
+		}
+		l.location = value
+	case "agent":
+		number, name, _ := strings.Cut(value, " ")
+		id, err := strconv.ParseUint(number, 10, 31)
+		if err != nil {
+			return fmt.Errorf("agent must be an id, perhaps with a name, such as 002 or 002 web-01, not %.40q", value)
+		}
+		if l.agent = ""; id != 0 {
+			l.agent = fmt.Sprintf("%03d", id)
+		}
+		l.agentName = cmp.Or(strings.TrimSpace(name), "agent-"+l.agent)
+	case "wait":
+		pause, err := time.ParseDuration(strings.ToLower(value))
+		if err != nil || pause < 0 {
+			return fmt.Errorf("wait must be a duration such as 90s or 2h, not %.40q", value)
+		}
+		l.at = l.at.Add(pause)
+	case "time":
+		return l.advanceTo(value)
+	}
+	return nil
+}
+
+// advanceTo moves the clock forward to the next "23:30" or "Sat 23:30".
+func (l *log) advanceTo(value string) error {
+	const week = 7 * 24 * time.Hour
+	for at := l.at; at.Sub(l.at) <= week; at = at.Truncate(time.Minute).Add(time.Minute) {
+		if value == at.Format("15:04") || strings.EqualFold(value, at.Format("Mon 15:04")) {
+			l.at = at
+			return nil
+		}
+	}
+	return fmt.Errorf("time must be like 03:30 or Sat 03:30, not %.40q", value)
+}
+
+func (s *section) expect(line int, words []string, value string) error {
+	x := expectation{line: line, value: value}
+	if x.negate = len(words) > 1 && strings.EqualFold(words[0], "not"); x.negate {
+		words = words[1:]
+	}
+	x.key = strings.ToLower(strings.Join(words, " "))
+	if x.key == "alert" { // the original's name
+		x.key = "level"
+	}
+	isNone := value == "" || strings.EqualFold(value, none)
+	switch {
+	case strings.HasPrefix(x.key, "field "):
+		x.key, x.field = "field", strings.Join(words[1:], " ")
+	case isNone && (x.key == "rule" || x.key == "level" || x.key == "decoder"):
+		x.value = none
+	case x.key == "rule" || x.key == "level":
+		number, err := strconv.ParseUint(value, 10, 31)
+		if err != nil {
+			return fmt.Errorf("%s must be a number or none, not %.40q", x.key, value)
+		}
+		x.value = strconv.FormatUint(number, 10)
+	case x.key != "decoder" && x.key != "group" && x.key != "description":
+		return fmt.Errorf("unknown key %.40q; the keys are log, repeat, location, agent, wait, time, rule, level, decoder, group, description and field NAME", x.key)
+	}
+	s.expected = append(s.expected, x)
+	return nil
+}

@@ -1,0 +1,69 @@
+package workspace
+
+import (
+	"bytes"
+	"cmp"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"testudo/internal/analysis/ruleset"
+)
+
+// addDraft selects a file that isn't installed and puts it where a node would load it.
+func (w *Workspace) addDraft(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	files := &w.Source.Rules
+	if hasDecoders(text) {
+		files = &w.Source.Decoders
+	}
+	*files = append(w.withoutNamesake(*files, path), ruleset.File{Name: path, Text: text})
+	slices.SortStableFunc(*files, func(a, b ruleset.File) int { return cmp.Compare(filepath.Base(a.Name), filepath.Base(b.Name)) })
+	w.names[resolve(path)], w.selected[path] = path, true
+	return nil
+}
+
+// withoutNamesake removes the installed file that a draft replaces. The file's tests
+// become those of the draft, unless the draft has its own.
+func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []ruleset.File {
+	for i, f := range slices.Backward(files) {
+		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] {
+			continue
+		}
+		if test, ok := beside(f.Name, testExt); ok {
+			w.selected[test] = true
+			if _, ok := beside(draft, testExt); ok {
+				w.Tests = slices.DeleteFunc(w.Tests, func(name string) bool { return name == test })
+			}
+		}
+		return slices.Delete(files, i, i+1)
+	}
+	return files
+}
+
+// list returns the list of the ruleset that has the name of a file, nil if none has.
+// Among namesakes it prefers the file itself.
+func (w *Workspace) list(path string) (found *ruleset.File) {
+	for i, f := range w.Source.Lists {
+		if filepath.Base(f.Name) == filepath.Base(path) && (found == nil || resolve(w.inHome(f.Name)) == resolve(path)) {
+			found = &w.Source.Lists[i]
+		}
+	}
+	return found
+}
+
+var commentOrRoot = regexp.MustCompile(`(?is)<!.*?(?:-->|!>)|<(decoder|group)\s`)
+
+// hasDecoders tells a decoder file from a rule file, also if it is broken or in UTF-16.
+func hasDecoders(text []byte) bool {
+	for _, found := range commentOrRoot.FindAllSubmatch(bytes.ReplaceAll(text, []byte{0}, nil), -1) {
+		if found[1] != nil {
+			return bytes.EqualFold(found[1], []byte("decoder"))
+		}
+	}
+	return false
+}

@@ -1,0 +1,44 @@
+package workspace
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+func hasExt(path, ext string) bool { return strings.EqualFold(filepath.Ext(path), ext) }
+
+// beside returns the file of the same name with an extension, and whether it exists.
+func beside(path, ext string) (string, bool) {
+	if hasExt(path, ext) {
+		return path, true
+	}
+	stem := strings.TrimSuffix(path, filepath.Ext(path))
+	for _, other := range []string{stem + ext, stem + strings.ToUpper(ext)} {
+		if _, err := os.Stat(other); err == nil {
+			return other, true
+		}
+	}
+	return "", false
+}
+
+func absolute(path string) string {
+	if full, err := filepath.Abs(path); err == nil {
+		return full
+	}
+	return path
+}
+
+// resolve returns the same text for all paths of one file.
+func resolve(path string) string {
+	path = absolute(path)
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	return path
+}
+
+// shorten makes a path relative if it is below the working directory.
+func shorten(path string) string {
+	return strings.TrimPrefix(absolute(path), absolute(".")+"/")
+}

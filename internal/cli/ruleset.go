@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"fmt"
+
+	"testudo/internal/analysis/service"
+	"testudo/internal/analysis/workspace"
+	"testudo/internal/installation/config"
+)
+
+// rulesetCmd has the verbs for people who write rules (docs/writing-rules.md). They
+// read files and need no running node.
+type rulesetCmd struct {
+	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
+	Coverage rulesetCoverageCmd `cmd:"" help:"Name the rules that have no test."`
+}
+
+// rulesetFlags are common to the verbs of ruleset.
+type rulesetFlags struct {
+	homeFlag
+	Paths []string `arg:"" optional:"" name:"path" help:"Report only on these files and directories. Files that aren't installed are loaded on top of the home's ruleset."`
+	JSON  bool     `name:"json" help:"Print the report as JSON."`
+}
+
+// open returns the home's ruleset with the drafts among the paths, and the settings
+// of its analysis.
+func (f *rulesetFlags) open() (*workspace.Workspace, *config.Analysis, error) {
+	dir, err := f.locate("")
+	if err != nil {
+		return nil, nil, err
+	}
+	cfg, problems := config.Load(config.LoadOptions{Home: dir})
+	if err := config.Error(problems); err != nil {
+		return nil, nil, err
+	}
+	w, err := workspace.Open(dir, service.RulesetSettings(&cfg.Analysis), f.Paths)
+	return w, &cfg.Analysis, err
+}
+
+// report prints a report as text or JSON. Unless ok is set, the exit code is 1.
+func (f *rulesetFlags) report(e *env, report fmt.Stringer, ok bool) (err error) {
+	if f.JSON {
+		err = writeJSON(e.out, report)
+	} else {
+		err = e.say(report.String())
+	}
+	if err == nil && !ok {
+		return codeError(exitFailed)
+	}
+	return err
+}
+
+// lineAbout returns "FILE:LINE: TEXT" with a line feed, as editors understand it.
+func lineAbout(file string, line int, text string) string {
+	switch {
+	case line > 0:
+		text = fmt.Sprintf("%s:%d: %s", file, line, text)
+	case file != "":
+		text = file + ": " + text
+	}
+	return printable(text) + "\n"
+}

@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"testudo/internal/analysis/rule"
+	"testudo/internal/analysis/ruletest"
+)
+
+// rulesetCoverageCmd names rules without a test.
+type rulesetCoverageCmd struct {
+	rulesetFlags
+	All bool    `help:"Report on all rules, also those in the home's ruleset/ directory."`
+	Min float64 `default:"100" placeholder:"PERCENT" help:"Fail if a smaller share of the rules is tested. Default: 100."`
+}
+
+// coverageReport says which of the selected rules have tests.
+type coverageReport struct {
+	OK          bool               `json:"ok"`
+	Rules       int                `json:"rules"`
+	Tested      int                `json:"tested"`
+	Untested    []untestedRule     `json:"untested"`
+	Hidden      int                `json:"hidden"` // untested rules in files that aren't selected
+	FailedCases int                `json:"failed_cases"`
+	Errors      []ruletest.Mistake `json:"errors"`
+
+	loaded bool
+}
+
+type untestedRule struct {
+	File        string `json:"file"`
+	Line        int    `json:"line"`
+	Rule        int    `json:"rule"`
+	Level       int    `json:"level"`
+	Description string `json:"description"`
+}
+
+// Run runs all test files, since any of them can test a selected rule.
+func (c *rulesetCoverageCmd) Run(e *env) error {
+	if c.Min < 0 || c.Min > 100 {
+		return usageError{text: "--min must be from 0 to 100"}
+	}
+	w, settings, err := c.open()
+	if err != nil {
+		return err
+	}
+	tests, err := runRuleTests(e.ctx, w.Source, settings, w.Tests)
+	if err != nil {
+		return err
+	}
+	report := &coverageReport{Untested: []untestedRule{}, FailedCases: tests.Failed, Errors: tests.Errors, loaded: tests.rules != nil}
+	if report.loaded {
+		report.count(tests.rules.Rules, tests.Cases, func(file string) bool { return c.All || w.Selected(file) })
+		report.OK = len(report.Errors) == 0 && 100*float64(report.Tested) >= c.Min*float64(report.Rules)
+	}
+	return c.report(e, report, report.OK)
+}
+
+func (c *coverageReport) count(tree *rule.Tree, results []ruletest.Result, selected func(file string) bool) {
+	for _, r := range tree.Rules {
+		if selected(r.File) {
+			c.Rules++
+		}
+	}
+	for _, r := range ruletest.Untested(tree, results) {
+		if selected(r.File) {
+			c.Untested = append(c.Untested, untestedRule{r.File, r.Line, r.ID, r.Level, r.Description})
+		} else {
+			c.Hidden++
+		}
+	}
+	c.Tested = c.Rules - len(c.Untested)
+}
+
+func (c *coverageReport) String() string {
+	var b strings.Builder
+	for _, r := range c.Untested {
+		b.WriteString(lineAbout(r.File, r.Line, fmt.Sprintf("rule %d has no test (level %d: %s)", r.Rule, r.Level, r.Description)))
+	}
+	for _, m := range c.Errors {
+		b.WriteString(lineAbout(m.File, m.Line, m.Text))
+	}
+	if !c.loaded {
+		return b.String() + rulesetRefused
+	}
+	fmt.Fprintf(&b, "%d of %s tested", c.Tested, plural(c.Rules, "rule"))
+	if c.Rules > 0 {
+		fmt.Fprintf(&b, " (%d%%)", 100*c.Tested/c.Rules)
+	}
+	b.WriteString(".\n")
+	if c.FailedCases > 0 {
+		fmt.Fprintf(&b, "Not counted: %s; see 'testudo ruleset test'.\n", plural(c.FailedCases, "failing case"))
+	}
+	if c.Hidden > 0 {
+		fmt.Fprintf(&b, "Other files have %s; see --all.\n", plural(c.Hidden, "untested rule"))
+	}
+	return b.String()
+}

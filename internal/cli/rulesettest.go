@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/ruletest"
+	"testudo/internal/installation/config"
+)
+
+// rulesetTestCmd runs test files.
+type rulesetTestCmd struct {
+	rulesetFlags
+	Verbose bool `short:"v" help:"Also list the cases that pass."`
+}
+
+// testReport is the outcome of test files.
+type testReport struct {
+	OK     bool               `json:"ok"`
+	Passed int                `json:"passed"`
+	Failed int                `json:"failed"`
+	Errors []ruletest.Mistake `json:"errors"` // in test files, or why the ruleset doesn't load
+	Cases  []ruletest.Result  `json:"cases"`
+
+	rules   *ruleset.Ruleset // nil if it doesn't load
+	verbose bool
+}
+
+// Run runs the test files that the paths select, all of them without paths.
+func (c *rulesetTestCmd) Run(e *env) error {
+	w, settings, err := c.open()
+	if err != nil {
+		return err
+	}
+	files := slices.DeleteFunc(w.Tests, func(name string) bool { return len(c.Paths) > 0 && !w.Selected(name) })
+	report, err := runRuleTests(e.ctx, w.Source, settings, files)
+	if err != nil {
+		return err
+	}
+	if len(report.Cases)+len(report.Errors) == 0 {
+		report.Errors = append(report.Errors, ruletest.Mistake{Text: "There are no tests. Write them into NAME.ini beside NAME.xml."})
+	}
+	report.OK, report.verbose = report.Failed+len(report.Errors) == 0, c.Verbose
+	return c.report(e, report, report.OK)
+}
+
+// runRuleTests compiles a ruleset and runs test files with it.
+func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysis, files []string) (*testReport, error) {
+	rules, problems, err := source.Compile()
+	report := &testReport{rules: rules, Errors: []ruletest.Mistake{}, Cases: []ruletest.Result{}}
+	for _, p := range problems {
+		if !p.Warning || p.Unread {
+			report.Errors = append(report.Errors, ruletest.Mistake{File: p.File, Line: p.Line, Text: p.Text})
+		}
+	}
+	if errors.Is(err, ruleset.ErrRefused) {
+		return report, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	cases, mistakes := ruletest.ReadFiles(files)
+	report.Errors = append(report.Errors, mistakes...)
+	options := engine.Options{FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall}
+	if report.Cases, err = ruletest.Run(ctx, rules, options, cases); err != nil {
+		return nil, err
+	}
+	for _, r := range report.Cases {
+		if r.Passed {
+			report.Passed++
+		} else {
+			report.Failed++
+		}
+	}
+	return report, nil
+}
+
+const rulesetRefused = "The ruleset doesn't load, so no test has run. See 'testudo ruleset check'.\n"
+
+func (r *testReport) String() string {
+	var b strings.Builder
+	for _, c := range r.Cases {
+		if c.Passed && r.verbose {
+			b.WriteString(lineAbout(c.File, c.Line, "["+c.Name+"] passed"))
+		}
+		for _, f := range c.Failures {
+			b.WriteString(lineAbout(c.File, f.Line, fmt.Sprintf("[%s] expected %s, got %s", c.Name, f.Expected, f.Got)))
+		}
+	}
+	for _, m := range r.Errors {
+		b.WriteString(lineAbout(m.File, m.Line, m.Text))
+	}
+	if r.rules == nil {
+		return b.String() + rulesetRefused
+	}
+	fmt.Fprintf(&b, "%s: %d passed, %d failed", plural(len(r.Cases), "case"), r.Passed, r.Failed)
+	if len(r.Errors) > 0 {
+		b.WriteString("; " + plural(len(r.Errors), "error"))
+	}
+	return b.String() + ".\n"
+}
