@@ -7,18 +7,22 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// texts remembers what rules have asked of an event, by rule.Subject.
+// texts has the texts of an event that rules can ask for, by rule.Subject.
 type texts struct {
 	round    uint32 // number of the event
 	dynamic  []found
 	literals []scanned
+	byHash   []int32 // by the hash of a name: 1 + its place in dynamic, 0 for none
 }
 
-// found is a dynamic field.
+// nameBits is the length of the hash of a field's name.
+const nameBits = 12
+
+// found is a dynamic field that rules name.
 type found struct {
-	round uint32 // event that the answer belongs to
-	ok    bool
-	text  string
+	round uint32 // last event that had the field
+	next  int32  // as in texts.byHash: another field with the same hash
+	at    int32  // in that event's Dynamic
 }
 
 // scanned are the literals in a text other than the log.
@@ -28,13 +32,41 @@ type scanned struct {
 	literals match.Set
 }
 
-// reset forgets the last event. Dynamic is the number of dynamic fields that
-// rules name.
-func (t *texts) reset(dynamic int) {
+// reset begins with an event. Names are the dynamic fields that rules name, in lower
+// case. The event can have them in any; its first field of a name counts.
+func (t *texts) reset(e *event.Event, names []string) {
 	if t.round++; t.round == 0 || t.literals == nil {
-		t.dynamic, t.literals = make([]found, dynamic), make([]scanned, int(rule.FirstDynamic)+dynamic)
-		t.round = 1
+		*t = newTexts(names)
 	}
+	for i, field := range e.Dynamic {
+		for at := t.byHash[nameHash(field.Name)]; at != 0; at = t.dynamic[at-1].next {
+			if f := &t.dynamic[at-1]; f.round != t.round && fold.Equal(field.Name, names[at-1]) {
+				f.round, f.at = t.round, int32(i)
+				break
+			}
+		}
+	}
+}
+
+func newTexts(names []string) texts {
+	t := texts{
+		round:    1,
+		dynamic:  make([]found, len(names)),
+		literals: make([]scanned, int(rule.FirstDynamic)+len(names)),
+		byHash:   make([]int32, 1<<nameBits),
+	}
+	for i, name := range names {
+		first := &t.byHash[nameHash(name)]
+		t.dynamic[i].next, *first = *first, int32(i+1)
+	}
+	return t
+}
+
+func nameHash(name string) uint64 { return fold.Hash(name) >> (64 - nameBits) }
+
+// lacks returns whether s is a dynamic field that the event doesn't have.
+func (t *texts) lacks(s rule.Subject) bool {
+	return s >= rule.FirstDynamic && t.dynamic[s-rule.FirstDynamic].round != t.round
 }
 
 // literals returns the literals in a text of the event, nil if it is missing.
@@ -83,13 +115,10 @@ func (w *Worker) text(s rule.Subject) (string, bool) {
 	case rule.Absent:
 		return "", false
 	}
-	i := s - rule.FirstDynamic
-	f := &w.texts.dynamic[i]
-	if f.round != w.texts.round {
-		f.round = w.texts.round
-		f.text, f.ok = dynamic(e, w.rules.tree.Subjects[i])
+	if w.texts.lacks(s) {
+		return "", false
 	}
-	return f.text, f.ok
+	return e.Dynamic[w.texts.dynamic[s-rule.FirstDynamic].at].Value, true
 }
 
 func (w *Worker) user(first, second event.Field) (string, bool) {

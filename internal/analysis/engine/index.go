@@ -2,23 +2,16 @@ package engine
 
 import (
 	"math/bits"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/fold"
-	"testudo/internal/analysis/match"
 	"testudo/internal/analysis/rule"
 )
 
 // minIndexed is the number of children from which on a node has an index.
 const minIndexed = 6
-
-// minScanned is the number of children that must ask for literals in a field
-// before it is scanned for them.
-const minScanned = 4
-
-// maxKeyFields is the number of fields by which one index can find children.
-const maxKeyFields = 4
 
 // node is a place of a rule in the tree.
 type node struct {
@@ -27,32 +20,34 @@ type node struct {
 	index    *index // nil: all children are tried
 }
 
-// index finds the children of a node whose conditions an event can meet. Each
-// child has one key: the decoder's name, the value of a field, a literal in the
-// log, or none. Bit i of word k stands for child 64*k+i.
+// index finds the children of a node whose conditions an event can meet. It goes from
+// the keys of the event to the children, so other children cost one bit each.
 type index struct {
-	always   []uint64
-	decoders map[string][]uint64
-	fields   []fieldIndex
-	texts    []textIndex
+	always   bitmap // children without keys
+	decoders map[string]positions
+	subjects []subjectIndex // in ascending order: dynamic fields come last
 }
 
-// fieldIndex finds the children that ask for certain values of a field.
-type fieldIndex struct {
-	subject rule.Subject
-	values  map[string][]uint64 // in lower case
-}
-
-// textIndex finds the children that ask for a literal in a text.
-type textIndex struct {
+// subjectIndex finds the children whose keys are about one text of the event.
+type subjectIndex struct {
 	subject  rule.Subject
-	children int
-	keys     [][]literalKey // by word
+	present  positions
+	values   map[string]positions // in lower case
+	literals map[int32]positions
+	networks map[netip.Prefix]positions
+	lengths  []int // of the networks' prefixes
 }
 
-type literalKey struct {
-	literal int
-	child   uint64 // its bit
+// positions are children of one node.
+type positions []int32
+
+// bitmap is a set of children. Bit i of word k stands for child 64*k+i.
+type bitmap []uint64
+
+func (b bitmap) add(children ...int32) {
+	for _, i := range children {
+		b[i>>6] |= 1 << (i & 63)
+	}
 }
 
 // newNodes returns the places of a tree with their indexes.
@@ -68,118 +63,53 @@ func newNodes(from []*rule.Node) []*node {
 }
 
 func newIndex(children []*rule.Node) *index {
-	x := &index{always: make([]uint64, (len(children)+63)/64), decoders: make(map[string][]uint64)}
-	for i, child := range children {
-		x.add(child.Rule, i/64, 1<<(i%64))
-	}
-	x.texts = slices.DeleteFunc(x.texts, func(t textIndex) bool {
-		few := t.subject != rule.Log && t.children < minScanned
-		for word, keys := range t.keys {
-			for _, key := range keys {
-				if few {
-					x.always[word] |= key.child
-				}
+	x := &index{always: make(bitmap, (len(children)+63)/64)}
+	for i, keys := range chooseKeys(children) {
+		if keys == nil {
+			x.always.add(int32(i))
+		}
+		for _, k := range keys {
+			if k.kind == hasDecoder {
+				addPosition(&x.decoders, k.text, int32(i))
+			} else {
+				x.subject(k.subject).add(k, int32(i))
 			}
 		}
-		return few
-	})
+	}
 	return x
 }
 
-// add gives a child the first key that one of its conditions allows.
-func (x *index) add(r *rule.Rule, word int, bit uint64) {
-	for i := range r.Conditions {
-		if c := &r.Conditions[i]; c.Test == rule.DecodedAs {
-			x.set(x.decoders, c.Text, word, bit)
-			return
-		}
+// subject returns the part of the index for a text. It adds a missing part.
+func (x *index) subject(s rule.Subject) *subjectIndex {
+	at, found := slices.BinarySearchFunc(x.subjects, s, func(a subjectIndex, b rule.Subject) int { return int(a.subject - b) })
+	if !found {
+		x.subjects = slices.Insert(x.subjects, at, subjectIndex{subject: s})
 	}
-	for i := range r.Conditions {
-		c := &r.Conditions[i]
-		if values := exactValues(c); values != nil && x.addField(c.Subject, values, word, bit) {
-			return
-		}
-	}
-	var best *rule.Condition // on the log, which is scanned anyway, or else on a field
-	for i := range r.Conditions {
-		c := &r.Conditions[i]
-		if c.Test == rule.Fits && !c.Negate && c.Literals != nil && (best == nil || c.Subject == rule.Log) {
-			best = c
-		}
-	}
-	if best != nil {
-		x.addText(best, word, bit)
-		return
-	}
-	x.always[word] |= bit
+	return &x.subjects[at]
 }
 
-func (x *index) set(keys map[string][]uint64, key string, word int, bit uint64) {
-	if keys[key] == nil {
-		keys[key] = make([]uint64, len(x.always))
-	}
-	keys[key][word] |= bit
-}
-
-func (x *index) addField(s rule.Subject, values []string, word int, bit uint64) bool {
-	at := 0
-	for at < len(x.fields) && x.fields[at].subject != s {
-		at++
-	}
-	if at == maxKeyFields {
-		return false
-	}
-	if at == len(x.fields) {
-		x.fields = append(x.fields, fieldIndex{s, make(map[string][]uint64)})
-	}
-	for _, value := range values {
-		x.set(x.fields[at].values, value, word, bit)
-	}
-	return true
-}
-
-func (x *index) addText(c *rule.Condition, word int, bit uint64) {
-	at := slices.IndexFunc(x.texts, func(t textIndex) bool { return t.subject == c.Subject })
-	if at < 0 {
-		at = len(x.texts)
-		x.texts = append(x.texts, textIndex{subject: c.Subject, keys: make([][]literalKey, len(x.always))})
-	}
-	t := &x.texts[at]
-	t.children++
-	for _, literal := range c.Literals {
-		t.keys[word] = append(t.keys[word], literalKey{literal, bit})
+func (s *subjectIndex) add(k key, child int32) {
+	switch k.kind {
+	case hasValue:
+		addPosition(&s.values, k.text, child)
+	case hasLiteral:
+		addPosition(&s.literals, k.literal, child)
+	case inNetwork:
+		addPosition(&s.networks, k.network, child)
+		if !slices.Contains(s.lengths, k.network.Bits()) {
+			s.lengths = append(s.lengths, k.network.Bits())
+		}
+	default:
+		s.present = append(s.present, child)
 	}
 }
 
-// plain are the characters that stand for themselves in all pattern languages.
-const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/:, "
-
-// exactValues returns the only texts, in lower case, that a condition can hold
-// for. It returns nil if it doesn't know them.
-func exactValues(c *rule.Condition) []string {
-	if c.Subject == rule.Log || c.Negate {
-		return nil
+// addPosition adds a child to a map, which it makes if there is none.
+func addPosition[K comparable](to *map[K]positions, k K, child int32) {
+	if *to == nil {
+		*to = make(map[K]positions)
 	}
-	if c.Test == rule.Equals {
-		return []string{fold.ToLower(c.Text)}
-	}
-	if c.Test != rule.Fits {
-		return nil
-	}
-	var values []string
-	for piece := range strings.SplitSeq(c.Pattern.String(), "|") {
-		value, start := strings.CutPrefix(piece, "^")
-		value, end := strings.CutSuffix(value, "$")
-		allowed := plain
-		if c.Pattern.Language() != match.PCRE2 {
-			allowed += "."
-		}
-		if !start || !end || strings.Trim(value, allowed) != "" {
-			return nil
-		}
-		values = append(values, fold.ToLower(value))
-	}
-	return values
+	(*to)[k] = append((*to)[k], child)
 }
 
 // tryChildren returns the rule that fires among or below the children of a node.
@@ -193,25 +123,19 @@ func (w *Worker) tryChildren(n *node) *rule.Rule {
 		}
 		return nil
 	}
-	byDecoder := x.decoders[w.decoder()]
-	var byField [maxKeyFields][]uint64
-	for i := range x.fields {
-		byField[i] = w.find(&x.fields[i])
-	}
-	for k, candidates := range x.always {
-		if byDecoder != nil {
-			candidates |= byDecoder[k]
-		}
-		for _, found := range byField[:len(x.fields)] {
-			if found != nil {
-				candidates |= found[k]
-			}
-		}
-		for i := range x.texts {
-			candidates |= w.withLiterals(&x.texts[i], k)
-		}
-		for ; candidates != 0; candidates &= candidates - 1 {
-			if fired := w.try(n.children[64*k+bits.TrailingZeros64(candidates)]); fired != nil {
+	start := len(w.candidates)
+	w.candidates = append(w.candidates, x.always...)
+	candidates := w.candidates[start:]
+	w.find(x, candidates)
+	fired := w.tryCandidates(n, candidates)
+	w.candidates = w.candidates[:start]
+	return fired
+}
+
+func (w *Worker) tryCandidates(n *node, candidates bitmap) *rule.Rule {
+	for k, word := range candidates {
+		for ; word != 0; word &= word - 1 {
+			if fired := w.try(n.children[64*k+bits.TrailingZeros64(word)]); fired != nil {
 				return fired
 			}
 		}
@@ -219,33 +143,41 @@ func (w *Worker) tryChildren(n *node) *rule.Rule {
 	return nil
 }
 
-// withLiterals returns the children of a word that ask for a literal in the text.
-func (w *Worker) withLiterals(t *textIndex, word int) (children uint64) {
-	if len(t.keys[word]) == 0 {
-		return 0
-	}
-	found := w.literals(t.subject)
-	if found == nil {
-		return 0
-	}
-	for _, key := range t.keys[word] {
-		if found.Has(key.literal) {
-			children |= key.child
+// find adds the children that have a key of the event.
+func (w *Worker) find(x *index, candidates bitmap) {
+	candidates.add(x.decoders[w.decoder()]...)
+	for i := range x.subjects {
+		s := &x.subjects[i]
+		if s.subject >= rule.FirstDynamic && len(w.event.Dynamic) == 0 {
+			return
+		}
+		if w.texts.lacks(s.subject) {
+			continue
+		}
+		if text, ok := w.text(s.subject); ok {
+			w.findByText(s, text, candidates)
 		}
 	}
-	return children
 }
 
-// find returns the children that ask for the value that a field has.
-func (w *Worker) find(f *fieldIndex) []uint64 {
-	value, ok := w.text(f.subject)
-	if !ok {
-		return nil
+func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
+	candidates.add(s.present...)
+	if s.values != nil {
+		// $ in PCRE2 fits before a last line feed.
+		w.lower = fold.Append(w.lower[:0], strings.TrimSuffix(text, "\n"))
+		candidates.add(s.values[string(w.lower)]...)
 	}
-	value = strings.TrimSuffix(value, "\n") // $ in PCRE2 fits before a last line feed
-	w.lower = w.lower[:0]
-	for i := range len(value) {
-		w.lower = append(w.lower, fold.Lower[value[i]])
+	if s.literals != nil {
+		for _, literal := range w.literals(s.subject).Members() {
+			candidates.add(s.literals[literal]...)
+		}
 	}
-	return f.values[string(w.lower)]
+	if s.networks != nil {
+		address, _ := netip.ParseAddr(text) // the zero address is in no network
+		for _, length := range s.lengths {
+			if length <= address.BitLen() {
+				candidates.add(s.networks[netip.PrefixFrom(address, length).Masked()]...)
+			}
+		}
+	}
 }

@@ -34,6 +34,8 @@ type Worker struct {
 	counter  counter
 	lower    []byte // a value in lower case
 
+	candidates bitmap // children to try, for each level of the tree in work
+
 	plain bool // try all children, without the indexes
 }
 
@@ -97,7 +99,7 @@ func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 // evaluate is Evaluate behind the search for literals.
 func (w *Worker) evaluate(e *event.Event) event.Verdict {
 	w.event, w.now = e, e.Received.Unix()
-	w.texts.reset(len(w.rules.tree.Subjects))
+	w.texts.reset(e, w.rules.tree.Subjects)
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
 
 	if e.ForwardedRule != 0 { // a rule may have the id 0

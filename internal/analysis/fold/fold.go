@@ -3,7 +3,10 @@
 // in lower case.
 package fold
 
-import "strings"
+import (
+	"encoding/binary"
+	"strings"
+)
 
 // Lower maps each ASCII capital to its small letter and all other bytes to
 // themselves.
@@ -30,6 +33,33 @@ func ToLower(text string) string {
 		folded[i] = Lower[c]
 	}
 	return string(folded)
+}
+
+// Append appends text with its ASCII capitals folded.
+func Append(dst []byte, text string) []byte {
+	for ; len(text) >= 8; text = text[8:] {
+		dst = binary.LittleEndian.AppendUint64(dst, lower8(load8(text)))
+	}
+	for i := range len(text) {
+		dst = append(dst, Lower[text[i]])
+	}
+	return dst
+}
+
+// Hash returns a number that is the same for a text in any letter case. It looks at
+// the length and at eight bytes of each end. Its high bits are the best.
+func Hash(text string) uint64 {
+	const odd, caseBits = 0x9E3779B97F4A7C15, 0x2020202020202020
+	var first, last uint64
+	switch n := len(text); {
+	case n >= 8:
+		first, last = load8(text), load8(text[n-8:])
+	case n >= 4:
+		first, last = uint64(Load4(text)), uint64(Load4(text[n-4:]))
+	case n > 0:
+		first, last = uint64(text[0]), uint64(text[n-1])
+	}
+	return ((first|caseBits)*odd + (last | caseBits) + uint64(len(text))) * odd
 }
 
 // Equal reports whether text, folded, equals literal.

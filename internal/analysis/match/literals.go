@@ -1,42 +1,59 @@
 package match
 
-import "testudo/internal/analysis/fold"
+import (
+	"slices"
 
-// Literals returns one literal of each alternative, or nil if an alternative
-// needs none.
-func (r *osRegex) Literals() []string {
-	found := make([]string, 0, len(r.alternatives))
+	"testudo/internal/analysis/fold"
+)
+
+// maxNeeds is the number of lists that Needs returns at most.
+const maxNeeds = 4
+
+// Needs implements program. List n has the nth literal of each alternative, or its
+// last one.
+func (r *osRegex) Needs() [][]string {
+	needs, count := make([][]string, maxNeeds), 0
 	for i := range r.alternatives {
-		literal := fold.Literal(r.alternatives[i].literal())
-		if literal == "" {
+		var literals []string
+		for _, text := range r.alternatives[i].texts() {
+			if literal := fold.Literal(text); literal != "" {
+				literals = append(literals, literal)
+			}
+		}
+		if literals == nil {
 			return nil
 		}
-		found = append(found, literal)
+		count = max(count, len(literals))
+		for n := range needs {
+			needs[n] = append(needs[n], literals[min(n, len(literals)-1)])
+		}
 	}
-	return found
+	return needs[:min(count, maxNeeds)]
 }
 
-// literal returns the rarest text that every match contains, "" if there is none. It relies on how the machine moves: an unquantified item takes exactly
-// one character, and only classes and the very last letter can be passed over.
-func (a *alternative) literal() string {
-	last := a.lastNeeded()
-	var rarest string
+// literal returns the rarest text that every match contains, "" if there is none.
+func (a *alternative) literal() string { return a.texts()[0] }
+
+// texts returns texts that every match contains, the rarest first; at least "". It
+// relies on how the machine moves: an unquantified item takes exactly one character,
+// and only classes and the very last letter can be passed over.
+func (a *alternative) texts() []string {
+	var texts []string
 	var run []byte
-	for i := 0; i <= last; i++ {
+	for i := range a.lastNeeded() + 1 {
 		c, one := a.single(i)
 		switch {
 		case one:
 			run = append(run, c)
-			if fold.Rarity(string(run)) > fold.Rarity(rarest) {
-				rarest = string(run)
-			}
 		case a.items[i].kind == markItem && (i == 0 || a.items[i-1].kind != markItem):
-			// A lone mark takes no character.
-		default:
-			run = run[:0]
+		// A lone mark takes no character.
+		case len(run) > 0:
+			texts, run = append(texts, string(run)), run[:0]
 		}
 	}
-	return rarest
+	texts = append(texts, string(run))
+	slices.SortStableFunc(texts, func(a, b string) int { return fold.Rarity(b) - fold.Rarity(a) })
+	return texts
 }
 
 // lastNeeded returns the index of the last letter that a match must contain, -1

@@ -55,13 +55,13 @@ var ErrTooLong = errors.New("pattern is longer than 20480 bytes")
 type Pattern struct {
 	program  program
 	text     string
-	literals []string
+	needs    [][]string
 	language Language
 }
 
 // program is what a pattern of one language compiles to.
 type program interface {
-	Literals() []string
+	Needs() [][]string
 	Match(text string) bool
 	End(text string) (end int, ok bool)
 	Find(text string, groups []string) (end int, found []string, ok bool)
@@ -88,7 +88,7 @@ func Compile(language Language, pattern string) (*Pattern, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.literals = p.program.Literals()
+	p.needs = p.program.Needs()
 	return p, nil
 }
 
@@ -110,7 +110,15 @@ func (p *Pattern) Find(text string, groups []string) (end int, found []string, o
 
 // Literals returns lower-case texts of which every matching text contains at
 // least one, ASCII letter case ignored. It returns nil if nothing is known.
-func (p *Pattern) Literals() []string { return p.literals }
+func (p *Pattern) Literals() []string {
+	if len(p.needs) == 0 {
+		return nil
+	}
+	return p.needs[0]
+}
+
+// Needs returns all lists that Literals could return, the rarest first.
+func (p *Pattern) Needs() [][]string { return p.needs }
 
 // Language returns the language that the pattern is written in.
 func (p *Pattern) Language() Language { return p.language }

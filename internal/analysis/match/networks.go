@@ -3,6 +3,7 @@ package match
 import (
 	"encoding/binary"
 	"fmt"
+	"math/bits"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -49,13 +50,13 @@ func (n *Networks) add(text string) bool {
 		n.ipv4 = append(n.ipv4, network{number(ip) & mask, mask})
 		return ok || !hasLength
 	}
-	bits := ip.BitLen()
+	size := ip.BitLen()
 	if hasLength {
-		if bits, err = strconv.Atoi(length); err != nil || len(length) > 3 || address == "::" {
+		if size, err = strconv.Atoi(length); err != nil || len(length) > 3 || address == "::" {
 			return false
 		}
 	}
-	prefix, err := ip.Prefix(bits)
+	prefix, err := ip.Prefix(size)
 	n.ipv6 = append(n.ipv6, prefix)
 	return err == nil
 }
@@ -76,11 +77,11 @@ func parseMask(text string) (mask uint32, ok bool) {
 	if ip, err := netip.ParseAddr(text); err == nil && ip.Is4() {
 		return number(ip), true
 	}
-	bits, err := strconv.ParseUint(text, 10, 8)
-	if err != nil || bits > 32 || len(text) > 1 && text[0] == '0' {
+	size, err := strconv.ParseUint(text, 10, 8)
+	if err != nil || size > 32 || len(text) > 1 && text[0] == '0' {
 		return 1<<32 - 1, false
 	}
-	return ^uint32(1<<(32-bits) - 1), true
+	return ^uint32(1<<(32-size) - 1), true
 }
 
 func number(ip netip.Addr) uint32 {
@@ -110,4 +111,19 @@ func (n *Networks) Contains(text string) bool {
 		}
 	}
 	return false
+}
+
+// Prefixes returns the networks, or nil if a mask has gaps.
+func (n *Networks) Prefixes() []netip.Prefix {
+	var prefixes []netip.Prefix
+	for _, network := range n.ipv4 {
+		size := bits.OnesCount32(network.mask)
+		if size != bits.LeadingZeros32(^network.mask) {
+			return nil
+		}
+		var address [4]byte
+		binary.BigEndian.PutUint32(address[:], network.address)
+		prefixes = append(prefixes, netip.PrefixFrom(netip.AddrFrom4(address), size))
+	}
+	return append(prefixes, n.ipv6...)
 }

@@ -47,8 +47,13 @@ func compileOSMatch(pattern string) *osMatch {
 	return m
 }
 
-// Literals implements program.
-func (m *osMatch) Literals() []string { return m.literals }
+// Needs implements program.
+func (m *osMatch) Needs() [][]string {
+	if m.literals == nil {
+		return nil
+	}
+	return [][]string{m.literals}
+}
 
 // Match implements program.
 func (m *osMatch) Match(text string) bool {

@@ -41,7 +41,7 @@ type entry struct {
 // shortLiteral is a literal without a key.
 type shortLiteral struct {
 	fold.Needle
-	id int
+	id int32
 }
 
 // bucket is the literals behind a hash.
@@ -58,7 +58,7 @@ func NewScanner(literals []string) *Scanner {
 	for id, l := range literals {
 		l = fold.ToLower(l)
 		if len(l) < keySize {
-			s.short = append(s.short, shortLiteral{fold.NewNeedle(l), id})
+			s.short = append(s.short, shortLiteral{fold.NewNeedle(l), int32(id)})
 			continue
 		}
 		s.entries = append(s.entries, entry{text: l, id: int32(id)})
@@ -119,7 +119,7 @@ func keyOf(text string) uint32 { return fold.Load4(text) | caseBits }
 func hashOf(key uint32) uint32 { return key * 0x9E3779B1 >> (32 - hashBits) }
 
 // Scan replaces the content of found by the indices of the literals that occur
-// in text. It allocates only when found is used for the first time.
+// in text. It allocates only while found grows.
 func (s *Scanner) Scan(text string, found *Set) {
 	found.reset(s.count)
 	for i := range s.short {
@@ -151,7 +151,7 @@ func (s *Scanner) check(text string, at int, key uint32, found *Set) {
 		from := at - int(e.key)
 		to := from + len(e.text)
 		if from >= 0 && to <= len(text) && !found.Has(int(e.id)) && fold.Equal(text[from:to], e.text) {
-			found.add(int(e.id))
+			found.add(e.id)
 		}
 	}
 }

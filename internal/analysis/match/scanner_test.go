@@ -15,19 +15,19 @@ func TestScanner(t *testing.T) {
 	var found Set
 	for _, tc := range []struct {
 		text string
-		want []int
+		want []int32
 	}{
-		{"", []int{6}},
-		{"f", []int{6}},
-		{"for", []int{3, 6}},
-		{"FaIlure", []int{1, 4, 6, 7}},
-		{"Failed password for root", []int{0, 1, 2, 3, 4, 6, 7, 9}},
-		{"ssh", []int{6}},
-		{"xssh2", []int{6, 8}},
-		{"z", []int{5, 6}},
+		{"", []int32{6}},
+		{"f", []int32{6}},
+		{"for", []int32{3, 6}},
+		{"FaIlure", []int32{1, 4, 6, 7}},
+		{"Failed password for root", []int32{0, 1, 2, 3, 4, 6, 7, 9}},
+		{"ssh", []int32{6}},
+		{"xssh2", []int32{6, 8}},
+		{"z", []int32{5, 6}},
 	} {
 		s.Scan(tc.text, &found)
-		if got := slices.Collect(found.All()); !slices.Equal(got, tc.want) {
+		if got := slices.Sorted(slices.Values(found.Members())); !slices.Equal(got, tc.want) {
 			t.Errorf("%q: found %d, want %d", tc.text, got, tc.want)
 		}
 	}

@@ -1,14 +1,10 @@
 package match
 
-import (
-	"iter"
-	"math/bits"
-)
-
 // Set is a reusable set of small numbers: the literals that Scanner.Scan found.
 // Its zero value is empty.
 type Set struct {
-	words []uint64
+	words   []uint64
+	members []int32
 }
 
 // Has reports whether i is in the set.
@@ -17,29 +13,23 @@ func (s *Set) Has(i int) bool {
 	return word < len(s.words) && s.words[word]>>(i&63)&1 != 0
 }
 
-// All returns the members in ascending order.
-func (s *Set) All() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for i, word := range s.words {
-			for ; word != 0; word &= word - 1 {
-				if !yield(i<<6 + bits.TrailingZeros64(word)) {
-					return
-				}
-			}
-		}
-	}
-}
+// Members returns the members in no particular order. They are valid until the
+// next scan.
+func (s *Set) Members() []int32 { return s.members }
 
 // reset empties the set and makes room for numbers below n.
 func (s *Set) reset(n int) {
-	need := (n + 63) / 64
-	if cap(s.words) < need {
-		s.words = make([]uint64, need)
-		return
+	for _, i := range s.members {
+		s.words[i>>6] = 0
 	}
-	s.words = s.words[:need]
-	clear(s.words)
+	s.members = s.members[:0]
+	if need := (n + 63) / 64; len(s.words) < need {
+		s.words = make([]uint64, need)
+	}
 }
 
-// add adds i, for which reset has made room.
-func (s *Set) add(i int) { s.words[i>>6] |= 1 << (i & 63) }
+// add adds a new member, for which reset has made room.
+func (s *Set) add(i int32) {
+	s.words[i>>6] |= 1 << (i & 63)
+	s.members = append(s.members, i)
+}

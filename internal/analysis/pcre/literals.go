@@ -1,6 +1,7 @@
 package pcre
 
 import (
+	"cmp"
 	"slices"
 
 	"testudo/internal/analysis/fold"
@@ -9,29 +10,32 @@ import (
 // Limits on the texts that stand for a pattern.
 const (
 	maxTexts   = 32 // texts that a match can consist of
+	maxLists   = 4  // lists of texts that are kept
 	maxMembers = 6  // characters of a set that are told apart
 )
 
 // need is what the texts that match a part of a pattern have in common. All its
 // texts are in lower case.
 type need struct {
-	exact []string // if not nil, a match is one of these
-	some  []string // if not nil, a match contains one of these
+	exact []string   // if not nil, a match is one of these
+	some  [][]string // a match contains one text of each of these lists
 }
 
-// texts returns what a match must contain one of, nil if nothing is known.
-func (n need) texts() []string { return better(n.some, n.exact) }
+// lists returns all lists of which a match contains one text, the most selective
+// first: the list whose most frequent text is rarest, or which is shortest.
+func (n need) lists() [][]string {
+	lists := append(slices.Clone(n.some), n.exact)
+	lists = slices.DeleteFunc(lists, func(texts []string) bool { return rarity(texts) == 0 })
+	slices.SortStableFunc(lists, func(a, b []string) int { return cmp.Or(rarity(b)-rarity(a), len(a)-len(b)) })
+	return lists[:min(len(lists), maxLists)]
+}
 
-// better returns the more selective of two lists: the one whose most frequent text
-// is rarer, or which is shorter.
-func better(a, b []string) []string {
-	switch ra, rb := rarity(a), rarity(b); {
-	case ra == 0 && rb == 0:
-		return nil
-	case ra > rb, ra == rb && len(a) <= len(b):
-		return a
+// texts returns the most selective list, nil if nothing is known.
+func (n need) texts() []string {
+	if lists := n.lists(); len(lists) > 0 {
+		return lists[0]
 	}
-	return b
+	return nil
 }
 
 // rarity returns the lowest rarity of texts, 0 for an empty list.
@@ -46,11 +50,21 @@ func rarity(texts []string) int {
 	return lowest
 }
 
-// literals returns texts of which every match contains at least one, nil if nothing
-// is known that is worth looking for.
-func (n *node) literals() []string {
+// needs returns the lists that are worth looking for.
+func (n *node) needs() (needs [][]string) {
+	for _, texts := range n.needed(maxMembers).lists() {
+		if literals := literalsOf(texts); literals != nil {
+			needs = append(needs, literals)
+		}
+	}
+	return needs
+}
+
+// literalsOf returns what to look for where one of texts must be, nil if most logs
+// have it.
+func literalsOf(texts []string) []string {
 	var literals []string
-	for _, text := range n.needed(maxMembers).texts() {
+	for _, text := range texts {
 		literal := fold.Literal(text)
 		if literal == "" {
 			return nil
@@ -92,11 +106,11 @@ func (n *node) needed(members int) need {
 		case n.min == 1 && n.max == 1:
 			return sub
 		default:
-			return need{some: sub.texts()}
+			return need{some: sub.lists()}
 		}
 	case kindLook:
 		if !n.negative {
-			return need{exact: empty.exact, some: n.subs[0].needed(members).texts()}
+			return need{exact: empty.exact, some: n.subs[0].needed(members).lists()}
 		}
 	case kindFail, kindBackreference:
 		return need{}
@@ -107,17 +121,17 @@ func (n *node) needed(members int) need {
 // neededInSequence joins exact texts of neighbours as long as they are few.
 func neededInSequence(subs []*node, members int) need {
 	exact := []string{""}
-	var some []string
+	var some [][]string
 	complete := true
 	for _, sub := range subs {
 		next := sub.needed(members)
-		some = better(some, next.some)
+		some = append(some, next.some...)
 		if next.exact != nil && len(exact)*len(next.exact) <= maxTexts {
 			exact = join(exact, next.exact)
 			continue
 		}
 		complete = false
-		some = better(some, exact)
+		some = append(some, exact)
 		exact = next.exact
 		if exact == nil {
 			exact = []string{""}
@@ -126,7 +140,7 @@ func neededInSequence(subs []*node, members int) need {
 	if complete {
 		return need{exact: exact, some: some}
 	}
-	return need{some: better(some, exact)}
+	return need{some: append(some, exact)}
 }
 
 // join returns each text of a followed by each of b.
@@ -143,6 +157,7 @@ func join(a, b []string) []string {
 // neededInChoice collects the texts of all alternatives.
 func neededInChoice(subs []*node, members int) need {
 	var all need
+	var some []string
 	isExact, isKnown := true, true
 	for _, sub := range subs {
 		next := sub.needed(members)
@@ -150,13 +165,13 @@ func neededInChoice(subs []*node, members int) need {
 		all.exact = append(all.exact, next.exact...)
 		texts := next.texts()
 		isKnown = isKnown && texts != nil
-		all.some = append(all.some, texts...)
+		some = append(some, texts...)
 	}
 	if !isExact || len(all.exact) > maxTexts {
 		all.exact = nil
 	}
-	if !isKnown {
-		all.some = nil
+	if isKnown {
+		all.some = [][]string{some}
 	}
 	return all
 }

@@ -28,7 +28,7 @@ type Regexp struct {
 	prefix    fold.Needle // that all matches start with
 	hasPrefix bool
 	required  fold.Needle // worth a look before a search from each position; "" if unknown
-	literals  []string
+	needs     [][]string
 	groups    int
 	slots     int
 	utf       bool
@@ -54,7 +54,7 @@ func Compile(pattern string) (*Regexp, error) {
 	c.setFollow()
 	r := &Regexp{
 		program:  c.program,
-		literals: root.literals(),
+		needs:    root.needs(),
 		groups:   p.groups,
 		slots:    int(c.slots),
 		utf:      p.utf,
@@ -117,9 +117,9 @@ func leadingRun(program []instruction) *set {
 	return nil
 }
 
-// Literals returns lower-case texts of which every matching text contains at
-// least one, ASCII letter case ignored. It returns nil if nothing is known.
-func (r *Regexp) Literals() []string { return r.literals }
+// Needs returns lists of lower-case texts, the rarest first. A matching text contains
+// at least one text of each list, ASCII letter case ignored.
+func (r *Regexp) Needs() [][]string { return r.needs }
 
 // Match reports whether text has a match.
 func (r *Regexp) Match(text string) bool {

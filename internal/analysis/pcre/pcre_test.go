@@ -309,8 +309,10 @@ func TestFind_AsStandardLibrary(t *testing.T) {
 					t.Fatalf("%q on %q: got %d %q, want %d %q", pattern, text, end-1, groups, wantEnd, want)
 				}
 			}
-			if wantEnd != none && r.Literals() != nil && !containsOne(text, r.Literals()) {
-				t.Fatalf("%q matches %q, which has none of %q", pattern, text, r.Literals())
+			for _, literals := range r.Needs() {
+				if wantEnd != none && !containsOne(text, literals) {
+					t.Fatalf("%q matches %q, which has none of %q", pattern, text, literals)
+				}
 			}
 		}
 	})
@@ -350,8 +352,10 @@ func FuzzFind(f *testing.F) {
 		if quickEnd, quick := r.End(text); quick != ok || quickEnd != end {
 			t.Errorf("End(%q, %q) = %d, %t; Find says %d, %t", pattern, text, quickEnd, quick, end, ok)
 		}
-		if ok && r.Literals() != nil && !slices.ContainsFunc(r.Literals(), func(l string) bool { n := fold.NewNeedle(l); return n.In(text) }) {
-			t.Errorf("%q matches %q, which has none of %q", pattern, text, r.Literals())
+		for _, literals := range r.Needs() {
+			if ok && !slices.ContainsFunc(literals, func(l string) bool { n := fold.NewNeedle(l); return n.In(text) }) {
+				t.Errorf("%q matches %q, which has none of %q", pattern, text, literals)
+			}
 		}
 	})
 }

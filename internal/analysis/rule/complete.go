@@ -60,7 +60,6 @@ func (f *file) patternConditions(d *draft) error {
 				}
 				return f.refuse(syntaxError(tag, d.id))
 			}
-			f.literals(&c)
 		}
 		d.conditions = append(d.conditions, c)
 	}
@@ -137,21 +136,4 @@ func (c *Condition) cost() int {
 		return 3
 	}
 	return 4
-}
-
-// literals notes the literals of a condition.
-func (l *Loader) literals(c *Condition) {
-	number := l.options.Literal
-	if c.Subject != Log {
-		number = l.options.FieldLiteral
-	}
-	texts := c.Pattern.Literals()
-	if number == nil || slices.ContainsFunc(texts, func(text string) bool { return len(text) < 2 }) {
-		return // single characters are in most texts
-	}
-	for _, text := range texts {
-		c.Literals = append(c.Literals, number(text))
-	}
-	// Without anchors an OS_Match pattern is a list of texts to contain.
-	c.Decisive = c.Literals != nil && c.Pattern.Language() == match.OSMatch && !strings.ContainsAny(c.Pattern.String(), "!^$")
 }

@@ -89,7 +89,6 @@ func (f *file) field(d *draft, e *rulexml.Element) error {
 		return f.refuse(syntaxError(name, d.id))
 	}
 	c := Condition{Test: Fits, Subject: f.subjects.dynamic(name), Pattern: pattern, Negate: negate}
-	f.literals(&c)
 	d.conditions = append(d.conditions, c)
 	d.fieldNames = append(d.fieldNames, name)
 	return nil

@@ -19,6 +19,7 @@ func (l *Loader) Tree() *Tree {
 	for i, d := range l.drafts {
 		t.Rules[i].CountedBy = counts.of(d)
 	}
+	l.chooseLiterals(t.Rules)
 	t.Roots = t.nodes(l.roots, finished)
 	t.Subjects = l.subjects.names
 	return t

@@ -18,8 +18,12 @@ import (
 // BenchmarkSubmit is the way of an event from the listener to the log files, with
 // the whole ruleset of the original: 4 in 10 events raise alerts.
 func BenchmarkSubmit(b *testing.B) {
+	b.Run("logs", func(b *testing.B) { benchmarkSubmit(b, mix(b, 1<<14)) })
+	b.Run("json", func(b *testing.B) { benchmarkSubmit(b, mixOf(b, eventmix.JSON, 1<<14)) })
+}
+
+func benchmarkSubmit(b *testing.B, messages [][]byte) {
 	s, _ := start(b, realConfig(b))
-	messages := mix(b, 1<<14)
 	b.ReportAllocs()
 	b.ResetTimer()
 	before := cpuTime(b)
@@ -96,9 +100,11 @@ func realConfig(t testing.TB) Config {
 	return c
 }
 
-// mix returns messages of 100 agents.
-func mix(t testing.TB, n int) [][]byte {
-	source, err := eventmix.New(eventmix.Logs, 1)
+// mix returns log lines of 100 agents.
+func mix(t testing.TB, n int) [][]byte { return mixOf(t, eventmix.Logs, n) }
+
+func mixOf(t testing.TB, kinds string, n int) [][]byte {
+	source, err := eventmix.New(kinds, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

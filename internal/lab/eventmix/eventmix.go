@@ -1,6 +1,6 @@
 // Package eventmix makes the events that the agents of a busy site send: logins,
-// sudo, system and web server logs, Windows events, changed files. Measurements
-// use it to feed the listener and the analysis with the same load.
+// sudo, system and web server logs, JSON logs, Windows events, changed files.
+// Measurements use it to feed the listener and the analysis with the same load.
 package eventmix
 
 import (
@@ -16,7 +16,9 @@ import (
 const (
 	// Logs are log lines only, in the proportions of a site with many web servers.
 	Logs = "sshd:28,sudo:11,noise:20,web:41"
-	// All has every kind.
+	// JSON are logs with one JSON object a line.
+	JSON = "suricata:45,cloudtrail:25,docker:10,app:20"
+	// All has log lines, Windows events and changed files.
 	All = "sshd:20,sudo:8,noise:14,web:30,windows:20,syscheck:8"
 )
 
