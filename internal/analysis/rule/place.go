@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/match"
@@ -9,6 +10,7 @@ import (
 // place is a rule in the tree while files are read.
 type place struct {
 	*draft
+	parent   *place   // nil for a root
 	children []*place // highest rank first, as far as no rule was overwritten
 }
 
@@ -20,7 +22,7 @@ const maxPlaces = 1_000_000
 func (f *file) insert(d *draft) bool {
 	switch {
 	case d.id < 10:
-		f.roots = f.into(d, f.roots)
+		f.hang(d, nil)
 		return true
 	case d.ifSID != nil:
 		return f.insertBySID(d)
@@ -30,13 +32,13 @@ func (f *file) insert(d *draft) bool {
 			f.warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", *d.ifLevel, d.id)
 			return false
 		}
-		if !f.below(f.roots, d, func(p *place) bool { return p.rank >= level*100 && p.id != d.id }) {
+		parents := slices.DeleteFunc(slices.Clone(f.drafts), func(p *draft) bool { return p.rank < level*100 })
+		if !f.below(d, parents) {
 			f.warn("(7608): Level ID '%d' was not found. Invalid 'if_level'. Rule '%d' will be ignored.", level*100, d.id)
 			return false
 		}
 	case d.ifGroup != nil:
-		inGroup := f.inGroup(*d.ifGroup)
-		if !f.below(f.roots, d, func(p *place) bool { return p.id != d.id && inGroup[p.draft] }) {
+		if !f.below(d, f.inGroup(*d.ifGroup)) {
 			f.warn("(7610): Group '%s' was not found. Invalid 'if_group'. Rule '%d' will be ignored.", *d.ifGroup, d.id)
 			return false
 		}
@@ -87,48 +89,43 @@ func (f *file) insertBySID(d *draft) bool {
 	return found
 }
 
-// into adds a place for the rule to siblings: before the first of lower rank.
-func (l *Loader) into(d *draft, siblings []*place) []*place {
-	at := len(siblings)
-	for i, p := range siblings {
-		if d.rank > p.rank {
-			at = i
-			break
-		}
+// hang adds a place for the rule below parent, or among the roots if that is nil:
+// before the first sibling of lower rank.
+func (l *Loader) hang(d *draft, parent *place) {
+	siblings := &l.roots
+	if parent != nil {
+		siblings = &parent.children
+	}
+	at := slices.IndexFunc(*siblings, func(p *place) bool { return d.rank > p.rank })
+	if at < 0 {
+		at = len(*siblings)
 	}
 	l.places++
-	p := &place{draft: d}
+	p := &place{draft: d, parent: parent}
 	d.places = append(d.places, p)
-	siblings = append(siblings, nil)
-	copy(siblings[at+1:], siblings[at:])
-	siblings[at] = p
-	return siblings
+	*siblings = slices.Insert(*siblings, at, p)
 }
 
 // belowRoot hangs the rule below the first root of its category.
 func (l *Loader) belowRoot(d *draft) bool {
 	for _, root := range l.roots {
 		if root.category == d.category {
-			root.children = l.into(d, root.children)
+			l.hang(d, root)
 			return true
 		}
 	}
 	return false
 }
 
-// below hangs the rule below every place that fits.
-func (l *Loader) below(places []*place, d *draft, fits func(p *place) bool) bool {
-	found := false
-	for _, p := range places {
-		if fits(p) {
-			p.children = l.into(d, p.children)
-			found = true
-		}
-		if l.below(p.children, d, fits) {
-			found = true
+// below hangs the rule below every place of the parents. It returns false if there
+// are none.
+func (l *Loader) below(d *draft, parents []*draft) bool {
+	for _, parent := range parents {
+		for _, p := range parent.places {
+			l.hang(d, p)
 		}
 	}
-	return found
+	return len(parents) > 0
 }
 
 // belowRule hangs the rule below one parent.
@@ -137,50 +134,57 @@ func (l *Loader) belowRule(d *draft, id int) bool {
 	if id == d.id {
 		parent = d // it can be in the tree already, below another parent
 	}
-	if parent == nil || len(parent.places) != 1 {
-		return parent != nil && l.belowID(l.roots, d, id)
+	if parent == nil || len(parent.places) == 0 {
+		return false
 	}
-	p := parent.places[0]
-	d.category = p.category
-	p.children = l.into(d, p.children)
+	d.category = parent.category
+	for _, p := range searched(parent.places) {
+		l.hang(d, p)
+	}
 	return true
 }
 
-// belowID hangs the rule below the places of one parent. In each list of
-// siblings the search ends at the parent.
-func (l *Loader) belowID(places []*place, d *draft, id int) bool {
-	found := false
-	for _, p := range places {
-		if p.id == id {
-			d.category = p.category
-			p.children = l.into(d, p.children)
-			return true
-		}
-		if l.belowID(p.children, d, id) {
-			found = true
-		}
+// searched returns the places of a rule that the original finds when it looks for a
+// parent. In each list of siblings its search ends at the rule.
+func searched(places []*place) []*place {
+	if len(places) == 1 {
+		return places
 	}
-	return found
+	byParent := make(map[*place][]*place)
+	for _, p := range places {
+		byParent[p.parent] = append(byParent[p.parent], p)
+	}
+	return slices.DeleteFunc(slices.Clone(places), func(p *place) bool {
+		for step := p; step.parent != nil; step = step.parent {
+			siblings := step.parent.children
+			for _, other := range byParent[step.parent] {
+				if other != p && slices.Index(siblings, other) <= slices.Index(siblings, step) {
+					return true
+				}
+			}
+		}
+		return false
+	})
 }
 
 // groupRules are the rules whose group text an if_group fits.
 type groupRules struct {
-	rules   map[*draft]bool
+	rules   []*draft
 	checked int // number of drafts that have been asked
 }
 
 // inGroup returns the rules whose group text fits. Many rules ask for the same
 // group, so the answers are kept.
-func (l *Loader) inGroup(pattern string) map[*draft]bool {
+func (l *Loader) inGroup(pattern string) []*draft {
 	g := l.inGroups[pattern]
 	if g == nil {
-		g = &groupRules{rules: make(map[*draft]bool)}
+		g = new(groupRules)
 		l.inGroups[pattern] = g
 	}
 	words := match.CompileWords(pattern)
 	for _, d := range l.drafts[g.checked:] {
 		if words.Match(d.groups) {
-			g.rules[d] = true
+			g.rules = append(g.rules, d)
 		}
 	}
 	g.checked = len(l.drafts)
