@@ -21,9 +21,14 @@ type Options struct {
 
 	UID, GID int // owner of new files and directories below Home; -1 leaves ours
 
-	// MemorySize is <memory_size>: how many events each worker remembers for
-	// frequency rules. 0 means 8192.
-	MemorySize int
+	// MemoryBytes bounds the events that each worker remembers for frequency rules.
+	// Rules with global_frequency have one more memory of this size. 0 means 16 MiB.
+	MemoryBytes int64
+
+	// Share gets a record for Correlator.Count of each event that rules in ClusterGroup
+	// need. Workers call it concurrently and reuse the record. With nil, these rules
+	// count like all others.
+	Share func(record []byte)
 
 	FTSListSize   int // analysisd.fts_list_size; 0 means 32
 	FTSMinSizeStr int // analysisd.fts_min_size_for_str; 0 means 14
@@ -43,7 +48,7 @@ type Options struct {
 type Engine struct {
 	options  Options
 	rules    atomic.Pointer[rules]
-	counting *counting
+	memories *memories
 	seen     *seen
 	logs     *lastLogs
 	failures logging.Recurring
@@ -54,8 +59,8 @@ func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.MemorySize == 0 {
-		o.MemorySize = 8192
+	if o.MemoryBytes == 0 {
+		o.MemoryBytes = 16 << 20
 	}
 	if o.FTSListSize == 0 {
 		o.FTSListSize = 32
@@ -63,7 +68,7 @@ func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
 	if o.FTSMinSizeStr == 0 {
 		o.FTSMinSizeStr = 14
 	}
-	e := &Engine{options: o, counting: newCounting(o.MemorySize)}
+	e := &Engine{options: o, memories: newMemories(o.MemoryBytes)}
 	e.Use(r)
 	var err error
 	if e.seen, err = newSeen(o); err != nil {

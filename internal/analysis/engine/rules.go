@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"hash/maphash"
 	"sync/atomic"
 
 	"testudo/internal/analysis/decoder"
@@ -19,9 +18,11 @@ type rules struct {
 	byID     map[int]*rule.Rule
 	scanner  *match.Scanner // for logs
 	fields   *match.Scanner // for other texts
-	counts   counts
-	tallies  []*tally // by rule.Rule.Index
+	tallies  []*tally       // by rule.Rule.Index
 	removed  []removed
+
+	frequencies frequencies
+	overCluster map[int]*node // rules in ClusterGroup, by id
 }
 
 // tally is what the engine remembers of a rule. The next ruleset takes it over.
@@ -36,23 +37,20 @@ type removed struct {
 	tally *tally
 }
 
-// counts says how the rules of a ruleset count earlier events.
-type counts struct {
-	identity map[*rule.Counts]uint64 // hash of what makes events count for a rule
-	shared   map[*rule.Counts]bool   // rules whose events are in Engine.counting
-	longest  int64                   // longest timeframe in seconds
-}
-
 // Use changes the ruleset. Each worker goes on with the old one until its next
 // Update. Rules that both rulesets have, by their ids, keep their hits, their ignore
 // times and the events that they count. Use is for one goroutine at a time.
 func (e *Engine) Use(r *ruleset.Ruleset) {
 	next, before := compile(r), e.rules.Load()
-	next.counts = e.counting.prepare(r.Rules)
+	next.frequencies, next.overCluster = e.memories.frequencies(r.Rules), make(map[int]*node)
+	next.findOverCluster(next.roots)
 	if before != nil {
 		next.inherit(before)
 	}
 	e.rules.Store(next)
+	e.memories.globalMu.Lock()
+	defer e.memories.globalMu.Unlock()
+	next.frequencies.update(e.memories.global)
 }
 
 func compile(from *ruleset.Ruleset) *rules {
@@ -135,58 +133,4 @@ func (e *Engine) ResetHits() {
 	for _, old := range rules.removed {
 		old.tally.hits.Store(0)
 	}
-}
-
-// prepare finds out how the rules of a tree count.
-func (c *counting) prepare(t *rule.Tree) counts {
-	k := counts{identity: make(map[*rule.Counts]uint64), shared: make(map[*rule.Counts]bool)}
-	for _, r := range t.Rules {
-		if r.Counts != nil {
-			k.identity[r.Counts] = c.identify(t, r.Counts)
-			k.shared[r.Counts] = r.Counts.Global
-			k.longest = max(k.longest, r.Counts.Timeframe)
-		}
-	}
-	for k.spread(t) {
-	}
-	return k
-}
-
-// identify returns a hash of a rule's id, of what it counts and of what it compares.
-// Events remembered for the rule count after a change of the ruleset only if these
-// are the same; frequency and timeframe may change.
-func (c *counting) identify(t *rule.Tree, counts *rule.Counts) uint64 {
-	hash := mix(mix(1, uint64(counts.Rule.ID)), maphash.String(c.seed, counts.Of))
-	for _, subjects := range [][]rule.Subject{counts.Same, counts.Different} {
-		hash = mix(hash, uint64(len(subjects)))
-		for _, s := range subjects {
-			if s >= rule.FirstDynamic {
-				hash = mix(hash, maphash.String(c.seed, t.Subjects[s-rule.FirstDynamic]))
-				continue
-			}
-			hash = mix(hash, uint64(s))
-		}
-	}
-	if counts.DifferentDynamic {
-		hash = mix(hash, 1)
-	}
-	return hash
-}
-
-// spread makes rules that count the same events share their memory. It returns
-// whether there was something to change.
-func (k *counts) spread(t *rule.Tree) (changed bool) {
-	for _, r := range t.Rules {
-		shared := false
-		for _, by := range r.CountedBy {
-			shared = shared || k.shared[by.Counts]
-		}
-		for _, by := range r.CountedBy {
-			if shared && !k.shared[by.Counts] {
-				k.shared[by.Counts] = true
-				changed = true
-			}
-		}
-	}
-	return changed
 }

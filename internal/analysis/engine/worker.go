@@ -17,6 +17,7 @@ type Worker struct {
 	decoders    *decoder.Worker
 	accumulator *decoder.Accumulator
 	memory      *memory.Memory // events of the worker's agents
+	forCluster  bool           // the worker is a Correlator's: its memory has the events of all agents
 
 	// Trace gets a line for each step of the rules, if set: "Trying rule: ID - TEXT",
 	// "*Rule ID matched", "*Trying child rules".
@@ -44,7 +45,7 @@ const maxAccumulated = 4096
 
 // Worker returns a new worker. A worker is for one goroutine at a time.
 func (e *Engine) Worker() *Worker {
-	w := &Worker{engine: e, accumulator: decoder.NewAccumulator(maxAccumulated), memory: memory.New(e.options.MemorySize)}
+	w := &Worker{engine: e, accumulator: decoder.NewAccumulator(maxAccumulated), memory: e.memories.add()}
 	w.Update()
 	return w
 }
@@ -58,6 +59,7 @@ func (w *Worker) Update() {
 	}
 	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
 	w.decoders.HasRule = func(id int) bool { return newest.byID[id] != nil }
+	newest.frequencies.update(w.memory)
 }
 
 // Process decodes an event that event.Parse returned, completes it from earlier
@@ -96,11 +98,17 @@ func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 	return w.evaluate(e)
 }
 
-// evaluate is Evaluate behind the search for literals.
-func (w *Worker) evaluate(e *event.Event) event.Verdict {
+// begin resets the state of the event in work.
+func (w *Worker) begin(e *event.Event) {
 	w.event, w.now = e, e.Received.Unix()
 	w.texts.reset(e, w.rules.tree.Subjects)
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
+}
+
+// evaluate is Evaluate behind the search for literals.
+func (w *Worker) evaluate(e *event.Event) event.Verdict {
+	w.begin(e)
+	defer w.endCounting()
 
 	if e.ForwardedRule != 0 { // a rule may have the id 0
 		if r := w.rules.byID[e.ForwardedRule]; r != nil {

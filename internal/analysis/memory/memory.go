@@ -1,184 +1,168 @@
-// Package memory keeps the last events that frequency rules count.
+// Package memory keeps the events that frequency rules count.
 //
-// Events that a rule can count together form a chain: they have the rule, the
-// agent and the compared fields in common. A chain is known by a hash of these,
-// so a walk visits only events that matter, newest first. The hashes come from
-// rule ids and texts, never from pointers: the memory outlives a change of the
-// ruleset.
+// Events that a rule can count together form a chain: they have the agent and the
+// compared fields in common. A chain holds only events that can still decide a count,
+// and goes when the rule's timeframe has passed. So other events, however many, don't
+// displace it until the memory is full.
+//
+// Rules and chains are known by hashes of ids and texts, never by pointers: the memory
+// outlives a change of the ruleset.
 package memory
 
-// Memory is a bounded log of events. It is not safe for concurrent use.
-type Memory struct {
-	events []event           // a ring: event n is at n % len
-	limit  int               // most events
-	first  uint64            // number of the oldest event; numbers start at 1
-	next   uint64            // number of the next event
-	newest map[uint64]uint64 // number of the newest event of each chain
-	bytes  int               // size of all text buffers
+import (
+	"slices"
+	"sync/atomic"
+)
+
+// Rule says how a frequency rule counts.
+type Rule struct {
+	Identity  uint64 // hash of the id and of the events and fields that the rule compares
+	ID        int
+	Level     int
+	Needed    int   // earlier events that complete a count; at least 1
+	Timeframe int64 // seconds
 }
 
-type event struct {
-	time  int64
-	mark  int
-	text  []byte
-	links []link
+// Event is an event that rules can count.
+type Event struct {
+	Time int64 // arrival in seconds
+	Text string
+
+	// Mark is the level of the last rule that completed a count here. Rules up to this
+	// level don't look past the event. All memories that hold the event share it.
+	Mark *atomic.Int32
 }
 
-// link is the place of an event in a chain.
-type link struct {
-	chain  uint64
-	older  uint64 // number of the next older event of the chain
-	times  int
-	values []uint64
-}
-
-// Place puts an event into a chain.
+// Place is the position of an event among the events of one rule.
 type Place struct {
-	Chain  uint64
-	Times  int      // how often the event counts in the chain
-	Values []uint64 // hashes of the fields that must differ, 0 for a missing one
+	Rule   *Rule
+	Key    uint64   // hash of the fields that must be the same
+	Values []uint64 // hashes of the fields that must differ, 0 for a missing field
+	Times  int      // how often the event counts; only Add reads it
 }
 
-// averageText is the room for the text of an event. Longer texts leave room for
-// fewer events.
-const averageText = 1024
+// Memory holds chains of events within a limit of bytes. Only Usage is safe for
+// concurrent use.
+type Memory struct {
+	limit   int64
+	windows map[uint64]*window // by Rule.Identity
+	swept   int64              // time of the last sweep
+	bytes   int64
+	pruner  pruner
 
-// New returns a memory for that many events.
-func New(events int) *Memory {
-	return &Memory{limit: events, first: 1, next: 1, newest: make(map[uint64]uint64)}
+	published   atomic.Int64 // bytes, for Usage
+	evicted     atomic.Uint64
+	evictedFrom atomic.Int64 // id of a rule
 }
 
-// Add remembers an event that arrived at a time in seconds and has a mark. It
-// forgets what arrived before the time oldest, and as many of the oldest events
-// as the new one needs room for. It copies text and places.
-func (m *Memory) Add(time int64, mark int, text string, places []Place, oldest int64) {
-	for m.first < m.next {
-		oldestEvent, isFull := m.at(m.first), m.next-m.first >= uint64(m.limit)
-		if !isFull && oldestEvent.time >= oldest {
+// New returns a memory that takes at most limit bytes.
+func New(limit int64) *Memory {
+	return &Memory{limit: limit, windows: make(map[uint64]*window)}
+}
+
+// Update makes the memory keep the events of a rule for its changed timeframe.
+func (m *Memory) Update(r *Rule) {
+	if w := m.windows[r.Identity]; w != nil {
+		w.timeframe = r.Timeframe
+	}
+}
+
+// Add remembers an event in some chains. It keeps e.Text and copies the places.
+func (m *Memory) Add(e Event, places []Place) {
+	if len(places) == 0 {
+		return
+	}
+	if e.Time != m.swept {
+		m.sweep(e.Time)
+	}
+	r := &record{Event: e, chains: len(places)}
+	m.bytes += r.size()
+	for i := range places {
+		m.link(r, &places[i])
+	}
+	for m.bytes > m.limit {
+		m.evict()
+	}
+	m.published.Store(m.bytes)
+}
+
+// link appends a record to the chain of a place.
+func (m *Memory) link(r *record, p *Place) {
+	w := m.windows[p.Rule.Identity]
+	if w == nil {
+		w = newWindow(p.Rule)
+		m.windows[p.Rule.Identity] = w
+	}
+	c := w.chains[p.Key]
+	if c == nil {
+		c = &chain{key: p.Key}
+	} else {
+		m.bytes -= c.size()
+	}
+	w.touch(c)
+	if len(c.entries) == cap(c.entries) && len(c.entries) > p.Rule.Needed {
+		m.prune(w, c, p.Rule, r.Time)
+		c.entries = slices.Grow(c.entries, len(c.entries)/2) // so that pruning stays rare
+	}
+	c.entries = append(c.entries, entry{r, p.Times})
+	c.values = append(c.values, p.Values...)
+	w.bytes += r.size()
+	m.bytes += c.size()
+}
+
+// Count looks for Rule.Needed earlier events of a place, newest first, and appends the
+// texts of the events found to texts. It stops at an event that is marked with the
+// rule's level or a higher one.
+func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, newest *Event) {
+	w := m.windows[p.Rule.Identity]
+	if w == nil {
+		return texts, nil
+	}
+	c := w.chains[p.Key]
+	if c == nil {
+		return texts, nil
+	}
+	missing := p.Rule.Needed
+	for i := len(c.entries) - 1; i >= 0 && missing > 0; i-- {
+		e := c.entries[i]
+		// Events of several processors or nodes aren't in the order of their times.
+		if distance(now, e.Time) > p.Rule.Timeframe || len(p.Values) > 0 && !differ(p.Values, c.valuesAt(i)) {
+			continue
+		}
+		if int(e.Mark.Load()) >= p.Rule.Level {
 			break
 		}
-		if !isFull && m.bytes > m.limit*averageText/2 {
-			m.release(oldestEvent) // live events may need the room before its place is used again
+		if newest == nil {
+			newest = &e.Event
 		}
-		m.forget()
-	}
-	if m.next-m.first == uint64(len(m.events)) {
-		m.grow()
-	}
-	e := m.at(m.next)
-	e.time, e.mark = time, mark
-	m.store(e, text)
-	e.links = e.links[:0]
-	for _, p := range places {
-		e.links = extend(e.links)
-		l := &e.links[len(e.links)-1]
-		l.chain, l.older, l.times = p.Chain, m.newest[p.Chain], p.Times
-		l.values = append(l.values[:0], p.Values...)
-		m.newest[p.Chain] = m.next
-	}
-	m.next++
-}
-
-// extend adds an element to links and keeps the memory that it held before.
-func extend(links []link) []link {
-	if len(links) < cap(links) {
-		return links[:len(links)+1]
-	}
-	return append(links, link{})
-}
-
-func (m *Memory) at(number uint64) *event { return &m.events[number%uint64(len(m.events))] }
-
-// grow doubles the ring, up to the limit.
-func (m *Memory) grow() {
-	events := make([]event, min(max(16, 2*len(m.events)), m.limit))
-	for n := m.first; n < m.next; n++ {
-		events[n%uint64(len(events))] = *m.at(n)
-	}
-	m.events = events
-}
-
-// store copies the text of a new event into its buffer and forgets old events if
-// all buffers together are too large.
-func (m *Memory) store(e *event, text string) {
-	if cap(e.text) < len(text) || cap(e.text) > 4*max(len(text), averageText) {
-		m.release(e)
-		e.text = make([]byte, 0, (len(text)+63)&^63)
-		m.bytes += cap(e.text)
-	}
-	e.text = append(e.text[:0], text...)
-	for m.bytes > m.limit*averageText && m.first < m.next {
-		m.release(m.at(m.first))
-		m.forget()
-	}
-}
-
-func (m *Memory) release(e *event) {
-	m.bytes -= cap(e.text)
-	e.text = nil
-}
-
-// forget removes the oldest event.
-func (m *Memory) forget() {
-	for _, l := range m.at(m.first).links {
-		if m.newest[l.chain] == m.first {
-			delete(m.newest, l.chain)
+		for range min(e.times, missing) {
+			texts = append(texts, e.Text)
+			missing--
 		}
 	}
-	m.first++
+	return texts, newest
 }
 
-// Len returns the number of remembered events.
-func (m *Memory) Len() int { return int(m.next - m.first) }
+func distance(a, b int64) int64 { return max(a-b, b-a) }
 
-// Walk is a position in a chain.
-type Walk struct {
-	memory *Memory
-	chain  uint64
-	number uint64
-	event  *event
-	link   *link
-}
-
-// Walk returns the position before the newest event of a chain.
-func (m *Memory) Walk(chain uint64) Walk {
-	return Walk{memory: m, chain: chain, number: m.newest[chain]}
-}
-
-// Next goes to the next older event. It returns false if there is none.
-func (w *Walk) Next() bool {
-	if w.link != nil {
-		w.number = w.link.older
-	}
-	if w.number < w.memory.first {
-		return false
-	}
-	w.event = w.memory.at(w.number)
-	for i := range w.event.links {
-		if w.link = &w.event.links[i]; w.link.chain == w.chain {
-			return true
+// differ returns whether no field is present and equal in two events.
+func differ(a, b []uint64) bool {
+	for i := range a {
+		if a[i] == b[i] && a[i] != 0 {
+			return false
 		}
 	}
-	return false
+	return true
 }
 
-// Number identifies the event for Mark and Text until the next Add.
-func (w *Walk) Number() uint64 { return w.number }
+// Usage tells how full a memory is.
+type Usage struct {
+	Bytes, Limit int64
+	Evicted      uint64 // events that a rule has lost because the memory was full
+	EvictedFrom  int    // id of the last such rule
+}
 
-// Time returns when the event arrived, in seconds.
-func (w *Walk) Time() int64 { return w.event.time }
-
-// Marked returns the mark of the event.
-func (w *Walk) Marked() int { return w.event.mark }
-
-// Times returns how often the event counts in the chain.
-func (w *Walk) Times() int { return w.link.times }
-
-// Values returns the hashes of the fields that must differ.
-func (w *Walk) Values() []uint64 { return w.link.values }
-
-// Mark sets the mark of an event.
-func (m *Memory) Mark(number uint64, mark int) { m.at(number).mark = mark }
-
-// Text returns a copy of the text of an event.
-func (m *Memory) Text(number uint64) string { return string(m.at(number).text) }
+// Usage returns how full the memory is.
+func (m *Memory) Usage() Usage {
+	return Usage{Bytes: m.published.Load(), Limit: m.limit, Evicted: m.evicted.Load(), EvictedFrom: int(m.evictedFrom.Load())}
+}

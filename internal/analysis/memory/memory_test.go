@@ -1,130 +1,144 @@
 package memory
 
 import (
+	"math/rand/v2"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
-
-	"pgregory.net/rapid"
 )
 
-// chained returns the times of the events of a chain, newest first.
-func chained(m *Memory, chain uint64) []int64 {
-	times := []int64{}
-	for w := m.Walk(chain); w.Next(); {
-		times = append(times, w.Time())
-	}
-	return times
+func newRule(id, needed int, timeframe int64) *Rule {
+	return &Rule{Identity: uint64(id), ID: id, Level: 10, Needed: needed, Timeframe: timeframe}
 }
 
-func TestWalk(t *testing.T) {
-	m := New(4)
-	for time := range int64(6) {
-		places := []Place{{Chain: 1, Times: 1}}
-		if time%2 == 0 {
-			places = append(places, Place{Chain: 2, Times: 3, Values: []uint64{uint64(time)}})
-		}
-		m.Add(time, 0, strings.Repeat("x", int(time)), places, 0)
-	}
-	if got := chained(m, 1); !slices.Equal(got, []int64{5, 4, 3, 2}) {
-		t.Errorf("chain 1 has %v", got)
-	}
-	w := m.Walk(2)
-	if !w.Next() || w.Time() != 4 || w.Times() != 3 || w.Values()[0] != 4 || m.Text(w.Number()) != "xxxx" {
-		t.Errorf("the newest event of chain 2 is %+v", w)
-	}
-	m.Mark(w.Number(), 7)
-	again := m.Walk(1)
-	for again.Next() && again.Time() != 4 {
-	}
-	if again.Marked() != 7 {
-		t.Error("the mark isn't seen in the other chain")
-	}
-	if got := chained(m, 3); len(got) > 0 {
-		t.Errorf("an unknown chain has %v", got)
-	}
+func at(r *Rule, key int, values ...uint64) Place {
+	return Place{Rule: r, Key: uint64(key), Values: values, Times: 1}
 }
 
-func TestAdd_Bounds(t *testing.T) {
-	t.Run("time", func(t *testing.T) {
-		m := New(100)
-		for time := range int64(50) {
-			m.Add(time, 0, "", []Place{{Chain: uint64(time)}}, time-10)
-		}
-		if m.Len() != 11 || len(m.newest) != 11 {
-			t.Errorf("%d events and %d chains are left", m.Len(), len(m.newest))
-		}
-	})
-	t.Run("texts", func(t *testing.T) {
-		m := New(100)
-		for time := range int64(1000) {
-			m.Add(time, 0, strings.Repeat("x", 60000), []Place{{Chain: 1}}, 0)
-			if m.bytes > 100*averageText {
-				t.Fatalf("the texts take %d bytes", m.bytes)
+func add(m *Memory, time int64, text string, places ...Place) {
+	m.Add(Event{Time: time, Text: text, Mark: new(atomic.Int32)}, places)
+}
+
+func count(m *Memory, now int64, p Place) string {
+	texts, _ := m.Count(&p, now, nil)
+	return strings.Join(texts, " ")
+}
+
+// A chain forgets no event that a list of all events would count, and stays short.
+func TestMemory_CountsLikeAList(t *testing.T) {
+	for seed := range uint64(120) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		m, r := New(1<<30), newRule(1, 1+random.IntN(6), 20+random.Int64N(2000))
+		fields, spread := int(seed%4), 0.2+3*random.Float64()
+		var all [][]uint64
+		for now := range 1000 {
+			values := make([]uint64, fields)
+			for i := range values {
+				values[i] = (1 + uint64(random.ExpFloat64()*spread)) % 8 // some values are frequent, others rare
 			}
-		}
-		if m.Len() != 1 {
-			t.Errorf("%d events are left", m.Len())
-		}
-	})
-}
-
-// Long texts that have expired take no room from later events.
-func TestAdd_AfterLongTexts(t *testing.T) {
-	const limit = 64
-	m := New(limit)
-	for time := range int64(limit) {
-		m.Add(time, 0, "short", []Place{{Chain: 1}}, 0)
-	}
-	for range limit / 2 {
-		m.Add(1000, 0, strings.Repeat("x", averageText*3/2), []Place{{Chain: 1}}, 900)
-	}
-	for range 8 {
-		m.Add(2000, 0, strings.Repeat("x", averageText*3), []Place{{Chain: 1}}, 1900)
-	}
-	if m.Len() != 8 {
-		t.Errorf("%d of 8 events are left", m.Len())
-	}
-}
-
-// TestAdd_Model compares the memory with a plain list of events.
-func TestAdd_Model(t *testing.T) {
-	type remembered struct {
-		time   int64
-		text   string
-		chains []uint64
-	}
-	rapid.Check(t, func(t *rapid.T) {
-		limit := rapid.IntRange(1, 20).Draw(t, "limit")
-		m := New(limit)
-		var all []remembered
-		for time := range int64(rapid.IntRange(0, 60).Draw(t, "events")) {
-			e := remembered{
-				time:   time,
-				text:   rapid.StringN(0, 20, 40).Draw(t, "text"),
-				chains: rapid.SliceOfNDistinct(rapid.Uint64Range(1, 4), 1, 3, rapid.ID).Draw(t, "chains"),
-			}
-			places := make([]Place, len(e.chains))
-			for i, chain := range e.chains {
-				places[i] = Place{Chain: chain, Times: 1}
-			}
-			m.Add(e.time, 0, e.text, places, 0)
-			all = append(all, e)
-			all = all[max(0, len(all)-limit):]
-		}
-		for chain := uint64(1); chain <= 4; chain++ {
-			w := m.Walk(chain)
-			for _, e := range slices.Backward(all) {
-				if !slices.Contains(e.chains, chain) {
-					continue
-				}
-				if !w.Next() || w.Time() != e.time || m.Text(w.Number()) != e.text {
-					t.Fatalf("chain %d lacks the event of time %d", chain, e.time)
+			var want []string
+			for i := now - 1; i >= 0 && int64(now-i) <= r.Timeframe && len(want) < r.Needed; i-- {
+				if differ(values, all[i]) {
+					want = append(want, strconv.Itoa(i))
 				}
 			}
-			if w.Next() {
-				t.Fatalf("chain %d has more events than the model", chain)
+			p := at(r, 1, values...)
+			if got, _ := m.Count(&p, int64(now), nil); !slices.Equal(got, want) {
+				t.Fatalf("seed %d, event %d: got %v, want %v", seed, now, got, want)
 			}
+			add(m, int64(now), strconv.Itoa(now), p)
+			all = append(all, values)
 		}
-	})
+		if n := len(m.windows[1].chains[1].entries); fields < 2 && n > 6*r.Needed {
+			t.Errorf("seed %d: %d entries for a count of %d", seed, n, r.Needed)
+		}
+	}
+}
+
+func TestMemory_Expiry(t *testing.T) {
+	m, minute, hour := New(1<<20), newRule(1, 5, 60), newRule(2, 5, 3600)
+	add(m, 0, "a", at(minute, 1), at(hour, 1))
+	one := m.Usage().Bytes
+	if inTime, late := count(m, 60, at(minute, 1)), count(m, 61, at(minute, 1)); inTime != "a" || late != "" {
+		t.Errorf("at the end of the timeframe %q, after it %q", inTime, late)
+	}
+	add(m, 3000, "b", at(minute, 2))
+	if got := count(m, 3000, at(hour, 1)); got != "a" {
+		t.Errorf("the rule with the longer timeframe finds %q", got)
+	}
+	for _, now := range []int64{100_000, 0} { // the clock is set forward, then back
+		add(m, now, "c", at(minute, int(now)), at(hour, int(now)))
+		if u := m.Usage(); u.Bytes != one || u.Evicted != 0 {
+			t.Errorf("at %d: %+v, want the %d bytes of one event", now, u, one)
+		}
+	}
+}
+
+func TestMemory_LongerTimeframe(t *testing.T) {
+	m, longer := New(1<<20), newRule(1, 5, 600)
+	add(m, 0, "a", at(newRule(1, 5, 60), 1))
+	m.Update(longer)
+	add(m, 500, "b", at(longer, 1))
+	if got := count(m, 500, at(longer, 1)); got != "b a" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestMemory_LateEventHidesNothing(t *testing.T) {
+	m, r := New(1<<20), newRule(1, 2, 60)
+	add(m, 100, "a", at(r, 1))
+	add(m, 10, "late", at(r, 1))
+	add(m, 101, "b", at(r, 1))
+	if got := count(m, 102, at(r, 1)); got != "b a" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A flood costs the flooded rule its idle keys. Other rules and busy keys lose nothing.
+func TestMemory_Full(t *testing.T) {
+	m, quiet, flooded := New(1<<20), newRule(1, 5, 60), newRule(2, 100, 60)
+	add(m, 0, "quiet", at(quiet, 0))
+	const flood = 50_000
+	for i := range flood {
+		add(m, 1, "flood", at(flooded, 1+i))
+		if i%1000 == 0 {
+			add(m, 1, "busy", at(flooded, 0))
+		}
+		if u := m.Usage(); u.Bytes > u.Limit {
+			t.Fatalf("%+v", u)
+		}
+	}
+	if got, busy := count(m, 1, at(quiet, 0)), strings.Count(count(m, 1, at(flooded, 0)), "busy"); got != "quiet" || busy != 50 {
+		t.Errorf("the other rule finds %q, the busy key has %d events", got, busy)
+	}
+	kept := len(m.windows[2].chains) - 1
+	if u := m.Usage(); u.Evicted != uint64(flood-kept) || u.EvictedFrom != 2 {
+		t.Errorf("%+v with %d of %d events kept", u, kept, flood)
+	}
+	add(m, 1, strings.Repeat("x", 2<<20), at(flooded, 0))
+	if u := m.Usage(); u.Bytes > u.Limit {
+		t.Errorf("after an event larger than the memory: %+v", u)
+	}
+}
+
+func TestMemory_CountsItsBytes(t *testing.T) {
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	for _, perKey := range []int{1, 20} {
+		before := heap()
+		m, a, b := New(8<<20), newRule(1, 7, 60), newRule(2, 7, 60)
+		for i := range 100_000 {
+			add(m, 0, strings.Repeat("x", 50+i%200), at(a, i/perKey), at(b, i/perKey, uint64(i)))
+		}
+		if used, counted := heap()-before, m.Usage().Bytes; used > counted || used < counted*2/3 {
+			t.Errorf("%d events a key: counted %d bytes, the heap has grown by %d", perKey, counted, used)
+		}
+	}
 }

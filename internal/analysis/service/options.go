@@ -18,7 +18,7 @@ import (
 func (s *Service) engineOptions() engine.Options {
 	a := s.c.Settings
 	return engine.Options{
-		Home: s.c.Home, UID: s.c.UID, GID: s.c.GID, MemorySize: a.MemorySize, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
+		Home: s.c.Home, UID: s.c.UID, GID: s.c.GID, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
 		DropFirewall: a.Options.LogFirewall, Log: s.log,
 	}
 }

@@ -1,0 +1,93 @@
+package engine
+
+import (
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rule"
+)
+
+// shares returns whether the worker reports the events of a rule to a Correlator.
+func (w *Worker) shares(c *rule.Counts) bool {
+	return w.engine.options.Share != nil && !w.forCluster && w.rules.frequencies[c.Rule.Index].overCluster
+}
+
+// share reports the event.
+func (w *Worker) share() {
+	k := &w.counter
+	k.sighting.Event = w.event
+	k.record = k.sighting.appendTo(k.record[:0])
+	k.sighting, k.isSighted = sighting{Counts: k.sighting.Counts[:0]}, false
+	w.engine.options.Share(k.record)
+}
+
+// Correlator counts the events of all nodes for the rules in ClusterGroup. Each node
+// also counts by itself, so a Correlator only adds the alerts that no single node has
+// enough events for. It is for one goroutine at a time.
+type Correlator struct{ worker *Worker }
+
+// Correlator returns a new correlator with an empty memory.
+func (e *Engine) Correlator() *Correlator {
+	w := e.Worker()
+	w.forCluster = true
+	return &Correlator{w}
+}
+
+// Update makes the correlator use the ruleset that the engine was given last.
+func (c *Correlator) Update() { c.worker.Update() }
+
+// Count takes a record that a node gave to Options.Share. Skew is how far that node's
+// clock is behind ours. If the event completes a count, the verdict has a rule. Rules
+// that our ruleset lacks are skipped.
+func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, event.Verdict, error) {
+	s, err := parseSighting(record)
+	if err != nil {
+		return nil, event.Verdict{}, err
+	}
+	w, e := c.worker, s.Event
+	e.Received = e.Received.Add(skew)
+	w.begin(e)
+	if fired := c.fire(s.Counts); fired != nil {
+		w.parent = nil // within an ignore time the node's own alert stands
+		if v := w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1)); v.Rule != nil {
+			return e, v, nil
+		}
+	}
+	if r := w.rules.byID[s.Rule]; s.HasRule && r != nil {
+		w.remember(r)
+	}
+	return e, event.Verdict{}, nil
+}
+
+// fire repeats a node's attempts with the events of all nodes. It returns the rule
+// that fires, nil if none.
+func (c *Correlator) fire(attempts []attempt) *rule.Rule {
+	w := c.worker
+	for _, a := range attempts {
+		n := w.rules.overCluster[a.Rule]
+		switch {
+		case n == nil:
+		case a.Complete: // the node has raised the alert
+			w.restart(n.rule.Counts, w.lookBack(n.rule.Counts))
+		case w.count(n.rule.Counts):
+			w.rules.scanner.Scan(w.event.Log, &w.found)
+			if fired := w.tryChildren(n); fired != nil {
+				return fired
+			}
+			if !n.rule.NoAlert {
+				return n.rule
+			}
+		}
+	}
+	return nil
+}
+
+// findOverCluster notes the first place of each rule that counts over the cluster.
+func (r *rules) findOverCluster(nodes []*node) {
+	for _, n := range nodes {
+		if f := r.frequencies[n.rule.Index]; f != nil && f.overCluster && r.overCluster[f.ID] == nil {
+			r.overCluster[f.ID] = n
+		}
+		r.findOverCluster(n.children)
+	}
+}

@@ -1,0 +1,106 @@
+package engine
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+	"sync"
+
+	"testudo/internal/analysis/memory"
+	"testudo/internal/analysis/rule"
+)
+
+// memories are the memories of an engine's frequency rules: one for each worker, and
+// one for the rules with global_frequency.
+type memories struct {
+	seed  maphash.Seed // of all hashes in them
+	limit int64        // bytes of each
+
+	globalMu sync.Mutex
+	global   *memory.Memory
+
+	allMu sync.Mutex
+	all   []*memory.Memory
+}
+
+func newMemories(limit int64) *memories {
+	m := &memories{seed: maphash.MakeSeed(), limit: limit}
+	m.global = m.add()
+	return m
+}
+
+func (m *memories) add() *memory.Memory {
+	m.allMu.Lock()
+	defer m.allMu.Unlock()
+	m.all = append(m.all, memory.New(m.limit))
+	return m.all[len(m.all)-1]
+}
+
+// MemoryUsage returns how full each memory of the frequency rules is, always in the
+// same order.
+func (e *Engine) MemoryUsage() []memory.Usage {
+	e.memories.allMu.Lock()
+	defer e.memories.allMu.Unlock()
+	usage := make([]memory.Usage, len(e.memories.all))
+	for i, m := range e.memories.all {
+		usage[i] = m.Usage()
+	}
+	return usage
+}
+
+// ClusterGroup is the group by which a frequency rule asks to count the events of all
+// nodes. An element of its own would make 4.7.5 nodes refuse the file.
+const ClusterGroup = "cluster_frequency"
+
+// frequency says how a rule counts.
+type frequency struct {
+	memory.Rule
+	overCluster bool // the rule is in ClusterGroup
+}
+
+// frequencies are indexed by rule.Rule.Index; nil for rules that don't count.
+type frequencies []*frequency
+
+func (m *memories) frequencies(t *rule.Tree) frequencies {
+	all := make(frequencies, len(t.Rules))
+	for i, r := range t.Rules {
+		if c := r.Counts; c != nil {
+			groups := strings.Fields(strings.ReplaceAll(r.Groups, ",", " "))
+			all[i] = &frequency{
+				Rule:        memory.Rule{Identity: m.identify(t, c), ID: r.ID, Level: r.Level, Needed: c.Earlier + 1, Timeframe: c.Timeframe},
+				overCluster: slices.Contains(groups, ClusterGroup),
+			}
+		}
+	}
+	return all
+}
+
+// update tells a memory the timeframes of a new ruleset.
+func (all frequencies) update(m *memory.Memory) {
+	for _, f := range all {
+		if f != nil {
+			m.Update(&f.Rule)
+		}
+	}
+}
+
+// identify returns a hash of a rule's id, the events it counts and the fields it
+// compares. Remembered events count after a change of the ruleset only if these are
+// the same; frequency and timeframe may change.
+func (m *memories) identify(t *rule.Tree, counts *rule.Counts) uint64 {
+	hash := memory.Mix(maphash.String(m.seed, counts.Of), uint64(counts.Rule.ID))
+	for _, subjects := range [][]rule.Subject{counts.Same, counts.Different} {
+		hash = memory.Mix(hash, uint64(len(subjects)))
+		for _, s := range subjects {
+			if s >= rule.FirstDynamic {
+				hash = memory.Mix(hash, maphash.String(m.seed, t.Subjects[s-rule.FirstDynamic]))
+				continue
+			}
+			hash = memory.Mix(hash, uint64(s))
+		}
+	}
+	if counts.DifferentDynamic {
+		hash = memory.Mix(hash, 1)
+	}
+	return hash
+}

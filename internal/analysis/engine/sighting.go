@@ -1,0 +1,140 @@
+package engine
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"testudo/internal/analysis/event"
+)
+
+// sighting is a node's report of an event that rules count over the cluster. It
+// carries the decoded event and the node's findings, since the master lacks the state
+// that led to them: accumulated fields, first-seen keys, counts of other rules.
+type sighting struct {
+	Event   *event.Event
+	Counts  []attempt // in the order in which the node tried the rules
+	Rule    int       // the rule that fired, if a rule counts its events over the cluster
+	HasRule bool
+}
+
+// attempt is a rule whose conditions held, so that only its count could fail.
+type attempt struct {
+	Rule     int
+	Complete bool // the node has enough events by itself
+}
+
+// errSighting is returned for a record that isn't a sighting.
+var errSighting = errors.New("malformed sighting")
+
+// appendTo appends the record of a sighting (docs/extensions.md).
+func (s *sighting) appendTo(record []byte) []byte {
+	w, e := recordWriter(record), s.Event
+	w.flag(s.HasRule)
+	w.number(s.Rule)
+	w.number(len(s.Counts))
+	for _, a := range s.Counts {
+		w.number(a.Rule)
+		w.flag(a.Complete)
+	}
+	w.number(int(e.Received.UnixMilli()))
+	w.number(int(e.Kind))
+	w.texts(e.AgentID, e.Location, e.Full, e.Log, e.Stamp, e.Hostname, e.Program)
+	w.flag(e.HasProgram)
+	if d := e.Decoder; w.flag(d != nil) {
+		w.texts(d.Name, d.Parent, d.Type)
+	}
+	for field := range event.FieldCount {
+		if value, ok := e.Static.Get(field); w.flag(ok) {
+			w.texts(value)
+		}
+	}
+	w.number(len(e.Dynamic))
+	for _, f := range e.Dynamic {
+		w.texts(f.Name, f.Value)
+	}
+	return w
+}
+
+// parseSighting reads a record. It ignores bytes at the end, which later versions may
+// add.
+func parseSighting(record []byte) (sighting, error) {
+	r, e := recordReader{rest: record}, new(event.Event)
+	s := sighting{Event: e, HasRule: r.flag(), Rule: r.number()}
+	for range r.length() {
+		s.Counts = append(s.Counts, attempt{Rule: r.number(), Complete: r.flag()})
+	}
+	e.Received, e.Kind = time.UnixMilli(int64(r.number())), byte(r.number())
+	for _, text := range []*string{&e.AgentID, &e.Location, &e.Full, &e.Log, &e.Stamp, &e.Hostname, &e.Program} {
+		*text = r.text()
+	}
+	e.HasProgram = r.flag()
+	if r.flag() {
+		e.Decoder = &event.Decoder{Name: r.text(), Parent: r.text(), Type: r.text()}
+	}
+	for field := range event.FieldCount {
+		if r.flag() {
+			e.Static.Set(field, r.text())
+		}
+	}
+	for range r.length() {
+		e.Dynamic = append(e.Dynamic, event.Named{Name: r.text(), Value: r.text()})
+	}
+	return s, r.err
+}
+
+type recordWriter []byte
+
+func (w *recordWriter) number(n int) { *w = binary.AppendVarint(*w, int64(n)) }
+
+// flag writes a flag and returns it.
+func (w *recordWriter) flag(set bool) bool {
+	if set {
+		w.number(1)
+	} else {
+		w.number(0)
+	}
+	return set
+}
+
+func (w *recordWriter) texts(texts ...string) {
+	for _, text := range texts {
+		w.number(len(text))
+		*w = append(*w, text...)
+	}
+}
+
+// recordReader returns zero values after an error.
+type recordReader struct {
+	rest []byte
+	err  error
+}
+
+func (r *recordReader) number() int {
+	n, size := binary.Varint(r.rest)
+	if size <= 0 {
+		r.rest, r.err = nil, errSighting
+		return 0
+	}
+	r.rest = r.rest[size:]
+	return int(n)
+}
+
+func (r *recordReader) flag() bool { return r.number() != 0 }
+
+// length reads a number of bytes or items, which the rest must have room for.
+func (r *recordReader) length() int {
+	n := r.number()
+	if n < 0 || n > len(r.rest) {
+		r.rest, r.err = nil, errSighting
+		return 0
+	}
+	return n
+}
+
+func (r *recordReader) text() string {
+	n := r.length()
+	text := string(r.rest[:n])
+	r.rest = r.rest[n:]
+	return text
+}

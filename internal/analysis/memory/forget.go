@@ -1,0 +1,84 @@
+package memory
+
+import "slices"
+
+// lateness is how many seconds events are kept beyond their timeframe. A processor or
+// node that is behind the others by this much still finds them.
+const lateness = 10
+
+// maxAhead is how many seconds an event may lie in the future. Later ones are from
+// before the clock was set back, and would never expire.
+const maxAhead = 3600
+
+func (w *window) hasExpired(time, now int64) bool {
+	return now-time > w.timeframe+lateness || time-now > w.timeframe+maxAhead
+}
+
+// sweep drops the chains whose events have all expired.
+func (m *Memory) sweep(now int64) {
+	m.swept = now
+	for identity, w := range m.windows {
+		isLive := func(e entry) bool { return !w.hasExpired(e.Time, now) }
+		for c := w.oldest(); c != nil && !slices.ContainsFunc(c.entries, isLive); c = w.oldest() {
+			m.drop(w, c)
+		}
+		if len(w.chains) == 0 {
+			delete(m.windows, identity)
+		}
+	}
+}
+
+// evict drops the least recently used chains of the rule that takes the most room, so
+// a flood of one rule's events doesn't blind the other rules.
+func (m *Memory) evict() {
+	var largest *window
+	for _, w := range m.windows {
+		if largest == nil || w.bytes > largest.bytes {
+			largest = w
+		}
+	}
+	m.evictedFrom.Store(int64(largest.rule))
+	for range 1 + len(largest.chains)/1000 { // so that the search above is rare
+		c := largest.oldest()
+		m.evicted.Add(uint64(len(c.entries)))
+		m.drop(largest, c)
+	}
+}
+
+func (m *Memory) drop(w *window, c *chain) {
+	for _, e := range c.entries {
+		m.release(w, e.record)
+	}
+	m.bytes -= c.size()
+	w.remove(c)
+}
+
+// release notes that a record has left a chain.
+func (m *Memory) release(w *window, r *record) {
+	w.bytes -= r.size()
+	if r.chains--; r.chains == 0 {
+		m.bytes -= r.size()
+	}
+}
+
+// prune removes the entries of a chain that no count can reach.
+func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
+	fields := len(c.valuesAt(0))
+	m.pruner.reset(fields)
+	first := len(c.entries) // of the entries that stay; they gather at the end
+	for i, e := range slices.Backward(c.entries) {
+		values := c.valuesAt(i)
+		if w.hasExpired(e.Time, now) || m.pruner.accepted(values) >= r.Needed {
+			m.release(w, e.record)
+			continue
+		}
+		if e.Time >= c.entries[max(i-1, 0)].Time { // a late event expires too early to replace others
+			m.pruner.add(values)
+		}
+		first--
+		c.entries[first] = e
+		copy(c.valuesAt(first), values)
+	}
+	c.entries = slices.Delete(c.entries, 0, first)
+	c.values = slices.Delete(c.values, 0, first*fields)
+}
