@@ -38,6 +38,8 @@ func (s *Set) Has(name string) bool { return s.names[name] || slices.Contains(bu
 type node struct {
 	info event.Decoder
 	name string // as in the file
+	file string
+	line int
 
 	ownName bool // has use_own_name
 

@@ -27,6 +27,8 @@ func (d *draft) node() (*node, error) {
 	}
 	n := &node{
 		name:    d.name,
+		file:    d.file.name,
+		line:    d.line,
 		ownName: d.ownName,
 		offset:  d.prematch.from,
 		json:    d.json,

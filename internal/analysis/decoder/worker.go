@@ -26,6 +26,7 @@ type Worker struct {
 	paths    paths
 	json     cjson.Parser
 	current  decoding
+	recorder *recorder // nil unless Explain runs
 }
 
 // Worker returns a new worker.
@@ -56,6 +57,9 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 			}
 		}
 		e.Decoder = &top.info
+		if w.recorder != nil {
+			w.recorder.top = top
+		}
 		d := &w.current // on the stack it would escape through the plugins
 		*d = decoding{Worker: w, event: e, found: found, decoder: top, behindTop: rest, behindPrematch: rest}
 		if len(top.children) == 0 {
@@ -109,7 +113,11 @@ type decoding struct {
 func (d *decoding) descend(children []*node) {
 	for i := 0; i < len(children); i++ {
 		child := children[i]
-		if !d.enter(child) {
+		entered := d.enter(child)
+		if d.recorder != nil {
+			d.recordPrematch(child, entered)
+		}
+		if !entered {
 			for children[i].chained {
 				i++
 			}
@@ -149,6 +157,10 @@ func (d *decoding) enter(child *node) bool {
 // read extracts the fields of one decoder, if it fits. It returns false if there
 // is nothing to extract with.
 func (d *decoding) read(n *node) bool {
+	if d.recorder != nil && !n.reader.empty() {
+		d.readRecorded(n)
+		return true
+	}
 	r := &n.reader
 	switch {
 	case r.plugin != nil:
@@ -161,15 +173,16 @@ func (d *decoding) read(n *node) bool {
 	return true
 }
 
-func (d *decoding) match(r *reader) {
+// match stores the groups of a regex as fields and returns whether it fits.
+func (d *decoding) match(r *reader) bool {
 	if !r.regex.possible(d.found) {
-		return
+		return false
 	}
 	input := d.input(r.offset)
 	end, groups, ok := r.regex.Find(input, d.groups[:0])
 	d.groups = groups
 	if !ok {
-		return
+		return false
 	}
 	d.behindRegex, d.hasRegex = input[min(end+1, len(input)):], true
 	for i, group := range groups[:min(len(groups), len(r.order))] {
@@ -180,6 +193,7 @@ func (d *decoding) match(r *reader) {
 		}
 	}
 	clear(groups) // they share the memory of a whole batch of events
+	return true
 }
 
 // input returns the part of the log that an offset stands for.

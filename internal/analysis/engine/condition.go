@@ -4,18 +4,19 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// matches returns whether all conditions of a rule hold.
-func (w *Worker) matches(r *rule.Rule) bool {
+// matches returns whether a rule matches, and how many of its Conditions held
+// before one failed.
+func (w *Worker) matches(r *rule.Rule) (held int, matched bool) {
 	for i := range r.Conditions {
 		if !w.holds(r, &r.Conditions[i]) {
-			return false
+			return i, false
 		}
 	}
 	if r.Counts != nil && !w.count(r.Counts) {
 		w.earlier = w.earlier[:0] // also those of a parent that counted
-		return false
+		return len(r.Conditions), false
 	}
-	return true
+	return len(r.Conditions), true
 }
 
 // holds returns whether one condition of a rule holds.

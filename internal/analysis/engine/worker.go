@@ -37,7 +37,8 @@ type Worker struct {
 
 	candidates bitmap // children to try, for each level of the tree in work
 
-	plain bool // try all children, without the indexes
+	plain    bool      // try all children, without the indexes
+	recorder *recorder // nil outside of Explain
 }
 
 // maxAccumulated is the number of ids for which a worker knows earlier fields.
@@ -149,7 +150,11 @@ func (w *Worker) try(n *node) *rule.Rule {
 	if w.Trace != nil {
 		w.Trace(fmt.Sprintf("Trying rule: %d - %s", r.ID, r.Description))
 	}
-	if !w.matches(r) {
+	held, matched := w.matches(r)
+	if w.recorder != nil {
+		w.record(r, held, matched)
+	}
+	if !matched {
 		return nil
 	}
 	if w.Trace != nil {

@@ -105,7 +105,7 @@ func (d *draft) finished() []Condition {
 	}{{d.srcIP, Subject(event.SrcIP)}, {d.dstIP, Subject(event.DstIP)}} {
 		if len(a.texts) > 0 {
 			networks, _ := match.ParseNetworks(a.texts...) // each text has been parsed before
-			all = append(all, Condition{Test: InNetworks, Subject: a.subject, Networks: networks, Negate: a.negate})
+			all = append(all, Condition{Test: InNetworks, Subject: a.subject, Networks: networks, Negate: a.negate, Text: strings.Join(a.texts, ", ")})
 		}
 	}
 	if d.maxSize > 0 {

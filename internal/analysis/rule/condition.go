@@ -37,7 +37,7 @@ type Condition struct {
 	Literals []int
 	Decisive bool
 
-	Text     string
+	Text     string         // as in the file: a decoder, value, list, function, addresses or times
 	Pattern  *match.Pattern // for InList: what the value must fit, nil if nothing does
 	Networks *match.Networks
 	Check    func(e *event.Event) bool

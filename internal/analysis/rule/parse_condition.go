@@ -28,19 +28,19 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 		if !ok {
 			return false, f.refuse(invalidElement(e))
 		}
-		d.replace(Condition{Test: AtTime, Hours: hours})
+		d.replace(Condition{Test: AtTime, Hours: hours, Text: e.Text})
 	case "weekday":
 		days, ok := parseDays(e.Text)
 		if !ok {
 			return false, f.refuse(fmt.Sprintf("(1241): Invalid day format: '%s'.", e.Text), invalidElement(e))
 		}
-		d.replace(Condition{Test: OnWeekday, Days: days})
+		d.replace(Condition{Test: OnWeekday, Days: days, Text: e.Text})
 	case "compiled_rule":
 		check, ok := compiledRules[e.Text]
 		if !ok {
 			return false, f.refuse(fmt.Sprintf("Compiled rule not found: '%s'", e.Text), invalidElement(e))
 		}
-		d.replace(Condition{Test: Compiled, Check: check})
+		d.replace(Condition{Test: Compiled, Check: check, Text: e.Text})
 	case "list":
 		return f.list(d, e)
 	case "check_diff":
@@ -113,7 +113,7 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 	if len(e.Attrs) == 0 {
 		return false, f.refuse("List must have a correctly formatted field attribute", invalidElement(e))
 	}
-	c := Condition{Test: InList, Subject: -1}
+	c := Condition{Test: InList, Subject: -1, Text: e.Text}
 	for _, a := range e.Attrs {
 		switch strings.ToLower(a.Name) {
 		case "lookup":
