@@ -1,0 +1,69 @@
+// Package sightings carries events from workers to the master, for rules that count
+// over the whole cluster (docs/correlation.md). A sighting is an opaque record here.
+//
+// A worker sends one batch at a time and repeats it until the master confirms it. The
+// master recognises a repeated batch by its id, so no event counts twice.
+package sightings
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+)
+
+const (
+	// feature is offered by a master that counts events over the cluster.
+	feature = "sightings"
+	// command carries a batch to the master.
+	command = "t_sightings"
+
+	// maxBatchBytes bounds the records of a batch, and so a single record.
+	maxBatchBytes = 1 << 20
+	// maxBatchRecords bounds their number.
+	maxBatchRecords = 4096
+	// headerBytes is the size of a batch's id and time.
+	headerBytes = 16
+	// lengthBytes is the size of the length before each record.
+	lengthBytes = 4
+)
+
+var errBatch = errors.New("malformed batch of sightings")
+
+// batch is the payload of the command. Numbers are big endian:
+//
+//	8 bytes  id: random, the same when the batch is repeated
+//	8 bytes  the worker's clock, in milliseconds since 1970
+//	then for each record its length in 4 bytes, and the record
+type batch struct {
+	id      uint64
+	sent    time.Time
+	records [][]byte
+}
+
+func (b *batch) payload() []byte {
+	payload := binary.BigEndian.AppendUint64(nil, b.id)
+	payload = binary.BigEndian.AppendUint64(payload, uint64(b.sent.UnixMilli()))
+	for _, record := range b.records {
+		payload = append(binary.BigEndian.AppendUint32(payload, uint32(len(record))), record...)
+	}
+	return payload
+}
+
+// parseBatch returns a batch whose records share the memory of payload.
+func parseBatch(payload []byte) (batch, error) {
+	if len(payload) < headerBytes || len(payload) > headerBytes+maxBatchBytes+lengthBytes*maxBatchRecords {
+		return batch{}, errBatch
+	}
+	b := batch{id: binary.BigEndian.Uint64(payload), sent: time.UnixMilli(int64(binary.BigEndian.Uint64(payload[8:])))}
+	for rest := payload[headerBytes:]; len(rest) > 0; {
+		if len(rest) < lengthBytes || len(b.records) == maxBatchRecords {
+			return batch{}, errBatch
+		}
+		end := lengthBytes + int64(binary.BigEndian.Uint32(rest))
+		if end > int64(len(rest)) {
+			return batch{}, errBatch
+		}
+		b.records, rest = append(b.records, rest[lengthBytes:end]), rest[end:]
+	}
+	return b, nil
+}

@@ -1,0 +1,75 @@
+package sightings
+
+import (
+	"bytes"
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/session"
+)
+
+// Counter counts the records of a node whose clock is behind ours by skew. If it
+// returns an error, it has counted none of them.
+type Counter func(records [][]byte, skew time.Duration) error
+
+// maxWorkers bounds the names for which the master knows the last batch.
+const maxWorkers = 4096
+
+// Master is the master's end.
+type Master struct {
+	count Counter
+
+	mu        sync.Mutex
+	lastBatch map[string]uint64 // by the worker's name
+}
+
+// NewMaster returns the master's end.
+func NewMaster(count Counter) *Master {
+	return &Master{count: count, lastBatch: make(map[string]uint64)}
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
+	var busy atomic.Bool
+	mux.Offer(feature)
+	mux.HandleLate(command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
+		b, err := parseBatch(bytes.Clone(payload))
+		if err == nil && !busy.CompareAndSwap(false, true) {
+			err = session.PlainError("the previous batch is still being counted")
+		}
+		if err != nil {
+			respond(session.Reply{}, err)
+			return
+		}
+		skew := time.Since(b.sent)
+		started := s.Go(func(context.Context) { // counting may wait for the alerts' disk
+			err := m.take(s.Worker().Name, &b, skew)
+			busy.Store(false)
+			respond(session.OK("Thanks"), err)
+		})
+		if !started {
+			respond(session.Reply{}, session.ErrClosed)
+		}
+	})
+	return nil
+}
+
+// take counts a batch, unless it is the worker's last one again.
+func (m *Master) take(worker string, b *batch, skew time.Duration) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	last, known := m.lastBatch[worker]
+	if known && last == b.id {
+		return nil
+	}
+	if err := m.count(b.records, skew); err != nil {
+		return err
+	}
+	if !known && len(m.lastBatch) == maxWorkers {
+		clear(m.lastBatch)
+	}
+	m.lastBatch[worker] = b.id
+	return nil
+}

@@ -1,0 +1,161 @@
+package sightings
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/platform/health"
+	"testudo/internal/testkit/pairtest"
+)
+
+// pair is both ends, with the records that the master has counted.
+type pair struct {
+	t      *testing.T
+	master *Master
+	worker *Worker
+	board  *health.Board
+
+	mu      sync.Mutex
+	counted []string
+	skew    time.Duration
+}
+
+// newPair returns ends that aren't connected. The master calls before, if set, before
+// it counts a batch.
+func newPair(t *testing.T, before func() error) *pair {
+	p := &pair{t: t, board: health.New()}
+	p.worker = NewWorker(p.board, slog.New(slog.DiscardHandler))
+	p.master = NewMaster(func(records [][]byte, skew time.Duration) error {
+		if before != nil {
+			if err := before(); err != nil {
+				return err
+			}
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		for _, record := range records {
+			p.counted, p.skew = append(p.counted, string(bytes.TrimSpace(record))), skew
+		}
+		return nil
+	})
+	return p
+}
+
+func (p *pair) connect() (worker *pairtest.End, stop func()) {
+	_, worker, stop = pairtest.Connect(p.t, "w1", false, pairtest.Of(p.master.Offer), pairtest.Of(p.worker.Offer))
+	return worker, stop
+}
+
+// expect checks the counted records and a part of the worker's condition, "" for none.
+func (p *pair) expect(counted, condition string) {
+	p.t.Helper()
+	pairtest.Quiet(2 * retryTime)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if got := strings.Join(p.counted, " "); got != counted {
+		p.t.Errorf("counted %q, want %q", got, counted)
+	}
+	if all := p.board.All(); (len(all) == 0) != (condition == "") || !strings.Contains(fmt.Sprint(all), condition) {
+		p.t.Errorf("conditions %v, want %q", all, condition)
+	}
+}
+
+func TestExchange_LostReplyCountsOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		proceed := make(chan error)
+		p := newPair(t, func() error { return <-proceed })
+		end, stop := p.connect()
+		p.worker.Send([]byte("a"))
+		p.expect("", "")
+		if _, err := end.Request(t.Context(), command, (&batch{id: 1}).payload()); err == nil {
+			t.Error("the master takes two batches of a worker at once")
+		}
+		end.Close(errors.New("cut"))
+		close(proceed)
+		stop()
+		p.worker.Send([]byte("b"))
+		p.connect()
+		p.expect("a b", "")
+	})
+}
+
+func TestExchange_RefusedBatchIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ready := time.Now().Add(3 * retryTime)
+		p := newPair(t, func() error {
+			if time.Now().Before(ready) {
+				return errors.New("no ruleset yet")
+			}
+			return nil
+		})
+		p.connect()
+		p.worker.Send([]byte("a"))
+		p.expect("", "no ruleset yet")
+		p.expect("a", "")
+	})
+}
+
+func TestExchange_MasterWithoutTheFeature(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, nil)
+		_, _, stop := pairtest.Connect(t, "w1", true, pairtest.Of(), pairtest.Of(p.worker.Offer))
+		p.worker.Send([]byte("a"))
+		p.expect("", "doesn't offer it")
+		stop()
+		p.connect()
+		p.expect("a", "")
+	})
+}
+
+func TestExchange_FullQueueDropsTheOldest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, nil)
+		for i := range 20 {
+			p.worker.Send(fmt.Appendf(bytes.Repeat([]byte(" "), maxBatchBytes-2), "%2d", i))
+		}
+		p.worker.Send(make([]byte, maxBatchBytes+1))
+		p.expect("", "queue for it is full")
+		p.connect()
+		p.expect("4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19", "")
+		if sent, dropped := p.worker.Counts(); sent != 16 || dropped != 5 {
+			t.Errorf("%d sent, %d dropped", sent, dropped)
+		}
+	})
+}
+
+func TestMaster_MeasuresSkew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, nil)
+		end, _ := p.connect()
+		b := batch{sent: time.Now().Add(-time.Hour), records: [][]byte{[]byte("a")}}
+		if _, err := end.Request(t.Context(), command, b.payload()); err != nil || p.skew.Round(time.Second) != time.Hour {
+			t.Errorf("skew %v, %v", p.skew, err)
+		}
+	})
+}
+
+func TestMaster_BoundsNames(t *testing.T) {
+	m := newPair(t, nil).master
+	for i := range maxWorkers + 1 {
+		if err := m.take(fmt.Sprint(i), &batch{}, 0); err != nil || len(m.lastBatch) > maxWorkers {
+			t.Fatalf("%d names, %v", len(m.lastBatch), err)
+		}
+	}
+}
+
+func FuzzParseBatch(f *testing.F) {
+	f.Add((&batch{id: 7, records: [][]byte{[]byte("a"), nil}}).payload())
+	f.Add((&batch{records: make([][]byte, maxBatchRecords+1)}).payload())
+	f.Fuzz(func(t *testing.T, payload []byte) {
+		if b, err := parseBatch(payload); err == nil && (len(b.records) > maxBatchRecords || !bytes.Equal(b.payload(), payload)) {
+			t.Errorf("%d records from %q", len(b.records), payload)
+		}
+	})
+}

@@ -1,0 +1,166 @@
+package sightings
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/session"
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	// maxQueueBytes bounds the records that wait for the master.
+	maxQueueBytes = 16 << 20
+	// retryTime is the pause after a batch that the master didn't take.
+	retryTime = time.Second
+	// gatherTime is how long records gather before an idle worker sends them.
+	gatherTime = 10 * time.Millisecond
+
+	// notCounted is the condition of a worker whose events the master doesn't count.
+	notCounted = "cluster-correlation-incomplete"
+)
+
+// Worker is the worker's end.
+type Worker struct {
+	board    *health.Board
+	log      *slog.Logger
+	failures logging.Recurring
+	arrived  chan struct{} // capacity 1
+
+	unconfirmed batch // belongs to the current session; sessions don't overlap
+
+	mu       sync.Mutex
+	queue    [][]byte
+	bytes    int
+	reported bool // the condition is raised
+
+	sent, dropped atomic.Uint64
+}
+
+// NewWorker returns the worker's end.
+func NewWorker(board *health.Board, log *slog.Logger) *Worker {
+	return &Worker{board: board, log: log, arrived: make(chan struct{}, 1)}
+}
+
+// Send queues a copy of a record. It never waits, since a node has to analyse events
+// without its master too: a full queue drops its oldest records.
+func (w *Worker) Send(record []byte) {
+	if len(record) > maxBatchBytes {
+		w.dropped.Add(1)
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.queue, w.bytes = append(w.queue, bytes.Clone(record)), w.bytes+len(record)
+	for w.bytes > maxQueueBytes {
+		w.pop()
+		w.dropped.Add(1)
+		if !w.reported {
+			w.report("the master is away or too slow, and the queue for it is full",
+				"Bring the master back, or let fewer events count over the cluster.")
+		}
+	}
+	select {
+	case w.arrived <- struct{}{}:
+	default:
+	}
+}
+
+// Counts returns how many records the master has confirmed, and how many were dropped.
+func (w *Worker) Counts() (sent, dropped uint64) { return w.sent.Load(), w.dropped.Load() }
+
+// Offer implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
+	return func(ctx context.Context) {
+		if !s.PeerHas(feature) {
+			w.fail("the master doesn't offer it", "Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
+			return
+		}
+		for w.fill(ctx) {
+			if err := w.deliver(ctx, s); err != nil && ctx.Err() == nil {
+				w.fail(logging.Quote(err.Error()), "See 'testudo ctl why' on the master. This node tries again by itself.")
+				pause(ctx, retryTime)
+			}
+		}
+	}
+}
+
+// fill waits until there is a batch to send. It returns false when ctx has ended.
+func (w *Worker) fill(ctx context.Context) bool {
+	for ctx.Err() == nil {
+		if len(w.unconfirmed.records) == 0 {
+			w.unconfirmed = w.next()
+		}
+		if len(w.unconfirmed.records) > 0 {
+			return true
+		}
+		select {
+		case <-w.arrived:
+			pause(ctx, gatherTime)
+		case <-ctx.Done():
+		}
+	}
+	return false
+}
+
+// next takes a batch from the queue. It clears the condition once the queue is empty.
+func (w *Worker) next() batch {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	b, room := batch{id: rand.Uint64()}, maxBatchBytes
+	for len(w.queue) > 0 && len(w.queue[0]) <= room && len(b.records) < maxBatchRecords {
+		room -= len(w.queue[0])
+		b.records = append(b.records, w.pop())
+	}
+	if len(w.queue) == 0 && w.reported {
+		w.reported = false
+		w.board.Clear(notCounted)
+		w.failures.Recovered(w.log, "The events of this node count over the cluster again.")
+	}
+	return b
+}
+
+func (w *Worker) deliver(ctx context.Context, s *session.Session) error {
+	w.unconfirmed.sent = time.Now()
+	if _, err := s.Request(ctx, command, w.unconfirmed.payload()); err != nil {
+		return err
+	}
+	w.sent.Add(uint64(len(w.unconfirmed.records)))
+	w.unconfirmed = batch{}
+	return nil
+}
+
+// pop removes the oldest record. The caller holds w.mu.
+func (w *Worker) pop() []byte {
+	record := w.queue[0]
+	w.queue[0] = nil
+	w.queue, w.bytes = w.queue[1:], w.bytes-len(record)
+	return record
+}
+
+func (w *Worker) fail(reason, remedy string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.report(reason, remedy)
+}
+
+// report raises the condition. The caller holds w.mu.
+func (w *Worker) report(reason, remedy string) {
+	text := "Events of this node don't count over the cluster, only here: " + reason + "."
+	w.reported = true
+	w.board.Raise(notCounted, health.Warning, text, remedy)
+	w.failures.Fail(w.log, slog.LevelWarn, text+" "+remedy)
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
