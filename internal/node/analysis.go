@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"testudo/internal/agents/eventsocket"
@@ -14,6 +15,7 @@ import (
 	"testudo/internal/analysis/label"
 	"testudo/internal/analysis/mitre"
 	"testudo/internal/analysis/service"
+	"testudo/internal/cluster/sightings"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
@@ -30,6 +32,9 @@ type analysis struct {
 	service *service.Service    // nil when external
 	socket  *eventsocket.Socket // nil when embedded
 	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
+
+	sightings *sightings.Worker // nil unless this is a worker whose events count over the cluster
+	checked   []manifest.Entry  // of a master: the synchronised files of the ruleset at the last check
 }
 
 // events takes messages for the analysis, "Q:LOCATION:TEXT".
@@ -56,7 +61,12 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log,
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
-		Reload: n.reloadAnalysis,
+		Reload: n.reloadAnalysis, MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
+	}
+	if n.analysis.sightings != nil {
+		c.Share = n.analysis.sightings.Send
+	} else {
+		c.CountsCluster = n.countsOverCluster()
 	}
 	if n.cfg.Cluster.Hidden != "yes" {
 		c.Cluster = &alert.Cluster{Name: n.cfg.Cluster.Name, Node: n.cfg.Cluster.NodeName}
@@ -74,11 +84,27 @@ func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 	return &cfg.Analysis, config.Error(problems)
 }
 
-// ruleFiles are ossec.conf and the places in which rules, decoders and lists usually
-// are. Changes elsewhere are found by looking.
+// ruleDirs are the directories in which rules, decoders and lists usually are.
+var ruleDirs = []string{"etc/decoders/", "etc/lists/", "etc/rules/", "ruleset/decoders/", "ruleset/rules/"}
+
+// checkRuleset has a master report a broken ruleset before its files go to the workers.
+func (a *analysis) checkRuleset(ctx context.Context, files *manifest.Manifest) {
+	var entries []manifest.Entry
+	for _, e := range files.Entries() {
+		if slices.Contains(ruleDirs, e.ItemKey) {
+			entries = append(entries, e)
+		}
+	}
+	if a.service != nil && !slices.Equal(entries, a.checked) {
+		a.checked = entries
+		a.service.CheckRuleset(ctx)
+	}
+}
+
+// ruleFiles are ossec.conf and ruleDirs. Changes elsewhere are found by looking.
 func ruleFiles() manifest.Items {
 	items := manifest.Items{List: []manifest.Item{{Key: "etc/", Files: []string{filepath.Base(config.ConfPath)}}}}
-	for _, dir := range []string{"etc/decoders/", "etc/lists/", "etc/rules/", "ruleset/decoders/", "ruleset/rules/"} {
+	for _, dir := range ruleDirs {
 		items.List = append(items.List, manifest.Item{Key: dir, Files: []string{manifest.AllFiles}, Recursive: dir == "etc/lists/"})
 	}
 	return items

@@ -4,6 +4,7 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/syslogport"
 	"testudo/internal/agents/traffic"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
 )
 
@@ -63,11 +64,20 @@ func (l *line) syslogFigures() metrics.SyslogPorts {
 
 func (a *analysis) figures() metrics.Analysis {
 	s := a.service.Statistics()
-	f := &s.Files
-	return metrics.Analysis{
+	f, rules := &s.Files, a.service.Ruleset()
+	figures := metrics.Analysis{
 		Received: s.Received, Bytes: s.Bytes, Malformed: s.Malformed, Analysed: s.Analysed, Undecoded: s.Undecoded,
 		Written: map[string]uint64{"alerts": f.Alerts, "archives": f.Archives, "firewall": f.Firewall},
 		Lost:    map[string]uint64{"alerts": f.DroppedAlerts, "archives": f.DroppedArchives, "firewall": f.DroppedFirewall},
-		Waiting: s.Waiting, Behind: s.Behind, Limited: s.Limited, Rules: s.Rules, Broken: a.service.Ruleset().Broken,
+		Waiting: s.Waiting, Behind: s.Behind, Limited: s.Limited, Rules: s.Rules, Warnings: rules.Warnings,
+		MemoryBytes: s.MemoryBytes, MemoryUsed: s.MemoryUsed, Evicted: s.Evicted,
 	}
+	if p := rules.Fault; p != nil {
+		figures.Fault = &metrics.RulesetFault{File: logging.Quote(p.File), Line: p.Line, Reason: logging.Quote(p.Text)}
+	}
+	if a.sightings != nil {
+		sent, dropped := a.sightings.Counts()
+		figures.Sightings = map[string]uint64{"sent": sent, "dropped": dropped}
+	}
+	return figures
 }

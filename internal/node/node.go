@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"testudo/internal/agents/groups"
@@ -211,7 +212,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		},
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: n.log, Metrics: n.metrics,
-	}, append(exchanges, more...)...)
+	}, slices.Concat(exchanges, more, n.masterOfSightings())...)
 	listener, err := member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port)))
 	if err != nil {
 		return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)
@@ -243,7 +244,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		Session:   n.sessionConfig(key, int64(set.Limits.BundleBytes)),
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: n.log, Metrics: n.metrics,
-	}, append(exchanges, more...)...)
+	}, slices.Concat(exchanges, more, n.workerOfSightings())...)
 	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: groups come as files
 	n.status = func() any { return statusOfWorker(n, worker, files) }
 	n.group.Add("integrity", files.Run)

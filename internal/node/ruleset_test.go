@@ -85,8 +85,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 			}
 		}
 	}
-	run(t, m)
-	worker := run(t, w)
+	master, worker := run(t, m), run(t, w)
 	// alerts sends an event and returns the alerts so far.
 	alerts := func() string {
 		if err := worker.events().Submit(t.Context(), []byte("1:[001] (web-01) any->/x:Dec 18 21:00:00 h app: hello")); err != nil {
@@ -102,6 +101,13 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Saved once"))
 	eventually(t, "the rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Saved once") })
 	write(m, "etc/rules/local_rules.xml", "<group name='local,'>\n<rule id='x'")
+	eventually(t, "the broken rule arrives", func() bool {
+		text, _ := os.ReadFile(filepath.Join(w.Home, "etc/rules/local_rules.xml"))
+		return strings.Contains(string(text), "id='x'")
+	})
+	if !strings.Contains(fmt.Sprint(figures(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) {
+		t.Error("the file has travelled before the master reported it")
+	}
 	eventually(t, "the worker names the broken rule", func() bool {
 		return figures(worker)["ruleset_broken"] == "1" && slices.ContainsFunc(worker.board.All(), func(c health.Condition) bool {
 			return c.Name == "ruleset-broken" && strings.Contains(c.Detail, "etc/rules/local_rules.xml:2")

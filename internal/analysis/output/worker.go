@@ -76,6 +76,21 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	}
 }
 
+// WriteAlert writes and flushes one more alert about an event that a node has counted
+// and archived already.
+func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
+	if !w.out.renderer.IsAlert(v.Rule) {
+		return
+	}
+	var labels *alert.Labels
+	if w.out.o.Labels != nil {
+		labels = w.out.o.Labels.Labels(e.AgentID, e.Received)
+	}
+	w.first, w.seen = e.Received, e.Received
+	w.alert(e, v, labels, 0)
+	w.Flush()
+}
+
 // alert writes an alert. Its object goes to the archive as well, if that is
 // among also and would have the same; it returns the files that got it.
 func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also journal.Files) journal.Files {

@@ -2,15 +2,12 @@ package service
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/ruleset"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 )
 
@@ -18,35 +15,36 @@ const (
 	// settleTime is how long the files of the ruleset must stay as they are before
 	// they are loaded.
 	settleTime = 200 * time.Millisecond
-	// lookTime is the time between two looks at the files. It is the longest that a
-	// change waits of which Config.Watch tells nothing.
+	// maxSettling bounds that wait, so that a list which a script keeps rewriting
+	// doesn't hold up all changes.
+	maxSettling = time.Second
+	// lookTime is the time between two looks at the files. It bounds the delay of a
+	// change that Config.Watch misses.
 	lookTime = 5 * time.Second
 )
-
-// brokenRuleset is the condition of a node whose ruleset can't be loaded.
-const brokenRuleset = "ruleset-broken"
 
 // loader loads the ruleset, and again whenever its files have changed.
 type loader struct {
 	c       *Config
 	log     *slog.Logger
-	changed chan struct{} // told by Config.Watch
+	quiet   time.Duration      // settleTime
+	changed chan struct{}      // told by Config.Watch
+	checks  chan chan struct{} // requests of CheckRuleset; each is closed when done
 
 	settings ruleset.Settings
 	read     ruleset.FileStamp // ossec.conf when settings were read
 
-	seen   files           // at the last look
-	tried  *files          // of the last ruleset, whether broken or not; nil before the first
-	broken string          // why the files can't be loaded, as logged; "" if they can
-	warned map[string]bool // warnings about the ruleset in use
-	state  atomic.Pointer[RulesetState]
-}
+	seen          files      // at the last look
+	seenAt        time.Time  // when a look first saw this state
+	changingSince time.Time  // of the first change since the last load; zero if none
+	compiled      *candidate // waits for the files to settle; nil if none
+	tried         *files     // of the last ruleset, whether broken or not; nil before the first
 
-// RulesetState tells which ruleset is in use.
-type RulesetState struct {
-	Rules  int       // places in the tree of rules; 0 before the first ruleset
-	Loaded time.Time // when it was loaded
-	Broken bool      // the files have changed since, and the new ruleset can't be used
+	broken       string          // why the files can't be loaded, as logged; "" if they can
+	warned       map[string]bool // warnings about the ruleset in use
+	unsaved      *ruleset.Source // of the ruleset in use, until it is on the disk
+	saveFailures logging.Recurring
+	state        atomic.Pointer[RulesetState]
 }
 
 // files is the state of everything that a ruleset is made of.
@@ -57,8 +55,20 @@ type files struct {
 
 func (f files) equal(other files) bool { return f.conf.Equal(other.conf) && f.rules.Equal(other.rules) }
 
+// candidate is the result of compiling one state of the files.
+type candidate struct {
+	files    files
+	source   *ruleset.Source
+	rules    *ruleset.Ruleset
+	problems []*ruleset.Problem
+	err      error
+}
+
 func newLoader(c *Config, log *slog.Logger) *loader {
-	l := &loader{c: c, log: log.With(logging.Task("Ruleset")), changed: make(chan struct{}, 1), settings: RulesetSettings(c.Settings)}
+	l := &loader{
+		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
+		changed: make(chan struct{}, 1), checks: make(chan chan struct{}),
+	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
 	l.read = l.seen.conf
@@ -82,21 +92,22 @@ func (l *loader) watch(ctx context.Context) {
 // next waits for a ruleset that differs from the last one. It returns nil when ctx
 // ends.
 func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
-	timer := time.NewTimer(lookTime)
-	defer timer.Stop()
 	for {
+		l.save()
 		rules, changing := l.look()
 		if rules != nil {
 			return rules
 		}
+		wait := lookTime
 		if changing {
-			timer.Reset(settleTime)
-		} else {
-			timer.Reset(lookTime)
+			wait = max(l.quiet-time.Since(l.seenAt), l.quiet/4)
 		}
 		select {
 		case <-l.changed:
-		case <-timer.C:
+		case <-time.After(wait):
+		case done := <-l.checks:
+			l.check()
+			close(done)
 		case <-ctx.Done():
 			return nil
 		}
@@ -107,10 +118,10 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 // returns true instead.
 func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	now := l.stamp()
-	settled := now.equal(l.seen)
-	l.seen = now
+	settled := l.observe(now)
 	switch {
 	case l.tried != nil && now.equal(*l.tried):
+		l.changingSince = time.Time{}
 		return nil, false
 	// The order matters: a replacement that begins behind this line changes the stamp.
 	case !settled, l.c.Replacing != nil && l.c.Replacing():
@@ -118,78 +129,66 @@ func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	case !now.conf.Equal(l.read):
 		a, err := l.c.Reload()
 		if err != nil {
-			l.tried = nil // the reason may be in another file of the configuration
-			l.refuse(err)
-			return nil, false
+			l.tried, l.changingSince = nil, time.Time{} // the reason may be in another file of the configuration
+			return l.fallBack([]*ruleset.Problem{{Text: err.Error()}}), false
 		}
 		l.settings, l.read = RulesetSettings(a), now.conf
 		return nil, true // perhaps these are other files
 	}
-	rules, problems, err := ruleset.Load(l.c.Home, l.settings)
+	c := l.compile(now)
+	if c == nil {
+		return nil, true
+	}
+	l.tried, l.compiled, l.changingSince = &now, nil, time.Time{}
+	if faults := l.faults(c); faults != nil {
+		return l.fallBack(faults), false
+	}
+	l.accept(c)
+	return c.rules, false
+}
+
+// observe notes the state of the files and returns whether to stop waiting for more
+// changes.
+func (l *loader) observe(now files) (settled bool) {
+	if now.equal(l.seen) {
+		return time.Since(l.seenAt) >= l.quiet
+	}
+	l.seen, l.seenAt = now, time.Now()
+	if l.changingSince.IsZero() {
+		l.changingSince = l.seenAt
+	}
+	return l.seenAt.Sub(l.changingSince) >= maxSettling
+}
+
+// compile returns the ruleset of a state of the files. It returns nil if they changed
+// while it read them.
+func (l *loader) compile(now files) *candidate {
+	if l.compiled != nil && l.compiled.files.equal(now) {
+		return l.compiled
+	}
+	c := &candidate{files: now}
+	c.source, c.err = ruleset.Read(l.c.Home, l.settings)
 	if !l.stamp().equal(now) {
-		return nil, true // perhaps read half old, half new
+		return nil
 	}
-	l.tried = &now
-	if err := l.fault(problems, err); err != nil {
-		l.refuse(err)
-		return nil, false
+	if c.err == nil {
+		c.rules, c.problems, c.err = c.source.Compile()
 	}
-	l.accept(rules, problems)
-	return rules, false
+	l.compiled = c
+	return c
 }
 
-// fault returns why a ruleset can't be used, nil if it can. At the start, files that
-// can't be read are left out, as in the original. Later that would take rules away
-// because somebody saved a file as another user.
-func (l *loader) fault(problems []*ruleset.Problem, err error) error {
-	var reasons []string
-	for _, p := range problems {
-		lost := p.Unread && !l.warned[p.Error()] && (err != nil || l.state.Load().Rules > 0)
-		if lost || !p.Warning {
-			reasons = append(reasons, p.Error())
+// check reports a broken ruleset without waiting for the files to settle.
+func (l *loader) check() {
+	now := l.stamp()
+	l.observe(now)
+	if l.tried != nil && now.equal(*l.tried) {
+		return
+	}
+	if c := l.compile(now); c != nil {
+		if faults := l.faults(c); faults != nil {
+			l.tried = nil // so that the report goes when the files return to that state
+			l.refuse(faults)
 		}
 	}
-	if reasons == nil {
-		return err
-	}
-	return errors.New(strings.Join(reasons, "; "))
-}
-
-// refuse reports a broken ruleset, once for each reason.
-func (l *loader) refuse(reason error) {
-	state := *l.state.Load()
-	// A warning leaves /healthz at 200: a load balancer must not give up a node that
-	// analyses events.
-	severity, effect := health.Warning, "The last good ruleset stays in use, the changed one is broken: "
-	remedy := "Correct the file, on the master if this is a worker. The node then loads it by itself."
-	if state.Rules == 0 {
-		severity, effect = health.Critical, "No events are analysed: "
-		remedy += " Events wait until then."
-	}
-	detail := effect + reason.Error()
-	if detail != l.broken {
-		l.log.Error(detail)
-	}
-	l.broken = detail
-	l.c.Health.Raise(brokenRuleset, severity, detail, remedy)
-	state.Broken = true
-	l.state.Store(&state)
-}
-
-// accept logs the warnings that the ruleset before didn't have.
-func (l *loader) accept(rules *ruleset.Ruleset, problems []*ruleset.Problem) {
-	warned := make(map[string]bool, len(problems))
-	for _, p := range problems {
-		text := p.Error()
-		if !l.warned[text] && !warned[text] {
-			l.log.Warn(text)
-		}
-		warned[text] = true
-	}
-	if l.state.Load().Rules > 0 {
-		l.log.Info(fmt.Sprintf("Ruleset loaded again. Total rules enabled: '%d'", rules.Rules.Nodes))
-	}
-	l.broken, l.warned = "", warned
-	l.c.Health.Clear(brokenRuleset)
-	l.state.Store(&RulesetState{Rules: rules.Rules.Nodes, Loaded: time.Now()})
 }

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/health"
 )
 
-// engineOptions returns the settings of the engine.
+// engineOptions returns the settings that the engine shares with test sessions.
 func (s *Service) engineOptions() engine.Options {
 	a := s.c.Settings
 	return engine.Options{

@@ -88,10 +88,13 @@ func newFollower(t *testing.T) (f *follower, stop func()) {
 // write changes the rules and waits until they are in use or refused.
 func (f *follower) write(rules string) {
 	f.t.Helper()
-	before, wasBroken := f.rules.Load(), f.Ruleset().Broken
+	before, fault := f.rules.Load(), f.Ruleset().Fault
 	writeFile(f.t, f.c.Home, testRuleFile, rules)
 	f.hint <- struct{}{}
-	until(func() bool { return f.rules.Load() != before || f.Ruleset().Broken && !wasBroken })
+	until(func() bool {
+		now := f.Ruleset().Fault
+		return f.rules.Load() != before || now != nil && now != fault
+	})
 }
 
 // until waits until something holds.
@@ -153,6 +156,7 @@ func TestService_ChangedRules(t *testing.T) {
 func newLoaderOf(t *testing.T, c *Config) *loader {
 	t.Helper()
 	l := newLoader(c, slog.New(slog.DiscardHandler))
+	l.quiet = 0
 	if rules, _ := l.look(); rules == nil {
 		t.Fatal("not loaded")
 	}

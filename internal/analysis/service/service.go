@@ -49,6 +49,14 @@ type Config struct {
 	Metrics    *metrics.Set     // may be nil
 	Log        *slog.Logger     // nil discards
 
+	// MemoryBytes bounds the events that each worker remembers for frequency rules.
+	MemoryBytes int64
+	// Share sends a record for CountSightings to the master, without waiting; nil on a
+	// master, and where rules don't count over the cluster. The record is reused.
+	Share func(record []byte)
+	// CountsCluster makes this node the one that counts the events of all nodes.
+	CountsCluster bool
+
 	// Watch sends to changed when files of the ruleset may have changed, until ctx
 	// ends. Without it a change is found within 5 seconds.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
@@ -87,6 +95,7 @@ type Service struct {
 	started   time.Time
 
 	workers  []*worker
+	cluster  clusterCounter
 	limit    *limiter
 	refusals logging.Recurring
 
@@ -154,8 +163,9 @@ const stopTime = 30 * time.Second
 // Run analyses events until ctx ends, and then those that have arrived. Stop who
 // calls Submit before.
 //
-// If the ruleset is broken from the start Run waits for it to be mended, and events
-// wait with their senders. A changed ruleset comes into force while Run runs.
+// If the ruleset is broken from the start, Run uses the last good one. Without one it
+// waits, and events wait with their senders. A changed ruleset comes into force while
+// Run runs.
 func (s *Service) Run(ctx context.Context) (err error) {
 	running, stop := context.WithCancel(ctx)
 	var workers, others sync.WaitGroup
@@ -207,7 +217,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 
 // tasks returns what runs beside the workers.
 func (s *Service) tasks() []func(context.Context) error {
-	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.followRules}
+	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.followRules}
 	if s.c.Database != nil {
 		tasks = append(tasks, s.forgetAgents)
 	}
@@ -222,7 +232,12 @@ func (s *Service) tasks() []func(context.Context) error {
 
 // open opens the files that events change.
 func (s *Service) open(rules *ruleset.Ruleset) (err error) {
-	if s.engine, err = engine.New(rules, s.engineOptions()); err != nil {
+	options := s.engineOptions()
+	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
+	if s.c.CountsCluster {
+		options.Share = s.countOwn
+	}
+	if s.engine, err = engine.New(rules, options); err != nil {
 		return fmt.Errorf("start the rules: %w", err)
 	}
 	if s.output, err = output.Open(s.outputOptions(), s.engine); err != nil {
@@ -233,6 +248,9 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	}
 	if err := s.listen(); err != nil {
 		return errors.Join(err, s.close())
+	}
+	if s.c.CountsCluster {
+		s.cluster.use(s.engine.Correlator(), s.output.Worker())
 	}
 	return nil
 }
@@ -271,6 +289,7 @@ func (s *Service) closeSockets() (err error) {
 }
 
 func (s *Service) close() error {
+	s.cluster.use(nil, nil)
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()
 	return errors.Join(s.output.Close(ctx), s.engine.Close())

@@ -33,7 +33,7 @@ const (
 func newHome(t testing.TB) string {
 	t.Helper()
 	home := shortdir.New(t)
-	for _, dir := range []string{"queue/sockets", "queue/fts", "queue/diff", "logs/alerts", "logs/archives", "logs/firewall", "stats", "var/run"} {
+	for _, dir := range []string{"queue/db", "queue/sockets", "queue/fts", "queue/diff", "logs/alerts", "logs/archives", "logs/firewall", "stats", "var/run"} {
 		if err := os.MkdirAll(filepath.Join(home, dir), 0o750); err != nil {
 			t.Fatal(err)
 		}
@@ -61,6 +61,7 @@ func start(t testing.TB, c Config) (s *Service, stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.loader.quiet = 0 // tests replace one file at a time
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()

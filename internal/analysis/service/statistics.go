@@ -21,6 +21,10 @@ type Statistics struct {
 	Waiting int           // events that no worker has taken yet
 	Behind  time.Duration // in which senders had to wait for a worker
 	Limited time.Duration // in which the limit of events a second held workers back
+
+	MemoryBytes int64   // of the events that frequency rules remember
+	MemoryUsed  float64 // share of its limit that the fullest memory takes
+	Evicted     uint64  // events that a rule has lost because a memory was full
 }
 
 // moduleNames are the parts of agents whose messages Modules decode.
@@ -52,6 +56,10 @@ func (s *Service) Statistics() Statistics {
 	select {
 	case <-s.ready:
 		st.Rules, st.Files = len(s.rules.Load().Rules.Rules), s.output.Journal().Stats()
+		for _, u := range s.engine.MemoryUsage() {
+			st.MemoryBytes, st.Evicted = st.MemoryBytes+u.Bytes, st.Evicted+u.Evicted
+			st.MemoryUsed = max(st.MemoryUsed, float64(u.Bytes)/float64(u.Limit))
+		}
 	default:
 	}
 	return st

@@ -113,6 +113,9 @@ func (l *local) recalculate(ctx context.Context, level slog.Level) {
 	l.rest.after(scan.HashedBytes)
 	l.last = lastScan{}
 	if l.guard.admit(ctx, scan) {
+		if l.cfg.Inspect != nil {
+			l.cfg.Inspect(ctx, scan.Manifest)
+		}
 		l.accept(scan, began)
 		l.last = lastScan{scan, began}
 	}

@@ -43,6 +43,9 @@ type MasterConfig struct {
 	Held        func(ctx context.Context, h *filestate.Held) error   // records what is held back, nil for nothing; may be nil
 	KeysRemoved func() bool                                          // no agent has a key because all were removed as they should be; may be nil
 
+	// Inspect sees each state of the files before any worker does; may be nil.
+	Inspect func(ctx context.Context, files *manifest.Manifest)
+
 	Home    *os.Root
 	States  States
 	Health  *health.Board

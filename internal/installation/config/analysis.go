@@ -12,7 +12,7 @@ type Analysis struct {
 	JSONArchives bool // logall_json: archives.json
 
 	StatsLevel        int           // stats: level of the alert about too many events; 0 turns statistics off
-	MemorySize        int           // memory_size: events that frequency rules can look back on; at least 2048
+	MemorySize        int           // memory_size: least room of frequency rules, in events; at least 2048
 	WhiteList         []string      // white_list: addresses, networks and host name patterns that are never blocked
 	RotateInterval    time.Duration // rotate_interval: new files that often; 0 is daily
 	MaxOutputSize     ByteSize      // max_output_size: new files at this size; 0 is none

@@ -10,18 +10,19 @@ import (
 
 // Settings is etc/testudo.yaml: what the original has no place for.
 type Settings struct {
-	Version   string // the version shown to other nodes; theirs must be the same
-	Metrics   MetricsSettings
-	Log       LogSettings
-	Services  ServicesSettings
-	AgentDB   AgentDBSettings
-	Local     LocalSettings
-	SendSync  SendSyncSettings
-	Enrolment EnrolmentSettings
-	Requests  RequestSettings
-	Executor  ExecutorSettings
-	Integrity IntegritySettings
-	Limits    Limits
+	Version     string // the version shown to other nodes; theirs must be the same
+	Metrics     MetricsSettings
+	Log         LogSettings
+	Services    ServicesSettings
+	AgentDB     AgentDBSettings
+	Local       LocalSettings
+	SendSync    SendSyncSettings
+	Enrolment   EnrolmentSettings
+	Requests    RequestSettings
+	Executor    ExecutorSettings
+	Integrity   IntegritySettings
+	Correlation CorrelationSettings
+	Limits      Limits
 }
 
 // Who does a service: this node itself, or a daemon of the installation that it
@@ -120,6 +121,12 @@ type IntegritySettings struct {
 	CacheBytes  ByteSize // disk space for compressed files that several workers need
 }
 
+// CorrelationSettings is the section correlation.
+type CorrelationSettings struct {
+	MemoryBytes ByteSize // for the events that frequency rules remember, for each processor
+	Cluster     bool     // rules in the group cluster_frequency count the events of all nodes
+}
+
 // Limits is the section limits: what one peer, or all of them, can make this
 // node keep or wait for.
 type Limits struct {
@@ -167,6 +174,7 @@ func defaultSettings() Settings {
 		Integrity: IntegritySettings{
 			HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
 		},
+		Correlation: CorrelationSettings{MemoryBytes: 128 << 20},
 		Limits: Limits{
 			HelloTimeout: 30 * time.Second, HelloBytes: 4 << 10, FrameTimeout: time.Minute,
 			Connections: 1024, ConnectionsPerAddress: 256, StrangersPerAddress: 64,

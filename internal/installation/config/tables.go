@@ -152,6 +152,10 @@ func partFields() []field {
 			doc: "Notice changed files at once. The periodic scan finds them in any case."},
 		{path: "integrity.cache_bytes", min: mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Integrity.CacheBytes },
 			doc: "On the master: disk space for files compressed once for all workers."},
+		{path: "correlation.memory_bytes", min: 8 * mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Correlation.MemoryBytes },
+			doc: "Most memory for the events that frequency rules remember, for each processor."},
+		{path: "correlation.cluster", at: func(c *Config) any { return &c.Testudo.Correlation.Cluster },
+			doc: "Let frequency rules in the group cluster_frequency count the events of all nodes.\nSet it on the master and on every worker."},
 	}
 }
 

@@ -42,12 +42,16 @@ func (x *exam) analysis(ctx context.Context) {
 		return
 	}
 	rules, problems, err := ruleset.Load(x.Home, service.RulesetSettings(&x.cfg.Analysis))
+	effect := "no event is analysed after a start"
+	if _, err := ruleset.ReadSaved(x.Home); err == nil {
+		effect = "the node keeps its last good one"
+	}
 	for _, p := range problems {
 		text := strings.TrimSuffix(p.Error(), ".")
 		if p.Warning {
 			x.warn("Look whether it is meant so.", "The ruleset has a mistake: %s.", text)
 		} else {
-			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used, and no event is analysed after a start: %s.", text)
+			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used, and %s: %s.", effect, text)
 		}
 	}
 	if err != nil {

@@ -1,6 +1,9 @@
 package metrics
 
-import "time"
+import (
+	"strconv"
+	"time"
+)
 
 // AgentPort is what a node publishes of the port that agents connect to. The keys of
 // its maps are from fixed lists. Numbers count since the start unless they say "now".
@@ -79,8 +82,22 @@ type Analysis struct {
 	Waiting int           // events, now
 	Behind  time.Duration // in which senders had to wait for the analysis
 	Limited time.Duration // in which the limit of events a second held the analysis back
-	Rules   int           // now
-	Broken  bool          // the files of the ruleset have an error now
+
+	Rules    int           // now
+	Warnings int           // about the ruleset in use
+	Fault    *RulesetFault // nil unless the files of the ruleset have an error now
+
+	MemoryBytes int64             // of frequency rules, now
+	MemoryUsed  float64           // share of its limit that the fullest memory takes now
+	Evicted     uint64            // events that a rule has lost because a memory was full
+	Sightings   map[string]uint64 // events for the master to count, by result
+}
+
+// RulesetFault is an error in a file of the ruleset. Its texts are valid UTF-8.
+type RulesetFault struct {
+	File   string
+	Line   int
+	Reason string
 }
 
 // ReadAnalysis has the figures of the analysis read for each answer to /metrics. It is
@@ -105,11 +122,23 @@ func (s *Set) ReadAnalysis(read func() Analysis) {
 		lasted("events_limited_seconds_total", "Time in which the limit of events a second (<eps>) held the analysis back.", func(a *t) time.Duration { return a.Limited }),
 		gauged("rules", "Rules in use.", func(a *t) int { return a.Rules }),
 		gauged("ruleset_broken", "1 while the files of the ruleset have an error and the last good ruleset stays in use, else 0.", func(a *t) int {
-			if a.Broken {
+			if a.Fault != nil {
 				return 1
 			}
 			return 0
 		}),
+		labelled([]string{"file", "line", "reason"}, "ruleset_error_info", "The first error of a broken ruleset.", func(a *t) []string {
+			if a.Fault == nil {
+				return nil
+			}
+			return []string{a.Fault.File, strconv.Itoa(a.Fault.Line), a.Fault.Reason}
+		}),
+		gauged("ruleset_warnings", "Warnings about the ruleset in use, such as rules that are left out.", func(a *t) int { return a.Warnings }),
+		gauged("correlation_memory_bytes", "Memory of the events that frequency rules remember.", func(a *t) int64 { return a.MemoryBytes }),
+		gauged("correlation_memory_used_ratio", "Share of its limit that the fullest memory of frequency rules takes.", func(a *t) float64 { return a.MemoryUsed }),
+		counted("correlation_evicted_total", "Events that a frequency rule forgot early because its memory was full.", func(a *t) uint64 { return a.Evicted }),
+		countedBy("result", "correlation_sightings_total", "Events for the master to count over the cluster, by result (sent, dropped).",
+			func(a *t) map[string]uint64 { return a.Sightings }),
 	}})
 }
 

@@ -1,0 +1,96 @@
+package ruleset
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"testudo/internal/platform/atomicfile"
+)
+
+// SavedFile holds the last good ruleset of a home. It is a zip archive, so that people
+// can take a file out of it. Members are named KIND/NAME, in the order of loading.
+const SavedFile = "queue/db/testudo-ruleset.zip"
+
+// savedComment is the archive's comment: the format's version and the Source's options.
+const savedComment = "testudo ruleset 1, default_timeframe %d, decoder_order_size %d"
+
+func (s *Source) kinds() map[string]*[]File {
+	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules}
+}
+
+// Save replaces the home's SavedFile. An owner of -1 leaves ours.
+func (s *Source) Save(home string, uid, gid int) error {
+	var archive bytes.Buffer
+	if err := s.pack(&archive); err != nil {
+		return err
+	}
+	dir, name := filepath.Split(filepath.Join(home, SavedFile))
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return atomicfile.Write(root, name, archive.Bytes(), atomicfile.Options{Mode: 0o640, UID: uid, GID: gid, Sync: true})
+}
+
+func (s *Source) pack(to io.Writer) error {
+	archive := zip.NewWriter(to)
+	for kind, files := range s.kinds() {
+		for _, f := range *files {
+			if f.Err != nil {
+				continue
+			}
+			member, err := archive.CreateHeader(&zip.FileHeader{Name: kind + "/" + f.Name, Method: zip.Store})
+			if err != nil {
+				return err
+			}
+			if _, err := member.Write(f.Text); err != nil {
+				return err
+			}
+		}
+	}
+	if err := archive.SetComment(fmt.Sprintf(savedComment, s.DefaultTimeframe, s.DecoderOrderSize)); err != nil {
+		return err
+	}
+	return archive.Close()
+}
+
+// ReadSaved reads the home's SavedFile. Without one the error is fs.ErrNotExist.
+func ReadSaved(home string) (*Source, error) {
+	archive, err := zip.OpenReader(filepath.Join(home, SavedFile))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", SavedFile, err)
+	}
+	defer archive.Close()
+	s := new(Source)
+	if _, err := fmt.Sscanf(archive.Comment, savedComment, &s.DefaultTimeframe, &s.DecoderOrderSize); err != nil {
+		return nil, fmt.Errorf("%s has the unknown format %q", SavedFile, archive.Comment)
+	}
+	for _, member := range archive.File {
+		if err := s.unpack(member); err != nil {
+			return nil, fmt.Errorf("%s, member %s: %w", SavedFile, member.Name, err)
+		}
+	}
+	return s, nil
+}
+
+func (s *Source) unpack(member *zip.File) error {
+	kind, name, _ := strings.Cut(member.Name, "/")
+	files := s.kinds()[kind]
+	if files == nil {
+		return zip.ErrFormat
+	}
+	content, err := member.Open()
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	text, err := io.ReadAll(content)
+	*files = append(*files, File{Name: name, Text: text})
+	return err
+}

@@ -1,0 +1,187 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/platform/health"
+)
+
+// version returns files that work only with each other: the decoder names the field
+// after the version, and the list has the version as its value. With a mixture the
+// alerts say "mixed".
+func version(n int) map[string]string {
+	return map[string]string{
+		"ruleset/decoders/0001-test.xml": strings.Replace(testDecoders, "<order>user", fmt.Sprintf("<order>v%d", n), 1),
+		"etc/lists/version":              fmt.Sprintf("app:%d\n", n),
+		testRuleFile: strings.NewReplacer("App: $(dstuser)", "mixed", "</group>", fmt.Sprintf(`
+<rule id="102" level="6"><if_sid>100</if_sid><field name="v%d">\d</field>
+<list field="program_name" lookup="match_key_value" check_value="^%[1]d$">etc/lists/version</list><description>one %[1]d $(v%[1]d)</description></rule>
+<rule id="103" level="7" frequency="7" timeframe="86400"><if_matched_sid>102</if_matched_sid><description>seventh %[1]d $(v%[1]d)</description></rule>
+</group>`, n)).Replace(testRules),
+	}
+}
+
+// Decoder, list and rules change 1,000 times while events arrive, and every third change
+// is broken. Each event is analysed once, by one version, and the count goes on.
+func TestService_ThousandChanges(t *testing.T) {
+	changes := 1000
+	if testing.Short() {
+		changes = 100
+	}
+	const agents = 2
+	c := newConfig(newHome(t))
+	c.Settings.TextArchives, c.Settings.JSONArchives, c.Settings.JSONAlerts, c.Settings.StatsLevel = false, false, false, 0
+	c.Settings.Ruleset.Lists = []string{"etc/lists/version"}
+	if err := os.Remove(filepath.Join(c.Home, "queue/db")); err != nil { // spares a thousand syncs
+		t.Fatal(err)
+	}
+	var replacing atomic.Bool
+	c.Replacing = replacing.Load
+	replace := func(files map[string]string) {
+		replacing.Store(true)
+		defer replacing.Store(false)
+		for name, text := range files {
+			writeFile(t, c.Home, name, text)
+		}
+	}
+	replace(version(0))
+	s, stop := start(t, c)
+	sent := 0
+	for n := 1; n <= changes; n++ {
+		var load sync.WaitGroup
+		load.Go(func() {
+			for range 200 {
+				if err := s.Submit(t.Context(), fmt.Appendf(nil, "1:[%03d] (a) any->/x:Dec 18 21:00:00 h app: user=%d", 1+sent%agents, sent)); err != nil {
+					t.Error(err)
+				}
+				sent++
+			}
+		})
+		files, before := version(n), s.rules.Load()
+		if n%3 == 0 {
+			files[testRuleFile] += broken
+		}
+		replace(files)
+		s.loader.changed <- struct{}{}
+		until(func() bool { return s.rules.Load() != before || n%3 == 0 && s.Ruleset().Fault != nil })
+		load.Wait()
+	}
+	stop()
+	checkVersions(t, readLines(t, c.Home, "logs/alerts/alerts.log"), agents, sent)
+}
+
+func checkVersions(t *testing.T, alerts []string, agents, sent int) {
+	t.Helper()
+	seen, last, versions := make([]int, agents), make([]int, agents), make(map[int]bool)
+	for _, line := range alerts {
+		_, text, found := strings.Cut(line, "-> '")
+		if !found {
+			continue
+		}
+		var kind string
+		var n, number int
+		_, err := fmt.Sscanf(text, "%s %d %d'", &kind, &n, &number)
+		agent := number % agents
+		if err != nil || number/agents != seen[agent] || n < last[agent] || n > 0 && n%3 == 0 || (kind == "seventh") != (seen[agent]%7 == 6) {
+			t.Fatalf("after %d events and version %d: %s", seen[agent], last[agent], line)
+		}
+		seen[agent]++
+		last[agent], versions[n] = n, true
+	}
+	t.Logf("%d events, analysed by %d versions", sent, len(versions))
+	for agent, n := range seen {
+		if n != sent/agents {
+			t.Errorf("agent %d: %d of %d events", agent, n, sent/agents)
+		}
+	}
+}
+
+func TestLoader_StartsWithLastGoodRuleset(t *testing.T) {
+	const extra = "ruleset/rules/0002-more.xml"
+	tests := []struct {
+		name     string
+		damage   func(home string) error
+		rules    int
+		severity health.Severity
+	}{
+		{"broken file", func(home string) error {
+			return os.WriteFile(filepath.Join(home, extra), []byte(broken), 0o640)
+		}, 6, health.Warning},
+		{"unreadable file", func(home string) error {
+			return errors.Join(os.Remove(filepath.Join(home, extra)), os.Mkdir(filepath.Join(home, extra), 0o750))
+		}, 6, health.Warning},
+		{"the saved ruleset is damaged too", func(home string) error {
+			return errors.Join(os.WriteFile(filepath.Join(home, extra), []byte(broken), 0o640), os.Truncate(filepath.Join(home, ruleset.SavedFile), 500))
+		}, 0, health.Critical},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			c := newConfig(newHome(t))
+			writeFile(t, c.Home, extra, strings.ReplaceAll(testRules, `id="1`, `id="2`))
+			_, stop := start(t, c)
+			stop()
+			if err := test.damage(c.Home); err != nil {
+				t.Fatal(err)
+			}
+			c.Health = health.New()
+			rules, all := newLoader(&c, slog.New(slog.DiscardHandler)).settle(), c.Health.All()
+			if rules != test.rules || len(all) != 1 || all[0].Severity != test.severity || !strings.Contains(all[0].Detail, extra) {
+				t.Errorf("%d rules, conditions %+v", rules, all)
+			}
+		})
+	}
+}
+
+// A check reports a broken file before the files have settled, and the report goes with
+// the file.
+func TestLoader_Check(t *testing.T) {
+	c := newConfig(newHome(t))
+	l := newLoaderOf(t, &c)
+	writeFile(t, c.Home, "ruleset/rules/new.xml", broken)
+	l.check()
+	if p := l.state.Load().Fault; p == nil || p.File != "ruleset/rules/new.xml" || p.Line != 2 {
+		t.Errorf("fault %v", p)
+	}
+	if err := os.Remove(filepath.Join(c.Home, "ruleset/rules/new.xml")); err != nil {
+		t.Fatal(err)
+	}
+	if l.settle(); l.state.Load().Fault != nil {
+		t.Errorf("without the file: %v", l.state.Load().Fault)
+	}
+}
+
+func TestLoader_FilesThatNeverSettle(t *testing.T) {
+	c := newConfig(newHome(t))
+	synctest.Test(t, func(t *testing.T) {
+		l := newLoaderOf(t, &c)
+		l.quiet = settleTime
+		ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+		defer cancel()
+		loaded := make(chan bool)
+		go func() { loaded <- l.next(ctx) != nil }()
+		for text := testRules; ; text += " " {
+			select {
+			case ok := <-loaded:
+				if !ok {
+					t.Error("nothing is loaded while a file keeps changing")
+				}
+				return
+			case <-time.After(settleTime / 2):
+				writeFile(t, c.Home, testRuleFile, text)
+				l.changed <- struct{}{}
+			}
+		}
+	})
+}

@@ -1,0 +1,126 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/platform/health"
+)
+
+// brokenRuleset is the condition of a node whose ruleset can't be loaded.
+const brokenRuleset = "ruleset-broken"
+
+// RulesetState tells which ruleset is in use.
+type RulesetState struct {
+	Rules    int              // places in the tree of rules; 0 before the first ruleset
+	Loaded   time.Time        // when it was loaded
+	Warnings int              // about rules and values that it leaves out
+	Fault    *ruleset.Problem // first reason why the files as they are can't be used; nil if they can
+}
+
+// faults returns why a ruleset can't be used, nil if it can.
+func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
+	for _, p := range c.problems {
+		if !p.Warning || p.Unread && (c.err != nil || l.losesRules(p)) {
+			faults = append(faults, p)
+		}
+	}
+	if faults == nil && c.err != nil {
+		return []*ruleset.Problem{{Text: c.err.Error()}}
+	}
+	return faults
+}
+
+// losesRules returns whether an unreadable file counts as broken: somebody has saved it
+// as another user. A node that never could read it leaves it out, as the original does.
+func (l *loader) losesRules(unread *ruleset.Problem) bool {
+	if l.state.Load().Rules > 0 {
+		return !l.warned[unread.Error()]
+	}
+	saved, err := ruleset.ReadSaved(l.c.Home)
+	return err == nil && slices.ContainsFunc(slices.Concat(saved.Decoders, saved.Lists, saved.Rules),
+		func(f ruleset.File) bool { return f.Name == unread.File })
+}
+
+// fallBack reports a broken ruleset. If the node has no ruleset yet, it returns the last
+// good one of an earlier run, if any.
+func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
+	defer l.refuse(faults)
+	if l.state.Load().Rules > 0 {
+		return nil
+	}
+	var rules *ruleset.Ruleset
+	saved, err := ruleset.ReadSaved(l.c.Home)
+	if err == nil {
+		rules, _, err = saved.Compile()
+	}
+	switch {
+	case err == nil:
+		l.state.Store(&RulesetState{Rules: rules.Rules.Nodes, Loaded: time.Now()})
+	case !errors.Is(err, fs.ErrNotExist):
+		l.saveFailures.Fail(l.log, slog.LevelWarn, "The saved ruleset can't be used; the next good one replaces it", slog.Any("error", err))
+	}
+	return rules
+}
+
+// refuse reports a broken ruleset, once for each reason.
+func (l *loader) refuse(faults []*ruleset.Problem) {
+	state := *l.state.Load()
+	// A warning leaves /healthz at 200: a load balancer must not give up a node that
+	// analyses events.
+	severity, effect := health.Warning, "The last good ruleset stays in use, the changed one is broken: "
+	remedy := "Correct the file, on the master if this is a worker. The node then loads it by itself."
+	if state.Rules == 0 {
+		severity, effect = health.Critical, "No events are analysed: "
+		remedy += " Events wait until then."
+	}
+	reasons := make([]string, len(faults))
+	for i, p := range faults {
+		reasons[i] = p.Error()
+	}
+	detail := effect + strings.Join(reasons, "; ")
+	if detail != l.broken {
+		l.log.Error(detail)
+	}
+	l.broken = detail
+	l.c.Health.Raise(brokenRuleset, severity, detail, remedy)
+	state.Fault = faults[0]
+	l.state.Store(&state)
+}
+
+// accept makes a ruleset the last good one, and logs its new warnings.
+func (l *loader) accept(c *candidate) {
+	warned := make(map[string]bool, len(c.problems))
+	for _, p := range c.problems {
+		text := p.Error()
+		if !l.warned[text] && !warned[text] {
+			l.log.Warn(text)
+		}
+		warned[text] = true
+	}
+	if l.state.Load().Rules > 0 {
+		l.log.Info(fmt.Sprintf("Ruleset loaded again. Total rules enabled: '%d'", c.rules.Rules.Nodes))
+	}
+	l.broken, l.warned, l.unsaved = "", warned, c.source
+	l.c.Health.Clear(brokenRuleset)
+	l.state.Store(&RulesetState{Rules: c.rules.Rules.Nodes, Loaded: time.Now(), Warnings: len(warned)})
+}
+
+// save writes the last good ruleset to the disk, unless it is there.
+func (l *loader) save() {
+	if l.unsaved == nil {
+		return
+	}
+	if err := l.unsaved.Save(l.c.Home, l.c.UID, l.c.GID); err != nil {
+		l.saveFailures.Fail(l.log, slog.LevelWarn, "Can't save the ruleset, which a start with a broken rule file needs; retrying", slog.Any("error", err))
+		return
+	}
+	l.unsaved = nil
+	l.saveFailures.Recovered(l.log, "The ruleset is saved.")
+}

@@ -1,0 +1,59 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/config"
+)
+
+// Eight failed logins, two at each of four nodes, are one attack.
+func TestCorrelation_OverFourNodes(t *testing.T) {
+	ln, port := taken(t)
+	ln.Close()
+	files := map[string]string{
+		"ruleset/decoders/0001.xml": `<decoder name="app"><program_name>^app$</program_name><regex>from (\S+)</regex><order>srcip</order></decoder>
+<decoder name="plain"><prematch>^plain</prematch></decoder>`,
+		"ruleset/rules/0001.xml": `<group name="syslog,"><rule id="1" level="0" noalert="1"><category>syslog</category><description>All.</description></rule>
+<rule id="10" level="5"><decoded_as>app</decoded_as><description>Failed.</description></rule>
+<rule id="11" level="10" frequency="8" timeframe="3600"><if_matched_sid>10</if_matched_sid><same_srcip/><global_frequency/>
+<group>cluster_frequency,</group><description>Attack from $(srcip).</description></rule></group>`,
+		"queue/sockets/.keep": "", "logs/alerts/.keep": "", "var/run/.keep": "",
+	}
+	var nodes []*Node
+	for i, role := range []config.Role{config.Master, config.Worker, config.Worker, config.Worker} {
+		c := homeOf(t, fmt.Sprint("n", i), role, port)
+		c.Testudo.Correlation.Cluster = true
+		for name, text := range files {
+			path := filepath.Join(c.Home, name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o770), os.WriteFile(path, []byte(text), 0o660)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		nodes = append(nodes, run(t, c))
+	}
+	for i := range 8 {
+		message := fmt.Sprintf("1:[%03d] (web-%[1]d) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)
+		if err := nodes[i%4].events().Submit(t.Context(), []byte(message)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var attack string
+	eventually(t, "the master raises the alert", func() bool {
+		text, _ := os.ReadFile(filepath.Join(nodes[0].cfg.Home, "logs/alerts/alerts.json"))
+		_, rest, _ := strings.Cut(string(text), "Attack from 192.0.2.7.")
+		var whole bool
+		attack, _, whole = strings.Cut(rest, "\n")
+		return whole
+	})
+	for i := range 8 {
+		if !strings.Contains(attack, fmt.Sprintf("attempt %d ", i+1)) {
+			t.Errorf("the alert lacks attempt %d: %s", i+1, attack)
+		}
+	}
+	eventually(t, "a worker has counted its events", func() bool { return figures(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
+}
