@@ -1,155 +1,94 @@
 package cli
 
 import (
-	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
+	"io"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
-	"time"
 
-	"testudo/internal/platform/unixsock"
+	"golang.org/x/term"
+
+	"testudo/internal/analysis/logtest"
+	"testudo/internal/platform/textfile"
 )
 
-// logtestCmd shows what a node's rules make of log lines (docs/analysis.md §5).
+// logtestCmd shows what a home's rules make of log lines (docs/logtest.md).
 type logtestCmd struct {
 	homeFlag
-	Line     string `arg:"" optional:"" help:"The log line. Without it, every line of standard input is tried."`
+	Line     string `arg:"" optional:"" help:"The log line. Without it and --file, lines come from standard input or a prompt."`
+	File     string `short:"f" placeholder:"FILE" help:"Try every line of this file; - is standard input."`
 	Location string `default:"/var/log/test" placeholder:"FILE" help:"The file that the log line is from."`
-	JSON     bool   `name:"json" help:"Print the node's answers as JSON, one a line."`
-}
-
-// testSocket is where a node's rules can be tried.
-const testSocket = "queue/sockets/logtest"
-
-// logtestTime bounds one answer. The first one may have to load the ruleset.
-const logtestTime = time.Minute
-
-// logtestAnswer is a part of the node's answer.
-type logtestAnswer struct {
-	Error   int
-	Message string
-	Data    struct {
-		Token    string
-		Messages []string
-		Alert    bool
-		Output   struct {
-			Rule struct {
-				ID, Description string
-				Level           int
-			}
-			Decoder struct{ Name, Parent string }
-			Data    map[string]json.RawMessage
-		}
-	}
+	Explain  bool   `short:"e" help:"Show which decoders and rules were tried, which condition failed, and why the rule won."`
+	All      bool   `help:"Like --explain, with every failure instead of the likeliest."`
+	Rule     *int   `placeholder:"ID" help:"Say why this rule fired or didn't."`
+	Source   string `enum:"auto,node,files" default:"auto" help:"Ask the running node, or load the files; auto loads them if no node answers."`
+	JSON     bool   `name:"json" help:"Print the answers as JSON, one a line."`
 }
 
 // Run tries the lines in one session, so that rules can count them.
 func (c *logtestCmd) Run(e *env) error {
-	dir, err := c.locate("")
+	if c.Line != "" && c.File != "" {
+		return usageError{text: "give a log line or --file, not both"}
+	}
+	in := os.Stdin
+	if c.File != "" && c.File != "-" {
+		var err error
+		if in, err = os.Open(c.File); err != nil {
+			return err
+		}
+		defer in.Close()
+	}
+	s, err := c.open(e)
 	if err != nil {
 		return err
 	}
-	if c.Line != "" {
-		_, err := c.try(e, dir, c.Line, "")
-		return err
+	defer s.reset()
+	switch {
+	case c.Line != "":
+		return s.try(c.Line, 0)
+	case c.File == "" && term.IsTerminal(int(in.Fd())):
+		return s.prompt(in)
 	}
-	token := ""
-	lines := bufio.NewScanner(os.Stdin)
-	for lines.Scan() {
-		if strings.TrimSpace(lines.Text()) == "" {
+	return s.tryAll(in)
+}
+
+// tryAll tries each line that isn't blank. It goes on after a line that is refused.
+func (s *logtestSession) tryAll(in io.Reader) (result error) {
+	input := s.interruptible(in)
+	defer input.Close()
+	number := 0
+	for line, err := range textfile.Lines(input, logtest.MaxLine+1) {
+		if err = errors.Join(err, s.ctx.Err()); err != nil {
+			return err
+		}
+		if number++; strings.TrimSpace(line) == "" {
 			continue
 		}
-		if token, err = c.try(e, dir, lines.Text(), token); err != nil {
+		if err := s.try(line, number); errors.Is(err, errLineRefused) {
+			s.note("line %d: %v", number, err)
+			result = codeError(exitFailed)
+		} else if err != nil {
 			return err
 		}
 	}
-	return lines.Err()
+	return result
 }
 
-// try prints what becomes of a log line and returns the token of the session.
-func (c *logtestCmd) try(e *env, dir, line, token string) (string, error) {
-	parameters := map[string]string{"event": line, "log_format": "syslog", "location": c.Location}
-	if token != "" {
-		parameters["token"] = token
-	}
-	request, err := json.Marshal(map[string]any{"command": "log_processing", "parameters": parameters})
-	if err != nil {
-		return "", err
-	}
-	text, err := askLogtest(e.ctx, filepath.Join(dir, testSocket), request)
-	if err != nil {
-		return "", err
-	}
-	var answer logtestAnswer
-	if err := json.Unmarshal(text, &answer); err != nil {
-		return "", fmt.Errorf("the node's answer is not understood: %w", err)
-	}
-	if answer.Error != 0 {
-		return "", errors.New(answer.Message)
-	}
-	if c.JSON {
-		return answer.Data.Token, e.say(string(text) + "\n")
-	}
-	return answer.Data.Token, e.say(answer.text())
+// interruptible returns a reader of in that fails when a signal ends the program.
+// A read from standard input itself can't be interrupted.
+func (e *env) interruptible(in io.Reader) io.ReadCloser {
+	r, w := io.Pipe()
+	go func() {
+		defer context.AfterFunc(e.ctx, func() { w.CloseWithError(e.ctx.Err()) })()
+		_, err := io.Copy(w, in)
+		w.CloseWithError(err)
+	}()
+	return r
 }
 
-func askLogtest(ctx context.Context, path string, request []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, logtestTime)
-	defer cancel()
-	limits := unixsock.DefaultLimits()
-	limits.Read, limits.Reply = logtestTime, 1<<20
-	client, err := unixsock.Dial(ctx, path, unixsock.LengthPrefix(), limits)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, fmt.Errorf("no analysis answers at %s; start the node, and see that <rule_test> is enabled", path)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Call(ctx, request)
-}
-
-// maxWarnings is the number of warnings shown. A ruleset without its lists has dozens.
-const maxWarnings = 3
-
-// text shows warnings, the decoder with its fields, and the rule.
-func (a *logtestAnswer) text() string {
-	var b strings.Builder
-	warnings := slices.DeleteFunc(slices.Clone(a.Data.Messages), func(m string) bool { return strings.HasPrefix(m, "INFO: ") })
-	for _, warning := range warnings[:min(len(warnings), maxWarnings)] {
-		fmt.Fprintln(&b, printable(warning))
-	}
-	if more := len(warnings) - maxWarnings; more > 0 {
-		fmt.Fprintf(&b, "%d more warnings; see 'testudo node -t'\n", more)
-	}
-	out := &a.Data.Output
-	if out.Decoder.Name == "" {
-		fmt.Fprintln(&b, "decoder  none")
-	} else {
-		fmt.Fprintf(&b, "decoder  %s\n", printable(out.Decoder.Name))
-	}
-	for _, name := range slices.Sorted(maps.Keys(out.Data)) {
-		var value string
-		if json.Unmarshal(out.Data[name], &value) != nil {
-			value = string(out.Data[name])
-		}
-		fmt.Fprintf(&b, "  %s: %s\n", printable(name), printable(value))
-	}
-	switch rule := &out.Rule; {
-	case rule.ID == "":
-		fmt.Fprintln(&b, "rule     none")
-	case a.Data.Alert:
-		fmt.Fprintf(&b, "rule     %s, level %d: %s\nalert    yes\n", rule.ID, rule.Level, printable(rule.Description))
-	default:
-		fmt.Fprintf(&b, "rule     %s, level %d: %s\nalert    no\n", rule.ID, rule.Level, printable(rule.Description))
-	}
-	return b.String()
+// note writes a line that isn't a result to standard error.
+func (s *logtestSession) note(format string, args ...any) {
+	fmt.Fprintln(s.err, printable(fmt.Sprintf(format, args...)))
 }

@@ -82,7 +82,7 @@ func (n *node) entry(e *event.Event) Step {
 		}
 	}
 	s := apply("prematch", n.prematch.Pattern, e.Log)
-	s.Near = n.program != nil && s.Outcome == Failed
+	s.Near = s.Outcome == Failed && n.program != nil && !n.program.Match("") // some fit every program
 	return s
 }
 

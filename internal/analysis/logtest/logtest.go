@@ -58,7 +58,7 @@ func New(c Config) *Server {
 	return s
 }
 
-// maxReply bounds an answer; the steps of rules_debug are the most of it.
+// maxReply bounds an answer; the steps of rules_debug and explain are the most of it.
 const maxReply = 16 << 20
 
 // Serve answers at the socket until ctx ends, and closes it.

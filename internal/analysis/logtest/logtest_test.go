@@ -210,6 +210,7 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 }
 
 func FuzzAnswer(f *testing.F) {
+	f.Add(`{"command":"log_processing","parameters":{"event":"plain hit","log_format":"x","location":"x","options":{"explain":{"steps":true,"rule":100}}}}`)
 	f.Add(`{"command":"log_processing","parameters":{"event":"hit","log_format":"x","location":"[001] (a) any->x","options":{"rules_debug":true}}}`)
 	f.Add(`{"command":"remove_session","parameters":{"token":"00000000"}}`)
 	f.Add(`{"command":"log_processing","parameters":{"event":{"a":1},"log_format":"x","location":"[","token":5}}`)

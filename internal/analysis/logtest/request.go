@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
+	"unicode/utf8"
 
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/cjson"
+	"testudo/internal/analysis/explain"
 	"testudo/internal/analysis/ruleset"
 )
 
@@ -22,61 +22,15 @@ const (
 	codeTooLong
 )
 
-// maxRequest is the longest request, in bytes.
-const maxRequest = 64 << 10
+// Longest requests, in bytes. With the option explain, a request has room for a
+// line of MaxLine bytes however many of them JSON escapes.
+const (
+	maxRequest        = 64 << 10
+	maxExplainRequest = 8 * MaxLine
+)
 
-// reply is an answer. Its members come in the order of the original.
-type reply struct {
-	Message string `json:"message,omitempty"`
-	Error   int    `json:"error"`
-	Data    data   `json:"data"`
-}
-
-type data struct {
-	Messages   []string        `json:"messages,omitempty"`
-	Token      string          `json:"token,omitempty"`
-	Output     json.RawMessage `json:"output,omitempty"`
-	RulesDebug []string        `json:"rules_debug,omitempty"`
-	Alert      *bool           `json:"alert,omitempty"`
-	Code       *int            `json:"codemsg,omitempty"` // 0, 1 with warnings, -1 with errors
-}
-
-func (d *data) info(format string, args ...any) { d.note("INFO: ", 0, format, args...) }
-func (d *data) warn(format string, args ...any) { d.note("WARNING: ", 1, format, args...) }
-func (d *data) fail(format string, args ...any) { d.note("ERROR: ", -1, format, args...) }
-
-func (d *data) note(level string, code int, format string, args ...any) {
-	d.Messages = append(d.Messages, level+fmt.Sprintf(format, args...))
-	if d.Code == nil || *d.Code == 0 || code < 0 {
-		d.Code = &code
-	}
-}
-
-func (d *data) problems(problems []*ruleset.Problem) {
-	for _, p := range problems {
-		switch {
-		case p.OwnText: // the original says nothing here
-		case p.Warning && !p.Trial:
-			d.warn("%s", p.Text)
-		default:
-			d.fail("%s", p.Text)
-		}
-	}
-}
-
-// unknownTechniques warns of the MITRE entries of a rule that alerts can't show.
-func (d *data) unknownTechniques(entries []event.Technique, known alert.Techniques) {
-	for _, entry := range entries {
-		_, tactics, ok := known.Technique(entry.ID)
-		isTactic := func(t alert.Tactic) bool { return t.ID == entry.Tactic }
-		switch {
-		case !ok:
-			d.warn("Mitre Technique ID '%s' not found in database.", entry.ID)
-		case entry.Tactic != "" && !slices.ContainsFunc(tactics, isTactic):
-			d.warn("Mitre Tactic ID '%s' is not a tactic of '%s'.", entry.Tactic, entry.ID)
-		}
-	}
-}
+// MaxLine is the longest log line in bytes. No message to a node is longer.
+const MaxLine = 64 << 10
 
 // refusal is a request that has no result.
 type refusal struct {
@@ -90,11 +44,20 @@ func refuse(code int, format string, args ...any) error {
 	return &refusal{code, fmt.Sprintf(format, args...)}
 }
 
+var errTooLong = refuse(codeTooLong, "(7315): Failure to receive message: size is bigger than expected")
+
 // fields are the members of an object. Their names are compared exactly.
 type fields map[string]json.RawMessage
 
-// text returns a member that is a text; ok is false for other values.
+// text returns a member that is a text; ok is false for other values. Bytes that
+// aren't UTF-8 stay, as they do in events.
 func (f fields) text(name string) (text string, ok bool) {
+	if !utf8.Valid(f[name]) {
+		var p cjson.Parser
+		p.Reset(string(f[name]))
+		text, kind := p.Scalar()
+		return text, kind == '"'
+	}
 	return text, json.Unmarshal(f[name], &text) == nil && !bytes.Equal(f[name], []byte("null"))
 }
 
@@ -129,11 +92,12 @@ func (s *Server) answer(request []byte) ([]byte, error) {
 // do carries a request out. An error is a request that makes no sense; what goes
 // wrong with the ruleset or the event is among the messages.
 func (s *Server) do(request []byte, d *data) error {
-	if len(request) > maxRequest {
-		return refuse(codeTooLong, "(7315): Failure to receive message: size is bigger than expected")
-	}
 	var r fields
-	if err := json.Unmarshal(request, &r); err != nil {
+	err := json.Unmarshal(request, &r)
+	if len(request) > maxExplainRequest || len(request) > maxRequest && r.object("parameters").object("options")["explain"] == nil {
+		return errTooLong
+	}
+	if err != nil {
 		return badJSON(request, err)
 	}
 	if r["parameters"] == nil {
@@ -201,6 +165,7 @@ type trial struct {
 	location, text string
 	token          string // "" without a valid one
 	options        fields
+	question       explain.Question
 }
 
 func readTrial(parameters fields, d *data) (t trial, err error) {
@@ -224,6 +189,9 @@ func readTrial(parameters fields, d *data) (t trial, err error) {
 	if t.text == "" {
 		return t, refuse(codeBadField, "(7317): 'event' JSON field value is not valid")
 	}
+	if len(t.text) > MaxLine {
+		return t, errTooLong
+	}
 	if token := parameters["token"]; token != nil {
 		t.token, ok = parameters.text("token")
 		if !ok {
@@ -238,6 +206,12 @@ func readTrial(parameters fields, d *data) (t trial, err error) {
 		if t.options = parameters.object("options"); t.options == nil {
 			d.warn("(7005): 'options' field must be a JSON object. The parameter will be ignored")
 		}
+	}
+	if option := t.options["explain"]; option != nil {
+		if json.Unmarshal(option, &t.question) != nil {
+			return t, refuse(codeBadField, `'explain' must be an object such as {"steps":true,"rule":5710}`)
+		}
+		d.Explanation = new(Explanation)
 	}
 	return t, nil
 }
@@ -279,13 +253,16 @@ func (s *Server) processing(parameters fields, d *data) error {
 	default:
 		d.warn("(7006): 'rules_debug' field must be a boolean. The parameter will be ignored")
 	}
-	r, err := current.process(t.location, t.text, s.c.Host, s.c.Position(), trace)
+	r, err := current.process(&t, s.c.Host, s.c.Position(), trace)
 	if err != nil {
 		d.fail("%v", err)
 		d.fail("(7312): Failed to process the event")
 		return nil
 	}
 	d.Output, d.Alert = r.output, &r.alert
+	if d.Explanation != nil {
+		d.Explanation.Report = r.report
+	}
 	if r.rule != nil && s.c.Alert.Techniques != nil {
 		d.unknownTechniques(r.rule.Mitre, s.c.Alert.Techniques)
 	}

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/explain"
 	"testudo/internal/analysis/ruleset"
 )
 
@@ -20,12 +21,13 @@ type session struct {
 	token string
 	used  time.Time // guarded by sessions.mu
 
-	mu       sync.Mutex // one event at a time
-	engine   *engine.Engine
-	worker   *engine.Worker
-	renderer *alert.Renderer
-	logLevel int
-	event    event.Event
+	mu        sync.Mutex // one event at a time
+	engine    *engine.Engine
+	worker    *engine.Worker
+	renderer  *alert.Renderer
+	explainer explain.Explainer
+	logLevel  int
+	event     event.Event
 }
 
 // sessions are the open sessions.
@@ -111,6 +113,10 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 	token := make([]byte, 4)
 	_, _ = rand.Read(token) // never fails
 	opened := &session{token: hex.EncodeToString(token), engine: e, worker: e.Worker(), renderer: alert.New(shown), logLevel: settings.LogLevel}
+	opened.explainer = explain.Explainer{
+		Worker: opened.worker, Tree: rules.Rules, Problems: problems,
+		IsAlert: opened.renderer.IsAlert, LogLevel: settings.LogLevel, DropFirewall: s.c.Engine.DropFirewall,
+	}
 	s.sessions.add(opened, s.c.MaxSessions)
 	return opened, problems, nil
 }
@@ -122,21 +128,22 @@ type result struct {
 	output []byte // what an alert shows
 	alert  bool   // whether there would be one
 	rule   *event.Rule
+	report *explain.Report
 }
 
 // process tries a log line.
-func (t *session) process(location, text, host string, position int64, trace func(string)) (result, error) {
+func (t *session) process(line *trial, host string, position int64, trace func(string)) (result, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := &t.event
-	if err := e.Parse("1:"+event.EscapeLocation(location)+":"+text, time.Now(), host); err != nil {
+	if err := e.Parse("1:"+event.EscapeLocation(line.location)+":"+line.text, time.Now(), host); err != nil {
 		return result{}, fmt.Errorf("%w: %w", errNotParsed, err)
 	}
 	t.worker.Trace = trace
-	v := t.worker.Process(e)
+	v, report := t.explainer.Process(e, line.question)
 	output, gap := t.renderer.AppendJSON(nil, e, &v, nil, alert.Trial)
 	output = alert.InsertPosition(output, gap, position)
 	// As in the original, the options log_alert and no_log don't count here.
 	alerts := v.Rule != nil && v.Rule.Level > 0 && v.Rule.Level >= t.logLevel && !v.Ignored
-	return result{slices.Clip(output), alerts, v.Rule}, nil
+	return result{slices.Clip(output), alerts, v.Rule, report}, nil
 }

@@ -33,6 +33,24 @@ var staticFields = map[string]Subject{
 	"status": Subject(event.Status), "system_name": Subject(event.SystemName),
 }
 
+// otherSubjects are the names of the subjects without a field.
+var otherSubjects = map[Subject]string{
+	Log: "log", Program: "program_name", Hostname: "hostname", Location: "location", User: "user", SrcUser: "user", Absent: "geoip",
+}
+
+// SubjectName returns the name of a subject, in lower case.
+func (t *Tree) SubjectName(s Subject) string {
+	if s >= FirstDynamic {
+		return t.Subjects[s-FirstDynamic]
+	}
+	for name, static := range staticFields {
+		if static == s {
+			return name
+		}
+	}
+	return otherSubjects[s]
+}
+
 // subjects gives each dynamic field name, in any letter case, one number.
 type subjects struct {
 	numbers map[string]Subject

@@ -1,0 +1,140 @@
+package explain
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"testudo/internal/analysis/rule"
+)
+
+// Condition is a condition and what the event has for it.
+type Condition struct {
+	Test    string  `json:"test"` // an element such as "decoded_as", or the language of a rule's pattern
+	Field   string  `json:"field,omitempty"`
+	Pattern string  `json:"pattern,omitempty"`
+	Negate  bool    `json:"negate,omitempty"`
+	Value   *string `json:"value,omitempty"` // at most maxValue bytes of it
+	Missing bool    `json:"missing,omitempty"`
+
+	Counted   int   `json:"counted,omitempty"`
+	Frequency int   `json:"frequency,omitempty"`
+	Timeframe int64 `json:"timeframe,omitempty"`
+}
+
+// failure describes a condition that doesn't hold.
+func (t *trial) failure(c *rule.Condition) (*Condition, string) {
+	e := t.event
+	d := &Condition{Pattern: c.Text, Negate: c.Negate}
+	value, present, demand := "", true, ""
+	switch c.Test {
+	case rule.Diff:
+		return &Condition{Test: "check_diff"}, "check_diff: this is the host's first log for the rule, or the same as its last"
+	case rule.FirstSeen:
+		if e.Decoder == nil || e.Decoder.FTS == nil {
+			return &Condition{Test: "if_fts", Missing: true}, "if_fts: the event has no decoder with <fts>"
+		}
+		return &Condition{Test: "if_fts"}, "if_fts: the values of the decoder's <fts> fields were seen before"
+	case rule.Compiled:
+		d.Test = "compiled_rule"
+		return d, "compiled_rule " + c.Text + " doesn't accept the event"
+	case rule.DecodedAs:
+		d.Test, d.Field, demand = "decoded_as", "decoder", "be "+quote(c.Text)
+		if present = e.Decoder != nil; present {
+			value = e.Decoder.Name
+		}
+	case rule.LongerThan:
+		d.Test, d.Field, d.Pattern = "maxsize", "length", strconv.Itoa(c.Size)
+		demand, value = "be at least "+d.Pattern+" bytes", strconv.Itoa(len(e.Log))
+	case rule.AtTime:
+		d.Test, d.Field, demand, value = "time", "time of arrival", "be in "+quote(c.Text), e.Received.Format("15:04")
+	case rule.OnWeekday:
+		d.Test, d.Field, demand, value = "weekday", "day of arrival", "be in "+quote(c.Text), e.Received.Weekday().String()
+	default:
+		d.Field = t.Tree.SubjectName(c.Subject)
+		value, present = t.Worker.Value(c.Subject)
+		d.Test, d.Pattern, demand = fieldTest(c)
+	}
+	if c.Negate {
+		demand = "not " + demand
+	}
+	text := d.Field + " must " + demand
+	if d.Missing = !present; d.Missing {
+		if strings.HasPrefix(demand, "not ") {
+			return d, text + ", but is missing, which fails a negated condition too"
+		}
+		return d, text + ", but is missing"
+	}
+	d.Value = new(clip(value))
+	if c.Subject == rule.Log { // it would fill every second line
+		return d, text
+	}
+	return d, text + ", but is " + quote(*d.Value)
+}
+
+// fieldTest describes a condition on a text of the event. The demand completes
+// "FIELD must".
+func fieldTest(c *rule.Condition) (test, pattern, demand string) {
+	switch c.Test {
+	case rule.Fits:
+		test, pattern = c.Pattern.Language().String(), c.Pattern.String()
+		return test, pattern, fmt.Sprintf("match %s (%s)", quote(pattern), test)
+	case rule.Equals:
+		return "equals", c.Text, "be " + quote(c.Text)
+	case rule.InNetworks:
+		return "address", c.Text, "be in " + c.Text
+	}
+	demand = "be in the list " + c.Text
+	if c.Lookup == rule.MatchKeyValue || c.Lookup == rule.AddressMatchKeyValue {
+		wanted := "check_value, which the rule lacks"
+		if c.Pattern != nil {
+			wanted = quote(c.Pattern.String())
+		}
+		demand += " with a value that matches " + wanted
+	}
+	if c.Lookup == rule.NotMatchKey || c.Lookup == rule.NotAddressMatchKey || c.Lookup == rule.AddressMatchKeyValue {
+		demand = "not " + demand
+	}
+	return "list", c.Text, demand
+}
+
+// count describes how far a frequency rule has counted.
+func (t *trial) count(r *rule.Rule, counted int) (*Condition, string) {
+	d := &Condition{Test: "frequency", Counted: counted, Frequency: r.Frequency, Timeframe: r.Counts.Timeframe}
+	parts := []string{fmt.Sprintf("counted %d of %d within %d s", counted, d.Frequency, d.Timeframe)}
+	for _, s := range r.Counts.Same {
+		name := t.Tree.SubjectName(s)
+		value, present := t.Worker.Value(s)
+		if !present {
+			d.Field, d.Missing = name, true
+			return d, name + " must be the same in all counted events, but is missing"
+		}
+		parts = append(parts, "same "+name+" "+quote(clip(value)))
+	}
+	for _, s := range r.Counts.Different {
+		parts = append(parts, "different "+t.Tree.SubjectName(s))
+	}
+	return d, strings.Join(parts, ", ")
+}
+
+// maxValue is the number of bytes that a step shows of an event's text.
+const maxValue = 200
+
+func clip(text string) string {
+	if len(text) <= maxValue {
+		return text
+	}
+	end := maxValue
+	for end > maxValue-utf8.UTFMax && !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + "..."
+}
+
+// unescape undoes what would make patterns hard to read in Go's quoted form.
+var unescape = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
+
+// quote shows blanks at the ends of a text, invisible characters, and bytes that
+// aren't UTF-8.
+func quote(text string) string { return unescape.Replace(strconv.Quote(text)) }

@@ -1,0 +1,152 @@
+package explain
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"testudo/internal/analysis/decoder"
+	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/rule"
+)
+
+// Results of steps.
+const (
+	Fired   = "fired"
+	Matched = "matched"
+	Failed  = "failed"
+	Skipped = "skipped" // not tried, although the event meets its conditions
+)
+
+// Step is what decoders and rules have in common in a Report.
+type Step struct {
+	Place
+	Depth     int        `json:"depth"` // 0 for top-level decoders and root rules
+	Result    string     `json:"result"`
+	Reason    string     `json:"reason,omitempty"`
+	Near      bool       `json:"near,omitempty"` // failed, but met other conditions
+	Condition *Condition `json:"condition,omitempty"`
+}
+
+// DecoderStep is one element of a decoder, applied to the event.
+type DecoderStep struct {
+	Name string `json:"name"`
+	Step
+}
+
+// RuleStep is a rule at one place of the tree. Its children follow it.
+type RuleStep struct {
+	ID          int    `json:"id"`
+	Level       int    `json:"level"`
+	Description string `json:"description"`
+	Step
+}
+
+// maxStepBytes bounds the JSON of a report's steps. The last tenth is kept for
+// steps that matched.
+const maxStepBytes = 10 << 20
+
+// hasRoom counts a step and returns whether the report can take it.
+func (t *trial) hasRoom(step any, result string) bool {
+	limit := maxStepBytes
+	if result == Failed || result == Skipped {
+		limit -= maxStepBytes / 10
+	}
+	if t.size >= limit {
+		t.report.Omitted++
+		return false
+	}
+	text, _ := json.Marshal(step) // steps have only texts and numbers
+	t.size += len(text)
+	return true
+}
+
+func (t *trial) addDecoders() {
+	for _, d := range t.Decoders {
+		value := clip(d.Input)
+		s := DecoderStep{d.Name, Step{
+			Place: Place{d.File, d.Line}, Near: d.Near,
+			Condition: &Condition{Test: d.Element, Pattern: d.Pattern, Value: &value},
+		}}
+		if d.Parent != "" {
+			s.Depth = 1
+		}
+		input, element := quote(value), d.Element+" "+quote(d.Pattern)
+		if d.Input == t.event.Log {
+			input = "the log"
+		}
+		switch {
+		case d.Outcome == decoder.TooLate:
+			s.Result, s.Reason = Skipped, "it fits too, but the first decoder that fits takes the event"
+		case d.Outcome == decoder.HasProgram:
+			s.Result, s.Reason = Skipped, fmt.Sprintf("its prematch fits, but the header has the program name %s, so only decoders with <program_name> are tried", quote(clip(t.event.Program)))
+		case d.Outcome == decoder.Matched:
+			s.Result, s.Reason = Matched, element
+		case d.Element == "plugin_decoder":
+			s.Result, s.Reason, s.Near = Failed, element+" found no field in "+input, true
+		default:
+			s.Result, s.Reason, s.Near = Failed, element+" doesn't match "+input, d.Near || d.Element == "regex"
+		}
+		if t.hasRoom(s, s.Result) {
+			t.report.Decoders = append(t.report.Decoders, s)
+		}
+	}
+}
+
+// addRules adds siblings, each followed by its children.
+func (t *trial) addRules(steps []*engine.Step, depth int) {
+	for _, s := range steps {
+		t.addRule(s.Node.Rule, depth, t.step(s))
+		t.addRules(s.Children, depth+1)
+		if len(s.Children) == 0 {
+			continue
+		}
+		taker := s.Children[len(s.Children)-1].Node.Rule
+		for _, n := range s.Node.Children[len(s.Children):] {
+			if r := n.Rule; !t.leadsToWinner(r) && !r.NoAlert && t.Worker.Unmet(r) == nil {
+				t.addRule(r, depth+1, Step{Result: Skipped, Reason: tookFirst(taker, r)})
+			}
+		}
+	}
+}
+
+func (t *trial) addRule(r *rule.Rule, depth int, s Step) {
+	s.Place, s.Depth = placeOf(r), depth
+	if step := (RuleStep{r.ID, r.Level, r.Description, s}); t.hasRoom(step, s.Result) {
+		t.report.Rules = append(t.report.Rules, step)
+	}
+}
+
+// step returns the result of a rule that was tried.
+func (t *trial) step(s *engine.Step) (step Step) {
+	r := s.Node.Rule
+	switch {
+	case s.Held < len(r.Conditions):
+		step.Condition, step.Reason = t.failure(&r.Conditions[s.Held])
+		// Hundreds of rules share a decoder, so decoded_as alone makes no near miss.
+		step.Near = s.Held > 1 || s.Held == 1 && r.Conditions[0].Test != rule.DecodedAs
+	case r.Counts != nil:
+		step.Condition, step.Reason = t.count(r, s.Counted)
+		step.Near = !s.Matched
+	}
+	switch {
+	case !s.Matched:
+		step.Result = Failed
+	case s == t.Winner:
+		step.Result = Fired
+	case t.leadsToWinner(r):
+		step.Result = Matched
+	default:
+		step.Result, step.Reason = Matched, "it has noalert and none of its children fired"
+	}
+	return step
+}
+
+// leadsToWinner returns whether a rule is the one that fired or stands above it.
+func (t *trial) leadsToWinner(r *rule.Rule) bool {
+	for at := t.Winner; at != nil; at = at.Parent {
+		if at.Node.Rule == r {
+			return true
+		}
+	}
+	return false
+}

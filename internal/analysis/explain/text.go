@@ -1,0 +1,132 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// maxShown is the number of siblings shown that didn't match.
+const maxShown = 5
+
+// row is a step as people read it.
+type row struct {
+	Step
+	title    string
+	children []*row
+	hasMatch bool // one of the children matched
+}
+
+// StepLines returns the steps as lines for people. Unless all is set, it shows the
+// matches and the likeliest failures, and only counts the others.
+func (r *Report) StepLines(all bool) []string {
+	p := r.Predecoding
+	if p == nil {
+		return nil
+	}
+	timestamp, program := "missing", "missing, so only decoders without <program_name> are tried"
+	if p.Timestamp != "" {
+		timestamp = quote(p.Timestamp)
+	}
+	if p.Program != nil {
+		program = quote(*p.Program)
+	}
+	lines := []string{
+		"pre-decoding",
+		"  timestamp     " + timestamp,
+		"  hostname      " + quote(p.Hostname),
+		"  program_name  " + program,
+		"  location      " + quote(p.Location),
+		"  log           " + quote(p.Log),
+	}
+	var decoders, rules row
+	for _, s := range r.Decoders {
+		decoders.add(&row{Step: s.Step, title: s.Name})
+	}
+	for _, s := range r.Rules {
+		rules.add(&row{Step: s.Step, title: fmt.Sprintf("%d, level %d: %s", s.ID, s.Level, s.Description)})
+	}
+	lines = decoders.appendChildren(append(lines, "decoders"), "  ", all)
+	lines = rules.appendChildren(append(lines, "rules"), "  ", all)
+	if r.Omitted > 0 {
+		lines = append(lines, fmt.Sprintf("%d more steps don't fit into an answer; ask about one rule with --rule", r.Omitted))
+	}
+	return lines
+}
+
+// add hangs a row below the last row that is one level higher.
+func (r *row) add(child *row) {
+	for depth := 0; depth < child.Depth && len(r.children) > 0; depth++ {
+		r = r.children[len(r.children)-1]
+	}
+	r.children = append(r.children, child)
+	r.hasMatch = r.hasMatch || child.matched()
+}
+
+func (r *row) matched() bool { return r.Result == Matched || r.Result == Fired }
+
+// interest ranks a child that didn't match; 0 means not worth a line.
+func (r *row) interest(child *row) (rank int) {
+	if child.Result == Skipped {
+		rank += 5
+	} else if child.Near {
+		rank += 4
+	}
+	c := child.Condition
+	forOtherProgram := r.hasMatch && c != nil && (c.Test == "decoded_as" || c.Test == "program_name")
+	if own := !strings.HasPrefix(child.File, "ruleset/"); own && !forOtherProgram {
+		rank += 2
+	}
+	// The children of the rule that fired, or the few children of a dead end.
+	if r.Result == Fired || r.Result == Matched && len(r.children) <= maxShown && !r.hasMatch {
+		rank++
+	}
+	return rank
+}
+
+// likeliest returns the children that didn't match but deserve a line.
+func (r *row) likeliest() []*row {
+	misses := slices.DeleteFunc(slices.Clone(r.children), func(c *row) bool { return c.matched() || r.interest(c) == 0 })
+	slices.SortStableFunc(misses, func(a, b *row) int { return r.interest(b) - r.interest(a) })
+	return misses[:min(len(misses), maxShown)]
+}
+
+func (r *row) appendChildren(lines []string, indent string, all bool) []string {
+	likeliest, folded := r.likeliest(), map[string]int{}
+	lastHeading := "" // the elements of one decoder share it
+	for _, c := range r.children {
+		if !all && !c.matched() && !slices.Contains(likeliest, c) {
+			folded[c.Result]++
+			continue
+		}
+		if heading := fmt.Sprintf("%s%-7s %s  (%s)", indent, c.Result, c.title, c.Place); heading != lastHeading {
+			lines, lastHeading = append(lines, heading), heading
+		}
+		if c.Reason != "" {
+			lines = append(lines, indent+"        "+c.Reason)
+		}
+		lines = c.appendChildren(lines, indent+"  ", all)
+	}
+	for _, result := range []string{Failed, Skipped} {
+		if n := folded[result]; n > 0 {
+			lines = append(lines, fmt.Sprintf("%s(%d more %s)", indent, n, result))
+		}
+	}
+	return lines
+}
+
+// Lines returns the answer as lines for people.
+func (a *RuleAnswer) Lines() []string {
+	title := fmt.Sprintf("rule %d didn't fire", a.ID)
+	if a.Fired {
+		title = fmt.Sprintf("rule %d fired", a.ID)
+	}
+	if a.File != "" {
+		title += "  (" + a.String() + ")"
+	}
+	lines := append(make([]string, 0, 1+len(a.Reasons)), title)
+	for _, reason := range a.Reasons {
+		lines = append(lines, "  "+reason)
+	}
+	return lines
+}

@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+
+	"testudo/internal/analysis/ruleset"
+)
+
+const promptHelp = `  :explain        show the steps, or stop showing them
+  :all            the same with every failure
+  :rule [ID]      say why this rule fires or doesn't, or stop saying it
+  :location FILE  set the file that the lines are from
+  :reset          forget the earlier lines
+  :quit           end; so do Ctrl-D and Ctrl-C
+`
+
+// maxTyped is the number of characters after which package term drops keys. It takes
+// any number from a terminal that marks pasted text.
+const maxTyped = 4096
+
+// prompt tries the lines that somebody types at a terminal.
+func (s *logtestSession) prompt(in *os.File) error {
+	screen, ok := s.out.(*os.File)
+	if !ok || !term.IsTerminal(int(screen.Fd())) {
+		return s.tryAll(in)
+	}
+	s.note("Type or paste log lines. :help lists the commands; Ctrl-D ends.")
+	fd := int(in.Fd())
+	before, err := term.MakeRaw(fd)
+	if err != nil {
+		return fmt.Errorf("set up the terminal: %w", err)
+	}
+	defer term.Restore(fd, before) //nolint:errcheck // fails only if the terminal is gone
+	keys := s.interruptible(in)
+	defer keys.Close()
+	editor := newLineEditor(keys, screen)
+	editor.SetBracketedPasteMode(true)
+	defer editor.SetBracketedPasteMode(false)
+	defer fmt.Fprint(screen, "\r\n")
+
+	s.out, s.err = editor, editor // it adds the carriage returns that a raw terminal needs
+	return s.converse(func() (string, error) {
+		if width, height, err := term.GetSize(fd); err == nil && width > 0 {
+			_ = editor.SetSize(width, height) // ReadLine notices a broken terminal
+		}
+		return editor.ReadLine()
+	})
+}
+
+func newLineEditor(keys io.Reader, screen io.Writer) *term.Terminal {
+	editor := term.NewTerminal(struct {
+		io.Reader
+		io.Writer
+	}{keys, screen}, "log> ")
+	// Logs have tabs, which the editor would drop.
+	editor.AutoCompleteCallback = func(line string, at int, key rune) (string, int, bool) {
+		if key != '\t' {
+			return "", 0, false
+		}
+		return line[:at] + "\t" + line[at:], at + 1, true
+	}
+	return editor
+}
+
+// converse answers lines and commands until the input ends. It goes on after an
+// error, so that a broken rule can be repaired and tried again.
+func (s *logtestSession) converse(readLine func() (string, error)) error {
+	loaded := s.stamp()
+	for {
+		line, err := readLine()
+		switch {
+		case errors.Is(err, io.EOF), strings.TrimSpace(line) == ":quit":
+			return nil
+		case err != nil && !errors.Is(err, term.ErrPasteIndicator):
+			return err
+		case strings.TrimSpace(line) == "", s.command(line):
+			continue
+		case utf8.RuneCountInString(line) == maxTyped:
+			s.note("The prompt takes %d characters, so this line may be cut; use --file for longer ones.", maxTyped)
+		}
+		if now := s.stamp(); !now.Equal(loaded) {
+			loaded = now
+			s.reset()
+			s.note("The ruleset's files have changed. Loading them; frequency rules count from zero.")
+		}
+		if err := s.try(line, 0); err != nil {
+			s.note("%s", oneLine(err.Error()))
+		}
+	}
+}
+
+// stamp returns the state of the ruleset's files.
+func (s *logtestSession) stamp() ruleset.Stamp {
+	settings, _ := s.settings() // a new session reports the error
+	return ruleset.NewStamp(s.dir, settings.Ruleset)
+}
+
+// command runs a command of the prompt. It returns false for a log line, which can
+// begin with a colon too: "::1 - - ...".
+func (s *logtestSession) command(line string) bool {
+	name, argument, _ := strings.Cut(strings.TrimSpace(line), " ")
+	if len(name) < 2 || name[0] != ':' || name[1] < 'a' || name[1] > 'z' {
+		return false
+	}
+	argument = strings.TrimSpace(argument)
+	id, err := strconv.Atoi(argument)
+	switch {
+	case name == ":explain" && (s.Explain || s.All), name == ":all" && s.All:
+		s.Explain, s.All = false, false
+		s.note("Steps are hidden.")
+	case name == ":explain", name == ":all":
+		s.Explain, s.All = true, name == ":all"
+		s.note("Steps are shown.")
+	case name == ":rule" && argument == "":
+		s.Rule = nil
+		s.note("No rule is followed.")
+	case name == ":rule" && err == nil:
+		s.Rule = &id
+		s.note("Each answer says why rule %d fires or doesn't.", id)
+	case name == ":location" && argument != "":
+		s.Location = argument
+		s.note("Lines are from %s.", argument)
+	case name == ":reset":
+		s.reset()
+		s.note("The earlier lines are forgotten.")
+	default:
+		fmt.Fprint(s.err, promptHelp)
+	}
+	return true
+}

@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/explain"
+	"testudo/internal/analysis/logtest"
+	"testudo/internal/analysis/service"
+	"testudo/internal/installation/config"
+)
+
+// testSocket is where a node's rules can be tried.
+const testSocket = "queue/sockets/logtest"
+
+// errLineRefused concerns one line; the session goes on.
+var errLineRefused = errors.New("the line wasn't analysed")
+
+// logtestSession is one run of logtest. The prompt changes its flags and streams.
+type logtestSession struct {
+	env
+	logtestCmd
+	dir    string
+	client *logtest.Client
+}
+
+// open chooses between the running node and the files, and says which.
+func (c *logtestCmd) open(e *env) (s *logtestSession, err error) {
+	s = &logtestSession{env: *e, logtestCmd: *c}
+	if s.dir, err = c.locate(""); err != nil {
+		return nil, err
+	}
+	if c.Source == "files" {
+		return s, s.useFiles("as requested")
+	}
+	path := filepath.Join(s.dir, testSocket)
+	s.client, err = logtest.Dial(e.ctx, path)
+	absent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
+	switch {
+	case err == nil:
+		s.note("Asking the running node at %s.", path)
+		return s, nil
+	case c.Source == "node" && absent:
+		return nil, fmt.Errorf("no analysis answers at %s; start the node, and see that <rule_test> is enabled", path)
+	case c.Source == "node":
+		return nil, err
+	case absent:
+		return s, s.useFiles("no node answers")
+	}
+	return s, s.useFiles(err.Error())
+}
+
+// useFiles answers with a test server in this process.
+func (s *logtestSession) useFiles(why string) error {
+	s.note("Loading the ruleset from the files of %s (%s).", s.dir, why)
+	host, err := os.Hostname()
+	if err != nil {
+		return fmt.Errorf("get the name of this machine: %w", err)
+	}
+	short, _, _ := strings.Cut(host, ".")
+	cfg, problems := config.Load(config.LoadOptions{Home: s.dir})
+	a := &cfg.Analysis
+	s.client = logtest.New(logtest.Config{
+		Home: s.dir, Host: short, MaxSessions: 1, Settings: s.settings, Position: func() int64 { return 0 },
+		Alert:  alert.Options{Manager: host, MailLevel: a.EmailAlertLevel},
+		Engine: engine.Options{FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall},
+	}).Client()
+	return config.Error(problems)
+}
+
+// settings reads ossec.conf.
+func (s *logtestSession) settings() (logtest.Settings, error) {
+	cfg, problems := config.Load(config.LoadOptions{Home: s.dir})
+	return logtest.Settings{Ruleset: service.RulesetSettings(&cfg.Analysis), LogLevel: cfg.Analysis.LogAlertLevel}, config.Error(problems)
+}
+
+// reset makes the next line begin a session.
+func (s *logtestSession) reset() { s.client.Reset(s.ctx) }
+
+// try prints what becomes of a log line. Number is its line in a file, or 0.
+func (s *logtestSession) try(line string, number int) error {
+	if len(line) > logtest.MaxLine {
+		line = line[:logtest.MaxLine]
+		s.note("The next line is cut to %d bytes; no event is longer.", logtest.MaxLine)
+	}
+	if strings.Contains(line, "\x00") {
+		return fmt.Errorf("%w: it has a NUL byte, so the input is compressed, binary or partly UTF-16", errLineRefused)
+	}
+	a, err := s.ask(line)
+	if err != nil {
+		return err
+	}
+	if s.JSON {
+		return errors.Join(s.say(a.JSON+"\n"), answerError(a))
+	}
+	if err := answerError(a); err != nil {
+		return err
+	}
+	s.noteWarnings(a)
+	return s.say(s.text(a, line, number))
+}
+
+// ask changes to the files if a line needs an explanation that the socket can't give.
+func (s *logtestSession) ask(line string) (*logtest.Answer, error) {
+	q := explain.Question{Steps: s.Explain || s.All, Rule: s.Rule}
+	a, err := s.client.Try(s.ctx, s.Location, line, q)
+	if err != nil || a.Error != 0 || a.Data.Explanation != nil || q == (explain.Question{}) {
+		return a, err
+	}
+	const why = "the program at the socket, probably wazuh-analysisd, can't explain"
+	if s.Source == "node" {
+		return nil, errors.New(why + "; use --source files")
+	}
+	s.reset()
+	if err := s.useFiles(why); err != nil {
+		return nil, err
+	}
+	return s.client.Try(s.ctx, s.Location, line, q)
+}
+
+// answerError returns why an answer has no result, nil if it has one.
+func answerError(a *logtest.Answer) error {
+	d := &a.Data
+	switch {
+	case a.Error != 0:
+		return fmt.Errorf("%w: %s", errLineRefused, a.Message)
+	case d.Output != nil:
+		return nil
+	case d.Explanation != nil && d.Explanation.Errors != nil:
+		return errors.New("the ruleset has errors: " + strings.Join(d.Explanation.Errors, "; "))
+	}
+	return errors.New("no result: " + strings.Join(messages(a, "ERROR: "), "; "))
+}
+
+// messages returns the messages of an answer that have one level, without it.
+func messages(a *logtest.Answer, level string) (texts []string) {
+	for _, message := range a.Data.Messages {
+		if text, ok := strings.CutPrefix(message, level); ok {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/explain"
+	"testudo/internal/analysis/logtest"
+)
+
+// maxWarnings is the number of warnings shown. A ruleset without its lists has dozens.
+const maxWarnings = 3
+
+func (s *logtestSession) noteWarnings(a *logtest.Answer) {
+	warnings := messages(a, "WARNING: ")
+	if x := a.Data.Explanation; x != nil {
+		warnings = append(warnings, x.Warnings...)
+	}
+	for _, warning := range warnings[:min(len(warnings), maxWarnings)] {
+		s.note("WARNING: %s", warning)
+	}
+	if more := len(warnings) - maxWarnings; more > 0 {
+		s.note("%s; see 'testudo ruleset check'", plural(more, "more warning"))
+	}
+}
+
+// text shows the steps, the decoder with its fields, the rule and the answer to
+// --rule. A line of a file gets a heading.
+func (s *logtestSession) text(a *logtest.Answer, line string, number int) string {
+	report := &explain.Report{Alert: a.Data.Alert}
+	if x := a.Data.Explanation; x != nil && x.Report != nil {
+		report = x.Report
+	}
+	var lines []string
+	if number > 1 {
+		lines = append(lines, "")
+	}
+	if number > 0 {
+		lines = append(lines, fmt.Sprintf("line %-3d %.160s", number, line))
+	}
+	if steps := report.StepLines(s.All); steps != nil {
+		lines = append(append(lines, steps...), "")
+	}
+	lines = append(lines, resultLines(a.Data.Output, report)...)
+	if report.Rule != nil {
+		lines = append(append(lines, ""), report.Rule.Lines()...)
+	}
+	for i := range lines {
+		lines[i] = printable(lines[i])
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+func resultLines(out *logtest.Output, report *explain.Report) []string {
+	lines := []string{"decoder  " + cmp.Or(out.Decoder.Name, "none")}
+	for _, name := range slices.Sorted(maps.Keys(out.Data)) {
+		var value string
+		if json.Unmarshal(out.Data[name], &value) != nil {
+			value = string(out.Data[name])
+		}
+		lines = append(lines, "  "+name+": "+value)
+	}
+	rule, explained := &out.Rule, report.Predecoding != nil
+	if rule.ID == "" {
+		lines = append(lines, "rule     none")
+	} else {
+		lines = append(lines, fmt.Sprintf("rule     %s, level %d: %s", rule.ID, rule.Level, rule.Description))
+	}
+	if explained {
+		lines = append(lines, "why      "+report.Reason)
+	}
+	if rule.ID == "" {
+		return lines
+	}
+	alert := "alert    no"
+	if report.Alert {
+		alert = "alert    yes"
+	}
+	if report.Reason != "" { // --explain or --rule
+		alert += ": " + report.AlertReason
+	}
+	return append(lines, alert)
+}
