@@ -1,0 +1,122 @@
+<!--
+  Access logs of web servers: rules about the status, which is in the field
+  "id".
+-->
+<group name="web,accesslog,">
+  <rule id="31100" level="0">
+    <category>web-log</category>
+    <description>Web: request.</description>
+  </rule>
+
+  <!--
+    Level 0 is tried first. A rule that must see these requests, too, needs both
+    31100 and 31108 as parents.
+  -->
+  <rule id="31108" level="0">
+    <if_sid>31100</if_sid>
+    <id>^2|^3</id>
+    <compiled_rule>is_simple_http_request</compiled_rule>
+    <description>Web: request without a query was answered.</description>
+  </rule>
+
+  <rule id="31101" level="5">
+    <if_sid>31100</if_sid>
+    <id>^4</id>
+    <description>Web: request of $(srcip) failed with status $(id).</description>
+    <group>attack,</group>
+  </rule>
+
+  <rule id="31102" level="0">
+    <if_sid>31101</if_sid>
+    <id>^404$|^410$</id>
+    <url type="pcre2">(?i)^[\w/.@~-]+\.(?:ico|png|jpe?g|gif|svg|webp|avif|css|js|map|woff2?|ttf)(?:\?|$)</url>
+    <url type="pcre2">|^/(?:robots\.txt|(?:app-)?ads\.txt|sitemap[\w-]*\.xml|site\.webmanifest)$</url>
+    <url type="pcre2">|^/\.well-known/[\w/-]+(?:\.txt|\.json)?$</url>
+    <description>Web: a picture, style sheet or file that browsers ask for is missing.</description>
+  </rule>
+
+  <!--
+    Main networks of Googlebot and Bingbot. Anybody can send their user agents.
+  -->
+  <rule id="31140" level="0">
+    <if_sid>31101</if_sid>
+    <id>^404$|^410$</id>
+    <srcip>66.249.64.0/20</srcip>
+    <srcip>157.55.39.0/24</srcip>
+    <srcip>207.46.13.0/24</srcip>
+    <srcip>40.77.167.0/24</srcip>
+    <description>Web: a search engine followed a dead link.</description>
+  </rule>
+
+  <rule id="31141" level="0">
+    <if_sid>31101</if_sid>
+    <id>^499$</id>
+    <description>Web: the client left before the answer.</description>
+  </rule>
+
+  <rule id="98400" level="0">
+    <if_sid>31101</if_sid>
+    <id>^400$|^408$</id>
+    <url type="pcre2">^-?$</url>
+    <description>Web: a connection ended without a request.</description>
+  </rule>
+
+  <rule id="31151" level="10" frequency="14" timeframe="90">
+    <if_matched_sid>31101</if_matched_sid>
+    <same_srcip />
+    <description>Web: many failed requests from $(srcip), probably a scan.</description>
+    <mitre>
+      <id>T1595.003</id>
+    </mitre>
+    <group>web_scan,recon,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="31120" level="5">
+    <if_sid>31100</if_sid>
+    <id>^5</id>
+    <description>Web: the server failed with status $(id).</description>
+  </rule>
+
+  <rule id="31121" level="4">
+    <if_sid>31120</if_sid>
+    <id>^501$</id>
+    <description>Web: the server doesn't implement the method $(protocol).</description>
+  </rule>
+
+  <rule id="31122" level="5">
+    <if_sid>31120</if_sid>
+    <id>^500$</id>
+    <description>Web: internal error of the server.</description>
+    <group>system_error,</group>
+  </rule>
+
+  <rule id="31123" level="4">
+    <if_sid>31120</if_sid>
+    <id>^503$</id>
+    <description>Web: the service is unavailable.</description>
+  </rule>
+
+  <rule id="31161" level="10" frequency="14" timeframe="120">
+    <if_matched_sid>31121</if_matched_sid>
+    <same_srcip />
+    <description>Web: $(srcip) tries many unknown methods.</description>
+    <mitre>
+      <id>T1595.002</id>
+    </mitre>
+    <group>web_scan,recon,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="31162" level="10" frequency="14" timeframe="120">
+    <if_matched_sid>31122</if_matched_sid>
+    <same_srcip />
+    <description>Web: requests of $(srcip) cause many internal errors.</description>
+    <group>system_error,</group>
+  </rule>
+
+  <rule id="31163" level="10" frequency="14" timeframe="120">
+    <if_matched_sid>31123</if_matched_sid>
+    <same_srcip />
+    <description>Web: many requests of $(srcip) find the service unavailable.</description>
+    <group>web_scan,recon,</group>
+  </rule>
+</group>

@@ -1,0 +1,143 @@
+<!--
+  The error log of nginx. HEAD is the start of a line about a request, up to the
+  number of the connection. It keeps the client's text from choosing the rule.
+-->
+<var name="HEAD">^\S+ \S+ \S+ \S+ \*\d+</var>
+
+<group name="nginx,web,">
+  <rule id="31300" level="0">
+    <decoded_as>nginx-errorlog</decoded_as>
+    <description>nginx: message.</description>
+  </rule>
+
+  <rule id="31301" level="3">
+    <if_sid>31300</if_sid>
+    <regex type="pcre2">^\S+ \S+ \[error\]</regex>
+    <description>nginx: error.</description>
+  </rule>
+
+  <rule id="31302" level="2">
+    <if_sid>31300</if_sid>
+    <regex type="pcre2">^\S+ \S+ \[warn\]</regex>
+    <description>nginx: warning.</description>
+  </rule>
+
+  <rule id="31303" level="5">
+    <if_sid>31300</if_sid>
+    <regex type="pcre2">^\S+ \S+ \[(?:crit|alert|emerg)\]</regex>
+    <description>nginx: critical error.</description>
+  </rule>
+
+  <rule id="31310" level="0">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD (?:\w+\(\) )?".*" (?:failed|is not found) \(20?: No</regex>
+    <match negate="yes">name too long</match>
+    <description>nginx: a file is missing. The access log has the request.</description>
+  </rule>
+
+  <rule id="31312" level="0">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD no user/password was provided</regex>
+    <description>nginx: the client is asked for a password.</description>
+  </rule>
+
+  <rule id="31315" level="5">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD user "</regex>
+    <description>nginx: login from $(srcip) failed.</description>
+    <mitre>
+      <id>T1110.001</id>
+    </mitre>
+    <group>authentication_failed,pci_dss_10.2.4,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.7,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="31316" level="10" frequency="8" timeframe="240">
+    <if_matched_sid>31315</if_matched_sid>
+    <same_srcip />
+    <description>nginx: $(srcip) guesses passwords.</description>
+    <mitre>
+      <id>T1110</id>
+    </mitre>
+    <group>authentication_failures,pci_dss_10.2.4,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.7,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="31317" level="0">
+    <if_sid>31303</if_sid>
+    <regex type="pcre2">^\S+ \S+ \S+ \S+ unlink\(\) "[^"]+" failed \(2: </regex>
+    <description>nginx: a cache file was already deleted.</description>
+  </rule>
+
+  <rule id="31320" level="10">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD \w+\(\) ".*" failed \(\d+: File ?name too long</regex>
+    <description>nginx: a requested file name is too long.</description>
+    <group>invalid_request,</group>
+  </rule>
+
+  <rule id="98420" level="4">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD (?:access forbidden by rule|directory index of ")</regex>
+    <description>nginx: the configuration forbids a request.</description>
+    <group>access_denied,pci_dss_10.2.4,nist_800_53_AC.3,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98421" level="2">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD limiting (?:requests|connections)</regex>
+    <description>nginx: a client exceeds a rate limit.</description>
+  </rule>
+
+  <rule id="98422" level="7" frequency="50" timeframe="60">
+    <if_matched_sid>98421</if_matched_sid>
+    <same_srcip />
+    <description>nginx: $(srcip) keeps exceeding a rate limit.</description>
+  </rule>
+
+  <rule id="98423" level="4">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD (?:connect\(\) (?:to \S+ )?failed|upstream (?:timed out|prematurely closed)|no live upstreams)</regex>
+    <description>nginx: an upstream server doesn't answer.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98424" level="2">
+    <if_sid>31303</if_sid>
+    <regex type="pcre2">$HEAD SSL_do_handshake\(\) failed .* while SSL handshaking, </regex>
+    <description>nginx: a client's TLS handshake failed.</description>
+  </rule>
+
+  <rule id="98425" level="10">
+    <if_sid>31303</if_sid>
+    <regex type="pcre2">^\S+ \S+ \S+ \S+ worker process \d+ exited on signal</regex>
+    <description>nginx: a worker process crashed or was killed.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="31330" level="0">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD (?:\[client \S+ )?ModSecurity: Warning</regex>
+    <description>nginx: a ModSecurity rule matched without blocking.</description>
+    <group>modsecurity,</group>
+  </rule>
+
+  <rule id="31331" level="0">
+    <if_sid>31301</if_sid>
+    <regex type="pcre2">$HEAD (?:\[client \S+ )?ModSecurity: Access denied</regex>
+    <description>nginx: ModSecurity intervened.</description>
+    <group>modsecurity,</group>
+  </rule>
+
+  <rule id="31333" level="7">
+    <if_sid>31331</if_sid>
+    <match>Access denied with </match>
+    <description>nginx: ModSecurity blocked a request.</description>
+    <group>modsecurity,pci_dss_6.6,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98426" level="10" frequency="10" timeframe="120">
+    <if_matched_sid>31333</if_matched_sid>
+    <same_srcip />
+    <description>nginx: ModSecurity blocked many requests of $(srcip).</description>
+    <group>modsecurity,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+</group>

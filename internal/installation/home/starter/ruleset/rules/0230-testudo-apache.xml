@@ -1,0 +1,168 @@
+<!--
+  The error log of Apache 2.4. The field "id" is the number of the message. HEAD
+  is the row of brackets at the start of a line.
+-->
+<var name="HEAD">^\[[^\]]+\](?: \[[^\]]+\])+</var>
+
+<group name="apache,web,">
+  <rule id="30100" level="0">
+    <decoded_as>apache-errorlog</decoded_as>
+    <description>Apache: message.</description>
+  </rule>
+
+  <rule id="30301" level="0">
+    <if_sid>30100</if_sid>
+    <regex type="pcre2">^(?:\[[^\]]+\] )?\[[\w-]*:error\]</regex>
+    <description>Apache: error.</description>
+  </rule>
+
+  <rule id="30302" level="0">
+    <if_sid>30100</if_sid>
+    <regex type="pcre2">^(?:\[[^\]]+\] )?\[[\w-]*:warn\]</regex>
+    <description>Apache: warning.</description>
+  </rule>
+
+  <rule id="30303" level="0">
+    <if_sid>30100</if_sid>
+    <regex type="pcre2">^(?:\[[^\]]+\] )?\[[\w-]*:notice\]</regex>
+    <description>Apache: notice.</description>
+  </rule>
+
+  <rule id="98440" level="5">
+    <if_sid>30100</if_sid>
+    <regex type="pcre2">^(?:\[[^\]]+\] )?\[[\w-]*:(?:crit|alert|emerg)\]</regex>
+    <description>Apache: critical error.</description>
+    <group>system_error,</group>
+  </rule>
+
+  <rule id="30304" level="12">
+    <if_sid>30303</if_sid>
+    <id>^AH00051$|^AH00052$</id>
+    <description>Apache: a child process crashed.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="30305" level="5">
+    <if_sid>30301</if_sid>
+    <id>^AH01630$|^AH01797$</id>
+    <description>Apache: the configuration forbids a request of $(srcip).</description>
+    <group>access_denied,pci_dss_10.2.4,nist_800_53_AC.3,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="30306" level="5">
+    <if_sid>30301</if_sid>
+    <id>^AH01276$</id>
+    <description>Apache: $(srcip) may not list a directory.</description>
+    <group>access_denied,pci_dss_10.2.4,nist_800_53_AC.3,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="30308" level="5">
+    <if_sid>30301</if_sid>
+    <id>^AH01617$|^AH01794$|^AH01807$</id>
+    <description>Apache: wrong password from $(srcip).</description>
+    <mitre>
+      <id>T1110.001</id>
+    </mitre>
+    <group>authentication_failed,pci_dss_10.2.4,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.7,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98441" level="10" frequency="8" timeframe="240">
+    <if_matched_sid>30308</if_matched_sid>
+    <same_srcip />
+    <description>Apache: $(srcip) guesses passwords.</description>
+    <mitre>
+      <id>T1110</id>
+    </mitre>
+    <group>authentication_failures,pci_dss_10.2.4,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.7,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="30309" level="5">
+    <if_sid>30301</if_sid>
+    <id>^AH01618$|^AH01790$|^AH01808$</id>
+    <description>Apache: login with an unknown user name from $(srcip).</description>
+    <mitre>
+      <id>T1110.001</id>
+    </mitre>
+    <group>invalid_login,pci_dss_10.2.4,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.7,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="30310" level="10" frequency="12" timeframe="160">
+    <if_matched_sid>30309</if_matched_sid>
+    <same_srcip />
+    <description>Apache: $(srcip) guesses user names.</description>
+    <mitre>
+      <id>T1110</id>
+    </mitre>
+    <group>authentication_failures,pci_dss_10.2.4,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.7,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="30315" level="5">
+    <if_sid>30301</if_sid>
+    <id>^AH00126$|^AH10244$</id>
+    <description>Apache: malformed URL from $(srcip).</description>
+    <group>invalid_request,</group>
+  </rule>
+
+  <rule id="30316" level="10" frequency="10" timeframe="120">
+    <if_matched_sid>30315</if_matched_sid>
+    <same_srcip />
+    <description>Apache: many malformed URLs from $(srcip).</description>
+    <group>invalid_request,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="30317" level="10">
+    <if_sid>30301</if_sid>
+    <regex type="pcre2">$HEAD (?:\(\d+\)File ?name too long|AH00565)</regex>
+    <description>Apache: a file name that $(srcip) requested is too long.</description>
+    <group>invalid_request,</group>
+  </rule>
+
+  <rule id="98442" level="8">
+    <if_sid>30301</if_sid>
+    <id>^AH00161$|^AH00286$|^AH00484$</id>
+    <description>Apache: all workers are busy.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98443" level="4">
+    <if_sid>30301</if_sid>
+    <id>^AH01114$|^AH01079$|^AH01102$</id>
+    <description>Apache: a backend doesn't answer.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="30401" level="0">
+    <if_sid>30301</if_sid>
+    <regex type="pcre2">$HEAD ModSecurity: Warning</regex>
+    <description>Apache: a ModSecurity rule matched without blocking.</description>
+    <group>modsecurity,</group>
+  </rule>
+
+  <rule id="30402" level="0">
+    <if_sid>30301</if_sid>
+    <regex type="pcre2">$HEAD ModSecurity: Access denied</regex>
+    <description>Apache: ModSecurity intervened.</description>
+    <group>modsecurity,</group>
+  </rule>
+
+  <rule id="30403" level="0">
+    <if_sid>30301</if_sid>
+    <regex type="pcre2">$HEAD ModSecurity: Audit log</regex>
+    <description>Apache: ModSecurity reports about its audit log.</description>
+    <group>modsecurity,</group>
+  </rule>
+
+  <rule id="30411" level="7">
+    <if_sid>30402</if_sid>
+    <match>Access denied with </match>
+    <description>Apache: ModSecurity blocked a request of $(srcip).</description>
+    <group>modsecurity,pci_dss_6.6,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98444" level="10" frequency="10" timeframe="120">
+    <if_matched_sid>30411</if_matched_sid>
+    <same_srcip />
+    <description>Apache: ModSecurity blocked many requests of $(srcip).</description>
+    <group>modsecurity,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+</group>
