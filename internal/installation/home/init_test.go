@@ -71,7 +71,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		"etc/client.keys": 0o640, "etc/ossec.conf": 0o660, "etc/testudo.yaml": 0o660,
 		"etc/internal_options.conf": 0o640, "etc/local_internal_options.conf": 0o640,
 		"etc/decoders/local_decoder.xml": 0o660, "etc/lists/backup-critical": 0o660,
-		"etc/rules/local_rules.xml": 0o660, "etc/shared/default/agent.conf": 0o660,
+		"etc/rules/local_rules.xml": 0o660, "etc/rules/local_rules.ini": 0o660, "etc/shared/default/agent.conf": 0o660,
 		"etc/sslmanager.cert": 0o640, "etc/sslmanager.key": 0o640,
 	}
 	for _, name := range shippedNames(t) {

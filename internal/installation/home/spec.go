@@ -130,6 +130,7 @@ func (s Spec) files() ([]starterFile, error) {
 		{config.LocalOptionsPath, 0o640, false, nil},
 		{"etc/decoders/local_decoder.xml", 0o660, true, nil},
 		{"etc/lists/backup-critical", 0o660, true, nil},
+		{"etc/rules/local_rules.ini", 0o660, true, nil},
 		{"etc/rules/local_rules.xml", 0o660, true, nil},
 		{"etc/shared/default/agent.conf", 0o660, true, nil},
 		{KeysPath, 0o640, true, []byte{}},

@@ -1,10 +1,46 @@
-<!-- sudo: who ran what, as whom. -->
+<!-- USER : [REASON ; ][TTY=... ; ]PWD=... ; USER=... ; COMMAND=... -->
 <decoder name="sudo">
-  <program_name>^sudo</program_name>
+  <program_name>^sudo$</program_name>
 </decoder>
 
 <decoder name="sudo-command">
   <parent>sudo</parent>
-  <regex>^\s*(\S+)\s+:\s+\.*TTY=(\S+) ; PWD=(\S+) ; USER=(\S+) ; COMMAND=(\.+)</regex>
-  <order>srcuser, tty, pwd, dstuser, command</order>
+  <prematch type="pcre2">^ *\S+ : </prematch>
+  <regex type="pcre2">^ *(\S+) : .*?PWD=(.*?) ; USER=(\S+) ; (?:.*? ; )??COMMAND=(.*)</regex>
+  <order>srcuser, pwd, dstuser, command</order>
+  <fts>name, srcuser, location</fts>
+</decoder>
+
+<decoder name="sudo-command">
+  <parent>sudo</parent>
+  <regex type="pcre2">^[^/]* TTY=(\S+) ; </regex>
+  <order>tty</order>
+</decoder>
+
+<!-- Only refusals have a reason. -->
+<decoder name="sudo-command">
+  <parent>sudo</parent>
+  <regex type="pcre2">^ *\S+ : (?![A-Z]+=|\(command continued\))(.+?) ; </regex>
+  <order>reason</order>
+</decoder>
+
+<decoder name="su">
+  <program_name>^su$</program_name>
+</decoder>
+
+<decoder name="su-util-linux">
+  <parent>su</parent>
+  <prematch type="pcre2">^(?:FAILED SU )?\(to </prematch>
+  <regex type="pcre2">\(to (\S+)\) (\S+) on (\S+)</regex>
+  <order>dstuser, srcuser, tty</order>
+  <fts>name, srcuser, location</fts>
+</decoder>
+
+<!-- su of shadow and BusyBox: "+" is success, "-" failure. -->
+<decoder name="su-shadow">
+  <parent>su</parent>
+  <prematch type="pcre2">^[+-] </prematch>
+  <regex type="pcre2">^. (\S+) ([^\s:]+):(\S+)</regex>
+  <order>tty, srcuser, dstuser</order>
+  <fts>name, srcuser, location</fts>
 </decoder>

@@ -1,31 +1,217 @@
+<!-- Messages of agents and nodes about themselves. -->
 <group name="ossec,">
+
   <rule id="500" level="0">
-    <category>ossec</category>
     <decoded_as>ossec</decoded_as>
+    <category>ossec</category>
     <description>Message of an agent or a node.</description>
+  </rule>
+
+  <rule id="501" level="3">
+    <if_sid>500</if_sid>
+    <status>^started$</status>
+    <if_fts />
+    <description>Agent $(extra_data) started for the first time.</description>
+    <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
+  </rule>
+
+  <rule id="502" level="3">
+    <if_sid>500</if_sid>
+    <match>^ossec: Manager started</match>
+    <description>The node started.</description>
+    <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
   <rule id="503" level="3">
     <if_sid>500</if_sid>
     <status>^started$</status>
     <description>Agent $(extra_data) started.</description>
+    <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
   <rule id="504" level="3">
     <if_sid>500</if_sid>
     <status>^disconnected$</status>
     <description>Agent $(extra_data) disconnected.</description>
+    <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
   <rule id="505" level="3">
     <if_sid>500</if_sid>
     <status>^removed$</status>
     <description>Agent $(extra_data) removed.</description>
+    <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
   <rule id="506" level="3">
     <if_sid>500</if_sid>
     <status>^stopped$</status>
     <description>Agent $(extra_data) stopped.</description>
+    <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
+
+  <rule id="517" level="7">
+    <if_sid>500</if_sid>
+    <match>^ossec: Audit: </match>
+    <description>File monitoring may not see who changes files: $(extra_data)</description>
+    <group>syscheck,</group>
+  </rule>
+
+  <rule id="560" level="7">
+    <if_sid>500</if_sid>
+    <match>^ossec: Real-time inotify kernel queue is full</match>
+    <description>File monitoring missed changes; the next scan finds them.</description>
+    <group>syscheck,nist_800_53_AU.5,</group>
+  </rule>
+
+  <rule id="530" level="0">
+    <if_sid>500</if_sid>
+    <match>^ossec: output: </match>
+    <description>Output of a command that the agent runs.</description>
+    <group>process_monitor,</group>
+  </rule>
+
+  <rule id="531" level="7">
+    <if_sid>530</if_sid>
+    <field name="usage">^100$</field>
+    <description>The file system at $(mount_point) is full.</description>
+    <group>low_diskspace,</group>
+  </rule>
+
+  <rule id="532" level="0">
+    <if_sid>531</if_sid>
+    <field name="mount_point">^/media/|^/run/media/|^/cdrom|^/mnt/cdrom</field>
+    <description>A removable medium is full.</description>
+  </rule>
+
+  <rule id="536" level="0">
+    <if_sid>531</if_sid>
+    <field name="mount_point">^/snap/|^/var/lib/snapd/snap/|^/tmp/.mount_</field>
+    <description>A read-only package image is full, as it always is.</description>
+  </rule>
+
+  <rule id="533" level="7">
+    <if_sid>530</if_sid>
+    <match>^ossec: output: 'netstat </match>
+    <check_diff />
+    <description>The set of listening ports changed.</description>
+    <group>nist_800_53_CM.7,</group>
+  </rule>
+
+  <rule id="535" level="1">
+    <if_sid>530</if_sid>
+    <match>^ossec: output: 'last </match>
+    <check_diff />
+    <description>The list of recent logins changed.</description>
+  </rule>
+
+  <rule id="591" level="2">
+    <if_sid>500</if_sid>
+    <match>^ossec: File rotated </match>
+    <description>The log $(file) was rotated.</description>
+  </rule>
+
+  <rule id="592" level="8">
+    <if_sid>500</if_sid>
+    <match>^ossec: File size reduced </match>
+    <description>The log $(file) was truncated.</description>
+    <mitre><id>T1070.002</id></mitre>
+    <group>attacks,pci_dss_10.5.5,nist_800_53_AU.9,</group>
+  </rule>
+
+  <rule id="593" level="9">
+    <if_sid>500</if_sid>
+    <match>^ossec: Event log cleared</match>
+    <description>The Windows event log $(file) was cleared.</description>
+    <mitre><id>T1070.001</id></mitre>
+    <group>logs_cleared,pci_dss_10.5.5,nist_800_53_AU.9,</group>
+  </rule>
+
+</group>
+
+<group name="ossec,active_response,">
+
+  <rule id="650" level="0">
+    <decoded_as>ar_log_json</decoded_as>
+    <description>Log of active responses.</description>
+  </rule>
+
+  <rule id="651" level="3">
+    <if_sid>650</if_sid>
+    <field name="parameters.program">/firewall-drop$</field>
+    <field name="command">^add$</field>
+    <description>The agent blocks $(parameters.alert.data.srcip) in its firewall.</description>
+  </rule>
+
+  <rule id="652" level="3">
+    <if_sid>650</if_sid>
+    <field name="parameters.program">/firewall-drop$</field>
+    <field name="command">^delete$</field>
+    <description>The agent lifts the firewall block of $(parameters.alert.data.srcip).</description>
+  </rule>
+
+  <rule id="657" level="3">
+    <if_sid>650</if_sid>
+    <field name="command">^add$|^delete$</field>
+    <description>The agent runs $(parameters.program) ($(command)).</description>
+  </rule>
+
+</group>
+
+<group name="wazuh,">
+
+  <rule id="200" level="0">
+    <decoded_as>wazuh</decoded_as>
+    <description>Message about an agent's health.</description>
+  </rule>
+
+  <rule id="201" level="0">
+    <if_sid>200</if_sid>
+    <match>^wazuh: Agent buffer: </match>
+    <description>State of the agent's event buffer.</description>
+    <group>agent_flooding,</group>
+  </rule>
+
+  <rule id="202" level="7">
+    <if_sid>201</if_sid>
+    <field name="level">%$</field>
+    <description>The agent's buffer has reached $(level).</description>
+    <group>agent_flooding,</group>
+  </rule>
+
+  <rule id="203" level="9">
+    <if_sid>201</if_sid>
+    <field name="level">^full$</field>
+    <description>The agent's buffer has no room; new events are dropped.</description>
+    <group>agent_flooding,nist_800_53_AU.5,</group>
+  </rule>
+
+  <rule id="204" level="12">
+    <if_sid>201</if_sid>
+    <field name="level">^flooded$</field>
+    <description>The agent keeps dropping events; it collects more than it may send.</description>
+    <group>agent_flooding,nist_800_53_AU.5,</group>
+  </rule>
+
+  <rule id="205" level="3">
+    <if_sid>201</if_sid>
+    <field name="level">^normal$</field>
+    <description>The agent's buffer has room again.</description>
+    <group>agent_flooding,</group>
+  </rule>
+
+  <rule id="220" level="7">
+    <if_sid>200</if_sid>
+    <match>^wazuh: Invalid remote configuration</match>
+    <description>The agent refuses the $(module) section of its group's agent.conf.</description>
+    <group>agent_restarting,configuration_failure,</group>
+  </rule>
+
+  <rule id="222" level="7">
+    <if_sid>200</if_sid>
+    <match>^wazuh: Could not unmerge</match>
+    <description>The agent can't unpack the files of its group.</description>
+    <group>agent_restarting,configuration_failure,</group>
+  </rule>
+
 </group>

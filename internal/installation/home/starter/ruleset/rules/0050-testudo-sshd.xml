@@ -1,44 +1,266 @@
+<!-- The OpenSSH server. A client chooses parts of many messages, so every
+     pattern starts at the beginning of the message. -->
 <group name="syslog,sshd,">
-  <rule id="5700" level="0">
+
+  <rule id="5700" level="0" noalert="1">
     <decoded_as>sshd</decoded_as>
-    <description>SSH server.</description>
-  </rule>
-
-  <rule id="5710" level="5">
-    <if_sid>5700</if_sid>
-    <match>^Failed|^Invalid user</match>
-    <regex>nvalid user \S+ from </regex>
-    <description>SSH: login with an unknown user name.</description>
-    <mitre>
-      <id>T1110.001</id>
-    </mitre>
-    <group>invalid_login,authentication_failed,</group>
-  </rule>
-
-  <rule id="5760" level="5">
-    <if_sid>5700</if_sid>
-    <match>^Failed password|^Failed keyboard</match>
-    <description>SSH: login failed.</description>
-    <mitre>
-      <id>T1110.001</id>
-    </mitre>
-    <group>authentication_failed,</group>
+    <description>Message of the SSH server.</description>
   </rule>
 
   <rule id="5715" level="3">
     <if_sid>5700</if_sid>
-    <match>^Accepted</match>
+    <regex type="pcre2">^Accepted \S+ for </regex>
     <description>SSH: $(dstuser) logged in.</description>
-    <group>authentication_success,</group>
+    <mitre><id>T1078</id><id>T1021.004</id></mitre>
+    <group>authentication_success,pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
   </rule>
 
-  <rule id="5763" level="10" frequency="8" timeframe="120" ignore="60">
-    <if_matched_sid>5760</if_matched_sid>
-    <same_source_ip />
-    <description>SSH: $(srcip) tries passwords.</description>
-    <mitre>
-      <id>T1110</id>
-    </mitre>
-    <group>authentication_failures,</group>
+  <rule id="5710" level="5">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^(?:message repeated \d+ times: \[ )?(?:Invalid|Failed \S+ for invalid|error: PAM: [\w ]+? for illegal) user </regex>
+    <description>SSH: login with an unknown user name.</description>
+    <mitre><id>T1110.001</id></mitre>
+    <group>authentication_failed,invalid_login,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
   </rule>
+
+  <!-- The rules that count failures have no "ignore" time: it would hide a second
+       attacker, on any agent, behind the first. -->
+  <rule id="5712" level="10" frequency="8" timeframe="120">
+    <if_matched_sid>5710</if_matched_sid>
+    <same_srcip />
+    <description>SSH: brute-force attack from $(srcip) with unknown user names.</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failures,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5716" level="5">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^(?:message repeated \d+ times: \[ )?(?:Failed \S+|error: PAM: Authentication failure) for </regex>
+    <description>SSH: authentication of $(dstuser) failed.</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5760" level="5">
+    <if_sid>5716</if_sid>
+    <regex type="pcre2">^(?:message repeated \d+ times: \[ )?Failed (?:password|keyboard-interactive)</regex>
+    <description>SSH: login failed.</description>
+    <mitre><id>T1110.001</id></mitre>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5720" level="10" frequency="8" timeframe="360">
+    <if_matched_sid>5716</if_matched_sid>
+    <same_srcip />
+    <description>SSH: $(srcip) keeps failing to authenticate.</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failures,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5763" level="10" frequency="8" timeframe="120">
+    <if_matched_sid>5760</if_matched_sid>
+    <same_srcip />
+    <description>SSH: brute-force attack from $(srcip).</description>
+    <mitre><id>T1110.001</id></mitre>
+    <group>authentication_failures,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5758" level="8">
+    <if_sid>5700</if_sid>
+    <match>^error: maximum authentication attempts exceeded</match>
+    <description>SSH: $(srcip) used all attempts of one connection.</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5718" level="5">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^User .+ not allowed because </regex>
+    <description>SSH: $(dstuser) isn't allowed to log in.</description>
+    <group>invalid_login,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5719" level="10" frequency="8" timeframe="120">
+    <if_matched_sid>5718</if_matched_sid>
+    <description>SSH: many logins of users who aren't allowed.</description>
+    <mitre><id>T1110</id></mitre>
+    <group>invalid_login,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5755" level="3">
+    <if_sid>5700</if_sid>
+    <match>^Authentication refused: bad ownership or modes</match>
+    <description>SSH: a key file is ignored because others can write to it.</description>
+    <group>authentication_failed,</group>
+  </rule>
+
+  <rule id="98020" level="8">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^error: Authentication key .+ revoked by file </regex>
+    <description>SSH: a client offered a revoked key.</description>
+    <mitre><id>T1078</id></mitre>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5721" level="0">
+    <if_sid>5700</if_sid>
+    <match>^Received disconnect from |^error: Received disconnect from </match>
+    <description>SSH: the client disconnected.</description>
+  </rule>
+
+  <rule id="5722" level="0">
+    <if_sid>5700</if_sid>
+    <match>^Connection closed by </match>
+    <description>SSH: the client closed the connection.</description>
+  </rule>
+
+  <rule id="5761" level="0">
+    <if_sid>5700</if_sid>
+    <match>^Disconnected from |^Disconnecting authenticating |^Disconnecting invalid </match>
+    <description>SSH: the session ended.</description>
+  </rule>
+
+  <!-- At the default log level, this line is the only trace of a failed login at a
+       server that accepts only keys. -->
+  <rule id="98021" level="2">
+    <if_sid>5722, 5761</if_sid>
+    <match>^Connection closed by authenticating |^Disconnected from authenticating </match>
+    <description>SSH: $(srcip) gave up logging in as $(srcuser).</description>
+  </rule>
+
+  <rule id="98022" level="10" frequency="12" timeframe="120">
+    <if_matched_sid>98021</if_matched_sid>
+    <same_srcip />
+    <description>SSH: $(srcip) keeps connecting without valid credentials.</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failures,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5762" level="2">
+    <if_sid>5700</if_sid>
+    <match>^Connection reset by </match>
+    <description>SSH: $(srcip) reset the connection.</description>
+  </rule>
+
+  <rule id="5740" level="2">
+    <if_sid>5700</if_sid>
+    <match>^error: kex_exchange_identification: read: Connection reset</match>
+    <description>SSH: the connection broke during the handshake.</description>
+  </rule>
+
+  <rule id="5701" level="6">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^Bad protocol version identification |^banner exchange: Connection from \S+ port \d+: invalid format</regex>
+    <description>SSH: $(srcip) speaks another protocol, as scanners do.</description>
+    <mitre><id>T1595</id></mitre>
+    <group>recon,</group>
+  </rule>
+
+  <!-- The health checks of load balancers look the same, hence the low level. -->
+  <rule id="5706" level="2">
+    <if_sid>5700</if_sid>
+    <match>^Did not receive identification string|^error: kex_exchange_identification: Connection closed</match>
+    <description>SSH: a client connected and sent nothing.</description>
+    <group>recon,</group>
+  </rule>
+
+  <rule id="5731" level="6">
+    <if_sid>5700</if_sid>
+    <match>^scanned from </match>
+    <description>SSH: $(srcip) runs a version scanner.</description>
+    <mitre><id>T1595</id></mitre>
+    <group>recon,</group>
+  </rule>
+
+  <rule id="5702" level="5">
+    <if_sid>5700</if_sid>
+    <match>^reverse mapping checking </match>
+    <description>SSH: the DNS name of $(srcip) doesn't resolve.</description>
+  </rule>
+
+  <rule id="5703" level="10" frequency="6" timeframe="360">
+    <if_matched_sid>5702</if_matched_sid>
+    <same_srcip />
+    <description>SSH: many connections from $(srcip), whose DNS name doesn't resolve.</description>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5704" level="4">
+    <if_sid>5700</if_sid>
+    <match>^fatal: Timeout before authentication|^Timeout before authentication</match>
+    <description>SSH: $(srcip) didn't log in within LoginGraceTime.</description>
+  </rule>
+
+  <rule id="5705" level="10" frequency="6" timeframe="360">
+    <if_matched_sid>5704</if_matched_sid>
+    <description>SSH: many connections wait out LoginGraceTime.</description>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="5748" level="6">
+    <if_sid>5700</if_sid>
+    <match>^Corrupted MAC on input</match>
+    <description>SSH: a packet failed its integrity check.</description>
+  </rule>
+
+  <rule id="5749" level="4">
+    <if_sid>5700</if_sid>
+    <match>^Bad packet length </match>
+    <description>SSH: a packet has an impossible length.</description>
+  </rule>
+
+  <rule id="5750" level="0">
+    <if_sid>5700</if_sid>
+    <match>^Unable to negotiate with |^fatal: Unable to negotiate with </match>
+    <description>SSH: client and server have no algorithm in common.</description>
+  </rule>
+
+  <rule id="5752" level="2">
+    <if_sid>5750</if_sid>
+    <match>: no matching key exchange method found</match>
+    <description>SSH: no key exchange in common with $(srcip).</description>
+  </rule>
+
+  <rule id="5753" level="2">
+    <if_sid>5750</if_sid>
+    <match>: no matching cipher found</match>
+    <description>SSH: no cipher in common with $(srcip).</description>
+  </rule>
+
+  <rule id="5759" level="2">
+    <if_sid>5750</if_sid>
+    <match>: no matching MAC found</match>
+    <description>SSH: no MAC in common with $(srcip).</description>
+  </rule>
+
+  <rule id="98023" level="8">
+    <if_sid>5700</if_sid>
+    <match>^error: beginning MaxStartups throttling</match>
+    <description>SSH: too many pending logins; the server drops new connections.</description>
+    <mitre><id>T1499</id></mitre>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98024" level="4">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^drop connection #\d+ from \S+ on \S+ penalty</regex>
+    <description>SSH: the server blocks $(srcip) for its earlier behaviour.</description>
+    <group>access_denied,</group>
+  </rule>
+
+  <rule id="98025" level="5">
+    <if_sid>5700</if_sid>
+    <regex type="pcre2">^refused \w+ port forward: |^Received request .+ but the request was denied</regex>
+    <description>SSH: the server refused to forward a port.</description>
+    <mitre><id>T1572</id></mitre>
+    <group>access_denied,</group>
+  </rule>
+
+  <rule id="5737" level="5">
+    <if_sid>5700</if_sid>
+    <match>^fatal: Cannot bind any address</match>
+    <description>SSH: the server can't open its port.</description>
+    <group>service_availability,</group>
+  </rule>
+
 </group>

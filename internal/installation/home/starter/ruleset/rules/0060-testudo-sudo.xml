@@ -1,12 +1,129 @@
+<!-- sudo and su: commands and shells as another user. -->
 <group name="syslog,sudo,">
-  <rule id="5400" level="0">
+
+  <rule id="5400" level="0" noalert="1">
     <decoded_as>sudo</decoded_as>
-    <description>sudo.</description>
+    <description>Message of sudo.</description>
   </rule>
 
   <rule id="5402" level="3">
     <if_sid>5400</if_sid>
-    <regex> ; USER=root ; COMMAND=</regex>
+    <regex type="pcre2">^ *\S+ : [A-Z]+=</regex>
+    <user>^root$</user>
     <description>sudo: $(srcuser) ran a command as root.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.2,nist_800_53_AC.6,hipaa_164.312.b,</group>
   </rule>
+
+  <rule id="5407" level="3">
+    <if_sid>5400</if_sid>
+    <regex type="pcre2">^ *\S+ : [A-Z]+=</regex>
+    <description>sudo: $(srcuser) ran a command as $(dstuser).</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5403" level="4">
+    <if_sid>5400</if_sid>
+    <regex type="pcre2">^ *\S+ : [A-Z]+=</regex>
+    <if_fts />
+    <description>sudo: first command of $(srcuser) on this host.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5401" level="5">
+    <if_sid>5400</if_sid>
+    <field name="reason">^\d+ incorrect password attempt</field>
+    <description>sudo: $(srcuser) gave a wrong password.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5404" level="10">
+    <if_sid>5401</if_sid>
+    <field name="reason" type="pcre2">^(?:[3-9]|\d\d+) </field>
+    <description>sudo: $(srcuser) gave three or more wrong passwords.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5405" level="5">
+    <if_sid>5400</if_sid>
+    <field name="reason">^user NOT in sudoers|^user NOT authorized</field>
+    <description>sudo: $(srcuser) may not use sudo.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5406" level="5">
+    <if_sid>5400</if_sid>
+    <field name="reason">^command not allowed</field>
+    <description>sudo: $(srcuser) may not run this command.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98030" level="4">
+    <if_sid>5400</if_sid>
+    <field name="reason">\S</field>
+    <description>sudo: refused for $(srcuser): $(reason).</description>
+    <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98031" level="10">
+    <if_sid>5401, 5405, 5406, 98030</if_sid>
+    <regex type="pcre2">^ *(?:www-data|apache|nginx|wwwrun|tomcat) : </regex>
+    <description>sudo: the web server's account $(srcuser) tried to gain privileges.</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+</group>
+
+<group name="syslog,su,">
+
+  <rule id="5300" level="0" noalert="1">
+    <decoded_as>su</decoded_as>
+    <description>Message of su.</description>
+  </rule>
+
+  <rule id="5301" level="5">
+    <if_sid>5300</if_sid>
+    <match>^FAILED SU (to |^- </match>
+    <description>su: $(srcuser) failed to become $(dstuser).</description>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5302" level="9">
+    <if_sid>5301</if_sid>
+    <user>^root$</user>
+    <description>su: $(srcuser) failed to become root.</description>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5303" level="3">
+    <if_sid>5300</if_sid>
+    <match>^(to |^+ </match>
+    <user>^root$</user>
+    <description>su: $(srcuser) became root.</description>
+    <mitre><id>T1078.003</id></mitre>
+    <group>authentication_success,pci_dss_10.2.2,nist_800_53_AC.6,hipaa_164.312.b,</group>
+  </rule>
+
+  <rule id="5304" level="3">
+    <if_sid>5300</if_sid>
+    <match>^(to |^+ </match>
+    <description>su: $(srcuser) became $(dstuser).</description>
+    <mitre><id>T1078.003</id></mitre>
+    <group>authentication_success,pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="5305" level="4">
+    <if_sid>5303, 5304</if_sid>
+    <if_fts />
+    <description>su: first use by $(srcuser) on this host.</description>
+    <group>pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
 </group>

@@ -1,0 +1,8 @@
+<!-- login(1) of shadow and of util-linux. The prematch leaves its PAM lines to
+     the decoder "pam". -->
+<decoder name="login">
+  <program_name>^login$</program_name>
+  <prematch>^FAILED LOGIN |^TOO MANY LOGIN |^ROOT LOGIN |^ILLEGAL ROOT </prematch>
+  <regex type="pcre2"> FOR '?([^',]+)</regex>
+  <order>dstuser</order>
+</decoder>

@@ -1,0 +1,23 @@
+<!-- Netfilter logs a packet behind the prefix of the firewall rule. The prefix
+     becomes the action. Packets without ports stay ordinary kernel messages,
+     because the node discards firewall events that lack a field. -->
+<decoder name="kernel-netfilter">
+  <parent>kernel</parent>
+  <type>firewall</type>
+  <prematch type="pcre2">IN=\S* OUT=[^\[]* PROTO=\w+ SPT=</prematch>
+  <regex type="pcre2">^(?:\[ *[\d.]+\] )?\[?(.*?)[\]: ]*IN=\S* OUT=.*? SRC=(\S+) DST=(\S+) .*?PROTO=(\S+) SPT=(\d+) DPT=(\d+)</regex>
+  <order>action, srcip, dstip, protocol, srcport, dstport</order>
+</decoder>
+
+<!-- Fail2ban through syslog, and in its own file. -->
+<decoder name="fail2ban">
+  <program_name>^fail2ban</program_name>
+  <regex type="pcre2">NOTICE +\[(\S+)\] (Ban|Unban) (\S+)</regex>
+  <order>jail, action, srcip</order>
+</decoder>
+
+<decoder name="fail2ban">
+  <prematch type="pcre2">^(?:fail2ban\.actions)? *\[\d+\]: NOTICE +\[\S+\] (?:Ban|Unban) </prematch>
+  <regex type="pcre2">NOTICE +\[(\S+)\] (Ban|Unban) (\S+)</regex>
+  <order>jail, action, srcip</order>
+</decoder>

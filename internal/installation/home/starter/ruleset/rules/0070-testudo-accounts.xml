@@ -1,0 +1,110 @@
+<!-- Changes of users and groups with the shadow tools. -->
+<group name="syslog,adduser,">
+
+  <rule id="5901" level="8">
+    <program_name>^groupadd$|^useradd$</program_name>
+    <match>^new group: </match>
+    <description>Group $(group) was created.</description>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="5902" level="8">
+    <decoded_as>useradd</decoded_as>
+    <match>^new user: </match>
+    <description>User $(dstuser) was created.</description>
+    <mitre><id>T1136.001</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98040" level="12">
+    <if_sid>5902</if_sid>
+    <field name="uid">^0$</field>
+    <description>User $(dstuser) was created with the user id of root.</description>
+    <mitre><id>T1136.001</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="5905" level="0">
+    <decoded_as>useradd</decoded_as>
+    <match>^failed adding user </match>
+    <description>User $(dstuser) couldn't be created.</description>
+  </rule>
+
+  <rule id="5903" level="3">
+    <program_name>^userdel$|^groupdel$</program_name>
+    <match>^delete user |' removed$</match>
+    <description>User or group $(dstuser)$(group) was deleted.</description>
+    <mitre><id>T1531</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="5904" level="8">
+    <program_name>^usermod$|^chfn$|^chsh$</program_name>
+    <match>^change user |^changed user </match>
+    <description>The account $(dstuser) was changed.</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98041" level="12">
+    <if_sid>5904</if_sid>
+    <regex type="pcre2">' UID from '\d+' to '0'$</regex>
+    <description>$(dstuser) got the user id of root.</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98042" level="10">
+    <if_sid>5904</if_sid>
+    <regex type="pcre2">' shell from '\S*/(?:nologin|false)' to '\S*sh'$</regex>
+    <description>$(dstuser) had no login shell and got one.</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98043" level="3">
+    <decoded_as>usermod</decoded_as>
+    <match>^lock user </match>
+    <description>The password of $(dstuser) was locked.</description>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98044" level="5">
+    <decoded_as>usermod</decoded_as>
+    <match>^unlock user </match>
+    <description>The password of $(dstuser) was unlocked.</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="2960" level="3">
+    <program_name>^gpasswd$|^usermod$|^useradd$</program_name>
+    <regex type="pcre2">^(?:add \S+|user \S+ added by \S+) to group </regex>
+    <description>$(dstuser) joined the group $(group).</description>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="2961" level="8">
+    <if_sid>2960</if_sid>
+    <field name="group">^sudo$|^wheel$|^admin$</field>
+    <description>$(dstuser) joined the administrators' group $(group).</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98045" level="8">
+    <if_sid>2960</if_sid>
+    <field name="group">^root$|^docker$|^lxd$|^disk$|^shadow$</field>
+    <description>$(dstuser) joined the privileged group $(group).</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="98046" level="3">
+    <program_name>^gpasswd$|^usermod$</program_name>
+    <regex type="pcre2">^(?:delete \S+|user \S+ removed by \S+) from group </regex>
+    <description>$(dstuser) left the group $(group).</description>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+</group>

@@ -1,0 +1,86 @@
+<!-- Package managers: dpkg, yum and dnf. -->
+<group name="syslog,dpkg,">
+
+  <rule id="2900" level="0">
+    <decoded_as>dpkg-decoder</decoded_as>
+    <description>Line of dpkg's log.</description>
+  </rule>
+
+  <rule id="2901" level="3">
+    <if_sid>2900</if_sid>
+    <field name="dpkg_status">^install$</field>
+    <description>dpkg: installing the new package $(package).</description>
+  </rule>
+
+  <rule id="2902" level="7">
+    <if_sid>2900</if_sid>
+    <field name="dpkg_status">^status installed$</field>
+    <description>dpkg: $(package) $(version) is installed.</description>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+  <rule id="2903" level="7">
+    <if_sid>2900</if_sid>
+    <field name="dpkg_status">^remove$|^purge$</field>
+    <description>dpkg: removing $(package).</description>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+  <!-- Every package passes through this state on its way to "installed". -->
+  <rule id="2904" level="2">
+    <if_sid>2900</if_sid>
+    <field name="dpkg_status">^status half-configured$</field>
+    <description>dpkg: configuring $(package).</description>
+    <group>config_changed,</group>
+  </rule>
+
+</group>
+
+<group name="syslog,yum,">
+
+  <rule id="2930" level="0" noalert="1">
+    <decoded_as>yum</decoded_as>
+    <description>Message of yum or dnf.</description>
+  </rule>
+
+  <rule id="2932" level="7">
+    <if_sid>2930</if_sid>
+    <action>Installed</action>
+    <description>rpm: $(package) is installed.</description>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+  <rule id="2933" level="7">
+    <if_sid>2930</if_sid>
+    <action type="osmatch">^Updated$|^Upgrade$</action>
+    <description>rpm: updated to $(package).</description>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+  <rule id="2934" level="7">
+    <if_sid>2930</if_sid>
+    <action type="osmatch">^Erased$|^Erase$</action>
+    <description>rpm: $(package) was removed.</description>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+  <rule id="98070" level="7">
+    <if_sid>2930</if_sid>
+    <program_name>^Installed$|^Updated$|^Erased$</program_name>
+    <description>rpm: $(program_name) $(package).</description>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+</group>
+
+<group name="syslog,">
+
+  <rule id="98071" level="10">
+    <if_sid>2903, 2934</if_sid>
+    <field name="package" type="pcre2">^(?:auditd?|apparmor|fail2ban|firewalld|ufw|rsyslog|aide)(?:$|-\d)</field>
+    <description>The security package $(package) was removed.</description>
+    <mitre><id>T1562.001</id></mitre>
+    <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
+  </rule>
+
+</group>

@@ -1,0 +1,173 @@
+<!-- The Linux kernel and AppArmor. -->
+<group name="syslog,linuxkernel,">
+
+  <rule id="5100" level="0" noalert="1">
+    <decoded_as>kernel</decoded_as>
+    <description>Message of the kernel.</description>
+  </rule>
+
+  <rule id="5104" level="8">
+    <if_sid>5100</if_sid>
+    <match> entered promiscuous mode</match>
+    <description>Kernel: $(interface) captures all traffic.</description>
+    <mitre><id>T1040</id></mitre>
+    <group>promisc,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98080" level="2">
+    <if_sid>5104</if_sid>
+    <field name="interface">^veth|^vnet|^tap</field>
+    <description>Kernel: the virtual interface $(interface) joined a bridge.</description>
+  </rule>
+
+  <rule id="5108" level="12">
+    <if_sid>5100</if_sid>
+    <match>Out of memory: Kill</match>
+    <description>Kernel: no memory left; $(process) was killed.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98081" level="7">
+    <if_sid>5108</if_sid>
+    <match>Memory cgroup out of memory</match>
+    <description>Kernel: $(process) was killed at the memory limit of its cgroup.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="5132" level="11">
+    <if_sid>5100</if_sid>
+    <match>: module verification failed</match>
+    <description>Kernel: the module $(module) has no trusted signature.</description>
+    <mitre><id>T1547.006</id></mitre>
+  </rule>
+
+  <rule id="98082" level="5">
+    <if_sid>5100</if_sid>
+    <match>: loading out-of-tree module</match>
+    <description>Kernel: the third-party module $(module) was loaded.</description>
+    <mitre><id>T1547.006</id></mitre>
+  </rule>
+
+  <rule id="5135" level="7">
+    <if_sid>5100</if_sid>
+    <match>: Disk failure on </match>
+    <description>Kernel: a RAID array lost a disk.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="5139" level="7">
+    <if_sid>5100</if_sid>
+    <regex type="pcre2">(?:I/O|critical medium) error, dev (?!fd\d|sr\d)</regex>
+    <description>Kernel: a disk can't be read or written.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98083" level="9">
+    <if_sid>5100</if_sid>
+    <match>-fs error (device |BTRFS error (device |Metadata corruption detected</match>
+    <description>Kernel: a file system is damaged.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98084" level="12">
+    <if_sid>5100</if_sid>
+    <match>): Remounting filesystem read-only|): forced readonly|Shutting down filesystem</match>
+    <description>Kernel: a file system stopped accepting writes after an error.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98085" level="12">
+    <if_sid>5100</if_sid>
+    <match>Kernel panic - not syncing|kernel BUG at |BUG: unable to handle |BUG: kernel NULL pointer</match>
+    <description>Kernel: panic or internal error.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98086" level="7">
+    <if_sid>5100</if_sid>
+    <match>BUG: soft lockup|detected hard LOCKUP| blocked for more than </match>
+    <description>Kernel: a processor or a task is stuck.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98087" level="8">
+    <if_sid>5100</if_sid>
+    <match>[Hardware Error]: </match>
+    <description>Kernel: the hardware reports an error.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98088" level="8">
+    <if_sid>5100</if_sid>
+    <match>Possible SYN flooding on port</match>
+    <description>Kernel: a port gets more new connections than it can accept.</description>
+    <mitre><id>T1499.001</id></mitre>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98089" level="8">
+    <if_sid>5100</if_sid>
+    <match>nf_conntrack: table full</match>
+    <description>Kernel: the connection tracking table is full; packets are dropped.</description>
+    <group>service_availability,</group>
+  </rule>
+
+  <rule id="98090" level="4">
+    <if_sid>5100</if_sid>
+    <match>USB Mass Storage device detected</match>
+    <description>Kernel: a USB storage device was attached.</description>
+    <group>nist_800_53_MP.7,</group>
+  </rule>
+
+  <rule id="98091" level="5">
+    <if_sid>5100</if_sid>
+    <regex type="pcre2">nfs: server \S+ not responding</regex>
+    <description>Kernel: an NFS server doesn't answer.</description>
+    <group>service_availability,</group>
+  </rule>
+
+</group>
+
+<group name="local,syslog,apparmor,">
+
+  <rule id="52000" level="0">
+    <if_sid>5100</if_sid>
+    <match> apparmor="</match>
+    <description>Message of AppArmor.</description>
+  </rule>
+
+  <rule id="52001" level="0">
+    <if_sid>52000</if_sid>
+    <status>^STATUS$|^ALLOWED$</status>
+    <description>AppArmor: a profile was loaded, or only complains.</description>
+  </rule>
+
+  <rule id="98092" level="7">
+    <if_sid>52001</if_sid>
+    <extra_data>^profile_remove$</extra_data>
+    <description>AppArmor: the profile $(name) was unloaded.</description>
+    <mitre><id>T1562.001</id></mitre>
+  </rule>
+
+  <rule id="52002" level="3">
+    <if_sid>52000</if_sid>
+    <status>^DENIED$</status>
+    <description>AppArmor: $(profile) was denied the operation $(extra_data).</description>
+    <group>nist_800_53_AC.3,</group>
+  </rule>
+
+  <rule id="52003" level="5">
+    <if_sid>52002</if_sid>
+    <extra_data>^exec$</extra_data>
+    <description>AppArmor: $(profile) may not run $(name).</description>
+    <group>nist_800_53_AC.3,</group>
+  </rule>
+
+  <rule id="52004" level="4">
+    <if_sid>52002</if_sid>
+    <extra_data>^mknod$</extra_data>
+    <description>AppArmor: $(profile) may not create $(name).</description>
+    <group>nist_800_53_AC.3,</group>
+  </rule>
+
+</group>

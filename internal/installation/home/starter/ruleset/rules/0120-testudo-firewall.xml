@@ -1,0 +1,47 @@
+<!-- Packets logged by iptables, nftables, ufw and firewalld, and bans of
+     Fail2ban. -->
+<group name="firewall,">
+
+  <rule id="4100" level="0">
+    <category>firewall</category>
+    <description>A firewall logged a packet.</description>
+  </rule>
+
+  <!-- A public address gets such packets all day, so they are counted but not
+       written as alerts. -->
+  <rule id="4101" level="5">
+    <if_sid>4100</if_sid>
+    <action type="osmatch">drop|block|reject|deny|denied</action>
+    <options>no_log</options>
+    <description>Firewall: dropped a packet from $(srcip).</description>
+    <group>firewall_drop,nist_800_53_SC.7,</group>
+  </rule>
+
+  <!-- One port scan would raise thousands of alerts. The price of "ignore" is that
+       a second scan within a minute, on any agent, raises none. -->
+  <rule id="4151" level="10" frequency="18" timeframe="45" ignore="60">
+    <if_matched_sid>4101</if_matched_sid>
+    <same_srcip />
+    <description>Firewall: dropped many packets from $(srcip).</description>
+    <mitre><id>T1595.001</id></mitre>
+    <group>multiple_drops,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+</group>
+
+<group name="syslog,fail2ban,">
+
+  <rule id="98100" level="5">
+    <decoded_as>fail2ban</decoded_as>
+    <action>Ban</action>
+    <description>Fail2ban: banned $(srcip) in the jail $(jail).</description>
+    <group>access_denied,</group>
+  </rule>
+
+  <rule id="98101" level="2">
+    <decoded_as>fail2ban</decoded_as>
+    <action>Unban</action>
+    <description>Fail2ban: lifted the ban of $(srcip).</description>
+  </rule>
+
+</group>

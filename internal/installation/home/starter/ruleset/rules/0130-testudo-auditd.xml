@@ -1,0 +1,218 @@
+<!-- The Linux audit log, with SELinux. -->
+<group name="audit,">
+
+  <rule id="80700" level="0">
+    <decoded_as>auditd</decoded_as>
+    <description>Audit event.</description>
+  </rule>
+
+  <rule id="80701" level="1">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^DAEMON_START$|^DAEMON_RESUME$</field>
+    <description>Audit: auditd started.</description>
+  </rule>
+
+  <rule id="80702" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^DAEMON_START$|^DAEMON_RESUME$</field>
+    <field name="audit.res">^failed$</field>
+    <description>Audit: auditd failed to start.</description>
+    <group>audit_daemon,service_availability,nist_800_53_AU.5,</group>
+  </rule>
+
+  <rule id="80703" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^DAEMON_END$</field>
+    <description>Audit: auditd stopped.</description>
+    <mitre><id>T1562.001</id></mitre>
+    <group>audit_daemon,service_availability,pci_dss_10.2.6,hipaa_164.312.b,</group>
+  </rule>
+
+  <rule id="80704" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^DAEMON_ABORT$</field>
+    <description>Audit: auditd gave up after an error.</description>
+    <group>audit_daemon,service_availability,nist_800_53_AU.5,</group>
+  </rule>
+
+  <rule id="80705" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^CONFIG_CHANGE$|^DAEMON_CONFIG$</field>
+    <description>Audit: rules or settings changed.</description>
+    <group>audit_configuration,</group>
+  </rule>
+
+  <rule id="98110" level="12">
+    <if_sid>80705</if_sid>
+    <match> audit_enabled=0 old=1 </match>
+    <field name="audit.res">^1$</field>
+    <description>Audit: auditing was switched off.</description>
+    <mitre><id>T1562.001</id></mitre>
+    <group>audit_configuration,pci_dss_10.2.6,hipaa_164.312.b,</group>
+  </rule>
+
+  <rule id="80710" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.prom">^256$</field>
+    <field name="audit.dev" negate="yes">^veth|^vnet|^tap</field>
+    <description>Audit: $(audit.dev) captures all traffic.</description>
+    <mitre><id>T1040</id></mitre>
+    <group>audit_anom,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="80711" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^ANOM_ABEND$</field>
+    <description>Audit: $(audit.exe) crashed.</description>
+    <group>audit_anom,</group>
+  </rule>
+
+  <rule id="80723" level="5">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^ANOM_LOGIN_FAILURES$</field>
+    <description>Audit: an account had too many failed logins.</description>
+    <group>audit_anom,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="80724" level="5">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^ANOM_LOGIN_LOCATION$</field>
+    <description>Audit: $(audit.acct) may not log in from this place.</description>
+    <group>audit_anom,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="80725" level="4">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^ANOM_LOGIN_SESSIONS$</field>
+    <description>Audit: $(audit.acct) has too many sessions.</description>
+    <group>audit_anom,nist_800_53_AC.10,</group>
+  </rule>
+
+  <rule id="80726" level="5">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^ANOM_LOGIN_TIME$</field>
+    <description>Audit: $(audit.acct) may not log in at this time.</description>
+    <group>audit_anom,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="80730" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^AVC$</field>
+    <match>avc:  denied </match>
+    <description>SELinux: the policy forbids an access of $(audit.command).</description>
+    <group>audit_selinux,nist_800_53_AC.3,</group>
+  </rule>
+
+  <rule id="80731" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^MAC_STATUS$</field>
+    <description>SELinux: enforcing changed from $(audit.old_enforcing) to $(audit.enforcing).</description>
+    <mitre><id>T1562.001</id></mitre>
+    <group>audit_selinux,</group>
+  </rule>
+
+  <rule id="80732" level="10">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">SELINUX_ERR$</field>
+    <description>SELinux: internal error in $(audit.op).</description>
+    <group>audit_selinux,</group>
+  </rule>
+
+  <rule id="98111" level="5">
+    <if_sid>80700</if_sid>
+    <field name="audit.type">^MAC_CONFIG_CHANGE$</field>
+    <description>SELinux: a boolean of the policy changed.</description>
+    <group>audit_selinux,config_changed,</group>
+  </rule>
+
+  <!-- While auditd runs, AppArmor's messages go to the audit log instead of the
+       kernel log. -->
+  <rule id="98112" level="3">
+    <if_sid>80700</if_sid>
+    <match> apparmor="DENIED" </match>
+    <description>AppArmor: denied an operation of $(audit.command).</description>
+    <group>apparmor,nist_800_53_AC.3,</group>
+  </rule>
+
+  <!-- The key of an audit rule says what it watches, as in "auditctl -w /etc/hosts
+       -p w -k audit-wazuh-w". -->
+  <rule id="80780" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.key">^audit-wazuh-w$</field>
+    <description>Audit: write access by $(audit.exe).</description>
+    <group>audit_watch_write,</group>
+  </rule>
+
+  <rule id="80781" level="3">
+    <if_sid>80780</if_sid>
+    <field name="audit.file.name">\S</field>
+    <description>Audit: write access to $(audit.file.name).</description>
+    <group>audit_watch_write,</group>
+  </rule>
+
+  <rule id="80782" level="3">
+    <if_sid>80780</if_sid>
+    <field name="audit.directory.name">\S</field>
+    <description>Audit: write access in $(audit.directory.name).</description>
+    <group>audit_watch_write,</group>
+  </rule>
+
+  <rule id="80790" level="3">
+    <if_sid>80781</if_sid>
+    <match> nametype=CREATE| objtype=CREATE</match>
+    <regex negate="yes"> nametype=DELETE| objtype=DELETE</regex>
+    <description>Audit: $(audit.file.name) was created.</description>
+    <group>audit_watch_create,audit_watch_write,</group>
+  </rule>
+
+  <rule id="80791" level="3">
+    <if_sid>80781</if_sid>
+    <match> nametype=DELETE| objtype=DELETE</match>
+    <field name="audit.success">^yes$</field>
+    <description>Audit: $(audit.file.name) was deleted or renamed.</description>
+    <group>audit_watch_delete,audit_watch_write,</group>
+  </rule>
+
+  <rule id="80783" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.key">^audit-wazuh-r$</field>
+    <description>Audit: read access by $(audit.exe).</description>
+    <group>audit_watch_read,</group>
+  </rule>
+
+  <rule id="80784" level="3">
+    <if_sid>80783</if_sid>
+    <field name="audit.file.name">\S</field>
+    <description>Audit: read access to $(audit.file.name).</description>
+    <group>audit_watch_read,</group>
+  </rule>
+
+  <rule id="80786" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.key">^audit-wazuh-a$</field>
+    <description>Audit: attribute change by $(audit.exe).</description>
+    <group>audit_watch_attribute,</group>
+  </rule>
+
+  <rule id="80787" level="3">
+    <if_sid>80786</if_sid>
+    <field name="audit.file.name">\S</field>
+    <description>Audit: attribute change of $(audit.file.name).</description>
+    <group>audit_watch_attribute,</group>
+  </rule>
+
+  <rule id="80789" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.key">^audit-wazuh-x$</field>
+    <description>Audit: a watched file was run through $(audit.exe).</description>
+    <group>audit_watch_execute,</group>
+  </rule>
+
+  <rule id="80792" level="3">
+    <if_sid>80700</if_sid>
+    <field name="audit.key">^audit-wazuh-c$</field>
+    <description>Audit: user $(audit.auid) ran $(audit.exe).</description>
+    <group>audit_command,</group>
+  </rule>
+
+</group>

@@ -1,0 +1,43 @@
+<!-- Alerts of Snort and Suricata, Squid's access log, and Windows events in the
+     text format. -->
+<group name="ids,">
+
+  <rule id="20101" level="6">
+    <category>ids</category>
+    <description>IDS: $(signature)</description>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+</group>
+
+<group name="squid,">
+
+  <rule id="35000" level="0">
+    <category>squid</category>
+    <description>Request to a proxy.</description>
+  </rule>
+
+  <rule id="35005" level="5">
+    <if_sid>35000</if_sid>
+    <id>^403$</id>
+    <description>Squid: a request of $(srcip) was forbidden.</description>
+    <group>access_denied,</group>
+  </rule>
+
+</group>
+
+<group name="windows,">
+
+  <rule id="18100" level="0">
+    <category>windows</category>
+    <description>Windows event in the text format.</description>
+  </rule>
+
+  <rule id="18103" level="5">
+    <if_sid>18100</if_sid>
+    <status>^ERROR$</status>
+    <description>Windows: error $(id) of $(extra_data).</description>
+    <group>system_error,</group>
+  </rule>
+
+</group>
