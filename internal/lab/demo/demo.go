@@ -1,7 +1,7 @@
 // Package demo shows a cluster at work: a master and its workers as processes
 // on this machine, a rule that is changed and arrives, a file that is tampered
 // with and healed, agents that report, move and change groups. An agent gets its key
-// from a worker and connects to another one; somebody fails to log in there, and the
+// from a worker and connects to another one; somebody guesses passwords there, and the
 // alert appears; a request finds its way to the agent. Its worker is killed, the agent
 // goes on at the other, and no event is lost. Then the user may try the rest.
 package demo
@@ -51,7 +51,7 @@ type Result struct {
 	Reported  float64            `json:"reported_ms"` // their first report, until the master knew all of them
 	Moved     float64            `json:"moved_ms"`    // an agent that reports to another worker, until the master knew
 	Enrolled  *Enrolled          `json:"enrolled"`    // an agent that asked the first worker for a key
-	Alert     *Alert             `json:"alert"`       // of a failed login, at the last worker
+	Alert     *Alert             `json:"alert"`       // of the brute-force attack, at the last worker
 	Call      *Call              `json:"call"`        // a request made on the first worker for an agent of the last
 	Failover  *Failover          `json:"failover"`    // the agent's events while its worker was killed
 	Assigned  map[string]float64 `json:"assigned_ms"` // a group given on the master, until it was at each worker

@@ -120,7 +120,7 @@ func TestDemo_Once(t *testing.T) {
 	if e := r.Enrolled; e == nil || e.Agent != "025" || e.Node != "worker1" || e.Answered <= 0 || len(e.Known) != 3 {
 		t.Errorf("enrolled: %+v", e)
 	}
-	if a := r.Alert; a == nil || a.Node != "worker2" || a.Rule != "5760" || a.Level != 5 || a.After <= 0 {
+	if a := r.Alert; a == nil || a.Node != "worker2" || a.Rule != "5763" || a.Level != 10 || a.After <= 0 {
 		t.Errorf("alert: %+v", a)
 	}
 	if f := r.Failover; f == nil || f.Arrived["worker1"] == 0 || f.Arrived["worker2"] == 0 || f.Arrived["worker1"]+f.Arrived["worker2"]+f.Lost != f.Sent {

@@ -1,29 +1,15 @@
 package demo
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
 	"sync"
 	"time"
 
 	"testudo/internal/agents/agentline"
 	"testudo/internal/agents/nodedb"
-	"testudo/internal/lab/fleet"
 )
-
-// Alert is an alert that appeared at a node.
-type Alert struct {
-	Node        string  `json:"node"`
-	Rule        string  `json:"rule"`
-	Level       int     `json:"level"`
-	Description string  `json:"description"`
-	After       float64 `json:"after_ms"` // from the agent's event, until it could be read in the file
-}
 
 // retryEvery is the pause between two attempts of the agent to connect; agents of real
 // sites wait 10 s.
@@ -135,76 +121,6 @@ func (s *show) awaitReport(ctx context.Context, id, node string) error {
 		case <-turn.C:
 		case <-ctx.Done():
 			return fmt.Errorf("the master doesn't know that agent %s is at %s: %w", id, node, ctx.Err())
-		}
-	}
-}
-
-const (
-	attacker  = "203.0.113.7"
-	alertFile = "logs/alerts/alerts.json"
-)
-
-// attack lets somebody fail to log in where the agent is, and shows the alert.
-func (s *show) attack(ctx context.Context) error {
-	workers := s.fleet.Workers()
-	node := workers[len(workers)-1]
-	line := time.Now().Format(time.Stamp) + " " + enrolName + " sshd[4711]: Failed password for root from " + attacker + " port 51122 ssh2"
-	s.out.Linef("Somebody fails to log in over ssh at %s, whose agent sends the line:", enrolName)
-	s.out.Linef("  %s", line)
-	began := time.Now()
-	if !s.guest.agent.Offer([]byte("1:/var/log/auth.log:" + line)) {
-		return fmt.Errorf("the agent's buffer is full")
-	}
-	alert, err := awaitAlert(ctx, node, line)
-	if err != nil {
-		return err
-	}
-	a := &Alert{Node: node.Name, Rule: alert.Rule.ID, Level: alert.Rule.Level, Description: alert.Rule.Description, After: milliseconds(time.Since(began))}
-	s.result.Alert = a
-	s.out.Linef("  ALERT at %s after %.0f ms: rule %s, level %d: %s", a.Node, a.After, a.Rule, a.Level, a.Description)
-	s.out.Linef("  agent %s %s, from %s, user %s", alert.Agent.ID, alert.Agent.Name, alert.Data["srcip"], alert.Data["dstuser"])
-	return nil
-}
-
-// alert is what the show reads of an alert.
-type alert struct {
-	Rule struct {
-		ID          string `json:"id"`
-		Level       int    `json:"level"`
-		Description string `json:"description"`
-	} `json:"rule"`
-	Agent struct {
-		ID   string `json:"id"`
-		Name string `json:"name"`
-	} `json:"agent"`
-	Data    map[string]any `json:"data"`
-	FullLog string         `json:"full_log"`
-}
-
-// awaitAlert waits until a node has written the alert of a log line.
-func awaitAlert(ctx context.Context, n *fleet.Node, line string) (a alert, err error) {
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
-	for {
-		text, err := os.ReadFile(filepath.Join(n.Home, alertFile))
-		if err != nil && !os.IsNotExist(err) {
-			return a, err
-		}
-		for entry := range bytes.Lines(text) {
-			if !bytes.Contains(entry, []byte(line)) || !bytes.HasSuffix(entry, []byte("\n")) {
-				continue
-			}
-			if err := json.Unmarshal(entry, &a); err != nil {
-				return a, fmt.Errorf("an alert of %s: %w", n.Name, err)
-			}
-			if a.FullLog == line {
-				return a, nil
-			}
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return a, fmt.Errorf("%s has no alert: %w", n.Name, ctx.Err())
 		}
 	}
 }

@@ -1,0 +1,105 @@
+package demo
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/lab/fleet"
+)
+
+// Alert is an alert that appeared at a node.
+type Alert struct {
+	Node        string  `json:"node"`
+	Rule        string  `json:"rule"`
+	Level       int     `json:"level"`
+	Description string  `json:"description"`
+	After       float64 `json:"after_ms"` // from the agent's event, until it could be read in the file
+}
+
+const (
+	attacker  = "203.0.113.7"
+	guesses   = 8 // the frequency of rule 5763
+	alertFile = "logs/alerts/alerts.json"
+)
+
+// attack has the agent report a brute-force attack, and shows the alert of each guess.
+func (s *show) attack(ctx context.Context) error {
+	workers := s.fleet.Workers()
+	node := workers[len(workers)-1]
+	s.out.Linef("Somebody guesses root's password over ssh at %s, whose agent sends %d lines like:", enrolName, guesses)
+	s.out.Linef("  %s", failedLogin(1))
+	for n := 1; n <= guesses; n++ {
+		line, began := failedLogin(n), time.Now()
+		if !s.guest.agent.Offer([]byte("1:/var/log/auth.log:" + line)) {
+			return errors.New("the agent's buffer is full")
+		}
+		alert, err := awaitAlert(ctx, node, line)
+		if err != nil {
+			return err
+		}
+		if n < guesses {
+			s.out.Linef("  guess %d: rule %s, level %d: %s", n, alert.Rule.ID, alert.Rule.Level, alert.Rule.Description)
+			continue
+		}
+		a := &Alert{Node: node.Name, Rule: alert.Rule.ID, Level: alert.Rule.Level, Description: alert.Rule.Description, After: milliseconds(time.Since(began))}
+		s.result.Alert = a
+		s.out.Linef("  ALERT at %s after %.0f ms: rule %s, level %d: %s", a.Node, a.After, a.Rule, a.Level, a.Description)
+		s.out.Linef("  agent %s %s, from %s, user %s", alert.Agent.ID, alert.Agent.Name, alert.Data["srcip"], alert.Data["dstuser"])
+	}
+	return nil
+}
+
+// failedLogin returns sshd's log line for the attacker's nth guess.
+func failedLogin(n int) string {
+	return fmt.Sprintf("%s %s sshd[%d]: Failed password for root from %s port %d ssh2",
+		time.Now().Format(time.Stamp), enrolName, 4710+n, attacker, 51120+n)
+}
+
+// alert is what the show reads of an alert.
+type alert struct {
+	Rule struct {
+		ID          string `json:"id"`
+		Level       int    `json:"level"`
+		Description string `json:"description"`
+	} `json:"rule"`
+	Agent struct {
+		ID   string `json:"id"`
+		Name string `json:"name"`
+	} `json:"agent"`
+	Data    map[string]any `json:"data"`
+	FullLog string         `json:"full_log"`
+}
+
+// awaitAlert waits until a node has written the alert of a log line.
+func awaitAlert(ctx context.Context, n *fleet.Node, line string) (a alert, err error) {
+	turn := time.NewTicker(lookEvery)
+	defer turn.Stop()
+	for {
+		text, err := os.ReadFile(filepath.Join(n.Home, alertFile))
+		if err != nil && !os.IsNotExist(err) {
+			return a, err
+		}
+		for entry := range bytes.Lines(text) {
+			if !bytes.Contains(entry, []byte(line)) || !bytes.HasSuffix(entry, []byte("\n")) {
+				continue
+			}
+			if err := json.Unmarshal(entry, &a); err != nil {
+				return a, fmt.Errorf("an alert of %s: %w", n.Name, err)
+			}
+			if a.FullLog == line {
+				return a, nil
+			}
+		}
+		select {
+		case <-turn.C:
+		case <-ctx.Done():
+			return a, fmt.Errorf("%s has no alert: %w", n.Name, ctx.Err())
+		}
+	}
+}
