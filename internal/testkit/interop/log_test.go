@@ -94,7 +94,7 @@ func (n *node) unexplained(known []explanation) []string {
 func incompleteRuleset() []explanation {
 	return []explanation{
 		{"our worker", `WARNING: .*Could not open file 'etc/lists/`, "a worker begins without lists, and a real master has other ones"},
-		{"our worker", `WARNING: .*\.xml:\d+: \(76(10|16|17|19|20)\)`, "rules need those lists, and the example rule of a real master needs a parent that the starter rules lack"},
+		{"our worker", `WARNING: .*\.xml:\d+: \(76(10|16|17|19|20)\)`, "rules need those lists"},
 	}
 }
 

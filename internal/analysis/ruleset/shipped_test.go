@@ -1,0 +1,136 @@
+package ruleset_test
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/ruletest"
+	"testudo/internal/analysis/workspace"
+	"testudo/internal/installation/home"
+	"testudo/internal/testkit/recording"
+)
+
+// shipped returns the files and the ruleset of a new home.
+func shipped(t *testing.T) (*workspace.Workspace, *ruleset.Ruleset) {
+	t.Helper()
+	dir := t.TempDir()
+	if _, err := home.Init(dir, home.Spec{Role: "master", Name: "m"}, false); err != nil {
+		t.Fatal(err)
+	}
+	w, err := workspace.Open(dir, ruleset.Settings{
+		DecoderDirs: []ruleset.Dir{{Path: "ruleset/decoders"}, {Path: "etc/decoders"}},
+		RuleDirs:    []ruleset.Dir{{Path: "ruleset/rules"}, {Path: "etc/rules"}},
+		Lists:       []string{"etc/lists/backup-critical"},
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rules, problems, err := w.Source.Compile()
+	if err != nil || len(problems) > 0 {
+		t.Fatal(problems, err)
+	}
+	return w, rules
+}
+
+// original returns the ruleset of 4.7.5 with its default settings, or skips the test.
+func original(t *testing.T) *ruleset.Ruleset {
+	t.Helper()
+	from, dir := recording.Path(t, "data/ruleset"), t.TempDir()
+	for _, link := range []string{"ruleset", "etc"} {
+		if err := os.Symlink(from, filepath.Join(dir, link)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	rules, problems, err := ruleset.Load(dir, ruleset.Settings{
+		RuleExcludes: []string{"0215-policy_rules.xml"},
+		Lists:        []string{"etc/lists/audit-keys", "etc/lists/security-eventchannel"},
+	})
+	if err != nil {
+		t.Fatal(problems, err)
+	}
+	return rules
+}
+
+func runCases(t *testing.T, rules *ruleset.Ruleset, files []string) []ruletest.Result {
+	t.Helper()
+	cases, mistakes := ruletest.ReadFiles(files)
+	results, err := ruletest.Run(t.Context(), rules, engine.Options{DropFirewall: true}, cases)
+	if err != nil || len(mistakes) > 0 {
+		t.Fatal(mistakes, err)
+	}
+	return results
+}
+
+func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
+	w, rules := shipped(t)
+	results := runCases(t, rules, w.Tests)
+	for _, r := range results {
+		for _, f := range r.Failures {
+			t.Errorf("%s:%d: [%s] expected %s, got %s", filepath.Base(r.File), f.Line, r.Name, f.Expected, f.Got)
+		}
+	}
+	for _, r := range ruletest.Untested(rules.Rules, results) {
+		t.Errorf("rule %d has no test", r.ID)
+	}
+}
+
+// TestShipped_IDsMeanTheSameAsInTheOriginal runs our cases with the ruleset of 4.7.5.
+// A case that expects an id of that ruleset must end in it there too, unless
+// testdata/differences-*.txt lists the case.
+func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
+	theirs := original(t)
+	w, _ := shipped(t)
+	known := make(map[string]bool)
+	for _, r := range ruletest.Untested(theirs.Rules, nil) {
+		known["rule "+strconv.Itoa(r.ID)] = true
+	}
+	listed := differences(t)
+	for _, r := range runCases(t, theirs, w.Tests) {
+		name := filepath.Base(r.File) + " [" + r.Name + "]"
+		for _, f := range r.Failures {
+			if !known[f.Expected] {
+				continue
+			}
+			if !listed[name] {
+				t.Errorf("%s: expected %s, 4.7.5 gives %s", name, f.Expected, f.Got)
+			}
+			delete(listed, name)
+		}
+	}
+	for name := range listed {
+		t.Errorf("%s is listed as a difference but is none", name)
+	}
+}
+
+// differences returns the listed cases as "FILE [CASE]".
+func differences(t *testing.T) map[string]bool {
+	t.Helper()
+	files, _ := filepath.Glob("testdata/differences-*.txt") // the pattern is valid
+	listed := make(map[string]bool)
+	for _, file := range files {
+		for _, line := range dataLines(t, file) {
+			listed[line] = true
+		}
+	}
+	return listed
+}
+
+// dataLines returns the lines of a file without comments and empty lines.
+func dataLines(t *testing.T, file string) (lines []string) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.SplitSeq(string(text), "\n") {
+		if line != "" && line[0] != '#' {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
