@@ -139,8 +139,16 @@ func readSmall(name string) ([]byte, error) {
 func account(dir string, r home.Report, c *config.Cluster) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Home of %s %s: %s\n", c.Role, c.NodeName, dir)
+	shipped := 0
 	for _, name := range r.Created {
+		if strings.HasPrefix(name, "ruleset/") && !strings.HasSuffix(name, "/") {
+			shipped++
+			continue
+		}
 		fmt.Fprintf(&b, "  made  %s\n", name)
+	}
+	if shipped > 0 {
+		fmt.Fprintf(&b, "  made  %d files of decoders, rules and their tests in ruleset/\n", shipped)
 	}
 	for _, name := range r.Kept {
 		fmt.Fprintf(&b, "  kept  %s\n", name)

@@ -13,6 +13,7 @@ import (
 type rulesetCmd struct {
 	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
 	Coverage rulesetCoverageCmd `cmd:"" help:"Name the rules that have no test."`
+	Install  rulesetInstallCmd  `cmd:"" help:"Install or renew the rules and decoders that come with Testudo."`
 }
 
 // rulesetFlags are common to the verbs of ruleset.

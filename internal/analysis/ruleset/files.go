@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/match"
+	homes "testudo/internal/installation/home"
 )
 
 // Where files are that the settings name without a directory.
@@ -70,7 +71,7 @@ func (s selection) files(home string) ([]string, error) {
 		}
 		for _, file := range found {
 			excluded := slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
-			if !excluded && !slices.Contains(files, file) {
+			if !excluded && !homes.Superseded(home, file) && !slices.Contains(files, file) {
 				files = append(files, file)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -117,7 +118,7 @@ func (k *kind) placesOf(section []*ossecxml.Element) (p places) {
 // file is one file of the ruleset.
 type file struct {
 	dir, name string // "etc/rules", "local_rules.xml"
-	disabled  bool   // ossec.conf excludes it
+	disabled  bool   // ossec.conf excludes it, or an installation's ruleset supersedes it
 }
 
 func (f file) path() string { return path.Join(f.dir, f.name) }
@@ -151,7 +152,7 @@ func (a *API) files(k *kind) ([]file, error) {
 		}
 		seen[name] = true
 		f := file{dir: path.Dir(name), name: path.Base(name)}
-		f.disabled = slices.Contains(p.excluded, f.name) || slices.Contains(p.excluded, name)
+		f.disabled = slices.Contains(p.excluded, f.name) || slices.Contains(p.excluded, name) || home.Superseded(a.cfg.Home.Name(), name)
 		list = append(list, f)
 	}
 	for _, dir := range p.folders {

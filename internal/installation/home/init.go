@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/atomicfile"
 )
@@ -138,23 +140,32 @@ func fill(root *os.Root, files []starterFile) (Report, error) {
 	return report, report.fill(root, files)
 }
 
-// fill makes the files that are not there.
+// fill makes the files that are not there. It writes them concurrently, so that the
+// file system can serve many syncs with one commit.
 func (r *Report) fill(root *os.Root, files []starterFile) error {
 	own := currentOwner()
+	var created []string
+	var writers errgroup.Group
+	writers.SetLimit(64)
 	for _, f := range files {
-		if _, err := root.Lstat(f.path); err == nil {
+		_, err := root.Lstat(f.path)
+		if err == nil {
 			r.Kept = append(r.Kept, f.path)
 			continue
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("make home: %w", err)
 		}
-		uid, gid := own.ids(f.own)
-		options := atomicfile.Options{Mode: f.mode, UID: uid, GID: gid, Sync: true}
-		if err := atomicfile.Write(root, f.path, f.content, options); err != nil {
-			return fmt.Errorf("make home: %w", err)
-		}
-		r.Created = append(r.Created, f.path)
+		created = append(created, f.path)
+		writers.Go(func() error {
+			if !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+			uid, gid := own.ids(f.own)
+			return atomicfile.Write(root, f.path, f.content, atomicfile.Options{Mode: f.mode, UID: uid, GID: gid, Sync: true})
+		})
 	}
+	if err := writers.Wait(); err != nil {
+		return fmt.Errorf("make home: %w", err)
+	}
+	r.Created = append(r.Created, created...)
 	return nil
 }
 

@@ -331,7 +331,7 @@ func TestInit_NeverOverwrites(t *testing.T) {
 	if diff := cmp.Diff(wantCreated, report.Created); diff != "" {
 		t.Errorf("created (-want +got):\n%s", diff)
 	}
-	if report.Key != "" || len(report.Kept) != 9 || report.Fingerprint != "" {
+	if report.Key != "" || len(report.Kept) != 10 || report.Fingerprint != "" {
 		t.Errorf("report: %+v", report)
 	}
 	if text, err := os.ReadFile(rules); err != nil || string(text) != "mine" {
@@ -419,8 +419,8 @@ func TestInit_StarterFilesAreSynchronisedAndWellFormed(t *testing.T) {
 			}
 		}
 	}
-	if synchronised != 5 {
-		t.Errorf("%d starter files are synchronised, want 5", synchronised)
+	if synchronised != 6 {
+		t.Errorf("%d starter files are synchronised, want 6", synchronised)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 )
 
 // rulesetDirs returns the directories of the decoders and rules that come with a
@@ -19,6 +20,27 @@ func hasRuleset(dir string) bool {
 		}
 	}
 	return false
+}
+
+// isShipped reports whether a path in a home names a file of Testudo's ruleset, of
+// this version or another.
+func isShipped(name string) bool {
+	named, _ := path.Match("[0-9][0-9][0-9][0-9]-testudo[-_]*", path.Base(name)) // the pattern is valid
+	return named && slices.Contains(rulesetDirs(), path.Dir(name)) && (path.Ext(name) == ".xml" || path.Ext(name) == ".ini")
+}
+
+// hasOriginalRuleset reports whether a home has the ruleset of a 4.7.5 installation.
+// It looks for the file with the root rules, without which that ruleset can't load.
+func hasOriginalRuleset(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "ruleset/rules/0010-rules_config.xml"))
+	return err == nil
+}
+
+// Superseded reports whether name is a file of Testudo's ruleset in a home that also
+// has an installation's ruleset. The two define the same ids, so such a file isn't
+// loaded. name is relative to the home.
+func Superseded(dir, name string) bool {
+	return isShipped(name) && hasOriginalRuleset(dir)
 }
 
 // shippedRuleset returns Testudo's decoders, rules and test files, sorted by path.

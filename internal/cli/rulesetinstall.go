@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"testudo/internal/installation/home"
+)
+
+// rulesetInstallCmd installs or renews the shipped ruleset (docs/ruleset.md).
+type rulesetInstallCmd struct {
+	homeFlag
+	JSON bool `name:"json" help:"Print the report as JSON."`
+}
+
+// Run changes the files and lists the changes.
+func (c *rulesetInstallCmd) Run(e *env) error {
+	dir, err := c.locate("")
+	if err != nil {
+		return err
+	}
+	report, err := home.InstallRuleset(dir)
+	if err != nil {
+		return fmt.Errorf("install the ruleset in %s: %w", dir, err)
+	}
+	if c.JSON {
+		return writeJSON(e.out, report)
+	}
+	var b strings.Builder
+	for _, name := range report.Written {
+		fmt.Fprintf(&b, "  wrote    %s\n", name)
+	}
+	for _, name := range report.Removed {
+		fmt.Fprintf(&b, "  removed  %s\n", name)
+	}
+	switch {
+	case report.Original:
+		b.WriteString("This home uses the ruleset of a 4.7.5 installation. To use Testudo's, move ruleset/decoders and ruleset/rules away and run this command again.\n")
+	case b.Len() == 0:
+		b.WriteString("The ruleset is up to date.\n")
+	default:
+		b.WriteString("The ruleset is installed; a running node loads it by itself. Repeat this on the other nodes.\n")
+	}
+	return e.say(b.String())
+}

@@ -1,0 +1,111 @@
+package home
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+
+	"testudo/internal/platform/atomicfile"
+)
+
+// RulesetReport says what InstallRuleset changed. Paths are relative to the home.
+type RulesetReport struct {
+	Original bool     `json:"original"` // the home uses the ruleset of a 4.7.5 installation
+	Written  []string `json:"written"`
+	Removed  []string `json:"removed"`
+}
+
+// InstallRuleset makes Testudo's files below ruleset/ equal to those of this version.
+// In a home with an installation's ruleset it removes them instead. It never changes
+// other files, and it refuses a home that has only a ruleset of unknown origin.
+func InstallRuleset(dir string) (RulesetReport, error) {
+	report := RulesetReport{Original: hasOriginalRuleset(dir), Written: []string{}, Removed: []string{}}
+	ours, others, err := installedRuleset(dir)
+	if err != nil {
+		return report, err
+	}
+	var wanted []starterFile
+	if !report.Original {
+		if len(ours) == 0 && len(others) > 0 {
+			return report, fmt.Errorf("%s belongs to another ruleset; move its files out of ruleset/ first", others[0])
+		}
+		if wanted, err = shippedRuleset(); err != nil {
+			return report, err
+		}
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return report, err
+	}
+	defer root.Close()
+	if err := report.write(root, wanted); err != nil {
+		return report, err
+	}
+	for _, name := range ours {
+		if slices.ContainsFunc(wanted, func(f starterFile) bool { return f.path == name }) {
+			continue
+		}
+		if err := root.Remove(name); err != nil {
+			return report, err
+		}
+		report.Removed = append(report.Removed, name)
+	}
+	return report, nil
+}
+
+// installedRuleset lists Testudo's files below ruleset/, and all other XML files there.
+func installedRuleset(dir string) (ours, others []string, err error) {
+	for _, part := range rulesetDirs() {
+		entries, err := fs.ReadDir(os.DirFS(dir), part)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, nil, err
+		}
+		for _, entry := range entries {
+			if name := path.Join(part, entry.Name()); isShipped(name) {
+				ours = append(ours, name)
+			} else if path.Ext(name) == ".xml" {
+				others = append(others, name)
+			}
+		}
+	}
+	return ours, others, nil
+}
+
+// stagedSuffix marks a file that is written but not yet part of the ruleset.
+const stagedSuffix = ".new"
+
+// write replaces the files that differ. It stages all of them before it renames the
+// first, so that a full or slow disk doesn't leave a running node with half a ruleset.
+func (r *RulesetReport) write(root *os.Root, files []starterFile) error {
+	var staged []string
+	defer func() {
+		for _, name := range staged[len(r.Written):] {
+			_ = root.Remove(name + stagedSuffix) // the caller gets the first error
+		}
+	}()
+	uid, gid := currentOwner().ids(false)
+	for _, f := range files {
+		if old, err := root.ReadFile(f.path); err == nil && bytes.Equal(old, f.content) {
+			continue
+		}
+		if _, err := makeDirectories(root, leadingTo(f.path)); err != nil {
+			return err
+		}
+		options := atomicfile.Options{Mode: f.mode, UID: uid, GID: gid, Sync: true}
+		if err := atomicfile.Write(root, f.path+stagedSuffix, f.content, options); err != nil {
+			return err
+		}
+		staged = append(staged, f.path)
+	}
+	for _, name := range staged {
+		if err := root.Rename(name+stagedSuffix, name); err != nil {
+			return err
+		}
+		r.Written = append(r.Written, name)
+	}
+	return nil
+}
