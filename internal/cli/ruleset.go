@@ -11,6 +11,7 @@ import (
 // rulesetCmd has the verbs for people who write rules (docs/writing-rules.md). They
 // read files and need no running node.
 type rulesetCmd struct {
+	Check    rulesetCheckCmd    `cmd:"" help:"Find errors and known traps in rules and decoders."`
 	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
 	Coverage rulesetCoverageCmd `cmd:"" help:"Name the rules that have no test."`
 	Install  rulesetInstallCmd  `cmd:"" help:"Install or renew the rules and decoders that come with Testudo."`
@@ -23,9 +24,8 @@ type rulesetFlags struct {
 	JSON  bool     `name:"json" help:"Print the report as JSON."`
 }
 
-// open returns the home's ruleset with the drafts among the paths, and the settings
-// of its analysis.
-func (f *rulesetFlags) open() (*workspace.Workspace, *config.Analysis, error) {
+// open returns the home's ruleset with the drafts among the paths, and its configuration.
+func (f *rulesetFlags) open() (*workspace.Workspace, *config.Config, error) {
 	dir, err := f.locate("")
 	if err != nil {
 		return nil, nil, err
@@ -35,7 +35,7 @@ func (f *rulesetFlags) open() (*workspace.Workspace, *config.Analysis, error) {
 		return nil, nil, err
 	}
 	w, err := workspace.Open(dir, service.RulesetSettings(&cfg.Analysis), f.Paths)
-	return w, &cfg.Analysis, err
+	return w, cfg, err
 }
 
 // report prints a report as text or JSON. Unless ok is set, the exit code is 1.

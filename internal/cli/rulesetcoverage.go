@@ -41,11 +41,11 @@ func (c *rulesetCoverageCmd) Run(e *env) error {
 	if c.Min < 0 || c.Min > 100 {
 		return usageError{text: "--min must be from 0 to 100"}
 	}
-	w, settings, err := c.open()
+	w, cfg, err := c.open()
 	if err != nil {
 		return err
 	}
-	tests, err := runRuleTests(e.ctx, w.Source, settings, w.Tests)
+	tests, err := runRuleTests(e.ctx, w.Source, &cfg.Analysis, w.Tests)
 	if err != nil {
 		return err
 	}

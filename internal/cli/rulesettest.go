@@ -21,11 +21,12 @@ type rulesetTestCmd struct {
 
 // testReport is the outcome of test files.
 type testReport struct {
-	OK     bool               `json:"ok"`
-	Passed int                `json:"passed"`
-	Failed int                `json:"failed"`
-	Errors []ruletest.Mistake `json:"errors"` // in test files, or why the ruleset doesn't load
-	Cases  []ruletest.Result  `json:"cases"`
+	OK      bool               `json:"ok"`
+	Passed  int                `json:"passed"`
+	Failed  int                `json:"failed"`
+	Skipped int                `json:"skipped"`
+	Errors  []ruletest.Mistake `json:"errors"` // in test files, or why the ruleset doesn't load
+	Cases   []ruletest.Result  `json:"cases"`
 
 	rules   *ruleset.Ruleset // nil if it doesn't load
 	verbose bool
@@ -33,12 +34,12 @@ type testReport struct {
 
 // Run runs the test files that the paths select, all of them without paths.
 func (c *rulesetTestCmd) Run(e *env) error {
-	w, settings, err := c.open()
+	w, cfg, err := c.open()
 	if err != nil {
 		return err
 	}
 	files := slices.DeleteFunc(w.Tests, func(name string) bool { return len(c.Paths) > 0 && !w.Selected(name) })
-	report, err := runRuleTests(e.ctx, w.Source, settings, files)
+	report, err := runRuleTests(e.ctx, w.Source, &cfg.Analysis, files)
 	if err != nil {
 		return err
 	}
@@ -71,10 +72,13 @@ func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysi
 		return nil, err
 	}
 	for _, r := range report.Cases {
-		if r.Passed {
+		switch r.Status {
+		case ruletest.Passed:
 			report.Passed++
-		} else {
+		case ruletest.Failed:
 			report.Failed++
+		case ruletest.Skipped:
+			report.Skipped++
 		}
 	}
 	return report, nil
@@ -85,8 +89,8 @@ const rulesetRefused = "The ruleset doesn't load, so no test has run. See 'testu
 func (r *testReport) String() string {
 	var b strings.Builder
 	for _, c := range r.Cases {
-		if c.Passed && r.verbose {
-			b.WriteString(lineAbout(c.File, c.Line, "["+c.Name+"] passed"))
+		if c.Status != ruletest.Failed && r.verbose {
+			b.WriteString(lineAbout(c.File, c.Line, "["+c.Name+"] "+c.Status))
 		}
 		for _, f := range c.Failures {
 			b.WriteString(lineAbout(c.File, f.Line, fmt.Sprintf("[%s] expected %s, got %s", c.Name, f.Expected, f.Got)))
@@ -99,6 +103,9 @@ func (r *testReport) String() string {
 		return b.String() + rulesetRefused
 	}
 	fmt.Fprintf(&b, "%s: %d passed, %d failed", plural(len(r.Cases), "case"), r.Passed, r.Failed)
+	if r.Skipped > 0 {
+		fmt.Fprintf(&b, ", %d skipped", r.Skipped)
+	}
 	if len(r.Errors) > 0 {
 		b.WriteString("; " + plural(len(r.Errors), "error"))
 	}

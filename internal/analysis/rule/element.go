@@ -41,6 +41,17 @@ var textElements = [...]struct {
 	{"system_name", Subject(event.SystemName), match.OSMatch},
 }
 
+// PatternLanguage returns the default language of an element, by its name in lower case.
+// It returns false unless the element holds a pattern for a fixed subject.
+func PatternLanguage(element string) (match.Language, bool) {
+	for _, e := range textElements {
+		if e.name == element {
+			return e.language, true
+		}
+	}
+	return 0, false
+}
+
 // elements reads the elements of a rule. It returns use false if the rule is
 // left out.
 func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err error) {

@@ -22,7 +22,7 @@ func (f *file) overwrite(old, d *draft) {
 		retained("if_matched_sid")
 	}
 	d.ifSID, d.ifGroup, d.ifLevel = old.ifSID, old.ifGroup, old.ifLevel
-	d.matchedGroup, d.matchedSID = old.matchedGroup, old.matchedSID
+	d.matchedGroup, d.group, d.matchedSID = old.matchedGroup, old.group, old.matchedSID
 	d.search, d.counted = old.search, old.counted
 	d.countedBySID, d.countedInGroup = old.countedBySID, old.countedInGroup
 	d.places = old.places

@@ -55,6 +55,7 @@ func (d *draft) counts() *Counts {
 	}
 	c := &Counts{
 		Earlier: d.frequency, Timeframe: int64(d.timeframe), Global: d.global,
+		SID: d.matchedSID, Group: d.group,
 		Same: d.same, Different: d.different,
 		DifferentDynamic: d.differentFields != nil,
 		Of:               strconv.Itoa(d.matchedSID),

@@ -55,6 +55,9 @@ type Counts struct {
 	Global    bool   // events of all agents count, not only those of the event's agent
 	Regex     bool   // if_matched_regex: the events' decoders must have the same type
 
+	SID   int            // if_matched_sid, 0 without it
+	Group *match.Pattern // if_matched_group, nil without it
+
 	// Pattern is the if_matched_regex that the log of an earlier event must fit,
 	// nil for any.
 	Pattern *match.Pattern

@@ -21,6 +21,7 @@ type Case struct {
 
 	logs     []log
 	expected []expectation
+	original bool // in the format of 4.7.5: runs as in a session of the test socket
 	inverted bool // "log N fail": at least one expectation must be wrong
 }
 
@@ -52,6 +53,7 @@ type expectation struct {
 	field  string // name of the field
 	value  string
 	negate bool
+	empty  bool // the file has nothing after the =
 }
 
 func (x *expectation) String() string {

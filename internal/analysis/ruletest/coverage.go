@@ -1,25 +1,33 @@
 package ruletest
 
-import "testudo/internal/analysis/rule"
+import (
+	"slices"
+
+	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rule"
+)
 
 // Untested returns the rules without a test, in the order of loading. A rule is
 // tested if a passing case ends in it. A rule of level 0 or with noalert is also
 // tested if the last log of a passing case goes through it.
 func Untested(tree *rule.Tree, results []Result) []*rule.Rule {
-	fired, matched := make(map[int]bool), make(map[int]bool)
+	tested := make(map[int]bool)
 	for _, r := range results {
-		if r.fired != nil {
-			fired[r.fired.ID] = true
-		}
-		for _, id := range r.matched {
-			matched[id] = true
+		for _, id := range r.tested {
+			tested[id] = true
 		}
 	}
-	var untested []*rule.Rule
-	for _, r := range tree.Rules {
-		if tested := fired[r.ID] || matched[r.ID] && (r.Level == 0 || r.NoAlert); !tested {
-			untested = append(untested, r)
+	return slices.DeleteFunc(slices.Clone(tree.Rules), func(r *rule.Rule) bool { return tested[r.ID] })
+}
+
+// testedRules returns the ids of the rules that one event covers.
+func testedRules(v *event.Verdict, steps []*engine.Step) (ids []int) {
+	for _, s := range steps {
+		if r := s.Node.Rule; s.Matched && (r.Level == 0 || r.NoAlert || v.Rule == &r.Rule) {
+			ids = append(ids, r.ID)
 		}
+		ids = append(ids, testedRules(v, s.Children)...)
 	}
-	return untested
+	return ids
 }

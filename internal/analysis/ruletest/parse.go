@@ -133,7 +133,8 @@ func (s *section) addLog(line int, key, text string) error {
 	}
 	c := s.Case
 	if key != "log" {
-		c.Line, c.Name, c.inverted = line, s.Name+", "+key, strings.HasSuffix(key, " fail")
+		c.Line, c.Name = line, s.Name+", "+key
+		c.original, c.inverted = true, strings.HasSuffix(key, " fail")
 		if !c.inverted && !strings.HasSuffix(key, " pass") {
 			return fmt.Errorf("unknown key %.40q; write log, log N pass or log N fail", key)
 		}
@@ -202,7 +203,7 @@ func (l *log) advanceTo(value string) error {
 }
 
 func (s *section) expect(line int, words []string, value string) error {
-	x := expectation{line: line, value: value}
+	x := expectation{line: line, value: value, empty: value == ""}
 	if x.negate = len(words) > 1 && strings.EqualFold(words[0], "not"); x.negate {
 		words = words[1:]
 	}

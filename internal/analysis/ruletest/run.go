@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rule"
 	"testudo/internal/analysis/ruleset"
 )
 
@@ -20,13 +22,20 @@ type Result struct {
 	File     string    `json:"file"`
 	Line     int       `json:"line"`
 	Name     string    `json:"name"`
-	Passed   bool      `json:"passed"`
+	Status   string    `json:"status"`
 	Failures []Failure `json:"failures,omitempty"`
 
-	// Both are empty unless the case has passed.
-	fired   *event.Rule // for the last log
-	matched []int       // ids of the rules that the last log went through
+	tested []int // ids of the rules that the case covers
 }
+
+// The statuses of a result.
+const (
+	Passed = "passed"
+	Failed = "failed"
+	// Skipped is for "log N fail" with an empty expectation. The original's runner accepts
+	// any result there, so the case says nothing.
+	Skipped = "skipped"
+)
 
 // Failure is an expectation that a case didn't meet.
 type Failure struct {
@@ -59,56 +68,71 @@ func Run(ctx context.Context, rules *ruleset.Ruleset, o engine.Options, cases []
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range cases {
-		group.Go(func() error {
+		group.Go(func() (err error) {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			e, err := engine.New(rules, o)
-			if err != nil {
-				return err
-			}
-			defer e.Close()
-			results[i], err = cases[i].run(e.Worker())
+			results[i], err = cases[i].run(rules, o)
 			return err
 		})
 	}
 	return results, group.Wait()
 }
 
-func (c *Case) run(w *engine.Worker) (Result, error) {
-	var e event.Event
-	var v event.Verdict
-	var matched []int
-	for i, l := range c.logs {
-		for n := range l.count {
-			if err := e.Parse(l.message(), l.at, host); err != nil {
-				return Result{}, fmt.Errorf("%s:%d: %w", c.File, c.Line, err)
-			}
-			if i == len(c.logs)-1 && n == l.count-1 {
-				w.Trace = func(line string) {
-					if rest, ok := strings.CutPrefix(line, "*Rule "); ok {
-						id, _ := strconv.Atoi(strings.TrimSuffix(rest, " matched"))
-						matched = append(matched, id)
-					}
-				}
-			}
-			v = w.Process(&e)
-		}
+func (c *Case) run(rules *ruleset.Ruleset, o engine.Options) (Result, error) {
+	r := Result{File: c.File, Line: c.Line, Name: c.Name, Status: Skipped}
+	if c.inverted && slices.ContainsFunc(c.expected, func(x expectation) bool { return x.empty }) {
+		return r, nil
 	}
-	r := Result{File: c.File, Line: c.Line, Name: c.Name, Failures: c.failures(&e, &v)}
-	if r.Passed = len(r.Failures) == 0; r.Passed && !c.inverted {
-		r.fired, r.matched = v.Rule, matched
+	if c.original {
+		o.DropFirewall, o.TestSession = false, true
+	}
+	fresh, err := engine.New(rules, o)
+	if err != nil {
+		return r, err
+	}
+	defer fresh.Close()
+	w := fresh.Worker()
+	e, err := c.feed(w)
+	if err != nil {
+		return r, fmt.Errorf("%s:%d: %w", c.File, c.Line, err)
+	}
+	v, steps := w.Explain(e)
+	if r.Status, r.Failures = Passed, c.failures(rules.Rules, e, &v); r.Failures != nil {
+		r.Status = Failed
+	} else if !c.inverted {
+		r.tested = testedRules(&v, steps.Roots)
 	}
 	return r, nil
 }
 
+// feed processes all events of the case but the last, and returns that one.
+func (c *Case) feed(w *engine.Worker) (last *event.Event, err error) {
+	for _, l := range c.logs {
+		for range l.count {
+			if last != nil {
+				w.Process(last)
+			}
+			last = new(event.Event)
+			if err := last.Parse(l.message(), l.at, host); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return last, nil
+}
+
 // failures compares the last event with the expectations.
-func (c *Case) failures(e *event.Event, v *event.Verdict) (failures []Failure) {
+func (c *Case) failures(tree *rule.Tree, e *event.Event, v *event.Verdict) (failures []Failure) {
 	all := make([]string, len(c.expected))
 	for i, x := range c.expected {
 		met, got := x.check(e, v)
 		if v.Dropped && x.key == "rule" {
 			got += " (a firewall event without action, protocol, addresses and ports is dropped)"
+		}
+		isExpected := func(r *rule.Rule) bool { return strconv.Itoa(r.ID) == x.value }
+		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(tree.Rules, isExpected) {
+			got += "; rule " + x.value + " isn't loaded, see 'testudo ruleset check'"
 		}
 		if all[i] = got; !met {
 			failures = append(failures, Failure{x.line, x.String(), got})

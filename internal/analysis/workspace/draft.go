@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rulexml"
 )
 
 // addDraft selects a file that isn't installed and puts it where a node would load it.
@@ -18,10 +19,13 @@ func (w *Workspace) addDraft(path string) error {
 		return err
 	}
 	files := &w.Source.Rules
-	if hasDecoders(text) {
+	if hasDecoders(text) || filepath.Base(path) == filepath.Base(localDecoder) {
 		files = &w.Source.Decoders
 	}
-	*files = append(w.withoutNamesake(*files, path), ruleset.File{Name: path, Text: text})
+	*files = w.withoutNamesake(*files, path)
+	if !isUnusedLocalDecoder(ruleset.File{Name: "etc/decoders/" + filepath.Base(path), Text: text}) {
+		*files = append(*files, ruleset.File{Name: path, Text: text})
+	}
 	slices.SortStableFunc(*files, func(a, b ruleset.File) int { return cmp.Compare(filepath.Base(a.Name), filepath.Base(b.Name)) })
 	w.names[resolve(path)], w.selected[path] = path, true
 	return nil
@@ -54,6 +58,19 @@ func (w *Workspace) list(path string) (found *ruleset.File) {
 		}
 	}
 	return found
+}
+
+// localDecoder is the one decoder file that may have no decoders.
+const localDecoder = "etc/decoders/local_decoder.xml"
+
+// isUnusedLocalDecoder returns whether a file is localDecoder without decoders. The loader
+// would refuse it under any other name.
+func isUnusedLocalDecoder(f ruleset.File) bool {
+	if f.Name != localDecoder || f.Err != nil {
+		return false
+	}
+	roots, err := rulexml.Parse(f.Name, f.Text)
+	return err == nil && len(roots) == 0
 }
 
 var commentOrRoot = regexp.MustCompile(`(?is)<!.*?(?:-->|!>)|<(decoder|group)\s`)

@@ -44,6 +44,7 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	for _, dir := range slices.Concat(s.DecoderDirs, s.RuleDirs) {
 		w.dirs = append(w.dirs, resolve(w.inHome(dir.Path)))
 	}
+	source.Decoders = slices.DeleteFunc(source.Decoders, isUnusedLocalDecoder)
 	for _, files := range [][]ruleset.File{source.Decoders, source.Rules} {
 		for i := range files {
 			files[i].Name = shorten(w.inHome(files[i].Name))

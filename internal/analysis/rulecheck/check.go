@@ -1,0 +1,85 @@
+// Package rulecheck finds mistakes in decoders and rules: files that don't load, rules
+// that can't fire, and constructs that load but don't do what they seem to say.
+//
+// A finding must be true. Where the checks can't decide, as with most pairs of regular
+// expressions, they report nothing. docs/writing-rules.md lists the findings.
+package rulecheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"testudo/internal/analysis/ruleset"
+)
+
+// Options are facts about the node that decide whether a rule is a trap.
+type Options struct {
+	RemoteSyslog bool // devices send syslog to the node; all of them are agent 000
+}
+
+// checker is the state of Check.
+type checker struct {
+	Options
+	files    []*file       // decoder files, then rule files, in the order of loading
+	rules    []*definition // in the order of loading, also those that the loader skips
+	decoders []*decoder
+	shapes   map[patternKey]*shape
+	findings []*Finding
+}
+
+// Check returns the findings of a ruleset, ordered by file and line. While a file is
+// refused, it leaves out the checks that need the whole tree of rules.
+func Check(source *ruleset.Source, o Options) []*Finding {
+	c := &checker{Options: o, shapes: make(map[patternKey]*shape)}
+	c.parse(source)
+	loaded := c.load(*source)
+	for _, f := range c.files {
+		c.checkVariables(f)
+	}
+	for _, d := range c.rules {
+		c.checkElements(d)
+		c.checkPatterns(d)
+	}
+	c.checkDecoders()
+	for _, list := range source.Lists {
+		c.checkAddressList(list)
+	}
+	if loaded != nil {
+		t := newTree(c, loaded.Rules)
+		t.checkReach()
+		for _, e := range t.entries {
+			t.checkParents(e)
+			t.checkCost(e)
+			t.checkDescription(e)
+			t.checkCounts(e)
+		}
+	}
+	return c.result()
+}
+
+// report adds a finding.
+func (c *checker) report(name Name, at Place, format string, args ...any) *Finding {
+	f := &Finding{Place: at, Name: name, Severity: name.severity(), Text: fmt.Sprintf(format, args...)}
+	c.findings = append(c.findings, f)
+	return f
+}
+
+// result names the rule or decoder of each finding, and drops silenced and repeated ones.
+func (c *checker) result() []*Finding {
+	var kept []*Finding
+	for _, f := range c.findings {
+		if d := c.definitionAt(f.Place); d != nil {
+			f.Rule, f.Decoder = d.id, d.name
+			if !f.Fatal && slices.Contains(d.silenced, f.Name) {
+				continue
+			}
+		}
+		kept = append(kept, f)
+	}
+	compare := func(a, b *Finding) int {
+		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Text, b.Text))
+	}
+	slices.SortStableFunc(kept, compare)
+	return slices.CompactFunc(kept, func(a, b *Finding) bool { return compare(a, b) == 0 })
+}

@@ -1,0 +1,128 @@
+package rulecheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Name identifies a kind of finding. Names are stable: people use them in scripts and
+// in comments that silence a finding.
+type Name string
+
+// Errors: a file, rule, decoder or pattern can't work.
+const (
+	loadError          Name = "load-error"
+	skippedRule        Name = "skipped-rule"
+	duplicateID        Name = "duplicate-id"
+	unknownParent      Name = "unknown-parent"
+	unknownList        Name = "unknown-list"
+	foreignVariable    Name = "foreign-variable"
+	shadowedRule       Name = "shadowed-rule"
+	contradiction      Name = "contradiction"
+	missingField       Name = "missing-field"
+	hiddenDecoderName  Name = "hidden-decoder-name"
+	shadowedDecoder    Name = "shadowed-decoder"
+	neverMatches       Name = "never-matches"
+	countsLevelZero    Name = "counts-level-zero"
+	countsNothing      Name = "counts-nothing"
+	frequencyLevelZero Name = "frequency-level-zero"
+)
+
+// Warnings: it works, but probably not as meant.
+const (
+	loadWarning        Name = "load-warning"
+	missingFrequency   Name = "missing-frequency"
+	competingFrequency Name = "competing-frequency"
+	multipliedCount    Name = "multiplied-count"
+	uncountedEvents    Name = "uncounted-events"
+	mixedAgents        Name = "mixed-agents"
+	comparesLogs       Name = "compares-logs"
+	takesWholeLine     Name = "takes-whole-line"
+	splitSiblings      Name = "split-siblings"
+	orderMismatch      Name = "order-mismatch"
+	alwaysMatches      Name = "always-matches"
+	costlyPattern      Name = "costly-pattern"
+	oddCharacter       Name = "odd-character"
+	wrongSyntax        Name = "wrong-syntax"
+	joinedElements     Name = "joined-elements"
+	extraParents       Name = "extra-parents"
+	misreadValue       Name = "misread-value"
+	noEffect           Name = "no-effect"
+)
+
+var (
+	errorNames = []Name{
+		loadError, skippedRule, duplicateID, unknownParent, unknownList, foreignVariable, shadowedRule, contradiction,
+		missingField, hiddenDecoderName, shadowedDecoder, neverMatches, countsLevelZero, countsNothing, frequencyLevelZero,
+	}
+	warningNames = []Name{
+		loadWarning, missingFrequency, competingFrequency, multipliedCount, uncountedEvents, mixedAgents, comparesLogs,
+		takesWholeLine, splitSiblings, orderMismatch, alwaysMatches, costlyPattern, oddCharacter, wrongSyntax,
+		joinedElements, extraParents, misreadValue, noEffect,
+	}
+)
+
+// Names returns the names of all findings.
+func Names() []Name { return slices.Concat(errorNames, warningNames) }
+
+// The severities of findings.
+const (
+	Error   = "error"
+	Warning = "warning"
+)
+
+func (n Name) severity() string {
+	if slices.Contains(errorNames, n) {
+		return Error
+	}
+	return Warning
+}
+
+// Place is a line of a file. Line is 0 for a whole file, File "" for the whole ruleset.
+type Place struct {
+	File string `json:"file"`
+	Line int    `json:"line"`
+}
+
+func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
+
+// Finding is one mistake and its remedy.
+type Finding struct {
+	Place
+	Name     Name   `json:"name"`
+	Severity string `json:"severity"`
+	Rule     int    `json:"rule,omitempty"`
+	Decoder  string `json:"decoder,omitempty"`
+	Text     string `json:"text"`
+	Advice   string `json:"advice"`
+
+	// Causes are other definitions that take part, such as the rule that shadows this one.
+	Causes []Place `json:"causes,omitempty"`
+	// Fatal is set if a node refuses the whole ruleset because of the finding.
+	Fatal bool `json:"fatal,omitempty"`
+}
+
+// Concerns returns whether the author of the selected files needs to see the finding:
+// it is in one of them, one of them causes it, or it keeps all files from loading.
+func (f *Finding) Concerns(selected func(file string) bool) bool {
+	return f.Fatal || selected(f.File) || slices.ContainsFunc(f.Causes, func(p Place) bool { return selected(p.File) })
+}
+
+func (f *Finding) advise(format string, args ...any) *Finding {
+	f.Advice = fmt.Sprintf(format, args...)
+	return f
+}
+
+func (f *Finding) causedBy(places ...Place) { f.Causes = append(f.Causes, places...) }
+
+// maxListed is the number of items that a text names.
+const maxListed = 6
+
+// enumerate returns "a, b, c", cut to maxListed items.
+func enumerate(items []string) string {
+	if len(items) > maxListed {
+		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
+	}
+	return strings.Join(items, ", ")
+}

@@ -1,0 +1,143 @@
+package rulecheck
+
+import (
+	"regexp"
+	"regexp/syntax"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// readsDifferently finds what Go's parser accepts with another meaning than PCRE2.
+var readsDifferently = regexp.MustCompile(`\\[v0-9x]|\{,|[^ -~]`)
+
+// parsePCRE returns the syntax tree of a pattern, nil if Go's parser can't provide it.
+func parsePCRE(text string) *syntax.Regexp {
+	tree, err := syntax.Parse(text, syntax.Perl)
+	if err != nil || readsDifferently.MatchString(text) {
+		return nil
+	}
+	return tree
+}
+
+// maxOutlines bounds the combinations of alternatives in one pattern.
+const maxOutlines = 64
+
+// outlinePCRE returns the outlines of a syntax tree and notes in s how it treats letter case.
+func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
+	if re == nil {
+		return []string{gap}
+	}
+	switch re.Op {
+	case syntax.OpEmptyMatch:
+		return []string{""}
+	case syntax.OpBeginText:
+		return []string{textStart}
+	case syntax.OpEndText:
+		return []string{textEnd}
+	case syntax.OpLiteral:
+		if slices.ContainsFunc(re.Rune, unicode.IsLetter) {
+			folds := re.Flags&syntax.FoldCase != 0
+			s.foldsCase, s.heedsCase = s.foldsCase || folds, s.heedsCase || !folds
+		}
+		return []string{strings.ReplaceAll(string(re.Rune), "\n", gap)} // $ also matches before a line feed
+	case syntax.OpCapture, syntax.OpAlternate:
+		var all []string
+		for _, sub := range re.Sub {
+			all = append(all, s.outlinePCRE(sub)...)
+		}
+		return all
+	case syntax.OpConcat:
+		all := []string{""}
+		for _, sub := range re.Sub {
+			all = combine(all, s.outlinePCRE(sub))
+		}
+		return all
+	}
+	return []string{gap}
+}
+
+// combine returns each head followed by each tail.
+func combine(heads, tails []string) []string {
+	if len(heads)*len(tails) > maxOutlines {
+		tails = []string{gap}
+	}
+	all := make([]string, 0, len(heads)*len(tails))
+	for _, head := range heads {
+		for _, tail := range tails {
+			if strings.Trim(head, marks) == "" && strings.HasPrefix(tail, textStart) && head != "" ||
+				strings.HasSuffix(head, textEnd) && tail != "" {
+				tail = gap + tail // anchors in a row are no fixed text
+			}
+			all = append(all, head+tail)
+		}
+	}
+	return all
+}
+
+// lookAround finds look-around and back-references, which Go's parser refuses.
+var lookAround = regexp.MustCompile(`\(\?\\?<?[=!]|\\.`)
+
+// isExponential returns whether a failing search has exponentially many ways to try.
+func isExponential(text string) bool {
+	text = lookAround.ReplaceAllStringFunc(text, func(found string) string {
+		switch {
+		case found[0] == '(':
+			return "(?:"
+		case found[1] >= '1' && found[1] <= '9':
+			return "_"
+		}
+		return found
+	})
+	tree, err := syntax.Parse(strings.ReplaceAll(text, "(?:", "("), syntax.Perl)
+	return err == nil && repeatsAmbiguously(tree, false)
+}
+
+// repeatsAmbiguously looks for a repeated group that can take the same text in one round
+// or in two. This costs time only if something after the group can fail.
+func repeatsAmbiguously(re *syntax.Regexp, followed bool) bool {
+	endless := re.Op == syntax.OpStar || re.Op == syntax.OpPlus || re.Op == syntax.OpRepeat && re.Max < 0
+	if endless && followed && re.Sub[0].Op == syntax.OpCapture {
+		body, err := regexp.Compile(`^` + re.Sub[0].String() + `$`)
+		for _, text := range samples(re.Sub[0]) {
+			if err == nil && text != "" && body.MatchString(text) && body.MatchString(text+text) {
+				return true
+			}
+		}
+	}
+	for i, sub := range re.Sub {
+		if repeatsAmbiguously(sub, followed || re.Op == syntax.OpConcat && slices.ContainsFunc(re.Sub[i+1:], canFail)) {
+			return true
+		}
+	}
+	return false
+}
+
+func canFail(re *syntax.Regexp) bool { return re.Op != syntax.OpStar && re.Op != syntax.OpQuest }
+
+// samples returns some short texts that a syntax tree is likely to match.
+func samples(re *syntax.Regexp) (all []string) {
+	switch re.Op {
+	case syntax.OpLiteral:
+		return []string{string(re.Rune)}
+	case syntax.OpCharClass:
+		return []string{string(re.Rune[:min(1, len(re.Rune))])}
+	case syntax.OpAnyChar, syntax.OpAnyCharNotNL:
+		return []string{"a"}
+	case syntax.OpConcat:
+		all = []string{""}
+		for _, sub := range re.Sub {
+			all = combine(all, samples(sub))
+		}
+		return all
+	}
+	if !canFail(re) || len(re.Sub) == 0 {
+		all = []string{""}
+	}
+	for _, sub := range re.Sub {
+		for _, text := range samples(sub) {
+			all = append(all, strings.Repeat(text, max(1, re.Min)))
+		}
+	}
+	return all
+}

@@ -1,0 +1,190 @@
+package rulecheck
+
+import (
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/fold"
+	"testudo/internal/analysis/match"
+)
+
+// Marks in the outlines of a shape.
+const (
+	gap       = "\x00" // unknown text, perhaps empty
+	textStart = "\x01"
+	textEnd   = "\x02"
+	marks     = gap + textStart + textEnd
+)
+
+// shape is what the checks know about the texts that a pattern matches. Each such text
+// fits one of the outlines: the fixed parts of an alternative, with marks for anchors and
+// for everything else. An outline without a gap is exact: all texts that fit it match.
+type shape struct {
+	pattern   *match.Pattern // nil for a plain text
+	outlines  []string
+	lower     []string // the outlines in lower case
+	heedsCase bool     // in some part of the pattern
+	foldsCase bool     // in some part of the pattern
+	anyText   bool     // matches every text that isn't empty
+}
+
+type patternKey struct {
+	language match.Language
+	text     string
+}
+
+// shape returns the shape of a pattern, nil if it doesn't compile. Equal patterns get
+// the same pointer.
+func (c *checker) shape(key patternKey) *shape {
+	s, known := c.shapes[key]
+	if !known {
+		s = newShape(key)
+		c.shapes[key] = s
+	}
+	return s
+}
+
+func newShape(key patternKey) *shape {
+	p, err := match.Compile(key.language, key.text)
+	if err != nil {
+		return nil
+	}
+	s := &shape{pattern: p, foldsCase: key.language != match.PCRE2}
+	switch {
+	case strings.ContainsAny(key.text, marks), key.language == match.OSMatch && strings.HasPrefix(key.text, "!"):
+		s.outlines = []string{gap}
+	case key.language == match.PCRE2:
+		s.outlines, s.anyText = s.outlinePCRE(parsePCRE(key.text)), key.text == ".+" || key.text == ".*"
+	default:
+		s.anyText = key.language == match.OSRegex && (key.text == `\.+` || key.text == `\.*`)
+		for _, alternative := range key.alternatives() {
+			s.outlines = append(s.outlines, outline(key.language, alternative))
+		}
+	}
+	for _, o := range s.outlines {
+		s.lower = append(s.lower, fold.ToLower(o))
+	}
+	return s
+}
+
+// exactly returns the shape of one text, with its letter case.
+func exactly(text string) *shape {
+	o := textStart + text + textEnd
+	return &shape{outlines: []string{o}, lower: []string{fold.ToLower(o)}, heedsCase: true}
+}
+
+// alternatives cuts a pattern at the bars outside of groups and classes.
+func (k patternKey) alternatives() (all []string) {
+	from, depth, inClass := 0, 0, false
+	for i := 0; i < len(k.text); i++ {
+		switch c := k.text[i]; {
+		case c == '\\' && k.language != match.OSMatch:
+			i++
+		case c == '|' && depth == 0 && !inClass:
+			all, from = append(all, k.text[from:i]), i+1
+		case k.language != match.PCRE2:
+		case inClass || c == '[':
+			inClass = c != ']'
+		case c == '(':
+			depth++
+		case c == ')':
+			depth--
+		}
+	}
+	return append(all, k.text[from:])
+}
+
+// outline returns the outline of an alternative of OS_Match or OS_Regex.
+func outline(language match.Language, text string) string {
+	var o strings.Builder
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '^' && i == 0:
+			o.WriteString(textStart)
+		case c == '$' && i == len(text)-1:
+			o.WriteString(textEnd)
+		case language == match.OSMatch:
+			o.WriteByte(c)
+		case c == '(' || c == ')':
+			o.WriteString(gap)
+		case c == '\\':
+			o.WriteString(gap)
+			i++
+			// Skip a quantifier, or a last letter, which the machine can pass over.
+			if rest := strings.TrimSuffix(text[i+1:], "$"); rest != "" && rest[0] != '\\' && (len(rest) == 1 || rest[0] == '+' || rest[0] == '*') {
+				i++
+			}
+		default:
+			o.WriteByte(c)
+		}
+	}
+	return o.String()
+}
+
+// implies returns true if every text that s matches is known to match other.
+func (s *shape) implies(other *shape) bool {
+	if s == other {
+		return true
+	}
+	ours, theirs := s.lower, other.lower
+	if other.heedsCase {
+		if s.foldsCase {
+			return false
+		}
+		ours, theirs = s.outlines, other.outlines
+	}
+	for _, o := range ours {
+		isPart := func(part string) bool { return strings.Contains(o, part) && !strings.Contains(part, gap) }
+		if !slices.ContainsFunc(theirs, isPart) && (!other.anyText || strings.Trim(o, marks+"\n") == "") {
+			return false
+		}
+	}
+	return true
+}
+
+// beginsWithMatchOf returns true if all texts of s begin with a fixed text in which an
+// OS_Regex finds its match, whatever follows.
+func (s *shape) beginsWithMatchOf(other *shape) bool {
+	if other.pattern.Language() != match.OSRegex || strings.Contains(other.pattern.String(), "$") {
+		return false
+	}
+	for _, o := range s.outlines {
+		start := strings.Trim(prefix(o), marks)
+		if end, ok := other.pattern.End(start); !ok || end >= len(start)-1 || !other.pattern.Match(start+"\n") {
+			return false
+		}
+	}
+	return true
+}
+
+// excludes returns true if no text is matched by both shapes.
+func (s *shape) excludes(other *shape) bool {
+	ours, theirs := s.lower, other.lower
+	if !s.foldsCase && !other.foldsCase {
+		ours, theirs = s.outlines, other.outlines
+	}
+	for _, a := range ours {
+		for _, b := range theirs {
+			startsAgree := strings.HasPrefix(prefix(a), prefix(b)) || strings.HasPrefix(prefix(b), prefix(a))
+			if startsAgree && !lacksPartOf(a, b) && !lacksPartOf(b, a) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// prefix returns an outline up to its first gap, "" unless it is anchored at the start.
+func prefix(outline string) string {
+	if !strings.HasPrefix(outline, textStart) {
+		return ""
+	}
+	fixed, _, _ := strings.Cut(outline, gap)
+	return fixed
+}
+
+// lacksPartOf returns whether outline a is a whole text without some fixed part of b.
+func lacksPartOf(a, b string) bool {
+	return strings.HasSuffix(prefix(a), textEnd) &&
+		slices.ContainsFunc(strings.Split(b, gap), func(part string) bool { return !strings.Contains(a, part) })
+}

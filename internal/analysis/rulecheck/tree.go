@@ -1,0 +1,142 @@
+package rulecheck
+
+import (
+	"slices"
+	"strconv"
+
+	"testudo/internal/analysis/rule"
+)
+
+// tree has the checks that need the loaded rules.
+type tree struct {
+	*checker
+	loaded   *rule.Tree
+	entries  []*entry // by rule.Rule.Index
+	families map[string]*family
+}
+
+// entry is a loaded rule and what the checks know about it.
+type entry struct {
+	*rule.Rule
+	source  *definition
+	claims  []claim
+	parents []*entry
+	counted []*entry // the rules whose events it counts
+
+	// Set by checkReach.
+	children []*entry // those that can match
+	decoders []string // that decoded_as fixes in its places; "" for any
+	reached  bool     // it can match in some place
+	wins     bool     // in some place, no child takes all its events
+	obstacle func()   // reports why it can't match in its most general place; nil if only its parent can't
+	depth    int      // conditions on the path to that place
+	taker    *entry   // a sibling or child that takes all its events
+}
+
+// claim is a condition in a form that can be compared with others.
+type claim struct {
+	*rule.Condition
+	shape *shape // nil unless the condition compares a text
+	of    *entry
+}
+
+func newTree(c *checker, loaded *rule.Tree) *tree {
+	t := &tree{checker: c, loaded: loaded, families: c.families()}
+	type key struct {
+		Place
+		id int
+	}
+	sources := make(map[key]*definition, len(c.rules))
+	for _, d := range c.rules {
+		sources[key{d.place(), d.id}] = d
+	}
+	for _, r := range loaded.Rules {
+		e := &entry{Rule: r, source: sources[key{Place{r.File, r.Line}, r.ID}]}
+		for i := range r.Conditions {
+			k := claim{Condition: &r.Conditions[i], of: e}
+			switch k.Test {
+			case rule.Fits:
+				k.shape = c.shape(patternKey{k.Pattern.Language(), k.Pattern.String()})
+			case rule.Equals:
+				k.shape = exactly(k.Text)
+			}
+			e.claims = append(e.claims, k)
+		}
+		t.entries = append(t.entries, e)
+	}
+	for _, e := range t.entries {
+		for _, by := range e.CountedBy {
+			counter := t.entries[by.Counts.Rule.Index]
+			counter.counted = append(counter.counted, e)
+		}
+	}
+	return t
+}
+
+func (e *entry) place() Place { return Place{e.File, e.Line} }
+
+// String returns "rule ID at FILE:LINE".
+func (e *entry) String() string { return "rule " + strconv.Itoa(e.ID) + " at " + e.place().String() }
+
+// ids returns "rule 1" or "rules 1, 2".
+func ids(entries []*entry) string {
+	numbers := make([]string, len(entries))
+	for i, e := range entries {
+		numbers[i] = strconv.Itoa(e.ID)
+	}
+	if len(entries) == 1 {
+		return "rule " + numbers[0]
+	}
+	return "rules " + enumerate(numbers)
+}
+
+// implies returns true if other is known to hold whenever k holds.
+func (k claim) implies(other claim) bool {
+	switch {
+	case k.Subject != other.Subject:
+		return false
+	case k.shape == nil || other.shape == nil:
+		return k.Negate == other.Negate && k.isSameTest(other)
+	case k.Negate:
+		return other.Negate && other.shape.implies(k.shape)
+	case other.Negate:
+		return k.shape.excludes(other.shape)
+	}
+	return k.shape.implies(other.shape)
+}
+
+// excludes returns true if the two claims are known never to hold together.
+func (k claim) excludes(other claim) bool {
+	switch {
+	case k.Test == rule.DecodedAs && other.Test == rule.DecodedAs:
+		return k.Text != other.Text
+	case k.Test == rule.OnWeekday && other.Test == rule.OnWeekday:
+		return k.Days&other.Days == 0
+	case k.Subject != other.Subject || k.Negate && other.Negate:
+		return false
+	case k.shape == nil || other.shape == nil:
+		return k.Negate != other.Negate && k.isSameTest(other)
+	case k.Negate:
+		return other.shape.implies(k.shape)
+	case other.Negate:
+		return k.shape.implies(other.shape)
+	}
+	return k.shape.excludes(other.shape)
+}
+
+// isSameTest returns whether two claims without a shape ask the same, negation aside.
+// Tests that remember events never do.
+func (k claim) isSameTest(other claim) bool {
+	return k.Test == other.Test && k.Test < rule.Diff &&
+		k.Text == other.Text && k.Size == other.Size && k.Lookup == other.Lookup && k.Pattern == other.Pattern
+}
+
+// follows returns true if the conditions of e hold whenever the known claims do.
+func (e *entry) follows(known []claim) bool {
+	for _, needed := range e.claims {
+		if !slices.ContainsFunc(known, func(k claim) bool { return k.implies(needed) }) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,38 @@
+package rulecheck
+
+import (
+	"regexp"
+	"strings"
+
+	"testudo/internal/platform/textfile"
+)
+
+var (
+	variableDefinition = regexp.MustCompile(`<(?i:var\s+name)\s*=\s*["']([^"']+)`)
+	variableUse        = regexp.MustCompile(`\$([\w-]+)`)
+)
+
+// findVariables searches the text, since the XML reader replaces variables and refuses
+// most files that use an unknown one.
+func (f *file) findVariables() {
+	f.variables = make(map[string]int)
+	for _, at := range variableDefinition.FindAllStringSubmatchIndex(f.text, -1) {
+		f.variables[strings.ToLower(f.text[at[2]:at[3]])] = textfile.LineAt(f.text, at[0])
+	}
+}
+
+// checkVariables reports variables that only another file defines.
+func (c *checker) checkVariables(f *file) {
+	for _, at := range variableUse.FindAllStringSubmatchIndex(f.text, -1) {
+		name := f.text[at[2]:at[3]]
+		key := strings.ToLower(name)
+		if f.variables[key] > 0 || strings.HasSuffix(f.text[:at[0]], `\`) {
+			continue
+		}
+		if owner := first(c.files, func(other *file) bool { return other.variables[key] > 0 }); owner != nil {
+			c.report(foreignVariable, Place{f.name, textfile.LineAt(f.text, at[0])},
+				"$%s isn't replaced here. It is defined at %s, and a variable is known only in its own file.", name, Place{owner.name, owner.variables[key]}).
+				advise("Copy the <var> element to the top of this file.")
+		}
+	}
+}
