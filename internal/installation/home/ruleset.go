@@ -25,7 +25,7 @@ func hasRuleset(dir string) bool {
 // isShipped reports whether a path in a home names a file of Testudo's ruleset, of
 // this version or another.
 func isShipped(name string) bool {
-	named, _ := path.Match("[0-9][0-9][0-9][0-9]-testudo[-_]*", path.Base(name)) // the pattern is valid
+	named, _ := path.Match(`[0-9][0-9][0-9][0-9]-testudo[\-_]*`, path.Base(name)) // the pattern is valid
 	return named && slices.Contains(rulesetDirs(), path.Dir(name)) && (path.Ext(name) == ".xml" || path.Ext(name) == ".ini")
 }
 
