@@ -8,7 +8,7 @@
      followed by "ssh2:" or by the end of the line. -->
 <decoder name="sshd-unknown-user-result">
   <parent>sshd</parent>
-  <prematch type="pcre2">^(?:message repeated \d+ times: \[ )?(?:Failed \S+|error: maximum authentication attempts exceeded) for invalid user </prematch>
+  <prematch type="pcre2">^(?:message repeated \d+ times: \[ )?(?:Failed \S+|(?:error: )?maximum authentication attempts exceeded) for invalid user </prematch>
   <regex type="pcre2" offset="after_prematch">^(.*?) from (\S+) port (\d+)(?: ssh2: |(?: ssh2)?(?: \[preauth\])?\]?\s*$)</regex>
   <order>srcuser, srcip, srcport</order>
 </decoder>
@@ -16,7 +16,7 @@
 <!-- The user exists, so the first address is the real one. -->
 <decoder name="sshd-result">
   <parent>sshd</parent>
-  <prematch type="pcre2">^(?:message repeated \d+ times: \[ )?(?:Accepted \S+|Failed \S+|error: maximum authentication attempts exceeded) for </prematch>
+  <prematch type="pcre2">^(?:message repeated \d+ times: \[ )?(?:Accepted \S+|Failed \S+|(?:error: )?maximum authentication attempts exceeded) for </prematch>
   <regex type="pcre2" offset="after_prematch">^(.+?) from (\S+) port (\d+)</regex>
   <order>dstuser, srcip, srcport</order>
   <fts>name, dstuser, location</fts>

@@ -67,7 +67,7 @@
 
   <rule id="5758" level="8">
     <if_sid>5700</if_sid>
-    <match>^error: maximum authentication attempts exceeded</match>
+    <match>^error: maximum authentication attempts exceeded|^maximum authentication attempts exceeded</match>
     <description>SSH: $(srcip) used all attempts of one connection.</description>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
