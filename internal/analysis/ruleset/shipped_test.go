@@ -46,9 +46,14 @@ func original(t *testing.T) *ruleset.Ruleset {
 			t.Fatal(err)
 		}
 	}
+	windows, err := filepath.Abs("testdata/0000-windows-json.xml")
+	if err != nil {
+		t.Fatal(err)
+	}
 	rules, problems, err := ruleset.Load(dir, ruleset.Settings{
-		RuleExcludes: []string{"0215-policy_rules.xml"},
-		Lists:        []string{"etc/lists/audit-keys", "etc/lists/security-eventchannel"},
+		DecoderIncludes: []string{windows},
+		RuleExcludes:    []string{"0215-policy_rules.xml"},
+		Lists:           []string{"etc/lists/audit-keys", "etc/lists/security-eventchannel"},
 	})
 	if err != nil {
 		t.Fatal(problems, err)

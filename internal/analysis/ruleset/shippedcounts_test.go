@@ -42,6 +42,7 @@ type timedLog struct {
 }
 
 // spreadLogs returns the logs of a file, each repeated evenly up to the end of span.
+// In a log, {n} stands for a running number from 1 to 250.
 func spreadLogs(t *testing.T, file string, span time.Duration) (logs []timedLog) {
 	t.Helper()
 	start := time.Date(2026, time.March, 4, 0, 0, 0, 0, time.UTC)
@@ -54,6 +55,7 @@ func spreadLogs(t *testing.T, file string, span time.Duration) (logs []timedLog)
 		for n := range times {
 			at := start.Add(span * time.Duration(n+1) / time.Duration(times))
 			text, syslog := strings.CutPrefix(parts[2], "@")
+			text = strings.ReplaceAll(text, "{n}", strconv.Itoa(n%250+1))
 			if syslog {
 				text = at.Format(time.Stamp) + " web " + text
 			}
@@ -64,7 +66,8 @@ func spreadLogs(t *testing.T, file string, span time.Duration) (logs []timedLog)
 	return logs
 }
 
-func expectAlerts(t *testing.T, rules *ruleset.Ruleset, logs []timedLog, want alertCounts) {
+// expectAlerts returns the number of alerts for each rule.
+func expectAlerts(t *testing.T, rules *ruleset.Ruleset, logs []timedLog, want alertCounts) map[int]int {
 	t.Helper()
 	e, err := engine.New(rules, engine.Options{DropFirewall: true})
 	if err != nil {
@@ -93,4 +96,5 @@ func expectAlerts(t *testing.T, rules *ruleset.Ruleset, logs []timedLog, want al
 	if got != want {
 		t.Errorf("want %+v", want)
 	}
+	return byRule
 }

@@ -20,7 +20,7 @@
 -->
 <decoder name="web-accesslog-request">
   <parent>web-accesslog</parent>
-  <regex type="pcre2">^(?:[\w.-]+:\d+ |[\w.-]*[a-z] (?!-))?(?:::ffff:)?([^ ,]+).+?\] "</regex>
+  <regex type="pcre2">^(?:[\w.-]+:\d+ |[\w.-]*[a-z] )?(?:::ffff:)?([\w:][^ ,]*)[ ,].+?\] "</regex>
   <regex type="pcre2">([A-Z_]*) ?([^"\\ ]*(?:(?: |\\.)[^"\\ ]*)*?)(?: HTTP/[\d.]+)?" (\d{3})</regex>
   <order>srcip, protocol, url, id</order>
 </decoder>

@@ -9,7 +9,7 @@
 <group name="web,accesslog,">
   <rule id="31103" level="7">
     <if_sid>31100, 31108</if_sid>
-    <url type="pcre2">(?i)union(?:[+ (]|%(?:25)?2[08]|%0[9a-d]|/\*.*?\*/|%2f%2a.*?%2a%2f|all|distinct)+select(?![a-z])</url>
+    <url type="pcre2">(?i)union(?:[+ (]|%(?:25)?2[08]|%0[9a-d]|/\*[^*]*\*/|%2f%2a\w*%2a%2f|all|distinct)+select(?:[^a-z]|$)</url>
     <url type="pcre2">|(?:[(;]|%28|%3b)(?:\+|%20)*select(?:\+|%20)*(?:[(*\d@]|%28|%2a|%40|null|case|count|concat)</url>
     <url type="pcre2">|select(?:\+|%20)+(?:\*|%2a|\w+(?:(?:,|%2c)\w+)+)(?:\+|%20)+from</url>
     <url type="pcre2">|(?:['")]|%2[279]|=-?\d+)(?:\+|%20)*(?:or|and)(?:[+('"]|%2[0278])+\w+(?:[+'"]|%2[027])*(?:=|%3d)</url>
@@ -233,8 +233,10 @@
     <group>invalid_access,</group>
   </rule>
 
+  <!-- Failed requests are left to 31101, so that 31151 counts them. -->
   <rule id="31508" level="6">
     <if_sid>31100, 31108</if_sid>
+    <id negate="yes">^4</id>
     <regex type="pcre2">(?i)" "[^"]*(?:nikto|sqlmap|nmap scripting|masscan|zgrab|nuclei|nessus|openvas</regex>
     <regex type="pcre2">|acunetix|whatweb|w3af|zmeu|morfeus)</regex>
     <description>Web: $(srcip) uses a security scanner.</description>
@@ -254,7 +256,6 @@
     <group>web_scan,recon,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 
-  <!-- Wrong guesses are left to 31101, so that 31151 counts them. -->
   <rule id="98410" level="6">
     <if_sid>31100, 31108</if_sid>
     <id>^2|^3</id>

@@ -57,7 +57,7 @@
   </rule>
 
   <rule id="62126" level="14">
-    <if_sid>62102</if_sid>
+    <if_sid>62101, 62102</if_sid>
     <field name="win.system.eventID">^1119$</field>
     <description>Defender: can't remove $(win.eventdata.threat Name).</description>
     <group>pci_dss_5.2,nist_800_53_SI.3,tsc_CC6.8,</group>

@@ -1,0 +1,73 @@
+package ruleset_test
+
+import (
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/event"
+)
+
+func TestShipped_AlertCountsOfAWebScan(t *testing.T) {
+	_, ours := shipped(t)
+	logs := spreadLogs(t, "testdata/web-scan.txt", time.Minute)
+	byRule := expectAlerts(t, ours, logs, alertCounts{1000, 68, 10})
+	for _, id := range []int{31106, 31151, 31152, 31153, 31154, 31166, 31508, 31510, 98405, 98410} {
+		if byRule[id] == 0 {
+			t.Errorf("no alert of rule %d", id)
+		}
+	}
+	t.Run("4.7.5", func(t *testing.T) { expectAlerts(t, original(t), logs, alertCounts{952, 58, 10}) })
+}
+
+func TestShipped_AlertCountsOfQuietApplications(t *testing.T) {
+	_, ours := shipped(t)
+	logs := spreadLogs(t, "testdata/quiet-day-apps.txt", 24*time.Hour)
+	expectAlerts(t, ours, logs, alertCounts{44, 0, 6})
+	t.Run("4.7.5", func(t *testing.T) { expectAlerts(t, original(t), logs, alertCounts{2054, 0, 6}) })
+}
+
+// TestShipped_NoForgedAddress checks lines in which a client has imitated the
+// server's text. An active response would block the address in srcip.
+func TestShipped_NoForgedAddress(t *testing.T) {
+	worker := shippedWorker(t)
+	for _, log := range dataLines(t, "testdata/forged-addresses.txt") {
+		e := process(t, worker, log)
+		if address, found := e.Static.Get(event.SrcIP); found || e.Decoder == nil {
+			t.Errorf("%s:\ngot srcip %q and decoder %v, want a decoder and no srcip", log, address, e.Decoder)
+		}
+	}
+}
+
+// TestShipped_WindowsEventChannel checks the second root of the Windows rules.
+// Their own cases are JSON lines.
+func TestShipped_WindowsEventChannel(t *testing.T) {
+	worker := shippedWorker(t)
+	e := process(t, worker, `{"win":{"system":{"providerName":"Microsoft-Windows-Eventlog","eventID":"1102","channel":"Security"}}}`)
+	e.Decoder = &event.Decoder{Name: "windows_eventchannel", Type: "ossec"}
+	if r := worker.Evaluate(e).Rule; r == nil || r.ID != 63103 {
+		t.Errorf("got %+v, want rule 63103", r)
+	}
+}
+
+func shippedWorker(t *testing.T) *engine.Worker {
+	t.Helper()
+	_, rules := shipped(t)
+	e, err := engine.New(rules, engine.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = e.Close() })
+	return e.Worker()
+}
+
+// process analyses a log and returns its event with the decoded fields.
+func process(t *testing.T, worker *engine.Worker, log string) *event.Event {
+	t.Helper()
+	var e event.Event
+	if err := e.Parse("1:[001] (web) any->app.log:"+log, time.Unix(0, 0), "m"); err != nil {
+		t.Fatal(err)
+	}
+	worker.Process(&e)
+	return &e
+}
