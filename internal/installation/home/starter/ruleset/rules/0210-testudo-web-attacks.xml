@@ -4,7 +4,8 @@
   words: people search for "select" and "union".
 
   Several "url" elements of a rule form one pattern. Of rules with the same
-  level, the first one that matches wins.
+  level, the first one that matches wins. Give every alternative a fixed text of
+  four characters or more, so that requests without these texts skip the rule.
 -->
 <group name="web,accesslog,">
   <rule id="31103" level="7">
@@ -12,11 +13,12 @@
     <url type="pcre2">(?i)union(?:[+ (]|%(?:25)?2[08]|%0[9a-d]|/\*[^*]*\*/|%2f%2a\w*%2a%2f|all|distinct)+select(?:[^a-z]|$)</url>
     <url type="pcre2">|(?:[(;]|%28|%3b)(?:\+|%20)*select(?:\+|%20)*(?:[(*\d@]|%28|%2a|%40|null|case|count|concat)</url>
     <url type="pcre2">|select(?:\+|%20)+(?:\*|%2a|\w+(?:(?:,|%2c)\w+)+)(?:\+|%20)+from</url>
-    <url type="pcre2">|(?:['")]|%2[279]|=-?\d+)(?:\+|%20)*(?:or|and)(?:[+('"]|%2[0278])+\w+(?:[+'"]|%2[027])*(?:=|%3d)</url>
+    <url type="pcre2">|(?:(?:['")]|%2[279]|=-?\d+)(?:\+|%20)*(?:\+|%20)(?:or|and)(?:[+(']|%2[0278])</url>
+    <url type="pcre2">|(?:'|%27)(?:or|and)(?:[+(']|%2[0278]))(?:[+(']|%2[0278])*\w+(?:[+']|%2[027])*(?:=|%3d)</url>
     <url type="pcre2">|(?:'|%27|=-?\d+)(?:[+)]|%2[09])+order(?:\+|%20)+by(?:\+|%20)+\d</url>
     <url type="pcre2">|(?:;|%3b)(?:\+|%20)*(?:drop(?:\+|%20)+table|insert(?:\+|%20)+into|delete(?:\+|%20)+from)</url>
     <url type="pcre2">|(?:sleep|benchmark|extractvalue|updatexml)(?:\(|%28)\d|load_file(?:\(|%28)</url>
-    <url type="pcre2">|waitfor(?:\+|%20)+delay|information_schema\.|xp_cmdshell|\w(?:'|%27)--</url>
+    <url type="pcre2">|waitfor(?:\+|%20)+delay|information_schema\.|xp_cmdshell|(?:%27|admin'|1')--|'--[+%]</url>
     <description>Web: SQL injection from $(srcip).</description>
     <mitre>
       <id>T1190</id>
@@ -47,7 +49,7 @@
 
   <rule id="98401" level="10">
     <if_sid>31100, 31108</if_sid>
-    <regex type="pcre2">(?i)(?:\$|%24)(?:\{|%7b)(?:jndi|lower|upper|:|%3a)(?::|%3a)</regex>
+    <regex type="pcre2">(?i)(?:\$|%24)(?:\{|%7b)(?:jndi|lower|upper|::-|%3a%3a-)</regex>
     <description>Web: Log4Shell attack from $(srcip).</description>
     <mitre>
       <id>T1190</id>
@@ -67,11 +69,12 @@
 
   <rule id="31104" level="6">
     <if_sid>31100, 31108</if_sid>
-    <url type="pcre2">(?i)(?:[/=\\]|%(?:25)?(?:2f|5c))(?:\.|%2e|%252e|%%32%65|%c0%ae){2}(?:\.\.)?(?:[/\\;]|%(?:25)?(?:2f|5c)|%c[01])</url>
+    <url type="pcre2">(?i)[/=\\]\.\.[/\\;]|(?:[/=]|%2f|%5c)\.\.(?:%2f|%5c|%25|%c0|%c1|/)|\.\.\.\.//</url>
+    <url type="pcre2">|(?:%2e%2e|\.%2e|%2e\.)(?:/|%2f|%5c)|%252e%252e|%%32%65|%c0%ae</url>
     <url type="pcre2">|etc(?:/|%2f)(?:passwd|shadow)|proc(?:/|%2f)self|(?:win|boot)\.ini|cmd\.exe</url>
     <url type="pcre2">|(?:/|%2f)bin(?:/|%2f)(?:ba)?sh\b|%0d%0a(?:set-cookie|location(?::|%3a))</url>
     <url type="pcre2">|(?:[;|`]|%3b|%7c|%60|%0a|%26%26|\$\(|%24%28)(?:\+|%20)*</url>
-    <url type="pcre2">(?:(?:wget|curl|chmod|uname|ping)(?:\+|%20|\$)|whoami)|(?:;|%3b)id$</url>
+    <url type="pcre2">(?:(?:wget|curl|chmod|uname|ping)(?:\+|%20|\$)|whoami)|%3bid$|;id;</url>
     <description>Web: path traversal or injection from $(srcip).</description>
     <mitre>
       <id>T1190</id>
@@ -81,7 +84,7 @@
 
   <rule id="31105" level="6">
     <if_sid>31100, 31108</if_sid>
-    <url type="pcre2">(?i)(?:\<|%3c|%253c)(?:/|%2f)?(?:script|iframe|svg|embed)\b</url>
+    <url type="pcre2">(?i)(?:\<|%3c|%253c)(?:/script|%2fscript|script|iframe|svg|embed)\b</url>
     <url type="pcre2">|(?:[+/'"]|%2[027f])on(?:error|load|focus|click|mouseover|toggle)(?:=|%3d)</url>
     <url type="pcre2">|=javascript(?::|%3a)[\w.]+(?:\(|%28)|document\.cookie</url>
     <description>Web: cross-site scripting from $(srcip).</description>
@@ -197,7 +200,7 @@
 
   <rule id="31516" level="6">
     <if_sid>31100, 31108</if_sid>
-    <url type="pcre2">(?i)^[^?]*(?:/\.(?:env|git|svn|ssh|aws|htpasswd|htaccess|(?:bash_)?history)\b|/id_rsa</url>
+    <url type="pcre2">(?i)^[^?]*(?:/\.(?:env|git|svn|ssh|aws|htpasswd|htaccess|bash_history|history)\b|/id_rsa</url>
     <url type="pcre2">|(?:\.bak|\.swp|\.php~|\.php\.(?:old|save|orig)|/(?:dump|backup|db)\.sql(?:\.gz)?)(?:\?|$))</url>
     <description>Web: $(srcip) asks for a file with secrets or a backup.</description>
     <mitre>
