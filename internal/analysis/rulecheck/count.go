@@ -171,7 +171,7 @@ func (t *tree) checkRivals(e *entry) {
 		takesAll := rival.Frequency == 2 && e.Frequency > 2 && rival.Ignore == 0 && !slices.Contains(e.counted, rival)
 		if restarts || takesAll {
 			t.report(competingFrequency, e.place(), "Rule %d (%d events) doesn't fire for a series from one source: %s (%d events) counts the same events and always fires first.", e.ID, e.Frequency, rival, rival.Frequency).
-				advise("Give rule %d a higher level than rule %d, and both a frequency of 3 or more. Or let it count the alerts of rule %[2]d.", e.ID, rival.ID).causedBy(rival.place())
+				advise("Give rule %d a higher level and frequency than rule %d, which needs a frequency of 3 or more. Or let it count the alerts of rule %[2]d.", e.ID, rival.ID).causedBy(rival.place())
 			return
 		}
 	}

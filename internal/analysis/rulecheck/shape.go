@@ -96,6 +96,9 @@ func (k patternKey) alternatives() (all []string) {
 
 // outline returns the outline of an alternative of OS_Match or OS_Regex.
 func outline(language match.Language, text string) string {
+	if language == match.OSRegex && text == "$" {
+		return gap // unlike in the other languages, it doesn't match every text
+	}
 	var o strings.Builder
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {

@@ -122,10 +122,10 @@ func first[T any](items []*T, fits func(*T) bool) *T {
 	return nil
 }
 
-// attribute returns the value of an attribute in any letter case, "" without it.
+// attribute returns the last value of an attribute in any letter case, "" without it.
 func attribute(e *rulexml.Element, name string) string {
-	for _, a := range e.Attrs {
-		if strings.EqualFold(a.Name, name) {
+	for _, a := range slices.Backward(e.Attrs) {
+		if strings.EqualFold(a.Name, name) && a.Value != "" {
 			return a.Value
 		}
 	}

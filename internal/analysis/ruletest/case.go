@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rule"
@@ -68,11 +69,19 @@ func (x *expectation) String() string {
 func (x *expectation) show(value string) string {
 	switch x.key {
 	case "field":
-		return "field " + x.field + " " + strconv.Quote(value)
+		return "field " + x.field + " " + quote(value)
 	case "description":
-		return "description " + strconv.Quote(value)
+		return "description " + quote(value)
 	}
 	return x.key + " " + value
+}
+
+// quote escapes combining accents too: they make different texts look the same.
+func quote(text string) string {
+	if strings.ContainsFunc(text, unicode.IsMark) {
+		return strconv.QuoteToASCII(text)
+	}
+	return strconv.Quote(text)
 }
 
 // check returns whether an event meets the expectation, and what the event has.

@@ -1,0 +1,119 @@
+package rulecheck
+
+import "testing"
+
+func TestCheck_Patterns(t *testing.T) {
+	proveTraps(t, []trap{
+		{
+			name: foreignVariable, about: "defined in the base",
+			rules: `«→<var name="BAD">denied</var>»<rule id="20" level="3"><if_sid>10</if_sid><match>$BAD</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: wrongSyntax, about: "class in osregex",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><regex«→ type="pcre2"»>ip=[0-9]+</regex></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: wrongSyntax, about: "wildcard in osregex",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><regex«→ type="pcre2"»>root.*denied</regex></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: wrongSyntax, about: "regex in match",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match«→ type="pcre2"»>ip=\d+</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: wrongSyntax, about: "pattern in action",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><action«→ type="osmatch"»>denied|refused</action></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: wrongSyntax, about: "anchor in a group",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><regex>«(^→^(»app)</regex></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: neverMatches, about: "anchor",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><regex type="pcre2">host«→\»$ denied</regex></rule>`,
+			wish:  "log = app host$ denied\nrule = 20",
+		},
+		{
+			name: neverMatches, about: "CIDR key",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><list field="srcip" lookup="address_match_key">«cidr→known»</list></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: alwaysMatches, about: "trailing bar",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>refused«|→»</match></rule>`,
+			wish:  denied + "rule = 10",
+		},
+		{
+			name: oddCharacter, about: "quote",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>can«’→'»t</match></rule>`,
+			wish:  "log = app can't\nrule = 20",
+		},
+		{
+			name: oddCharacter, about: "no-break space",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>a«` + "\u00a0" + `→ »denied</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: oddCharacter, about: "line break",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>«` + "\n" + `→»denied</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: oddCharacter, about: "entity",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>a«&amp;→&»b</match></rule>`,
+			wish:  "log = app a&b\nrule = 20",
+		},
+		{
+			name: costlyPattern, about: "the search gives up",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><regex type="pcre2">(?=a)«(\w+ ?)+→[\w ]+»!</regex></rule>`,
+			wish:  "log = app aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, alarm!\nrule = 20",
+		},
+	})
+}
+
+func TestCheck_Elements(t *testing.T) {
+	proveTraps(t, []trap{
+		{
+			name: joinedElements, about: "two matches",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>denied«→|»</match><match>refused</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: joinedElements, about: "groups",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><group>a«→,»</group><group>b,</group></rule>`,
+			wish:  denied + "group = b",
+		},
+		{
+			name: misreadValue, about: "negated address",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><srcip«>!→ negate="yes">»10.0.0.0/8</srcip></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: misreadValue, about: "inverted lookup",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><list field="srcip" lookup="address_match_key«_value" check_value="lab→»">known</list></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: noEffect, about: "attribute with a capital",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match «N→n»egate="yes">refused</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: noEffect, about: "user in a description",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><description>$(«→dst»user) </description></rule>`,
+			wish:  denied + "description = root d",
+		},
+		{
+			name: noEffect, about: "three lists",
+			rules: `<rule id="20" level="3"«→ noalert="1"»><if_sid>10</if_sid><list field="site">known</list>
+				«→</rule><rule id="21" level="3"><if_sid>20</if_sid>»<list field="user">known</list><list field="user">known</list></rule>`,
+			wish: denied + "rule = 10",
+		},
+	})
+}
