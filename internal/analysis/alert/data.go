@@ -30,7 +30,7 @@ func appendData(dst []byte, e *event.Event) []byte {
 	start := len(dst)
 	dst = append(dst, `,"data":{`...)
 	members := len(dst)
-	for field, name := range staticNames {
+	for field, name := range &staticNames {
 		value, ok := e.Static.Get(event.Field(field))
 		if !ok {
 			continue
@@ -67,22 +67,35 @@ type node struct {
 // and the static fields, which dst may end with, win over all others. Empty
 // fields are left out, unless static is nil.
 func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte {
-	var few [32]node
+	var few [48]node
 	t := append(tree(few[:0]), node{})
+	var last place
 	for _, field := range fields {
 		if field.Value != "" || static == nil {
-			t = t.insert(field, static)
+			t = t.insert(field, static, &last)
 		}
 	}
 	return t.append(dst, t[0].first)
 }
 
-func (t tree) insert(field event.Named, static *event.Fields) tree {
+// place is an object of a tree.
+type place struct {
+	prefix string // of the names of its fields: "a.b."
+	object int32
+}
+
+// insert adds a field. Last is the object of the field before, where most fields go.
+func (t tree) insert(field event.Named, static *event.Fields, last *place) tree {
+	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
 	object := int32(0)
-	for rest, more := field.Name, true; more; {
+	if inLast {
+		object = last.object
+	}
+	for more := true; more; {
+		*last = place{field.Name[:len(field.Name)-len(rest)], object}
 		var part string
 		part, rest, more = strings.Cut(rest, ".")
-		if object == 0 && static != nil && hasStatic(static, part) {
+		if object == 0 && static != nil && !static.IsEmpty() && hasStatic(static, part) {
 			return t
 		}
 		found := t.find(object, part)
@@ -142,7 +155,7 @@ func (t tree) append(dst []byte, i int32) []byte {
 }
 
 func hasStatic(static *event.Fields, name string) bool {
-	for field, known := range staticNames {
+	for field, known := range &staticNames {
 		if static.Has(event.Field(field)) && equalFold(known, name) {
 			return true
 		}

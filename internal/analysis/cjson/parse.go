@@ -42,13 +42,12 @@ func (p *Parser) AtEnd() bool { return p.pos == len(p.text) }
 
 // Peek skips blanks and returns the next character, 0 at the end.
 func (p *Parser) Peek() byte {
-	for p.pos < len(p.text) && p.text[p.pos] <= ' ' {
-		p.pos++
+	for ; p.pos < len(p.text); p.pos++ {
+		if c := p.text[p.pos]; c > ' ' {
+			return c
+		}
 	}
-	if p.pos == len(p.text) {
-		return 0
-	}
-	return p.text[p.pos]
+	return 0
 }
 
 // accept moves over c if it is the next character.
@@ -57,6 +56,16 @@ func (p *Parser) accept(c byte) bool {
 		return false
 	}
 	p.pos++
+	return true
+}
+
+// Skip moves over text if that comes next, behind blanks.
+func (p *Parser) Skip(text string) bool {
+	p.Peek()
+	if !strings.HasPrefix(p.text[p.pos:], text) {
+		return false
+	}
+	p.pos += len(text)
 	return true
 }
 
@@ -105,14 +114,14 @@ func (p *Parser) Scalar() (text string, kind byte) {
 		}
 		return text, c
 	}
+	if literal := p.number(); literal != "" {
+		return numberField(literal), '0'
+	}
 	for _, word := range [...]string{"true", "false", "null"} {
 		if strings.HasPrefix(p.text[p.pos:], word) {
 			p.pos += len(word)
 			return word, c
 		}
-	}
-	if literal := p.number(); literal != "" {
-		return numberField(literal), '0'
 	}
 	return "", 0
 }
@@ -184,6 +193,8 @@ func numberField(literal string) string {
 		return strings.TrimPrefix(strings.ToLower(strconv.FormatFloat(value, 'f', -1, 64)), "+")
 	case value == math.Trunc(value) && value >= math.MinInt32 && value <= math.MaxInt32:
 		return strconv.Itoa(int(value))
+	case value == math.Trunc(value) && math.Abs(value) < 1<<63: // ids and times; FormatFloat is slow for them
+		return string(append(strconv.AppendInt(make([]byte, 0, 32), int64(value), 10), ".000000"...))
 	}
 	text := strconv.FormatFloat(value, 'f', 6, 64)
 	return text[:min(63, len(text))]
@@ -193,24 +204,25 @@ func numberField(literal string) string {
 // text.
 func (p *Parser) quoted() (string, bool) {
 	rest := p.text[p.pos+1:]
-	end := strings.IndexByte(rest, '"')
-	if end < 0 {
-		return "", false
-	}
-	escape := strings.IndexByte(rest[:end], '\\')
-	if escape < 0 {
+	end := plainPrefix(rest)
+	if end < len(rest) && rest[end] == '"' {
 		p.pos += end + 2
 		return rest[:end], true
 	}
-	for end = escape; end < len(rest) && rest[end] != '"'; end++ {
+	escaped := false
+	for ; end < len(rest) && rest[end] != '"'; end++ {
 		if rest[end] == '\\' {
 			end++
+			escaped = true
 		}
 	}
 	if end >= len(rest) {
 		return "", false
 	}
 	p.pos += end + 2
+	if !escaped {
+		return rest[:end], true
+	}
 	var ok bool
 	p.plain, ok = appendUnescaped(p.plain[:0], rest[:end])
 	plain, _, _ := bytes.Cut(p.plain, []byte{0})

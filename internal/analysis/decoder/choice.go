@@ -1,66 +1,82 @@
 package decoder
 
-import "testudo/internal/analysis/match"
+import (
+	"math/bits"
 
-// choices are top-level decoders, for each first character of a log those whose
-// prematch can fit. Most logs start with a digit, a capital or a bracket, and few
-// of the decoders for logs without a program name fit all of them.
-type choices struct {
-	byFirst [256][]choice
-	all     []choice // for an empty log
+	"testudo/internal/analysis/match"
+)
+
+// leading is the number of characters at the start of a log by which decoders are
+// chosen. That tells most forms of time stamps apart.
+const leading = 8
+
+// choices finds the top-level decoders whose prematch can fit a log, by its first
+// characters and by its literals.
+type choices []*choiceGroup
+
+// choiceGroup has up to 64 neighbouring decoders. Bit i stands for decoder i.
+type choiceGroup struct {
+	decoders    []*node
+	byCharacter [leading][256]uint64
+	byLiteral   []uint64
+	noLiteral   uint64
 }
 
-// choice is a decoder and a literal of its prematch. They stand side by side so
-// that passing over a decoder costs no look into its node.
-type choice struct {
-	decoder *node
-	literal int // must be in the log; -1 if there is none, or more than one to choose from
-}
-
-func newChoice(n *node) choice {
-	if n.prematch != nil && len(n.prematch.literals) == 1 {
-		return choice{n, n.prematch.literals[0]}
-	}
-	return choice{n, -1}
-}
-
-func newChoices(decoders []*node) *choices {
-	c := &choices{all: make([]choice, len(decoders))}
+func newChoices(decoders []*node) (c choices) {
 	for i, n := range decoders {
-		c.all[i] = newChoice(n)
-	}
-	lists := make(map[string][]choice) // many characters have the same decoders
-	fits := make([]byte, len(decoders))
-	for first := range c.byFirst {
-		for i, n := range decoders {
-			fits[i] = '0'
-			if n.prematch == nil || n.prematch.CanStart(byte(first)) {
-				fits[i] = '1'
-			}
+		if i%64 == 0 {
+			c = append(c, new(choiceGroup))
 		}
-		list, known := lists[string(fits)]
-		if !known {
-			for i := range decoders {
-				if fits[i] == '1' {
-					list = append(list, c.all[i])
-				}
-			}
-			lists[string(fits)] = list
-		}
-		c.byFirst[first] = list
+		c[i/64].add(n)
 	}
 	return c
 }
 
-// of returns the decoders to try for a log, in order.
-func (c *choices) of(log string) []choice {
-	if log == "" {
-		return c.all
+func (g *choiceGroup) add(n *node) {
+	bit := uint64(1) << len(g.decoders)
+	g.decoders = append(g.decoders, n)
+	for at := range leading {
+		for c := range 256 {
+			if n.prematch == nil || n.prematch.CanHave(at, byte(c)) {
+				g.byCharacter[at][c] |= bit
+			}
+		}
 	}
-	return c.byFirst[log[0]]
+	if n.prematch == nil || n.prematch.literals == nil {
+		g.noLiteral |= bit
+		return
+	}
+	for _, literal := range n.prematch.literals {
+		for len(g.byLiteral) <= literal {
+			g.byLiteral = append(g.byLiteral, 0)
+		}
+		g.byLiteral[literal] |= bit
+	}
 }
 
-// missing returns whether the log lacks the literal that the decoder needs.
-func (c *choice) missing(found *match.Set) bool {
-	return c.literal >= 0 && found != nil && !found.Has(c.literal)
+// append appends the decoders to try for a log, in order: all, if found is nil.
+func (c choices) append(dst []*node, log string, found *match.Set) []*node {
+	for _, g := range c {
+		if found == nil {
+			dst = append(dst, g.decoders...)
+			continue
+		}
+		for set := g.possible(log, found); set != 0; set &= set - 1 {
+			dst = append(dst, g.decoders[bits.TrailingZeros64(set)])
+		}
+	}
+	return dst
+}
+
+func (g *choiceGroup) possible(log string, found *match.Set) uint64 {
+	set := g.noLiteral
+	for _, literal := range found.Members() {
+		if int(literal) < len(g.byLiteral) {
+			set |= g.byLiteral[literal]
+		}
+	}
+	for at := range min(len(log), leading) {
+		set &= g.byCharacter[at][log[at]]
+	}
+	return set
 }

@@ -39,7 +39,7 @@ func (d *decoding) readJSON() {
 	static, dynamic := d.event.Static, len(d.event.Dynamic)
 	d.json.Reset(input)
 	r := jsonReader{decoding: d, Parser: &d.json}
-	if !r.value("", 0) {
+	if !r.value(d.paths.start()) {
 		d.event.Static, d.event.Dynamic = static, d.event.Dynamic[:dynamic]
 	}
 }
@@ -50,40 +50,36 @@ type jsonReader struct {
 	*cjson.Parser
 }
 
-// value reads a value. Depth is the number of objects around it, and name the last
-// part of its path. It returns false if the text is no JSON.
-func (r *jsonReader) value(name string, depth int) bool {
+// value reads the value of a member. It returns false if the text is no JSON.
+func (r *jsonReader) value(m *member) bool {
 	switch r.Peek() {
 	case '{':
-		return r.members(depth)
+		return r.members(m)
 	case '[':
-		return r.array(name, depth)
+		return r.array(m)
 	}
 	text, kind := r.Scalar()
 	if kind != 0 && (kind != 'n' || !r.decoder.json.dropNull) {
-		r.field(name, depth, text)
+		r.field(m, text)
 	}
 	return kind != 0
 }
 
 // members reads an object, each member as a field of its own.
-func (r *jsonReader) members(depth int) bool {
-	start := len(r.paths.current)
-	ok := r.List('}', func() bool {
-		name, ok := r.Key()
-		r.paths.current = r.paths.current[:start]
-		if depth > 0 {
-			r.paths.current = append(r.paths.current, '.')
+func (r *jsonReader) members(parent *member) bool {
+	guess := &parent.first
+	return r.List('}', func() bool {
+		m := r.paths.read(r.Parser, parent, guess)
+		if m == nil {
+			return false
 		}
-		r.paths.current = append(r.paths.current, name...)
-		return ok && r.value(name, depth+1)
+		guess = &m.next
+		return r.value(m)
 	})
-	r.paths.current = r.paths.current[:start]
-	return ok
 }
 
 // array reads an array, which is one field.
-func (r *jsonReader) array(name string, depth int) bool {
+func (r *jsonReader) array(m *member) bool {
 	start := len(r.Printed)
 	var ok bool
 	if r.decoder.json.csv {
@@ -92,7 +88,7 @@ func (r *jsonReader) array(name string, depth int) bool {
 		ok = r.PrintFormatted()
 	}
 	if ok && len(r.Printed) > start {
-		r.field(name, depth, string(r.Printed[start:]))
+		r.field(m, string(r.Printed[start:]))
 	}
 	r.Printed = r.Printed[:start]
 	return ok
@@ -122,43 +118,11 @@ func (r *jsonReader) joined() bool {
 }
 
 // field sets the field of a value. The outermost value has no name and is none.
-func (r *jsonReader) field(name string, depth int, value string) {
-	if depth == 0 {
-		return
+func (r *jsonReader) field(m *member, value string) {
+	switch {
+	case m.isStatic:
+		r.set(m.static, value)
+	case m != &r.paths.root:
+		r.addDynamic(m.path, value)
 	}
-	if depth > 1 {
-		name = r.paths.name()
-	} else if static, ok := jsonStatic[name]; ok {
-		r.set(static, value)
-		return
-	}
-	r.addDynamic(name, value)
-}
-
-// Limits of the cache of paths.
-const (
-	maxPaths      = 4096
-	maxPathLength = 256
-)
-
-// paths makes the names of nested members, joined with dots. It keeps them, since
-// events repeat them.
-type paths struct {
-	current []byte // path of the member being read
-	known   map[string]string
-}
-
-// name returns the current path.
-func (p *paths) name() string {
-	if path, ok := p.known[string(p.current)]; ok {
-		return path
-	}
-	path := string(p.current)
-	if len(path) <= maxPathLength {
-		if p.known == nil || len(p.known) >= maxPaths {
-			p.known = make(map[string]string)
-		}
-		p.known[path] = path
-	}
-	return path
 }

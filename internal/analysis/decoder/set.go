@@ -15,9 +15,9 @@ import (
 
 // Set is the decoders of a ruleset. It is safe for concurrent use.
 type Set struct {
-	named     []*node  // top-level decoders for events with a program name
-	unnamed   []*node  // and for those without
-	choices   *choices // the unnamed ones by the first character of the log
+	named     []*node // top-level decoders for events with a program name
+	unnamed   []*node // and for those without
+	choices   choices // among the unnamed ones
 	names     map[string]bool
 	maxFields int
 }

@@ -21,7 +21,8 @@ type Worker struct {
 	HasRule func(id int) bool
 
 	decoders *Set
-	programs map[string][]choice // top-level decoders whose program_name fits
+	programs map[string][]*node // top-level decoders whose program_name fits
+	chosen   []*node
 	groups   []string
 	paths    paths
 	json     cjson.Parser
@@ -31,22 +32,15 @@ type Worker struct {
 
 // Worker returns a new worker.
 func (s *Set) Worker() *Worker {
-	return &Worker{decoders: s, programs: make(map[string][]choice)}
+	return &Worker{decoders: s, programs: make(map[string][]*node)}
 }
 
 // Decode sets the decoder and the fields of an event that event.Parse returned.
 // Found has the literals of the log, under the numbers that Options.Literal gave;
 // nil makes Decode try every pattern.
 func (w *Worker) Decode(e *event.Event, found *match.Set) {
-	candidates := w.decoders.choices.of(e.Log)
-	if e.HasProgram {
-		candidates = w.forProgram(e.Program)
-	}
-	for i := range candidates {
-		if candidates[i].missing(found) {
-			continue
-		}
-		top, rest := candidates[i].decoder, e.Log
+	for _, top := range w.candidates(e, found) {
+		rest := e.Log
 		if top.prematch != nil {
 			var ok bool
 			if !top.prematch.possible(found) {
@@ -71,9 +65,18 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 	}
 }
 
+// candidates returns the top-level decoders to try for an event, in order.
+func (w *Worker) candidates(e *event.Event, found *match.Set) []*node {
+	if e.HasProgram {
+		return w.forProgram(e.Program)
+	}
+	w.chosen = w.decoders.choices.append(w.chosen[:0], e.Log, found)
+	return w.chosen
+}
+
 // forProgram returns the decoders to try for a program name, in order. The list
 // ends with the first decoder that needs nothing else.
-func (w *Worker) forProgram(name string) []choice {
+func (w *Worker) forProgram(name string) []*node {
 	fitting, known := w.programs[name]
 	if known {
 		return fitting
@@ -82,7 +85,7 @@ func (w *Worker) forProgram(name string) []choice {
 		if !top.program.Match(name) {
 			continue
 		}
-		fitting = append(fitting, newChoice(top))
+		fitting = append(fitting, top)
 		if top.prematch == nil {
 			break
 		}

@@ -81,6 +81,9 @@ func (f *Fields) Get(field Field) (string, bool) {
 // Has returns whether a field is present.
 func (f *Fields) Has(field Field) bool { return f.present&(1<<field) != 0 }
 
+// IsEmpty returns whether no field is present.
+func (f *Fields) IsEmpty() bool { return f.present == 0 }
+
 // Reset prepares e for the next message and keeps the memory of its lists.
 func (e *Event) Reset() {
 	clear(e.Dynamic)

@@ -64,6 +64,9 @@ func checkAgainstMachine(t interface{ Errorf(string, ...any) }, pattern, text st
 	if end, groups, ok := r.Find(text, nil); end != wantEnd || !slices.Equal(groups, wantGroups) || ok != found {
 		t.Errorf("Find(%q, %q) = %d, %q, %t, want %d, %q, %t", pattern, text, end, groups, ok, wantEnd, wantGroups, found)
 	}
+	if want {
+		checkCanHave(t, &Pattern{program: r, text: pattern}, text)
+	}
 	for _, literals := range r.Needs() {
 		if (want || found) && !containsOne(text, literals) {
 			t.Errorf("%q matches %q, which has none of %q", pattern, text, literals)

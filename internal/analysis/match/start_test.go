@@ -8,7 +8,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-func TestCanStart(t *testing.T) {
+func TestCanHave(t *testing.T) {
 	tests := []struct {
 		pattern  string
 		yes, not string
@@ -26,28 +26,37 @@ func TestCanStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, c := range []byte(test.yes) {
-			if !p.CanStart(c) {
+			if !p.CanHave(0, c) {
 				t.Errorf("%s: no text starts with %q", test.pattern, c)
 			}
 		}
 		for _, c := range []byte(test.not) {
-			if p.CanStart(c) {
+			if p.CanHave(0, c) {
 				t.Errorf("%s: a text can start with %q", test.pattern, c)
 			}
 		}
 	}
 }
 
-func TestCanStart_Recorded(t *testing.T) {
+func TestCanHave_Recorded(t *testing.T) {
 	for _, name := range []string{"osregex.jsonl", "osregex-probes.jsonl"} {
 		for line := range bytes.Lines(recording.Read(t, "golden/analysis/regex/"+name)) {
 			var r answer
 			if err := json.Unmarshal(line, &r); err != nil {
 				t.Fatal(err)
 			}
-			if p, err := Compile(OSRegex, r.Pattern); err == nil && r.Match && r.Text != "" && !p.CanStart(r.Text[0]) {
-				t.Errorf("%q fits %q, but CanStart says no", r.Pattern, r.Text)
+			if p, err := Compile(OSRegex, r.Pattern); err == nil && r.Match {
+				checkCanHave(t, p, r.Text)
 			}
+		}
+	}
+}
+
+// checkCanHave checks CanHave for each character of a text that fits.
+func checkCanHave(t interface{ Errorf(string, ...any) }, p *Pattern, text string) {
+	for at := range len(text) {
+		if !p.CanHave(at, text[at]) {
+			t.Errorf("%q fits %q, but CanHave refuses character %d", p, text, at)
 		}
 	}
 }
