@@ -52,6 +52,11 @@ func TestCheck_CountsThatFail(t *testing.T) {
 				«→<rule id="21" level="9" frequency="3" timeframe="60"><if_matched_group>bad</if_matched_group></rule>»`,
 			wish: denied + denied + failed + "rule = 21",
 		},
+	})
+}
+
+func TestCheck_RivalsAndKeys(t *testing.T) {
+	proveTraps(t, []trap{
 		{
 			name: competingFrequency, about: "equal levels",
 			rules: `<rule id="20" level="9" frequency="3" timeframe="60"><if_matched_sid>11</if_matched_sid></rule>
