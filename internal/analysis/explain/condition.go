@@ -27,7 +27,8 @@ type Condition struct {
 func (t *trial) failure(c *rule.Condition) (*Condition, string) {
 	e := t.event
 	d := &Condition{Pattern: c.Text, Negate: c.Negate}
-	value, present, demand := "", true, ""
+	var value, demand string
+	present := true
 	switch c.Test {
 	case rule.Diff:
 		return &Condition{Test: "check_diff"}, "check_diff: this is the host's first log for the rule, or the same as its last"
