@@ -66,7 +66,8 @@ type file struct {
 // loader is of no use then.
 func (l *Loader) Read(name string, text []byte) bool {
 	f := &file{Loader: l, name: name}
-	roots, err := rulexml.Parse(name, text)
+	roots, warnings, err := rulexml.Read(name, text)
+	l.problems = append(l.problems, warnings...)
 	if err != nil {
 		var problem *rulexml.Problem
 		if !errors.As(err, &problem) {
@@ -83,6 +84,7 @@ func (l *Loader) Read(name string, text []byte) bool {
 			l.problems = append(l.problems, &rulexml.Problem{File: name, Text: "the decoder file is empty", OwnText: true})
 		default:
 			_ = f.refuse("(1231): Invalid NULL element in the configuration.")
+			l.problems = append(l.problems, &rulexml.Problem{File: name, Text: "The file has no element, only blank lines, comments or text; add a <decoder>, or delete the file", OwnText: true})
 		}
 		return false
 	}

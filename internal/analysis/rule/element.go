@@ -87,7 +87,10 @@ func (f *file) element(d *draft, e *rulexml.Element) (use bool, err error) {
 			return true, nil
 		}
 	}
-	if c, ok := comparisons[name]; ok && (!c.exact || name == e.Name) {
+	if c, ok := comparisons[name]; ok {
+		if c.exact && name != e.Name {
+			f.warn("%q is read as %q, but a 4.7.5 node refuses the file; write it in lower case.", e.Name, name)
+		}
 		d.compare(c)
 		return true, nil
 	}

@@ -78,7 +78,8 @@ type file struct {
 // tree is of no use then.
 func (l *Loader) Read(name string, text []byte) bool {
 	f := &file{Loader: l, name: name}
-	roots, err := rulexml.Parse(name, text)
+	roots, warnings, err := rulexml.Read(name, text)
+	f.problems = append(f.problems, warnings...)
 	if err != nil {
 		f.problems = append(f.problems, asProblem(name, err))
 		return false
@@ -117,7 +118,8 @@ func (f *file) refuseSilently(text string) error {
 // groups reads the root elements of a file.
 func (f *file) groups(roots []*rulexml.Element) error {
 	if len(roots) == 0 {
-		return f.refuse(fmt.Sprintf("(1202): Configuration error at '%s'.", f.name))
+		_ = f.refuse(fmt.Sprintf("(1202): Configuration error at '%s'.", f.name))
+		return f.refuseSilently("The file has no element, only blank lines, comments or text; add a <group> with a rule, or delete the file")
 	}
 	for _, group := range roots {
 		f.line = group.Line

@@ -103,7 +103,11 @@ func (l *loading) load() (*Ruleset, error) {
 	if err != nil {
 		return nil, err
 	}
-	rules, err := l.rules(decoders, l.lists())
+	lists, err := l.lists()
+	if err != nil {
+		return nil, err
+	}
+	rules, err := l.rules(decoders, lists)
 	if err != nil {
 		return nil, err
 	}
@@ -116,18 +120,22 @@ func (l *loading) load() (*Ruleset, error) {
 }
 
 // lists reads the CDB lists. Rules can name a list with or without .cdb.
-func (l *loading) lists() map[string]*list.List {
+func (l *loading) lists() (map[string]*list.List, error) {
 	lists := make(map[string]*list.List)
 	for _, f := range l.source.Lists {
 		switch {
 		case f.Err != nil:
 			l.problems = append(l.problems, f.unread())
 		case lists[f.Name] == nil:
-			lists[f.Name] = list.Parse(string(f.Text))
-			lists[f.Name+".cdb"] = lists[f.Name]
+			read, problems := list.Read(f.Name, f.Text)
+			l.problems = append(l.problems, problems...)
+			if read == nil {
+				return nil, fmt.Errorf("%w: list %s", ErrRefused, f.Name)
+			}
+			lists[f.Name], lists[f.Name+".cdb"] = read, read
 		}
 	}
-	return lists
+	return lists, nil
 }
 
 // decoders reads the decoder files.

@@ -3,6 +3,7 @@ package rulexml
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 )
 
 // Limits of one file.
@@ -10,22 +11,6 @@ const (
 	maxText  = 20480 // bytes of a name, text or attribute value; the limit itself is too long
 	maxDepth = 1024  // nesting of elements
 )
-
-// Parse returns the root elements of a file with all variables replaced; the
-// <var> elements are left out. The error is a *Problem in the wording of the
-// original.
-func Parse(file string, text []byte) ([]*Element, error) {
-	p := parser{text: string(text), line: 1}
-	roots, err := p.roots()
-	if err != nil {
-		return nil, &Problem{File: file, Line: p.line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': XMLERR: %s (line %d).", file, err, p.line)}
-	}
-	v := variables{}
-	if roots, err = v.apply(roots); err != nil {
-		return nil, &Problem{File: file, Line: v.line, Text: fmt.Sprintf("(1227): Error applying XML variables '%s': XMLERR: %s.", file, err)}
-	}
-	return roots, nil
-}
 
 // syntaxError is what is wrong with a text, in the wording of the original.
 type syntaxError string
@@ -41,10 +26,14 @@ var (
 
 // parser is a text with a reading position.
 type parser struct {
+	notes
+	advice string // follows the message of a syntax error
+
 	text    string
 	pos     int
 	line    int    // line of pos
 	escaped bool   // an odd number of backslashes stands before pos
+	outside bool   // pos is in no element
 	buffer  []byte // the run of text being read
 }
 
@@ -55,7 +44,7 @@ func (p *parser) next() (c byte, ok bool) {
 	}
 	c = p.text[p.pos]
 	p.pos++
-	if c == '\n' {
+	if c == '\n' || c == '\r' && !strings.HasPrefix(strings.TrimPrefix(p.text[p.pos:], "\r"), "\n") {
 		p.line++
 	}
 	return c, true
@@ -81,6 +70,9 @@ func (p *parser) markup() (c byte, tag, ok bool, err error) {
 			p.escaped = c == '\\' && !p.escaped
 			return c, false, true, nil
 		}
+		if p.outside && !p.escaped && p.prolog() {
+			continue
+		}
 		comment, err := p.comment()
 		if err != nil {
 			return 0, false, false, err
@@ -99,6 +91,10 @@ func (p *parser) comment() (bool, error) {
 		return false, nil
 	}
 	start := p.pos
+	if strings.HasPrefix(p.text[start:], "[CDATA[") {
+		p.advice = cdataAdvice
+		p.warn(p.line, "Everything up to the next --> is left out.%s", cdataAdvice)
+	}
 	for {
 		c, ok := p.next()
 		if !ok {
@@ -117,7 +113,9 @@ func (p *parser) comment() (bool, error) {
 func (p *parser) roots() ([]*Element, error) {
 	var roots []*Element
 	for {
+		p.outside = true
 		_, tag, ok, err := p.markup()
+		p.outside = false
 		switch {
 		case err != nil:
 			return nil, err
@@ -191,6 +189,11 @@ func (p *parser) endTag(name string) error {
 	closing, _, err := p.tagName(false)
 	if err == nil && closing != name {
 		err = errorf("Element '%s' not closed.", name)
+		if strings.EqualFold(closing, name) {
+			p.advice = caseAdvice
+		} else if strings.Contains(name, "\u00a0") {
+			p.advice = quotesAdvice
+		}
 	}
 	return err
 }
@@ -286,6 +289,9 @@ func (p *parser) attributeValue(name string) (string, error) {
 		quote, ok = p.next()
 	}
 	if quote != '"' && quote != '\'' {
+		if quote >= utf8.RuneSelf {
+			p.advice = quotesAdvice
+		}
 		return "", errorf(`Attribute '%s' not followed by a " or '.`, name)
 	}
 	start := p.pos

@@ -124,21 +124,22 @@ func TestProblems_Err(t *testing.T) {
 // TestParse_Ruleset reads the real ruleset.
 func TestParse_Ruleset(t *testing.T) {
 	for _, file := range recording.Glob(t, "data/ruleset/*/*.xml") {
-		roots, err := Parse(file, recording.Read(t, file))
-		if err != nil || len(roots) == 0 {
-			t.Errorf("%d roots, %v", len(roots), err)
+		roots, warnings, err := Read(file, recording.Read(t, file))
+		if err != nil || len(roots) == 0 || warnings != nil {
+			t.Errorf("%d roots, %v, %v", len(roots), warnings, err)
 		}
 	}
 }
 
 func FuzzParse(f *testing.F) {
 	f.Add("<var name='X'>1</var><group name=\"a,\"><rule id='1'>x\\<$X</rule><!-- c --></group>")
+	f.Add("\ufeff<?xml encoding='latin1'?>\r<!DOCTYPE a>\r\n<a Type='b'>\xfc</a>")
 	f.Add("<a x='1'/><b>$(c)</b>")
 	f.Fuzz(func(t *testing.T, text string) {
 		roots, err := Parse("f.xml", []byte(text))
 		if err != nil {
 			var problem *Problem
-			if lines := strings.Count(text, "\n") + 1; !errors.As(err, &problem) || problem.Line < 1 || problem.Line > lines {
+			if lines := strings.Count(text, "\n") + strings.Count(text, "\r") + 1; !errors.As(err, &problem) || problem.Line < 1 || problem.Line > lines {
 				t.Fatalf("error without a line of the file: %v", err)
 			}
 		}

@@ -48,7 +48,7 @@ func Clean(data []byte) (string, error) {
 // Decode converts UTF-16 and UTF-32 to UTF-8 and removes byte-order marks, also
 // from the lines at which files were joined. It keeps line ends and the bytes of
 // legacy code pages. The error is an *Error, for NUL bytes and for damaged UTF-16
-// or UTF-32; the form is valid even then.
+// or UTF-32. The form is valid even then, and so is a text with NUL bytes.
 func Decode(data []byte) (text string, form Form, err error) {
 	if wide := detect(data); wide != nil {
 		form.Wide = wide.name
@@ -61,11 +61,11 @@ func Decode(data []byte) (text string, form Form, err error) {
 	text = strings.TrimSuffix(string(data), endOfFileMark)
 	if at := strings.IndexByte(text, 0); at >= 0 {
 		const cause = "the file has a NUL byte, so it isn't text or a part of it is UTF-16 (as PowerShell's >> appends it); save it as UTF-8"
-		return "", form, &Error{LineAt(text, at), cause}
+		err = &Error{LineAt(text, at), cause}
 	}
 	unmarked := strings.ReplaceAll(strings.TrimLeft(text, byteOrderMark), "\n"+byteOrderMark, "\n")
 	form.Mark = len(unmarked) != len(text)
-	return unmarked, form, nil
+	return unmarked, form, err
 }
 
 // lineEnds includes CR CR LF, the result of converting a file to CRLF twice.
@@ -91,6 +91,12 @@ func IndexLegacy(text string) int {
 		}
 		at += size
 	}
+}
+
+// HasHiddenSpace returns whether a text has a no-break or zero-width space. Both
+// come along when text is copied from a web page.
+func HasHiddenSpace(text string) bool {
+	return strings.Contains(text, "\u00a0") || strings.Contains(text, "\u200b")
 }
 
 // LineAt returns the number of the line, from 1, that holds the byte at index.

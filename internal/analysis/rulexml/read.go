@@ -1,0 +1,101 @@
+package rulexml
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/htmlindex"
+
+	"testudo/internal/platform/textfile"
+)
+
+// declaredEncoding finds the code page that an XML declaration names.
+var declaredEncoding = regexp.MustCompile(`^\s*<\?(?i:xml[^>]*\sencoding)\s*=\s*["']([^"']+)`)
+
+// Decode is textfile.Decode for a decoder or rule file. It also converts a legacy
+// code page if the XML declaration names it. Text that is valid UTF-8 stays, because
+// editors convert a file without changing its declaration.
+func Decode(data []byte) (string, textfile.Form, error) {
+	text, form, err := textfile.Decode(data)
+	declared := declaredEncoding.FindStringSubmatch(text)
+	if err != nil || declared == nil || utf8.ValidString(text) {
+		return text, form, err
+	}
+	if codePage, err := htmlindex.Get(declared[1]); err == nil {
+		converted, err := codePage.NewDecoder().String(text)
+		if err == nil && strings.Contains(converted, "<?") && !strings.Contains(converted, "\ufffd") {
+			return converted, form, nil
+		}
+	}
+	cause := fmt.Sprintf("this line can't be read as %.40q, the encoding that the XML declaration names; save the file as UTF-8", declared[1])
+	return "", form, &textfile.Error{Line: textfile.LineAt(text, textfile.IndexLegacy(text)), Cause: cause}
+}
+
+// Read returns the root elements of a file with all variables replaced; the <var>
+// elements are left out. The warnings name what the original reads differently or
+// refuses. The error is a *Problem, as far as possible in the original's wording.
+func Read(file string, data []byte) (roots []*Element, warnings Problems, err error) {
+	text, form, err := Decode(data)
+	damage, _ := errors.AsType[*textfile.Error](err)
+	p := parser{notes: notes{file: file}, text: text, line: 1}
+	if form.Wide != "" {
+		p.warn(1, "The file is in %s, which a 4.7.5 node refuses; save it as UTF-8.", form.Wide)
+	}
+	roots, err = p.roots()
+	switch {
+	case damage != nil && len(roots) == 0:
+		return nil, nil, &Problem{File: file, Line: damage.Line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': %s (line %d).", file, damage.Cause, damage.Line)}
+	case damage != nil: // the original passes over NUL bytes between elements
+		p.warn(damage.Line, "Parts of the file may be missing: %s.", damage.Cause)
+	case err != nil:
+		return nil, nil, &Problem{File: file, Line: p.line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': XMLERR: %s (line %d).%s", file, err, p.line, p.advice)}
+	}
+	v := variables{}
+	if roots, err = v.apply(roots); err != nil {
+		return nil, nil, &Problem{File: file, Line: v.line, Text: fmt.Sprintf("(1227): Error applying XML variables '%s': XMLERR: %s.", file, err)}
+	}
+	p.normalise(roots, !strings.Contains(text, "\n"))
+	return roots, p.warnings, nil
+}
+
+// Parse is Read without the warnings.
+func Parse(file string, data []byte) ([]*Element, error) {
+	roots, _, err := Read(file, data)
+	return roots, err
+}
+
+// prolog skips an XML declaration, processing instruction or DOCTYPE whose '<' has
+// been read.
+func (p *parser) prolog() bool {
+	const doctype = "!DOCTYPE "
+	rest, closing := p.text[p.pos:], "?>"
+	isDoctype := strings.EqualFold(rest[:min(len(rest), len(doctype))], doctype)
+	if isDoctype {
+		closing = ">"
+	} else if !strings.HasPrefix(rest, "?") {
+		return false
+	}
+	length := strings.IndexByte(rest, '>') + 1
+	if !strings.HasSuffix(rest[:length], closing) {
+		return false
+	}
+	if isDoctype {
+		p.warn(p.line, "A 4.7.5 node takes <!DOCTYPE for the start of a comment and skips what follows; remove it.")
+	} else {
+		p.warn(p.line, "A 4.7.5 node refuses a file with an XML declaration; remove <?...?> and save the file as UTF-8.")
+	}
+	for range length {
+		p.next()
+	}
+	return true
+}
+
+// Advice follows the original's message where that doesn't show the cause.
+const (
+	cdataAdvice  = ` CDATA isn't supported and counts as the start of a comment; write the text itself, with \< for <.`
+	caseAdvice   = " The closing tag must have the same letter case as the opening tag."
+	quotesAdvice = ` Replace typographic quotes and no-break spaces with " and a plain space.`
+)
