@@ -1,16 +1,33 @@
 package rulesetapi
 
 import (
-	"bytes"
 	"strings"
 
+	"testudo/internal/analysis/rulexml"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/textfile"
 )
 
-// parseXML reads a file of rules or decoders.
-func parseXML(text []byte) ([]*ossecxml.Element, error) {
-	return ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{})
+// parseXML reads a file of rules or decoders in any encoding and letter case that
+// the analysis reads. Bytes of an undeclared code page become U+FFFD.
+func parseXML(data []byte) ([]*ossecxml.Element, error) {
+	text, _, err := rulexml.Decode(data)
+	if err != nil {
+		return nil, err
+	}
+	roots, err := ossecxml.Parse(strings.NewReader(strings.ToValidUTF8(textfile.UnixLines(text), "\uFFFD")), ossecxml.Limits{})
+	lowerAttributes(roots)
+	return roots, err
+}
+
+func lowerAttributes(elements []*ossecxml.Element) {
+	for _, e := range elements {
+		for i := range e.Attrs {
+			e.Attrs[i].Name = strings.ToLower(e.Attrs[i].Name)
+		}
+		lowerAttributes(e.Children)
+	}
 }
 
 // appendText writes s as a JSON string; what is no UTF-8 is replaced.

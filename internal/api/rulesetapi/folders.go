@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/textfile"
 )
 
 // confFile is ossec.conf, read again when it has changed.
@@ -73,7 +74,10 @@ func (c *confFile) read(d disk) ([]*ossecxml.Element, error) {
 // than the user has named.
 func reason(err error) string {
 	var syntax *ossecxml.SyntaxError
+	var damage *textfile.Error
 	switch {
+	case errors.As(err, &damage):
+		return damage.Error()
 	case errors.As(err, &syntax):
 		return syntax.Error()
 	case errors.Is(err, fs.ErrNotExist):
@@ -161,7 +165,7 @@ func (a *API) files(k *kind) ([]file, error) {
 			return nil, err
 		}
 		for _, name := range names {
-			if strings.HasSuffix(name, ".xml") && !strings.HasPrefix(name, ".") {
+			if isXML(name) && !strings.HasPrefix(name, ".") {
 				add(path.Join(dir, name))
 			}
 		}

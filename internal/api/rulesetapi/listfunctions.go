@@ -115,7 +115,12 @@ func (a *API) getListFile(_ context.Context, c *dapi.Call, args listFileArgs) (r
 	case args.Raw:
 		return rawText(text)
 	}
-	r.Items, r.Total = []json.RawMessage{objectOf(parseList(text))}, 1
+	entries, err := parseList(text)
+	if err != nil {
+		r.Fail(listKind.fault(f, err), fault.TextID(name))
+		return r, nil
+	}
+	r.Items, r.Total = []json.RawMessage{objectOf(entries)}, 1
 	return r, nil
 }
 

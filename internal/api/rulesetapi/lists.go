@@ -1,7 +1,6 @@
 package rulesetapi
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -13,6 +12,7 @@ import (
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/textfile"
 )
 
 // entry is one line of a list: a key, and a value that may be empty.
@@ -23,23 +23,30 @@ const commentKey = "TEMPLATE"
 
 // parseList returns the entries of a list. It skips comments and, like the analysis
 // of events, malformed lines.
-func parseList(text []byte) []entry {
+func parseList(data []byte) ([]entry, error) {
+	text, _, err := textfile.Decode(data)
+	if err != nil {
+		return nil, err
+	}
 	var entries []entry
-	for line := range bytes.Lines(text) {
-		if e, _, err := parseEntry(trimLine(line)); err == nil && e.key != commentKey {
+	for line := range strings.SplitSeq(textfile.UnixLines(text), "\n") {
+		if e, _, err := parseEntry(line); err == nil && e.key != commentKey {
 			entries = append(entries, e)
 		}
 	}
-	return entries
+	return entries, nil
 }
 
 // checkList says which line of a list is no entry. A colon that could be meant
 // otherwise, in a key or value without quotes, is one too.
-func checkList(text []byte) error {
+func checkList(data []byte) error {
+	text, _, err := textfile.Decode(data)
+	if err != nil {
+		return err
+	}
 	number, entries := 0, 0
-	for line := range bytes.Lines(text) {
+	for s := range strings.SplitSeq(textfile.UnixLines(text), "\n") {
 		number++
-		s := trimLine(line)
 		if strings.TrimSpace(s) == "" {
 			continue
 		}
@@ -59,8 +66,6 @@ func checkList(text []byte) error {
 }
 
 var errNoEntry = errors.New("no entry")
-
-func trimLine(line []byte) string { return strings.TrimRight(string(line), "\r\n") }
 
 // parseEntry reads KEY:VALUE. Either may stand in double quotes, and then hold
 // a colon; quoted says that of the value.
@@ -97,8 +102,12 @@ type list struct {
 
 // readList makes the one item of a file.
 func readList(f file, text []byte) ([]list, error) {
+	entries, err := parseList(text)
+	if err != nil {
+		return nil, err
+	}
 	dst := []byte(`{"items": [`)
-	for i, e := range parseList(text) {
+	for i, e := range entries {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}

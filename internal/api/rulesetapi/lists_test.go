@@ -23,7 +23,8 @@ func TestParseList(t *testing.T) {
 		"a:\"open\n":               nil,
 		"":                         nil,
 	} {
-		if diff := cmp.Diff(want, parseList([]byte(text)), cmp.AllowUnexported(entry{})); diff != "" {
+		got, _ := parseList([]byte(text))
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(entry{})); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", text, diff)
 		}
 	}
@@ -92,7 +93,13 @@ func FuzzParseList(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		entries := parseList(text)
+		entries, err := parseList(text)
+		if err != nil {
+			if checkList(text) == nil {
+				t.Fatalf("%q can be uploaded but not read: %v", text, err)
+			}
+			return
+		}
 		for _, e := range entries {
 			if strings.TrimSpace(e.key) == "" || strings.ContainsAny(e.key+e.value, "\n") {
 				t.Fatalf("%q: entry %q", text, e)
@@ -105,7 +112,7 @@ func FuzzParseList(f *testing.F) {
 				t.Fatalf("%q: quoted it is %q, %v", e, again, err)
 			}
 		}
-		err := checkList(text)
+		err = checkList(text)
 		lines := 0
 		for line := range strings.Lines(string(text)) {
 			if strings.TrimSpace(line) != "" {

@@ -21,17 +21,19 @@ const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_
 func (k *kind) checkName(name string) error {
 	stem, more := name, ""
 	if k != listKind {
-		var ok bool
-		if stem, ok = strings.CutSuffix(name, ".xml"); !ok {
+		if !isXML(name) {
 			return fault.New(fault.InvalidFileType, clip(name))
 		}
-		more = "."
+		stem, more = strings.TrimSuffix(name, path.Ext(name)), "."
 	}
 	if stem == "" || len(name) > longestName || stem[0] == '.' || strings.Trim(stem, letters+more) != "" {
 		return fault.New(k.badName(), clip(name))
 	}
 	return nil
 }
+
+// isXML returns whether a name ends in .xml, in any letter case as for the analysis.
+func isXML(name string) bool { return strings.EqualFold(path.Ext(name), ".xml") }
 
 // badName is the error of a name that leads elsewhere.
 func (k *kind) badName() fault.Code {

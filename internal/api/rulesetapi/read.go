@@ -6,7 +6,9 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+	"unicode/utf8"
 
+	"testudo/internal/analysis/rulexml"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
 	"testudo/internal/api/rbac"
@@ -246,7 +248,11 @@ func (a *API) wholeFile(c *dapi.Call, k *kind, r *result.Affected, args wholeArg
 	return r, nil
 }
 
-// rawText is the answer that holds a file as it is.
+// rawText is the answer that holds a file as it is, or converted to UTF-8 if its
+// encoding is known.
 func rawText(text []byte) (result.Result, error) {
+	if decoded, form, err := rulexml.Decode(text); err == nil && (form.Wide != "" || !utf8.Valid(text)) {
+		text = []byte(decoded)
+	}
 	return result.NewPlain(json.RawMessage(append(appendText([]byte(`{"message": `), string(text)), '}')))
 }
