@@ -100,8 +100,8 @@ func TestCheck_Elements(t *testing.T) {
 			wish:  denied + "rule = 20",
 		},
 		{
-			name: noEffect, about: "attribute with a capital",
-			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match «N→n»egate="yes">refused</match></rule>`,
+			name: noEffect, about: "unknown attribute",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match «not→negate»="yes">refused</match></rule>`,
 			wish:  denied + "rule = 20",
 		},
 		{
