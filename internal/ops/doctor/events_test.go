@@ -12,7 +12,7 @@ func TestExamine_Events(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.AgentPort, s.AgentBind = port, "127.0.0.1" })
 	r := Examine(t.Context(), b.dir)
 	wants(t, r, "agents", Fine, "is free", "")
-	wants(t, r, "analysis", Fine, "24 rules", "")
+	wants(t, r, "analysis", Fine, "The ruleset is good: ", "")
 
 	b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	broken := "<group name=\"a,\">\n<rule id=\"100001\" level=\"x\">\n</rule></group>"
