@@ -29,6 +29,9 @@ func TestCheck_Reports(t *testing.T) {
 				`<rule id="30" level="3"><if_sid>11</if_sid><group>late,</group></rule>`),
 			"(.*unknown-parent.*own1.xml:1.*loads later.*sorts after own1.xml.\n){2}",
 		},
+		"no root": {
+			sourceOf("", `<rule id="20" level="3"><category>ids</category></rule>`), ".*unknown-parent.*no root rule.*\n",
+		},
 		"child in another file": {
 			sourceOf("", counter, `<rule id="21" level="6"><if_sid>11</if_sid><user>root</user></rule>`), ".*uncounted-events.*rule 21.*\n",
 		},

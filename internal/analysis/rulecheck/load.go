@@ -148,6 +148,11 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 		c.reportMissingRule(unknownParent, d, d.place("if_sid", "if_matched_sid"), id)
 	case d != nil && code == "7610":
 		c.reportMissingGroup(d, value)
+	case code == "7611":
+		if !c.inRefusedFile("<category>") {
+			c.report(unknownParent, at, "The rule is skipped: no root rule (id below 10) of its category is loaded before it.").
+				advise("Files load in the order of their names: give this file a name that sorts after the one with the root rules.")
+		}
 	case code == "7616":
 		c.report(unknownList, at, "The rule is skipped: list %s isn't loaded.", value).
 			advise("The file must exist, and <ruleset> in ossec.conf needs <list>%s</list> on every node.", value)
