@@ -90,7 +90,7 @@
   <rule id="50181" level="5">
     <if_sid>50100</if_sid>
     <regex type="pcre2">^(?:MySQL log: )?[-+\d\s:.TZ]*\[?E?RROR\] </regex>
-    <description>MySQL: error.</description>
+    <description>MySQL: the server logged an error.</description>
   </rule>
 
   <rule id="50182" level="12">
