@@ -25,7 +25,7 @@ type Options struct {
 	MailLevel  int            // email_alert_level: alerts from this level on are marked for mail
 	Custom     string         // custom_alert_output: format of alerts.log; "" for the usual one
 	Zone       *time.Location // of the times in the texts; nil for the machine's
-	Techniques Techniques     // nil leaves MITRE data out of alerts
+	Techniques Techniques     // nil: alerts show MITRE ids without names
 }
 
 // Cluster names the cluster and this node.

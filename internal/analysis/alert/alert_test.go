@@ -139,6 +139,13 @@ func TestNewLabels(t *testing.T) {
 	}
 }
 
+func TestAppendMitre_WithoutData(t *testing.T) {
+	got := string(appendMitre(nil, []event.Technique{{ID: "T1110"}, {ID: "T1021", Tactic: "TA0008"}}, nil))
+	if want := `,"mitre":{"id":["T1110","T1021"]}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestAppendMitre(t *testing.T) {
 	access, move := Tactic{"TA0006", "Credential Access"}, Tactic{"TA0008", "Lateral Movement"}
 	known := techniques{

@@ -135,13 +135,17 @@ func appendArray(dst []byte, name string, values []string) []byte {
 }
 
 // appendMitre appends `,"mitre":{...}`, or nothing if none of the techniques is
-// known.
+// known. Without MITRE data it shows the ids alone.
 func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte {
-	if len(entries) == 0 || known == nil {
+	if len(entries) == 0 {
 		return dst
 	}
 	var ids, tactics, names []string
 	for _, entry := range entries {
+		if known == nil {
+			ids = appendNew(ids, entry.ID)
+			continue
+		}
 		name, all, ok := known.Technique(entry.ID)
 		if entry.Tactic == "" {
 			ids = append(ids, entry.ID)
@@ -163,15 +167,17 @@ func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte
 			ids, names = append(ids, entry.ID), append(names, name)
 		}
 	}
-	if len(tactics) == 0 {
+	if known != nil && len(tactics) == 0 {
 		return dst
 	}
 	dst = append(dst, `,"mitre":{`...)
 	start := len(dst)
 	dst = appendArray(dst, "id", ids)
 	dst = slices.Delete(dst, start, start+1) // the comma before the first member
-	dst = appendArray(dst, "tactic", tactics)
-	return append(appendArray(dst, "technique", names), '}')
+	if known != nil {
+		dst = appendArray(appendArray(dst, "tactic", tactics), "technique", names)
+	}
+	return append(dst, '}')
 }
 
 func appendNew(list []string, s string) []string {

@@ -43,7 +43,7 @@ type Config struct {
 
 	Database   Database         // knows which agents are connected; nil for none
 	Labels     output.Labels    // nil: no agent has labels
-	Techniques alert.Techniques // nil leaves MITRE data out of alerts
+	Techniques alert.Techniques // nil: alerts show MITRE ids without names
 	Modules    Modules          // nil: only log lines are decoded
 	Health     *health.Board    // may be nil
 	Metrics    *metrics.Set     // may be nil
