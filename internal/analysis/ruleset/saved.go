@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"testudo/internal/platform/atomicfile"
 )
@@ -45,7 +46,7 @@ func (s *Source) pack(to io.Writer) error {
 			if f.Err != nil {
 				continue
 			}
-			member, err := archive.CreateHeader(&zip.FileHeader{Name: kind + "/" + f.Name, Method: zip.Store})
+			member, err := archive.CreateHeader(&zip.FileHeader{Name: kind + "/" + f.Name, Method: zip.Store, Modified: time.Now()})
 			if err != nil {
 				return err
 			}

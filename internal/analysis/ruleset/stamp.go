@@ -47,6 +47,18 @@ func (s Stamp) Equal(other Stamp) bool {
 	return slices.EqualFunc(s.files, other.files, FileStamp.Equal) && reflect.DeepEqual(s.settings, other.settings)
 }
 
+// HasWritesSince returns whether a file has changed in place, so that its writer may
+// not be done. Files that are renamed into place are whole.
+func (s Stamp) HasWritesSince(before Stamp) bool {
+	old := make(map[string]FileStamp, len(before.files))
+	for _, f := range before.files {
+		old[f.name] = f
+	}
+	return slices.ContainsFunc(s.files, func(f FileStamp) bool {
+		return os.SameFile(f.info, old[f.name].info) && !f.Equal(old[f.name])
+	})
+}
+
 // Equal returns whether the file has not changed between two stamps.
 func (f FileStamp) Equal(other FileStamp) bool {
 	if f.info == nil || other.info == nil {

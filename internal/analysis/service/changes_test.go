@@ -1,7 +1,6 @@
 package service
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -162,26 +161,44 @@ func TestLoader_Check(t *testing.T) {
 	}
 }
 
+// A file that keeps being replaced is loaded all the same. A file that keeps growing isn't
+// whole yet.
 func TestLoader_FilesThatNeverSettle(t *testing.T) {
-	c := newConfig(newHome(t))
-	synctest.Test(t, func(t *testing.T) {
-		l := newLoaderOf(t, &c)
-		l.quiet = settleTime
-		ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
-		defer cancel()
-		loaded := make(chan bool)
-		go func() { loaded <- l.next(ctx) != nil }()
-		for text := testRules; ; text += " " {
-			select {
-			case ok := <-loaded:
-				if !ok {
-					t.Error("nothing is loaded while a file keeps changing")
+	for _, inPlace := range []bool{false, true} {
+		c := newConfig(newHome(t))
+		synctest.Test(t, func(t *testing.T) {
+			l := newLoaderOf(t, &c)
+			l.quiet = settleTime
+			ticks, loaded := time.Tick(maxSettling/10), false
+			for i := range 15 {
+				<-ticks
+				text := testRules + strings.Repeat(" ", 1+i)
+				if !inPlace {
+					writeFile(t, c.Home, testRuleFile, text)
+				} else if err := os.WriteFile(filepath.Join(c.Home, testRuleFile), []byte(text), 0o640); err != nil {
+					t.Fatal(err)
 				}
-				return
-			case <-time.After(settleTime / 2):
-				writeFile(t, c.Home, testRuleFile, text)
-				l.changed <- struct{}{}
+				rules, _ := l.look()
+				loaded = loaded || rules != nil
 			}
-		}
-	})
+			if loaded == inPlace {
+				t.Errorf("written in place: %t, loaded: %t", inPlace, loaded)
+			}
+		})
+	}
+}
+
+// A file that the node never could read doesn't keep it on the saved ruleset.
+func TestLoader_LeavesSavedRuleset(t *testing.T) {
+	c := newConfig(newHome(t))
+	if err := os.Mkdir(filepath.Join(c.Home, "ruleset/rules/old.xml"), 0o750); err != nil {
+		t.Fatal(err)
+	}
+	newLoaderOf(t, &c).save()
+	writeFile(t, c.Home, testRuleFile, broken)
+	l := newLoaderOf(t, &c)
+	writeFile(t, c.Home, testRuleFile, testRules)
+	if l.settle() == 0 || l.state.Load().Fault != nil {
+		t.Errorf("after the repair: %v", l.state.Load().Fault)
+	}
 }

@@ -40,7 +40,7 @@ func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
 // losesRules returns whether an unreadable file counts as broken: somebody has saved it
 // as another user. A node that never could read it leaves it out, as the original does.
 func (l *loader) losesRules(unread *ruleset.Problem) bool {
-	if l.state.Load().Rules > 0 {
+	if l.warned != nil {
 		return !l.warned[unread.Error()]
 	}
 	saved, err := ruleset.ReadSaved(l.c.Home)

@@ -15,8 +15,8 @@ const (
 	// settleTime is how long the files of the ruleset must stay as they are before
 	// they are loaded.
 	settleTime = 200 * time.Millisecond
-	// maxSettling bounds that wait, so that a list which a script keeps rewriting
-	// doesn't hold up all changes.
+	// maxSettling bounds that wait, so that a list which a script keeps replacing
+	// doesn't hold up all changes. There is no bound while a file is being written.
 	maxSettling = time.Second
 	// lookTime is the time between two looks at the files. It bounds the delay of a
 	// change that Config.Watch misses.
@@ -41,7 +41,7 @@ type loader struct {
 	tried         *files     // of the last ruleset, whether broken or not; nil before the first
 
 	broken       string          // why the files can't be loaded, as logged; "" if they can
-	warned       map[string]bool // warnings about the ruleset in use
+	warned       map[string]bool // warnings about the ruleset in use; nil until the files have been good once
 	unsaved      *ruleset.Source // of the ruleset in use, until it is on the disk
 	saveFailures logging.Recurring
 	state        atomic.Pointer[RulesetState]
@@ -153,10 +153,10 @@ func (l *loader) observe(now files) (settled bool) {
 	if now.equal(l.seen) {
 		return time.Since(l.seenAt) >= l.quiet
 	}
-	l.seen, l.seenAt = now, time.Now()
-	if l.changingSince.IsZero() {
-		l.changingSince = l.seenAt
+	if l.changingSince.IsZero() || now.rules.HasWritesSince(l.seen.rules) {
+		l.changingSince = time.Now()
 	}
+	l.seen, l.seenAt = now, time.Now()
 	return l.seenAt.Sub(l.changingSince) >= maxSettling
 }
 

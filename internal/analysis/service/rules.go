@@ -49,7 +49,7 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 		if w.turn.TryLock() { // an idle worker would hold the memory of the old ruleset
 			w.engine.Update()
 			w.turn.Unlock()
-			w.inbox.wake() // help may have found the lock taken
+			w.inbox.wake() // a sender that found the lock taken has left its messages to the worker
 		}
 	}
 	s.output.Renderer().ForgetRules()
