@@ -28,7 +28,7 @@ type Correlator struct{ worker *Worker }
 
 // Correlator returns a new correlator with an empty memory.
 func (e *Engine) Correlator() *Correlator {
-	w := e.Worker()
+	w := e.newWorker(e.memories.add(NodeLateness))
 	w.forCluster = true
 	return &Correlator{w}
 }

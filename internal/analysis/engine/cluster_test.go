@@ -77,6 +77,28 @@ func correlate(t *testing.T, rules, nodes string) string {
 	return strings.Join(alerts, " ")
 }
 
+// After an outage the master gets the whole queue of one node, then that of the next.
+func TestCorrelator_QueuesAfterAnOutage(t *testing.T) {
+	const rules = loginRule + `<rule id="11" level="10" frequency="4" timeframe="5"><if_matched_sid>10</if_matched_sid><same_srcip/>
+<group>cluster_frequency,</group><description>many</description></rule>`
+	master, alerts := newEngine(t, "", rules).Correlator(), 0
+	for range 2 {
+		node := newEngine(t, "", rules)
+		node.options.Share = func(record []byte) {
+			if _, v, _ := master.Count(record, 0); v.Rule != nil {
+				alerts++
+			}
+		}
+		w := node.Worker()
+		for _, l := range []login{{second: 0}, {second: 1}, {second: 500, address: 9}} {
+			l.say(t, w)
+		}
+	}
+	if alerts != 1 {
+		t.Errorf("%d alerts", alerts)
+	}
+}
+
 func TestSighting_RoundTrip(t *testing.T) {
 	want := sighting{Rule: 10, HasRule: true, Counts: []attempt{{11, false}, {12, true}}, Event: &event.Event{
 		Kind: '1', AgentID: "007", Location: "(web) any->/log", Received: time.UnixMilli(1e12), Full: "full \xff", Log: "log",

@@ -51,7 +51,7 @@ func (w *Worker) place(c *rule.Counts) (memory.Place, bool) {
 
 // differing appends the hashes of the fields that must differ.
 func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
-	if c.DifferentDynamic { // two events without dynamic fields are equal in this value
+	if c.DifferentDynamic { // 1 without dynamic fields, so that two such events don't differ
 		values = append(values, uint64(1-min(1, len(w.event.Dynamic))))
 	}
 	for _, s := range c.Different {

@@ -5,9 +5,19 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"testudo/internal/analysis/memory"
 	"testudo/internal/analysis/rule"
+)
+
+const (
+	// workerLateness is how far a worker may be behind the others without missing their
+	// events.
+	workerLateness = 10 * time.Second
+	// NodeLateness is the same for the nodes that report to a Correlator. After an outage
+	// of the master they send their queues one after the other.
+	NodeLateness = 10 * time.Minute
 )
 
 // memories are the memories of an engine's frequency rules: one for each worker, and
@@ -25,14 +35,14 @@ type memories struct {
 
 func newMemories(limit int64) *memories {
 	m := &memories{seed: maphash.MakeSeed(), limit: limit}
-	m.global = m.add()
+	m.global = m.add(workerLateness)
 	return m
 }
 
-func (m *memories) add() *memory.Memory {
+func (m *memories) add(lateness time.Duration) *memory.Memory {
 	m.allMu.Lock()
 	defer m.allMu.Unlock()
-	m.all = append(m.all, memory.New(m.limit))
+	m.all = append(m.all, memory.New(m.limit, lateness))
 	return m.all[len(m.all)-1]
 }
 

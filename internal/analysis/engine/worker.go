@@ -45,8 +45,10 @@ type Worker struct {
 const maxAccumulated = 4096
 
 // Worker returns a new worker. A worker is for one goroutine at a time.
-func (e *Engine) Worker() *Worker {
-	w := &Worker{engine: e, accumulator: decoder.NewAccumulator(maxAccumulated), memory: e.memories.add()}
+func (e *Engine) Worker() *Worker { return e.newWorker(e.memories.add(workerLateness)) }
+
+func (e *Engine) newWorker(m *memory.Memory) *Worker {
+	w := &Worker{engine: e, accumulator: decoder.NewAccumulator(maxAccumulated), memory: m}
 	w.Update()
 	return w
 }

@@ -2,23 +2,19 @@ package memory
 
 import "slices"
 
-// lateness is how many seconds events are kept beyond their timeframe. A processor or
-// node that is behind the others by this much still finds them.
-const lateness = 10
-
 // maxAhead is how many seconds an event may lie in the future. Later ones are from
 // before the clock was set back, and would never expire.
 const maxAhead = 3600
 
-func (w *window) hasExpired(time, now int64) bool {
-	return now-time > w.timeframe+lateness || time-now > w.timeframe+maxAhead
+func (m *Memory) hasExpired(w *window, time, now int64) bool {
+	return now-time > w.timeframe+m.lateness || time-now > w.timeframe+maxAhead
 }
 
 // sweep drops the chains whose events have all expired.
 func (m *Memory) sweep(now int64) {
 	m.swept = now
 	for identity, w := range m.windows {
-		isLive := func(e entry) bool { return !w.hasExpired(e.Time, now) }
+		isLive := func(e entry) bool { return !m.hasExpired(w, e.Time, now) }
 		for c := w.oldest(); c != nil && !slices.ContainsFunc(c.entries, isLive); c = w.oldest() {
 			m.drop(w, c)
 		}
@@ -40,7 +36,11 @@ func (m *Memory) evict() {
 	m.evictedFrom.Store(int64(largest.rule))
 	for range 1 + len(largest.chains)/1000 { // so that the search above is rare
 		c := largest.oldest()
-		m.evicted.Add(uint64(len(c.entries)))
+		for _, e := range c.entries {
+			if m.swept-e.Time <= largest.timeframe {
+				m.evicted.Add(1)
+			}
+		}
 		m.drop(largest, c)
 	}
 }
@@ -65,14 +65,15 @@ func (m *Memory) release(w *window, r *record) {
 func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
 	fields := len(c.valuesAt(0))
 	m.pruner.reset(fields)
+	c.markLate()
 	first := len(c.entries) // of the entries that stay; they gather at the end
 	for i, e := range slices.Backward(c.entries) {
 		values := c.valuesAt(i)
-		if w.hasExpired(e.Time, now) || m.pruner.accepted(values) >= r.Needed {
+		if m.hasExpired(w, e.Time, now) || m.pruner.accepted(values) >= r.Needed {
 			m.release(w, e.record)
 			continue
 		}
-		if e.Time >= c.entries[max(i-1, 0)].Time { // a late event expires too early to replace others
+		if !e.late { // a late event expires too early to replace others
 			m.pruner.add(values)
 		}
 		first--

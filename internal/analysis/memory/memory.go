@@ -12,6 +12,7 @@ package memory
 import (
 	"slices"
 	"sync/atomic"
+	"time"
 )
 
 // Rule says how a frequency rule counts.
@@ -44,20 +45,22 @@ type Place struct {
 // Memory holds chains of events within a limit of bytes. Only Usage is safe for
 // concurrent use.
 type Memory struct {
-	limit   int64
-	windows map[uint64]*window // by Rule.Identity
-	swept   int64              // time of the last sweep
-	bytes   int64
-	pruner  pruner
+	limit    int64
+	lateness int64              // seconds
+	windows  map[uint64]*window // by Rule.Identity
+	swept    int64              // time of the last sweep
+	bytes    int64
+	pruner   pruner
 
 	published   atomic.Int64 // bytes, for Usage
 	evicted     atomic.Uint64
 	evictedFrom atomic.Int64 // id of a rule
 }
 
-// New returns a memory that takes at most limit bytes.
-func New(limit int64) *Memory {
-	return &Memory{limit: limit, windows: make(map[uint64]*window)}
+// New returns a memory that takes at most limit bytes. It keeps events beyond their
+// timeframe for a processor or node that is behind the others by up to lateness.
+func New(limit int64, lateness time.Duration) *Memory {
+	return &Memory{limit: limit, lateness: int64(lateness.Seconds()), windows: make(map[uint64]*window)}
 }
 
 // Update makes the memory keep the events of a rule for its changed timeframe.
@@ -104,7 +107,7 @@ func (m *Memory) link(r *record, p *Place) {
 		m.prune(w, c, p.Rule, r.Time)
 		c.entries = slices.Grow(c.entries, len(c.entries)/2) // so that pruning stays rare
 	}
-	c.entries = append(c.entries, entry{r, p.Times})
+	c.entries = append(c.entries, entry{record: r, times: int32(p.Times)})
 	c.values = append(c.values, p.Values...)
 	w.bytes += r.size()
 	m.bytes += c.size()
@@ -135,7 +138,7 @@ func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, new
 		if newest == nil {
 			newest = &e.Event
 		}
-		for range min(e.times, missing) {
+		for range min(int(e.times), missing) {
 			texts = append(texts, e.Text)
 			missing--
 		}

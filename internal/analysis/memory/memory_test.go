@@ -31,7 +31,7 @@ func count(m *Memory, now int64, p Place) string {
 func TestMemory_CountsLikeAList(t *testing.T) {
 	for seed := range uint64(120) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		m, r := New(1<<30), newRule(1, 1+random.IntN(6), 20+random.Int64N(2000))
+		m, r := New(1<<30, 0), newRule(1, 1+random.IntN(6), 20+random.Int64N(2000))
 		fields, spread := int(seed%4), 0.2+3*random.Float64()
 		var all [][]uint64
 		for now := range 1000 {
@@ -59,7 +59,7 @@ func TestMemory_CountsLikeAList(t *testing.T) {
 }
 
 func TestMemory_Expiry(t *testing.T) {
-	m, minute, hour := New(1<<20), newRule(1, 5, 60), newRule(2, 5, 3600)
+	m, minute, hour := New(1<<20, 0), newRule(1, 5, 60), newRule(2, 5, 3600)
 	add(m, 0, "a", at(minute, 1), at(hour, 1))
 	one := m.Usage().Bytes
 	if inTime, late := count(m, 60, at(minute, 1)), count(m, 61, at(minute, 1)); inTime != "a" || late != "" {
@@ -78,7 +78,7 @@ func TestMemory_Expiry(t *testing.T) {
 }
 
 func TestMemory_LongerTimeframe(t *testing.T) {
-	m, longer := New(1<<20), newRule(1, 5, 600)
+	m, longer := New(1<<20, 0), newRule(1, 5, 600)
 	add(m, 0, "a", at(newRule(1, 5, 60), 1))
 	m.Update(longer)
 	add(m, 500, "b", at(longer, 1))
@@ -87,10 +87,12 @@ func TestMemory_LongerTimeframe(t *testing.T) {
 	}
 }
 
-func TestMemory_LateEventHidesNothing(t *testing.T) {
-	m, r := New(1<<20), newRule(1, 2, 60)
+func TestMemory_LateEventsHideNothing(t *testing.T) {
+	m, r := New(1<<20, 0), newRule(1, 2, 60)
 	add(m, 100, "a", at(r, 1))
-	add(m, 10, "late", at(r, 1))
+	for range 20 {
+		add(m, 10, "late", at(r, 1))
+	}
 	add(m, 101, "b", at(r, 1))
 	if got := count(m, 102, at(r, 1)); got != "b a" {
 		t.Errorf("got %q", got)
@@ -99,7 +101,7 @@ func TestMemory_LateEventHidesNothing(t *testing.T) {
 
 // A flood costs the flooded rule its idle keys. Other rules and busy keys lose nothing.
 func TestMemory_Full(t *testing.T) {
-	m, quiet, flooded := New(1<<20), newRule(1, 5, 60), newRule(2, 100, 60)
+	m, quiet, flooded := New(1<<20, 0), newRule(1, 5, 60), newRule(2, 100, 60)
 	add(m, 0, "quiet", at(quiet, 0))
 	const flood = 50_000
 	for i := range flood {
@@ -133,7 +135,7 @@ func TestMemory_CountsItsBytes(t *testing.T) {
 	}
 	for _, perKey := range []int{1, 20} {
 		before := heap()
-		m, a, b := New(8<<20), newRule(1, 7, 60), newRule(2, 7, 60)
+		m, a, b := New(8<<20, 0), newRule(1, 7, 60), newRule(2, 7, 60)
 		for i := range 100_000 {
 			add(m, 0, strings.Repeat("x", 50+i%200), at(a, i/perKey), at(b, i/perKey, uint64(i)))
 		}

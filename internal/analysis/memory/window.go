@@ -23,7 +23,8 @@ func (r *record) size() int64 { return int64(recordBytes + len(r.Text) + len(r.T
 // entry is a record in one chain.
 type entry struct {
 	*record
-	times int
+	times int32
+	late  bool // an entry before it has a later time, as of the last markLate
 }
 
 // chain holds the events that one rule can count together, oldest first. It is never
@@ -43,6 +44,13 @@ func (c *chain) size() int64 {
 func (c *chain) valuesAt(i int) []uint64 {
 	n := len(c.values) / len(c.entries)
 	return c.values[i*n : (i+1)*n]
+}
+
+func (c *chain) markLate() {
+	latest := c.entries[0].Time
+	for i, e := range c.entries {
+		c.entries[i].late, latest = e.Time < latest, max(latest, e.Time)
+	}
 }
 
 // window holds the chains of one rule.

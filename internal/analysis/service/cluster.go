@@ -2,12 +2,15 @@ package service
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"sync"
 	"time"
 
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/output"
+	"testudo/internal/platform/logging"
 )
 
 // ErrNotCounting is returned by CountSightings before the analysis has started and after
@@ -19,6 +22,7 @@ type clusterCounter struct {
 	mu         sync.Mutex
 	correlator *engine.Correlator // nil while the analysis isn't running
 	output     *output.Worker
+	failures   logging.Recurring
 }
 
 func (c *clusterCounter) use(correlator *engine.Correlator, out *output.Worker) {
@@ -39,13 +43,30 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 	}
 	c.correlator.Update()
 	for _, record := range records {
-		e, v, err := c.correlator.Count(record, skew)
-		if err != nil {
-			s.refusals.Fail(s.log, slog.LevelError, "An event of another node isn't counted; compare the versions of the nodes", slog.Any("error", err))
-		} else if v.Rule != nil {
-			e.Received = time.Now()
-			c.output.WriteAlert(e, &v)
+		if err := c.count(record, skew); err != nil {
+			c.failures.Fail(s.log, slog.LevelWarn, "Rules that count over the cluster can miss an event of another node", slog.Any("error", err))
 		}
+	}
+	return nil
+}
+
+// count counts one record. The caller holds c.mu.
+func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
+	defer func() {
+		if v := recover(); v != nil { // else the worker would repeat the record after each restart
+			c.output.Cut()
+			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+		}
+	}()
+	e, v, err := c.correlator.Count(record, skew)
+	if err != nil {
+		return fmt.Errorf("%w; compare the versions of the nodes", err)
+	}
+	if v.Rule != nil {
+		e.Received = time.Now()
+		c.output.WriteAlert(e, &v)
+	} else if age := time.Since(e.Received); age > engine.NodeLateness {
+		return fmt.Errorf("it arrives %v late, so related events may have expired", age.Round(time.Second))
 	}
 	return nil
 }

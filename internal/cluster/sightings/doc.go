@@ -17,6 +17,9 @@ const (
 	// command carries a batch to the master.
 	command = "t_sightings"
 
+	// clockPeriod is how often an idle worker shows its clock, in an empty batch.
+	clockPeriod = time.Minute
+
 	// maxBatchBytes bounds the records of a batch, and so a single record.
 	maxBatchBytes = 1 << 20
 	// maxBatchRecords bounds their number.

@@ -33,6 +33,7 @@ func NewMaster(count Counter) *Master {
 // Offer implements member.Exchange.
 func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	var busy atomic.Bool
+	var clock peerClock
 	mux.Offer(feature)
 	mux.HandleLate(command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
 		b, err := parseBatch(bytes.Clone(payload))
@@ -43,7 +44,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 			respond(session.Reply{}, err)
 			return
 		}
-		skew := time.Since(b.sent)
+		skew := clock.skew(b.sent)
 		started := s.Go(func(context.Context) { // counting may wait for the alerts' disk
 			err := m.take(s.Worker().Name, &b, skew)
 			busy.Store(false)
@@ -61,7 +62,7 @@ func (m *Master) take(worker string, b *batch, skew time.Duration) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last, known := m.lastBatch[worker]
-	if known && last == b.id {
+	if len(b.records) == 0 || known && last == b.id {
 		return nil
 	}
 	if err := m.count(b.records, skew); err != nil {
@@ -72,4 +73,23 @@ func (m *Master) take(worker string, b *batch, skew time.Duration) error {
 	}
 	m.lastBatch[worker] = b.id
 	return nil
+}
+
+// peerClock estimates how far a worker's clock is behind ours. Each sample includes the
+// delay of its batch, so the smallest one of the last two periods counts.
+type peerClock struct {
+	began             time.Time // of the current period
+	current, previous time.Duration
+}
+
+func (c *peerClock) skew(sent time.Time) time.Duration {
+	sample := time.Since(sent)
+	switch {
+	case c.began.IsZero():
+		*c = peerClock{time.Now(), sample, sample}
+	case time.Since(c.began) >= clockPeriod:
+		*c = peerClock{time.Now(), sample, c.current}
+	}
+	c.current = min(c.current, sample)
+	return min(c.current, c.previous)
 }

@@ -130,13 +130,20 @@ func TestExchange_FullQueueDropsTheOldest(t *testing.T) {
 	})
 }
 
+// One late batch is a delay. If all batches are late, the worker's clock is behind.
 func TestMaster_MeasuresSkew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, nil)
-		end, _ := p.connect()
-		b := batch{sent: time.Now().Add(-time.Hour), records: [][]byte{[]byte("a")}}
-		if _, err := end.Request(t.Context(), command, b.payload()); err != nil || p.skew.Round(time.Second) != time.Hour {
-			t.Errorf("skew %v, %v", p.skew, err)
+		_, end, _ := pairtest.Connect(t, "w1", false, pairtest.Of(p.master.Offer), pairtest.Of())
+		for i, step := range []struct{ behind, want time.Duration }{
+			{-time.Hour, -time.Hour}, {-time.Hour + 8*time.Second, -time.Hour}, {-time.Hour, -time.Hour},
+			{0, -time.Hour}, {0, 0},
+		} {
+			b := batch{id: uint64(i), sent: time.Now().Add(-step.behind), records: [][]byte{[]byte("a")}}
+			if _, err := end.Request(t.Context(), command, b.payload()); err != nil || p.skew.Round(time.Second) != step.want {
+				t.Errorf("batch %d: skew %v, %v", i, p.skew, err)
+			}
+			pairtest.Quiet(clockPeriod)
 		}
 	})
 }
@@ -144,7 +151,7 @@ func TestMaster_MeasuresSkew(t *testing.T) {
 func TestMaster_BoundsNames(t *testing.T) {
 	m := newPair(t, nil).master
 	for i := range maxWorkers + 1 {
-		if err := m.take(fmt.Sprint(i), &batch{}, 0); err != nil || len(m.lastBatch) > maxWorkers {
+		if err := m.take(fmt.Sprint(i), &batch{records: [][]byte{nil}}, 0); err != nil || len(m.lastBatch) > maxWorkers {
 			t.Fatalf("%d names, %v", len(m.lastBatch), err)
 		}
 	}

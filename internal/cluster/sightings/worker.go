@@ -82,7 +82,7 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 			w.fail("the master doesn't offer it", "Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
 			return
 		}
-		for w.fill(ctx) {
+		for more := true; more; more = w.fill(ctx) { // the first batch may be empty: it shows our clock
 			if err := w.deliver(ctx, s); err != nil && ctx.Err() == nil {
 				w.fail(logging.Quote(err.Error()), "See 'testudo ctl why' on the master. This node tries again by itself.")
 				pause(ctx, retryTime)
@@ -91,7 +91,8 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	}
 }
 
-// fill waits until there is a batch to send. It returns false when ctx has ended.
+// fill waits until there is a batch to send, or an empty one is due. It returns false
+// when ctx has ended.
 func (w *Worker) fill(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		if len(w.unconfirmed.records) == 0 {
@@ -103,6 +104,8 @@ func (w *Worker) fill(ctx context.Context) bool {
 		select {
 		case <-w.arrived:
 			pause(ctx, gatherTime)
+		case <-time.After(clockPeriod):
+			return true
 		case <-ctx.Done():
 		}
 	}
