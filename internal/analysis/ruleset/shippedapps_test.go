@@ -39,17 +39,6 @@ func TestShipped_NoForgedAddress(t *testing.T) {
 	}
 }
 
-// TestShipped_WindowsEventChannel checks the second root of the Windows rules.
-// Their own cases are JSON lines.
-func TestShipped_WindowsEventChannel(t *testing.T) {
-	worker := shippedWorker(t)
-	e := process(t, worker, `{"win":{"system":{"providerName":"Microsoft-Windows-Eventlog","eventID":"1102","channel":"Security"}}}`)
-	e.Decoder = &event.Decoder{Name: "windows_eventchannel", Type: "ossec"}
-	if r := worker.Evaluate(e).Rule; r == nil || r.ID != 63103 {
-		t.Errorf("got %+v, want rule 63103", r)
-	}
-}
-
 func shippedWorker(t *testing.T) *engine.Worker {
 	t.Helper()
 	_, rules := shipped(t)

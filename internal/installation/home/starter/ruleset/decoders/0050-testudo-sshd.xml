@@ -81,6 +81,7 @@
 <!-- Messages in which the client's address comes before any text of the client. -->
 <decoder name="sshd-peer">
   <parent>sshd</parent>
-  <regex type="pcre2">^(?:error: |fatal: |banner exchange: |ssh_dispatch_run_fatal: )*(?:Connection (?:from|closed by|reset by)|Received (?:disconnect|request) from|Disconnected from|Unable to negotiate with|Timeout before authentication for|Did not receive identification string from|scanned from|ROOT LOGIN REFUSED FROM) ([\da-f.:]+) port (\d+)</regex>
+  <prematch type="pcre2">^(?:error: |fatal: |banner exchange: |ssh_dispatch_run_fatal: )*(?:Connection (?:from|closed by|reset by)|Received (?:disconnect|request) from|Disconnected from|Unable to negotiate with|Timeout before authentication for|Did not receive identification string from|scanned from|ROOT LOGIN REFUSED FROM) </prematch>
+  <regex type="pcre2" offset="after_prematch">^([\da-f.:]+) port (\d+)</regex>
   <order>srcip, srcport</order>
 </decoder>

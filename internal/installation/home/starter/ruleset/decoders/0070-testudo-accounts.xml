@@ -20,6 +20,7 @@
 
 <decoder name="useradd-member">
   <parent>useradd</parent>
+  <prematch>'</prematch>
   <regex type="pcre2">'([^']+)'(?: to group '([^']+)')?</regex>
   <order>dstuser, group</order>
 </decoder>

@@ -48,6 +48,7 @@
 -->
 <decoder name="nginx-errorlog-client">
   <parent>nginx-errorlog</parent>
+  <prematch>, client: </prematch>
   <regex type="pcre2" offset="after_parent">^(?>.*?, client: )([\da-f.:]+), server: (?!.*, client: )</regex>
   <order>srcip</order>
 </decoder>

@@ -44,7 +44,8 @@
 
 <decoder name="postfix-client">
   <parent>postfix</parent>
-  <regex type="pcre2">^(?:(?:dis)?connect|(?:too many errors|lost connection|timeout) after \S+) from [\w.-]*\[([\da-f.:]+)\]</regex>
+  <prematch type="pcre2">^(?:(?:dis)?connect|(?:too many errors|lost connection|timeout) after \S+) from </prematch>
+  <regex type="pcre2" offset="after_prematch">^[\w.-]*\[([\da-f.:]+)\]</regex>
   <order>srcip</order>
 </decoder>
 
@@ -78,6 +79,7 @@
 
 <decoder name="dovecot-auth">
   <parent>dovecot</parent>
+  <prematch>^auth|^Info: </prematch>
   <regex type="pcre2">^(?:auth|Info: )(?:[^,]|,uid=)*?\(([^,()]*),([\da-f.:]+)[,)]</regex>
   <order>dstuser, srcip</order>
 </decoder>

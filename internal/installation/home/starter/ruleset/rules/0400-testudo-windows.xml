@@ -5,11 +5,11 @@
 -->
 <group name="windows,">
   <!--
-    Log lines in JSON arrive below rule 1, and events of the decoder
-    windows_eventchannel below rule 7.
+    Log lines in JSON arrive below rule 1. With a second parent, if_matched_group
+    would count every Windows event twice.
   -->
   <rule id="60000" level="0">
-    <if_sid>1, 7</if_sid>
+    <if_sid>1</if_sid>
     <field name="win.system.providerName">\.</field>
     <description>Windows: event.</description>
   </rule>
