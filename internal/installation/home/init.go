@@ -44,7 +44,8 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	}
 	var key string
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
-	if err == nil {
+	finished := err == nil
+	if finished {
 		s = Spec{Metrics: s.Metrics, EnrolBind: s.EnrolBind}
 	} else if s, key, err = s.complete(); err != nil {
 		return Report{}, err
@@ -53,11 +54,11 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if !hasRuleset(dir) {
-		shipped, err := shippedRuleset()
-		if err != nil {
-			return Report{}, err
-		}
+	shipped, err := shippedRuleset()
+	if err != nil {
+		return Report{}, err
+	}
+	if needsRuleset(dir, shipped, finished) {
 		files = append(shipped, files...)
 	}
 	existed, err := openOrMake(dir)

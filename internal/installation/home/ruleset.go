@@ -6,20 +6,27 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+
+	"testudo/internal/platform/atomicfile"
 )
 
 // rulesetDirs returns the directories of the decoders and rules that come with a
 // product.
 func rulesetDirs() []string { return []string{"ruleset/decoders", "ruleset/rules"} }
 
-// hasRuleset reports whether a home has decoders or rules of any product.
-func hasRuleset(dir string) bool {
+// needsRuleset reports whether Init adds the shipped files: the home has no ruleset, or
+// an interrupted Init has left a part of it. In a finished home, gaps are the operator's choice.
+func needsRuleset(dir string, shipped []starterFile, finished bool) bool {
 	for _, part := range rulesetDirs() {
-		if files, err := os.ReadDir(filepath.Join(dir, part)); err == nil && len(files) > 0 {
-			return true
+		entries, _ := os.ReadDir(filepath.Join(dir, part)) // a missing directory counts as empty
+		for _, entry := range entries {
+			isEntry := func(f starterFile) bool { return f.path == path.Join(part, entry.Name()) }
+			if !atomicfile.IsTemporary(entry.Name()) && (finished || !slices.ContainsFunc(shipped, isEntry)) {
+				return false
+			}
 		}
 	}
-	return false
+	return true
 }
 
 // isShipped reports whether a path in a home names a file of Testudo's ruleset, of
