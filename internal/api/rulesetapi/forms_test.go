@@ -2,6 +2,7 @@ package rulesetapi
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/ruleset"
+	"testudo/internal/installation/fault"
 )
 
 // cleanFiles make rule 100002 fire for the second log "login jürg".
@@ -107,5 +109,21 @@ func TestForms_DamagedFilesFailWithTheirCause(t *testing.T) {
 		if failed := w.list(function, "{}").Failed; len(failed) != 1 || !strings.Contains(failed[0].Err.Error(), "line 2: the file begins as UTF-16LE") {
 			t.Errorf("%s: %v", function, failed)
 		}
+	}
+}
+
+func TestForms_UploadKeepsLegacyBytes(t *testing.T) {
+	for name, function := range map[string]string{"etc/rules/OWN.XML": "rule.upload_rule_file", "etc/lists/staff": "cdb_list.upload_list_file"} {
+		w := newWorld(t)
+		with := func(letter string) string { return strings.ReplaceAll(cleanFiles[name], "ü", letter) }
+		upload := func(letter string) m {
+			return m{"filename": path.Base(name), "content": with(letter), "overwrite": true}
+		}
+		w.write(name, with("\xfc"))
+		w.play([]step{{function, upload("\uFFFD"), name, fault.InvalidFileType}})
+		if text, _ := w.read(name); text != with("\xfc") {
+			t.Errorf("%s has become %q", name, text)
+		}
+		w.play([]step{{function, upload("ü"), name, 0}, {function, upload("\uFFFD"), name, 0}})
 	}
 }

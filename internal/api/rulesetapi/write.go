@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unicode/utf8"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
@@ -137,6 +138,8 @@ func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
 		return fault.New(fault.UploadExists, nil)
 	case !c.Permissions.Allows(k.action+":delete", k.resource+":"+t.name):
 		return rbac.Denied(k.resource, t.name)
+	case a.losesLegacyBytes(path.Join(k.own, t.within), args.Content):
+		return fault.New(fault.InvalidFileType, "the stored file is in a legacy code page, and the upload has U+FFFD in place of its characters; retype them, or edit the file on the disk")
 	}
 	sweep(root, path.Dir(t.within))
 	o := atomicfile.Options{Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
@@ -149,6 +152,16 @@ func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
 		return t.failed(err)
 	}
 	return nil
+}
+
+// losesLegacyBytes returns whether an upload would overwrite bytes of a legacy code page
+// with the U+FFFD that rawText has shown for them.
+func (a *API) losesLegacyBytes(name, content string) bool {
+	if !strings.Contains(content, "\uFFFD") {
+		return false
+	}
+	stored, _, err := a.disk.readFile(name, a.cfg.FileBytes)
+	return err == nil && !utf8.Valid(stored)
 }
 
 // onlyHere refuses a list whose name another folder has already: rules could
