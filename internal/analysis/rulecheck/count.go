@@ -19,6 +19,7 @@ func (t *tree) checkCounts(e *entry) {
 	}
 	t.checkThreshold(e)
 	t.checkKey(e)
+	t.checkDifferent(e)
 	t.checkRivals(e)
 	switch {
 	case e.Counts.SID != 0:
@@ -54,6 +55,21 @@ func (t *tree) checkKey(e *entry) {
 	case !c.Global && t.RemoteSyslog:
 		t.report(mixedAgents, e.place(), "Rule %d counts all senders of remote syslog together: they are agent 000, and the rule compares no field.", e.ID).
 			advise("If these events arrive by syslog, add <same_location/> to count each sender by itself.")
+	}
+}
+
+// checkDifferent reports a field that must differ but that the rule's events don't have.
+func (t *tree) checkDifferent(e *entry) {
+	for _, s := range e.Counts.Different {
+		name := t.loaded.SubjectName(s)
+		canHave := func(decoder string) bool {
+			f := t.families[decoder]
+			return !f.lacks(s, name) && !f.isStaticOnly(s, name)
+		}
+		if e.reached && !slices.ContainsFunc(e.decoders, canHave) {
+			t.report(noEffect, e.source.place("different_field"), "Rule %d never compares %s: its events lack the field, or have it as a static field, which <different_field> doesn't see.", e.ID, name).
+				advise("Correct the name. For a static field, use its own element, such as <different_srcip/> or <different_user/>.")
+		}
 	}
 }
 

@@ -17,6 +17,11 @@ func TestCheck_CountsThatFail(t *testing.T) {
 			wish: denied + "repeat = 3\nrule = 21",
 		},
 		{
+			name: noEffect, about: "a static field must differ",
+			rules: `<rule id="20" level="9" frequency="3" timeframe="60"><if_matched_sid>11</if_matched_sid>«<different_field>srcip</different_field>→<different_srcip/>»</rule>`,
+			wish:  failed + "repeat = 3\nrule = 11",
+		},
+		{
 			name: frequencyLevelZero, about: "the counting rule",
 			rules: `<rule id="20" level="«0→1»" frequency="3" timeframe="60"><if_matched_sid>11</if_matched_sid></rule>`,
 			wish:  failed + "repeat = 3\nrule = 20",

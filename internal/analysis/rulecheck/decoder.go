@@ -36,7 +36,11 @@ func (c *checker) newDecoder(from *definition) *decoder {
 	}
 	if orders := d.all("order"); orders != nil {
 		for item := range strings.SplitSeq(orders[len(orders)-1].Text, ",") {
-			name, _, _ := strings.Cut(strings.TrimLeft(item, " "), " ")
+			name, rest, _ := strings.Cut(strings.TrimLeft(item, " "), " ")
+			if rest = strings.TrimSpace(rest); rest != "" {
+				c.report(orderMismatch, d.place("order"), "<order> reads the name %q and ignores %q after the blank.", name, rest).
+					advise("Write the names on one line, with commas between them.")
+			}
 			d.order = append(d.order, name)
 		}
 	}

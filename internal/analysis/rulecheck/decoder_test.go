@@ -34,6 +34,11 @@ func TestCheck_Decoders(t *testing.T) {
 			wish:     "log = kv a=1 b=2\nfield b = 2",
 		},
 		{
+			name: orderMismatch, about: "missing comma",
+			decoders: `<decoder name="c"><parent>kv</parent><regex>a=(\w+) b=(\w+)</regex><order>a«→,» b</order></decoder>`,
+			wish:     "log = kv a=1 b=2\nfield b = 2",
+		},
+		{
 			name: neverMatches, about: "adjacent groups",
 			decoders: `<decoder name="c"><parent>kv</parent><regex«→ type="pcre2"»>(\d)(\w)</regex><order>a, b</order></decoder>`,
 			wish:     "log = kv 1a\nfield b = a",

@@ -74,6 +74,13 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 	return s < rule.Subject(event.FieldCount) && !f.static[s]
 }
 
+// isStaticOnly returns true if a subject names a dynamic field that events have only as a
+// static field.
+func (f *family) isStaticOnly(s rule.Subject, name string) bool {
+	_, isStatic := rule.StaticField(name)
+	return s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name])
+}
+
 // fields lists the fields of the family, those that begin like a wanted name first.
 func (f *family) fields(wanted string) string {
 	common := func(name string) (n int) {

@@ -163,7 +163,7 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 			c.report(noEffect, at, "%s", p.Text).advise(`Correct the id, load this file after the one with the rule, or remove overwrite="yes".`)
 		}
 	case strings.HasSuffix(p.Text, "will be ignored.") && strings.HasPrefix(code, "76"):
-		c.report(skippedRule, at, "%s", p.Text).advise("Correct the value. Ids and levels are numbers, written on one line.")
+		c.report(skippedRule, at, "%s", p.Text).advise("Correct the value. Ids and levels are numbers, written on one line. <if_sid> takes several ids with commas, <if_matched_sid> only one.")
 	default:
 		c.report(loadWarning, at, "%s", p.Text).advise("The file loads, but correct this.")
 	}

@@ -61,6 +61,7 @@ func (c *checker) checkPatterns(d *definition) {
 		}
 		c.checkCharacters(p)
 		c.checkSyntax(p)
+		c.checkUndefinedVariable(p)
 		c.checkAlternatives(p, s)
 		if p.language == match.PCRE2 && isExponential(p.text) {
 			c.report(costlyPattern, p.at, "A repeated group in <%s> can split the same text in many ways. A log that nearly matches is slow, and the search may give up.", p.element).
@@ -133,7 +134,7 @@ func (c *checker) checkCharacters(p *pattern) {
 // foreignSyntax finds constructs of richer languages that a language takes literally.
 // The first group is the construct.
 var foreignSyntax = map[match.Language]*regexp.Regexp{
-	match.OSMatch: regexp.MustCompile(`(\\[dwsSp.][+*]|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
+	match.OSMatch: regexp.MustCompile(`(\\[dwsSp.][+*]|\d\\\.\d|\\\.(?:com|org|exe|php)\b|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
 	match.OSRegex: regexp.MustCompile(`^(?:\\.|[^\\])*?(\.[*+]|\(\?[i:=!]|` + classSyntax + `|\\[dwsS.]\{\d+,?\d*\}|\\[ds]\?|\\\.[*+]\?\)|\)[*?])`),
 }
 

@@ -10,6 +10,16 @@ func TestCheck_Patterns(t *testing.T) {
 			wish:  denied + "rule = 20",
 		},
 		{
+			name: misreadValue, about: "variable that no file defines",
+			rules: `«→<var name="BAD_WORDS">denied</var>»<rule id="20" level="3"><if_sid>10</if_sid><match>$BAD_WORDS</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
+			name: wrongSyntax, about: "escaped dots in osmatch",
+			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match«→ type="pcre2"»>192\.0\.2\.1</match></rule>`,
+			wish:  denied + "rule = 20",
+		},
+		{
 			name: wrongSyntax, about: "class in osregex",
 			rules: `<rule id="20" level="3"><if_sid>10</if_sid><regex«→ type="pcre2"»>ip=[0-9]+</regex></rule>`,
 			wish:  denied + "rule = 20",

@@ -152,13 +152,12 @@ func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 func (t *tree) fieldObstacle(e *entry, s rule.Subject, here path) func() {
 	name, decoder := t.loaded.SubjectName(s), here.decoder()
 	f := t.families[decoder]
-	_, isStatic := rule.StaticField(name)
 	switch {
 	case s == rule.Absent:
 		return func() {
 			t.report(missingField, e.place(), "Rule %d never fires: events have no GeoIP fields.", e.ID).advise("Test srcip or dstip against a list.")
 		}
-	case s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name]):
+	case f.isStaticOnly(s, name):
 		return func() {
 			t.report(missingField, e.source.place("same_field", "list"), "Rule %d never fires: it looks for %s among the dynamic fields, but this field is static.", e.ID, name).
 				advise(`Use the field's own element, such as <same_srcip/> or <same_user/>. In <list>, write field="user" for both users.`)

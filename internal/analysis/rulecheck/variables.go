@@ -10,6 +10,7 @@ import (
 var (
 	variableDefinition = regexp.MustCompile(`<(?i:var\s+name)\s*=\s*["']([^"']+)`)
 	variableUse        = regexp.MustCompile(`\$([\w-]+)`)
+	loneVariable       = regexp.MustCompile(`^\$[A-Z][A-Z_\d]+$`)
 )
 
 // findVariables searches the text, since the XML reader replaces variables and refuses
@@ -34,5 +35,15 @@ func (c *checker) checkVariables(f *file) {
 				"$%s isn't replaced here. It is defined at %s, and a variable is known only in its own file.", name, Place{owner.name, owner.variables[key]}).
 				advise("Copy the <var> element to the top of this file.")
 		}
+	}
+}
+
+// checkUndefinedVariable reports a pattern that is the name of a variable that no file
+// defines, such as $BAD_WORDS in a rule copied from another ruleset.
+func (c *checker) checkUndefinedVariable(p *pattern) {
+	defines := func(f *file) bool { return f.variables[strings.ToLower(p.text[1:])] > 0 }
+	if loneVariable.MatchString(p.text) && first(c.files, defines) == nil {
+		c.report(misreadValue, p.at, "%s isn't replaced: no file defines this variable.", p.text).
+			advise("Unless the logs have this very text, put <var name=%q> at the top of this file.", p.text[1:])
 	}
 }
