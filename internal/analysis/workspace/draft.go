@@ -3,6 +3,7 @@ package workspace
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,6 +18,9 @@ func (w *Workspace) addDraft(path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
+	}
+	if !hasExt(path, xmlExt) && !bytes.Contains(text, []byte("<")) {
+		return fmt.Errorf("%s is no rule, decoder or test file; if it is a new list, name it in <ruleset> of ossec.conf first", path)
 	}
 	files := &w.Source.Rules
 	if hasDecoders(text) || filepath.Base(path) == filepath.Base(localDecoder) {

@@ -53,7 +53,7 @@ func TestOpen(t *testing.T) {
 			t.Errorf("%q:\n got %s\nwant %s", paths, got, want)
 		}
 	}
-	for _, path := range []string{"none", "missing.xml"} {
+	for _, path := range []string{"none", "none/notes", "missing.xml"} {
 		if _, err := Open(dir, settings, []string{path}); err == nil {
 			t.Errorf("%s: no error", path)
 		}
