@@ -105,6 +105,7 @@ func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 func (w *Worker) begin(e *event.Event) {
 	w.event, w.now = e, e.Received.Unix()
 	w.texts.reset(e, w.rules.tree.Subjects)
+	w.candidates = w.candidates[:0] // an event that broke off leaves some
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
 }
 
