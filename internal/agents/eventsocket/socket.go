@@ -8,10 +8,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/platform/nonblock"
 )
 
 const (
@@ -27,7 +30,9 @@ type Socket struct {
 	path string
 	log  *slog.Logger
 
-	turn chan struct{} // held by the goroutine that sends; guards what follows
+	turn chan struct{} // held by the one goroutine that may wait for the engine
+
+	mu   sync.Mutex // guards what follows
 	conn *net.UnixConn
 	raw  syscall.RawConn
 	out  []byte
@@ -47,8 +52,8 @@ func New(path string, log *slog.Logger) *Socket {
 
 // Close closes the connection.
 func (s *Socket) Close() error {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.disconnect()
 	return nil
 }
@@ -56,14 +61,18 @@ func (s *Socket) Close() error {
 // Submit sends an event. It waits while the engine is behind or away. If ctx ends first,
 // it returns the error of ctx and the event isn't sent.
 func (s *Socket) Submit(ctx context.Context, event []byte) error {
+	if s.sendAtOnce(event) {
+		return nil
+	}
 	select {
 	case s.turn <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	defer func() { <-s.turn }()
-	s.out = append(s.out[:0], event[:min(len(event), maxText)]...)
-	s.out = append(s.out, 0)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fill(event)
 	for {
 		err := s.connect()
 		if err == nil {
@@ -88,6 +97,21 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 		}
 		pause.Stop()
 	}
+}
+
+// sendAtOnce sends an event if nobody else sends and the engine has room. To queue for
+// a turn would cost a switch of goroutines for each event.
+func (s *Socket) sendAtOnce(event []byte) bool {
+	if !s.mu.TryLock() {
+		return false
+	}
+	defer s.mu.Unlock()
+	s.fill(event)
+	return s.conn != nil && !s.lost && s.write(false) == nil
+}
+
+func (s *Socket) fill(event []byte) {
+	s.out = append(append(s.out[:0], event[:min(len(event), maxText)]...), 0)
 }
 
 // missed logs that the engine is away, once until it is back.
@@ -164,9 +188,6 @@ func (s *Socket) write(wait bool) error {
 
 // try is called when the socket may have room. It returns false to wait for it.
 func (s *Socket) try(fd uintptr) bool {
-	s.result = unix.EINTR
-	for errors.Is(s.result, unix.EINTR) {
-		_, s.result = unix.Write(int(fd), s.out)
-	}
+	_, s.result = nonblock.Write(fd, s.out)
 	return !s.wait || !errors.Is(s.result, unix.EAGAIN)
 }

@@ -166,3 +166,29 @@ func BenchmarkSubmit(b *testing.B) {
 	engine.Close()
 	reading.Wait()
 }
+
+func TestSubmit_KeepsTheOrderOfEachSender(t *testing.T) {
+	path := filepath.Join(shortdir.New(t), "queue")
+	engine := serve(t, path)
+	s := New(path, slog.New(slog.DiscardHandler))
+	t.Cleanup(func() { s.Close() })
+	const senders, each = 8, 250
+	for sender := range byte(senders) {
+		go func() {
+			for i := range byte(each) {
+				_ = s.Submit(t.Context(), []byte{sender, i}) // a failure shows as a gap
+			}
+		}()
+	}
+	if err := engine.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
+		t.Fatal(err)
+	}
+	var next [senders]byte
+	event := make([]byte, 3)
+	for range senders * each {
+		if _, err := engine.Read(event); err != nil || event[1] != next[event[0]] {
+			t.Fatalf("got %d, %v; the next events are %d", event, err, next)
+		}
+		next[event[0]]++
+	}
+}

@@ -19,6 +19,7 @@ import (
 
 	"testudo/internal/agents/envelope"
 	"testudo/internal/agents/eventqueue"
+	"testudo/internal/platform/nonblock"
 )
 
 const (
@@ -49,12 +50,14 @@ type conn struct {
 	remote netip.AddrPort
 
 	// These are for the goroutine that reads.
-	sender    sender
-	partial   []byte // start of a frame whose rest hasn't arrived
-	received  received
-	late      eventqueue.Buffer // events that the analysis hasn't taken yet
-	former    *conn             // its events come before ours
-	reassured time.Time         // see reassure
+	sender     sender
+	partial    []byte // start of a frame whose rest hasn't arrived
+	received   received
+	late       eventqueue.Buffer // events that the analysis hasn't taken yet
+	former     *conn             // its events come before ours
+	hasEvents  bool              // the last read had events
+	lastEvents time.Time         // see gather
+	reassured  time.Time         // see reassure
 
 	agent    atomic.Pointer[agentState] // set by the first authenticated message
 	held     atomic.Bool                // hardly read because the analysis is behind
@@ -109,10 +112,7 @@ func (c *conn) read(fd uintptr) bool {
 		copy(space, c.partial)
 	}
 	kept := len(c.partial)
-	n, err := 0, error(unix.EINTR)
-	for errors.Is(err, unix.EINTR) {
-		n, err = unix.Read(int(fd), space[kept:])
-	}
+	n, err := nonblock.Read(fd, space[kept:])
 	if errors.Is(err, unix.EAGAIN) {
 		c.release()
 		if r.wait {
@@ -181,6 +181,7 @@ func (c *conn) serve() {
 		if !ok {
 			break
 		}
+		c.gather(len(data))
 	}
 	c.countUnread()
 	c.cut()
@@ -263,6 +264,7 @@ func (c *conn) mayGetKey(err error) bool {
 func (c *conn) handle(now time.Time, wire []byte) error {
 	event, err := c.take(now, wire)
 	if event != nil {
+		c.hasEvents = true
 		c.submit(*event)
 		eventBuffers.Put(event)
 	}

@@ -36,6 +36,22 @@ func (l *Listener) event(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	return b
 }
 
+// gatherTime is how long the events of a busy agent gather in its socket.
+const gatherTime = 10 * time.Millisecond
+
+// gather pauses after a read of this size if events come one by one in quick
+// succession: waking for each costs as much as analysing it. It doesn't pause for an
+// agent that fills the buffer, or that sends events rarely.
+func (c *conn) gather(size int) {
+	if !c.hasEvents {
+		return
+	}
+	if size < readSize/4 && time.Since(c.lastEvents) < gatherTime {
+		time.Sleep(gatherTime)
+	}
+	c.hasEvents, c.lastEvents = false, time.Now()
+}
+
 // turnTime is how long a connection waits for the analysis before it looks for control
 // messages behind the event.
 const turnTime = 250 * time.Millisecond

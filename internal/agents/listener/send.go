@@ -3,14 +3,12 @@ package listener
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"testudo/internal/agents/envelope"
+	"testudo/internal/platform/nonblock"
 )
 
 // pongFrame answers a ping over TCP.
@@ -138,13 +136,7 @@ func (c *conn) write(frame []byte) error {
 
 // tryWrite writes as much as the system takes at once.
 func (c *conn) tryWrite(fd uintptr) bool {
-	n, err := 0, error(unix.EINTR)
-	for errors.Is(err, unix.EINTR) {
-		n, err = unix.Write(int(fd), c.out.now)
-	}
-	if err == nil {
-		c.out.n = n
-	}
+	c.out.n, _ = nonblock.Write(fd, c.out.now)
 	return true // an error shows when the connection is read
 }
 

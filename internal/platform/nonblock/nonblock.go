@@ -1,0 +1,30 @@
+// Package nonblock reads and writes non-blocking descriptors without telling Go's
+// scheduler.
+//
+// An ordinary system call wakes the runtime's monitor thread if the process was idle,
+// in case the call blocks. A node that wakes for each small message spends a sixth
+// of its time on that.
+package nonblock
+
+import (
+	"syscall"
+	"unsafe"
+)
+
+// Read is syscall.Read for a descriptor in non-blocking mode. It retries on EINTR.
+func Read(fd uintptr, b []byte) (int, error) { return call(syscall.SYS_READ, fd, b) }
+
+// Write is syscall.Write for a descriptor in non-blocking mode. It retries on EINTR.
+func Write(fd uintptr, b []byte) (int, error) { return call(syscall.SYS_WRITE, fd, b) }
+
+func call(number, fd uintptr, b []byte) (int, error) {
+	for {
+		n, _, errno := syscall.RawSyscall(number, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))) //nolint:gosec // the kernel stays within len(b)
+		if errno == 0 {
+			return int(n), nil
+		}
+		if errno != syscall.EINTR {
+			return 0, errno
+		}
+	}
+}
