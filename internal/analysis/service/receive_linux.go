@@ -12,9 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// batchSize is how many datagrams one system call reads at most.
-const batchSize = 32
-
 // datagramLimit returns how many datagrams may wait at a new socket, 0 if the
 // system doesn't say.
 func datagramLimit() int {
@@ -84,10 +81,11 @@ func (r *receiver) receive(wait bool) ([][]byte, error) {
 	return r.messages, nil
 }
 
-// readOnce returns false if the caller has to wait for datagrams.
+// readOnce returns false if the caller has to wait for datagrams. The system call
+// can't block, so it bypasses the scheduler as package nonblock does.
 func (r *receiver) readOnce(fd uintptr) bool {
 	for {
-		n, _, errno := syscall.Syscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers[0])), batchSize, syscall.MSG_DONTWAIT, 0, 0) //nolint:gosec // the kernel fills the headers
+		n, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers[0])), batchSize, syscall.MSG_DONTWAIT, 0, 0) //nolint:gosec // the kernel fills the headers
 		switch errno {
 		case 0:
 			r.n, r.err = int(n), nil

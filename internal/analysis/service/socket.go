@@ -15,6 +15,12 @@ const maxMessage = 64 << 10
 // change places so often that it costs half of the speed.
 const fewDatagrams = 128
 
+// batchSize is how many datagrams one system call reads at most.
+const batchSize = 32
+
+// busyTime is how long the socket counts as busy after a read of batchSize datagrams.
+const busyTime = 100 * time.Millisecond
+
 // serveQueue reads messages from the input socket until ctx ends, then what was
 // sent before.
 func (s *Service) serveQueue(ctx context.Context) error {
@@ -30,6 +36,7 @@ func (s *Service) serveQueue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var backlog time.Time // when a read last left messages behind
 	for ctx.Err() == nil {
 		messages, err := r.receive(true)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -38,7 +45,10 @@ func (s *Service) serveQueue(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read from %s: %w", "queue/sockets/queue", err)
 		}
-		if err := s.receive(ctx, messages); err != nil {
+		if len(messages) == batchSize {
+			backlog = time.Now()
+		}
+		if err := s.receive(ctx, messages, time.Since(backlog) < busyTime); err != nil {
 			return err
 		}
 	}
@@ -53,7 +63,7 @@ func (s *Service) serveQueue(ctx context.Context) error {
 		if len(messages) == 0 {
 			return nil
 		}
-		if err := s.receive(ctx, messages); err != nil {
+		if err := s.receive(ctx, messages, true); err != nil {
 			return err
 		}
 	}
@@ -65,9 +75,10 @@ func (s *Service) serveQueue(ctx context.Context) error {
 // It analyses log lines itself where the worker is idle: to wake the worker for the
 // few datagrams that the system lets wait costs more. Modules may wait for a
 // database, and the limit of events a second holds its caller back, so then messages
-// always go to the worker.
-func (s *Service) receive(ctx context.Context, messages [][]byte) error {
-	now, help := time.Now(), s.limit == nil
+// always go to the worker. They also do if the socket is busy: all processors are
+// needed then.
+func (s *Service) receive(ctx context.Context, messages [][]byte, busy bool) error {
+	now, help := time.Now(), s.limit == nil && !busy
 	for _, m := range messages {
 		// The messages are not ctx's: those that arrived are analysed after its end.
 		if err := s.workerFor(m).inbox.put(context.WithoutCancel(ctx), m, now); err != nil {
