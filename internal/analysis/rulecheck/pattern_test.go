@@ -59,6 +59,11 @@ func TestCheck_Patterns(t *testing.T) {
 			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>refused«|→»</match></rule>`,
 			wish:  denied + "rule = 10",
 		},
+	})
+}
+
+func TestCheck_CharactersAndCost(t *testing.T) {
+	proveTraps(t, []trap{
 		{
 			name: oddCharacter, about: "quote",
 			rules: `<rule id="20" level="3"><if_sid>10</if_sid><match>can«’→'»t</match></rule>`,
