@@ -97,6 +97,10 @@ func (m *Memory) link(r *record, p *Place) {
 		m.windows[p.Rule.Identity] = w
 	}
 	c := w.chains[p.Key]
+	if c != nil && c.isSpent(p.Rule) {
+		m.drop(w, c)
+		c = nil
+	}
 	if c == nil {
 		c = &chain{key: p.Key}
 	} else {

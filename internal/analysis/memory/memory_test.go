@@ -77,6 +77,19 @@ func TestMemory_Expiry(t *testing.T) {
 	}
 }
 
+func TestMemory_AlertFreesItsEvents(t *testing.T) {
+	m, p := New(1<<20, 0), at(newRule(1, 2, 60), 1)
+	add(m, 0, "a", p)
+	one := m.Usage().Bytes
+	add(m, 0, "b", p)
+	_, newest := m.Count(&p, 0, nil)
+	newest.Mark.Store(int32(p.Rule.Level))
+	add(m, 0, "c", p)
+	if got := count(m, 0, p); got != "c" || m.Usage().Bytes != one {
+		t.Errorf("%q in %d bytes, want %d", got, m.Usage().Bytes, one)
+	}
+}
+
 func TestMemory_LongerTimeframe(t *testing.T) {
 	m, longer := New(1<<20, 0), newRule(1, 5, 600)
 	add(m, 0, "a", at(newRule(1, 5, 60), 1))

@@ -46,6 +46,11 @@ func (c *chain) valuesAt(i int) []uint64 {
 	return c.values[i*n : (i+1)*n]
 }
 
+// isSpent returns whether every count stops at the newest entry, as after an alert.
+func (c *chain) isSpent(r *Rule) bool {
+	return len(c.values) == 0 && int(c.entries[len(c.entries)-1].Mark.Load()) >= r.Level
+}
+
 func (c *chain) markLate() {
 	latest := c.entries[0].Time
 	for i, e := range c.entries {
