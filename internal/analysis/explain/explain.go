@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// Question says what a Report has beside the result.
+// Question selects the optional parts of a Report.
 type Question struct {
 	Steps bool `json:"steps,omitempty"` // the decoders and rules that were tried
 	Rule  *int `json:"rule,omitempty"`  // why this rule fired or didn't

@@ -60,7 +60,7 @@ func warnOfLines(text string, warn func(line int, text string)) {
 	}
 }
 
-// doubt says what is probably wrong with a line, "" if nothing.
+// doubt returns a warning about a line, "" if it looks right.
 func doubt(line string) string {
 	if trimmed := strings.TrimSpace(line); trimmed == "" || trimmed[0] == '#' {
 		return ""

@@ -8,7 +8,7 @@ import (
 )
 
 // chooseLiterals sets the Literals of all conditions. Of the texts that a pattern
-// needs it takes those that few other patterns need: rules that are made after one
+// needs it takes the rarest among all patterns: rules that are made after one
 // model have their longest text in common, and so have the logs that they look at.
 func (l *Loader) chooseLiterals(rules []*Rule) {
 	users := make(literalUsers, len(l.patterns))

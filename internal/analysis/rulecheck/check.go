@@ -22,7 +22,7 @@ type Options struct {
 type checker struct {
 	Options
 	files    []*file       // decoder files, then rule files, in the order of loading
-	rules    []*definition // in the order of loading, also those that the loader skips
+	rules    []*definition // in the order of loading, including skipped rules
 	decoders []*decoder
 	shapes   map[patternKey]*shape
 	findings []*Finding

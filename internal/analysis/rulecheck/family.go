@@ -81,7 +81,7 @@ func (f *family) isStaticOnly(s rule.Subject, name string) bool {
 	return s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name])
 }
 
-// fields lists the fields of the family, those that begin like a wanted name first.
+// fields lists the fields of the family. Names that begin like a wanted one come first.
 func (f *family) fields(wanted string) string {
 	common := func(name string) (n int) {
 		for name = strings.ToLower(name); n < min(len(name), len(wanted)) && name[n] == wanted[n]; {

@@ -6,7 +6,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// path is what is known about the events that arrive at a place of the tree.
+// path holds the known facts about the events that arrive at a place of the tree.
 type path struct {
 	parent   *entry // nil for the roots
 	category string

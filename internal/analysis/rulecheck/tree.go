@@ -24,7 +24,7 @@ type entry struct {
 	counted []*entry // the rules whose events it counts
 
 	// Set by checkReach.
-	children []*entry // those that can match
+	children []*entry // only children that can match
 	decoders []string // that decoded_as fixes in its places; "" for any
 	reached  bool     // it can match in some place
 	wins     bool     // in some place, no child takes all its events

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// RulesetReport says what InstallRuleset changed. Paths are relative to the home.
+// RulesetReport lists the changes of InstallRuleset. Paths are relative to the home.
 type RulesetReport struct {
 	Original bool     `json:"original"` // the home uses the ruleset of a 4.7.5 installation
 	Written  []string `json:"written"`
