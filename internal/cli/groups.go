@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
 )
 
@@ -85,7 +86,7 @@ func (c *groupsListCmd) Run(e *env) error {
 
 // listGroups finds the groups of a home and counts their files.
 func listGroups(dir string) ([]groupReport, error) {
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("list groups: %w", err)
 	}
@@ -107,7 +108,7 @@ func listGroups(dir string) ([]groupReport, error) {
 
 // countFiles counts what people have put into a group's directory. What goes
 // meanwhile is not counted.
-func countFiles(root *os.Root, group string) (count int, err error) {
+func countFiles(root confine.Dir, group string) (count int, err error) {
 	err = fs.WalkDir(root.FS(), path.Join(sharedDir, group), func(_ string, d fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
@@ -150,7 +151,7 @@ type changeFlags struct {
 }
 
 // open opens the home of the node whose groups are to be changed: a master's.
-func (c *changeFlags) open() (dir string, root *os.Root, err error) {
+func (c *changeFlags) open() (dir string, root confine.Dir, err error) {
 	if dir, err = c.locate(""); err != nil {
 		return "", nil, err
 	}
@@ -161,7 +162,7 @@ func (c *changeFlags) open() (dir string, root *os.Root, err error) {
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
 		return "", nil, fmt.Errorf("%w, and %s is the home of a worker; change them there, and they come here by themselves", errMasters, dir)
 	}
-	if root, err = os.OpenRoot(dir); err != nil {
+	if root, err = confine.Open(dir); err != nil {
 		return "", nil, fmt.Errorf("open the home: %w", err)
 	}
 	return dir, root, nil

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
 )
 
 // identity is who owns what the node writes; -1 leaves it.
@@ -64,7 +65,7 @@ func makeTimestamps(cfg *config.Config) error {
 	if cfg.Cluster.Role != config.Master {
 		return nil
 	}
-	root, err := os.OpenRoot(cfg.Home)
+	root, err := confine.Open(cfg.Home)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func ownFiles() []string {
 // handOver gives root's files of the node, and more, to the account. A file of several
 // names is left alone: the others may be anywhere.
 func handOver(dir string, to identity, more ...string) error {
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
 )
 
 // CheckEnrolment finds what would keep a node from opening the port at which
@@ -86,7 +87,7 @@ func (c *startCheck) password() {
 	if !c.cfg.Auth.UsePassword {
 		return
 	}
-	root, err := os.OpenRoot(c.cfg.Home)
+	root, err := confine.Open(c.cfg.Home)
 	if err == nil {
 		defer root.Close()
 		_, err = enrolport.ReadPassword(root)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/agents/registrar"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 // What belongs to an agent beside its row and its key, in the home.
@@ -40,7 +40,7 @@ type agentTable interface {
 // enrolled is the agent database for enrolment.
 type enrolled struct {
 	table agentTable
-	home  *os.Root
+	home  confine.Dir
 	log   *slog.Logger
 	// files removes the agent's own database; one that is not there is no error.
 	files func(ctx context.Context, id agent.ID) error

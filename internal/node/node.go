@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -23,6 +22,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -52,7 +52,7 @@ type Node struct {
 	log     *slog.Logger
 	metrics *metrics.Set
 	board   *health.Board
-	home    *os.Root
+	home    confine.Dir
 	tree    *filetree.Tree
 	states  *filestate.Store
 	spool   *bundle.Spool // of a master
@@ -87,7 +87,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		}
 	}()
 	n.leaveToOthers(ctx)
-	if n.home, err = os.OpenRoot(cfg.Home); err != nil {
+	if n.home, err = confine.Open(cfg.Home); err != nil {
 		return n, fmt.Errorf("open home: %w", err)
 	}
 	n.tree, err = filetree.Open(cfg.Home, filetree.Options{

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -37,7 +38,7 @@ type Owner struct{ UID, GID int }
 // Password is ReadPassword; when there is no such file it makes one with a random
 // password and logs that, as an operator who has asked for one needs it
 // (docs/enrolment.md §14).
-func Password(root *os.Root, own Owner, log *slog.Logger) (agent.Secret, error) {
+func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
 	password, err := ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {
 		return newPassword(root, own, log)
@@ -47,7 +48,7 @@ func Password(root *os.Root, own Owner, log *slog.Logger) (agent.Secret, error) 
 
 // ReadPassword reads the password of a home: the first line of etc/authd.pass. The
 // error is fs.ErrNotExist, ErrPassword, certificate.ErrSpecial, or of reading.
-func ReadPassword(root *os.Root) (agent.Secret, error) {
+func ReadPassword(root confine.Dir) (agent.Secret, error) {
 	f, err := root.OpenFile(PasswordPath, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it waits for nobody
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
@@ -73,7 +74,7 @@ func ReadPassword(root *os.Root) (agent.Secret, error) {
 	return agent.NewSecret(password), nil
 }
 
-func newPassword(root *os.Root, own Owner, log *slog.Logger) (agent.Secret, error) {
+func newPassword(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
 	var b [passwordBytes]byte
 	if _, err := rand.Read(b[:]); err != nil {
 		return agent.Secret{}, fmt.Errorf("make password for enrolment: %w", err)

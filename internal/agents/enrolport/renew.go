@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -57,7 +58,7 @@ func (s *Server) renewals() []*renewal {
 
 // readPassword reads the password; one that cannot be read stays.
 func (s *Server) readPassword(n *shown) error {
-	root, err := os.OpenRoot(s.cfg.Home)
+	root, err := confine.Open(s.cfg.Home)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
@@ -36,7 +37,7 @@ type Source interface {
 
 // Config is what a Builder needs.
 type Config struct {
-	Home   *os.Root
+	Home   confine.Dir
 	Source Source
 	Reload time.Duration // from one look at the directories to the next; 10 s unless set
 	// Watch sends when something in the directories may have changed; it returns

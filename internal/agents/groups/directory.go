@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // Where things are, relative to the home.
@@ -64,7 +65,7 @@ func CheckName(name string) error {
 // etc/shared/agent-template.conf or else an empty one. Everything else about a
 // group follows from its directory. It fails with ErrName, ErrReserved or
 // ErrExists.
-func Create(home *os.Root, name string, owner Owner) (err error) {
+func Create(home confine.Dir, name string, owner Owner) (err error) {
 	if err := CheckName(name); err != nil {
 		return fmt.Errorf("create group %.64q: %w", name, err)
 	}
@@ -118,7 +119,7 @@ func newConf(shared *os.Root) ([]byte, error) {
 }
 
 // makeDir makes a directory that must not be there yet.
-func makeDir(root *os.Root, name string, owner Owner) error {
+func makeDir(root confine.Dir, name string, owner Owner) error {
 	if err := root.Mkdir(name, 0o700); err != nil {
 		return err
 	}
@@ -137,7 +138,7 @@ func makeDir(root *os.Root, name string, owner Owner) error {
 
 // List gives the names of all groups, in byte order: the directories of
 // etc/shared whose name a group can have. Links are no groups.
-func List(home *os.Root) ([]string, error) {
+func List(home confine.Dir) ([]string, error) {
 	shared, err := home.OpenRoot(sharedDir)
 	if err != nil {
 		return nil, fmt.Errorf("list groups: %w", err)
@@ -164,7 +165,7 @@ func listShared(shared *os.Root) (names []string, err error) {
 }
 
 // readDir gives the entries of a directory in byte order of their names.
-func readDir(root *os.Root, name string) ([]fs.DirEntry, error) {
+func readDir(root confine.Dir, name string) ([]fs.DirEntry, error) {
 	dir, err := root.Open(name)
 	if err != nil {
 		return nil, err

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 // ErrLeft is returned when a group is gone, but not all of what was in it could
@@ -33,13 +33,13 @@ var removedDirs = [...]string{path.Dir(sharedDir), sharedDir}
 // files go: whoever looks sees the whole group or none, also after a crash. It
 // fails with ErrName, ErrDefault, ErrNotFound or ErrLeft. The group's agents are
 // looked after where the group's row is deleted (docs/agentdb.md §7.5).
-func Remove(home *os.Root, name string) error {
+func Remove(home confine.Dir, name string) error {
 	return remover{home, home.Rename, home.RemoveAll}.remove(name)
 }
 
 // remover removes groups of a home by the means it is given.
 type remover struct {
-	home      *os.Root
+	home      confine.Dir
 	rename    func(from, to string) error
 	removeAll func(dir string) error
 }
@@ -95,7 +95,7 @@ func (r remover) setAside(dir string) (aside string, err error) {
 
 // CleanRemoved deletes what a removal that failed, or was cut short by a crash,
 // has left. It does no harm to one that runs.
-func CleanRemoved(home *os.Root) error {
+func CleanRemoved(home confine.Dir) error {
 	var failed []error
 	for _, parent := range removedDirs {
 		entries, err := readDir(home, parent)

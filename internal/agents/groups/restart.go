@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"strings"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // restartCommands are the lines of ar.conf by which agents of all versions and
@@ -24,7 +24,7 @@ restart-wazuh0 - restart-wazuh.exe - 0
 // WriteRestartCommands adds the commands that restart agents to
 // etc/shared/ar.conf, unless they are there. All agents get this file, and refuse
 // commands that it doesn't name. Its other lines stay.
-func WriteRestartCommands(home *os.Root, owner Owner) error {
+func WriteRestartCommands(home confine.Dir, owner Owner) error {
 	name := path.Join(sharedDir, arConf)
 	old, err := fs.ReadFile(home.FS(), name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

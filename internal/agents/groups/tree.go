@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/files/filetree"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -174,7 +175,7 @@ func fileOf(name string, info fs.FileInfo, until time.Time) file {
 func (f *file) same(old file) bool { return f.stamp == old.stamp && f.sure == old.sure }
 
 // openFile opens a regular file and nothing else; it waits for nobody.
-func openFile(root *os.Root, name string) (*os.File, fs.FileInfo, error) {
+func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
 	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, nil, err

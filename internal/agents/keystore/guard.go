@@ -8,12 +8,13 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 // Guard is the lock of a home's keys, for a program that writes client.keys itself
 // in the place of a Store. Whoever has a Store open reads the file anew after it.
 type Guard struct {
-	root    *os.Root
+	root    confine.Dir
 	o       Options
 	release func()
 
@@ -24,7 +25,7 @@ type Guard struct {
 
 // Lock takes the lock of the keys of the home at root. Another program has it for
 // moments only; after ten seconds it is ErrLocked.
-func Lock(ctx context.Context, root *os.Root) (*Guard, error) {
+func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	o := Options{}.withDefaults()
 	o.UID, o.GID = keeper(root)
 	release, err := o.lock(ctx, root)
@@ -45,7 +46,7 @@ func Lock(ctx context.Context, root *os.Root) (*Guard, error) {
 
 // keeper is the account whose keys these are, for what root makes; 0 for others,
 // who cannot give files away.
-func keeper(root *os.Root) (uid, gid int) {
+func keeper(root confine.Dir) (uid, gid int) {
 	info, err := root.Stat(path.Dir(keysPath))
 	if err != nil || os.Geteuid() != 0 {
 		return 0, 0

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -30,7 +31,7 @@ var (
 
 // keysFile is client.keys on the disk. It is used under the lock of the keys.
 type keysFile struct {
-	root *os.Root
+	root confine.Dir
 	o    Options
 
 	seen    fs.FileInfo // the file as we left it; nil: there was none, or we do not know
@@ -210,7 +211,7 @@ func (k *keysFile) rewrite(t *table) error {
 }
 
 // replace writes a file whole. One that is there keeps its mode and owner.
-func (o *Options) replace(root *os.Root, name string, r io.Reader, sync bool) (int64, error) {
+func (o *Options) replace(root confine.Dir, name string, r io.Reader, sync bool) (int64, error) {
 	how := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: sync}
 	if _, err := root.Lstat(name); errors.Is(err, fs.ErrNotExist) {
 		how.Mode = newMode

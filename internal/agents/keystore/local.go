@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -34,7 +35,7 @@ const (
 type Local struct {
 	Log *slog.Logger // nil: nothing is logged. Set before use
 
-	root    *os.Root
+	root    confine.Dir
 	failing logging.Recurring
 
 	mu      sync.Mutex
@@ -51,7 +52,7 @@ type learned struct {
 }
 
 // OpenLocal makes a Local of the home at root, which stays open.
-func OpenLocal(root *os.Root) *Local { return &Local{root: root, learned: map[string]*learned{}} }
+func OpenLocal(root confine.Dir) *Local { return &Local{root: root, learned: map[string]*learned{}} }
 
 // Learn adds an entry to the file at once. For a while it is put back when a file
 // comes that does not have it; where there is no file yet, it is added to the

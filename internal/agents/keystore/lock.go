@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -27,7 +29,7 @@ const (
 var ErrLocked = errors.New("another program holds the lock of client.keys")
 
 // lockFile opens a file to lock, which is made if need be.
-func (o *Options) lockFile(root *os.Root, name string) (*os.File, error) {
+func (o *Options) lockFile(root confine.Dir, name string) (*os.File, error) {
 	f, err := root.OpenFile(name, os.O_RDONLY|os.O_CREATE, newMode)
 	if err != nil || o.UID <= 0 {
 		return f, err
@@ -56,7 +58,7 @@ func flock(f *os.File, how int) (bool, error) {
 }
 
 // lock takes the lock of the keys of a home.
-func (o *Options) lock(ctx context.Context, root *os.Root) (release func(), err error) {
+func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), err error) {
 	f, err := o.lockFile(root, lockPath)
 	if err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
@@ -86,7 +88,7 @@ func (o *Options) lock(ctx context.Context, root *os.Root) (release func(), err 
 // it is asked under the lock of the keys.
 type presence struct{ f *os.File }
 
-func (o *Options) present(root *os.Root) (p presence, alone bool, err error) {
+func (o *Options) present(root confine.Dir) (p presence, alone bool, err error) {
 	f, err := o.lockFile(root, openPath)
 	if err != nil {
 		return p, false, fmt.Errorf("open client.keys: %w", err)

@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"time"
+
+	"testudo/internal/platform/confine"
 )
 
 // markPath is where a store keeps what client.keys does not say.
@@ -37,7 +38,7 @@ func (m mark) crash(alone bool, modified time.Time) (time.Time, bool) {
 }
 
 // keepCrash has the mark tell of a crash after the file has been changed again.
-func (o *Options) keepCrash(root *os.Root, alone bool) error {
+func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	m, err := readMark(root)
 	if err != nil || !m.Open || !alone || m.Crashed > 0 {
 		return err
@@ -54,7 +55,7 @@ func (o *Options) keepCrash(root *os.Root, alone bool) error {
 }
 
 // readMark reads the mark; one that is not there is empty.
-func readMark(root *os.Root) (m mark, err error) {
+func readMark(root confine.Dir) (m mark, err error) {
 	data, err := root.ReadFile(markPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
@@ -69,7 +70,7 @@ func readMark(root *os.Root) (m mark, err error) {
 }
 
 // writeMark makes a mark durable.
-func (o *Options) writeMark(root *os.Root, m mark) error {
+func (o *Options) writeMark(root confine.Dir, m mark) error {
 	data, err := json.Marshal(m)
 	if err != nil {
 		return err

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -44,7 +44,7 @@ func (o Options) withDefaults() Options {
 // Store is the keys of a master. All methods may be called at once.
 type Store struct {
 	o         Options
-	root      *os.Root
+	root      confine.Dir
 	ops       chan *op
 	changed   chan struct{}
 	running   atomic.Bool
@@ -74,7 +74,7 @@ type Store struct {
 
 // Open reads the keys of the home at root, which stays open as long as the store.
 // It writes nothing but what a crash left: half a last line is cut off.
-func Open(root *os.Root, o Options) (*Store, error) {
+func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
 	s := &Store{
 		o: o, root: root, file: keysFile{root: root, o: o},

@@ -9,6 +9,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -18,7 +20,7 @@ const (
 
 // readTimestamps gives the lines of a table the times of their enrolment. Lines
 // that are none are passed over; of two for one agent the last counts.
-func readTimestamps(root *os.Root, t *table) error {
+func readTimestamps(root confine.Dir, t *table) error {
 	f, err := root.Open(timestampsPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -76,7 +78,7 @@ func timestamp(b []byte, l *line) []byte {
 }
 
 // appendTimestamps adds the times of new lines, and gives what takes them back.
-func (o *Options) appendTimestamps(root *os.Root, lines []line) (undo func(), err error) {
+func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(), err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("write times of enrolment: %w", err)
@@ -116,7 +118,7 @@ func (o *Options) appendTimestamps(root *os.Root, lines []line) (undo func(), er
 }
 
 // cutFile takes the end of a file off, if it is as long as it was.
-func cutFile(root *os.Root, name string, to, from int64) error {
+func cutFile(root confine.Dir, name string, to, from int64) error {
 	f, err := root.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {
 		return err
@@ -130,7 +132,7 @@ func cutFile(root *os.Root, name string, to, from int64) error {
 
 // rewriteTimestamps puts a file of the times of all entries in place, or what it
 // is to hold into the one that is there: its directory may be root's alone.
-func (o *Options) rewriteTimestamps(root *os.Root, t *table) error {
+func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
 	_, err := o.replace(root, timestampsPath, &lineReader{lines: t.lines, format: timestamp}, false)
 	if errors.Is(err, fs.ErrPermission) {
 		err = overwrite(root, timestampsPath, &lineReader{lines: t.lines, format: timestamp})
@@ -142,7 +144,7 @@ func (o *Options) rewriteTimestamps(root *os.Root, t *table) error {
 }
 
 // overwrite gives a file that is there other content.
-func overwrite(root *os.Root, name string, r io.Reader) error {
+func overwrite(root confine.Dir, name string, r io.Reader) error {
 	f, err := root.OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -24,7 +25,7 @@ const keysPath = "etc/client.keys"
 // file whenever a message has no matching key, and from time to time for agents that
 // were removed.
 type keyTable struct {
-	home *os.Root
+	home confine.Dir
 	log  *slog.Logger
 
 	loading sync.Mutex // one load at a time; guards what follows
@@ -43,7 +44,7 @@ type keyTable struct {
 	reloads   uint64
 }
 
-func newKeyTable(home *os.Root, log *slog.Logger) *keyTable {
+func newKeyTable(home confine.Dir, log *slog.Logger) *keyTable {
 	return &keyTable{home: home, log: log, agents: map[string]*agentState{}, addresses: map[netip.Addr]*agentState{}}
 }
 

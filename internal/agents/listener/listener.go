@@ -13,9 +13,9 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"os"
 	"time"
 
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 )
 
@@ -61,7 +61,7 @@ type Events interface {
 type Config struct {
 	// Home is the installation directory. The listener reads etc/client.keys and
 	// keeps its counters in queue/rids. The caller closes it after Run.
-	Home *os.Root
+	Home confine.Dir
 
 	Address string // host and port; "" means ":1514"
 	TCP     bool

@@ -12,13 +12,14 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
 )
 
 // fileKeys changes the file of a home where nobody registers agents. What the
 // database has to know of it, the node learns from the file.
 type fileKeys struct {
 	lock  *home.Hold // nil beside a node that does not register agents
-	root  *os.Root
+	root  confine.Dir
 	store *keystore.Store
 	host  string
 	purge bool
@@ -50,7 +51,7 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 	if err != nil {
 		return k, err
 	}
-	if k.root, err = os.OpenRoot(dir); err != nil {
+	if k.root, err = confine.Open(dir); err != nil {
 		return k, fmt.Errorf("open the home: %w", err)
 	}
 	o := keystore.Options{Purge: k.purge, Brief: true, Look: -1}

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -31,7 +31,7 @@ type Line interface {
 
 // Config configures a Pusher. Zero values are replaced by those named.
 type Config struct {
-	Home     *os.Root
+	Home     confine.Dir
 	Interval time.Duration // from one look at the files to the next; 1 s
 	Parallel int           // agents that are sent files at a time; 64
 	Open     int           // agents that have a part of their files, those that have to read first included; 1024

@@ -16,12 +16,13 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
 // sums knows the files merged.mg that somebody has asked for and that exist.
 type sums struct {
-	home *os.Root
+	home confine.Dir
 	log  *slog.Logger
 
 	mu      sync.RWMutex

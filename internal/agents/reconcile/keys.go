@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -172,7 +173,7 @@ const maxTimestamps = 256 << 20
 // lines "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time. Only enrolment
 // writes the file: a worker mostly has none, and lines that are none are passed
 // over.
-func readTimestamps(home *os.Root) map[agent.ID]int64 {
+func readTimestamps(home confine.Dir) map[agent.ID]int64 {
 	info, err := home.Stat(timestampsPath)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTimestamps {
 		return nil

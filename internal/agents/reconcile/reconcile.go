@@ -5,12 +5,12 @@ import (
 	"errors"
 	"hash/maphash"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
@@ -61,7 +61,7 @@ const (
 
 // Config is what a Reconciler needs.
 type Config struct {
-	Home     *os.Root
+	Home     confine.Dir
 	Master   bool
 	NodeName string
 	Version  string // as the cluster shows it: 4.7.5

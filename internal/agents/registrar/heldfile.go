@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"os"
 	"time"
 
 	"testudo/internal/agents/keystore"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -71,7 +71,7 @@ func (m *Master) holdDoubtful() {
 }
 
 // readHeld reads what was left; a file that is not there is an empty list.
-func readHeld(home *os.Root) (left []leftHeld, err error) {
+func readHeld(home confine.Dir) (left []leftHeld, err error) {
 	data, err := home.ReadFile(heldPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"os"
 	"sync"
 	"time"
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/cluster/session"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
@@ -38,7 +38,7 @@ type Keys interface {
 type MasterConfig struct {
 	Keys      Keys
 	Agents    Agents
-	Home      *os.Root           // has etc/shared
+	Home      confine.Dir        // has etc/shared
 	HostName  string             // which no agent may have as its name
 	Settings  enrolment.Settings // of which Force and Purge count here
 	InCluster bool               // the cluster section is enabled

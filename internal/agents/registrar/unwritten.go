@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -29,7 +30,7 @@ type unwritten struct {
 // journal is unwrittenPath: lists, each on its line, which a process that is
 // killed leaves behind.
 type journal struct {
-	home *os.Root
+	home confine.Dir
 	log  *slog.Logger
 
 	mu      sync.Mutex // taken before rows.mu

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
@@ -77,7 +77,7 @@ type Server struct {
 	c       Config
 	log     *slog.Logger
 	began   time.Time
-	home    *os.Root
+	home    confine.Dir
 	failing logging.Recurring
 	late    lateMessages
 
@@ -100,7 +100,7 @@ func Listen(c Config) (_ *Server, err error) {
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	if s.home, err = os.OpenRoot(c.Home); err != nil {
+	if s.home, err = confine.Open(c.Home); err != nil {
 		return nil, err
 	}
 	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, CommandSocket), socketMode, c.UID, c.GID); err != nil {

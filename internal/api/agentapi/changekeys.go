@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
 )
 
 // keysSettle is how old a client.keys must be to be remembered: a younger one
@@ -29,7 +30,7 @@ type keyFile struct {
 
 // enrolled gives the agents that have a key, and the manager. The map is not to
 // be changed.
-func (k *keyFile) enrolled(root *os.Root) (map[agent.ID]struct{}, error) {
+func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	info, err := root.Stat(home.KeysPath)

@@ -3,7 +3,6 @@ package agentapi
 import (
 	"context"
 	"log/slog"
-	"os"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/confine"
 )
 
 // moduleResponse is where the function is that has agents run commands.
@@ -44,7 +44,7 @@ type States interface {
 
 // ChangeConfig is what changes need of the node.
 type ChangeConfig struct {
-	Home   *os.Root
+	Home   confine.Dir
 	Dir    string        // the path of the home, for sockets
 	Reader *API          // over the same home
 	Groups Memberships   // nil: what needs them is error 2005

@@ -5,13 +5,13 @@ package agentapi
 
 import (
 	"context"
-	"os"
 	"time"
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -67,7 +67,7 @@ func (r *storedRow) AppendText(dst []byte, column int) []byte {
 
 // Config is what the functions need of the node.
 type Config struct {
-	Home     *os.Root
+	Home     confine.Dir
 	Database Database
 	Tasks    Asked            // nil: there is no database of tasks
 	Now      func() time.Time // nil: time.Now

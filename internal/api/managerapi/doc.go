@@ -11,7 +11,6 @@ package managerapi
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -33,11 +33,11 @@ const (
 
 // Config is what the functions need of the node.
 type Config struct {
-	Dir      string   // the home
-	Home     *os.Root // the same
-	Version  string   // of the node, where no installation says another: "4.7.5"
-	Alone    bool     // the cluster is off: answers speak of the manager
-	Embedded []string // daemons whose work this process does
+	Dir      string      // the home
+	Home     confine.Dir // the same
+	Version  string      // of the node, where no installation says another: "4.7.5"
+	Alone    bool        // the cluster is off: answers speak of the manager
+	Embedded []string    // daemons whose work this process does
 
 	// Starting tells of a daemon of Embedded whether it can't work yet; nil: all work.
 	Starting func(daemon string) bool

@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // The daemon that checks a configuration looks at etc/ossec.conf and nowhere
@@ -70,7 +70,7 @@ func EndTrial(dir string) (undone bool, err error) {
 			err = fmt.Errorf("end the trial of a configuration: %w", err)
 		}
 	}()
-	home, err := os.OpenRoot(dir)
+	home, err := confine.Open(dir)
 	if err != nil {
 		return false, err
 	}
@@ -98,7 +98,7 @@ func EndTrial(dir string) (undone bool, err error) {
 
 // forgetTrial removes trialFile for good: it must not be there again after a
 // power failure.
-func forgetTrial(home *os.Root) error {
+func forgetTrial(home confine.Dir) error {
 	if err := home.Remove(trialFile); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {

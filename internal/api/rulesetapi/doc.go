@@ -10,16 +10,16 @@
 package rulesetapi
 
 import (
-	"os"
 	"sync"
 	"time"
 
 	"testudo/internal/api/dapi"
+	"testudo/internal/platform/confine"
 )
 
 // Config is what the functions need of the node.
 type Config struct {
-	Home *os.Root
+	Home confine.Dir
 	// Identity gives the owner of the files that root writes, as home.Identity
 	// does; nil, or ok false, leaves new ones to whoever runs the node.
 	Identity func() (uid, gid int, ok bool)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/textfile"
 )
 
@@ -187,7 +187,7 @@ func compareText(a, b string) int {
 
 // namesIn lists what is in a directory, at most so many names. A directory that
 // is not there, or leads out of the home, is empty.
-func namesIn(home *os.Root, dir string, most int) ([]string, error) {
+func namesIn(home confine.Dir, dir string, most int) ([]string, error) {
 	d, err := home.Open(dir)
 	if err != nil {
 		if leadsNowhere(err) {

@@ -6,6 +6,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/confine"
 )
 
 // stamp tells whether a file is still the one that was read.
@@ -40,7 +42,7 @@ var (
 
 // disk is a directory, and the time by which the age of its files is told.
 type disk struct {
-	root *os.Root
+	root confine.Dir
 	now  func() time.Time
 }
 

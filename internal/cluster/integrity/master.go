@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
@@ -46,7 +46,7 @@ type MasterConfig struct {
 	// Inspect sees each state of the files before any worker does; may be nil.
 	Inspect func(ctx context.Context, files *manifest.Manifest)
 
-	Home    *os.Root
+	Home    confine.Dir
 	States  States
 	Health  *health.Board
 	Metrics *metrics.Set

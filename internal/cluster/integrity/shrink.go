@@ -13,6 +13,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
@@ -32,7 +33,7 @@ const (
 type shrinkGuard struct {
 	enabled bool
 	ratio   float64
-	home    *os.Root
+	home    confine.Dir
 	file    string // where the accepted state is kept, relative to the home
 	decided func(ctx context.Context) (bool, error)
 	tell    func(ctx context.Context, h *filestate.Held) error // may be nil

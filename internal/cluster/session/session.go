@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"testudo/internal/cluster/wire"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/runners"
 )
@@ -36,7 +36,7 @@ type Config struct {
 	Tokens         *wire.TokenPolicy // shared by the connections of a node; nil makes one for each when Limits.TokenAge is set
 	Limits         Limits
 	RequestTimeout time.Duration // of one request; docs/wire.md §5
-	Home           *os.Root      // the node's home; uploads go below queue/cluster. Without one no file is taken
+	Home           confine.Dir   // the node's home; uploads go below queue/cluster. Without one no file is taken
 	Log            *slog.Logger
 	Metrics        *metrics.Set
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/confine"
 )
 
 // errChecksum is the reply to a file_end whose digest is not that of the
@@ -38,7 +40,7 @@ var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,240}$`)
 // announced. Whoever took it closes it, which removes the file.
 type Upload struct {
 	file     *os.File
-	home     *os.Root
+	home     confine.Dir
 	path     string // relative to the home
 	size     int64
 	digest   hash.Hash
@@ -72,7 +74,7 @@ func (u *Upload) Close() error {
 // claimed (docs/wire.md §10.2).
 type uploadStore struct {
 	limits Limits
-	home   *os.Root
+	home   confine.Dir
 	dir    string
 
 	mu       sync.Mutex

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -41,7 +42,7 @@ var (
 // spool is full its oldest generation goes as a whole, and when the disk is full
 // all of them. What is being read from it stays readable until it is released.
 type Spool struct {
-	root    *os.Root
+	root    confine.Dir
 	dir     string
 	max     int64
 	packers sync.Pool // of *worker
@@ -92,7 +93,7 @@ type worker struct {
 // what an earlier one left in it is removed. Its files have maxBytes together
 // at most, apart from what is being packed or read: one entry may be larger,
 // until the next. level is as for NewWriter.
-func OpenSpool(root *os.Root, dir string, maxBytes int64, level int) (*Spool, error) {
+func OpenSpool(root confine.Dir, dir string, maxBytes int64, level int) (*Spool, error) {
 	s := &Spool{
 		root:    root,
 		dir:     dir,

@@ -25,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/confine"
 )
 
 var (
@@ -93,7 +94,7 @@ type Tree struct {
 	home     string
 	opts     Options
 	log      *slog.Logger
-	root     *os.Root
+	root     confine.Dir
 	dir      *os.File  // the home
 	readings sync.Pool // of *reading
 	windows  windows
@@ -139,7 +140,7 @@ func Open(home string, o Options) (*Tree, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the home: %w", err)
 	}
-	root, err := os.OpenRoot(home)
+	root, err := confine.Open(home)
 	if err != nil {
 		return nil, fmt.Errorf("opening the home: %w", err)
 	}

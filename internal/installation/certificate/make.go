@@ -13,12 +13,12 @@ import (
 	"io/fs"
 	"math/big"
 	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -51,7 +51,7 @@ func Path(dir, name string) string {
 // Both files are there in the end, durable, or none is new. What is there is
 // never replaced: with a certificate it is ErrExists; a key without a certificate,
 // as a crash between the two leaves it, gets one.
-func Make(root *os.Root, p Place, names ...string) (fingerprint string, err error) {
+func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err error) {
 	if p.Certificate == "" {
 		p.Certificate = DefaultCertificate
 	}
@@ -82,7 +82,7 @@ func Make(root *os.Root, p Place, names ...string) (fingerprint string, err erro
 }
 
 // keyFor reads the key that is there, or makes one.
-func keyFor(root *os.Root, name string, o atomicfile.Options) (key crypto.Signer, made bool, err error) {
+func keyFor(root confine.Dir, name string, o atomicfile.Options) (key crypto.Signer, made bool, err error) {
 	f, err := root.OpenFile(name, readFlags, 0)
 	if err == nil {
 		defer f.Close()

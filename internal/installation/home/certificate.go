@@ -11,13 +11,14 @@ import (
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
 )
 
 // certificate makes the certificate that the node shows to agents, and its key,
 // unless there is one (docs/enrolment.md §2). In a home whose ossec.conf is there
 // already that is the one which the file names; a place outside of the home is
 // its owner's matter.
-func (r *Report) certificate(dir string, root *os.Root, s Spec) error {
+func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 	auth := config.Default(dir).Auth
 	if s.Role == "" {
 		c, problems := config.Load(config.LoadOptions{Home: dir})

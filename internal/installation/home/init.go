@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // ErrNotEmpty is returned by Init when the directory holds something already and
@@ -65,7 +66,7 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("make home: %w", err)
 	}
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return Report{}, fmt.Errorf("make home: %w", err)
 	}
@@ -129,7 +130,7 @@ func openOrMake(dir string) (existed bool, err error) {
 	return false, os.Chmod(dir, d.mode)
 }
 
-func fill(root *os.Root, files []starterFile) (Report, error) {
+func fill(root confine.Dir, files []starterFile) (Report, error) {
 	var report Report
 	directories, err := makeDirectories(root, layout())
 	for _, d := range directories {
@@ -143,7 +144,7 @@ func fill(root *os.Root, files []starterFile) (Report, error) {
 
 // fill makes the files that are not there. It writes them concurrently, so that the
 // file system can serve many syncs with one commit.
-func (r *Report) fill(root *os.Root, files []starterFile) error {
+func (r *Report) fill(root confine.Dir, files []starterFile) error {
 	own := currentOwner()
 	var created []string
 	var writers errgroup.Group

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // RulesetReport lists the changes of InstallRuleset. Paths are relative to the home.
@@ -37,7 +38,7 @@ func InstallRuleset(dir string) (RulesetReport, error) {
 			return report, err
 		}
 	}
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return report, err
 	}
@@ -80,7 +81,7 @@ const stagedSuffix = ".new"
 
 // write replaces the files that differ. It stages all of them before it renames the
 // first, so that a full or slow disk doesn't leave a running node with half a ruleset.
-func (r *RulesetReport) write(root *os.Root, files []starterFile) error {
+func (r *RulesetReport) write(root confine.Dir, files []starterFile) error {
 	var staged []string
 	defer func() {
 		for _, name := range staged[len(r.Written):] {

@@ -8,6 +8,8 @@ import (
 	"os/user"
 	"strconv"
 	"strings"
+
+	"testudo/internal/platform/confine"
 )
 
 // Account is the user and the group that own a home and run its daemons.
@@ -129,7 +131,7 @@ func (o owner) ids(own bool) (uid, gid int) {
 // home made by somebody else. It returns their paths, relative to the home,
 // which itself must be there. What is there already is not changed.
 func Prepare(dir string) (created []string, err error) {
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("open home: %w", err)
 	}
@@ -147,7 +149,7 @@ func leadingTo(path string) (needed []directory) {
 	return needed
 }
 
-func makeDirectories(root *os.Root, wanted []directory) (created []string, err error) {
+func makeDirectories(root confine.Dir, wanted []directory) (created []string, err error) {
 	own := currentOwner()
 	for _, d := range wanted {
 		if d.path == "." {
@@ -164,7 +166,7 @@ func makeDirectories(root *os.Root, wanted []directory) (created []string, err e
 	return created, nil
 }
 
-func makeDirectory(root *os.Root, d directory, own owner) (made bool, err error) {
+func makeDirectory(root confine.Dir, d directory, own owner) (made bool, err error) {
 	if err := root.Mkdir(d.path, 0o700); errors.Is(err, fs.ErrExist) {
 		info, err := root.Stat(d.path)
 		if err == nil && !info.IsDir() {

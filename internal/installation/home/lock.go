@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
 )
 
 // Hold is a lock on a home. It ends with Release, and with the process in any
@@ -27,7 +28,7 @@ func Lock(dir string) (*Hold, error) { return LockAs(dir, "") }
 // LockAs is Lock, and lets others see as which program the node was started,
 // where that says what it does (StartedAs). Empty is our own.
 func LockAs(dir, program string) (*Hold, error) {
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("lock home: %w", err)
 	}

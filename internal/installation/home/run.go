@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // ErrInUse is returned (inside a *InUseError) when another process runs a node
@@ -40,7 +41,7 @@ func (e *InUseError) Unwrap() error { return ErrInUse }
 // off left beside the node's own files. The socket of local programs stays. A
 // missing directory is made. The caller holds the home's lock.
 func CleanQueue(dir string) error {
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return fmt.Errorf("clean %s: %w", QueueDir, err)
 	}
@@ -74,7 +75,7 @@ func CleanQueue(dir string) error {
 
 // cleanTemporary removes the temporary files of one directory, which need not
 // be there.
-func cleanTemporary(root *os.Root, dir string) error {
+func cleanTemporary(root confine.Dir, dir string) error {
 	entries, err := fs.ReadDir(root.FS(), dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("clean %s: %w", dir, err)
@@ -99,7 +100,7 @@ func pidPath(pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, Daemon
 // WritePID leaves the pid file of a running node, by which the control script
 // and others see that it runs.
 func WritePID(dir string, pid int) error {
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		return fmt.Errorf("write pid file: %w", err)
 	}

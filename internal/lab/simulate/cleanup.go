@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 // Removed is what Cleanup took away.
@@ -69,7 +69,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	err = s.eachWorkerHome(ctx, func(root *os.Root) (bool, error) {
+	err = s.eachWorkerHome(ctx, func(root confine.Dir) (bool, error) {
 		keys, err := openKeys(root)
 		return err == nil && len(keys.ours) == 0, err
 	})
@@ -91,7 +91,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 }
 
 // eachWorkerHome waits until something is so in every worker's home.
-func (s *Simulation) eachWorkerHome(ctx context.Context, holds func(root *os.Root) (bool, error)) error {
+func (s *Simulation) eachWorkerHome(ctx context.Context, holds func(root confine.Dir) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()
 	for _, n := range s.nodes {
@@ -105,8 +105,8 @@ func (s *Simulation) eachWorkerHome(ctx context.Context, holds func(root *os.Roo
 	return nil
 }
 
-func awaitHome(ctx context.Context, n node, holds func(root *os.Root) (bool, error)) error {
-	root, err := os.OpenRoot(n.home)
+func awaitHome(ctx context.Context, n node, holds func(root confine.Dir) (bool, error)) error {
+	root, err := confine.Open(n.home)
 	if err != nil {
 		return fmt.Errorf("open the home of %s: %w", n.name, err)
 	}
@@ -161,7 +161,7 @@ func (s *Simulation) removeGroups(ctx context.Context, removed *Removed) error {
 					return err
 				}
 			}
-			err := s.eachWorkerHome(ctx, func(root *os.Root) (bool, error) {
+			err := s.eachWorkerHome(ctx, func(root confine.Dir) (bool, error) {
 				left, err := groupsOf(root)
 				return !slices.ContainsFunc(left, func(name string) bool { return gone[name] }), err
 			})

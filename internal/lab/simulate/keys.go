@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"maps"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -32,7 +32,7 @@ var ErrEnrolment = errors.New("an enrolment daemon is running and owns client.ke
 // lockKeys keeps others of ours from changing client.keys of a home: a node at
 // which agents enrol reads it anew afterwards. Beside another enrolment daemon it
 // refuses to work.
-func lockKeys(ctx context.Context, home string, root *os.Root) (*keystore.Guard, error) {
+func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Guard, error) {
 	if err := root.MkdirAll("var/run", 0o770); err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
 	}
@@ -53,7 +53,7 @@ func lockKeys(ctx context.Context, home string, root *os.Root) (*keystore.Guard,
 }
 
 // openKeys reads client.keys of a home; one that is not there is empty.
-func openKeys(root *os.Root) (*keyFile, error) {
+func openKeys(root confine.Dir) (*keyFile, error) {
 	file, err := root.Open(keysPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return readKeys(bytes.NewReader(nil))
@@ -68,7 +68,7 @@ func openKeys(root *os.Root) (*keyFile, error) {
 // writeKeys writes client.keys: the lines of others as they were, then ours.
 // Where nothing is left the file keeps the line of one agent of ours, as removed:
 // a master takes an empty client.keys for an accident and does not pass it on.
-func writeKeys(root *os.Root, guard *keystore.Guard, k *keyFile) error {
+func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 	if err := guard.Given(k.highest); err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func agentConf(group string) []byte {
 
 // makeGroup makes the directory of a group, owned as etc/shared is. It appears
 // whole: a node that watches must be able to look into it at once.
-func makeGroup(root *os.Root, group string) (err error) {
+func makeGroup(root confine.Dir, group string) (err error) {
 	dir, fresh := filepath.Join(sharedPath, group), filepath.Join(filepath.Dir(sharedPath), "."+group)
 	if _, err := root.Lstat(dir); err == nil {
 		return nil
@@ -147,7 +147,7 @@ func makeGroup(root *os.Root, group string) (err error) {
 }
 
 // groupsOf are the directories in a home that are called like simulated groups.
-func groupsOf(root *os.Root) ([]string, error) {
+func groupsOf(root confine.Dir) ([]string, error) {
 	dir, err := root.Open(sharedPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -166,7 +166,7 @@ func groupsOf(root *os.Root) ([]string, error) {
 }
 
 // ownGroup says whether a group's directory has our mark.
-func ownGroup(root *os.Root, group string) bool {
+func ownGroup(root confine.Dir, group string) bool {
 	conf, err := root.ReadFile(filepath.Join(sharedPath, group, "agent.conf"))
 	return err == nil && bytes.HasPrefix(conf, []byte(groupMark))
 }
@@ -176,7 +176,7 @@ const removeTries = 10
 
 // removeGroup removes the directory of a group with what we and the nodes made
 // in it. One that holds anything else stays without our agent.conf.
-func removeGroup(root *os.Root, group string) (removed bool, err error) {
+func removeGroup(root confine.Dir, group string) (removed bool, err error) {
 	dir := filepath.Join(sharedPath, group)
 	for range removeTries { // a node may just be making merged.mg
 		for _, name := range []string{"merged.mg", "agent.conf"} {

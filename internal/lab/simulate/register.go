@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 // awaitEvery is how often a node is asked whether it has what it is to get.
@@ -273,11 +273,11 @@ func insertGroups(ctx context.Context, n *node, names []string) error {
 }
 
 // openRoot opens the master's home, when it is known.
-func openRoot(n node) (*os.Root, error) {
+func openRoot(n node) (confine.Dir, error) {
 	if n.home == "" {
 		return nil, nil
 	}
-	root, err := os.OpenRoot(n.home)
+	root, err := confine.Open(n.home)
 	if err != nil {
 		return nil, fmt.Errorf("open the home of the master: %w", err)
 	}

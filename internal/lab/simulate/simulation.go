@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"sort"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 )
 
 // queueLength is how many operations wait for the writers of a node at most.
@@ -23,10 +23,10 @@ const queueLength = 256
 // the other, but for Report.
 type Simulation struct {
 	o         Options
-	nodes     []node   // the master first
-	root      *os.Root // of the master's home; nil when only its socket is known
-	reporting []*node  // that agents report to
-	sync      string   // sync_status of their writes
+	nodes     []node      // the master first
+	root      confine.Dir // of the master's home; nil when only its socket is known
+	reporting []*node     // that agents report to
+	sync      string      // sync_status of their writes
 	herd      []member
 
 	stateProbe  *probe // at the master; nil when agents report to the master itself

@@ -1,6 +1,6 @@
 // Package atomicfile writes a file whole or not at all: into a temporary file
 // beside the target, which then takes the target's place by a rename. Everything
-// happens below an os.Root, so no name leads outside it.
+// happens below a confine.Dir, so no name leads outside it.
 package atomicfile
 
 import (
@@ -13,6 +13,8 @@ import (
 	"os"
 	"path"
 	"strings"
+
+	"testudo/internal/platform/confine"
 )
 
 // Keep leaves the owner, as UID, or the group, as GID: that of the file
@@ -29,14 +31,14 @@ type Options struct {
 // Write puts data in place of the file called name below root. A link at name
 // is itself replaced, not what it points to. On failure the file is as before
 // and nothing is left beside it.
-func Write(root *os.Root, name string, data []byte, o Options) error {
+func Write(root confine.Dir, name string, data []byte, o Options) error {
 	_, err := WriteFrom(root, name, bytes.NewReader(data), o)
 	return err
 }
 
 // WriteFrom is Write for what r gives until its end. It returns the number of
 // bytes written; an error of r leaves the file as before.
-func WriteFrom(root *os.Root, name string, r io.Reader, o Options) (int64, error) {
+func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, error) {
 	old, err := root.Lstat(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -110,7 +112,7 @@ func fill(file *os.File, r io.Reader, old fs.FileInfo, o Options) (n int64, err 
 
 // create makes a new file beside name. A generated name that is taken, which
 // chance makes all but impossible, is not tried twice.
-func create(root *os.Root, name string) (file *os.File, temporary string, err error) {
+func create(root confine.Dir, name string) (file *os.File, temporary string, err error) {
 	dir, base := path.Split(name)
 	temporary = dir + temporaryName(base)
 	file, err = root.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -148,7 +150,7 @@ func IsTemporary(base string) bool {
 }
 
 // syncDirectory makes a rename in dir durable.
-func syncDirectory(root *os.Root, dir string) error {
+func syncDirectory(root confine.Dir, dir string) error {
 	d, err := root.Open(dir)
 	if err != nil {
 		return err

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
@@ -158,15 +159,15 @@ func (c *Cluster) StartWorker(name string) *Node {
 	return n
 }
 
-func (c *Cluster) session(root *os.Root, n *Node) session.Config {
+func (c *Cluster) session(root confine.Dir, n *Node) session.Config {
 	return session.Config{Key: c.key, Home: root, RequestTimeout: c.Config.Intervals.Communication.TimeoutRequest, Log: n.logger()}
 }
 
-func (n *Node) begin() (*os.Root, *filetree.Tree, context.Context) {
+func (n *Node) begin() (confine.Dir, *filetree.Tree, context.Context) {
 	t := n.cluster.T
 	t.Helper()
 	n.Board = health.New()
-	root, err := os.OpenRoot(n.Home)
+	root, err := confine.Open(n.Home)
 	if err != nil {
 		t.Fatal(err)
 	}

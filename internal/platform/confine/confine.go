@@ -1,0 +1,34 @@
+// Package confine keeps file names inside a directory, as os.Root does, but lets an
+// operator move parts of that directory to another disk.
+//
+// The first two elements of a name may be symbolic links to anywhere: "queue" or
+// "etc/shared". Deeper elements, which peers and users may choose, can't lead out.
+package confine
+
+import (
+	"io/fs"
+	"os"
+)
+
+// Dir is a directory that no name leads out of. Its methods are those of *os.Root,
+// which is a Dir too.
+type Dir interface {
+	Name() string
+	FS() fs.FS
+	Open(name string) (*os.File, error)
+	OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error)
+	OpenRoot(name string) (*os.Root, error)
+	ReadFile(name string) ([]byte, error)
+	WriteFile(name string, data []byte, perm fs.FileMode) error
+	Stat(name string) (fs.FileInfo, error)
+	Lstat(name string) (fs.FileInfo, error)
+	Mkdir(name string, perm fs.FileMode) error
+	MkdirAll(name string, perm fs.FileMode) error
+	Chmod(name string, mode fs.FileMode) error
+	Chown(name string, uid, gid int) error
+	Lchown(name string, uid, gid int) error
+	Rename(from, to string) error
+	Remove(name string) error
+	RemoveAll(name string) error
+	Close() error
+}

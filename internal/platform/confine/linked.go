@@ -1,0 +1,103 @@
+package confine
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+// linkDepth is the number of leading elements of a name that may be links to anywhere.
+const linkDepth = 2
+
+// linked is a Dir that follows the operator's links. It resolves them in each call, so
+// a directory may move while it is open.
+type linked struct {
+	root      *os.Root
+	path      string // absolute
+	errEscape error  // os.Root's error for a name that leads out
+}
+
+// Open opens a directory whose first two levels may hold links to other places.
+func Open(dir string) (Dir, error) {
+	path, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	_, escape := root.Lstat("..") // package os doesn't export this error
+	return &linked{root: root, path: path, errEscape: errors.Unwrap(escape)}, nil
+}
+
+// get runs op in the directory. If a link at an allowed level leads out of it, get runs
+// op in the link's target.
+func get[T any](d *linked, name string, op func(*os.Root, string) (T, error)) (T, error) {
+	result, err := op(d.root, name)
+	if !errors.Is(err, d.errEscape) || !fs.ValidPath(name) {
+		return result, err
+	}
+	link, rest := d.path, name
+	for depth := 0; depth < linkDepth && rest != "" && errors.Is(err, d.errEscape); depth++ {
+		var element string
+		element, rest, _ = strings.Cut(rest, "/")
+		link = filepath.Join(link, element)
+		info, statErr := os.Lstat(link)
+		if statErr != nil || info.Mode().Type() != fs.ModeSymlink {
+			continue
+		}
+		root, within, linkErr := openTarget(link, info, rest)
+		if linkErr != nil {
+			return result, linkErr
+		}
+		result, err = op(root, within)
+		root.Close()
+	}
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
+		p.Path = name
+	}
+	return result, err
+}
+
+// do is get for an operation without a result.
+func (d *linked) do(name string, op func(*os.Root, string) error) error {
+	_, err := get(d, name, func(root *os.Root, name string) (struct{}, error) { return struct{}{}, op(root, name) })
+	return err
+}
+
+// openTarget returns the directory that holds rest behind a link, and rest's name in it.
+// An empty rest is the link's target itself.
+func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, within string, err error) {
+	target, err := filepath.EvalSymlinks(link)
+	if err != nil {
+		// Not wrapped: a disk that isn't mounted must not count as an absent file.
+		return nil, "", fmt.Errorf("%s is a link that leads nowhere (%s); mount its disk or correct the link", link, err.Error())
+	}
+	targetInfo, err := os.Stat(target)
+	if err != nil {
+		return nil, "", err
+	}
+	// The service account must not steer root to files that aren't the account's.
+	if os.Geteuid() == 0 && owner(info) != 0 && owner(info) != owner(targetInfo) {
+		return nil, "", fmt.Errorf("%w: the link %s and its target have different owners; if you made the link, run: chown -h root %[2]s",
+			fs.ErrPermission, link)
+	}
+	if !targetInfo.IsDir() && rest == "" {
+		target, rest = filepath.Split(target)
+	}
+	root, err = os.OpenRoot(target)
+	return root, cmp.Or(rest, "."), err
+}
+
+func owner(info fs.FileInfo) uint32 {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return stat.Uid
+	}
+	return 0
+}
