@@ -27,6 +27,8 @@ type initCmd struct {
 	Agents  int    `name:"agent-port" default:"1514" placeholder:"PORT" help:"Port for agents' events; 0 for none. Default: 1514."`
 	Force   bool   `help:"Add what is missing in a directory that isn't empty, and change nothing else. A home with etc/ossec.conf needs no other flags."`
 	JSON    bool   `name:"json" help:"Write JSON."`
+
+	Unattended bool `help:"For services and containers: create the home only if there is none, and don't print the key. The default is a master named after this machine."`
 }
 
 // initReport is what --json writes.
@@ -41,7 +43,10 @@ type initReport struct {
 
 // Validate is called by the parser.
 func (c *initCmd) Validate() error {
-	if !c.Force && (c.Role == "" || c.Name == "") {
+	if c.Unattended && (c.Force || c.JSON) {
+		return errors.New("--unattended excludes --force and --json")
+	}
+	if !c.Force && !c.Unattended && (c.Role == "" || c.Name == "") {
 		return errors.New("missing flags: --name=STRING, --role=master|worker")
 	}
 	if c.Key != "" && c.KeyFile != "" {
@@ -66,18 +71,12 @@ func portOrNone(port int) int {
 
 // Run makes the home.
 func (c *initCmd) Run(e *env) error {
-	key, err := c.key()
-	if err != nil {
-		return err
-	}
 	dir, _ := home.Locate(c.Home)
-	report, err := home.Init(dir, home.Spec{
-		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Key: key, Master: c.Master, Port: c.Port, Bind: c.Bind, Metrics: c.Metrics,
-		EnrolPort: portOrNone(c.Enrol), AgentPort: portOrNone(c.Agents),
-	}, c.Force)
+	if c.Unattended {
+		return c.runUnattended(e, dir)
+	}
+	report, err := c.create(dir, c.Force)
 	switch {
-	case errors.Is(err, home.ErrSpec):
-		return usageError{text: err.Error()}
 	case errors.Is(err, home.ErrNotEmpty):
 		return fmt.Errorf("%w; nothing was changed; --force makes what is missing and changes nothing that is there", err)
 	case err != nil:
@@ -90,6 +89,22 @@ func (c *initCmd) Run(e *env) error {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // "node -t" shows the problems
 	_, err = io.WriteString(e.out, account(dir, report, &cfg.Cluster))
 	return err
+}
+
+// create makes the home that the flags describe.
+func (c *initCmd) create(dir string, force bool) (home.Report, error) {
+	key, err := c.key()
+	if err != nil {
+		return home.Report{}, err
+	}
+	report, err := home.Init(dir, home.Spec{
+		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Key: key, Master: c.Master, Port: c.Port, Bind: c.Bind, Metrics: c.Metrics,
+		EnrolPort: portOrNone(c.Enrol), AgentPort: portOrNone(c.Agents),
+	}, force)
+	if errors.Is(err, home.ErrSpec) {
+		err = usageError{text: err.Error()}
+	}
+	return report, err
 }
 
 func notNil[T any](list []T) []T {

@@ -29,15 +29,8 @@ func (r *runner) becomeOwner() error {
 	if r.stayRoot {
 		return nil
 	}
-	var keys []string
-	if r.cfg.EnrolmentEmbedded() {
-		if err := makeTimestamps(r.cfg); err != nil {
-			return fmt.Errorf("make the file of the times of enrolment: %w", err)
-		}
-		keys = keyFiles()
-	}
-	if err := handOver(r.cfg.Home, r.owner, keys...); err != nil {
-		return fmt.Errorf("hand files over to user %s: %w", home.Account, err)
+	if err := handOverHome(r.cfg, r.owner); err != nil {
+		return err
 	}
 	err := syscall.Setgroups([]int{gid})
 	if err == nil {
@@ -48,6 +41,21 @@ func (r *runner) becomeOwner() error {
 	}
 	if err != nil {
 		return fmt.Errorf("become user %s: %w", home.Account, err)
+	}
+	return nil
+}
+
+// handOverHome gives the account the files that a node must write. It needs root.
+func handOverHome(cfg *config.Config, to identity) error {
+	var keys []string
+	if cfg.EnrolmentEmbedded() {
+		if err := makeTimestamps(cfg); err != nil {
+			return fmt.Errorf("make the file of the times of enrolment: %w", err)
+		}
+		keys = keyFiles()
+	}
+	if err := handOver(cfg.Home, to, keys...); err != nil {
+		return fmt.Errorf("hand files over to user %s: %w", home.Account, err)
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func wantEmpty(dir string) error {
 		return nil
 	case err != nil:
 		return fmt.Errorf("make home: %w", err)
-	case len(entries) == 0:
+	case len(entries) == 0, len(entries) == 1 && entries[0].Name() == lostAndFound:
 		return nil
 	}
 	for _, e := range entries {

@@ -3,12 +3,16 @@
 package buildinfo
 
 import (
+	"cmp"
 	"runtime/debug"
 	"strings"
 )
 
 // devel is the version of a binary that was not built from a tagged module.
 const devel = "devel"
+
+// release is the version of a package; packaging/build sets it through the linker.
+var release string
 
 // Info is what is known of the build. What is not known is empty.
 type Info struct {
@@ -33,7 +37,7 @@ func Read() Info {
 func Version() string { return Read().String() }
 
 func from(build *debug.BuildInfo) Info {
-	info := Info{Version: build.Main.Version, Go: build.GoVersion}
+	info := Info{Version: cmp.Or(release, build.Main.Version), Go: build.GoVersion}
 	if info.Version == "" || info.Version == "(devel)" {
 		info.Version = devel
 	}

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+)
+
+// runUnattended prepares the home for a node that a service manager starts next
+// (docs/install.md). The output goes to a journal, so it never holds the key.
+func (c *initCmd) runUnattended(e *env, dir string) error {
+	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
+	if errors.Is(err, fs.ErrNotExist) {
+		err = c.createUnattended(e, dir)
+	}
+	if err != nil {
+		return err
+	}
+	uid, gid, ok := home.Identity()
+	if !ok || os.Geteuid() != 0 {
+		return nil
+	}
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // the node reports the problems
+	if cfg.Cluster.Disabled {
+		return nil // no node starts here; it may be the home of an agent
+	}
+	return handOverHome(cfg, identity{uid, gid})
+}
+
+// createUnattended creates the home. It refuses a used home that has lost its
+// ossec.conf: a worker would come back as the master of a new cluster.
+func (c *initCmd) createUnattended(e *env, dir string) (err error) {
+	if err := home.CheckUnused(dir); err != nil {
+		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --home %s --force' and the flags of this node",
+			dir, config.ConfPath, err, quoteArg(dir))
+	}
+	if c.Role == "" && c.Master != "" {
+		return usageError{text: "--master needs --role"}
+	}
+	c.Role = cmp.Or(c.Role, string(config.Master))
+	if c.Name == "" {
+		if c.Name, err = os.Hostname(); err != nil {
+			return fmt.Errorf("name the node after this machine: %w; give --name", err)
+		}
+	}
+	if _, err := c.create(dir, true); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(e.out, "Created %s for %s %s. The cluster's key is in its %s.\n", dir, c.Role, c.Name, config.ConfPath)
+	return err
+}

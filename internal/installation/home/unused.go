@@ -1,0 +1,46 @@
+package home
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/atomicfile"
+)
+
+// lostAndFound is the one entry of a new file system.
+const lostAndFound = "lost+found"
+
+// CheckUnused returns an error that wraps ErrNotEmpty if dir holds more than an
+// interrupted Init leaves behind. A directory that doesn't exist is unused.
+func CheckUnused(dir string) error {
+	files, err := Spec{}.files()
+	if err != nil {
+		return err
+	}
+	auth := config.Default(dir).Auth
+	known := map[string]bool{auth.Certificate: true, auth.CertificateKey: true}
+	for _, f := range files {
+		known[f.path] = f.path != config.ConfPath
+	}
+	for _, d := range layout() {
+		known[d.path] = true
+	}
+	for _, d := range layout() {
+		entries, err := os.ReadDir(filepath.Join(dir, d.path))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		for _, entry := range entries {
+			name := path.Join(d.path, entry.Name())
+			if !known[name] && !isShipped(name) && entry.Name() != lostAndFound && !atomicfile.IsTemporary(entry.Name()) {
+				return fmt.Errorf("%w: it holds %s", ErrNotEmpty, name)
+			}
+		}
+	}
+	return nil
+}
