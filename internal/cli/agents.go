@@ -15,7 +15,7 @@ import (
 // agentsCmd shows the agents of a node.
 type agentsCmd struct {
 	homeFlag
-	State   string        `placeholder:"STATE" help:"Only agents in this state: active, disconnected, pending, never_connected."`
+	State   string        `placeholder:"STATE" values:"active,disconnected,pending,never_connected" help:"Only agents in this state: active, disconnected, pending, never_connected."`
 	Group   string        `placeholder:"NAME" help:"Only agents of this group."`
 	Node    string        `placeholder:"NAME" help:"Only agents that report to this node."`
 	Version string        `placeholder:"VERSION" help:"Only agents of this version, such as 4.7.5."`

@@ -15,7 +15,7 @@ import (
 type benchAgentsCmd struct {
 	Count    int           `default:"100000" help:"Agents of all parts but queries."`
 	Many     int           `default:"1000000" help:"Agents of the part queries."`
-	What     []string      `placeholder:"PART" help:"Only these parts: info-full, info-keepalive, groups, keepalive-rate, queries."`
+	What     []string      `placeholder:"PART" values:"info-full,info-keepalive,groups,keepalive-rate,queries" help:"Only these parts: info-full, info-keepalive, groups, keepalive-rate, queries."`
 	Runs     int           `default:"5" help:"Runs of each exchange."`
 	Rate     int           `default:"20000" help:"Keep-alives a second, of keepalive-rate."`
 	Duration time.Duration `default:"1m" help:"How long keepalive-rate takes."`

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -40,27 +41,37 @@ type env struct {
 	daemon *daemonReport // set while this process starts as a daemon
 }
 
-// root is the grammar of testudo.
+// root is the grammar of testudo. The help lists the verbs in this order.
 type root struct {
-	Node     nodeCmd     `cmd:"" help:"Run a node of a cluster."`
-	Init     initCmd     `cmd:"" help:"Create the home of a new node."`
-	Files    filesCmd    `cmd:"" help:"Show what each node has of the synchronised files."`
-	Ctl      ctlCmd      `cmd:"" help:"Ask a running node about its cluster: nodes, agents, health, problems."`
-	Doctor   doctorCmd   `cmd:"" help:"Examine a home and its node, and say how to solve each problem."`
-	Agent    agentCmd    `cmd:"" help:"Add, remove, list, import and export the keys of agents."`
-	Enroll   enrollCmd   `cmd:"" help:"Ask a node for a key, as an agent does."`
-	Agents   agentsCmd   `cmd:"" help:"List the agents that a node knows, with their states, nodes and groups."`
-	Groups   groupsCmd   `cmd:"" help:"List, create and remove groups of agents."`
-	DB       dbCmd       `cmd:"" name:"db" help:"Back up, restore and check a node's agent database."`
-	Logtest  logtestCmd  `cmd:"" help:"Show which decoder, fields and rule a log line gets."`
-	Ruleset  rulesetCmd  `cmd:"" help:"Check and test rules and decoders."`
-	Demo     demoCmd     `cmd:"" help:"Show a cluster at work on this machine."`
-	Simulate simulateCmd `cmd:"" help:"Try a cluster with simulated agents."`
-	Bench    benchCmd    `cmd:"" help:"Measure clusters on this machine."`
-	Version  versionCmd  `cmd:"" help:"Print the version."`
-}
+	Init   initCmd   `cmd:"" group:"Node" help:"Create the home of a new node."`
+	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
+	Status statusCmd `cmd:"" group:"Node" help:"Say whether the node runs and is ready."`
+	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait until it has ended."`
+	Doctor doctorCmd `cmd:"" group:"Node" help:"Examine a home and its node, and say how to solve each problem."`
+	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
 
-const about = "A cluster of security monitoring nodes. Agents connect to any node; their events become alerts. It speaks the protocols of Wazuh 4.7.5."
+	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Ask a running node about its cluster: nodes, health, problems."`
+	Files filesCmd `cmd:"" group:"Cluster" help:"Show what each node has of the synchronised files."`
+
+	Agent  agentCmd  `cmd:"" group:"Agents" help:"Add, remove, list, import and export the keys of agents."`
+	Agents agentsCmd `cmd:"" group:"Agents" help:"List the agents that a node knows."`
+	Groups groupsCmd `cmd:"" group:"Agents" help:"List, create and remove groups of agents."`
+	Enroll enrollCmd `cmd:"" group:"Agents" help:"Ask a node for a key, as an agent does."`
+
+	Logtest logtestCmd `cmd:"" group:"Rules" help:"Show which decoder, fields and rule a log line gets."`
+	Ruleset rulesetCmd `cmd:"" group:"Rules" help:"Check and test rules and decoders."`
+
+	Demo     demoCmd     `cmd:"" group:"Try and measure" help:"Show a cluster at work on this machine."`
+	Simulate simulateCmd `cmd:"" group:"Try and measure" help:"Try a cluster with simulated agents."`
+	Bench    benchCmd    `cmd:"" group:"Try and measure" help:"Measure clusters on this machine."`
+
+	Help       helpCmd       `cmd:"" group:"This program" help:"Describe a command."`
+	Completion completionCmd `cmd:"" group:"This program" help:"Print the completion script for bash, zsh or fish."`
+	Version    versionCmd    `cmd:"" group:"This program" help:"Print the version, as --version does."`
+
+	Man      manCmd      `cmd:"" hidden:"" help:"Print the man page."`
+	Complete completeCmd `cmd:"" hidden:"" help:"Complete a command line; the completion scripts call it."`
+}
 
 // Main runs the program that args names and returns its exit code.
 func Main(args []string, s Streams) int {
@@ -87,6 +98,9 @@ func (e *env) testudo() error {
 	if len(e.args) < 2 {
 		e.args = append(e.args, "--help")
 	}
+	if e.args[1] == "--version" || e.args[1] == "-V" { // no flag of the grammar, because agents has a --version too
+		e.args = slices.Concat(e.args[:1], []string{"version"}, e.args[2:])
+	}
 	run, err := e.parse(&grammar, kong.Name("testudo"), kong.Description(about))
 	if err != nil || run == nil {
 		return err
@@ -111,7 +125,8 @@ func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) 
 	options = append(options,
 		kong.Writers(e.out, e.err),
 		kong.Exit(func(int) { helped = true }), // after --help; the parser goes on
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: helpWidth}),
+		kong.Help(printHelp),
 		kong.Bind(e),
 	)
 	parser, err := kong.New(grammar, options...)
@@ -145,6 +160,12 @@ type codeError int
 
 func (c codeError) Error() string { return fmt.Sprintf("exit code %d", int(c)) }
 
+// codedError is a failure with an exit code other than 1.
+type codedError struct {
+	error
+	code int
+}
+
 // finish says what went wrong, in one line, and gives the exit code.
 func (e *env) finish(program string, err error) int {
 	var usage usageError
@@ -164,6 +185,9 @@ func (e *env) finish(program string, err error) int {
 		return exitFailed
 	}
 	fmt.Fprintf(e.err, "%s: %s\n", program, oneLine(err.Error()))
+	if coded, ok := errors.AsType[codedError](err); ok {
+		return coded.code
+	}
 	return exitFailed
 }
 

@@ -16,7 +16,7 @@ import (
 type filesCmd struct {
 	homeFlag
 	Node         string `placeholder:"NAME" help:"Only this node."`
-	State        string `placeholder:"STATE" help:"Only files in this state: synchronized, pending, failed, 'to be deleted'."`
+	State        string `placeholder:"STATE" values:"synchronized,pending,failed,to be deleted" help:"Only files in this state: synchronized, pending, failed, 'to be deleted'."`
 	Prefix       string `placeholder:"PATH" help:"Only files whose path begins with this, such as etc/shared/."`
 	Limit        int    `default:"100" help:"Maximum number of files; 0 for all."`
 	Summary      bool   `help:"Only a summary for each node."`

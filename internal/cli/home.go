@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
 )
 
 // homeFlag is the flag that says where the node lives.
@@ -39,4 +41,14 @@ func (h homeFlag) locate(confFile string) (string, error) {
 		return "", fmt.Errorf("%s (%s) holds no %s: %w; make one with 'testudo init' or say where it is with --home", dir, why, config.ConfPath, errNoHome)
 	}
 	return dir, nil
+}
+
+// locateRunning is locate, but also accepts a home without ossec.conf while a node
+// runs in it.
+func (h homeFlag) locateRunning(ctx context.Context) (string, error) {
+	dir, _ := home.Locate(h.Home)
+	if _, running, _ := ctl.FindProcess(ctx, dir); running {
+		return dir, nil
+	}
+	return h.locate("")
 }

@@ -156,7 +156,7 @@ func holder(ts *testscript.TestScript, dir string) int {
 
 // sendSignal: signal NAME HOME sends it to the node of a home.
 func sendSignal(ts *testscript.TestScript, _ bool, args []string) {
-	signals := map[string]syscall.Signal{"TERM": syscall.SIGTERM, "INT": syscall.SIGINT, "HUP": syscall.SIGHUP, "KILL": syscall.SIGKILL}
+	signals := map[string]syscall.Signal{"TERM": syscall.SIGTERM, "INT": syscall.SIGINT, "HUP": syscall.SIGHUP, "KILL": syscall.SIGKILL, "STOP": syscall.SIGSTOP}
 	number, ok := signals[args[0]]
 	if !ok {
 		ts.Fatalf("no signal %s", args[0])

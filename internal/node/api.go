@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -135,6 +136,7 @@ func (n *Node) addAPI(o Options) error {
 		return fmt.Errorf("serve local programs: %w", err)
 	}
 	n.api.commands.Config = func() ([]byte, error) { return section, nil }
+	n.api.commands.Status = func() ([]byte, error) { return json.Marshal(n.status()) }
 	server := localsock.NewServer(localsock.Options{
 		Path: filepath.Join(n.cfg.Home, localSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, Requests: set.Requests, MessageBytes: int64(set.MessageBytes),

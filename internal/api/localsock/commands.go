@@ -16,6 +16,8 @@ type Commands struct {
 	Config        func() ([]byte, error)
 	Nodes, Health func(ctx context.Context, payload []byte) ([]byte, error)
 	Hash          func(ctx context.Context) ([]byte, error)
+	// Status returns the JSON of the page /status, for Testudo's own clients.
+	Status func() ([]byte, error)
 	// Why says how nodes are, to Testudo's own clients (docs/ctl.md §4). Its answer
 	// comes later in both roles.
 	Why func(ctx context.Context, payload []byte) ([]byte, error)
@@ -42,6 +44,7 @@ const (
 	cmdNodes   = "get_nodes"
 	cmdHealth  = "get_health"
 	cmdHash    = "get_hash"
+	cmdStatus  = "t_status"
 	cmdWhy     = "t_why"
 	cmdDAPI    = "dapi"
 	cmdForward = "dapi_fwd"

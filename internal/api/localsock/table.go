@@ -38,6 +38,9 @@ func (s *Server) table() map[string]route {
 	if s.commands.Config != nil {
 		t[cmdConfig] = known(func() ([]byte, error) { return s.commands.Config() })
 	}
+	if s.commands.Status != nil {
+		t[cmdStatus] = known(s.commands.Status)
+	}
 	if s.commands.Hash != nil {
 		t[cmdHash] = known(func() ([]byte, error) { return s.commands.Hash(s.ctx) })
 	}

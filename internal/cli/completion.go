@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"context"
+	"embed"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+//go:embed completion
+var completionScripts embed.FS
+
+// completionCmd prints the completion script of a shell. The scripts get their words
+// from completeCmd, so they stay valid after an upgrade.
+type completionCmd struct {
+	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
+}
+
+// Help returns the details for the help and the man page.
+func (*completionCmd) Help() string {
+	return `Add the line for your shell to its start-up file:
+
+  source <(testudo completion bash)
+  source <(testudo completion zsh)
+  testudo completion fish | source`
+}
+
+// Run prints the script.
+func (c *completionCmd) Run(e *env) error {
+	script, err := completionScripts.ReadFile("completion/testudo." + c.Shell)
+	if err != nil {
+		return err
+	}
+	return e.say(string(script))
+}
+
+// completeCmd prints the completions of the last word of a command line, one a line.
+// A tab and a description may follow each.
+type completeCmd struct {
+	Words []string `arg:"" optional:"" sep:"none" help:"The words after the name of the program."`
+}
+
+// These answers tell the shell to complete paths itself.
+const (
+	completeFiles       = ":files"
+	completeDirectories = ":directories"
+)
+
+// Run prints the completions.
+func (c *completeCmd) Run(e *env, run *kong.Context) error {
+	words := separateValues(c.Words)
+	before, current := words[:len(words)-1], words[len(words)-1]
+	var b strings.Builder
+	for _, line := range candidates(e.ctx, run.Model.Node, before, current) {
+		if line == completeFiles || line == completeDirectories || line != "" && strings.HasPrefix(line, current) {
+			b.WriteString(line + "\n")
+		}
+	}
+	return e.say(b.String())
+}
+
+// separateValues turns --flag=value, which bash passes as three words, into two words.
+// The result isn't empty.
+func separateValues(words []string) (separate []string) {
+	for _, word := range words {
+		if flag, value, joined := strings.Cut(word, "="); joined && strings.HasPrefix(flag, "--") {
+			separate = append(separate, flag, value)
+		} else if word != "=" {
+			separate = append(separate, word)
+		}
+	}
+	if len(words) == 0 || words[len(words)-1] == "=" {
+		separate = append(separate, "")
+	}
+	return separate
+}
+
+// candidates returns the words that may stand in the place of the current one.
+func candidates(ctx context.Context, root *kong.Node, before []string, current string) (lines []string) {
+	verb, rest := findVerb(root, before)
+	if verb.Name == "help" {
+		verb, rest = findVerb(root, rest)
+	}
+	var where homeFlag
+	arguments := 0
+	for i := 0; i < len(rest); i++ {
+		switch f := findFlag(verb, rest[i]); {
+		case takesValue(f) && i == len(rest)-1:
+			return valuesOf(ctx, f.Value, f.PlaceHolder, where)
+		case takesValue(f):
+			if i++; f.Name == "home" {
+				where.Home = rest[i]
+			}
+		case !strings.HasPrefix(rest[i], "-"):
+			arguments++
+		}
+	}
+	if last := len(verb.Positional) - 1; last >= 0 && verb.Positional[last].IsSlice() {
+		arguments = min(arguments, last)
+	}
+	switch isFlag := strings.HasPrefix(current, "-"); {
+	case !isFlag && !verb.Leaf() && len(rest) == 0:
+		for _, child := range visibleVerbs(verb) {
+			lines = append(lines, described(child.Name, child.Help))
+		}
+		return lines
+	case !isFlag && arguments < len(verb.Positional):
+		argument := verb.Positional[arguments]
+		return valuesOf(ctx, argument, strings.ToUpper(argument.Name), where)
+	}
+	return flagCandidates(verb)
+}
+
+// flagCandidates returns the visible long flags of a verb, with descriptions.
+func flagCandidates(verb *kong.Node) (lines []string) {
+	if verb.Parent == nil && !verb.Leaf() {
+		lines = append(lines, described("--version", "Print the version"))
+	}
+	for _, f := range slices.DeleteFunc(flagsOf(verb), func(f *kong.Flag) bool { return f.Hidden }) {
+		lines = append(lines, described("--"+f.Name, f.Help))
+		if f.Tag.Negatable != "" {
+			lines = append(lines, "--no-"+f.Name)
+		}
+	}
+	return lines
+}
+
+func described(word, help string) string { return word + "\t" + firstSentence(help) }
+
+// valuesOf returns the possible values of a flag or an argument. They come from the
+// tags enum and values, or else from the placeholder that stands for it in the help.
+func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where homeFlag) []string {
+	switch {
+	case v.Enum != "":
+		return v.EnumSlice()
+	case v.Tag.Has("values"):
+		return strings.Split(v.Tag.Get("values"), ",")
+	case placeholder == "DIR", placeholder == "HOME":
+		return []string{completeDirectories}
+	case placeholder == "FILE", placeholder == "PATH":
+		return []string{completeFiles}
+	}
+	return nil
+}

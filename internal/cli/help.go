@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+const about = `A cluster of security monitoring nodes. Agents connect to any node; their events
+become alerts. It speaks the protocols of Wazuh 4.7.5.`
+
+// helpWidth is the length of the longest line of the help.
+const helpWidth = 80
+
+// helpCmd shows the help of a verb.
+type helpCmd struct {
+	Command []string `arg:"" optional:"" help:"The command, such as: agents add."`
+}
+
+// Run shows the same text as --help after the verb.
+func (c *helpCmd) Run(e *env) error {
+	e.args = slices.Concat(e.args[:1], c.Command, []string{"--help"})
+	return e.testudo()
+}
+
+// printHelp lists the verbs below the one that was named. The parser's own printer
+// describes arguments and flags.
+func printHelp(options kong.HelpOptions, run *kong.Context) error {
+	verb, _ := findVerb(run.Model.Node, run.Args)
+	if verb.Leaf() {
+		return kong.DefaultHelpPrinter(options, run)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "Usage: %s <command> [flags]\n\n%s\n", verb.FullPath(), verb.Help)
+	heading := ""
+	for _, child := range visibleVerbs(verb) {
+		if title := groupTitle(child); title != heading {
+			heading = title
+			fmt.Fprintf(&b, "\n%s:\n", title)
+		}
+		fmt.Fprintf(&b, "  %-11s %s\n", child.Name, firstSentence(child.Help))
+	}
+	fmt.Fprintf(&b, "\n'%s <command> --help' describes a command and its flags.\n", verb.FullPath())
+	if _, err := io.WriteString(run.Stdout, b.String()); err != nil || verb.DefaultCmd == nil {
+		return err
+	}
+	fmt.Fprintf(run.Stdout, "The default command is %s.\n\n", verb.DefaultCmd.Name)
+	return kong.DefaultHelpPrinter(options, run)
+}
+
+// firstSentence returns the first sentence of a help text, without its full stop.
+func firstSentence(help string) string {
+	sentence, _, _ := strings.Cut(help+" ", ". ")
+	return strings.TrimSpace(sentence)
+}
+
+// groupTitle returns the heading under which the help lists a verb.
+func groupTitle(verb *kong.Node) string {
+	if verb.Group == nil || verb.Depth() > 0 {
+		return "Commands"
+	}
+	return verb.Group.Title
+}

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+// The parser's model of the command line is a tree of verbs. The help, the man page,
+// completion, suggestions and hints all read it through the functions of this file.
+
+// visibleVerbs returns the verbs directly below a verb that the help shows.
+func visibleVerbs(verb *kong.Node) []*kong.Node {
+	return slices.DeleteFunc(slices.Clone(verb.Children), func(child *kong.Node) bool { return child.Hidden })
+}
+
+// findVerb follows words down from a verb. It returns the last verb that they name,
+// and the words after it.
+func findVerb(verb *kong.Node, words []string) (*kong.Node, []string) {
+	for _, child := range verb.Children {
+		if len(words) > 0 && child.Name == words[0] {
+			return findVerb(child, words[1:])
+		}
+	}
+	return verb, words
+}
+
+// flagsOf returns the flags that may follow a verb, including hidden ones.
+func flagsOf(verb *kong.Node) []*kong.Flag {
+	if verb.DefaultCmd != nil {
+		verb = verb.DefaultCmd
+	}
+	return slices.Concat(verb.AllFlags(false)...)
+}
+
+// findFlag returns the flag that a word such as --home or -c names, or nil.
+func findFlag(verb *kong.Node, word string) *kong.Flag {
+	name, long := strings.CutPrefix(word, "--")
+	for _, f := range flagsOf(verb) {
+		if long && (name == f.Name || slices.Contains(f.Aliases, name)) || word == "-"+string(f.Short) {
+			return f
+		}
+	}
+	return nil
+}
+
+// takesValue reports whether the word after a flag is its value. f may be nil.
+func takesValue(f *kong.Flag) bool { return f != nil && !f.IsBool() && !f.IsCounter() }

@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
+)
+
+// statusCmd says whether the node of a home runs.
+type statusCmd struct {
+	nodeFlags
+	Wait time.Duration `placeholder:"TIME" help:"Wait at most this long, such as 30s, until the node is ready."`
+}
+
+// Help returns the details for the help and the man page.
+func (*statusCmd) Help() string {
+	return "Exit codes are those of init scripts: 0 running, 1 not running but its pid file is left, 3 not running, 4 unknown. " +
+		"With --wait, 150 is running but not ready."
+}
+
+// Exit codes of status, as in the Linux Standard Base.
+const (
+	exitDead     = 1
+	exitStopped  = 3
+	exitUnknown  = 4
+	exitNotReady = 150 // the first code that is left to applications
+)
+
+// statusTimeout bounds the wait for one answer of the node.
+const statusTimeout = 3 * time.Second
+
+// statusReport is what --json writes.
+type statusReport struct {
+	Home    string `json:"home"`
+	State   string `json:"state"` // running, stopped or dead
+	Running bool   `json:"running"`
+	PID     int    `json:"pid,omitempty"`
+	ctl.Status
+	Error string `json:"error,omitempty"` // why a running node gave no answer
+}
+
+func (r statusReport) ready() bool { return r.Ready != nil && *r.Ready }
+
+// Run prints the status.
+func (c *statusCmd) Run(e *env) error {
+	r, err := c.await(e.ctx)
+	if err != nil {
+		return codedError{err, exitUnknown}
+	}
+	if c.JSON {
+		r.Conditions = orEmpty(r.Conditions)
+		err = writeJSON(e.out, r)
+	} else {
+		err = e.say(printable(r.summary()) + "\n" + ctl.ConditionsText(r.Conditions, time.Now()))
+	}
+	switch {
+	case err != nil:
+		return codedError{err, exitUnknown}
+	case r.State == "dead":
+		return codeError(exitDead)
+	case !r.Running:
+		return codeError(exitStopped)
+	case c.Wait > 0 && !r.ready():
+		return codeError(exitNotReady)
+	}
+	return nil
+}
+
+// await reads the status until the node is ready or --wait has passed.
+func (c *statusCmd) await(ctx context.Context) (statusReport, error) {
+	dir, err := c.locateRunning(ctx)
+	if err != nil {
+		return statusReport{}, err
+	}
+	for deadline := time.Now().Add(c.Wait); ; {
+		r, err := readStatus(ctx, dir)
+		if err != nil || r.ready() || !time.Now().Before(deadline) {
+			return r, advised(err, dir)
+		}
+		select {
+		case <-time.After(50 * time.Millisecond):
+		case <-ctx.Done():
+			return r, ctx.Err()
+		}
+	}
+}
+
+func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
+	r = statusReport{Home: dir, State: "stopped"}
+	if r.PID, r.Running, err = ctl.FindProcess(ctx, dir); err != nil {
+		return r, err
+	}
+	if r.Running {
+		r.State = "running"
+		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+		defer cancel()
+		if r.Status, err = ctl.New(dir).Status(ctx); err == nil {
+			return r, nil
+		}
+		r.Error = oneLine(err.Error())
+	} else if left, _ := fs.Glob(os.DirFS(dir), home.RunDir+"/"+home.Daemon+"-*.pid"); len(left) > 0 {
+		r.State = "dead"
+	}
+	cfg, _ := home.ReadConfig(dir, home.StartedAs(dir))
+	r.Status = ctl.Status{Node: cfg.Cluster.NodeName, Role: string(cfg.Cluster.Role), Ready: new(false)}
+	return r, nil
+}
+
+func (r statusReport) summary() string {
+	node := fmt.Sprintf("%s (%s) in %s", r.Node, r.Role, r.Home)
+	running := node + " is running"
+	if r.PID > 0 {
+		running += fmt.Sprintf(" as process %d", r.PID)
+	}
+	switch {
+	case r.State == "dead":
+		return node + " is not running. It has crashed or was killed; see " + logFile + "."
+	case !r.Running:
+		return node + " is not running. Start it with 'testudo node'."
+	case r.Error != "":
+		return running + ", but doesn't answer. Unless it is starting or stopping, see 'testudo doctor'."
+	case r.Ready == nil:
+		return running + ". Its version doesn't report readiness; see 'testudo ctl why'."
+	case !r.ready():
+		return running + ", but is not ready; see 'testudo ctl why'."
+	}
+	return running + " and is ready."
+}

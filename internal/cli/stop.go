@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+	"time"
+
+	"testudo/internal/ops/ctl"
+)
+
+// stopCmd stops the node of a home.
+type stopCmd struct {
+	nodeFlags
+	Timeout time.Duration `default:"1m" help:"Time limit for the node to end."`
+	Kill    bool          `help:"Kill the node if it hasn't ended by then. Events that it hasn't analysed are lost."`
+}
+
+// Help returns the details for the help and the man page.
+func (*stopCmd) Help() string {
+	return "The exit code is 0 if the node has ended or wasn't running. Stop a node that systemd runs with systemctl."
+}
+
+// Validate is called by the parser.
+func (c *stopCmd) Validate() error {
+	if c.Timeout <= 0 {
+		return errors.New("--timeout must be positive")
+	}
+	return nil
+}
+
+// killTimeout bounds the wait for a killed process, which a hanging disk can hold.
+const killTimeout = 10 * time.Second
+
+// stopReport is what --json writes.
+type stopReport struct {
+	Home   string `json:"home"`
+	State  string `json:"state"`
+	PID    int    `json:"pid,omitempty"` // absent if no node was running
+	Killed bool   `json:"killed"`
+}
+
+// Run stops the node and waits for its end.
+func (c *stopCmd) Run(e *env) error {
+	dir, err := c.locateRunning(e.ctx)
+	if err != nil {
+		return err
+	}
+	stop := func(signal syscall.Signal, timeout time.Duration) (int, error) {
+		ctx, cancel := context.WithTimeout(e.ctx, timeout)
+		defer cancel()
+		return ctl.Stop(ctx, dir, signal)
+	}
+	r := stopReport{Home: dir, State: "stopped"}
+	r.PID, err = stop(syscall.SIGTERM, c.Timeout)
+	if errors.Is(err, context.DeadlineExceeded) {
+		if !c.Kill {
+			return fmt.Errorf("process %d hasn't ended within %s; see %s, or end it with 'testudo stop --kill'", r.PID, c.Timeout, logFile)
+		}
+		r.Killed = true
+		_, err = stop(syscall.SIGKILL, killTimeout)
+	}
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("stop the node in %s: %w; run this as root, or as the account that runs the node", dir, err)
+	case err != nil:
+		return fmt.Errorf("stop the node in %s: %w", dir, err)
+	case c.JSON:
+		return writeJSON(e.out, r)
+	case r.PID == 0:
+		return e.say(fmt.Sprintf("No node runs in %s.\n", dir))
+	case r.Killed:
+		return e.say(fmt.Sprintf("Killed the node in %s, process %d.\n", dir, r.PID))
+	}
+	return e.say(fmt.Sprintf("Stopped the node in %s, process %d.\n", dir, r.PID))
+}
