@@ -21,6 +21,7 @@ type ctlCmd struct {
 	Health ctlHealthCmd `cmd:"" help:"Show the health of the nodes."`
 	Why    ctlWhyCmd    `cmd:"" help:"Say why a node is behind or disconnected, and what to do."`
 	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster live."`
+	Forget ctlForgetCmd `cmd:"" help:"Forget a node that is gone for good."`
 }
 
 // asControl gives the words of `testudo ctl -l` and the like, which are meant as
@@ -87,6 +88,9 @@ func (c *ctlNodesCmd) Run(e *env) error {
 		return err
 	}
 	nodes, err := client.Nodes(e.ctx, c.Names)
+	if err == nil && len(c.Names) == 0 {
+		warnOfLostNodes(e, client)
+	}
 	switch {
 	case err != nil:
 		return advised(err, dir)
@@ -139,6 +143,9 @@ func (c *ctlHealthCmd) Run(e *env) error {
 		return err
 	}
 	h, err := client.Health(e.ctx, c.Names)
+	if err == nil && len(c.Names) == 0 {
+		warnOfLostNodes(e, client)
+	}
 	if err == nil && len(h.Nodes) < len(c.Names) {
 		err = missing(h, c.Names)
 	}

@@ -29,6 +29,7 @@ func (c *ctlWatchCmd) Validate() error {
 // clusterPicture is one look at the cluster.
 type clusterPicture struct {
 	Time   time.Time       `json:"time"`
+	Lost   []why.Finding   `json:"lost,omitempty"`
 	Health json.RawMessage `json:"health,omitempty"`
 	States []why.Report    `json:"reports,omitempty"`
 	Error  string          `json:"error,omitempty"`
@@ -38,14 +39,23 @@ type clusterPicture struct {
 
 // Run shows pictures until a signal ends it, which is no failure. A node that
 // goes away and comes back is waited for. Without a terminal each picture is
-// written below the one before, with --json as a line.
+// written below the one before, with --json as a line. When --times ends it, the
+// exit code is 3 if the last picture has lost nodes.
 func (c *ctlWatchCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
 		return err
 	}
 	look := func() clusterPicture { return lookAt(e.ctx, client, dir) }
-	return live(e, c.Every, c.Times, look, func(out *screen.Screen, p clusterPicture) error { return c.show(e, out, p) })
+	lost := false
+	err = live(e, c.Every, c.Times, look, func(out *screen.Screen, p clusterPicture) error {
+		lost = len(p.Lost) > 0
+		return c.show(e, out, p)
+	})
+	if err == nil && lost && e.signal() == 0 {
+		return codeError(exitTroubled)
+	}
+	return err
 }
 
 // lookAt takes a picture; what went wrong is in it.
@@ -53,6 +63,7 @@ func lookAt(ctx context.Context, client *ctl.Client, dir string) clusterPicture 
 	p := clusterPicture{Time: time.Now().UTC().Truncate(time.Millisecond)}
 	var err error
 	if p.States, err = client.Why(ctx, ""); err == nil {
+		p.Lost = why.Lost(p.States)
 		if p.health, err = client.Health(ctx, nil); err == nil {
 			p.Health = p.health.AppendJSON(nil)
 		}
@@ -68,6 +79,9 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterPicture) error {
 		return writeLine(e.out, p)
 	}
 	text := p.Time.Local().Format("15:04:05") + "\n"
+	for _, f := range p.Lost {
+		text += within(" ! "+printable(f.Text), out.Width()) + "\n"
+	}
 	if len(p.States) > 0 {
 		text += ctl.StatesTable(p.States, p.Time, out.Width())
 	}

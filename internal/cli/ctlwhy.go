@@ -73,6 +73,15 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	return nil
 }
 
+// warnOfLostNodes names the nodes that a list of connected nodes leaves out. It
+// writes to standard error, so that scripts don't take them for connected.
+func warnOfLostNodes(e *env, client *ctl.Client) {
+	reports, _ := client.Why(e.ctx, "") // the list is right without the warning
+	for _, f := range why.Lost(reports) {
+		fmt.Fprintf(e.err, "testudo: %s\n", printable(f.Text))
+	}
+}
+
 // atRest reports on a node when the one whose home this is does not run.
 func atRest(dir, name string) []why.Report {
 	return []why.Report{untold(name, fmt.Sprintf("No node runs in %s, so nobody can say how %s is.", dir, name), why.Finding{

@@ -202,7 +202,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 	if err != nil {
 		return err
 	}
-	more = append(more, n.whyOfMaster(files, func() why.Registry { return master }))
+	more = append(more, n.whyOfMaster(files, func() *member.Master { return master }))
 	master = member.NewMaster(member.MasterConfig{
 		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Version: set.Version,
 		Session: n.sessionConfig(key, int64(n.metadataLimit())),
@@ -213,6 +213,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: n.log, Metrics: n.metrics,
 	}, slices.Concat(exchanges, more, n.masterOfSightings())...)
+	n.trackLostNodes(ctx, master)
 	listener, err := member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port)))
 	if err != nil {
 		return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)

@@ -25,6 +25,7 @@ type Status struct {
 	Files      int                `json:"files,omitempty"`
 	Connected  *time.Time         `json:"connected_to_master_since,omitempty"`
 	Workers    []WorkerStatus     `json:"workers,omitempty"`
+	Lost       []why.Finding      `json:"lost,omitempty"`
 	Requests   *dapi.Status       `json:"requests,omitempty"`     // docs/dapi.md §8
 	Local      *localsock.Stats   `json:"local_socket,omitempty"` // docs/local.md §1
 	Enrolment  *EnrolmentStatus   `json:"enrolment,omitempty"`
@@ -77,6 +78,7 @@ func (w *WorkerStatus) addAgentSyncs(a *agents) {
 func statusOfMaster(n *Node, m *member.Master, files *integrity.Master) Status {
 	s := n.commonStatus()
 	s.Files = files.Files()
+	s.Lost, _ = why.LostNodes(m)
 	for _, w := range m.Members() {
 		worker := WorkerStatus{
 			Name: w.Name, Version: w.Version, Address: w.Address, Testudo: w.Testudo,
@@ -125,6 +127,7 @@ func (n *Node) commonStatus() Status {
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.gauge)
 	n.measureEvents()
+	n.metrics.ReadConditions(n.board)
 	address := n.cfg.Testudo.Metrics.Address
 	if address == "" {
 		return

@@ -15,13 +15,16 @@ import (
 
 // whyOfMaster adds the answer to why a node is behind or gone. It comes after
 // masterOfAPI.
-func (n *Node) whyOfMaster(files *integrity.Master, registry func() why.Registry) member.Exchange {
+func (n *Node) whyOfMaster(files *integrity.Master, master func() *member.Master) member.Exchange {
 	m := why.NewMaster(why.MasterConfig{
-		Name: n.cfg.Cluster.NodeName, Registry: registry, Files: files, Agents: n.agents.reports, Groups: n.agents.groupsOut,
+		Name: n.cfg.Cluster.NodeName, Files: files, Agents: n.agents.reports, Groups: n.agents.groupsOut,
 		Board: n.board, Silence: n.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
-		Services: n.services,
+		Services: n.services, Registry: func() why.Registry { return master() },
+		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
+			return n.forgetNode(ctx, master(), files, name)
+		},
 	})
-	n.api.commands.Why = m.Ask
+	n.api.commands.Why, n.api.commands.Forget = m.Ask, m.Forget
 	return m
 }
 
@@ -43,7 +46,7 @@ func (n *Node) whyOfWorker(files *integrity.Worker, link func() why.Link) member
 			return nodeinfo.ParseHealth(text)
 		},
 	})
-	n.api.commands.Why = w.Ask
+	n.api.commands.Why, n.api.commands.Forget = w.Ask, w.Forget
 	return w
 }
 

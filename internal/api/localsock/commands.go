@@ -21,6 +21,8 @@ type Commands struct {
 	// Why says how nodes are, to Testudo's own clients (docs/ctl.md §4). Its answer
 	// comes later in both roles.
 	Why func(ctx context.Context, payload []byte) ([]byte, error)
+	// Forget makes the master forget a node. It is answered like Why.
+	Forget func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI answers an API request: it hands the answer, in one or more pieces, to
 	// take, which sends it.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -46,6 +48,7 @@ const (
 	cmdHash    = "get_hash"
 	cmdStatus  = "t_status"
 	cmdWhy     = "t_why"
+	cmdForget  = "t_forget"
 	cmdDAPI    = "dapi"
 	cmdForward = "dapi_fwd"
 	cmdSync    = "sendsync"

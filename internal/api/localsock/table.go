@@ -53,6 +53,9 @@ func (s *Server) table() map[string]route {
 	if s.commands.Why != nil {
 		t[cmdWhy] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Why) }}
 	}
+	if s.commands.Forget != nil {
+		t[cmdForget] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Forget) }}
+	}
 	if s.commands.DAPI != nil {
 		t[cmdDAPI] = route{answer: dapi, keeps: true}
 	}

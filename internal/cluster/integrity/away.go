@@ -40,6 +40,9 @@ func (a *away) returned(name string) {
 	delete(a.node, name)
 }
 
+// Forget stops updating the file states of an absent worker.
+func (m *Master) Forget(worker string) { m.local.away.returned(worker) }
+
 // show brings the pictures of the absent up to a new generation.
 func (a *away) show(g *generation) {
 	a.mu.Lock()

@@ -34,7 +34,6 @@ func (c *checking) left() {
 		n.Connected, n.InStepSince = false, time.Time{}
 		c.m.local.away.left(*n, c.has)
 	})
-	c.m.cfg.Metrics.ForgetWorker(c.s.Name())
 }
 
 func (c *checking) updateNode(change func(*filestate.NodeState)) {

@@ -180,7 +180,6 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 // serveMember is the life of an accepted worker's session.
 func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	s := w.session
-	defer m.members.remove(w)
 	mux := session.NewMux()
 	mux.HandleControl("echo-c", w.keepAlive)
 	work := offerAll(m.exchanges, s, mux)
@@ -193,6 +192,8 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	}
 	err := s.Run(ctx)
 	m.memory.left(w, err, m.cfg.MaxSilence)
+	m.cfg.Metrics.ForgetWorker(h.Name) // after the last task that could set a figure
+	m.members.remove(w)
 	if isOrderly(err) || ctx.Err() != nil {
 		s.Log().Debug("Disconnected " + h.Name + ".")
 	} else {

@@ -20,6 +20,10 @@ const (
 	// mostRemembered bounds each kind of thing that a master remembers of those
 	// who are not connected: what is oldest makes room.
 	mostRemembered = 256
+
+	// retryWindow is how long a refused or undecryptable peer is reported after its
+	// last attempt. A running worker retries every ten seconds.
+	retryWindow = time.Minute
 )
 
 // Departure is how a worker's last session ended.
@@ -28,6 +32,7 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // a few words
 	Fault                  *fault.Error // its number, where it has one
+	BeforeStart            bool         // the session was with an earlier process: Ended is the last recorded contact, Reason is empty
 }
 
 // Refusal is what became of a hello that the master did not accept.
@@ -48,6 +53,7 @@ type Stranger struct {
 	Times       int
 	Reason      string
 	Fault       *fault.Error // its number, where it has one
+	WrongClock  bool         // the time of its token is outside session.Limits.TokenAge
 }
 
 // memory is what a master remembers of those who are not connected.
@@ -56,10 +62,16 @@ type memory struct {
 	departed  map[string]Departure
 	refused   map[string]Refusal
 	strangers map[string]Stranger
+	// undecryptable are the strangers that sent a hello. They have their own table,
+	// so that a port scan can't displace them.
+	undecryptable map[string]Stranger
 }
 
 func newMemory() memory {
-	return memory{departed: make(map[string]Departure), refused: make(map[string]Refusal), strangers: make(map[string]Stranger)}
+	return memory{
+		departed: make(map[string]Departure), refused: make(map[string]Refusal),
+		strangers: make(map[string]Stranger), undecryptable: make(map[string]Stranger),
+	}
 }
 
 // Departed is how the last session of a worker that is not connected ended, as
@@ -93,21 +105,38 @@ func (m *Master) Refused(name string) (r Refusal, ok bool) {
 	return r, ok
 }
 
-// Refusals lists them all, by name.
+// Refusals lists the nodes that were refused in the last minute, by name.
 func (m *Master) Refusals() []Refusal {
 	m.memory.mu.Lock()
 	defer m.memory.mu.Unlock()
+	m.memory.expireLocked()
 	return slices.SortedFunc(maps.Values(m.memory.refused), func(a, b Refusal) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// Strangers lists the addresses whose connections are not understood, the last
-// one first.
+// Strangers lists the addresses whose connections brought no hello at all, the
+// last one first.
 func (m *Master) Strangers() []Stranger {
 	m.memory.mu.Lock()
 	defer m.memory.mu.Unlock()
 	return slices.SortedFunc(maps.Values(m.memory.strangers), func(a, b Stranger) int {
 		return cmp.Or(b.Last.Compare(a.Last), strings.Compare(a.Address, b.Address))
 	})
+}
+
+// Undecryptable lists the addresses that sent a hello with an invalid token in the
+// last minute, by address. These are nodes, not port scans or health checks.
+func (m *Master) Undecryptable() []Stranger {
+	m.memory.mu.Lock()
+	defer m.memory.mu.Unlock()
+	m.memory.expireLocked()
+	return slices.SortedFunc(maps.Values(m.memory.undecryptable), func(a, b Stranger) int { return strings.Compare(a.Address, b.Address) })
+}
+
+// expireLocked drops the peers that have stopped trying.
+func (m *memory) expireLocked() {
+	limit := time.Now().Add(-retryWindow)
+	maps.DeleteFunc(m.refused, func(_ string, r Refusal) bool { return r.Last.Before(limit) })
+	maps.DeleteFunc(m.undecryptable, func(_ string, s Stranger) bool { return s.Last.Before(limit) })
 }
 
 // left takes down how a worker's session ended.
@@ -127,16 +156,33 @@ func (m *memory) left(w *member, err error, silence time.Duration) {
 	default:
 		d.Reason = connectionText(err)
 	}
+	m.departLocked(d)
+}
+
+func (m *memory) departLocked(d Departure) {
 	room(m.departed, d.Name, func(d Departure) time.Time { return d.Ended })
 	m.departed[d.Name] = d
 }
 
-// welcome forgets that a worker was refused, now that it is accepted.
+// welcome forgets that a worker was absent or refused, now that it is accepted.
 func (m *memory) welcome(w *member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.refused, w.name)
-	delete(m.strangers, w.address)
+	m.clearLocked(w.name, w.address)
+}
+
+// clearLocked drops the records of a worker. The records of its address stay if
+// they may belong to another absent worker.
+func (m *memory) clearLocked(name, address string) {
+	delete(m.departed, name)
+	delete(m.refused, name)
+	for _, d := range m.departed {
+		if d.Address == address {
+			return
+		}
+	}
+	delete(m.strangers, address)
+	delete(m.undecryptable, address)
 }
 
 // refuse takes down a hello that is not accepted.
@@ -144,6 +190,7 @@ func (m *memory) refuse(h session.Hello, address string, err error) {
 	name := shortened(h.Name)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.expireLocked()
 	r, again := m.refused[name]
 	if !again {
 		room(m.refused, name, func(r Refusal) time.Time { return r.Last })
@@ -154,18 +201,24 @@ func (m *memory) refuse(h session.Hello, address string, err error) {
 	m.refused[name] = r
 }
 
-// stranger takes down a connection without a hello.
+// stranger takes down a connection without a readable hello.
 func (m *memory) stranger(address string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s, again := m.strangers[address]
+	m.expireLocked()
+	table, reason := m.strangers, session.UnreadableHello(err)
+	if reason == wire.ReasonToken || reason == wire.ReasonTokenAge {
+		table = m.undecryptable
+	}
+	s, again := table[address]
 	if !again {
-		room(m.strangers, address, func(s Stranger) time.Time { return s.Last })
+		room(table, address, func(s Stranger) time.Time { return s.Last })
 		s = Stranger{Address: address, Since: time.Now()}
 	}
 	s.Last, s.Reason, s.Fault = time.Now(), connectionText(err), numbered(err)
 	s.Times++
-	m.strangers[address] = s
+	s.WrongClock = reason == wire.ReasonTokenAge
+	table[address] = s
 }
 
 // room makes room for a key in a table that is full: what is oldest goes.

@@ -88,7 +88,7 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 			g.Close()
 			time.Sleep(time.Second)
 		}
-		list := w.Strangers()
+		list := w.Undecryptable()
 		if len(list) != 2 || list[0].Address != "10.0.0.4" || list[0].Times != 2 || list[0].Fault == nil || list[0].Fault.Code != fault.Decrypt {
 			t.Errorf("%+v", list)
 		}
@@ -104,7 +104,11 @@ func TestMemory_Bound(t *testing.T) {
 			m.left(&member{name: name}, nil, 0)
 			m.refuse(session.Hello{Name: name, Cluster: strings.Repeat("c", 1000)}, "a", fault.New(fault.WrongCluster, nil))
 			m.stranger(name, errors.New("x"))
-			time.Sleep(time.Second)
+			m.stranger(name, &wire.RefusedError{Command: "hello", Reason: wire.ReasonToken})
+			time.Sleep(time.Millisecond)
+		}
+		if len(m.undecryptable) != mostRemembered {
+			t.Errorf("%d undecryptable peers", len(m.undecryptable))
 		}
 		if len(m.departed) != mostRemembered || len(m.refused) != mostRemembered || len(m.strangers) != mostRemembered {
 			t.Errorf("%d, %d, %d", len(m.departed), len(m.refused), len(m.strangers))

@@ -70,8 +70,8 @@ func (w *Worker) ended(address string, err error, try *attempt) {
 	case try.refused != nil:
 		w.troubles.fail(address, "it takes connections but does not answer", "See whether it is a cluster master that listens there, and how busy it is.", fault.From(try.refused))
 	case !try.welcome && isClosed(err):
-		w.troubles.fail(address, "the master closes the connection without a word",
-			"The <key> of the two nodes probably differs, or the master's limit of connections is reached: its log says which.", nil)
+		w.troubles.fail(address, "the master closes the connection without a word, probably because the cluster keys differ",
+			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. If the keys are equal, see the master's log: its limit of connections may be reached.", nil)
 	case errors.Is(err, io.EOF):
 		w.troubles.fail(address, "the master closed the connection", "It has probably stopped or is starting again.", nil)
 	case errors.Is(err, errSilent):

@@ -55,6 +55,11 @@ type Finding struct {
 	Code     fault.Code `json:"error,omitempty"`     // docs/errors.md
 	Waits    string     `json:"waits_for,omitempty"` // what will happen next by itself
 	Remedy   string     `json:"remedy,omitempty"`    // what to do
+
+	// Only in a master's findings about lost nodes:
+	Kind    Kind   `json:"kind,omitempty"`
+	Node    string `json:"node,omitempty"`
+	Address string `json:"address,omitempty"`
 }
 
 // Report is what one node says about a node.

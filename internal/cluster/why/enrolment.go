@@ -27,7 +27,7 @@ func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string
 		return "", time.Time{}, ""
 	}
 	return fmt.Sprintf("Agents that ask this node for a key get none: the master's enrolment did not answer %s, last at %s: %s.",
-			times(t.Failures), t.Last.UTC().Format(time.DateTime+" MST"), logging.Quote(t.Text)), t.Since,
+			times(t.Failures), stamp(t.Last), logging.Quote(t.Text)), t.Since,
 		"See on the master whether enrolment runs: 'testudo doctor' there, or its wazuh-authd where that is the original's."
 }
 

@@ -22,6 +22,7 @@ type Registry interface {
 	Absent() []member.Departure
 	Refusals() []member.Refusal
 	Strangers() []member.Stranger
+	Undecryptable() []member.Stranger
 }
 
 // Files is integrity.Master.
@@ -46,6 +47,8 @@ type MasterConfig struct {
 	Silence  time.Duration // after which a silent worker is closed
 	Started  time.Time
 	Services Services // may be nil
+	// Forget removes all that the master keeps of another node.
+	Forget func(ctx context.Context, name string) (Outcome, error)
 }
 
 // Master is the master's end.
@@ -58,6 +61,10 @@ func NewMaster(cfg MasterConfig) *Master { return &Master{cfg} }
 func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Handle(Command, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 		text, err := m.Ask(ctx, payload)
+		return session.OK(text), err
+	})
+	mux.Handle(ForgetCommand, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+		text, err := m.Forget(ctx, payload)
 		return session.OK(text), err
 	})
 	return nil
@@ -75,15 +82,15 @@ func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
 	return encode(m.cfg.Name, []Report{m.Report(name)})
 }
 
-// All reports on every node that is known: the master, the workers in the order
-// of their connection, those who left, those who were refused.
-func (m *Master) All() []Report {
+// All reports on every known node: absent and refused nodes, the master, and the
+// workers in the order of their connection.
+func (m *Master) All() (reports []Report) {
 	r := m.cfg.Registry()
-	reports := []Report{m.self()}
+	present := []Report{m.self(r)}
 	seen := map[string]bool{m.cfg.Name: true}
 	for _, w := range r.Members() {
 		seen[w.Name] = true
-		reports = append(reports, m.connected(r, w))
+		present = append(present, m.connected(r, w))
 	}
 	for _, d := range r.Absent() {
 		if !seen[d.Name] {
@@ -96,16 +103,14 @@ func (m *Master) All() []Report {
 			reports = append(reports, m.refused(refusal))
 		}
 	}
-	return reports
+	return append(reports, present...)
 }
 
 // Report says how a node is.
 func (m *Master) Report(name string) Report {
 	r := m.cfg.Registry()
 	if name == m.cfg.Name {
-		self := m.self()
-		m.others(&self, r)
-		return self.sorted()
+		return m.self(r)
 	}
 	if i := slices.IndexFunc(r.Members(), func(w member.Member) bool { return w.Name == name }); i >= 0 {
 		if list := r.Members(); i < len(list) && list[i].Name == name {
@@ -125,8 +130,8 @@ func (m *Master) Report(name string) Report {
 	return m.unknown(r, name)
 }
 
-// self reports on the master.
-func (m *Master) self() Report {
+// self reports on the master. Lost nodes come first.
+func (m *Master) self(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: when(m.cfg.Started)}
 	r.conditions(m.cfg.Board, "On this node")
 	r.services(m.cfg.Services)
@@ -134,42 +139,19 @@ func (m *Master) self() Report {
 	if r.State != Well {
 		r.Summary = fmt.Sprintf("%s is the master and runs, but something is wrong with it.", m.cfg.Name)
 	}
-	return r.sorted()
-}
-
-// mostOthers bounds how many nodes a report names beside its own.
-const mostOthers = 10
-
-// others adds which nodes are not connected, for who asks a master how it is and
-// means the cluster.
-func (m *Master) others(r *Report, registry Registry) {
-	seen := map[string]bool{}
-	for _, w := range registry.Members() {
-		seen[w.Name] = true
+	r = r.sorted()
+	lost, summary := LostNodes(registry)
+	if len(lost) == 0 {
+		return r
 	}
-	var names []string
-	add := func(name string, state State) {
-		if !seen[name] {
-			seen[name] = true
-			names = append(names, fmt.Sprintf("%s (%s)", logging.Quote(name), state))
-		}
+	r.Findings = append(lost, r.Findings...)
+	r.Summary = fmt.Sprintf("%s is the master and runs, but %s.", m.cfg.Name, summary)
+	if r.State == Well {
+		r.State, r.Since = Behind, lost[0].Since
+	} else {
+		r.Summary += " Something is wrong with the master, too."
 	}
-	for _, d := range registry.Absent() {
-		add(d.Name, Gone)
-	}
-	for _, refusal := range registry.Refusals() {
-		add(refusal.Name, Refused)
-	}
-	if len(names) == 0 {
-		return
-	}
-	if more := len(names) - mostOthers; more > 0 {
-		names = append(names[:mostOthers], fmt.Sprintf("and %d more", more))
-	}
-	r.add(Finding{
-		Severity: Note, Text: fmt.Sprintf("These nodes are not connected to it: %s.", strings.Join(names, ", ")),
-		Remedy: "Ask with the name of one, 'testudo ctl why NAME', or see all in 'testudo ctl watch'.",
-	})
+	return r
 }
 
 // departed reports on a worker that was connected.
@@ -179,12 +161,16 @@ func (m *Master) departed(registry Registry, d member.Departure) Report {
 	code, advice := coded(d.Fault)
 	f := Finding{
 		Severity: Critical, Since: when(d.Ended), Code: code, Remedy: advice,
-		Text:  fmt.Sprintf("Its session from %s, which had begun at %s, ended: %s.", d.Address, d.Connected.UTC().Format(time.DateTime+" MST"), d.Reason),
+		Text:  fmt.Sprintf("Its session from %s, which had begun at %s, ended: %s.", d.Address, stamp(d.Connected), d.Reason),
 		Waits: "the worker, which tries again by itself as long as it runs",
+	}
+	if d.BeforeStart {
+		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, stamp(d.Ended))
 	}
 	if f.Remedy == "" {
 		f.Remedy = "See whether the node runs and its network; ask the node itself with 'testudo ctl why' there."
 	}
+	f.Remedy += " " + forgetHint(d.Name)
 	r.add(f)
 	m.refusals(&r, registry, d.Name)
 	m.strangers(&r, registry, d.Address)
@@ -205,7 +191,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 	return Finding{
 		Severity: Critical, Since: when(refusal.Since), Code: code, Remedy: advice,
 		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It says that it belongs to cluster %s and has version %s.",
-			refusal.Address, times(refusal.Times), refusal.Last.UTC().Format(time.DateTime+" MST"), logging.Quote(refusal.Fault.Error()),
+			refusal.Address, times(refusal.Times), stamp(refusal.Last), logging.Quote(refusal.Fault.Error()),
 			logging.Quote(refusal.Cluster), logging.Quote(refusal.Version)),
 	}
 }
@@ -225,7 +211,7 @@ const mostStrangers = 5
 // from any when it is empty.
 func (m *Master) strangers(r *Report, registry Registry, address string) {
 	n := 0
-	for _, s := range registry.Strangers() {
+	for _, s := range slices.Concat(registry.Undecryptable(), registry.Strangers()) {
 		if address != "" && s.Address != address {
 			continue
 		}
@@ -236,7 +222,7 @@ func (m *Master) strangers(r *Report, registry Registry, address string) {
 		r.add(Finding{
 			Severity: Warning, Since: when(s.Since), Code: code, Remedy: advice,
 			Text: fmt.Sprintf("Something at %s connects and is not understood (%s, last at %s): %s. This may be the node.",
-				s.Address, times(s.Times), s.Last.UTC().Format(time.DateTime+" MST"), s.Reason),
+				s.Address, times(s.Times), stamp(s.Last), s.Reason),
 		})
 	}
 }
@@ -245,7 +231,7 @@ func (m *Master) strangers(r *Report, registry Registry, address string) {
 func (m *Master) unknown(registry Registry, name string) Report {
 	name = logging.Quote(name)
 	r := Report{Node: name, ToldBy: m.cfg.Name, State: Unknown}
-	r.Summary = fmt.Sprintf("No node called %s has been connected since %s started.", name, m.cfg.Name)
+	r.Summary = fmt.Sprintf("No node called %s is known to %s.", name, m.cfg.Name)
 	r.add(Finding{
 		Severity: Critical, Since: when(m.cfg.Started), Text: "Nothing under this name has reached this master.",
 		Remedy: "See whether the name is written as in the node's <node_name>, whether the node runs, and what 'testudo ctl why' says there.",

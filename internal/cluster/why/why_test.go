@@ -23,21 +23,23 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // world is what a master's parts say.
 type world struct {
-	members   []member.Member
-	absent    []member.Departure
-	refusals  []member.Refusal
-	strangers []member.Stranger
-	files     integrity.Trouble
-	status    integrity.Status
-	noFiles   bool
-	transfers chunks.Trouble
-	board     *health.Board
+	members       []member.Member
+	absent        []member.Departure
+	refusals      []member.Refusal
+	strangers     []member.Stranger
+	undecryptable []member.Stranger
+	files         integrity.Trouble
+	status        integrity.Status
+	noFiles       bool
+	transfers     chunks.Trouble
+	board         *health.Board
 }
 
-func (w *world) Members() []member.Member     { return w.members }
-func (w *world) Absent() []member.Departure   { return w.absent }
-func (w *world) Refusals() []member.Refusal   { return w.refusals }
-func (w *world) Strangers() []member.Stranger { return w.strangers }
+func (w *world) Members() []member.Member         { return w.members }
+func (w *world) Absent() []member.Departure       { return w.absent }
+func (w *world) Refusals() []member.Refusal       { return w.refusals }
+func (w *world) Strangers() []member.Stranger     { return w.strangers }
+func (w *world) Undecryptable() []member.Stranger { return w.undecryptable }
 
 type filesOf struct{ *world }
 
@@ -149,7 +151,7 @@ var reports = []struct {
 	}},
 	{"gone with another key since", "w2", func(w *world) {
 		w.absent = []member.Departure{left("w2")}
-		w.strangers = []member.Stranger{
+		w.undecryptable = []member.Stranger{
 			{Address: "192.0.2.3", Since: began, Last: began, Times: 9, Reason: "Error 3025", Fault: fault.New(fault.Decrypt, nil)}, {Address: "192.0.2.77"},
 		}
 	}, Gone, "", []finding{{Warning, "Something at 192.0.2.3 connects and is not understood (9 times", fault.Decrypt, "", "<key>"}}},
@@ -208,7 +210,7 @@ func TestMaster_All(t *testing.T) {
 	for _, r := range w.master().All() {
 		got = append(got, fmt.Sprint(r.Node, " ", r.State))
 	}
-	if strings.Join(got, ", ") != "m well, w1 well, w2 gone, w3 refused" {
+	if strings.Join(got, ", ") != "w2 gone, w3 refused, m behind, w1 well" {
 		t.Error(got)
 	}
 	_, err := w.master().Ask(t.Context(), []byte(strings.Repeat("x", maxName+1)))
@@ -225,26 +227,6 @@ func TestMaster_ManyStrangers(t *testing.T) {
 	}
 	if r := w.master().Report("w9"); len(r.Findings) != 1+mostStrangers {
 		t.Errorf("%d findings", len(r.Findings))
-	}
-}
-
-// Who asks a master how it is hears which other nodes are away; the master itself
-// is well all the same.
-func TestMaster_OtherNodes(t *testing.T) {
-	w := good()
-	if r := w.master().Report("m"); len(r.Findings) != 0 {
-		t.Errorf("%+v", r)
-	}
-	w.absent = []member.Departure{left("w2"), left("w1")} // w1 is back
-	w.refusals = []member.Refusal{refused("w2", fault.WrongVersion), refused("w3", fault.WrongVersion)}
-	if r := w.master().Report("m"); r.State != Well || !(finding{Note, "not connected to it: w2 (gone), w3 (refused).", 0, "", "ctl why NAME"}).in(r) {
-		t.Errorf("%+v", r)
-	}
-	for i := range 20 {
-		w.absent = append(w.absent, left(fmt.Sprint("n", i)))
-	}
-	if r := w.master().Report("m"); !(finding{Note, "n8 (gone), and 12 more.", 0, "", ""}).in(r) {
-		t.Errorf("%+v", r)
 	}
 }
 

@@ -161,7 +161,7 @@ func (w *Worker) link(r *Report) {
 	f := Finding{
 		Severity: Critical, Since: when(t.Since), Code: code, Remedy: t.Hint, Waits: "the next try, which comes by itself within some seconds",
 		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
-			t.Master, times(t.Times), t.Last.UTC().Format(time.DateTime+" MST"), logging.Quote(t.Text)),
+			t.Master, times(t.Times), stamp(t.Last), logging.Quote(t.Text)),
 	}
 	if f.Remedy == "" {
 		f.Remedy = advice

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
@@ -84,6 +85,7 @@ var checks = []struct {
 	{"limits", (*exam).limits, true},
 	{"versions", (*exam).versions, true},
 	{"clock", (*exam).clock, false},
+	{clusterCheck, (*exam).cluster, false},
 	{"node", (*exam).node, false},
 }
 
@@ -149,6 +151,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 
 // done sums up.
 func (x *exam) done() Report {
+	x.Findings = clusterFirst(x.Findings)
 	x.Worst = Fine
 	for _, f := range x.Findings {
 		if f.Severity.rank() > x.Worst.rank() {
@@ -294,6 +297,9 @@ func (x *exam) node(ctx context.Context) {
 	n := len(x.Findings)
 	for _, r := range reports {
 		for _, f := range r.Findings {
+			if f.Kind != "" {
+				continue // the check "cluster" reports lost nodes
+			}
 			remedy := f.Remedy
 			if remedy == "" {
 				remedy = fmt.Sprintf("'testudo ctl why %s' says more.", x.Node)
@@ -306,7 +312,7 @@ func (x *exam) node(ctx context.Context) {
 			}
 		}
 	}
-	if len(x.Findings) == n && len(reports) > 0 {
+	if len(x.Findings) == n && len(reports) > 0 && len(why.Lost(reports)) == 0 {
 		x.fine("%s", reports[0].Summary)
 	}
 }

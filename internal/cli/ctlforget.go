@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"testudo/internal/cluster/why"
+)
+
+type ctlForgetCmd struct {
+	nodeFlags
+	Node string `arg:"" name:"node" help:"Name of the node."`
+}
+
+// Run makes the master forget the node.
+func (c *ctlForgetCmd) Run(e *env) error {
+	client, dir, err := c.client()
+	if err != nil {
+		return err
+	}
+	result, err := client.Forget(e.ctx, c.Node)
+	switch {
+	case err != nil:
+		return advised(err, dir)
+	case result.Outcome != why.Forgotten:
+		return notForgotten(result)
+	case c.JSON:
+		return writeJSON(e.out, result)
+	}
+	return e.say(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", printable(c.Node)))
+}
+
+// notForgotten explains why the master kept a node.
+func notForgotten(r why.ForgetResult) error {
+	name := printable(r.Node)
+	switch r.Outcome {
+	case why.StillConnected:
+		return fmt.Errorf("%s is connected; stop that node first, then forget it", name)
+	case why.IsMaster:
+		return fmt.Errorf("%s is the master; only a node that has left can be forgotten", name)
+	case why.NoSuchNode:
+		if len(r.Absent) == 0 {
+			return fmt.Errorf("the master knows no node %s, and no worker is absent", name)
+		}
+		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, printable(strings.Join(r.Absent, ", ")))
+	}
+	return fmt.Errorf("can't forget %s: this node or its master runs Wazuh or an older Testudo, which lack the command", name)
+}

@@ -1,0 +1,39 @@
+package member
+
+import (
+	"errors"
+	"slices"
+)
+
+// ErrConnected is returned by Forget for a worker that is connected.
+var ErrConnected = errors.New("the worker is connected")
+
+// Expect records the workers of an earlier process as absent until they connect.
+// Call it before Serve.
+func (m *Master) Expect(workers []Departure) {
+	m.memory.mu.Lock()
+	defer m.memory.mu.Unlock()
+	oldestFirst := func(a, b Departure) int { return a.Ended.Compare(b.Ended) }
+	for _, d := range slices.SortedFunc(slices.Values(workers), oldestFirst) {
+		d.BeforeStart = true
+		m.memory.departLocked(d)
+	}
+}
+
+// Forget drops the departure and the refusals of a worker. It calls erase to remove
+// the worker's other data; no worker can join meanwhile. It returns ErrConnected or
+// the error of erase.
+func (m *Master) Forget(name string, erase func() error) error {
+	m.members.mu.Lock()
+	defer m.members.mu.Unlock()
+	if m.members.byName[name] != nil {
+		return ErrConnected
+	}
+	if err := erase(); err != nil {
+		return err
+	}
+	m.memory.mu.Lock()
+	defer m.memory.mu.Unlock()
+	m.memory.clearLocked(name, m.memory.departed[name].Address)
+	return nil
+}

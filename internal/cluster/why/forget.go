@@ -1,0 +1,69 @@
+package why
+
+import (
+	"context"
+	"encoding/json"
+
+	"testudo/internal/installation/fault"
+)
+
+// ForgetCommand makes a master forget a node. The argument is the node's name, the
+// answer a ForgetResult.
+const ForgetCommand = "t_forget"
+
+// Outcome says whether a node was forgotten, or why not.
+type Outcome string
+
+// Outcomes of ForgetCommand.
+const (
+	Forgotten      Outcome = "forgotten"
+	StillConnected Outcome = "connected"
+	IsMaster       Outcome = "master"
+	NoSuchNode     Outcome = "unknown"
+	Unsupported    Outcome = "unsupported" // the node or its master lacks the command
+)
+
+// ForgetResult is the answer to ForgetCommand.
+type ForgetResult struct {
+	Node    string   `json:"node"`
+	Outcome Outcome  `json:"outcome"`
+	Absent  []string `json:"absent,omitempty"` // with NoSuchNode: the absent workers
+}
+
+// Forget answers ForgetCommand.
+func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
+	name, err := argument(payload)
+	if err != nil {
+		return nil, err
+	}
+	result := ForgetResult{Node: name, Outcome: IsMaster}
+	if name != m.cfg.Name {
+		if result.Outcome, err = m.cfg.Forget(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	if result.Outcome == NoSuchNode {
+		for _, d := range m.cfg.Registry().Absent() {
+			result.Absent = append(result.Absent, d.Name)
+		}
+	}
+	return json.Marshal(result)
+}
+
+// Forget passes ForgetCommand on to the master.
+func (w *Worker) Forget(ctx context.Context, payload []byte) ([]byte, error) {
+	name, err := argument(payload)
+	if err != nil {
+		return nil, err
+	}
+	s := w.master.Load()
+	if s == nil {
+		return nil, fault.New(fault.NotConnected, nil)
+	}
+	if s.PeerIsTestudo() {
+		if text, err := s.Request(ctx, ForgetCommand, payload); !IsUnknown(err) {
+			return text, err
+		}
+	}
+	return json.Marshal(ForgetResult{Node: name, Outcome: Unsupported})
+}

@@ -1,0 +1,120 @@
+package why
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/member"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+)
+
+// Kind marks a finding as being about a lost node: a node that should be connected
+// to the master, or tries to be, and isn't.
+type Kind string
+
+// Kinds of lost nodes.
+const (
+	AbsentWorker      Kind = "absent"        // was connected once
+	UndecryptablePeer Kind = "undecryptable" // has another key, so its name is unknown
+	RefusedPeer       Kind = "refused"       // has a wrong name, cluster or version
+)
+
+// maxLost bounds the nodes of one kind that get a finding of their own.
+const maxLost = 10
+
+// Lost returns the findings about lost nodes in reports.
+func Lost(reports []Report) (lost []Finding) {
+	for _, r := range reports {
+		for _, f := range r.Findings {
+			if f.Kind != "" {
+				lost = append(lost, f)
+			}
+		}
+	}
+	return lost
+}
+
+// LostNodes returns findings about the lost nodes of a master, and a clause that
+// counts them: "1 worker is absent". Both are empty if no node is lost.
+func LostNodes(r Registry) (findings []Finding, summary string) {
+	var clauses []string
+	add := func(kind Kind, n int, singular, plural string, finding func(int) Finding) {
+		for i := range min(n, maxLost) {
+			f := finding(i)
+			f.Kind, f.Severity = kind, Warning // the master still does all of its own work
+			findings = append(findings, f)
+		}
+		if n > maxLost {
+			findings = append(findings, Finding{
+				Kind: kind, Severity: Warning, Text: fmt.Sprintf("In all, %d %s.", n, plural),
+				Remedy: "'testudo ctl watch --times 1' lists all nodes whose name is known.",
+			})
+		}
+		if n == 1 {
+			clauses = append(clauses, "1 "+singular)
+		} else if n > 1 {
+			clauses = append(clauses, fmt.Sprint(n, " ", plural))
+		}
+	}
+	absent, peers, refusals := r.Absent(), r.Undecryptable(), r.Refusals()
+	add(AbsentWorker, len(absent), "worker is absent", "workers are absent",
+		func(i int) Finding { return absentWorker(absent[i]) })
+	add(UndecryptablePeer, len(peers), "peer can't be decrypted", "peers can't be decrypted",
+		func(i int) Finding { return undecryptablePeer(peers[i], absent) })
+	add(RefusedPeer, len(refusals), "node is refused", "nodes are refused",
+		func(i int) Finding { return refusedPeer(refusals[i]) })
+	return findings, strings.Join(clauses, " and ")
+}
+
+func absentWorker(d member.Departure) Finding {
+	return Finding{
+		Node: d.Name, Address: d.Address, Since: when(d.Ended),
+		Text:   fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, stamp(d.Ended)),
+		Remedy: fmt.Sprintf("'testudo ctl why %s' says more. %s", d.Name, forgetHint(d.Name)),
+	}
+}
+
+func forgetHint(name string) string {
+	return fmt.Sprintf("If it is gone for good, run 'testudo ctl forget %s'.", name)
+}
+
+// undecryptablePeer describes a peer, and names absent workers that had its address.
+func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
+	f := Finding{
+		Address: s.Address, Since: when(s.Since), Code: fault.Decrypt,
+		Text:   fmt.Sprintf("A peer at %s has another cluster key: its hello can't be decrypted", s.Address),
+		Remedy: "Set the master's <key> in the <cluster> section of etc/ossec.conf on that node, and restart it.",
+	}
+	if s.WrongClock {
+		f.Code = 0
+		f.Text = fmt.Sprintf("A peer at %s has another time: its hello is outside limits.token_age", s.Address)
+		f.Remedy = "Let the clocks of all nodes follow the same source (NTP)."
+	}
+	f.Text += fmt.Sprintf(" (%s, last at %s).", times(s.Times), stamp(s.Last))
+	var names []string
+	for _, d := range absent {
+		if d.Address == s.Address {
+			names = append(names, d.Name)
+		}
+	}
+	if len(names) > 0 && len(names) <= maxLost {
+		f.Text += fmt.Sprintf(" It may be %s.", strings.Join(names, " or "))
+	}
+	return f
+}
+
+func refusedPeer(r member.Refusal) Finding {
+	code, advice := coded(r.Fault)
+	return Finding{
+		Node: r.Name, Address: r.Address, Since: when(r.Since), Code: code,
+		Text: fmt.Sprintf("Node %s (%s) is refused: %s. It presents cluster %s and version %s.",
+			logging.Quote(r.Name), r.Address, logging.Quote(r.Fault.Error()), logging.Quote(r.Cluster), logging.Quote(r.Version)),
+		Remedy: cmp.Or(advice, "Correct the <cluster> section of etc/ossec.conf on that node."),
+	}
+}
+
+// stamp formats a time for a sentence.
+func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }

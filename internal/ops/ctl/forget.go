@@ -1,0 +1,24 @@
+package ctl
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"testudo/internal/cluster/why"
+)
+
+// Forget asks the master to forget a node. A refusal is an outcome, not an error.
+func (c *Client) Forget(ctx context.Context, name string) (result why.ForgetResult, err error) {
+	answer, err := c.ask(ctx, why.ForgetCommand, []byte(name))
+	if why.IsUnknown(err) {
+		return why.ForgetResult{Node: name, Outcome: why.Unsupported}, nil
+	}
+	if err != nil {
+		return result, err
+	}
+	if err := json.Unmarshal(answer, &result); err != nil {
+		return result, fmt.Errorf("read the answer to %s: %w", why.ForgetCommand, err)
+	}
+	return result, nil
+}

@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+
+	"testudo/internal/cluster/why"
+)
+
+// clusterCheck is the name of the check for lost nodes.
+const clusterCheck = "cluster"
+
+// cluster reports the workers that a running master misses and the peers that it
+// turns away.
+func (x *exam) cluster(ctx context.Context) {
+	if !x.answers() || x.worker() {
+		return
+	}
+	reports, err := x.client.Why(ctx, "")
+	if err != nil {
+		return // the check "node" reports it
+	}
+	for _, f := range why.Lost(reports) {
+		x.warn(f.Remedy, "%s", f.Text)
+	}
+}
+
+// clusterFirst moves the findings about lost nodes to the top. The check can't run
+// first: "process" has to find out whether the node answers.
+func clusterFirst(findings []Finding) []Finding {
+	var lost, rest []Finding
+	for _, f := range findings {
+		if f.Check == clusterCheck {
+			lost = append(lost, f)
+		} else {
+			rest = append(rest, f)
+		}
+	}
+	return slices.Concat(lost, rest)
+}
