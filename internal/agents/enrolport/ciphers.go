@@ -52,11 +52,11 @@ const (
 	ecdsaWords = " aECDSA ECDSA "
 	rsaWords   = " aRSA "
 
-	gcm256    = " ALL DEFAULT HIGH TLSv1.2 AES AES256 AESGCM "
-	gcm128    = " ALL DEFAULT HIGH TLSv1.2 AES AES128 AESGCM "
+	gcm256    = " ALL DEFAULT HIGH FIPS TLSv1.2 AES AES256 AESGCM "
+	gcm128    = " ALL DEFAULT HIGH FIPS TLSv1.2 AES AES128 AESGCM "
 	chacha    = " ALL DEFAULT HIGH TLSv1.2 CHACHA20 "
-	cbc256    = " ALL DEFAULT HIGH AES AES256 CBC "
-	cbc128    = " ALL DEFAULT HIGH AES AES128 CBC "
+	cbc256    = " ALL DEFAULT HIGH FIPS AES AES256 CBC "
+	cbc128    = " ALL DEFAULT HIGH FIPS AES AES128 CBC "
 	tripleDES = " ALL MEDIUM 3DES CBC "
 	rc4       = " ALL MEDIUM RC4 "
 
@@ -69,7 +69,24 @@ const (
 const emptyWords = " LOW EXP EXPORT EXPORT40 EXPORT56 eNULL NULL aNULL COMPLEMENTOFALL DHE EDH kDHE kEDH DH kDH kDHr kDHd ADH AECDH aDH" +
 	" aDSS DSS kECDHr kECDHe aECDH AESCCM AESCCM8 CCM ARIA ARIA128 ARIA256 ARIAGCM CAMELLIA CAMELLIA128 CAMELLIA256 DES RC2 IDEA SEED" +
 	" MD5 PSK kPSK aPSK kECDHEPSK kDHEPSK kRSAPSK SRP kSRP aSRP GOST kGOST aGOST aGOST01 aGOST12 GOST94 GOST89MAC GOST2012" +
-	" FIPS SUITEB128 SUITEB128ONLY SUITEB192 "
+	" COMPLEMENTOFDEFAULT SHA384 "
+
+// suiteB returns the suites and curves of a list that begins with a Suite B mode
+// (RFC 6460), else nil. OpenSSL ignores the rest of such a list.
+func suiteB(list string) ([]uint16, []tls.CurveID) {
+	const aes128, aes256 = tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+	switch {
+	case strings.HasPrefix(list, "SUITEB128ONLY"):
+		return []uint16{aes128}, []tls.CurveID{tls.CurveP256}
+	case strings.HasPrefix(list, "SUITEB128C2"):
+		return []uint16{aes256}, []tls.CurveID{tls.CurveP256, tls.CurveP384}
+	case strings.HasPrefix(list, "SUITEB128"):
+		return []uint16{aes128, aes256}, []tls.CurveID{tls.CurveP256, tls.CurveP384}
+	case strings.HasPrefix(list, "SUITEB192"):
+		return []uint16{aes256}, []tls.CurveID{tls.CurveP384}
+	}
+	return nil, nil
+}
 
 func (s suite) is(word string) bool {
 	return s.name == word || tls.CipherSuiteName(s.id) == word || strings.Contains(s.words, " "+word+" ")
@@ -82,7 +99,11 @@ func (s suite) is(word string) bool {
 // words that mean nothing to OpenSSL or to us; as with OpenSSL they are passed
 // over.
 func Ciphers(list string) (ids []uint16, unknown []string) {
+	if ids, _ := suiteB(list); ids != nil {
+		return ids, nil
+	}
 	var on, killed [len(suites)]bool
+	list = strings.ReplaceAll(list, "@", ":@") // as in DEFAULT@SECLEVEL=2
 	for _, rule := range strings.FieldsFunc(list, func(r rune) bool { return r == ':' || r == ',' || r == ' ' || r == ';' }) {
 		if strings.HasPrefix(rule, "@") {
 			if rule != "@STRENGTH" && !strings.HasPrefix(rule, "@SECLEVEL=") {

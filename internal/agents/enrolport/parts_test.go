@@ -145,6 +145,7 @@ func TestCiphers_AsOpenSSL(t *testing.T) {
 		enrolment.DefaultCiphers, "HIGH", "ALL", "DEFAULT", "HIGH:!kRSA", "HIGH:!RSA", "ECDHE", "ECDH", "ECDSA", "aRSA", "kRSA+AES",
 		"RSA", "TLSv1", "TLSv1.2", "TLSv1.0", "SSLv3", "SHA", "SHA1", "SHA256", "SHA384", "AES128", "AES256", "AESGCM", "CHACHA20", "kEECDH", "EECDH",
 		"ALL:-HIGH", "HIGH:!SHA", "HIGH:!TLSv1.2", "HIGH:!aNULL:!eNULL", "AES+SHA", "EECDH+CHACHA20:EECDH+AESGCM:!aECDSA", "CBC", "HIGH:!CBC",
+		"FIPS", "HIGH:!FIPS", "FIPS+kRSA", "SUITEB128", "SUITEB128ONLY", "SUITEB128C2", "SUITEB192", "SUITEB192:HIGH", "HIGH:SUITEB192", "HIGH@STRENGTH",
 	} {
 		var want []string
 		for _, name := range opensslNames(t, openssl, list+":@SECLEVEL=0") {

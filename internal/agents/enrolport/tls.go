@@ -41,6 +41,7 @@ func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, err
 		// A text is one record, however long: agents take it for one.
 		DynamicRecordSizingDisabled: true,
 	}
+	_, t.CurvePreferences = suiteB(cfg.Ciphers)
 	if cfg.AutoNegotiate {
 		t.MinVersion = tls.VersionTLS10
 	}
