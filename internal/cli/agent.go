@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"testudo/internal/agents/nodekeys"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/textfile"
 )
 
 // agentCmd manages the keys of agents, as the original's manage_agents.
@@ -123,8 +123,11 @@ func readSecret(name, what string) (agent.Secret, error) {
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read the %s: %w", what, err)
 	}
-	first, _, _ := strings.Cut(string(text), "\n")
-	if first = strings.TrimRight(first, "\r"); first == "" {
+	first, err := textfile.FirstLine(text)
+	if err != nil {
+		return agent.Secret{}, fmt.Errorf("read the %s from %s: %w", what, name, err)
+	}
+	if first == "" {
 		return agent.Secret{}, fmt.Errorf("read the %s: %s is empty", what, name)
 	}
 	return agent.NewSecret(first), nil

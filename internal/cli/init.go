@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/textfile"
 )
 
 // initCmd makes a home.
@@ -125,7 +126,7 @@ func (c *initCmd) key() (string, error) {
 	case c.Key != "":
 		return c.Key, nil
 	case c.KeyFile == "":
-		return os.Getenv(keyVariable), nil
+		return strings.TrimSpace(os.Getenv(keyVariable)), nil
 	case c.KeyFile == "-":
 		text, err = io.ReadAll(io.LimitReader(os.Stdin, 4<<10))
 	default:
@@ -134,8 +135,11 @@ func (c *initCmd) key() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the key: %w", err)
 	}
-	key := strings.TrimSpace(string(text))
-	if key == "" {
+	key, err := textfile.Clean(text)
+	if err != nil {
+		return "", fmt.Errorf("read the key from %s: %w", c.KeyFile, err)
+	}
+	if key = strings.TrimSpace(key); key == "" {
 		return "", fmt.Errorf("read the key: %s is empty", c.KeyFile)
 	}
 	return key, nil

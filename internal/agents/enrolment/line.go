@@ -55,8 +55,10 @@ func (l *lineReader) skip(text string) bool {
 	return ok
 }
 
+// password reads the password. An agent sends the first line of its file as it is, so
+// a byte-order mark and a CR may come along.
 func (l *lineReader) password(want agent.Secret) bool {
-	return l.skip("OSSEC PASS: ") && l.skip(want.Reveal()) && l.skip(" ")
+	return (l.skip("OSSEC PASS: \ufeff") || l.skip("OSSEC PASS: ")) && l.skip(want.Reveal()) && (l.skip(" ") || l.skip("\r "))
 }
 
 func (l *lineReader) name() (string, error) {

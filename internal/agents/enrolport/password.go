@@ -1,7 +1,6 @@
 package enrolport
 
 import (
-	"bufio"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/textfile"
 )
 
 const (
@@ -43,7 +43,22 @@ func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, erro
 	if errors.Is(err, fs.ErrNotExist) {
 		return newPassword(root, own, log)
 	}
+	warnOfPassword(password, log)
 	return password, err
+}
+
+// PasswordWarning returns a warning if a password has invisible characters, else "".
+func PasswordWarning(password agent.Secret) string {
+	if text := password.Reveal(); text == strings.TrimSpace(text) && !textfile.HasHiddenSpace(text) {
+		return ""
+	}
+	return "The password in " + PasswordPath + " begins or ends with a blank, or has an invisible space. Agents must send that too; remove it unless they do."
+}
+
+func warnOfPassword(password agent.Secret, log *slog.Logger) {
+	if warning := PasswordWarning(password); warning != "" && log != nil {
+		log.Warn(warning)
+	}
 }
 
 // ReadPassword reads the password of a home: the first line of etc/authd.pass. The
@@ -60,14 +75,17 @@ func ReadPassword(root confine.Dir) (agent.Secret, error) {
 	case !info.Mode().IsRegular():
 		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", PasswordPath, certificate.ErrSpecial)
 	}
-	line, err := bufio.NewReaderSize(f, maxPassword).ReadSlice('\n')
-	switch {
-	case errors.Is(err, bufio.ErrBufferFull):
-		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: first line longer than %d bytes", PasswordPath, maxPassword)
-	case err != nil && !errors.Is(err, io.EOF):
+	data, err := io.ReadAll(io.LimitReader(f, 8*maxPassword)) // enough for UTF-32
+	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
 	}
-	password := strings.TrimRight(string(line), "\r\n")
+	password, err := textfile.FirstLine(data)
+	if err != nil {
+		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", PasswordPath, err)
+	}
+	if len(password) >= maxPassword {
+		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: first line longer than %d bytes", PasswordPath, maxPassword)
+	}
 	if len(password) < 2 {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", PasswordPath, ErrPassword)
 	}

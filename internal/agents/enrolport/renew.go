@@ -66,6 +66,7 @@ func (s *Server) readPassword(n *shown) error {
 	password, err := ReadPassword(root)
 	if err == nil {
 		n.password = password
+		warnOfPassword(password, s.cfg.Log)
 	}
 	return err
 }

@@ -1,7 +1,6 @@
 package managerapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/textfile"
 )
 
 // component is a part of an installation that tells its active configuration.
@@ -165,11 +165,12 @@ func (a *API) withPassword(data []byte) (result.Object, error) {
 	if err := json.Unmarshal(conf.Get("auth"), &auth); err != nil || auth.UsePassword != "yes" {
 		return conf, nil //nolint:nilerr // what is no section of that daemon needs no password
 	}
-	password, err := readFile(a.path(passwordFile), mostPassword)
-	if err != nil {
+	saved, readErr := readFile(a.path(passwordFile), mostPassword)
+	password, err := textfile.FirstLine(saved)
+	if readErr != nil || err != nil {
 		return conf, nil //nolint:nilerr // without the file there is none to show
 	}
-	return conf, conf.Set("authd.pass", string(bytes.TrimRight(password, " \t\r\n")))
+	return conf, conf.Set("authd.pass", password)
 }
 
 // readConfig reads the object that a configuration is.

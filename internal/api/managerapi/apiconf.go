@@ -41,7 +41,7 @@ func (a *API) apiConf(_ context.Context, c *dapi.Call, _ none) (result.Result, e
 func (a *API) apiSettings() (config.APIConf, error) {
 	conf, err := config.ReadAPIConf(a.cfg.Dir)
 	if err != nil {
-		return conf, fault.Wrap(fault.Unspecified, config.APIConfPath+" cannot be used", err)
+		return conf, fault.Wrap(fault.Unspecified, config.APIConfPath+" cannot be used: "+a.relative(err.Error()), err)
 	}
 	return conf, nil
 }

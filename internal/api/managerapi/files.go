@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"syscall"
 )
 
@@ -49,3 +50,6 @@ func ignoreEnd(err error) error {
 	}
 	return err
 }
+
+// relative removes the home's directory from the paths in a text for users.
+func (a *API) relative(text string) string { return strings.ReplaceAll(text, a.cfg.Dir+"/", "") }

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/textfile"
 )
 
 // Where the certificate and its key are unless the configuration says otherwise,
@@ -187,7 +189,7 @@ func readFile(dir, name string) ([]byte, error) {
 	return content(f, name)
 }
 
-// content reads a regular file of a bounded size, opened with readFlags.
+// content reads a regular PEM file of a bounded size, opened with readFlags.
 func content(f *os.File, name string) ([]byte, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -203,5 +205,16 @@ func content(f *os.File, name string) ([]byte, error) {
 	case len(data) > maxFile:
 		return nil, fmt.Errorf("%s: more than %d bytes", name, maxFile)
 	}
-	return data, nil
+	return cleanPEM(data), nil
+}
+
+// cleanPEM undoes what editors and pasting do to a PEM file. Package pem skips a block
+// in silence if a byte-order mark, a blank or the end of another block precedes it.
+func cleanPEM(data []byte) (clean []byte) {
+	text, _, _ := textfile.Decode(data) // a file that isn't text has no block, which callers report
+	text = strings.ReplaceAll(textfile.UnixLines(text), "----------BEGIN", "-----\n-----BEGIN")
+	for line := range strings.Lines(text) {
+		clean = append(append(clean, strings.TrimSpace(line)...), '\n')
+	}
+	return clean
 }

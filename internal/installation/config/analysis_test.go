@@ -44,7 +44,8 @@ func TestAnalysis_EveryOption(t *testing.T) {
 	}
 	want.Labels = []Label{{"site", "hq", false}, {"room", "7", true}}
 	want.RuleTest = RuleTest{Enabled: true, Threads: 4, MaxSessions: 9, SessionTimeout: 2 * time.Hour}
-	if diff := cmp.Diff(want, c.Analysis); diff != "" || problems != "" {
+	const warning = "etc/ossec.conf:6: warning: ruleset: replaces the section <ruleset> on line 5; join the two sections\n"
+	if diff := cmp.Diff(want, c.Analysis); diff != "" || problems != warning {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
 }
@@ -70,7 +71,7 @@ func TestAnalysis_Problems(t *testing.T) {
 			"warning: global.jsonout_output: and global.alerts_log are both no: alerts are written nowhere"},
 		{"other output", "<global><zeromq_output>yes</zeromq_output></global>",
 			"warning: global: outputs to Prelude and ZeroMQ are not supported; alerts go to files only"},
-		{"unknown ruleset option", "<ruleset><rules_dir>x</rules_dir></ruleset>", "error: ruleset.rules_dir: there is no such option"},
+		{"unknown ruleset option", "<ruleset><rules_dir>x</rules_dir></ruleset>", "error: ruleset.rules_dir: there is no such option; did you mean rule_dir?"},
 		{"empty ruleset option", "<ruleset><list/></ruleset>", "error: ruleset.list: is empty"},
 		{"label without key", "<labels><label>x</label></labels>", `error: labels: must hold <label key="NAME">VALUE</label>, with a key that is not empty`},
 		{"hidden label", `<labels><label key="a" hidden="1">x</label></labels>`, `error: labels: hidden must be yes or no, not "1"`},

@@ -68,8 +68,12 @@ func (d *daemonReader) eps(section *ossecxml.Element, at map[string]*field) {
 	}
 }
 
-// ruleset reads <ruleset>. Of several sections the last one counts as a whole.
+// ruleset reads <ruleset>. Of several sections the last one counts, as in the
+// original; only lists stay if it names none.
 func (d *daemonReader) ruleset(section *ossecxml.Element) {
+	if d.rulesetLine > 0 {
+		d.warnf(section.Line, "ruleset", "replaces the section <ruleset> on line %d; join the two sections", d.rulesetLine)
+	}
 	set := Ruleset{}
 	for _, option := range section.Children {
 		text := strings.TrimSpace(option.Text)
@@ -94,11 +98,15 @@ func (d *daemonReader) ruleset(section *ossecxml.Element) {
 		case "list":
 			set.Lists = append(set.Lists, text)
 		default:
-			d.errorf(option.Line, printable(path), "there is no such option")
+			d.errorf(option.Line, printable(path), "there is no such option%s", didYouMean(option.Name, rulesetOptions))
 			continue
 		}
 		d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, option.Line)
 	}
+	if set.Lists == nil && d.rulesetLine > 0 {
+		set.Lists = d.config.Analysis.Ruleset.Lists
+	}
+	d.rulesetLine = section.Line
 	standard := defaultRuleset()
 	if set.DecoderDirs == nil {
 		set.DecoderDirs = standard.DecoderDirs

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -141,19 +143,11 @@ func apiConf(home string, text []byte) (c APIConf, err error) {
 		return c, err
 	}
 	n, err := parseYAML(text)
-	if err != nil {
-		return c, fmt.Errorf("%s: %w", APIConfPath, err)
+	if err == nil && n != nil {
+		err = c.set(nil, n, n.line)
 	}
-	if n != nil {
-		var b bytes.Buffer
-		if err := n.apiJSON(&b, ""); err != nil {
-			return c, fmt.Errorf("%s: %w", APIConfPath, err)
-		}
-		dec := json.NewDecoder(&b)
-		dec.DisallowUnknownFields()
-		if err := dec.Decode(&c); err != nil {
-			return c, fmt.Errorf("%s: %w", APIConfPath, err)
-		}
+	if at, ok := errors.AsType[*lineError](err); ok {
+		return c, fmt.Errorf("%s:%d: %w", APIConfPath, at.line, err)
 	}
 	for _, name := range []*string{&c.HTTPS.Key, &c.HTTPS.Certificate, &c.HTTPS.CA} {
 		*name = filepath.Join(home, apiTLSDir, filepath.Base(*name))
@@ -161,46 +155,56 @@ func apiConf(home string, text []byte) (c APIConf, err error) {
 	return c, nil
 }
 
-// apiJSON writes what the original makes of a value: texts in lower case, yes and
-// no as truth. Items of lists stay as written.
-func (n *node) apiJSON(b *bytes.Buffer, path string) error {
+// set takes over the value below keys, one setting at a time, so that an error has its
+// line. Errors are *lineError.
+func (c *APIConf) set(keys []string, n *node, line int) error {
+	path := strings.Join(keys, ".")
+	if path == "use_only_authd" || path == "logs.path" { // of older versions
+		return nil
+	}
+	value := n.apiValue()
+	for _, key := range slices.Backward(keys) {
+		value = map[string]any{key: value}
+	}
+	text, err := json.Marshal(value)
+	if err == nil {
+		dec := json.NewDecoder(bytes.NewReader(text))
+		dec.DisallowUnknownFields()
+		err = dec.Decode(c)
+	}
+	switch {
+	case err != nil && strings.Contains(err.Error(), "unknown field"):
+		return &lineError{line, printable(path) + ": unknown key"}
+	case err != nil:
+		return &lineError{line, cmp.Or(printable(path), "the file") + " can't be " + n.describe()}
+	}
+	for _, m := range n.members {
+		if err := c.set(append(slices.Clip(keys), m.key), m.value, m.line); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// apiValue returns what the original makes of a value: texts in lower case, yes and
+// no as flags. Items of lists stay as written. An object is returned empty.
+func (n *node) apiValue() any {
+	if value, ok := n.flag(); ok {
+		return value
+	}
 	switch n.kind {
 	case kindObject:
-		before := "{"
-		for _, m := range n.members {
-			at := strings.TrimPrefix(path+"."+m.key, ".")
-			if at == "use_only_authd" || at == "logs.path" { // of older versions
-				continue
-			}
-			b.WriteString(before)
-			before = ","
-			if err := writeJSON(b, m.key); err != nil {
-				return err
-			}
-			b.WriteByte(':')
-			if err := m.value.apiJSON(b, at); err != nil {
-				return err
-			}
-		}
-		b.WriteString(strings.TrimSuffix(before, ",") + "}")
-		return nil
+		return struct{}{}
 	case kindText:
-		switch text := strings.ToLower(n.text); text {
-		case "yes", "no":
-			return writeJSON(b, text == "yes")
-		default:
-			return writeJSON(b, text)
-		}
+		return strings.ToLower(n.text)
+	case kindNumber:
+		return json.Number(n.text)
 	case kindList:
 		list := make([]string, len(n.list))
 		for i, item := range n.list {
 			list[i] = item.text
 		}
-		return writeJSON(b, list)
-	case kindNumber, kindBool:
-		b.WriteString(strings.ToLower(n.text))
-		return nil
+		return list
 	}
-	b.WriteString("null")
 	return nil
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"testudo/internal/installation/ossecxml"
@@ -142,9 +143,10 @@ const (
 	readMicroseconds = "auth.timeout_microseconds"
 )
 
-// auth reads a section <auth>. Of several, each option's last counts.
+// auth reads a section <auth>. Of several, the last one counts; see resetAuth.
 func (d *daemonReader) auth(section *ossecxml.Element) {
 	auth := &d.config.Auth
+	d.resetAuth(section)
 	auth.Present = true
 	at := tableOf(append(authFields(), keyRequestFields()...))
 	for _, option := range section.Children {
@@ -164,10 +166,31 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 			d.oldForce = append(d.oldForce, option)
 		case "limit_maxagents":
 			d.warnf(option.Line, path, "is deprecated and has no effect: the number of agents has no limit")
+		case "ipv6": // the only flag that the original takes in any letter case
+			d.set(at[path], strings.ToLower(option.Text), option.Line)
 		default:
 			d.one(option, path, at)
 		}
 	}
+	d.authDone()
+}
+
+// resetAuth gives options their defaults at the start of a section, as the original
+// does with all but a few. It warns of each value that is lost.
+func (d *daemonReader) resetAuth(section *ossecxml.Element) {
+	d.newForce, d.oldForce = false, nil
+	before, defaults := &d.config.Auth, Default("")
+	after := &defaults.Auth
+	after.Disabled, after.IPv6, after.AgentCA = before.Disabled, before.IPv6, before.AgentCA
+	after.HigherVersions, after.KeyRequest = before.HigherVersions, before.KeyRequest
+	for _, f := range authFields() {
+		if show(f.at(d.config)) != show(f.at(defaults)) {
+			_, line := d.config.place(0, f.path)
+			d.warnf(line, f.path, "is ignored, because the section <auth> on line %d starts from the defaults again; join the two sections", section.Line)
+			delete(d.config.sources, f.path)
+		}
+	}
+	*before = *after
 }
 
 // part reads the options of a part of <auth>.
@@ -182,7 +205,7 @@ func (d *daemonReader) one(option *ossecxml.Element, path string, at map[string]
 		d.set(f, option.Text, option.Line)
 		return
 	}
-	d.warnf(option.Line, printable(path), "there is no such option; it is passed over")
+	d.unknownOption(option, path, namesBelow(parentOf(path), at))
 }
 
 // force reads <force>. Its time of disconnection says with an attribute whether
@@ -227,7 +250,7 @@ func (d *daemonReader) authDone() {
 
 // authRelations looks at settings of enrolment that do not fit others.
 func (c *Config) authRelations() []Problem {
-	if !c.EnrolmentEmbedded() {
+	if !c.EnrolmentEmbedded() || c.Cluster.Disabled {
 		return nil
 	}
 	var problems []Problem

@@ -37,7 +37,8 @@ func TestAuth_EveryOption(t *testing.T) {
 		Force:      AuthForce{Disconnected: 2 * time.Hour, AfterRegistration: 90 * time.Second},
 		KeyRequest: defaultAuth().KeyRequest, Wait: time.Second,
 	}
-	if diff := cmp.Diff(want, c.Auth); diff != "" || problems != "" {
+	const warning = "etc/ossec.conf:2: warning: auth.port: overrides the value on line 2; remove one of the two\n"
+	if diff := cmp.Diff(want, c.Auth); diff != "" || problems != warning {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
 }

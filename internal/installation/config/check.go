@@ -144,7 +144,7 @@ func (ch *checker) others() {
 		switch name {
 		case "interval", "socket_timeout", "connection_timeout": // of older versions
 		default:
-			ch.warn(name, "option '%s' is not known to the cluster and is left alone", printable(name))
+			ch.warn(name, "option '%s' is not known to the cluster and is left alone%s", printable(name), didYouMean(name, clusterOptions))
 		}
 	}
 }

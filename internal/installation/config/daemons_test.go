@@ -90,7 +90,8 @@ func TestDaemons_Options(t *testing.T) {
 	c, problems := Load(LoadOptions{Home: home})
 	// The reader of the cluster's own option is the stricter one.
 	want := "etc/local_internal_options.conf:3: warning: wazuh_clusterd.debug: " +
-		"option \"remoted.shared_reload\" is given twice; the log level is info\n"
+		"option \"remoted.shared_reload\" is given twice; the log level is info\n" +
+		"etc/local_internal_options.conf:3: warning: remoted.shared_reload: is ignored, because line 2 sets it; remove one of the two\n"
 	if diff := cmp.Diff(want, lines(home, problems)); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}

@@ -3,8 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -19,6 +17,7 @@ type daemonReader struct {
 	newForce bool                // <auth><force> is there
 	oldForce []*ossecxml.Element // what stands for it in old files
 
+	rulesetLine   int   // of the last section <ruleset> so far
 	responseLines []int // where the active responses stand
 }
 
@@ -37,11 +36,18 @@ func (d *daemonReader) all(roots []*ossecxml.Element) {
 	listener := d.config.listenerOurs()
 	at := tableOf(append(agentFields(), databaseFields()...))
 	analysis := d.config.AnalysisEmbedded()
+	isRead := map[string]bool{
+		"global": agentDB || listener || analysis, "wdb": agentDB, "auth": enrolment, "remote": listener,
+		"alerts": analysis, "rule_test": analysis, "command": analysis, "active-response": analysis,
+	}
 	for _, root := range roots {
-		if root.Name != "ossec_config" {
+		if root.Name != confRoot {
 			continue
 		}
 		for _, section := range root.Children {
+			if isRead[section.Name] {
+				d.strayOptions(section, section.Name)
+			}
 			if analysis {
 				d.analysis(section)
 			}
@@ -57,7 +63,6 @@ func (d *daemonReader) all(roots []*ossecxml.Element) {
 			}
 		}
 	}
-	d.authDone()
 	if analysis {
 		d.responsesDone()
 	}
@@ -167,82 +172,4 @@ func parseDigits(text string) (int64, error) {
 		return 0, errors.New("not up to nine digits")
 	}
 	return strconv.ParseInt(text, 10, 64)
-}
-
-// readDaemonOptions takes over the internal options of other daemons: the local
-// file's value where it has one, else that of the shipped file. These daemons
-// read the files line by line, and what is wrong in one line spoils no other.
-func (c *Config) readDaemonOptions(shipped, local *report) {
-	var missing []field
-	if c.AgentDBEmbedded() {
-		missing = optionFields()
-	}
-	if c.EnrolmentEmbedded() {
-		missing = append(missing, authOptionFields()...)
-	}
-	if c.listenerOurs() {
-		missing = append(missing, remoteOptionFields()...)
-	}
-	if c.AnalysisEmbedded() {
-		missing = append(missing, analysisOptionFields()...)
-	}
-	if c.Cluster.Disabled || missing == nil {
-		return
-	}
-	for _, r := range []*report{local, shipped} {
-		data, err := readSmall(r.file)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			r.errorf(0, "", "%s", err)
-			continue
-		}
-		values := parseOptions(string(data))
-		missing = slices.DeleteFunc(missing, func(f field) bool {
-			value, ok := values[f.path]
-			if ok {
-				r.daemonOption(c, &f, value)
-			}
-			return ok
-		})
-	}
-}
-
-func (r *report) daemonOption(c *Config, f *field, value optionValue) {
-	n := &node{kind: kindNumber, text: value.text, line: value.line}
-	number, err := parseDigits(value.text)
-	switch _, truth := f.at(c).(*bool); {
-	case err != nil:
-		r.errorf(value.line, f.path, "must be a whole number, not %.32q", value.text)
-		return
-	case float64(number) < f.min || float64(number) > f.max:
-		r.errorf(value.line, f.path, "%d is not between %.0f and %.0f", number, f.min, f.max)
-		return
-	case truth:
-		n = &node{kind: kindBool, text: strconv.FormatBool(number == 1), line: value.line}
-	}
-	if err := f.set(c, n, true); err != nil {
-		r.errorf(value.line, f.path, "%s", err)
-		return
-	}
-	c.sources[f.path] = fmt.Sprintf("%s:%d", r.file, value.line)
-}
-
-// parseOptions finds the lines "name=value" of a file; of a name given twice
-// the first counts. Everything else is passed over.
-func parseOptions(data string) map[string]optionValue {
-	found := map[string]optionValue{}
-	number := 0
-	for line := range strings.SplitSeq(data, "\n") {
-		number++
-		name, value, ok := strings.Cut(line, "=")
-		if !ok || name == "" || strings.ContainsAny(name[:1], "# \t;") {
-			continue
-		}
-		if _, again := found[name]; !again {
-			found[name] = optionValue{strings.TrimSpace(value), number}
-		}
-	}
-	return found
 }

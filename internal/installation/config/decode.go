@@ -67,6 +67,12 @@ func (d *decoder) field(f *field, n *node) {
 		d.errorf(n.line, f.path, "%s", err)
 		return
 	}
+	if n.kind == kindNumber && leadingZero.MatchString(n.text) {
+		d.warnf(n.line, f.path, "%s is read as a decimal number, not an octal one; remove the leading zero", n.describe())
+	}
+	if earlier, line := d.config.place(0, f.path); earlier.file == d.file { // as "a.b" and as "b" below "a"
+		d.warnf(n.line, f.path, "overrides the value on line %d; remove one of the two", line)
+	}
 	d.config.sources[f.path] = fmt.Sprintf("%s:%d", d.file, n.line)
 }
 
@@ -77,7 +83,7 @@ func (d *decoder) suggest(parent, unknown string) string {
 		if parentOf(path) != parent {
 			return
 		}
-		if n := distance(path, unknown); n < bestDistance || n == bestDistance && path < best {
+		if n := distance(path, strings.ToLower(unknown)); n < bestDistance || n == bestDistance && path < best {
 			best, bestDistance = path, n
 		}
 	}
@@ -91,9 +97,25 @@ func (d *decoder) suggest(parent, unknown string) string {
 		try(path)
 	}
 	if best == "" {
+		best = d.elsewhere(unknown[strings.LastIndexByte(unknown, '.')+1:])
+	}
+	if best == "" {
 		return ""
 	}
-	return "; is " + best + " meant?"
+	return "; did you mean " + best + "?"
+}
+
+// elsewhere returns the only setting with this last key, for a wrongly indented line.
+func (d *decoder) elsewhere(key string) (found string) {
+	for path := range d.fields {
+		if strings.HasSuffix("."+path, "."+key) {
+			if found != "" {
+				return ""
+			}
+			found = path
+		}
+	}
+	return found
 }
 
 func parentOf(path string) string {

@@ -139,6 +139,12 @@ func (c *Config) place(code fault.Code, paths ...string) (*report, int) {
 	return &report{file: c.Home, code: code}, 0
 }
 
+// Source returns the file and the line that set a setting; line is 0 if none does.
+func (c *Config) Source(path string) (file string, line int) {
+	r, line := c.place(0, path)
+	return r.file, line
+}
+
 func quoteAll(texts []string) string {
 	quoted := make([]string, len(texts))
 	for i, text := range texts {

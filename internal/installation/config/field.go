@@ -31,10 +31,12 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	case *string:
 		return f.setText(at, n)
 	case *bool:
-		if n.kind != kindBool {
+		// In cluster.json the original takes every text for true, even "no".
+		value, ok := n.flag()
+		if !ok || numericSeconds && n.kind != kindBool {
 			return fmt.Errorf("must be true or false, not %s", n.describe())
 		}
-		*at = n.text == "true"
+		*at = value
 	case *int:
 		return setWhole(f, at, n)
 	case *int64:

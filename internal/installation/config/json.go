@@ -6,15 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"unicode/utf8"
 )
 
 // parseJSON reads a whole JSON document. Errors are *lineError.
 func parseJSON(data []byte) (*node, error) {
-	p := jsonParser{data: data, line: 1}
-	if !utf8.Valid(data) {
-		return nil, &lineError{1, "not UTF-8"}
+	data, err := cleanText(data)
+	if err != nil {
+		return nil, err
 	}
+	p := jsonParser{data: data, line: 1}
 	p.dec = json.NewDecoder(bytes.NewReader(data))
 	p.dec.UseNumber()
 	root, err := p.value(0)

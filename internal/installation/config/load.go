@@ -23,6 +23,7 @@ const (
 type LoadOptions struct {
 	Home     string // directory of the node
 	ConfFile string // another file in the place of Home/etc/ossec.conf; empty = none
+	ConfText []byte // read as the content of that file, to try a change; nil = none
 	// AgentDB, Enrolment and Analysis are services.agentdb, services.enrolment and
 	// services.analysis where testudo.yaml does not say: Embedded (also when empty)
 	// or External.
@@ -46,7 +47,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	c.ConfFile = conf.file
 	installed, own := in(InstalledJSONPath), in(OwnJSONPath)
-	shipped, local := in(OptionsPath), in(LocalOptionsPath)
+	shipped, local := in(OptionsPath).readOptionFile(), in(LocalOptionsPath).readOptionFile()
 	settings := in(SettingsPath)
 
 	if o.AgentDB == External {
@@ -64,7 +65,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	settings.readSettings(c) // first: it says which other settings are ours to read
 	installed.readClusterJSON(c, false)
 	own.readClusterJSON(c, true)
-	if lines := conf.readClusterFile(c); lines != nil {
+	if lines := conf.readClusterFile(c, o.ConfText); lines != nil {
 		conf.check(c, lines)
 	}
 	c.readDebug(shipped, local)

@@ -86,7 +86,8 @@ func TestLoad_Cluster(t *testing.T) {
 	tests := []clusterTest{
 		{"no section", "<ossec_config><global/></ossec_config>", defaultCluster(), ""},
 		{"empty file", "", defaultCluster(), ""},
-		{"section outside a root", "<cluster><disabled>no</disabled></cluster>", defaultCluster(), ""},
+		{"section outside a root", "<cluster><disabled>no</disabled></cluster>", defaultCluster(),
+			"etc/ossec.conf:1: error: <cluster> stands outside <ossec_config> and is ignored\n"},
 		{"least that works", conf(keyOption, nodesOption), with(func(*Cluster) {}), ""},
 		{
 			"every option", conf("<name>prod</name>", "<node_name>w-1</node_name>", "<node_type>worker</node_type>",
@@ -287,7 +288,7 @@ etc/ossec.conf:2: error: cluster.key: Error 3004 - Error in cluster configuratio
 etc/ossec.conf:4: error: cluster.port: Error 3004 - Error in cluster configuration: Port must be higher than 1024 and lower than 65535.
 etc/internal_options.conf:1: warning: wazuh_clusterd.debug: "7" is not 0, 1 or 2; the log level is info
 etc/testudo.yaml:2: error: limits.uploads: must be a whole number, not "many"
-etc/testudo.yaml:3: error: service: unknown key; is services meant?
+etc/testudo.yaml:3: error: service: unknown key; did you mean services?
 `
 	if diff := cmp.Diff(want, lines(home, problems)); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)

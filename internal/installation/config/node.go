@@ -1,6 +1,11 @@
 package config
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+
+	"testudo/internal/platform/textfile"
+)
 
 // kind is what a value in a JSON or YAML file is.
 type kind int
@@ -22,7 +27,7 @@ func (k kind) String() string {
 type node struct {
 	kind    kind
 	line    int
-	text    string // of a text its content, of a number or truth value what is written
+	text    string // of a text its content, of a number what is written, else "true" or "false"
 	list    []*node
 	members []member
 }
@@ -49,6 +54,15 @@ type lineError struct {
 }
 
 func (e *lineError) Error() string { return e.text }
+
+// cleanText returns a file as UTF-8 with LF, however it was saved. Errors are *lineError.
+func cleanText(data []byte) ([]byte, error) {
+	text, err := textfile.Clean(data)
+	if damage, ok := errors.AsType[*textfile.Error](err); ok {
+		return nil, &lineError{damage.Line, damage.Cause}
+	}
+	return []byte(text), err
+}
 
 // addMember adds to an object, unless the key is there already.
 func (n *node) addMember(key string, line int, value *node) error {

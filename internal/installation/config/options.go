@@ -1,9 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"strings"
 )
 
@@ -20,9 +20,10 @@ type optionValue struct {
 //
 // A file that is missing sets nothing. The original wants the shipped one to be
 // there; a home without it would only make -d useless.
-func (c *Config) readDebug(shipped, local *report) {
-	for _, r := range []*report{local, shipped} {
-		value, err := r.readOption(debugOption)
+func (c *Config) readDebug(shipped, local *optionFile) {
+	for _, r := range []*optionFile{local, shipped} {
+		value, err := parseOption(r.text, debugOption)
+		err = cmp.Or(r.err, err)
 		if err == nil && value.line == 0 {
 			continue
 		}
@@ -43,17 +44,6 @@ func (c *Config) readDebug(shipped, local *report) {
 		}
 		return
 	}
-}
-
-func (r *report) readOption(name string) (optionValue, error) {
-	data, err := readSmall(r.file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return optionValue{}, nil
-	}
-	if err != nil {
-		return optionValue{}, err
-	}
-	return parseOption(string(data), name)
 }
 
 // parseOption finds an option in a file of lines "name=value" (or "name:

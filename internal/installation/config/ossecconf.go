@@ -1,10 +1,12 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -24,9 +26,12 @@ type clusterReader struct {
 	given  map[string]string
 }
 
-// readClusterFile reads ossec.conf. The lines it returns are those of the
-// options found; nil when there is no section or the file cannot be read.
-func (r *report) readClusterFile(c *Config) map[string]int {
+// readClusterFile reads ossec.conf, or text unless that is nil. It returns the lines
+// of the options found; nil when there is no section or the file cannot be read.
+func (r *report) readClusterFile(c *Config, text []byte) map[string]int {
+	if text != nil {
+		return r.readCluster(c, bytes.NewReader(text))
+	}
 	file, err := os.Open(r.file)
 	if err != nil {
 		r.unreadable(0, systemText(err, r.file))
@@ -48,7 +53,7 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 	}
 	var section *ossecxml.Element
 	for _, root := range roots {
-		if root.Name != "ossec_config" {
+		if root.Name != confRoot {
 			continue
 		}
 		for _, e := range root.Children {
@@ -61,14 +66,13 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 			section = e
 		}
 	}
-	if section == nil {
-		return nil
+	r.strayElements(roots, section != nil)
+	cr := clusterReader{report: r, config: c, given: map[string]string{}}
+	if section != nil {
+		cr.lines = map[string]int{"": section.Line}
+		cr.section(section)
 	}
-	cr := clusterReader{report: r, config: c, lines: map[string]int{"": section.Line}, given: map[string]string{}}
-	cr.section(section)
-	if !c.Cluster.Disabled {
-		(&daemonReader{report: r, config: c}).all(roots)
-	}
+	(&daemonReader{report: r.ifEnabled(c), config: c}).all(roots)
 	return cr.lines
 }
 
@@ -111,6 +115,9 @@ func (cr *clusterReader) section(section *ossecxml.Element) {
 }
 
 func (cr *clusterReader) nodes(option *ossecxml.Element) (nodes []string) {
+	if strings.TrimSpace(option.Text) != "" {
+		cr.warnf(option.Line, "cluster.nodes", "text directly in <nodes> is ignored; write <nodes><node>ADDRESS</node></nodes>")
+	}
 	for _, e := range option.Children {
 		if e.Text == "" {
 			continue
@@ -128,9 +135,11 @@ func (cr *clusterReader) nodes(option *ossecxml.Element) (nodes []string) {
 func (cr *clusterReader) option(option *ossecxml.Element) {
 	name := option.Name
 	if len(option.Children) > 0 || len(option.Attrs) > 0 {
-		if clusterOption(name) {
+		if slices.Contains(clusterOptions, name) {
 			cr.add(SeverityError, fault.ClusterConfig, option.Line, "cluster."+name,
 				fmt.Sprintf("Option '%s' must hold a plain text.", name))
+		} else {
+			cr.unknownOption(option, "cluster."+name, clusterOptions)
 		}
 		return
 	}
@@ -148,14 +157,6 @@ func (cr *clusterReader) option(option *ossecxml.Element) {
 func (cr *clusterReader) note(name string, line int) {
 	cr.lines[name] = line
 	cr.config.sources["cluster."+name] = fmt.Sprintf("%s:%d", cr.file, line)
-}
-
-func clusterOption(name string) bool {
-	switch name {
-	case "disabled", "name", "node_name", "node_type", "key", "port", "bind_addr", "nodes", "hidden":
-		return true
-	}
-	return false
 }
 
 // keep puts a text into its place. Port and disabled have their own readers.

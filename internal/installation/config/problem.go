@@ -86,3 +86,12 @@ func (r *report) errorf(line int, path, format string, args ...any) {
 func (r *report) warnf(line int, path, format string, args ...any) {
 	r.add(SeverityWarning, 0, line, path, fmt.Sprintf(format, args...))
 }
+
+// ifEnabled returns r, or a report that nobody reads if the cluster is disabled. No
+// service runs then, but verbs such as logtest still use the services' settings.
+func (r *report) ifEnabled(c *Config) *report {
+	if c.Cluster.Disabled {
+		return &report{file: r.file}
+	}
+	return r
+}

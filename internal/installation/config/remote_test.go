@@ -47,7 +47,8 @@ func TestRemote_EveryOption(t *testing.T) {
 	want.Syslog = []RemoteLine{syslog}
 	want.Allowed = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
 	want.Denied = []netip.Prefix{netip.MustParsePrefix("10.2.0.0/16"), netip.MustParsePrefix("10.1.0.0/16")}
-	if diff := cmp.Diff(want, c.Remote, compareRemote); diff != "" || problems != "" {
+	const warning = "etc/ossec.conf:2: warning: remote.port: overrides the value on line 2; remove one of the two\n"
+	if diff := cmp.Diff(want, c.Remote, compareRemote); diff != "" || problems != warning {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
 	if got := c.Remote.Secure.Protocols(); got != "TCP,UDP" {

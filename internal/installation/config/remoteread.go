@@ -98,7 +98,9 @@ func (r *remoteReader) option(option *ossecxml.Element) {
 	case "queue_size":
 		r.queue = option
 	case "ipv6":
-		r.flag(option, &r.line.IPv6)
+		lower := *option // the original takes this flag in any letter case
+		lower.Text = strings.ToLower(text)
+		r.flag(&lower, &r.line.IPv6)
 	case "local_ip":
 		address, err := netip.ParseAddr(text)
 		if err != nil {
@@ -124,7 +126,8 @@ func (r *remoteReader) option(option *ossecxml.Element) {
 	case "agents":
 		r.agents(option)
 	default:
-		r.refuse(option, invalidElement, printable(option.Name))
+		hint := strings.Replace(didYouMean(option.Name, remoteOptions), "; did", " Did", 1)
+		r.refuse(option, invalidElement+"%s", printable(option.Name), hint)
 	}
 }
 
@@ -254,7 +257,7 @@ func (r *remoteReader) queueSize() {
 
 // remoteRelations looks at settings of the listener that don't fit each other.
 func (c *Config) remoteRelations() []Problem {
-	if !c.ListenerEmbedded() || len(c.Remote.Syslog) == 0 || len(c.Remote.Allowed) > 0 {
+	if !c.ListenerEmbedded() || c.Cluster.Disabled || len(c.Remote.Syslog) == 0 || len(c.Remote.Allowed) > 0 {
 		return nil
 	}
 	r, line := c.place(0, "remote.syslog")

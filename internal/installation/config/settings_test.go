@@ -104,7 +104,7 @@ func TestSettings_Refused(t *testing.T) {
 		{"tabs", "log:\n\tformat: json\n", "2: found character that cannot start any token"},
 		{"a list", "- 1\n", "1: must be an object, not a list"},
 		{"a second document", "log:\n---\nlog:\n", "2: a second document begins here"},
-		{"unknown key", "log:\n  fromat: json\n", "2: log.fromat: unknown key; is log.format meant?"},
+		{"unknown key", "log:\n  fromat: json\n", "2: log.fromat: unknown key; did you mean log.format?"},
 		{"service", "services:\n  agentdb: none\n", `2: services.agentdb: "none" is neither "embedded" nor "external"`},
 		{"key twice", "log:\n  format: json\n  format: text\n", `3: key "format" is given twice, first on line 2`},
 		{"alias", "log: &x\n  format: json\nlimits: *x\n", "1: anchors and aliases are not supported"},

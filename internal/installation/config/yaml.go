@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -14,6 +15,10 @@ import (
 // parseYAML reads a YAML file of one document. An empty file gives nil. Errors
 // are *lineError.
 func parseYAML(data []byte) (*node, error) {
+	data, err := cleanText(data)
+	if err != nil {
+		return nil, err
+	}
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	var document, second yaml.Node
 	switch err := dec.Decode(&document); {
@@ -81,15 +86,39 @@ func fromYAML(y *yaml.Node, depth int) (*node, error) {
 			n.list = append(n.list, value)
 		}
 	default:
-		n.text, n.kind = y.Value, kindText
-		switch y.ShortTag() {
-		case "!!null":
-			n.kind = kindNull
-		case "!!bool":
-			n.kind = kindBool
-		case "!!int", "!!float":
-			n.kind = kindNumber
-		}
+		n.kind, n.text = yamlScalar(y)
 	}
 	return n, nil
+}
+
+// yamlScalar returns the kind of a value and its text as JSON would have it.
+func yamlScalar(y *yaml.Node) (kind, string) {
+	switch y.ShortTag() {
+	case "!!null":
+		return kindNull, y.Value
+	case "!!bool":
+		if text := strings.ToLower(y.Value); text == "true" || text == "false" {
+			return kindBool, text
+		}
+	case "!!int", "!!float":
+		// 1_000, 0x10 and 0o10 have one meaning; 010 is 8 in YAML 1.1 and 10 in YAML 1.2.
+		if number, err := strconv.ParseInt(y.Value, 0, 64); err == nil && !leadingZero.MatchString(y.Value) {
+			return kindNumber, strconv.FormatInt(number, 10)
+		}
+		return kindNumber, y.Value
+	}
+	return kindText, y.Value
+}
+
+var leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]+$`)
+
+// flag returns the value of true, yes, on, false, no or off, in any letter case.
+func (n *node) flag() (value, ok bool) {
+	switch strings.ToLower(n.text) {
+	case "true", "yes", "on":
+		return true, true
+	case "false", "no", "off":
+		return false, true
+	}
+	return false, false
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"testudo/internal/platform/textfile"
 )
 
 // source is a document in memory with a reading position. Lines are counted as
@@ -36,6 +38,9 @@ func readSource(r io.Reader, limit int64) (*source, error) {
 		text = strings.ReplaceAll(text, "\r", "\n")
 	}
 	if err := checkCharacters(text); err != nil {
+		if _, form, _ := textfile.Decode(raw); form.Wide != "" {
+			return nil, &SyntaxError{Line: 1, Text: "the file is in " + form.Wide + "; save it as UTF-8"}
+		}
 		return nil, err
 	}
 	return &source{text: text, line: 1, lineEnd: -1}, nil

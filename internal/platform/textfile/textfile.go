@@ -101,3 +101,14 @@ func HasHiddenSpace(text string) bool {
 
 // LineAt returns the number of the line, from 1, that holds the byte at index.
 func LineAt(text string, index int) int { return strings.Count(UnixLines(text[:index]), "\n") + 1 }
+
+// FirstLine returns the first line of data, decoded as Decode does and without its
+// line end. It is meant for files that hold one password or key.
+func FirstLine(data []byte) (string, error) {
+	text, _, err := Decode(data)
+	line, _, _ := strings.Cut(UnixLines(text), "\n")
+	if err != nil && (line == "" || strings.Contains(line, "\x00")) {
+		return "", err
+	}
+	return line, nil
+}

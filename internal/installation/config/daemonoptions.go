@@ -1,0 +1,148 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/platform/textfile"
+)
+
+// otherOptions are the options of 4.7.5 that a node never reads, of the daemons whose
+// work it does.
+var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_jsonout analysisd.hostinfo_threads
+	analysisd.rootcheck_threads analysisd.sca_threads analysisd.syscheck_threads analysisd.syscollector_threads
+	analysisd.winevt_threads authd.debug monitord.compress monitord.daily_rotations monitord.day_wait monitord.debug
+	monitord.keep_log_days monitord.rotate_log monitord.sign monitord.size_rotate wazuh_db.debug wazuh_db.rlimit_nofile`)
+
+// optionFile is a file of internal options.
+type optionFile struct {
+	*report
+	saved string // as on the disk
+	text  string // UTF-8 with LF; empty if the file is missing
+	err   error  // why it can't be read
+}
+
+// readOptionFile reads the file in any form that package textfile knows.
+func (r *report) readOptionFile() *optionFile {
+	data, err := readSmall(r.file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &optionFile{report: r}
+	} else if err != nil {
+		return &optionFile{report: r, err: err}
+	}
+	text, _, err := textfile.Decode(data)
+	if damage, ok := errors.AsType[*textfile.Error](err); ok {
+		r.warnf(damage.Line, "", "options may be missing: %s", damage.Cause)
+	}
+	return &optionFile{report: r, saved: string(data), text: textfile.UnixLines(text)}
+}
+
+// readDaemonOptions takes over the internal options of other daemons: the local
+// file's value where it has one, else that of the shipped file. These daemons
+// read the files line by line, and what is wrong in one line spoils no other.
+func (c *Config) readDaemonOptions(shipped, local *optionFile) {
+	var missing []field
+	if c.AgentDBEmbedded() {
+		missing = optionFields()
+	}
+	if c.EnrolmentEmbedded() {
+		missing = append(missing, authOptionFields()...)
+	}
+	if c.listenerOurs() {
+		missing = append(missing, remoteOptionFields()...)
+	}
+	if c.AnalysisEmbedded() {
+		missing = append(missing, analysisOptionFields()...)
+	}
+	if missing == nil {
+		return
+	}
+	for _, file := range []optionFile{*local, *shipped} {
+		file.report = file.ifEnabled(c)
+		if file.err != nil {
+			file.errorf(0, "", "%s", file.err)
+		}
+		values := parseOptions(file.text)
+		file.strayLines(values, parseOptions(shipped.text))
+		missing = slices.DeleteFunc(missing, func(f field) bool {
+			value, ok := values[f.path]
+			return ok && file.apply(c, &f, value)
+		})
+	}
+}
+
+// apply sets an option and returns whether its line counts.
+func (o *optionFile) apply(c *Config, f *field, value optionValue) bool {
+	switch err := f.setOption(c, value.text); {
+	case err == nil:
+		c.sources[f.path] = fmt.Sprintf("%s:%d", o.file, value.line)
+	case strings.Contains("\n"+o.saved, "\n"+f.path+"="):
+		o.errorf(value.line, f.path, "%s", err)
+	default: // earlier releases skipped other forms of a line, and their homes must start
+		o.warnf(value.line, f.path, "%s; the line is ignored", err)
+		return false
+	}
+	return true
+}
+
+func (f *field) setOption(c *Config, text string) error {
+	number, err := parseDigits(text)
+	switch _, isFlag := f.at(c).(*bool); {
+	case err != nil:
+		return fmt.Errorf("must be a whole number, not %.32q", text)
+	case float64(number) < f.min || float64(number) > f.max:
+		return fmt.Errorf("%d is not between %.0f and %.0f", number, f.min, f.max)
+	case isFlag:
+		return f.set(c, &node{kind: kindBool, text: strconv.FormatBool(number == 1)}, true)
+	}
+	return f.set(c, &node{kind: kindNumber, text: text}, true)
+}
+
+// strayLines warns of lines that seem to set an option of the node but don't. Names
+// in the shipped file count as known, because other releases have other options.
+func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
+	known := append(slices.Clone(otherOptions), debugOption)
+	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields()) {
+		known = append(known, f.path)
+	}
+	for i, line := range strings.Split(o.text, "\n") {
+		name := strings.TrimSpace(line)
+		if end := strings.IndexAny(name, "=: \t"); end >= 0 {
+			name = name[:end]
+		}
+		value, isSet := values[name]
+		_, isShipped := shipped[name]
+		switch {
+		case name == "" || name[0] == '#' || name[0] == ';' || strings.EqualFold(name, debugOption):
+		case !slices.Contains(known, name):
+			if hint := didYouMean(name, known); hint != "" && !isShipped {
+				o.warnf(i+1, printable(name), "there is no such option%s", hint)
+			}
+		case isSet && value.line != i+1:
+			o.warnf(i+1, name, "is ignored, because line %d sets it; remove one of the two", value.line)
+		case !isSet:
+			o.warnf(i+1, name, "is ignored; write %s=VALUE at the very start of the line", name)
+		}
+	}
+}
+
+// parseOptions finds the lines "name=value" of a file; of a name given twice
+// the first counts. Everything else is passed over.
+func parseOptions(data string) map[string]optionValue {
+	found := map[string]optionValue{}
+	for i, line := range strings.Split(data, "\n") {
+		name, value, ok := strings.Cut(line, "=")
+		if !ok || name == "" || strings.ContainsAny(name[:1], "# \t;") {
+			continue
+		}
+		name = strings.TrimRight(name, " \t")
+		if _, again := found[name]; !again {
+			found[name] = optionValue{strings.TrimSpace(value), i + 1}
+		}
+	}
+	return found
+}

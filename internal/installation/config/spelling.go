@@ -1,0 +1,124 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/ossecxml"
+)
+
+// confRoot is the element that holds the sections of ossec.conf.
+const confRoot = "ossec_config"
+
+// knownSections are the sections that a daemon of 4.7.5 reads.
+var knownSections = strings.Fields(`active-response agent-key-polling agent-upgrade agentless alerts auth client
+	client_buffer cluster command database_output email_alerts fluent-forward gcp-bucket gcp-pubsub github global
+	integration labels localfile logging ms-graph office365 remote reports rootcheck rule_test ruleset sca socket
+	syscheck syslog_output task-manager vulnerability-detector wdb wodle`)
+
+// sharedOptions are the options of elements that several services share, by the
+// element's path. No single reader knows all of them.
+var sharedOptions = map[string][]string{
+	"global": strings.Fields(`agents_disconnection_alert_time agents_disconnection_time alerts_log compress_alerts
+		custom_alert_output email_from email_idsname email_log_source email_maxperhour email_notification
+		email_reply_to email_to geoip6_db_path geoip_db_path geoipdb helo_server host_information integrity_checking
+		jsonout_output limits logall logall_json max_output_size memory_size prelude_log_level prelude_output
+		prelude_profile queue_size rootkit_detection rotate_interval smtp_server stats white_list zeromq_client_cert
+		zeromq_output zeromq_server_cert zeromq_uri`),
+	"global.limits":     {"eps"},
+	"global.limits.eps": {"maximum", "timeframe"},
+	"alerts":            {"email_alert_level", "log_alert_level", "use_geoip"},
+	"wdb":               {"backup"},
+	"wdb.backup":        {"enabled", "interval", "max_files"},
+}
+
+// Options of the sections that have no table of fields.
+var (
+	clusterOptions = strings.Fields("bind_addr disabled hidden key name node_name node_type nodes port")
+	rulesetOptions = strings.Fields("decoder_dir decoder_exclude decoder_include list rule_dir rule_exclude rule_include")
+	remoteOptions  = strings.Fields(`agents allowed-ips connection connection_overtake_time denied-ips ipv6 local_ip
+		port protocol queue_size rids_closing_time`)
+)
+
+// listOptions may be given many times in one section.
+var listOptions = []string{"allowed-ips", "ca_store", "denied-ips", "email_to", "white_list"}
+
+// strayElements reports roots and sections that nobody reads. If the file has no
+// section <cluster>, the element that was meant as one is an error.
+func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
+	stray := func(e *ossecxml.Element, text string) {
+		severity := SeverityWarning
+		if !hasCluster && (closest(e.Name, knownSections) == "cluster" || e.Child("cluster") != nil) {
+			severity = SeverityError
+		}
+		r.add(severity, 0, e.Line, "", "<"+printable(e.Name)+"> "+text)
+	}
+	for _, root := range roots {
+		if root.Name != confRoot {
+			stray(root, "stands outside <"+confRoot+"> and is ignored"+didYouMean(root.Name, []string{confRoot}))
+			continue
+		}
+		for _, section := range root.Children {
+			if !slices.Contains(knownSections, section.Name) {
+				stray(section, "is an unknown section and is ignored"+didYouMean(section.Name, knownSections))
+			} else if inner := section.Child("cluster"); inner != nil && !hasCluster {
+				stray(inner, "stands inside <"+section.Name+"> and is ignored; move it into <"+confRoot+">")
+			}
+		}
+	}
+}
+
+// strayOptions warns of options without effect: unknown ones in shared elements, and
+// those that a later one in the same element overrides.
+func (r *report) strayOptions(e *ossecxml.Element, path string) {
+	known, isShared := sharedOptions[path]
+	earlier := map[string]*ossecxml.Element{}
+	for _, option := range e.Children {
+		at := printable(path + "." + option.Name)
+		switch before := earlier[option.Name]; {
+		case isShared && !slices.Contains(known, option.Name):
+			r.unknownOption(option, at, known)
+		case len(option.Children) > 0:
+			r.strayOptions(option, at)
+		case before != nil && before.Text != option.Text && !slices.Contains(listOptions, option.Name):
+			r.warnf(option.Line, at, "overrides the value on line %d; remove one of the two", before.Line)
+		}
+		earlier[option.Name] = option
+	}
+}
+
+func (r *report) unknownOption(option *ossecxml.Element, path string, known []string) {
+	r.warnf(option.Line, printable(path), "there is no such option; it is passed over%s", didYouMean(option.Name, known))
+}
+
+// namesBelow returns the names that follow parent in the paths of fields.
+func namesBelow(parent string, fields map[string]*field) (names []string) {
+	for _, path := range slices.Sorted(maps.Keys(fields)) {
+		if rest, ok := strings.CutPrefix(path, parent+"."); ok {
+			name, _, _ := strings.Cut(rest, ".")
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// didYouMean returns the end of a message that suggests a known name, or "".
+func didYouMean(name string, known []string) string {
+	if best := closest(name, known); best != "" {
+		return "; did you mean " + best + "?"
+	}
+	return ""
+}
+
+// closest returns the known name that name is probably a misspelling of, or "".
+func closest(name string, known []string) (best string) {
+	name = strings.ToLower(name)
+	limit := min((len(name)+1)/3, 3)
+	for _, candidate := range known {
+		if n := distance(name, candidate); n <= limit {
+			best, limit = candidate, n-1
+		}
+	}
+	return best
+}
