@@ -130,7 +130,7 @@ func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) 
 
 // expire removes what a peer started and left.
 func (s *Session) expire(ctx context.Context) {
-	every := min(s.cfg.Limits.StringAge, s.cfg.Limits.UploadAge) / 4
+	every := min(s.cfg.Limits.StringAge, s.cfg.Limits.UploadAge, s.cfg.Limits.FrameTimeout) / 4
 	tick := time.NewTicker(max(every, time.Millisecond))
 	defer tick.Stop()
 	for {
@@ -138,6 +138,7 @@ func (s *Session) expire(ctx context.Context) {
 		case now := <-tick.C:
 			s.strings.Expire(now)
 			s.uploads.expire(now)
+			s.window.expire(now.Add(-s.cfg.RequestTimeout - s.cfg.Limits.FrameTimeout))
 		case <-ctx.Done():
 			return
 		}

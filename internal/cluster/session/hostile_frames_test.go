@@ -282,7 +282,7 @@ func TestHostile_Row27_SlowPeerIsDisconnected(t *testing.T) {
 		if err := tab.end(); !errors.Is(err, ErrSlowPeer) {
 			t.Errorf("%v, want %v", err, ErrSlowPeer)
 		}
-		if n := len(tab.urgent); n > 64 {
+		if n := len(tab.outbox.control.frames); n > DefaultLimits().Requests {
 			t.Errorf("%d answers wait", n)
 		}
 	})

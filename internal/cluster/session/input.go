@@ -62,6 +62,7 @@ func (s *Session) read() error {
 			s.sealing.ready.Store(true) // the peer is prepared for them: it sends them
 		}
 		if IsReply(frame.Command) {
+			s.window.leave(frame.Counter)
 			s.calls.answer(frame)
 			continue
 		}
@@ -94,7 +95,7 @@ func (s *Session) dispatch(frame wire.Frame) error {
 	if s.log.Enabled(s.ctx, slog.LevelDebug) {
 		s.log.Debug("Command received: b'" + quoteCommand(frame.Command) + "'")
 	}
-	if r.control {
+	if r.control && len(frame.Payload) <= controlBytes { // the reply to a large echo may have to wait
 		s.answer(frame, r)
 		return nil
 	}
@@ -145,8 +146,11 @@ func (s *Session) respond(command string, counter uint32, r route, reply Reply, 
 		reply = ErrorReply(err)
 	}
 	out := wire.Frame{Counter: counter, Command: reply.Command, Payload: reply.Payload}
-	control := r.control && len(reply.Payload) <= controlBytes
-	if err := s.send(s.ctx, out, control); err != nil && s.ctx.Err() == nil {
+	to := &s.outbox.replies
+	if r.control && len(reply.Payload) <= controlBytes {
+		to = &s.outbox.control
+	}
+	if err := s.send(s.ctx, out, to); err != nil && s.ctx.Err() == nil {
 		s.Close(fmt.Errorf("answer %s: %w", quoteCommand(command), err))
 	}
 }

@@ -27,8 +27,8 @@ type Limits struct {
 	StringBytes int64         // announced bytes of all of them
 	StringAge   time.Duration // time a string may stay without progress
 
-	QueueBytes int64 // unsent bytes of bulk frames; also bytes of received requests waiting for their handler
-	Requests   int   // received requests waiting for their handler
+	QueueBytes int64 // bytes each of unsent requests, unsent replies and received requests waiting for their handler
+	Requests   int   // received requests waiting for their handler; we leave half as many unanswered
 
 	TokenAge time.Duration // how far a token's time may be from now, and how long none may come twice; 0 takes all
 }
@@ -51,7 +51,7 @@ func DefaultLimits() Limits {
 		StringBytes:     256 << 20,
 		StringAge:       10 * time.Minute,
 		QueueBytes:      32 << 20,
-		Requests:        64,
+		Requests:        512,
 	}
 }
 

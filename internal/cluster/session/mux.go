@@ -83,7 +83,8 @@ func (m *Mux) Offer(feature string) { m.features = append(m.features, feature) }
 func (m *Mux) Handle(command string, h Handler) { m.add(command, route{handle: h}) }
 
 // HandleControl registers a handler that runs ahead of all waiting requests,
-// on the goroutine that reads the connection: it must not block.
+// on the goroutine that reads the connection: it must not block. A request of
+// more than 16 KiB waits for its turn like any other.
 func (m *Mux) HandleControl(command string, h Handler) {
 	m.add(command, route{handle: h, control: true})
 }

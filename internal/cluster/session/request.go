@@ -66,11 +66,22 @@ func (s *Session) startFrame(ctx context.Context, f wire.Frame, control bool) (*
 		return nil, s.endOr(err)
 	}
 	f.Counter = c.counter
-	if err := s.send(ctx, f, control); err != nil {
+	if err := s.sendRequest(ctx, f, control); err != nil {
+		s.window.leave(c.counter)
 		s.calls.drop(c.counter)
 		return nil, fmt.Errorf("send %s: %w", f.Command, err)
 	}
 	return c, nil
+}
+
+func (s *Session) sendRequest(ctx context.Context, f wire.Frame, control bool) error {
+	if control {
+		return s.send(ctx, f, &s.outbox.control)
+	}
+	if err := s.enterWindow(ctx, f); err != nil {
+		return err
+	}
+	return s.send(ctx, f, &s.outbox.requests)
 }
 
 // wait returns the reply. A reply that has come counts, whatever else has

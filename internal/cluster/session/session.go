@@ -58,9 +58,8 @@ type Session struct {
 	tasks  tasks
 
 	calls       calls
-	out         chan []byte // bulk frames, bounded by budget
-	urgent      chan []byte // control frames
-	budget      *semaphore.Weighted
+	window      window
+	outbox      outbox
 	unsent      gauge
 	inbox       chan request // bounded by inboxBudget as well
 	inboxBudget *semaphore.Weighted
@@ -93,10 +92,6 @@ func New(conn net.Conn, cfg Config) *Session {
 		conn:        conn,
 		opened:      time.Now(),
 		log:         cfg.Log,
-		out:         make(chan []byte, 256),
-		urgent:      make(chan []byte, 64),
-		budget:      semaphore.NewWeighted(cfg.Limits.QueueBytes),
-		inbox:       make(chan request, cfg.Limits.Requests),
 		inboxBudget: semaphore.NewWeighted(cfg.Limits.QueueBytes),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
@@ -120,6 +115,8 @@ func (s *Session) Establish(h Hello, mux *Mux, log *slog.Logger) {
 	if log != nil {
 		s.log = log
 	}
+	s.window.init(s.cfg.Limits)
+	s.outbox, s.inbox = newOutbox(s.cfg.Limits), make(chan request, s.cfg.Limits.Requests)
 	s.uploads.dir = uploadDir(h.Name)
 	s.unsent.open(s.cfg.Metrics, "unsent "+h.Name)
 	s.addBuiltins(mux)

@@ -97,21 +97,24 @@ func (st *uploadStore) local(wirePath string) (string, error) {
 	return p, nil
 }
 
-// prepare makes the peer's directory, with its mode whatever the umask.
+// prepare makes the peer's directory and queue/cluster, with their mode whatever
+// the umask.
 func (st *uploadStore) prepare() error {
 	if st.home == nil {
 		return nil
 	}
-	if err := st.home.MkdirAll(path.Dir(st.dir), 0o770); err != nil {
-		return err
-	}
-	if err := st.home.Mkdir(st.dir, 0o770); err != nil {
-		if errors.Is(err, fs.ErrExist) {
-			return nil
+	for _, dir := range []string{path.Dir(st.dir), st.dir} {
+		if info, err := st.home.Stat(dir); err == nil && info.IsDir() {
+			continue
 		}
-		return err
+		if err := st.home.MkdirAll(dir, 0o770); err != nil {
+			return err
+		}
+		if err := st.home.Chmod(dir, 0o770); err != nil {
+			return err
+		}
 	}
-	return st.home.Chmod(st.dir, 0o770)
+	return nil
 }
 
 func (st *uploadStore) create(wirePath string) error {
@@ -126,6 +129,9 @@ func (st *uploadStore) create(wirePath string) error {
 	}
 	if len(st.files) >= st.limits.Uploads && !st.evictLocked() {
 		return fmt.Errorf("%d uploads open: %w", len(st.files), ErrTooMuch)
+	}
+	if err := st.prepare(); err != nil { // somebody may have removed the directory
+		return st.failed("begin upload", err)
 	}
 	f, err := st.home.OpenFile(p, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {

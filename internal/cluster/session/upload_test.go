@@ -157,12 +157,29 @@ func TestUpload_WithoutAHome(t *testing.T) {
 }
 
 // A full disk is the peer's to know and ours to survive.
-func TestUpload_DirectoryGone(t *testing.T) {
+func TestUpload_CannotBegin(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	tab.p.OK("echo", "")
 	if err := os.RemoveAll(filepath.Join(tab.home, "queue")); err != nil {
 		t.Fatal(err)
 	}
-	tab.p.Refused("new_file", upload, "no such file")
+	if err := os.WriteFile(filepath.Join(tab.home, "queue"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	tab.p.Refused("new_file", upload, "begin upload in queue/cluster/w1")
 	tab.p.OK("echo", "still there")
+}
+
+func TestUpload_DirectoryVanishes(t *testing.T) {
+	for _, dir := range []string{"queue/cluster/w1", "queue/cluster", "queue"} {
+		tab := newTable(t, Config{}).run()
+		tab.p.OK("echo", "") // the session has made its directory
+		if err := os.RemoveAll(filepath.Join(tab.home, dir)); err != nil {
+			t.Fatal(err)
+		}
+		tab.p.OK("new_file", upload)
+		if files := tab.files(); len(files) != 1 {
+			t.Errorf("without %s: %v", dir, files)
+		}
+	}
 }

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"testudo/internal/cluster/wire"
 	"testudo/internal/platform/metrics"
 )
@@ -28,10 +30,9 @@ func giveBuffer(b []byte) {
 }
 
 // send encrypts a frame and queues it; one that is to be sealed is so when its
-// turn to leave has come. Control frames overtake waiting bulk
-// frames; bulk frames wait for room within Limits.QueueBytes. It returns
+// turn to leave has come. It waits for room in the lane, and returns
 // ErrClosed when the session ended.
-func (s *Session) send(ctx context.Context, f wire.Frame, control bool) error {
+func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 	var buf []byte
 	var err error
 	if f.Sealed {
@@ -42,49 +43,47 @@ func (s *Session) send(ctx context.Context, f wire.Frame, control bool) error {
 	if err != nil {
 		return err
 	}
-	queue := s.urgent
-	if !control {
-		queue = s.out
+	if to.budget != nil {
 		s.unsent.add(1)
-		if err := s.room(ctx, s.weight(buf)); err != nil {
+		if err := s.acquire(ctx, to.budget, s.weight(buf)); err != nil {
 			s.unsent.add(-1)
 			giveBuffer(buf)
 			return s.endOr(err)
 		}
 	}
 	select {
-	case queue <- buf:
+	case to.frames <- buf:
 		return nil
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	case <-s.ctx.Done():
 	}
-	s.sent(buf, control)
+	s.sent(buf, to)
 	return s.endOr(err)
 }
 
-// room waits for room in the budget of unsent bytes.
-func (s *Session) room(ctx context.Context, weight int64) error {
+// acquire waits for room in a budget.
+func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weight int64) error {
 	if s.ctx.Err() != nil {
 		return ErrClosed
 	}
-	if s.budget.TryAcquire(weight) {
+	if budget.TryAcquire(weight) {
 		return nil
 	}
 	// The caller's context may outlive the session, whose end frees nothing.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.ctx, func() { cancel(ErrClosed) })()
-	if err := s.budget.Acquire(ctx, weight); err != nil {
+	if err := budget.Acquire(ctx, weight); err != nil {
 		return context.Cause(ctx)
 	}
 	return nil
 }
 
 // sent takes a frame, which has been written or given up, off the books.
-func (s *Session) sent(buf []byte, control bool) {
-	if !control {
-		s.budget.Release(s.weight(buf))
+func (s *Session) sent(buf []byte, from *lane) {
+	if from.budget != nil {
+		from.budget.Release(s.weight(buf))
 		s.unsent.add(-1)
 	}
 	giveBuffer(buf)
@@ -106,52 +105,32 @@ func (s *Session) endOr(err error) error {
 	return err
 }
 
-// write empties the two queues, each frame with one system call so that a
+// write empties the outbox, each frame with one system call so that a
 // 4.7.5 node never reads a header alone (docs/wire.md §2.1). To a Testudo node
 // small frames that wait leave together.
 func (s *Session) write(ctx context.Context) {
 	var b batch
 	for {
-		buf, control := s.nextFrame()
+		buf, from := s.outbox.next(ctx)
 		if buf == nil {
-			select {
-			case buf = <-s.urgent:
-				control = true
-			case buf = <-s.out:
-			case <-ctx.Done():
-				return
-			}
+			return
 		}
 		if !s.PeerIsTestudo() || !b.fits(buf) {
 			s.writeFrames(s.sealedFrame(buf), 1)
-			s.sent(buf, control)
+			s.sent(buf, from)
 			continue
 		}
 		for buf != nil && b.fits(buf) {
 			b.add(s.sealedFrame(buf))
-			s.sent(buf, control)
-			buf, control = s.nextFrame()
+			s.sent(buf, from)
+			buf, from = s.outbox.poll()
 		}
 		s.writeFrames(b.take())
 		if buf != nil {
 			s.writeFrames(s.sealedFrame(buf), 1)
-			s.sent(buf, control)
+			s.sent(buf, from)
 		}
 	}
-}
-
-// nextFrame is the next one to leave, nil when none waits.
-func (s *Session) nextFrame() (buf []byte, control bool) {
-	select {
-	case buf = <-s.urgent:
-		return buf, true
-	default:
-	}
-	select {
-	case buf = <-s.out:
-	default:
-	}
-	return buf, false
 }
 
 // batch is small frames that leave with one system call. It is a copy of them.
@@ -230,12 +209,12 @@ func (g *gauge) add(n int) {
 	}
 }
 
-// close publishes that nothing waits, for good.
+// close removes the series.
 func (g *gauge) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.queue != "" {
-		g.metrics.QueueDepth(g.queue, 0)
+		g.metrics.ForgetQueue(g.queue)
 	}
 	g.queue = ""
 }

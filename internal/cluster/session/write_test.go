@@ -29,7 +29,7 @@ func published(m *metrics.Set, queue string) string {
 }
 
 // A peer that does not read fills the queue up to its budget; who sends more
-// waits. The depth is published, and is 0 when the session has ended.
+// waits. The depth is published, until the session ends.
 func TestSend_QueueIsBounded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		set := metrics.New("m", "master")
@@ -40,7 +40,7 @@ func TestSend_QueueIsBounded(t *testing.T) {
 			got = append(got, ask(tab, "x", string(make([]byte, size))))
 		}
 		synctest.Wait()
-		if n := len(tab.out); n > 3 {
+		if n := len(tab.outbox.requests.frames); n > 3 {
 			t.Errorf("%d frames of %d bytes in a queue of %d", n, wire.FrameSize(size, true), 1<<20)
 		}
 		if depth := published(set, "unsent w1"); depth != "10" {
@@ -55,7 +55,7 @@ func TestSend_QueueIsBounded(t *testing.T) {
 				t.Errorf("request: %v, want %v", o.err, ErrClosed)
 			}
 		}
-		if depth := published(set, "unsent w1"); depth != "0" {
+		if depth := published(set, "unsent w1"); depth != "nothing" {
 			t.Errorf("depth %s at the end", depth)
 		}
 	})
@@ -149,7 +149,7 @@ func TestInbox_IsBounded(t *testing.T) {
 	for name, c := range map[string]struct {
 		size, most int
 		sent       uint32
-	}{"small requests": {10, 65, 200}, "large requests": {300 << 10, 4, 12}} {
+	}{"small requests": {10, 513, 700}, "large requests": {300 << 10, 4, 12}} {
 		inBubble(t, func(t *testing.T) {
 			release := make(chan struct{})
 			tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run(handled("slow", release))
@@ -190,10 +190,10 @@ func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		if n := len(tab.urgent); n != 0 {
+		if n := len(tab.outbox.control.frames); n != 0 {
 			t.Errorf("%d large answers overtake", n)
 		}
-		if n := len(tab.out); n > 3 {
+		if n := len(tab.outbox.replies.frames); n > 3 {
 			t.Errorf("%d large answers wait", n)
 		}
 		if err := tab.end(); !errors.Is(err, ErrSlowPeer) {

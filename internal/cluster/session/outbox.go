@@ -1,0 +1,72 @@
+package session
+
+import (
+	"context"
+
+	"golang.org/x/sync/semaphore"
+)
+
+// lane is one queue of unsent frames.
+type lane struct {
+	frames chan []byte
+	budget *semaphore.Weighted // of bytes; nil for control frames, which are small
+}
+
+// outbox holds the unsent frames of a session. Control frames leave first. Replies
+// have their own budget and overtake waiting requests. A request never overtakes a
+// reply, and a steady stream of replies can't hold it back.
+type outbox struct {
+	control, replies, requests lane
+
+	// Only the writer uses these.
+	request      []byte // the next request, taken from its lane
+	repliesAhead int    // replies that leave before it
+}
+
+func newOutbox(l Limits) outbox {
+	return outbox{
+		control:  lane{frames: make(chan []byte, l.Requests)},
+		replies:  lane{make(chan []byte, l.Requests), semaphore.NewWeighted(l.QueueBytes)},
+		requests: lane{make(chan []byte, l.Requests), semaphore.NewWeighted(l.QueueBytes)},
+	}
+}
+
+// poll returns the next frame and its lane, or nil if no frame waits.
+func (o *outbox) poll() ([]byte, *lane) {
+	if o.request == nil && len(o.requests.frames) > 0 {
+		o.hold(<-o.requests.frames)
+	}
+	switch {
+	case len(o.control.frames) > 0:
+		return <-o.control.frames, &o.control
+	case o.request != nil && o.repliesAhead == 0:
+		buf := o.request
+		o.request = nil
+		return buf, &o.requests
+	case len(o.replies.frames) > 0:
+		o.repliesAhead--
+		return <-o.replies.frames, &o.replies
+	}
+	return nil, nil
+}
+
+// next is poll that waits for a frame. It returns nil when ctx ends.
+func (o *outbox) next(ctx context.Context) ([]byte, *lane) {
+	if buf, from := o.poll(); buf != nil {
+		return buf, from
+	}
+	select {
+	case buf := <-o.control.frames:
+		return buf, &o.control
+	case buf := <-o.replies.frames:
+		return buf, &o.replies
+	case buf := <-o.requests.frames:
+		o.hold(buf)
+		return o.poll()
+	case <-ctx.Done():
+		return nil, nil
+	}
+}
+
+// hold puts a request behind the replies that wait at this moment.
+func (o *outbox) hold(request []byte) { o.request, o.repliesAhead = request, len(o.replies.frames) }
