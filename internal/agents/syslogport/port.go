@@ -72,6 +72,7 @@ type Port struct {
 	tasks   sync.WaitGroup
 	mu      sync.Mutex
 	conns   map[net.Conn]struct{}
+	silent  []net.Conn // of conns, those that have sent nothing yet; the oldest first
 	stopped bool
 
 	waiting *eventqueue.Queue // of UDP

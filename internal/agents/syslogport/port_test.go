@@ -146,6 +146,17 @@ func TestLines_Bounds(t *testing.T) {
 	}
 }
 
+func TestEnter_SilentConnectionMakesRoom(t *testing.T) {
+	events := make(sink, 10)
+	p, _ := start(t, Config{Connections: 1}, events)
+	silent := dial(t, p, "127.0.0.1")
+	write(t, dial(t, p, "127.0.0.1"), "line\n")
+	events.expect(t, "2:127.0.0.1:line")
+	if b, err := io.ReadAll(silent); len(b) > 0 || err != nil {
+		t.Errorf("the silent connection got %q, %v", b, err)
+	}
+}
+
 // TestRun_HandsOver stops the port while the analysis is behind.
 func TestRun_HandsOver(t *testing.T) {
 	for _, udp := range []bool{false, true} {

@@ -2,6 +2,7 @@ package member
 
 import (
 	"net"
+	"slices"
 	"sync"
 )
 
@@ -14,6 +15,9 @@ type AdmissionLimits struct {
 	StrangersPerAddress int // of one address, before their hello
 }
 
+// limitConnections names the limit that all addresses share.
+const limitConnections = "connections"
+
 // admission counts connections by address.
 type admission struct {
 	limits AdmissionLimits
@@ -21,12 +25,14 @@ type admission struct {
 	mu        sync.Mutex
 	total     int
 	byAddress map[string]*addressCount
+	silent    []*visitor // connections without a hello, the oldest first
 }
 
 type addressCount struct{ all, strangers int }
 
-// enter admits a stranger, or says which limit keeps it out.
-func (a *admission) enter(addr net.Addr) (*visitor, string) {
+// enter admits a stranger, or says which limit keeps it out. hangUp must make
+// the connection leave.
+func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 	key := hostOf(addr)
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -38,18 +44,39 @@ func (a *admission) enter(addr net.Addr) (*visitor, string) {
 		c = new(addressCount)
 	}
 	switch {
-	case a.total >= a.limits.Connections:
-		return nil, "connections"
 	case c.all >= a.limits.PerAddress:
 		return nil, "connections_per_address"
 	case c.strangers >= a.limits.StrangersPerAddress:
 		return nil, "strangers_per_address"
+	case a.total >= a.limits.Connections:
+		return nil, limitConnections
 	}
 	a.byAddress[key] = c
 	a.total++
 	c.all++
 	c.strangers++
-	return &visitor{admission: a, key: key, count: c, stranger: true}, ""
+	v := &visitor{admission: a, key: key, count: c, stranger: true, hangUp: hangUp, gone: make(chan struct{})}
+	a.silent = append(a.silent, v)
+	return v, ""
+}
+
+// evict closes the oldest silent connection that counts against the limit that
+// keeps addr out, and waits until it has left. It returns that connection, or nil
+// if none is silent.
+func (a *admission) evict(addr net.Addr, limit string) *visitor {
+	key := hostOf(addr)
+	a.mu.Lock()
+	i := slices.IndexFunc(a.silent, func(v *visitor) bool { return limit == limitConnections || v.key == key })
+	if i < 0 {
+		a.mu.Unlock()
+		return nil
+	}
+	oldest := a.silent[i]
+	a.silent = slices.Delete(a.silent, i, i+1)
+	a.mu.Unlock()
+	oldest.hangUp()
+	<-oldest.gone
+	return oldest
 }
 
 // visitor is one admitted connection.
@@ -58,6 +85,20 @@ type visitor struct {
 	key       string
 	count     *addressCount
 	stranger  bool
+	hangUp    func()
+	gone      chan struct{} // closed by leave
+}
+
+// protect exempts the connection from eviction. It returns false if that is too late.
+func (v *visitor) protect() bool {
+	a := v.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	i := slices.Index(a.silent, v)
+	if i >= 0 {
+		a.silent = slices.Delete(a.silent, i, i+1)
+	}
+	return i >= 0
 }
 
 // known marks the connection as one whose hello was accepted.
@@ -71,6 +112,8 @@ func (v *visitor) known() {
 }
 
 func (v *visitor) leave() {
+	defer close(v.gone)
+	v.protect()
 	v.known()
 	a := v.admission
 	a.mu.Lock()

@@ -11,7 +11,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"testudo/internal/platform/metrics"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 )
@@ -22,7 +21,7 @@ func TestAdmission_Limits(t *testing.T) {
 	a := admission{limits: AdmissionLimits{Connections: 6, PerAddress: 4, StrangersPerAddress: 2}}
 	enter := func(host, want string) *visitor {
 		t.Helper()
-		v, full := a.enter(at(host))
+		v, full := a.enter(at(host), nil)
 		if full != want || (v == nil) != (want != "") {
 			t.Fatalf("from %s: %q, want %q", host, full, want)
 		}
@@ -56,7 +55,7 @@ func TestAdmission_CountsWhoIsThere(t *testing.T) {
 		for range rapid.IntRange(1, 100).Draw(t, "steps") {
 			switch i := rapid.IntRange(0, 2).Draw(t, "step"); {
 			case i == 0:
-				if v, _ := a.enter(at(rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "host"))); v != nil {
+				if v, _ := a.enter(at(rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "host")), nil); v != nil {
 					there = append(there, v)
 				}
 			case len(there) == 0:
@@ -126,24 +125,42 @@ func (w *world) comes(name, from string) bool {
 	return err == nil
 }
 
+// At each limit the oldest silent connection makes room. Workers never do.
+func TestMaster_SilentConnectionsMakeRoom(t *testing.T) {
+	for limit, c := range map[string]struct {
+		limits AdmissionLimits
+		from   string
+	}{
+		"strangers_per_address":   {AdmissionLimits{99, 99, 2}, "10.0.0.2"},
+		"connections_per_address": {AdmissionLimits{99, 3, 99}, "10.0.0.2"},
+		"connections":             {AdmissionLimits{3, 99, 99}, "192.0.2.1"},
+	} {
+		inBubble(t, func(t *testing.T) {
+			w := newWorld(t, func(m *MasterConfig) { m.Limits = c.limits })
+			w.join("w1")
+			var newest *peertest.Peer
+			for range 50 {
+				newest = w.dial(c.from)
+				synctest.Wait()
+			}
+			w.join("w2")
+			newest.OK("hello", "w3 wazuh worker 4.7.5")
+			if got := w.names(); got != "w1 w2 w3" || len(w.Strangers()) > 0 {
+				t.Errorf("%s: members %s, strangers %v", limit, got, w.Strangers())
+			}
+			w.lines.Want(t, "Closed the oldest silent connection: limit of "+limit+" reached", "address="+c.from)
+		})
+	}
+}
+
 func TestMaster_TurnsAwayTooMany(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		set := metrics.New("m", "master")
-		w := newWorld(t, func(c *MasterConfig) {
-			c.Metrics = set
-			c.Limits = AdmissionLimits{Connections: 5, PerAddress: 4, StrangersPerAddress: 2}
-		})
-		silent := []*peertest.Peer{w.dial("192.0.2.1"), w.dial("192.0.2.1")}
-		synctest.Wait()
-		w.dial("192.0.2.1").WantClosed()
-		w.lines.Want(t, "Connection refused: limit of strangers_per_address reached", "address=192.0.2.1")
-		w.join("w1") // from elsewhere
-		// Who says nothing leaves soon.
-		for _, g := range silent {
-			g.WantClosed()
-		}
-		synctest.Wait()
-		w.dial("192.0.2.1").OK("hello", "w2 wazuh worker 4.7.5")
+		w := newWorld(t, func(c *MasterConfig) { c.Limits.PerAddress = 1 })
+		elsewhere := w.dial("192.0.2.1")
+		w.join("w1")
+		w.dial("10.0.0.2").WantClosed()
+		w.lines.Want(t, "Connection refused: limit of connections_per_address reached", "address=10.0.0.2")
+		elsewhere.OK("hello", "w2 wazuh worker 4.7.5")
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -123,15 +122,25 @@ func (m *Master) Serve(ctx context.Context, ln net.Listener) error {
 	}
 }
 
-// admit counts a connection in, or closes it.
+// admit counts a connection in. At a limit the oldest silent connection makes room;
+// if there is none, admit closes the new one and returns nil.
 func (m *Master) admit(conn net.Conn) *visitor {
-	v, full := m.admission.enter(conn.RemoteAddr())
-	if v == nil {
-		m.cfg.Metrics.ConnectionRefused(full)
-		m.strangers.Log(m.cfg.Log, slog.LevelWarn, "Connection refused: limit of "+full+" reached", address(conn))
-		_ = conn.Close()
+	hangUp := func() { _ = conn.Close() }
+	for {
+		v, limit := m.admission.enter(conn.RemoteAddr(), hangUp)
+		if v != nil {
+			return v
+		}
+		evicted := m.admission.evict(conn.RemoteAddr(), limit)
+		if evicted == nil {
+			m.cfg.Metrics.ConnectionRefused(limit)
+			m.strangers.Log(m.cfg.Log, slog.LevelWarn, "Connection refused: limit of "+limit+" reached", address(conn))
+			hangUp()
+			return nil
+		}
+		m.cfg.Metrics.ConnectionRefused("evicted")
+		m.strangers.Log(m.cfg.Log, slog.LevelWarn, "Closed the oldest silent connection: limit of "+limit+" reached", slog.String("address", evicted.key))
 	}
-	return v
 }
 
 func address(conn net.Conn) slog.Attr { return slog.String("address", hostOf(conn.RemoteAddr())) }
@@ -143,7 +152,10 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	defer s.Close(nil)
 	defer context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })()
 	h, err := s.AcceptHello(ctx)
-	if errors.Is(err, io.EOF) {
+	if !v.protect() {
+		return
+	}
+	if isClosed(err) {
 		// So do load balancers and doctors, who only see whether somebody listens.
 		stranger.Debug("A connection was closed before it said anything.", address(conn))
 		return

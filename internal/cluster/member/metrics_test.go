@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/cluster/session"
 	"testudo/internal/platform/metrics"
 )
 
@@ -45,7 +47,7 @@ func TestMaster_Metrics(t *testing.T) {
 			`testudo_sessions 1`,
 			`testudo_connections_refused_total{reason="hello"} 1`,
 			`testudo_connections_refused_total{reason="handshake"} 3`,
-			`testudo_connections_refused_total{reason="strangers_per_address"} 1`,
+			`testudo_connections_refused_total{reason="evicted"} 1`,
 			`testudo_refused_frames_total{reason="no_hello"} 1`,
 			`testudo_refused_frames_total{reason="late"} 1`,
 			`testudo_refused_frames_total{reason="token"} 1`,
@@ -53,6 +55,33 @@ func TestMaster_Metrics(t *testing.T) {
 		} {
 			if !strings.Contains(page.Body.String(), line+"\n") {
 				t.Errorf("no line %s", line)
+			}
+		}
+	})
+}
+
+// A worker's series end with its session, also one that its last task sets.
+func TestMaster_RemovesSeriesOfGoneWorkers(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		set := metrics.New("m", "master")
+		late := exchangeFunc(func(s *session.Session, _ *session.Mux) func(context.Context) {
+			return func(ctx context.Context) {
+				<-ctx.Done()
+				set.Worker(s.Name(), true, 0)
+			}
+		})
+		w := newWorld(t, func(c *MasterConfig) { c.Metrics, c.Session.Metrics = set, set }, late)
+		g := w.join("leaver")
+		g.OK("new_str", "1")
+		g.Close()
+		synctest.Wait()
+		families, err := set.Registry.Gather()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, family := range families {
+			if strings.Contains(family.String(), "leaver") {
+				t.Errorf("%s still names the worker", family.GetName())
 			}
 		}
 	})
