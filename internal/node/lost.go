@@ -32,6 +32,8 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 		if s.Role == string(config.Worker) && s.Node != n.cfg.Cluster.NodeName {
 			lastSeen := slices.MaxFunc([]time.Time{s.ConnectedSince, s.LastCheck, s.LastSync}, time.Time.Compare)
 			workers = append(workers, member.Departure{Name: s.Node, Version: s.Version, Address: s.Address, Connected: s.ConnectedSince, Ended: lastSeen})
+			s.InStepSince = time.Time{} // still set if the master was killed
+			n.states.SetNode(s)
 		}
 	}
 	master.Expect(workers)

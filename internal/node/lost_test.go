@@ -1,0 +1,45 @@
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/member"
+	"testudo/internal/installation/config"
+)
+
+// The workers of a master that was killed are absent, and not in step, at its next start.
+func TestTrackLostNodes(t *testing.T) {
+	n := &Node{cfg: &config.Config{Home: t.TempDir()}}
+	n.cfg.Cluster.NodeName = "promoted"
+	path := filepath.Join(n.cfg.Home, stateFile)
+	err := os.MkdirAll(filepath.Dir(path), 0o700)
+	if err == nil {
+		n.states, err = filestate.Open(t.Context(), path, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.states.Close()
+	checked := time.Unix(2000, 0)
+	for name, role := range map[string]string{"former": "master", "promoted": "worker", "w1": "worker"} {
+		n.states.SetNode(filestate.NodeState{Node: name, Role: role, ConnectedSince: time.Unix(1000, 0), LastCheck: checked, InStepSince: checked})
+	}
+	if err := n.states.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	master := member.NewMaster(member.MasterConfig{})
+	n.trackLostNodes(t.Context(), master)
+	if absent := master.Absent(); len(absent) != 1 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) {
+		t.Errorf("absent: %+v", absent)
+	}
+	if err := n.states.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if stored, err := n.storedNodes(t.Context()); err != nil || !stored[2].InStepSince.IsZero() {
+		t.Errorf("stored: %+v, %v", stored, err)
+	}
+}
