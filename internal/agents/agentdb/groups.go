@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"testudo/internal/installation/agent"
@@ -73,7 +74,7 @@ func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) 
 			query = "SELECT id_agent FROM belongs WHERE +id_group = ?1 AND id_agent > ?2 ORDER BY id_agent"
 		}
 		err = sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
-			if !p.add(func(dst []byte) []byte { return appendInteger(dst, st.ColumnInt64(0)) }) {
+			if !p.add(func(dst []byte) []byte { return strconv.AppendInt(dst, st.ColumnInt64(0), 10) }) {
 				return errEnough
 			}
 			return nil

@@ -12,7 +12,7 @@ import (
 // epsilon is the distance from 1 to the next double.
 const epsilon = 1.0 / (1 << 52)
 
-// exactInteger is the first integer that is not written digit by digit.
+// exactInteger is the first whole float that is not written digit by digit.
 const exactInteger = 1_000_000_000_000_000
 
 // appendText appends s as a JSON string the way the database socket writes them
@@ -56,15 +56,6 @@ func appendEscape(dst []byte, c byte) []byte {
 	}
 }
 
-// appendInteger appends a number: exactly up to 15 digits, rounded to as many
-// beyond.
-func appendInteger(dst []byte, n int64) []byte {
-	if n > -exactInteger && n < exactInteger {
-		return strconv.AppendInt(dst, n, 10)
-	}
-	return appendFloat(dst, float64(n))
-}
-
 // appendFloat appends a number with at most 15 significant digits, or 17 where it
 // would differ by more than a double's precision.
 func appendFloat(dst []byte, f float64) []byte {
@@ -86,7 +77,7 @@ func appendFloat(dst []byte, f float64) []byte {
 func appendColumn(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 	switch s.ColumnType(col) {
 	case sqlitedb.TypeInteger:
-		return appendInteger(dst, s.ColumnInt64(col))
+		return strconv.AppendInt(dst, s.ColumnInt64(col), 10)
 	case sqlitedb.TypeFloat:
 		return appendFloat(dst, s.ColumnFloat(col))
 	default:

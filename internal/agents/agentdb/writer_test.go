@@ -205,7 +205,7 @@ func TestSQL(t *testing.T) {
 		{"select count(*) from agent where id > 0", false, `[{"count(*)":1}]`, ""},
 		{"select id as 'id', name from agent where id = 1; select 2", false, `[{"id":1,"name":"agent-000001"}]`, ""},
 		{"select 1.0 as a, 9007199254740993 as b, 253402300799 as c, 1.5 as d, null as e, x'41004242' as f, 'a\"\\/' || char(1) as g, -0.000001 as h, 1e300 as i", false,
-			`[{"a":1,"b":9.00719925474099e+15,"c":253402300799,"d":1.5,"f":"A","g":"a\"\\/\u0001","h":-1e-06,"i":1e+300}]`, ""},
+			`[{"a":1,"b":9007199254740993,"c":253402300799,"d":1.5,"f":"A","g":"a\"\\/\u0001","h":-1e-06,"i":1e+300}]`, ""},
 		{"begin", false, `[]`, ""},
 		{"COMMIT;", true, `[]`, ""},
 		{"select", false, ``, "incomplete input"},
@@ -215,7 +215,7 @@ func TestSQL(t *testing.T) {
 		{"attach 'x.db' as x", true, ``, "not authorized"},
 		{"pragma query_only = off", true, ``, "not authorized"},
 		{"select 123456789012345678 as j, 1e400 as k, 0.1 as l, 1e15 as m, 999999999999999 as n, 1e14 as o", false,
-			`[{"j":1.2345678901234568e+17,"k":null,"l":0.1,"m":1e+15,"n":999999999999999,"o":100000000000000}]`, ""},
+			`[{"j":123456789012345678,"k":null,"l":0.1,"m":1e+15,"n":999999999999999,"o":100000000000000}]`, ""},
 		{" ", false, ``, "not an error"},
 	}
 	for _, tt := range tests {

@@ -26,7 +26,7 @@ func appendRow(b []byte, stmt *sqlitedb.Stmt) []byte {
 		b = append(b, ':')
 		switch kind {
 		case sqlitedb.TypeInteger:
-			b = appendInteger(b, stmt.ColumnInt64(i))
+			b = strconv.AppendInt(b, stmt.ColumnInt64(i), 10)
 		case sqlitedb.TypeFloat:
 			b = appendReal(b, stmt.ColumnFloat(i))
 		default:
@@ -34,16 +34,6 @@ func appendRow(b []byte, stmt *sqlitedb.Stmt) []byte {
 		}
 	}
 	return append(b, '}')
-}
-
-// exactDigits is up to where numbers are written out.
-const exactDigits = 1e15
-
-func appendInteger(b []byte, v int64) []byte {
-	if v > -exactDigits && v < exactDigits {
-		return strconv.AppendInt(b, v, 10)
-	}
-	return appendReal(b, float64(v))
 }
 
 // appendReal writes 15 significant digits where they give the number back to

@@ -61,7 +61,7 @@ func TestSQL_Answers(t *testing.T) {
 		"select x'41420043' as a, x'' as b":                `[{"a":"AB","b":""}]`,
 		"select char(127)||char(31)||char(8)||'/é\"' as b": "[{\"b\":\"\x7f\\u001f\\b/é\\\"\"}]",
 		"select 1.0/3 as a, 0.1+0.2 as b, 9e999 as c, 1e15 as d, 999999999999999 as e, -0.0 as f": `[{"a":0.33333333333333331,"b":0.3,"c":null,"d":1e+15,"e":999999999999999,"f":-0}]`,
-		"select 9007199254740993 as a, 9223372036854775807 as b, 100000.0 as c, 1e-7 as d":        `[{"a":9.00719925474099e+15,"b":9.2233720368547758e+18,"c":100000,"d":1e-07}]`,
+		"select 9007199254740993 as a, 9223372036854775807 as b, 100000.0 as c, 1e-7 as d":        `[{"a":9007199254740993,"b":9223372036854775807,"c":100000,"d":1e-07}]`,
 	} {
 		if got := query(t, s, 1, statement); got != want {
 			t.Errorf("%s\n got %s\nwant %s", statement, got, want)
