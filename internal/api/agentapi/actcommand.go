@@ -138,7 +138,10 @@ func (x *Changes) commands() (names []string, err error) {
 		return nil, fault.Wrap(fault.FileUnreadable, commandsFile, err)
 	}
 	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxCommands))
+	content, err := io.ReadAll(io.LimitReader(file, maxCommands+1))
+	if len(content) > maxCommands {
+		return nil, fault.New(fault.FileUnreadable, commandsFile+" is larger than 1 MiB")
+	}
 	if err != nil {
 		return nil, fault.Wrap(fault.FileUnreadable, commandsFile, err)
 	}

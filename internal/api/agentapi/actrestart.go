@@ -3,14 +3,13 @@ package agentapi
 import (
 	"context"
 	"slices"
-	"strconv"
-	"strings"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/dotted"
 )
 
 // What agents are sent (docs/agentfunctions.md §3).
@@ -22,7 +21,7 @@ const (
 )
 
 // jsonSince is the first version of agents that understand commands in JSON.
-var jsonSince = [3]int{4, 2, 0}
+var jsonSince = dotted.Number{4, 2, 0}
 
 // restartText is the message that restarts an agent.
 func restartText(a state) (string, error) {
@@ -40,20 +39,9 @@ func reconnectText(a state) (string, error) {
 
 // before tells whether a version, such as "Wazuh v4.7.5", is an earlier one. What
 // is no version is not.
-func before(version string, than [3]int) bool {
-	_, numbers, ok := strings.Cut(version, "v")
-	if !ok {
-		return false
-	}
-	var have [3]int
-	for i, part := range strings.SplitN(numbers, ".", 3) {
-		n, err := strconv.Atoi(strings.TrimRight(part, "-+abcdefghijklmnopqrstuvwxyz"))
-		if err != nil {
-			return false
-		}
-		have[i] = n
-	}
-	return slices.Compare(have[:], than[:]) < 0
+func before(version string, than dotted.Number) bool {
+	own, ok := dotted.Version(version)
+	return ok && own.Compare(than) < 0
 }
 
 type reachArgs struct {

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
@@ -69,7 +71,7 @@ func (x *Changes) upgrade(ctx context.Context, c *dapi.Call, a upgradeArgs) (res
 	if a.Version != nil && *a.Version != "" {
 		p.Version = "v" + strings.TrimPrefix(*a.Version, "v")
 	}
-	if a.File != nil {
+	if a.File != nil && *a.File != "" || a.Installer != nil && *a.Installer != "" {
 		command, p = "upgrade_custom", upgradeParameters{File: a.File, Installer: a.Installer, Force: &a.Force, HTTP: &a.HTTP}
 	}
 	return x.upgrading(ctx, c, r, a, command, upgradeChunk, p, moduleAgents...)
@@ -134,7 +136,7 @@ func (x *Changes) upgrading(ctx context.Context, c *dapi.Call, r *result.Affecte
 		}
 		tasks, ids = append(tasks, part...), ids[n:]
 	}
-	if err := addTasks(r, tasks, told); err != nil {
+	if err := addTasks(r, tasks, told, x.cfg.Reader.cfg.Now().Location()); err != nil {
 		return nil, err
 	}
 	s.finish(r, append([]fault.Code{fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive, fault.AgentFiltered}, told...)...)
@@ -218,7 +220,7 @@ func moduleError(number int, text string) *fault.Error {
 
 // addTasks makes items of the agents that have a task, and failed ones of those
 // with an error that is told of agents. Any other error is that of the request.
-func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code) error {
+func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code, zone *time.Location) error {
 	slices.SortFunc(tasks, func(a, b upgradeTask) int { return cmp.Compare(a.agent, b.agent) })
 	for _, t := range tasks {
 		if t.code != 0 {
@@ -240,6 +242,9 @@ func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code) error 
 			if m.Name == "error" || m.Name == "message" && !t.members.Has("status") {
 				continue // only results have words of their own
 			}
+			if m.Name == "create_time" || m.Name == "update_time" {
+				m.Value = inUTC(m.Value, zone)
+			}
 			item = append(item, m)
 		}
 		if err := r.Add(item); err != nil {
@@ -247,4 +252,13 @@ func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code) error 
 		}
 	}
 	return nil
+}
+
+// inUTC converts a time of the module, which is local to zone. Other values stay.
+func inUTC(value json.RawMessage, zone *time.Location) json.RawMessage {
+	at, err := time.ParseInLocation(`"2006/01/02 15:04:05"`, string(value), zone)
+	if err != nil {
+		return value
+	}
+	return strconv.AppendQuote(nil, at.UTC().Format(time.RFC3339))
 }

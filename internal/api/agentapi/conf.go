@@ -23,16 +23,15 @@ import (
 const confLimit = 16 << 20
 
 type agentConfArgs struct {
-	Groups []string     `json:"group_list" required:"true"`
-	Name   string       `json:"filename"`
-	Offset *json.Number `json:"offset"`
-	Limit  *json.Number `json:"limit"`
-	Raw    bool         `json:"raw"`
+	Groups []string `json:"group_list" required:"true"`
+	Name   string   `json:"filename"`
+	query.Page
+	Raw bool `json:"raw"`
 }
 
 // agentConf shows the configuration that the agents of a group get.
 func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (result.Result, error) {
-	page := query.Args{Offset: args.Offset, Limit: args.Limit}
+	page := query.Args{Page: args.Page}
 	req, err := page.Request(defaultLimit)
 	if err != nil {
 		return nil, err
@@ -117,6 +116,7 @@ type fileConfArgs struct {
 	Groups []string `json:"group_list" required:"true"`
 	Name   string   `json:"filename"`
 	Type   texts    `json:"type_conf"`
+	Format string   `json:"return_format"` // "xml": agent.conf as text
 	Raw    bool     `json:"raw"`
 }
 
@@ -141,12 +141,12 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	if args.Raw {
+	if args.Raw || kind == typeConf && args.Name == confFile && strings.EqualFold(args.Format, "xml") {
 		return data(string(text))
 	}
 	switch kind {
 	case typeConf:
-		shown, err := configuration(text, noneNamed(0))
+		shown, err := configuration(text, &query.Request{})
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	case typeRCL:
 		return data(auditFile(string(text)))
 	}
-	return data(slices.Collect(contentLines(string(text))))
+	return data(allLines(string(text)))
 }
 
 // fileType is the type that is asked for, or the one that goes with the name;

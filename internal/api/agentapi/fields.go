@@ -18,26 +18,29 @@ func (a *API) agentTable() *query.Table {
 // Rows are written in this order: the parts of "os" must stand together.
 var agentFields = []query.Field{
 	{Name: "os.arch", Column: "os_arch"},
-	{Name: "os.build", Column: "os_build"},
+	{Name: "os.build", Column: "os_build", Version: &query.Version{Text: "os_build", Parts: 2}},
 	{Name: "os.codename", Column: "os_codename"},
-	{Name: "os.major", Column: "os_major"},
-	{Name: "os.minor", Column: "os_minor"},
+	{Name: "os.major", Column: "os_major", Version: &query.Version{Text: "os_major", Parts: 1}},
+	{Name: "os.minor", Column: "os_minor", Version: &query.Version{Text: "os_minor", Parts: 1}},
 	{Name: "os.name", Column: "os_name"},
 	{Name: "os.platform", Column: "os_platform"},
 	{Name: "os.uname", Column: "os_uname"},
-	{Name: "os.version", Column: "os_version", Order: []string{"CAST(os_major AS INTEGER)", "CAST(os_minor AS INTEGER)"}},
+	{
+		Name: "os.version", Column: "os_version", Version: &query.Version{Text: "os_version", Parts: 4},
+		Order: []string{"CAST(os_major AS INTEGER)", "CAST(os_minor AS INTEGER)"},
+	},
 	{Name: "id", Column: "id", Kind: query.Number},
 	{Name: "name", Column: "name"},
 	{Name: "ip", Column: "coalesce(ip, register_ip)"},
 	{Name: "registerIP", Column: "register_ip"},
 	{Name: "status", Column: "connection_status"},
 	{Name: "status_code", Column: "status_code", Kind: query.Number},
-	{Name: "version", Column: "version"},
+	{Name: "version", Column: "version", Version: &agentVersion},
 	{Name: "manager", Column: "manager_host"},
 	{Name: "node_name", Column: "node_name"},
 	{Name: "dateAdd", Column: "date_add", Kind: query.Moment},
 	{Name: "lastKeepAlive", Column: "last_keepalive", Kind: query.Moment},
-	{Name: "disconnection_time", Column: "disconnection_time", Kind: query.Moment},
+	{Name: "disconnection_time", Column: "disconnection_time", Kind: query.Moment, Epoch: true},
 	{Name: "group", Column: "`group`", Kind: query.Names},
 	{Name: "group_config_status", Column: "group_config_status"},
 	{Name: "mergedSum", Column: "merged_sum"},
@@ -45,6 +48,9 @@ var agentFields = []query.Field{
 	// The original lets users ask which key an agent has, bit by bit.
 	{Name: "internal_key", Column: "internal_key", Hidden: true},
 }
+
+// agentVersion finds the numbers in "Wazuh v4.7.5", and in "Wazuh 4.7.5".
+var agentVersion = query.Version{Text: "ltrim(substr(version, instr(version, 'v') + 1), 'Wazuh ')", Parts: 3}
 
 var versionForm = regexp.MustCompile(`(?i)^(?:wazuh )?v?(\d+\.\d+\.\d+)$`)
 

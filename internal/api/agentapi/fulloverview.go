@@ -62,15 +62,12 @@ type overviewCounts struct {
 	last                     agent.ID // that was added last; of equal ones the first
 }
 
-// groupCount counts rows by texts, in the order in which they are first met. At
-// most groupsShown of them are shown.
+// groupCount counts rows by texts, in the order in which they are first met.
 type groupCount struct {
 	places map[string]int
 	counts []int
 	key    []byte // of the row at hand, as the JSON that the item begins with
 }
-
-const groupsShown = defaultLimit
 
 // add counts a row; its values begin at column.
 func (g *groupCount) add(w *rowWriter, r Row, column int) {
@@ -90,7 +87,7 @@ func (g *groupCount) items() []json.RawMessage {
 		item := append([]byte(strings.TrimSuffix(key, "}")), `,"count":`...)
 		items[at] = append(strconv.AppendInt(item, int64(g.counts[at]), 10), '}')
 	}
-	return items[:min(len(items), groupsShown)]
+	return items
 }
 
 // shifted is a row seen from a later column on.

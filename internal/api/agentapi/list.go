@@ -21,14 +21,14 @@ type filters map[string]texts
 // texts is a text or a list of them.
 type texts []string
 
-// UnmarshalJSON takes texts, numbers and lists of both; null is no list.
+// UnmarshalJSON takes texts, numbers and lists of both. null becomes query.Null.
 func (t *texts) UnmarshalJSON(data []byte) error {
 	var list []json.RawMessage
-	if err := json.Unmarshal(data, &list); err != nil {
+	if err := json.Unmarshal(data, &list); err != nil || list == nil {
 		list = []json.RawMessage{data}
 	}
 	for _, raw := range list {
-		var s string
+		s := query.Null
 		if err := json.Unmarshal(raw, &s); err != nil {
 			var n json.Number
 			if err := json.Unmarshal(raw, &n); err != nil {
@@ -202,6 +202,9 @@ func (a *API) filter(w *query.Where, name string, values texts) error {
 		return w.Filter(name, values)
 	}
 	for _, v := range values {
+		if v == query.Null {
+			continue
+		}
 		seconds, ok := query.Span(v)
 		if !ok {
 			return fault.New(fault.BadTimeFrame, v)
@@ -279,16 +282,20 @@ func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (resu
 		return nil, err
 	}
 	return a.list(ctx, c, args.agentsArgs, listing{always: []string{"id"}, also: func(w *query.Where) error {
-		return w.Filter("group", []string{name})
+		w.HasName("`group`", name)
+		return nil
 	}})
 }
 
-// outdated lists agents of another version than the manager's own row.
+// outdated lists agents of another version than the manager's own row, unless
+// theirs is higher.
 func (a *API) outdated(ctx context.Context, c *dapi.Call, args agentsArgs) (result.Result, error) {
 	return a.list(ctx, c, args, listing{
 		selected: []string{"version", "id", "name"},
 		also: func(w *query.Where) error {
 			w.And("id <> 0 AND version IS NOT (SELECT version FROM agent WHERE id = 0) AND version IS NOT NULL")
+			numbers := agentVersion.Columns()
+			w.And("coalesce((" + numbers + ") <= (SELECT " + numbers + " FROM agent WHERE id = 0), 1)")
 			return nil
 		},
 	})

@@ -1,39 +1,49 @@
 package agentapi
 
 import (
-	"iter"
 	"regexp"
 	"strings"
+
+	"testudo/internal/platform/textfile"
 )
 
 // The files by which agents look for rootkits and audit a system
 // (docs/functions.md §4).
 
-// contentLines yields the lines that are neither empty nor comments.
-func contentLines(text string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for line := range strings.SplitSeq(text, "\n") {
-			line = strings.TrimSpace(line)
-			if line != "" && !strings.HasPrefix(line, "#") && !yield(line) {
-				return
-			}
-		}
+// allLines returns the lines of a text without their ends.
+func allLines(text string) []string {
+	lines := []string{}
+	for line := range strings.Lines(textfile.UnixLines(text)) {
+		lines = append(lines, strings.TrimSuffix(line, "\n"))
 	}
+	return lines
 }
 
-// threeParts yields the lines "FIRST ! SECOND <separator> THIRD" in their parts.
-// Others are passed over.
-func threeParts(text, separator string) iter.Seq[[3]string] {
-	return func(yield func([3]string) bool) {
-		for line := range contentLines(text) {
-			first, rest, ok := strings.Cut(line, "!")
-			second, third, also := strings.Cut(rest, separator)
-			parts := [3]string{strings.TrimSpace(first), strings.TrimSpace(second), strings.TrimSpace(third)}
-			if ok && also && !yield(parts) {
-				return
-			}
+// contentLines returns the lines that are no comments, without their indentation.
+func contentLines(text string) (lines []string) {
+	for _, line := range allLines(text) {
+		if line = strings.TrimLeft(line, " \t"); !strings.HasPrefix(line, "#") {
+			lines = append(lines, line)
 		}
 	}
+	return lines
+}
+
+// cutLast splits a text at the last separator that has text on both sides.
+func cutLast(text, separator string) (before, after string, ok bool) {
+	at := strings.LastIndex(text[:max(len(text)-1, 0)], separator)
+	if at < 1 {
+		return "", "", false
+	}
+	return text[:at], text[at+len(separator):], true
+}
+
+// threeParts splits a line "FIRST ! SECOND <separator> THIRD" from the right. It
+// returns false if a part is missing.
+func threeParts(line, separator string) ([3]string, bool) {
+	rest, third, _ := cutLast(line, separator)
+	first, second, ok := cutLast(rest, "!")
+	return [3]string{strings.TrimSpace(first), strings.TrimSpace(second), strings.TrimSpace(third)}, ok
 }
 
 type rootkitFile struct {
@@ -42,26 +52,33 @@ type rootkitFile struct {
 	Link string `json:"link"`
 }
 
-// rootkitFiles reads lines "FILE ! NAME ::LINK".
+// rootkitFiles reads lines "FILE ! NAME ::LINK". Like the original, it leaves out
+// lines without a link.
 func rootkitFiles(text string) []rootkitFile {
 	list := []rootkitFile{}
-	for p := range threeParts(text, "::") {
-		list = append(list, rootkitFile{p[0], p[1], p[2]})
+	for _, line := range contentLines(text) {
+		if p, ok := threeParts(line, "::"); ok {
+			list = append(list, rootkitFile{p[0], p[1], p[2]})
+		}
 	}
 	return list
 }
 
 type rootkitTrojan struct {
-	File        string `json:"filename"`
-	Name        string `json:"name"`
-	Description string `json:"description,omitempty"`
+	File        string  `json:"filename"`
+	Name        string  `json:"name"`
+	Description *string `json:"description,omitempty"`
 }
 
 // rootkitTrojans reads lines "FILE !SIGNS! DESCRIPTION".
 func rootkitTrojans(text string) []rootkitTrojan {
 	list := []rootkitTrojan{}
-	for p := range threeParts(text, "!") {
-		list = append(list, rootkitTrojan{p[0], p[1], p[2]})
+	for _, line := range contentLines(text) {
+		if p, ok := threeParts(line, "!"); ok {
+			list = append(list, rootkitTrojan{p[0], p[1], &p[2]})
+		} else if p, ok := threeParts(line+" ", "!"); ok { // the line ends with "!"
+			list = append(list, rootkitTrojan{p[0], p[1], nil})
+		}
 	}
 	return list
 }
@@ -75,11 +92,11 @@ type audit struct {
 
 type auditControl struct {
 	Name      string   `json:"name,omitempty"`
-	CIS       []string `json:"cis,omitempty"`
-	PCI       []string `json:"pci,omitempty"`
+	CIS       []string `json:"cis,omitzero"`
+	PCI       []string `json:"pci,omitzero"`
 	Condition string   `json:"condition,omitempty"`
 	Reference string   `json:"reference,omitempty"`
-	Checks    []string `json:"checks,omitempty"`
+	Checks    []string `json:"checks,omitzero"`
 }
 
 var (
@@ -91,24 +108,26 @@ var (
 // [REFERENCE]" and the checks below each title.
 func auditFile(text string) audit {
 	a := audit{Vars: map[string]string{}, Controls: []auditControl{{}}}
-	for line := range contentLines(text) {
+	for _, line := range contentLines(text) {
 		if name, value, ok := strings.Cut(line, "="); ok && strings.HasPrefix(line, "$") {
-			a.Vars[strings.TrimPrefix(name, "$")] = strings.TrimSuffix(value, ";")
+			a.Vars[strings.TrimPrefix(name, "$")] = value
 			continue
 		}
-		if title := auditTitle.FindStringSubmatch(line); title != nil {
+		if title := auditTitle.FindStringSubmatch(strings.TrimSpace(line)); title != nil {
 			a.Controls = append(a.Controls, newControl(title[1], title[2], title[3]))
 			continue
 		}
-		last := &a.Controls[len(a.Controls)-1]
-		last.Checks = append(last.Checks, line)
+		if kind, check, _ := strings.Cut(line, ":"); len(kind) == 1 && check != "" {
+			last := &a.Controls[len(a.Controls)-1]
+			last.Checks = append(last.Checks, line)
+		}
 	}
 	return a
 }
 
 // newControl takes marks such as {CIS: 1.1} out of a title.
 func newControl(name, condition, reference string) auditControl {
-	c := auditControl{Condition: condition, Reference: reference}
+	c := auditControl{Condition: condition, Reference: reference, CIS: []string{}, PCI: []string{}, Checks: []string{}}
 	for _, mark := range auditMark.FindAllStringSubmatch(name, -1) {
 		switch {
 		case strings.HasPrefix(mark[1], "CIS"):
@@ -117,6 +136,7 @@ func newControl(name, condition, reference string) auditControl {
 			c.PCI = append(c.PCI, strings.TrimSpace(mark[2]))
 		}
 	}
-	c.Name = strings.TrimSpace(auditMark.ReplaceAllString(name, ""))
+	name, _, _ = strings.Cut(name, "{")
+	c.Name = strings.TrimSpace(name)
 	return c
 }

@@ -92,6 +92,9 @@ func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 		return appendText(dst[:start-1], w.scratch)
 	}
 	if r.Null(column) {
+		if w.missing && m.Kind == query.Names {
+			return append(dst, `["unknown"]`...)
+		}
 		return w.none(dst)
 	}
 	switch {

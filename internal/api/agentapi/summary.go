@@ -169,7 +169,9 @@ type overviewArgs struct {
 // overview is the list of the original's command line.
 func (a *API) overview(ctx context.Context, c *dapi.Call, args overviewArgs) (result.Result, error) {
 	for name, values := range args.Filters { // which the command line joins
-		args.Filters[name] = strings.Split(strings.Join(values, ","), ",")
+		if len(values) > 0 {
+			args.Filters[name] = strings.Split(strings.Join(values, ","), ",")
+		}
 	}
 	list, err := a.list(ctx, c, agentsArgs(args), listing{always: []string{"id"}})
 	if err != nil {
@@ -190,6 +192,3 @@ func (a *API) overview(ctx context.Context, c *dapi.Call, args overviewArgs) (re
 	dst = strconv.AppendInt(append(dst, `], "totalItems": `...), int64(r.Total), 10)
 	return &result.Plain{Body: append(dst, '}')}, nil
 }
-
-// noneNamed wants everything.
-func noneNamed(limit int) *query.Request { return &query.Request{Limit: limit} }

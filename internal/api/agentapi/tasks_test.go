@@ -78,7 +78,7 @@ func TestTasks(t *testing.T) {
 		`{"offset": 3, "limit": 1, "select": ["last_update_time"]}`:                               `{"task_id":4} of 5`,
 		`{"filters": {"agent_list": ["010", "004"]}, "select": ["agent_id"]}`:                     `{"task_id":2,"agent_id":"004"} {"task_id":5,"agent_id":"010"} of 2`,
 		`{"filters": {"agent_list": ["999"], "task_list": ["1"]}}`:                                ` of 0`,
-		`{"filters": {"task_list": ["3", "2"], "node": null}, "select": ["task_id"]}`:             `{"task_id":2} {"task_id":3} of 2`,
+		`{"filters": {"task_list": ["3", "2"], "node": []}, "select": ["task_id"]}`:               `{"task_id":2} {"task_id":3} of 2`,
 		`{"filters": {"status": "updated"}, "select": ["task_id"]}`:                               `{"task_id":1} {"task_id":3} {"task_id":4} {"task_id":5} of 4`,
 		`{"q": "agent_id>004;agent_id<009", "select": ["task_id"]}`:                               `{"task_id":3} {"task_id":4} of 2`,
 		`{"q": "create_time>2023-11-17", "select": ["task_id"]}`:                                  `{"task_id":3} {"task_id":4} {"task_id":5} of 3`,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 	"unicode"
 
 	"github.com/google/go-cmp/cmp"
@@ -53,13 +54,14 @@ func TestUpgrade(t *testing.T) {
 
 func TestUpgradeResult(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
+	w.changes.cfg.Reader.cfg.Now = func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }
 	r := w.daemon(upgradeSocket, func(string) string {
 		return fmt.Sprintf(upgradeOK, `{"error":0,"message":"Success","agent":1,"task_id":4,"node":"m3","module":"upgrade_module","command":"upgrade",`+
 			`"status":"Updated","create_time":"2024/03/01 08:00:00","update_time":"2024/03/01 08:01:00"},{"error":3,"message":"No task","agent":2}`)
 	})
 	w.expect(asked{function: upgraded, args: `{"agent_list": ["001", "002"]}`},
 		`{"message":"Success","agent":"001","task_id":4,"node":"m3","module":"upgrade_module","command":"upgrade",`+
-			`"status":"Updated","create_time":"2024/03/01 08:00:00","update_time":"2024/03/01 08:01:00"} | 1813 [002] `)
+			`"status":"Updated","create_time":"2024-02-29T23:00:00Z","update_time":"2024-02-29T23:01:00Z"} | 1813 [002] `)
 	if diff := cmp.Diff([]string{`{"version":1,"origin":{"module":"api"},"command":"upgrade_result","parameters":{"agents":[1,2]}}`}, r.requests); diff != "" {
 		t.Error(diff)
 	}
@@ -98,7 +100,7 @@ func FuzzReadTasks(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if err := addTasks(&result.Affected{}, tasks, moduleAgents); err != nil && err.Error() == "" {
+		if err := addTasks(&result.Affected{}, tasks, moduleAgents, time.UTC); err != nil && err.Error() == "" {
 			t.Error("an error without words")
 		}
 	})

@@ -3,6 +3,7 @@ package dapi
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -135,7 +136,10 @@ func (m *Master) askAll(ctx context.Context, j *job, shares []share) []reply {
 func partOf(r *Request, s share) *Request {
 	part := *r
 	part.FromCluster = true
-	part.Args = append(result.Object(nil), r.Args...)
+	// A null target is absent, as it was for the plan.
+	part.Args = slices.DeleteFunc(slices.Clone(r.Args), func(m result.Member) bool {
+		return string(m.Value) == "null" && slices.Contains([]string{argAgent, argAgents, argNode, argNodes}, m.Name)
+	})
 	if part.Args.Has(argNode) {
 		remove(&part.Args, argNode)
 	} else {

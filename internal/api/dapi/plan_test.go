@@ -214,3 +214,14 @@ type failing struct{}
 func (failing) NodesOf(context.Context, []agent.ID) ([]AgentNode, error) {
 	return nil, fault.New(fault.DatabaseUnreachable, nil)
 }
+
+// A null limit travels; a null target doesn't become an empty list.
+func TestPartOf_Null(t *testing.T) {
+	args, err := result.SplitObject([]byte(`{"agent_list": null, "node_id": null, "node_list": ["w1"], "limit": null}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := string(partOf(&Request{Args: args}, share{node: "w1"}).Args.JSON()); got != `{"limit": null}` {
+		t.Errorf("the node gets %s", got)
+	}
+}

@@ -63,9 +63,9 @@ func (e *ArgumentError) Error() string { return "arguments of " + e.Function + "
 
 // Typed gives the function its Params and Run: arguments are read into an A, a
 // struct whose fields have `json` tags and, where the argument must be given,
-// `required:"true"`. null is as good as nothing for those that need not. Run
-// returns an *ArgumentError for arguments that do not fit. It panics when A is
-// no struct, which is a mistake in the program.
+// `required:"true"`. null counts as absent, except for a json.RawMessage with the
+// tag `nullable:"true"`, which receives it. Run returns an *ArgumentError for
+// arguments that do not fit. Typed panics when A is no struct.
 func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (result.Result, error)) Function {
 	params := paramsOf(reflect.TypeFor[A]())
 	f.Params = make([]Param, len(params))
@@ -93,7 +93,8 @@ func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (re
 // param is a Param and its field.
 type param struct {
 	Param
-	index []int
+	index    []int
+	nullable bool
 }
 
 func paramsOf(t reflect.Type) (list []param) {
@@ -105,7 +106,7 @@ func paramsOf(t reflect.Type) (list []param) {
 		if name == "-" {
 			continue
 		}
-		list = append(list, param{Param{cmp.Or(name, f.Name), f.Tag.Get("required") == "true"}, f.Index})
+		list = append(list, param{Param{cmp.Or(name, f.Name), f.Tag.Get("required") == "true"}, f.Index, f.Tag.Get("nullable") == "true"})
 	}
 	return list
 }
@@ -118,7 +119,7 @@ func readParams(into reflect.Value, params []param, args result.Object) error {
 		if i < 0 {
 			return fmt.Errorf("no argument %.64q", m.Name)
 		}
-		if string(m.Value) == "null" {
+		if string(m.Value) == "null" && !params[i].nullable {
 			continue
 		}
 		if err := readArgument(m.Value, into.FieldByIndex(params[i].index).Addr().Interface()); err != nil {

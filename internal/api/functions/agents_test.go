@@ -80,10 +80,16 @@ func checkAgents(t *testing.T, w *world) {
 		{"get_agents", `{"q": "group=web;lastKeepAlive<100000d"}`, "1 3 6 8 11 of 5"},
 		{"get_agents", `{"q": "id!=001;(status=active;(node_name=m3,group=db));id!=000"}`, "2 3 4 8 of 4"},
 		{"get_agents", `{"q": "id!=0;group=null"}`, " of 0"},
+		{"get_agents", `{"filters": {"group": null, "older_than": null, "name": []}, "sort": {}}`, "0 of 1"},
+		{"get_group_files", `{"group_list": ["default"], "search_text": "agent", "search_in_fields": []}`, "agent.conf of 1"},
+		{"get_agents", `{"q": "disconnection_time=0", "limit": 1}`, "0 of 13"},
+		{"get_agents", `{"sort": {"fields": ["node_name"], "order": "desc"}, "limit": 4}`, "11 9 10 5 of 13"},
+		{"get_agents", `{"search": {"value": "00000001", "negation": false}}`, "1 of 1"},
+		{"get_distinct_agents", `{"fields": ["group"], "q": "id=0"}`, `{"group":["unknown"],"count":1} of 1`},
 		{"get_agents", `{"q": "group=null"}`, "0 of 1"},
 		{"get_agents", `{"q": "os.major>11;os.minor=5", "limit": 1}`, "1 of 11"},
 		{"get_agents", `{"q": "version=v4.7.5;id<3"}`, "1 2 of 2"},
-		{"get_agents", `{"q": "disconnection_time>1d"}`, "1 2 3 4 5 6 7 8 9 10 11 12 of 12"},
+		{"get_agents", `{"q": "disconnection_time>1d"}`, " of 0"}, // none has a time
 		{"get_agents", `{"search": {"value": "AGENT-00001", "negation": false}}`, "10 11 12 of 3"},
 		{"get_agents", `{"search": {"value": "agent", "negation": true}}`, "0 of 1"},
 		{"get_agents", `{"search": {"value": "0000000000a", "negation": false}}`, " of 0"}, // a key
@@ -203,9 +209,9 @@ func TestAgents_Plain(t *testing.T) { overBoth(t, checkAgentsPlain) }
 func checkAgentsPlain(t *testing.T, w *world) {
 	t.Helper()
 	w.write("etc/shared/web/agent.conf", "<agent_config os=\"Linux\"><localfile><location>/a</location></localfile></agent_config>\n<agent_config name=\"x\"></agent_config>")
-	w.write("etc/shared/web/rootkit_files.txt", "# known\ntmp/x ! Bash door ::/rootkits/x.php\nno line of ours\n")
-	w.write("etc/shared/web/rootkit_trojans.txt", "ls !bash|^/bin/sh! a trojan\nps !x!\n")
-	w.write("etc/shared/web/cis.txt", "$home=/root;\n[CIS - One {CIS: 1.1} {PCI_DSS: 2.2}] [any] [http://x]\nf:/etc/x;\nf:/etc/y;\n")
+	w.write("etc/shared/web/rootkit_files.txt", "# known\ntmp/x ! Bash door ::/rootkits/x.php\nno line of ours\ntmp/y ! No link ::\n")
+	w.write("etc/shared/web/rootkit_trojans.txt", "ls !bash|^/bin/sh! a trojan\nps !x!\r\ndu !a!b! \n")
+	w.write("etc/shared/web/cis.txt", "$home=/root;\n[CIS - One {CIS: 1.1} {PCI_DSS: 2.2}] [any] [http://x]\nf:/etc/x;\nf:/etc/y;\nno check\n[Two] [all] []\n")
 	for _, c := range []struct{ function, args, permissions, want string }{
 		{"get_agents_summary_status", `{}`, everything, `{"data": {"connection": {"active": 10, "disconnected": 1, "never_connected": 1, "pending": 0, "total": 12}, "configuration": {"synced": 11, "not_synced": 1, "total": 12}}}`},
 		{"get_agents_summary_status", `{"agent_list": ["007", "012", "000"]}`, everything, `{"data": {"connection": {"active": 0, "disconnected": 1, "never_connected": 1, "pending": 0, "total": 2}, "configuration": {"synced": 1, "not_synced": 1, "total": 2}}}`},
@@ -214,11 +220,12 @@ func checkAgentsPlain(t *testing.T, w *world) {
 		{"Agent.get_agents_overview", `{"filters": {"status": "all", "node_name": "w4"}, "limit": null, "select": ["id", "name"]}`, everything, `{"items": [{"id":"009","name":"agent-000009"}, {"id":"010","name":"agent-000010"}], "totalItems": 2}`},
 		{"get_agent_conf", `{"group_list": ["web"]}`, everything, `{"data": {"total_affected_items": 2, "affected_items": [{"filters": {"os": "Linux"}, "config": {"localfile": [{"location": "/a"}]}}, {"filters": {"name": "x"}, "config": {}}]}}`},
 		{"get_agent_conf", `{"group_list": ["web"], "offset": 1, "limit": 1}`, everything, `{"data": {"total_affected_items": 2, "affected_items": [{"filters": {"name": "x"}, "config": {}}]}}`},
+		{"get_file_conf", `{"group_list": ["default"], "filename": "agent.conf", "return_format": "xml"}`, everything, `{"data": ` + quoted(emptyConf) + `}`},
 		{"get_file_conf", `{"group_list": ["default"], "raw": true}`, everything, `{"data": ` + quoted(emptyConf) + `}`},
 		{"get_file_conf", `{"group_list": ["web"], "filename": "rootkit_files.txt"}`, everything, `{"data": [{"filename": "tmp/x", "name": "Bash door", "link": "/rootkits/x.php"}]}`},
-		{"get_file_conf", `{"group_list": ["web"], "filename": "rootkit_trojans.txt"}`, everything, `{"data": [{"filename": "ls", "name": "bash|^/bin/sh", "description": "a trojan"}, {"filename": "ps", "name": "x"}]}`},
-		{"get_file_conf", `{"group_list": ["web"], "filename": "ar.conf"}`, everything, `{"data": ["restart-wazuh0 - restart-wazuh - 0"]}`},
-		{"get_file_conf", `{"group_list": ["web"], "filename": "cis.txt", "type_conf": "rcl"}`, everything, `{"data": {"vars": {"home": "/root"}, "controls": [{}, {"name": "CIS - One", "cis": ["1.1"], "pci": ["2.2"], "condition": "any", "reference": "http://x", "checks": ["f:/etc/x;", "f:/etc/y;"]}]}}`},
+		{"get_file_conf", `{"group_list": ["web"], "filename": "rootkit_trojans.txt"}`, everything, `{"data": [{"filename": "ls", "name": "bash|^/bin/sh", "description": "a trojan"}, {"filename": "ps", "name": "x"}, {"filename": "du !a", "name": "b", "description": ""}]}`},
+		{"get_file_conf", `{"group_list": ["web"], "filename": "ar.conf", "return_format": "json"}`, everything, `{"data": ["restart-wazuh0 - restart-wazuh - 0"]}`},
+		{"get_file_conf", `{"group_list": ["web"], "filename": "cis.txt", "type_conf": "rcl"}`, everything, `{"data": {"vars": {"home": "/root;"}, "controls": [{}, {"name": "CIS - One", "cis": ["1.1"], "pci": ["2.2"], "condition": "any", "reference": "http://x", "checks": ["f:/etc/x;", "f:/etc/y;"]}, {"name": "Two", "cis": [], "pci": [], "condition": "all", "checks": []}]}}`},
 	} {
 		r, err := w.call(c.function, c.args, c.permissions)
 		if err != nil {

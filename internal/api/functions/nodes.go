@@ -18,7 +18,7 @@ const clusterLimit = 500
 type nodesArgs struct {
 	Nodes    []string        `json:"filter_node"`
 	Offset   json.RawMessage `json:"offset"`
-	Limit    json.RawMessage `json:"limit"`
+	Limit    json.RawMessage `json:"limit" nullable:"true"`
 	Sort     json.RawMessage `json:"sort"`
 	Search   json.RawMessage `json:"search"`
 	Select   json.RawMessage `json:"select"`
@@ -61,20 +61,12 @@ func (f *clusterFunctions) nodes(ctx context.Context, c *dapi.Call, a nodesArgs)
 }
 
 // list adds the nodes of the names, of all for nil, that the other arguments want.
-// With a query
-// the first clusterLimit nodes are looked at.
 func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names []string, a nodesArgs) error {
 	var wanted query.Request
 	if a.Q != "" {
-		page := query.Args{Q: a.Q}
-		for _, m := range []struct {
-			from json.RawMessage
-			into **json.Number
-		}{{a.Offset, &page.Offset}, {a.Limit, &page.Limit}} {
-			if m.from == nil {
-				continue
-			}
-			if err := json.Unmarshal(m.from, m.into); err != nil {
+		page := query.Args{Q: a.Q, Page: query.Page{Limit: a.Limit}}
+		if a.Offset != nil {
+			if err := json.Unmarshal(a.Offset, &page.Offset); err != nil {
 				return fault.Wrap(fault.BadOffset, nil, err)
 			}
 		}
@@ -82,7 +74,7 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 		if wanted, err = page.Request(clusterLimit); err != nil {
 			return err
 		}
-		a.Offset, a.Limit = nil, nil
+		a.Offset, a.Limit = nil, json.RawMessage("null") // the query sees all nodes
 	}
 	filter, err := a.filter(names)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/dotted"
 )
 
 const (
@@ -29,22 +30,9 @@ type state struct {
 }
 
 // atLeast tells whether the agent has the version, or a later one.
-func (s state) atLeast(want ...int) bool {
-	text := s.version[strings.LastIndex(s.version, " ")+1:]
-	for i, part := range strings.SplitN(strings.TrimPrefix(text, "v"), ".", len(want)) {
-		end := strings.IndexFunc(part, func(r rune) bool { return r < '0' || r > '9' })
-		if end >= 0 {
-			part = part[:end]
-		}
-		n, err := strconv.Atoi(part)
-		if err != nil || n < want[i] {
-			return false
-		}
-		if n > want[i] {
-			return true
-		}
-	}
-	return true
+func (s state) atLeast(major, minor, patch int64) bool {
+	own, ok := dotted.Version(s.version)
+	return ok && own.Compare(dotted.Number{major, minor, patch}) >= 0
 }
 
 // scope is which agents a request is about.

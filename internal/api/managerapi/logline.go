@@ -24,16 +24,16 @@ const logTime = "2006/01/02 15:04:05"
 var plainLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (\S+?)(?:\[\d+\] .*?)?: (DEBUG|INFO|WARNING|ERROR|CRITICAL):(.*)$`)
 
 // parseLine reads a line of ossec.log.
-func parseLine(text []byte) (logLine, bool) {
+func parseLine(text []byte, zone *time.Location) (logLine, bool) {
 	parts := plainLine.FindSubmatch(text)
 	if parts == nil {
 		return logLine{}, false
 	}
-	return newLogLine(string(parts[1]), string(parts[2]), string(parts[3]), string(parts[4]))
+	return newLogLine(zone, string(parts[1]), string(parts[2]), string(parts[3]), string(parts[4]))
 }
 
 // parseJSONLine reads a line of ossec.json.
-func parseJSONLine(text []byte) (logLine, bool) {
+func parseJSONLine(text []byte, zone *time.Location) (logLine, bool) {
 	var l struct {
 		Time        *string `json:"timestamp"`
 		Tag         *string `json:"tag"`
@@ -43,11 +43,12 @@ func parseJSONLine(text []byte) (logLine, bool) {
 	if err := json.Unmarshal(text, &l); err != nil || l.Time == nil || l.Tag == nil || l.Level == nil || l.Description == nil {
 		return logLine{}, false
 	}
-	return newLogLine(*l.Time, *l.Tag, *l.Level, *l.Description)
+	return newLogLine(zone, *l.Time, *l.Tag, *l.Level, *l.Description)
 }
 
-func newLogLine(at, tag, level, description string) (logLine, bool) {
-	moment, err := time.Parse(logTime, at)
+// newLogLine converts the time to UTC: daemons log the local time of zone.
+func newLogLine(zone *time.Location, at, tag, level, description string) (logLine, bool) {
+	moment, err := time.ParseInLocation(logTime, at, zone)
 	if err != nil {
 		return logLine{}, false
 	}
@@ -55,7 +56,7 @@ func newLogLine(at, tag, level, description string) (logLine, bool) {
 		tag = "wazuh-rootcheck"
 	}
 	return logLine{
-		moment.Format("2006-01-02T15:04:05Z"), strings.ToValidUTF8(tag, "\ufffd"),
+		moment.UTC().Format(time.RFC3339), strings.ToValidUTF8(tag, "\ufffd"),
 		strings.ToLower(level), strings.ToValidUTF8(description, "\ufffd"),
 	}, true
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"time"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
@@ -134,9 +135,10 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	if err != nil {
 		return nil, fault.Wrap(fault.NoLogFile, nil, err)
 	}
+	zone := a.cfg.Now().Location()
 	lines := make([]logLine, 0, len(raw))
 	for _, text := range raw {
-		if line, ok := parse(text); ok {
+		if line, ok := parse(text, zone); ok {
 			lines = append(lines, line)
 		}
 	}
@@ -145,7 +147,7 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 
 // logFile says which of the two logs is written here. The daemon that executes
 // commands knows; where it is not installed, the file does that is there.
-func (a *API) logFile(ctx context.Context) (name string, parse func([]byte) (logLine, bool), err error) {
+func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *time.Location) (logLine, bool), err error) {
 	if !a.executor() {
 		if !present(a.path(plainLog)) && present(a.path(jsonLog)) {
 			return jsonLog, parseJSONLine, nil

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"testudo/internal/api/result"
@@ -36,7 +37,7 @@ func TestParseLine(t *testing.T) {
 		{text: "2026/13/45 99:00:10 sca: INFO: no date"}, // fails the whole request on a real node
 	}
 	for _, test := range tests {
-		line, ok := parseLine([]byte(test.text))
+		line, ok := parseLine([]byte(test.text), time.UTC)
 		if ok != (test.tag != "") || line.Tag != test.tag || line.Level != test.level || line.Description != test.description {
 			t.Errorf("%q: got %+v, %v", test.text, line, ok)
 		}
@@ -192,8 +193,8 @@ func FuzzParseLine(f *testing.F) {
 	f.Add([]byte("2026/11/22 12:00:02 rootcheck: ERROR: \xff\x00"))
 	f.Add([]byte(`{"timestamp":"2026/11/22 12:00:02","tag":"wazuh-db","level":"debug2","description":"d"}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		for _, parse := range []func([]byte) (logLine, bool){parseLine, parseJSONLine} {
-			line, ok := parse(text)
+		for _, parse := range []func([]byte, *time.Location) (logLine, bool){parseLine, parseJSONLine} {
+			line, ok := parse(text, time.UTC)
 			if !ok {
 				continue
 			}
@@ -222,4 +223,15 @@ func FuzzTail(f *testing.F) {
 			t.Errorf("%q by %d: got %s, want %s", text, step, got, want)
 		}
 	})
+}
+
+func TestLogs_LocalTimeBecomesUTC(t *testing.T) {
+	h := newHouse(t)
+	h.build(Config{Now: func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }})
+	h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
+	h.write(plainLog, "2026/11/22 08:00:00 aa: INFO: one\n2026/11/22 10:00:00 aa: INFO: two\n")
+	got := h.items(h.call("wazuh.manager.ossec_log", `{"q": "timestamp<2026-11-22", "select": ["timestamp"]}`))
+	if want := `[{"timestamp":"2026-11-21T23:00:00Z"}]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

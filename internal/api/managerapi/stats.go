@@ -238,24 +238,28 @@ func readState(data []byte) (item result.Object, err error) {
 		if !quoted {
 			return nil, fmt.Errorf("value of %.40q is not in quotes", name)
 		}
-		n, err := strconv.ParseFloat(value[1:len(value)-1], 64)
+		n, err := withPoint(value[1 : len(value)-1])
 		if err != nil {
 			return nil, err
 		}
-		if err := item.Set(name, floating(n)); err != nil {
+		if err := item.Set(name, n); err != nil {
 			return nil, err
 		}
 	}
 	return item, nil
 }
 
-// floating writes a number with its point, so that readers see of which kind it
-// is.
-type floating float64
-
-// MarshalJSON implements json.Marshaler.
-func (f floating) MarshalJSON() ([]byte, error) {
-	text, err := json.Marshal(float64(f))
+// withPoint returns a number with a decimal point, as the original shows counters.
+// An integer keeps all its digits.
+func withPoint(number string) (json.RawMessage, error) {
+	if n, err := strconv.ParseUint(number, 10, 64); err == nil {
+		return fmt.Appendf(nil, "%d.0", n), nil
+	}
+	f, err := strconv.ParseFloat(number, 64)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(f)
 	if err == nil && !bytes.ContainsAny(text, ".eE") {
 		text = append(text, ".0"...)
 	}

@@ -197,3 +197,10 @@ func TestVerdict(t *testing.T) {
 		t.Errorf("%d findings", got)
 	}
 }
+
+func TestReadState_KeepsAllDigits(t *testing.T) {
+	item, err := readState([]byte("recv_bytes='9007199254740993'\n"))
+	if got := string(item.Get("recv_bytes")); err != nil || got != "9007199254740993.0" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

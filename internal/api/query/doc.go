@@ -10,6 +10,7 @@ package query
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 
 	"testudo/internal/installation/fault"
 )
@@ -21,19 +22,24 @@ const maxLimit = 100000
 // function. The original has two families of names for sorting and searching;
 // either is taken.
 type Args struct {
-	Offset   *json.Number `json:"offset"`
-	Limit    *json.Number `json:"limit"`
-	Sort     *Sort        `json:"sort"`
-	Search   *Search      `json:"search"`
-	Select   []string     `json:"select"`
-	Distinct bool         `json:"distinct"`
-	Q        string       `json:"q"`
+	Page
+	Sort     *Sort    `json:"sort"`
+	Search   *Search  `json:"search"`
+	Select   []string `json:"select"`
+	Distinct bool     `json:"distinct"`
+	Q        string   `json:"q"`
 
 	SortBy        []string `json:"sort_by"`
 	SortAscending *bool    `json:"sort_ascending"`
 	SearchText    string   `json:"search_text"`
 	Complementary bool     `json:"complementary_search"`
 	SearchIn      []string `json:"search_in_fields"`
+}
+
+// Page are the arguments that choose a part of a list.
+type Page struct {
+	Offset *json.Number    `json:"offset"`
+	Limit  json.RawMessage `json:"limit" nullable:"true"` // absent: the function's default; null: all items
 }
 
 // Sort says by which fields a list is ordered.
@@ -46,7 +52,7 @@ type Sort struct {
 type Search struct {
 	Value   string   `json:"value"`
 	Negated bool     `json:"negation"`
-	In      []string `json:"-"` // only in these fields of an item; nil: in all
+	In      []string `json:"-"` // only in these fields of an item; empty: in all
 }
 
 // Request says what of a list is wanted.
@@ -68,8 +74,11 @@ func (a *Args) Request(limit int) (Request, error) {
 	if len(r.Select) == 0 {
 		r.Select = nil
 	}
-	if err := r.page(a); err != nil {
+	if err := r.page(a.Page); err != nil {
 		return Request{}, err
+	}
+	if r.Sort != nil && r.Sort.Fields == nil && r.Sort.Order == "" { // {}
+		r.Sort = nil
 	}
 	if a.SortBy != nil || a.SortAscending != nil && r.Sort == nil {
 		r.Sort = &Sort{Fields: a.SortBy, Order: "asc"}
@@ -89,7 +98,7 @@ func (a *Args) Request(limit int) (Request, error) {
 	return r, nil
 }
 
-func (r *Request) page(a *Args) error {
+func (r *Request) page(a Page) error {
 	if a.Offset != nil {
 		n, err := strconv.ParseInt(a.Offset.String(), 10, 64)
 		switch {
@@ -103,14 +112,19 @@ func (r *Request) page(a *Args) error {
 	if a.Limit == nil {
 		return nil
 	}
-	n, err := strconv.ParseInt(a.Limit.String(), 10, 64)
+	if string(a.Limit) == "null" {
+		r.Limit = 0
+		return nil
+	}
+	limit := strings.Trim(string(a.Limit), `"`)
+	n, err := strconv.ParseInt(limit, 10, 64)
 	switch {
 	case err != nil && !outOfRange(err) || n < 0:
 		return fault.New(fault.BadLimit, nil)
 	case n == 0:
 		return fault.New(fault.LimitZero, nil)
 	case n > maxLimit:
-		return fault.New(fault.LimitTooHigh, clip(a.Limit.String()))
+		return fault.New(fault.LimitTooHigh, clip(limit))
 	}
 	r.Limit = int(n)
 	return nil
@@ -123,7 +137,7 @@ func (s *Sort) descending() bool { return s != nil && s.Order == "desc" }
 func clip(text string) string {
 	const longest = 200
 	if len(text) > longest {
-		return text[:longest]
+		return strings.ToValidUTF8(text[:longest], "") + "..."
 	}
 	return text
 }

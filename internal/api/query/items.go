@@ -119,7 +119,7 @@ func (rules *Rules) arranged(r *Request, items []json.RawMessage) ([]json.RawMes
 		for i := range list {
 			keys[i] = sortKey(list[i].value, r.Sort.Fields)
 		}
-		order := sorted(keys, r.Sort.descending())
+		order := sorted(keys, r.Sort)
 		moved := make([]item, len(list))
 		for i, from := range order {
 			moved[i] = list[from]
@@ -154,7 +154,7 @@ func decode(raw json.RawMessage) (v any, err error) {
 
 // found tells whether one of an item's values contains the text.
 func (s *Search) found(item any, lower string) bool {
-	if object, ok := item.(map[string]any); ok && s.In != nil {
+	if object, ok := item.(map[string]any); ok && len(s.In) > 0 {
 		return slices.ContainsFunc(s.In, func(name string) bool { return leafContains(object[name], lower) })
 	}
 	return leafContains(item, lower)

@@ -3,6 +3,7 @@ package query
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -158,4 +159,21 @@ func FuzzItems(f *testing.F) {
 			t.Fatalf("%d of %d", len(items), total)
 		}
 	})
+}
+
+func TestItems_Numbers(t *testing.T) {
+	const (
+		high = `{"n":9007199254740993,"version":"4.10.0"}`
+		low  = `{"n":9007199254740992,"version":"4.9.0"}`
+	)
+	for q, want := range map[string]string{
+		"": low + " " + high, "n=9007199254740993": high, "n<9007199254740993": low, "n>1.5": low + " " + high,
+		"n>NaN": "", "version>4.9": high, "version<4.10.0": low,
+	} {
+		r := Request{Q: q, Sort: &Sort{Fields: []string{"n"}}}
+		items, _, err := Items(&r, []json.RawMessage{[]byte(high), []byte(low)}, Rules{})
+		if got := fmt.Sprintf("%s", items); err != nil || got != "["+want+"]" {
+			t.Errorf("%q: got %s, %v", q, got, err)
+		}
+	}
 }

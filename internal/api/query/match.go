@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
+
+	"testudo/internal/platform/dotted"
 )
 
 // matcher gives the test of a query over items in memory. Here parentheses only
@@ -49,7 +50,11 @@ func matches(v any, path string, c *Clause) bool {
 	case []any:
 		return slices.ContainsFunc(v, func(inner any) bool { return matches(inner, path, c) })
 	case map[string]any:
-		if inner, ok := v[path]; ok && path != "" {
+		if path == "" { // an object contains the names of its members
+			_, has := v[c.Value]
+			return has && c.Op == Contains
+		}
+		if inner, ok := v[path]; ok {
 			return matches(inner, "", c)
 		}
 		first, rest, _ := strings.Cut(path, ".")
@@ -67,13 +72,16 @@ func holds(v any, c *Clause) bool {
 	if c.Op == Contains {
 		return strings.Contains(text, c.Value)
 	}
-	if n, ok := v.(json.Number); ok {
-		own, err1 := n.Float64()
-		wanted, err2 := strconv.ParseFloat(c.Value, 64)
-		if err1 != nil || err2 != nil {
-			return false
+	if _, ok := v.(json.Number); ok {
+		own, _ := parseNumber(text)
+		wanted, ok := parseNumber(c.Value)
+		return ok && c.Op.says(own.compare(wanted))
+	}
+	if c.Op == Less || c.Op == Greater {
+		own, isNumber := dotted.Parse(text)
+		if wanted, ok := dotted.Parse(c.Value); ok && isNumber {
+			return c.Op.says(own.Compare(wanted))
 		}
-		return c.Op.says(cmp.Compare(own, wanted))
 	}
 	if wanted, ok := date(c.Value); ok {
 		if own, ok := date(text); ok {

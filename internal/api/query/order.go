@@ -29,8 +29,10 @@ func sortKey(item any, fields []string) []any {
 
 // sorted gives the order of the keys. Where some cannot be compared, because a
 // value is missing or of another kind, items that have all come behind the
-// others, or before them when the order is descending.
-func sorted(keys [][]any, descending bool) []int {
+// others, or before them when the order is descending. Letter case counts only for
+// items that are bare texts, as in the original.
+func sorted(keys [][]any, by *Sort) []int {
+	descending := by.descending()
 	order := make([]int, len(keys))
 	for i := range order {
 		order[i] = i
@@ -47,7 +49,7 @@ func sorted(keys [][]any, descending bool) []int {
 	}
 	for _, key := range keys {
 		for i, v := range key {
-			key[i] = inOrder(v)
+			key[i] = inOrder(v, len(by.Fields) > 0)
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
@@ -106,21 +108,24 @@ func kindOf(v any) int {
 	return kindOther
 }
 
-// inOrder is a value as compareLeaves takes it: a number as a float64, all else
-// as a text in small letters.
-func inOrder(v any) any {
+// inOrder is a value as compareLeaves takes it: a number or a text. With fold the
+// text is in small letters.
+func inOrder(v any, fold bool) any {
 	if n, ok := v.(json.Number); ok {
-		f, _ := n.Float64() // a JSON number; beyond all floats it is infinite
-		return f
+		parsed, _ := parseNumber(n.String()) // a JSON number; beyond all floats it is infinite
+		return parsed
 	}
-	return strings.ToLower(leafText(v))
+	if fold {
+		return strings.ToLower(leafText(v))
+	}
+	return leafText(v)
 }
 
 // compareLeaves compares two values that inOrder gave for one kind.
 func compareLeaves(a, b any) int {
-	if x, ok := a.(float64); ok {
-		y, _ := b.(float64)
-		return cmp.Compare(x, y)
+	if x, ok := a.(number); ok {
+		y, _ := b.(number)
+		return x.compare(y)
 	}
 	x, _ := a.(string)
 	y, _ := b.(string)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/dotted"
 )
 
 // Kind says how the values of a field are compared.
@@ -22,13 +23,18 @@ const (
 	Names              // a text of names joined by commas
 )
 
+// Null is the value with which users ask for fields without a value.
+const Null = "null"
+
 // Field is what users call a column.
 type Field struct {
-	Name   string
-	Column string // of the table, as statements have it
-	Kind   Kind
-	Order  []string // expressions by which it is ordered; nil: the column
-	Hidden bool     // neither selected, searched nor compared: only to sort by
+	Name    string
+	Column  string // of the table, as statements have it
+	Kind    Kind
+	Order   []string // expressions by which it is ordered before its own value
+	Epoch   bool     // for a Moment: bare digits are seconds since 1970, not a span
+	Version *Version // for a Text that holds a version; else nil
+	Hidden  bool     // neither selected, searched nor compared: only to sort by
 }
 
 // Table is a table of the agent database as users see it.
@@ -142,6 +148,14 @@ func (w *Where) Filter(name string, values []string) error {
 	return nil
 }
 
+// HasName adds that a column of kind Names holds the name. Unlike Filter, it takes
+// "all" and "null" as names.
+func (w *Where) HasName(column, name string) { w.And(namePosition(column)+" > 0", ","+name+",") }
+
+func namePosition(column string) string {
+	return "instr(lower(',' || " + column + " || ','), lower(?))"
+}
+
 func (t *Table) unknown(name string) error {
 	return fault.New(fault.BadQueryField, "Available fields: "+strings.Join(t.names(), ", ")+". Field: "+clip(name))
 }
@@ -200,7 +214,7 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 	if w.t.Value != nil {
 		c.Value = w.t.Value(f, c.Value)
 	}
-	if c.Value == "null" && (c.Op == Equal || c.Op == Unequal) {
+	if c.Value == Null && (c.Op == Equal || c.Op == Unequal) {
 		if c.Op == Equal {
 			return f.Column + " IS NULL", nil
 		}
@@ -214,10 +228,14 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 			return "", fault.New(fault.BadOperator, string(c.Op))
 		}
 		w.args = append(w.args, ","+c.Value+",")
-		return "instr(lower(',' || " + f.Column + " || ','), lower(?)) " + map[Op]string{Equal: "> 0", Unequal: "= 0"}[c.Op], nil
+		return namePosition(f.Column) + map[Op]string{Equal: " > 0", Unequal: " = 0"}[c.Op], nil
 	case c.Op == Contains:
 		w.args = append(w.args, c.Value)
 		return "instr(lower(" + f.Column + "), lower(?)) > 0", nil
+	case f.Version != nil && (c.Op == Less || c.Op == Greater):
+		if wanted, ok := dotted.Version(c.Value); ok {
+			return w.version(f.Version, c.Op, wanted), nil
+		}
 	case f.Kind == Number:
 		if n, err := strconv.ParseInt(c.Value, 10, 64); err == nil {
 			w.args = append(w.args, n)
@@ -234,9 +252,13 @@ func (w *Where) moment(f *Field, c Clause) (string, error) {
 	if c.Op == Contains {
 		return "", fault.New(fault.BadOperator, string(c.Op))
 	}
-	also := ""
+	if n, err := strconv.ParseInt(c.Value, 10, 64); err == nil && f.Epoch {
+		w.args = append(w.args, n)
+		return f.Column + " " + string(c.Op) + " ?", nil
+	}
+	also := " AND " + f.Column + " > 0" // 0 stands for never, not for 1970
 	if w.t.Moments != "" {
-		also = " AND " + w.t.Moments
+		also += " AND " + w.t.Moments
 	}
 	if seconds, ok := Span(c.Value); ok {
 		w.args = append(w.args, w.t.now().Unix()-seconds)

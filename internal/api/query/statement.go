@@ -9,7 +9,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Search adds that one of the values contains the text, or none of them.
+// Search adds that one of the values contains the text, or none of them. A key that
+// is a number has to equal the text.
 func (w *Where) Search(s *Search) {
 	if s == nil {
 		return
@@ -19,12 +20,10 @@ func (w *Where) Search(s *Search) {
 		switch f := &w.t.Fields[i]; {
 		case f.Hidden:
 		case f.Name == w.t.Key && f.Kind == Number:
-			value := s.Value
-			if n, err := strconv.ParseInt(value, 10, 64); err == nil {
-				value = strconv.FormatInt(n, 10) // "007" is meant as the number
+			if n, err := strconv.ParseInt(s.Value, 10, 64); err == nil { // "007" finds 7, not 17
+				term = f.Column + " = ? OR "
+				w.args = append(w.args, n)
 			}
-			term = "instr(" + f.Column + ", ?) > 0 OR "
-			w.args = append(w.args, value)
 		default:
 			others = append(others, f.Column)
 		}
@@ -83,7 +82,7 @@ func (w *Where) Keys(r *Request) (Statement, error) {
 	}
 	return Statement{
 		"SELECT " + w.t.Field(w.t.Key).Column + " FROM " + w.t.From + w.String() +
-			" ORDER BY " + strings.Join(expressions(order, r.Sort.descending()), ", "),
+			" ORDER BY " + strings.Join(expressions(order, r.Sort), ", "),
 		w.args, 1,
 	}, nil
 }
@@ -125,7 +124,7 @@ func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 	}
 	s.SQL += columns(fields) + " FROM " + w.t.From + w.String()
 	if order != nil {
-		s.SQL += " ORDER BY " + strings.Join(expressions(order, r.Sort.descending()), ", ")
+		s.SQL += " ORDER BY " + strings.Join(expressions(order, r.Sort), ", ")
 	}
 	s.SQL += r.piece()
 	return s, nil
@@ -150,7 +149,7 @@ func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 	by := columns(fields)
 	return Statement{
 		"SELECT " + by + ", count(*) FROM " + w.t.From + w.String() + " GROUP BY " + by +
-			" ORDER BY " + strings.Join(expressions(order, r.Sort.descending()), ", ") + r.piece(),
+			" ORDER BY " + strings.Join(expressions(order, r.Sort), ", ") + r.piece(),
 		w.args, len(fields) + 1,
 	}, nil
 }
@@ -205,24 +204,26 @@ func (t *Table) badSort(wrong []string) error {
 // order by others.
 func onlyOf(order, selected []*Field) (kept []*Field) {
 	for _, f := range order {
-		if slices.Contains(selected, f) && f.Order == nil {
+		if slices.Contains(selected, f) {
 			kept = append(kept, f)
 		}
 	}
 	return kept
 }
 
-func expressions(order []*Field, descending bool) (list []string) {
-	direction := " ASC"
-	if descending {
-		direction = " DESC"
-	}
+// expressions returns the terms of ORDER BY. A key that only breaks ties ascends in
+// either direction.
+func expressions(order []*Field, s *Sort) (list []string) {
 	for _, f := range order {
-		if f.Order == nil {
-			list = append(list, f.Column+direction)
-			continue
+		direction := " ASC"
+		if s.descending() && (len(s.Fields) == 0 || slices.Contains(s.Fields, f.Name)) {
+			direction = " DESC"
 		}
-		for _, e := range f.Order {
+		by := f.Order
+		if f.Version != nil {
+			by = slices.Concat(by, f.Version.numbers())
+		}
+		for _, e := range slices.Concat(by, []string{f.Column}) {
 			list = append(list, e+direction)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/dotted"
 )
 
 // apply picks those of all nodes that the filter wants. total counts them
@@ -120,6 +121,11 @@ func (f *NodeFilter) sort(nodes []Node) {
 	slices.SortStableFunc(nodes, func(a, b Node) int {
 		for _, column := range f.Sort {
 			c := cmp.Compare(strings.ToLower(*a.value(column)), strings.ToLower(*b.value(column)))
+			if column == "version" {
+				x, _ := dotted.Version(a.Version)
+				y, _ := dotted.Version(b.Version)
+				c = cmp.Or(x.Compare(y), c)
+			}
 			if f.Descending {
 				c = -c
 			}
