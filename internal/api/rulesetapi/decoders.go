@@ -30,17 +30,17 @@ func parseDecoders(f file, text []byte) ([]decoder, error) {
 		if e.Name != "decoder" {
 			continue
 		}
-		var d details
+		d := details{emptyIsNull: true}
 		for _, a := range e.Attrs {
 			if a.Name != "name" {
 				d.addText(a.Name, a.Value)
 			}
 		}
 		for _, c := range e.Children {
-			if decoderPatterns[c.Name] || len(c.Attrs) > 0 {
+			if decoderPatterns[c.Name] {
 				d.addPattern(c.Name, c.Text, c.Attrs)
 			} else {
-				d.addText(c.Name, c.Text)
+				d.setText(c.Name, c.Text)
 			}
 		}
 		name, _ := e.Attr("name")

@@ -1,7 +1,6 @@
 package rulesetapi
 
 import (
-	"slices"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
@@ -12,6 +11,8 @@ import (
 type details struct {
 	names  []string
 	values map[string]*detail
+
+	emptyIsNull bool // an empty text is written as null
 }
 
 // detail is one of them.
@@ -41,16 +42,16 @@ func (d *details) addText(name, text string) {
 	v.texts = append(v.texts, text)
 }
 
+// setText replaces the text of earlier elements of the name.
+func (d *details) setText(name, text string) { d.get(name).texts = []string{text} }
+
 // addPattern adds to a pattern: several elements of one name make one, as where
-// events are analysed.
+// events are analysed. It has the attributes of the last element.
 func (d *details) addPattern(name, text string, attrs []ossecxml.Attr) {
 	v := d.get(name)
 	v.pattern = true
 	v.texts = append(v.texts, text)
-	for _, a := range attrs {
-		v.attrs = slices.DeleteFunc(v.attrs, func(b ossecxml.Attr) bool { return b.Name == a.Name })
-		v.attrs = append(v.attrs, a)
-	}
+	v.attrs = attrs
 }
 
 // addNamed adds an object of a name and attributes.
@@ -69,14 +70,21 @@ func (d *details) append(dst []byte) []byte {
 			dst = append(dst, ", "...)
 		}
 		dst = append(appendText(dst, name), ": "...)
-		dst = d.values[name].append(dst)
+		dst = d.appendDetail(dst, d.values[name])
 	}
 	return append(dst, '}')
 }
 
-func (v *detail) append(dst []byte) []byte {
+func (d *details) appendText(dst []byte, text string) []byte {
+	if text == "" && d.emptyIsNull {
+		return append(dst, "null"...)
+	}
+	return appendText(dst, text)
+}
+
+func (d *details) appendDetail(dst []byte, v *detail) []byte {
 	if v.pattern {
-		return appendAttrs(dst, append([]ossecxml.Attr{{Name: "pattern", Value: strings.Join(v.texts, "")}}, v.attrs...))
+		return d.appendAttrs(dst, append([]ossecxml.Attr{{Name: "pattern", Value: strings.Join(v.texts, "")}}, v.attrs...))
 	}
 	n := len(v.texts) + len(v.objects)
 	if n > 1 {
@@ -86,13 +94,13 @@ func (v *detail) append(dst []byte) []byte {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
-		dst = appendText(dst, t)
+		dst = d.appendText(dst, t)
 	}
 	for i, o := range v.objects {
 		if i+len(v.texts) > 0 {
 			dst = append(dst, ", "...)
 		}
-		dst = appendAttrs(dst, o)
+		dst = d.appendAttrs(dst, o)
 	}
 	if n > 1 {
 		dst = append(dst, ']')
@@ -100,14 +108,14 @@ func (v *detail) append(dst []byte) []byte {
 	return dst
 }
 
-func appendAttrs(dst []byte, attrs []ossecxml.Attr) []byte {
+func (d *details) appendAttrs(dst []byte, attrs []ossecxml.Attr) []byte {
 	dst = append(dst, '{')
 	for i, a := range attrs {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
 		dst = append(appendText(dst, a.Name), ": "...)
-		dst = appendText(dst, a.Value)
+		dst = d.appendText(dst, a.Value)
 	}
 	return append(dst, '}')
 }

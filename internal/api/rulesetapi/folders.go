@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -151,7 +152,7 @@ func (a *API) files(k *kind) ([]file, error) {
 	seen := map[string]bool{}
 	var list []file
 	add := func(name string) {
-		if seen[name] || len(list) >= a.cfg.Files {
+		if seen[name] {
 			return
 		}
 		seen[name] = true
@@ -175,6 +176,9 @@ func (a *API) files(k *kind) ([]file, error) {
 			add(name)
 		}
 	}
+	if len(list) > a.cfg.Files {
+		return nil, tooManyFiles("<ruleset>", a.cfg.Files)
+	}
 	slices.SortFunc(list, func(a, b file) int { return cmp.Or(compareText(a.name, b.name), compareText(a.dir, b.dir)) })
 	return list, nil
 }
@@ -185,7 +189,7 @@ func compareText(a, b string) int {
 	return cmp.Or(strings.Compare(strings.ToLower(a), strings.ToLower(b)), strings.Compare(a, b))
 }
 
-// namesIn lists what is in a directory, at most so many names. A directory that
+// namesIn lists a directory; more than most names are an error. A directory that
 // is not there, or leads out of the home, is empty.
 func namesIn(home confine.Dir, dir string, most int) ([]string, error) {
 	d, err := home.Open(dir)
@@ -196,15 +200,22 @@ func namesIn(home confine.Dir, dir string, most int) ([]string, error) {
 		return nil, fault.Wrap(fault.FileUnreadable, dir+": "+reason(err), err)
 	}
 	defer d.Close()
-	names, err := d.Readdirnames(most)
+	names, err := d.Readdirnames(most + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
 		if leadsNowhere(err) {
 			return nil, nil
 		}
 		return nil, fault.Wrap(fault.FileUnreadable, dir+": "+reason(err), err)
 	}
+	if len(names) > most {
+		return nil, tooManyFiles(dir, most)
+	}
 	slices.Sort(names)
 	return names, nil
+}
+
+func tooManyFiles(place string, most int) error {
+	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; join or remove some", place, most))
 }
 
 // leadsNowhere tells whether the error is that of a name where there is no such

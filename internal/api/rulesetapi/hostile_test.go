@@ -153,8 +153,8 @@ func TestRuleset_Bounds(t *testing.T) {
 	for _, c := range "abcdefgh" {
 		w.write("etc/rules/"+string(c)+".xml", "<aa/>")
 	}
-	if r := w.list("rule.get_rules_files", `{}`); r.Total != 6 {
-		t.Errorf("%d files, want 6", r.Total)
+	if _, err := w.ask("rule.get_rules_files", `{}`); codeOf(err) != fault.FileUnreadable {
+		t.Errorf("more files than Files: %v", err)
 	}
 	w.play([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": "<aa>" + many + many + "</aa>"}, "etc/rules/x.xml", fault.InvalidFileType}})
 }

@@ -15,6 +15,7 @@ var (
 	listsRules = query.Rules{
 		Sort:   []string{"relative_dirname", "filename"},
 		Select: []string{"relative_dirname", "filename", "items"},
+		Always: []string{"relative_dirname", "filename"},
 	}
 	listFilesRules = query.Rules{
 		Sort:   []string{"relative_dirname", "filename"},

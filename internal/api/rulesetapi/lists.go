@@ -18,21 +18,29 @@ import (
 // entry is one line of a list: a key, and a value that may be empty.
 type entry struct{ key, value string }
 
-// commentKey marks a comment in the lists that 4.7.5 ships.
-const commentKey = "TEMPLATE"
+// commentMark marks a line as a comment in the lists that 4.7.5 ships.
+const commentMark = "TEMPLATE"
 
 // parseList returns the entries of a list. It skips comments and, like the analysis
-// of events, malformed lines.
+// of events, malformed lines. A repeated key has its last value, at its first place.
 func parseList(data []byte) ([]entry, error) {
 	text, _, err := textfile.Decode(data)
 	if err != nil {
 		return nil, err
 	}
 	var entries []entry
+	places := map[string]int{}
 	for line := range strings.SplitSeq(textfile.UnixLines(text), "\n") {
-		if e, _, err := parseEntry(line); err == nil && e.key != commentKey {
-			entries = append(entries, e)
+		e, _, err := parseEntry(line)
+		if err != nil || strings.Contains(line, commentMark) {
+			continue
 		}
+		if at, repeated := places[e.key]; repeated {
+			entries[at] = e
+			continue
+		}
+		places[e.key] = len(entries)
+		entries = append(entries, e)
 	}
 	return entries, nil
 }
@@ -124,25 +132,15 @@ func appendPath(dst []byte, f file) []byte {
 	return appendText(append(dst, `, "filename": `...), f.name)
 }
 
-// objectOf writes a list as one object. Of a key that comes more than once the
-// last value counts, at the place of the first.
+// objectOf writes a list as one object.
 func objectOf(entries []entry) []byte {
-	last := make(map[string]string, len(entries))
-	for _, e := range entries {
-		last[e.key] = e.value
-	}
 	dst := []byte{'{'}
 	for _, e := range entries {
-		value, ok := last[e.key]
-		if !ok {
-			continue
-		}
-		delete(last, e.key)
 		if len(dst) > 1 {
 			dst = append(dst, ", "...)
 		}
 		dst = append(appendText(dst, e.key), ": "...)
-		dst = appendText(dst, value)
+		dst = appendText(dst, e.value)
 	}
 	return append(dst, '}')
 }
@@ -173,7 +171,7 @@ func (a *API) listFiles() ([]file, error) {
 		}
 		var folders []string
 		for _, name := range names {
-			if !isListName(name) || len(list) >= a.cfg.Files {
+			if !isListName(name) {
 				continue
 			}
 			info, err := a.cfg.Home.Stat(path.Join(dir, name))
@@ -184,6 +182,9 @@ func (a *API) listFiles() ([]file, error) {
 			case info.Mode().IsRegular():
 				list = append(list, file{dir: dir, name: name})
 			}
+		}
+		if len(list) > a.cfg.Files {
+			return tooManyFiles(listKind.own, a.cfg.Files)
 		}
 		for _, folder := range folders {
 			if depth == 0 {

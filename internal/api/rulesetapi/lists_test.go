@@ -12,11 +12,12 @@ import (
 func TestParseList(t *testing.T) {
 	for text, want := range map[string][]entry{
 		"a:b\nc:d\n":               {{"a", "b"}, {"c", "d"}},
-		"TEMPLATE:#\na:TEMPLATE":   {{"a", "TEMPLATE"}},
+		"TEMPLATE:#\na:TEMPLATE":   nil,
+		"a:1\nb:2\na:3":            {{"a", "3"}, {"b", "2"}},
 		"a:b":                      {{"a", "b"}},
 		"a:\r\n\n b : c \n":        {{"a", ""}, {" b ", " c "}},
 		"\"x:y\":\"z:1\"\n":        {{"x:y", "z:1"}},
-		"\"x\":z\nx:\"z\"\n":       {{"x", "z"}, {"x", "z"}},
+		"\"x\":z\ny:\"z\"\n":       {{"x", "z"}, {"y", "z"}},
 		"10.0.0.:lan\n::1\n":       {{"10.0.0.", "lan"}},
 		"a:b:c\n":                  {{"a", "b:c"}}, // as where events are analysed
 		"none\n\"open:b\n\"a\"b:c": nil,
@@ -113,14 +114,15 @@ func FuzzParseList(f *testing.F) {
 			}
 		}
 		err = checkList(text)
-		lines := 0
+		keys := map[string]bool{}
 		for line := range strings.Lines(string(text)) {
 			if strings.TrimSpace(line) != "" {
-				lines++
+				e, _, _ := parseEntry(line)
+				keys[e.key] = true
 			}
 		}
-		if err == nil && len(entries) != lines && !strings.Contains(string(text), commentKey) {
-			t.Fatalf("%q: is a list of %d lines, %d entries", text, lines, len(entries))
+		if err == nil && len(entries) != len(keys) && !strings.Contains(string(text), commentMark) {
+			t.Fatalf("%q: is a list of %d keys, %d entries", text, len(keys), len(entries))
 		}
 		if errors.Is(err, errNoEntry) && len(entries) > 0 {
 			t.Fatalf("%q: %v, and %d entries", text, err, len(entries))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"testudo/internal/analysis/rulexml"
@@ -74,7 +75,7 @@ func (a *fileArgs) wants(f file) bool {
 // and may not read fail; when nothing remains, that is the error.
 func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named texts) ([]file, error) {
 	ask := rbac.Ask{
-		Action: k.action + ":read", Type: k.resource,
+		Action: k.action + ":read", Type: k.resource, Named: named,
 		All: func() ([]string, error) {
 			names := make([]string, len(files))
 			for i, f := range files {
@@ -82,9 +83,6 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named tex
 			}
 			return names, nil
 		},
-	}
-	if len(named) > 0 {
-		ask.Named = named
 	}
 	verdict, err := c.Permissions.Filter(ask)
 	if err != nil {
@@ -211,7 +209,7 @@ func filesAnswer(r *result.Affected, a *query.Args, files []file, rules query.Ru
 type wholeArgs struct {
 	Name      oneText `json:"filename" required:"true"`
 	Raw       bool    `json:"raw"`
-	Directory *string `json:"relative_dirname"`
+	Directory string  `json:"relative_dirname"`
 }
 
 // wholeFile tells what stands in one file.
@@ -225,7 +223,7 @@ func (a *API) wholeFile(c *dapi.Call, k *kind, r *result.Affected, args wholeArg
 		return nil, err
 	}
 	at := slices.IndexFunc(files, func(f file) bool {
-		return f.name == name && (args.Directory == nil || *args.Directory == f.dir)
+		return f.name == name && (args.Directory == "" || strings.TrimRight(args.Directory, "/") == f.dir)
 	})
 	if at < 0 {
 		r.Fail(fault.New(k.absent, name), fault.TextID(name))

@@ -79,6 +79,13 @@ type rulesArgs struct {
 	LevelRange json.RawMessage `json:"level"` // "3", 3 or "3-7"
 }
 
+// wants tells whether the rules of a file are chosen. Unlike other lists, rules
+// are found by any part of their directory.
+func (a *rulesArgs) wants(f file) bool {
+	others := fileArgs{Status: a.Status, Names: a.Names}
+	return strings.Contains(f.dir, a.Directory) && others.wants(f)
+}
+
 // required are the values asked for, in the order of requirements.
 func (a *rulesArgs) required() [len(requirements)]string {
 	return [...]string{a.PCIDSS, a.GDPR, a.HIPAA, a.NIST80053, a.GPG13, a.TSC, a.Mitre}
@@ -86,7 +93,7 @@ func (a *rulesArgs) required() [len(requirements)]string {
 
 // levels reads the range of levels.
 func (a *rulesArgs) levels() (low, high int, err error) {
-	if a.LevelRange == nil {
+	if a.LevelRange == nil || string(a.LevelRange) == `""` {
 		return 0, 1<<16 - 1, nil
 	}
 	text := string(a.LevelRange)
@@ -213,7 +220,7 @@ func (a *API) values(ctx context.Context, c *dapi.Call, r *result.Affected, args
 			}
 		}
 	}
-	slices.SortFunc(all, compareText)
+	slices.Sort(all)
 	items := make([]json.RawMessage, len(all))
 	for i, value := range all {
 		items[i] = appendText(nil, value)

@@ -31,7 +31,7 @@ var shownOrder = [...]int{0, 4, 1, 2, 3, 5, 6}
 // patterns are the elements of a rule that hold an expression, and may say of
 // which type it is or that it must not match.
 var patterns = map[string]bool{
-	"match": true, "regex": true, "action": true, "data": true, "dstgeoip": true, "dstport": true, "extra_data": true,
+	"match": true, "regex": true, "action": true, "dstgeoip": true, "dstport": true, "extra_data": true,
 	"hostname": true, "id": true, "location": true, "program_name": true, "protocol": true, "srcgeoip": true,
 	"srcport": true, "status": true, "system_name": true, "url": true, "user": true,
 }
@@ -74,10 +74,10 @@ func variablesOf(roots []*ossecxml.Element) map[string]string {
 	return variables
 }
 
-// numberOf reads an attribute that must be a number.
-func numberOf(e *ossecxml.Element, attr string, bits int) (int64, error) {
+// numberOf reads an attribute that must be a number, or a variable that holds one.
+func numberOf(e *ossecxml.Element, attr string, bits int, variables map[string]string) (int64, error) {
 	text, _ := e.Attr(attr)
-	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, bits)
+	n, err := strconv.ParseInt(strings.TrimSpace(cmp.Or(variables[text], text)), 10, bits)
 	if err != nil || n < 0 {
 		return 0, &ossecxml.SyntaxError{Line: e.Line, Text: fmt.Sprintf("attribute %s of <rule> is %.40q, no number", attr, text)}
 	}
@@ -87,10 +87,10 @@ func numberOf(e *ossecxml.Element, attr string, bits int) (int64, error) {
 func readRule(f file, e *ossecxml.Element, outer []string, variables map[string]string) (rule, error) {
 	r := rule{file: f}
 	var err error
-	if r.id, err = numberOf(e, "id", 64); err != nil {
+	if r.id, err = numberOf(e, "id", 64, variables); err != nil {
 		return r, err
 	}
-	level, err := numberOf(e, "level", 16)
+	level, err := numberOf(e, "level", 16, variables)
 	if err != nil {
 		return r, err
 	}
@@ -132,7 +132,7 @@ func addDetail(d *details, e *ossecxml.Element, variables map[string]string) {
 	}
 	switch {
 	case e.Name == "list" || e.Name == "info":
-		d.addNamed(e.Name, text, e.Attrs)
+		d.addNamed(e.Name, e.Text, e.Attrs)
 	case e.Name == "field":
 		name, attrs := e.Name, e.Attrs
 		if v, ok := e.Attr("name"); ok {
@@ -140,10 +140,10 @@ func addDetail(d *details, e *ossecxml.Element, variables map[string]string) {
 			attrs = slices.DeleteFunc(slices.Clone(attrs), func(a ossecxml.Attr) bool { return a.Name == "name" })
 		}
 		d.addPattern(name, text, attrs)
-	case patterns[e.Name] || len(e.Attrs) > 0:
+	case patterns[e.Name]:
 		d.addPattern(e.Name, text, e.Attrs)
 	default:
-		d.addText(e.Name, text)
+		d.addText(e.Name, e.Text)
 	}
 }
 
@@ -157,9 +157,7 @@ next:
 				continue next
 			}
 		}
-		if !slices.Contains(r.groups, g) {
-			r.groups = append(r.groups, g)
-		}
+		r.groups = append(r.groups, g)
 	}
 }
 

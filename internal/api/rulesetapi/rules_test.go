@@ -2,6 +2,7 @@ package rulesetapi
 
 import (
 	"encoding/json"
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -34,14 +35,41 @@ func TestGetRules_Item(t *testing.T) {
 			"info": [{"name": "http://example.com", "type": "link"}, {"name": "more", "type": "text"}],
 			"options": ["no_full_log", "alert_by_email"]},
 		"pci_dss": ["10.2.4"], "gpg13": [], "gdpr": ["IV_32.2"], "hipaa": [], "nist_800_53": [], "tsc": ["CC6.8"], "mitre": ["T1078", "T1021"],
-		"groups": ["failed", "syslog", "base"], "description": "Bad words."}`, string(r.Items[0]))
+		"groups": ["failed", "failed", "syslog", "base"], "description": "Bad words."}`, string(r.Items[0]))
+}
+
+func TestGetDecoders_PlainElements(t *testing.T) {
+	w := newWorld(t)
+	w.write("etc/decoders/x.xml", `<decoder name="xx"><program_name/><accumulate/><order>a</order><order>b</order>
+		<plugin_decoder offset="after_prematch">JSON_Decoder</plugin_decoder></decoder>`)
+	r := w.list("decoder.get_decoders", `{"names": ["xx"], "select": ["details"], "distinct": true}`)
+	sameJSON(t, "decoder", `{"details": {"program_name": {"pattern": null}, "accumulate": null, "order": "b", "plugin_decoder": "JSON_Decoder"}}`, string(r.Items[0]))
+}
+
+func TestRuleset_AsTheOriginal(t *testing.T) {
+	w := newWorld(t)
+	w.write("etc/rules/x.xml", `<var name="L">7</var><group name="qqa,qqB"><rule id="9" level="$L"><dstip negate="yes">::1</dstip></rule></group>`)
+	for _, c := range []struct{ function, args, want string }{
+		{"rule.get_groups", `{"search_text": "qq", "limit": null}`, `["qqB" "qqa"]`},
+		{"rule.get_groups", `{"search_text": "qq", "sort_by": [""], "sort_ascending": false}`, `["qqa" "qqB"]`},
+		{
+			"rule.get_rules", `{"relative_dirname": "etc", "level": "", "q": "details~dstip", "select": ["level", "details"]}`,
+			`[{"level": 7, "details": {"dstip":"::1"}, "id": 9}]`,
+		},
+		{"rule.get_rules_files", `{"filename": []}`, `[]`},
+		{"cdb_list.get_lists", `{"filename": "audit-keys", "select": ["filename"]}`, `[{"filename": "audit-keys", "relative_dirname": "etc/lists"}]`},
+	} {
+		if got := fmt.Sprintf("%s", w.list(c.function, c.args).Items); got != c.want {
+			t.Errorf("%s %s: got %s, want %s", c.function, c.args, got, c.want)
+		}
+	}
 }
 
 func TestGetDecoders_Item(t *testing.T) {
 	r := newWorld(t).list("decoder.get_decoders", `{"names": ["aa-child"]}`)
 	sameJSON(t, "decoder", `{"filename": "0005-a_decoders.xml", "relative_dirname": "ruleset/decoders", "status": "enabled",
 		"name": "aa-child", "position": 1, "details": {"parent": "aa",
-			"regex": {"pattern": "(\\d) (\\w)", "offset": "after_parent"}, "order": "id, user"}}`, string(r.Items[0]))
+			"regex": {"pattern": "(\\d) (\\w)"}, "order": "id, user"}}`, string(r.Items[0]))
 }
 
 func TestGetRules_Filters(t *testing.T) {
@@ -60,7 +88,7 @@ func TestGetRules_Filters(t *testing.T) {
 		`{"pci_dss": "10.2.4"}`:                                    {2.},
 		`{"gdpr": "IV_32.2", "tsc": "none"}`:                       nil,
 		`{"mitre": "T1021"}`:                                       {2.},
-		`{"relative_dirname": "etc/rules"}`:                        {100001.},
+		`{"relative_dirname": "etc/rules"}`:                        {100001., 100100.},
 		`{"filename": "local_rules.xml"}`:                          {100001.},
 		`{"filename": ["local_rules.xml", "no"]}`:                  {100001.},
 		`{"filename": ["no"], "select": ["x"]}`:                    nil,
