@@ -11,14 +11,26 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// agentCmd manages the keys of agents, as the original's manage_agents.
+// agentsCmd has all verbs about agents.
+type agentsCmd struct {
+	List   agentsListCmd  `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
+	Groups agentGroupsCmd `cmd:"" help:"Show or change the groups of an agent."`
+	keyVerbs
+}
+
+// agentCmd is the earlier name of agentsCmd, which scripts still use.
 type agentCmd struct {
+	List agentListCmd `cmd:"" help:"List the agents that have a key, with their states."`
+	keyVerbs
+}
+
+// keyVerbs manage the keys of agents, as the original's manage_agents.
+type keyVerbs struct {
 	Add    agentAddCmd    `cmd:"" help:"Add an agent on the master and make a key for it."`
 	Remove agentRemoveCmd `cmd:"" help:"Remove agents and their keys on the master."`
-	List   agentListCmd   `cmd:"" help:"List the agents that have a key, with their states."`
-	Key    agentKeyCmd    `cmd:"" help:"Print an agent's key in the form that the agent imports. No other command shows keys."`
+	Key    agentKeyCmd    `cmd:"" help:"Print an agent's key in the form that the agent imports."`
 	Import agentImportCmd `cmd:"" help:"Import agents with their keys on the master."`
-	Export agentExportCmd `cmd:"" help:"Export the keys of all agents to a new file that only its owner can read."`
+	Export agentExportCmd `cmd:"" help:"Export the keys of all agents to a new file. Only its owner can read it."`
 }
 
 // openKeys prepares a change of keys in a home and says when no node is asked.
@@ -26,7 +38,7 @@ func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 	keys, err := nodekeys.Open(e.ctx, dir)
 	switch {
 	case errors.Is(err, nodekeys.ErrWorker):
-		return nil, fmt.Errorf("%w, and %s is the home of a worker; do it at the master, and it comes here by itself. An agent may enrol at any node ('testudo enroll')", err, dir)
+		return nil, fmt.Errorf("%w, and %s is the home of a worker; do it at the master, and it comes here by itself. An agent may enrol at any node ('testudo enroll --server ADDR')", err, dir)
 	case err != nil:
 		return nil, err
 	}
@@ -51,7 +63,7 @@ type agentAddCmd struct {
 	Name    string   `arg:"" help:"Name of the agent: 2 to 128 letters, digits, '-', '_' and '.'."`
 	Address string   `default:"any" help:"Address or network of the agent; any for every address."`
 	ID      string   `name:"id" placeholder:"ID" help:"Id of the agent, at least three digits: 7 is 007. Default: the next free one."`
-	Group   []string `placeholder:"NAME" help:"Groups of the agent. The node must be running."`
+	Group   []string `placeholder:"GROUP" help:"Groups of the agent. The node must be running."`
 	KeyFile string   `placeholder:"FILE" help:"Read the key from this file (- for standard input). Default: a new key."`
 	Replace bool     `help:"Remove an agent that has this name, address or id, whatever the node's settings say."`
 	JSON    bool     `name:"json" help:"Write JSON."`
@@ -101,12 +113,12 @@ func (c *agentAddCmd) Run(e *env) error {
 	}
 	added, err := keys.Add(e.ctx, a)
 	if err = errors.Join(err, keys.Close()); err != nil {
-		return fmt.Errorf("add agent %.128s: %w", c.Name, err)
+		return fmt.Errorf("add agent %.128s: %w%s", c.Name, err, suggestAmong(groupNames(dir), c.Group...))
 	}
 	if c.JSON {
 		return writeJSON(e.out, reportOf(added))
 	}
-	_, err = fmt.Fprintf(e.out, "Added agent %s, %s (%s). 'testudo agent key %s' prints its key.\n", added.Text, added.Name, added.Address, added.Text)
+	_, err = fmt.Fprintf(e.out, "Added agent %s, %s (%s). 'testudo agents key %s' prints its key.\n", added.Text, added.Name, added.Address, added.Text)
 	return err
 }
 
@@ -136,13 +148,14 @@ func readSecret(name, what string) (agent.Secret, error) {
 // agentRemoveCmd removes agents.
 type agentRemoveCmd struct {
 	homeFlag
-	IDs   []string `arg:"" name:"id" help:"Ids of the agents."`
-	Purge bool     `help:"Delete their lines in client.keys instead of marking them as removed, whatever the node's settings say."`
-	JSON  bool     `name:"json" help:"Write JSON."`
+	byFlag
+	Agents []string `arg:"" name:"agent" help:"Ids or names of the agents."`
+	Purge  bool     `help:"Delete their lines in client.keys instead of marking them as removed, whatever the node's settings say."`
+	JSON   bool     `name:"json" help:"Write JSON."`
 }
 
 // Validate is called by the parser.
-func (c *agentRemoveCmd) Validate() error { return checkIDs(c.IDs...) }
+func (c *agentRemoveCmd) Validate() error { return c.check(c.Agents...) }
 
 // Run removes them; one that cannot be removed does not keep the others.
 func (c *agentRemoveCmd) Run(e *env) error {
@@ -156,16 +169,19 @@ func (c *agentRemoveCmd) Run(e *env) error {
 	}
 	removed := []agentReport{}
 	var failed []error
-	for _, id := range c.IDs {
-		k, err := nodekeys.Find(dir, id)
+	for _, word := range c.Agents {
+		k, err := c.find(dir, word)
 		if err == nil {
 			err = keys.Remove(e.ctx, k.Text, c.Purge)
 		}
 		if err != nil {
-			failed = append(failed, fmt.Errorf("nothing removed: %w", err))
+			failed = append(failed, err)
 			continue
 		}
 		removed = append(removed, reportOf(k))
+	}
+	if len(removed) == 0 {
+		failed = []error{fmt.Errorf("nothing removed: %w", errors.Join(failed...))}
 	}
 	failed = append(failed, keys.Close())
 	if c.JSON {

@@ -14,11 +14,12 @@ import (
 // agentKeyCmd prints a key.
 type agentKeyCmd struct {
 	homeFlag
-	ID string `arg:"" name:"id" help:"Id of the agent."`
+	byFlag
+	Agent string `arg:"" help:"Id or name of the agent."`
 }
 
 // Validate is called by the parser.
-func (c *agentKeyCmd) Validate() error { return checkIDs(c.ID) }
+func (c *agentKeyCmd) Validate() error { return c.check(c.Agent) }
 
 // Run prints it.
 func (c *agentKeyCmd) Run(e *env) error {
@@ -26,7 +27,7 @@ func (c *agentKeyCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	key, err := nodekeys.Find(dir, c.ID)
+	key, err := c.find(dir, c.Agent)
 	if err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func (c *agentKeyCmd) Run(e *env) error {
 // agentExportCmd writes all keys.
 type agentExportCmd struct {
 	homeFlag
-	File string `arg:"" help:"New file with a line for each agent, as 'testudo agent key' prints it; - for standard output."`
+	File string `arg:"" help:"New file with a line for each agent, as 'testudo agents key ID' prints it; - for standard output."`
 }
 
 // Run writes them.
@@ -81,7 +82,7 @@ func exportKeys(e *env, dir string, w io.Writer) (count int, err error) {
 // agentImportCmd adds agents that have keys.
 type agentImportCmd struct {
 	homeFlag
-	File    string `arg:"" help:"Output of 'testudo agent key' or 'agent export', or lines of a client.keys; - for standard input."`
+	File    string `arg:"" help:"Output of 'testudo agents key ID' or 'testudo agents export FILE', or lines of a client.keys; - for standard input."`
 	Replace bool   `help:"Remove agents that have one of these names, addresses or ids, whatever the node's settings say."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 }

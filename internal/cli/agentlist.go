@@ -2,21 +2,17 @@ package cli
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/nodekeys"
-	"testudo/internal/installation/agent"
 	"testudo/internal/platform/screen"
 )
 
-// agentListCmd shows the agents that have a key.
+// agentListCmd shows the agents that have a key, in the layout that scripts know.
+// The help offers agents --keys instead.
 type agentListCmd struct {
 	homeFlag
 	Name    string `placeholder:"TEXT" help:"Only agents whose name contains this text."`
@@ -27,8 +23,7 @@ type agentListCmd struct {
 // listedAgent is a line of the list. There is no key in it.
 type listedAgent struct {
 	agentReport
-	number agent.ID
-	State  string `json:"state,omitempty"` // empty when the database does not know the agent, or cannot be asked
+	State string `json:"state,omitempty"` // empty when the database does not know the agent, or cannot be asked
 }
 
 // Run shows them.
@@ -37,55 +32,20 @@ func (c *agentListCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	list := []listedAgent{}
-	bad, err := nodekeys.Each(dir, func(k agent.Key) {
-		if k.Removed == c.Removed && strings.Contains(k.Name, c.Name) {
-			list = append(list, listedAgent{agentReport: reportOf(k), number: k.ID})
-		}
-	})
+	agents, err := keyedAgents(e, dir, c.Removed)
 	if err != nil {
 		return err
 	}
-	for _, line := range bad {
-		fmt.Fprintf(e.err, "testudo: etc/client.keys: %v\n", line)
-	}
-	slices.SortStableFunc(list, func(a, b listedAgent) int { return cmp.Compare(a.number, b.number) })
-	if err := c.states(e, dir, list); err != nil {
-		return err
+	var list []listedAgent
+	for _, a := range agents {
+		if strings.Contains(a.Name, c.Name) {
+			list = append(list, listedAgent{agentReport{a.ID, a.Name, a.IP}, a.Status})
+		}
 	}
 	if c.JSON {
 		return writeListJSON(e.out, list)
 	}
-	return writeList(e.out, list, c.Removed)
-}
-
-// states asks the node's database how the agents are.
-func (c *agentListCmd) states(e *env, dir string, list []listedAgent) error {
-	if len(list) == 0 || c.Removed {
-		return nil
-	}
-	reader, err := nodedb.Open(e.ctx, dir)
-	if err == nil {
-		defer reader.Close()
-		states := make(map[agent.ID]string, len(list))
-		_, err = reader.List(e.ctx, nodedb.Filter{Name: c.Name}, func(a nodedb.Agent) error {
-			id, err := agent.ParseID(a.ID)
-			states[id] = a.Status
-			return err
-		})
-		for i := range list {
-			if id, err := agent.ParseID(list[i].ID); err == nil {
-				list[i].State = states[id]
-			}
-		}
-	}
-	if err != nil && e.ctx.Err() != nil {
-		return err
-	}
-	if err != nil {
-		fmt.Fprintf(e.err, "testudo: how the agents are is not known: %s\n", oneLine(err.Error()))
-	}
-	return nil
+	return writeList(e.out, list)
 }
 
 func writeListJSON(w io.Writer, list []listedAgent) error {
@@ -108,7 +68,7 @@ func writeListJSON(w io.Writer, list []listedAgent) error {
 	return nil
 }
 
-func writeList(w io.Writer, list []listedAgent, removed bool) error {
+func writeList(w io.Writer, list []listedAgent) error {
 	out := bufio.NewWriter(w)
 	columns := []screen.Column{{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}}
 	width := screen.New(w).Width()
@@ -117,11 +77,7 @@ func writeList(w io.Writer, list []listedAgent, removed bool) error {
 		rest = rest[len(page):]
 		rows := make([][]string, 0, len(page))
 		for _, a := range page {
-			state := orDash(a.State)
-			if removed {
-				state = "removed"
-			}
-			rows = append(rows, []string{a.ID, a.Name, a.Address, state})
+			rows = append(rows, []string{a.ID, a.Name, a.Address, orDash(a.State)})
 		}
 		fmt.Fprint(out, screen.Table(columns, rows, width))
 	}

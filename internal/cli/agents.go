@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,14 +11,17 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// agentsCmd shows the agents of a node.
-type agentsCmd struct {
+// agentsListCmd shows the agents of a node.
+type agentsListCmd struct {
 	homeFlag
-	State   string        `placeholder:"STATE" values:"active,disconnected,pending,never_connected" help:"Only agents in this state: active, disconnected, pending, never_connected."`
-	Group   string        `placeholder:"NAME" help:"Only agents of this group."`
-	Node    string        `placeholder:"NAME" help:"Only agents that report to this node."`
+	State   []string      `placeholder:"STATE" values:"active,disconnected,pending,never_connected" help:"Only agents in these states: active, disconnected, pending, never_connected."`
+	Group   string        `placeholder:"GROUP" help:"Only agents of this group."`
+	Node    []string      `placeholder:"NODE" help:"Only agents that report to these nodes."`
 	Version string        `placeholder:"VERSION" help:"Only agents of this version, such as 4.7.5."`
 	Name    string        `placeholder:"TEXT" help:"Only agents whose name contains this text."`
+	Cluster bool          `xor:"source" help:"Ask the master. A worker knows only the states of its own agents."`
+	Keys    bool          `xor:"source" help:"List the agents of etc/client.keys, with the addresses that they may connect from."`
+	Removed bool          `xor:"source" help:"List the removed agents whose line in etc/client.keys was kept."`
 	After   string        `placeholder:"ID" help:"Only agents with higher ids: the next page."`
 	Limit   int           `default:"100" help:"Maximum number of agents; 0 for all."`
 	Count   bool          `help:"Only the number of agents by node and state."`
@@ -32,9 +34,9 @@ type agentsCmd struct {
 const shortestLook = 100 * time.Millisecond
 
 // Validate is called by the parser.
-func (c *agentsCmd) Validate() error {
+func (c *agentsListCmd) Validate() error {
 	switch {
-	case c.State != "" && !slices.Contains(nodedb.Statuses(), c.State):
+	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(nodedb.Statuses(), state) }):
 		return fmt.Errorf("--state must be one of %s", strings.Join(nodedb.Statuses(), ", "))
 	case c.Limit < 0:
 		return errors.New("--limit must not be negative")
@@ -51,17 +53,18 @@ func (c *agentsCmd) Validate() error {
 	return nil
 }
 
-func (c *agentsCmd) filtered() bool {
-	return c.State != "" || c.Group != "" || c.Node != "" || c.Version != "" || c.Name != ""
+func (c *agentsListCmd) filtered() bool {
+	return len(c.State) > 0 || c.Group != "" || len(c.Node) > 0 || c.Version != "" || c.Name != ""
 }
 
-func (c *agentsCmd) filter() nodedb.Filter {
+func (c *agentsListCmd) filter() nodedb.Filter {
 	after, err := agent.ParseID(c.After)
 	if err != nil {
 		after = 0 // nothing was given; Validate has seen it
 	}
 	return nodedb.Filter{
-		Status: c.State, Node: c.Node, Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.Limit,
+		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
+		Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.Limit,
 	}
 }
 
@@ -75,23 +78,22 @@ func fullVersion(version string) string {
 }
 
 // Run shows them.
-func (c *agentsCmd) Run(e *env) error {
+func (c *agentsListCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
 		return err
 	}
 	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: dir}
+	c.warnOfMisspelling(e, dir)
 	if c.Watch {
 		return c.watch(e, dir, v)
 	}
-	reader, err := openAgents(e.ctx, dir)
+	reader, err := c.open(e, dir)
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
-	if reader.Origin() == nodedb.File {
-		fmt.Fprintf(e.err, "testudo: no node runs in %s; this is what its database says\n", dir)
-	}
+	warnOfSource(e, dir, reader)
 	switch {
 	case c.Count && c.JSON:
 		counts, err := reader.Counts(e.ctx)
@@ -111,10 +113,15 @@ func (c *agentsCmd) Run(e *env) error {
 	return v.writeText(e.ctx, e.out, reader)
 }
 
-func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
-	reader, err := nodedb.Open(ctx, dir)
-	if errors.Is(err, nodedb.ErrNobody) {
-		return nil, fmt.Errorf("nothing is known of the agents of %s: %w", dir, err)
+// warnOfMisspelling says so if a filter nearly names a group or a node.
+func (c *agentsListCmd) warnOfMisspelling(e *env, dir string) {
+	if c.Group != "" && !slices.Contains(groupNames(dir), c.Group) {
+		fmt.Fprintf(e.err, "testudo: %s\n", oneLine(unknownGroup(dir, c.Group).Error()))
 	}
-	return reader, err
+	if len(c.Node) == 0 {
+		return
+	}
+	if suggestion := suggestAmong(nodeNames(e.ctx, dir), c.Node...); suggestion != "" {
+		fmt.Fprintf(e.err, "testudo: --node names an unknown node%s\n", printable(suggestion))
+	}
 }

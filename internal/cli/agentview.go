@@ -25,6 +25,13 @@ type agentView struct {
 	counts   bool // no agents
 }
 
+// agentJSON is an agent with its commonNames. Long lists don't pass through encodeJSON.
+type agentJSON struct {
+	nodedb.Agent
+	Address string `json:"address,omitempty"`
+	State   string `json:"state,omitempty"`
+}
+
 // writeJSON writes one document: total, agents, and whether the limit left
 // agents out.
 func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader) error {
@@ -33,7 +40,8 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader
 	count := 0
 	last := ""
 	total, err := r.List(ctx, v.filter, func(a nodedb.Agent) error {
-		line, err := json.Marshal(a)
+		a.Groups = orEmpty(a.Groups)
+		line, err := json.Marshal(agentJSON{a, a.IP, a.Status})
 		if err != nil {
 			return fmt.Errorf("write JSON: %w", err)
 		}
@@ -104,8 +112,8 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader
 
 func agentColumns() []screen.Column {
 	return []screen.Column{
-		{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "node"}, {Title: "version"},
-		{Title: "groups"}, {Title: "last keep-alive"},
+		{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "node"}, {Title: "version", Optional: true},
+		{Title: "groups", Optional: true}, {Title: "last keep-alive", Optional: true},
 	}
 }
 
@@ -116,7 +124,7 @@ func agentRow(a nodedb.Agent) []string {
 		heard = moment(&t)
 	}
 	return []string{
-		a.ID, a.Name, orDash(a.IP), a.Status, orDash(a.Node), orDash(strings.TrimPrefix(a.Version, "Wazuh ")),
+		a.ID, a.Name, orDash(a.IP), orDash(a.Status), orDash(a.Node), orDash(strings.TrimPrefix(a.Version, "Wazuh ")),
 		orDash(strings.Join(a.Groups, ",")), heard,
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -26,9 +27,11 @@ type picture struct {
 
 // watch shows counts and agents until a signal ends it, which is no failure. A
 // node that goes away and comes back is waited for.
-func (c *agentsCmd) watch(e *env, dir string, v *agentView) error {
+func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
 	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // 0 wants as many as there is room for
-	reader := &again{dir: dir}
+	quiet := *e
+	quiet.err = io.Discard // warnings would repeat, and tear the picture
+	reader := &again{open: func() (*nodedb.Reader, error) { return c.open(&quiet, dir) }}
 	defer reader.close()
 	look := func() picture { return v.look(e.ctx, reader) }
 	return live(e, c.Every, 0, look, func(out *screen.Screen, p picture) error {
@@ -36,7 +39,7 @@ func (c *agentsCmd) watch(e *env, dir string, v *agentView) error {
 		case c.JSON:
 			return writeLine(e.out, p)
 		case p.Error != "" && out.Terminal():
-			out.Live(fmt.Sprintf("%s  %s", p.Time.Local().Format("15:04:05"), p.Error))
+			out.Live(fmt.Sprintf("%s  %s", p.Time.Local().Format("15:04:05"), e.hints.complete(p.Error)))
 		case p.Error != "":
 			fmt.Fprintf(e.err, "testudo: %s\n", p.Error)
 		case out.Terminal():
@@ -51,7 +54,7 @@ func (c *agentsCmd) watch(e *env, dir string, v *agentView) error {
 // look takes one picture; what went wrong is in it, too.
 func (v *agentView) look(ctx context.Context, r *again) picture {
 	p := picture{Time: time.Now().UTC().Truncate(time.Millisecond)}
-	err := r.with(ctx, func(reader *nodedb.Reader) error {
+	err := r.with(func(reader *nodedb.Reader) error {
 		counts, err := reader.Counts(ctx)
 		if err != nil {
 			return err
@@ -62,6 +65,7 @@ func (v *agentView) look(ctx context.Context, r *again) picture {
 		}
 		p.Agents = nil
 		p.Total, err = reader.List(ctx, v.filter, func(a nodedb.Agent) error {
+			a.Groups = orEmpty(a.Groups)
 			p.Agents = append(p.Agents, a)
 			return nil
 		})
@@ -93,17 +97,17 @@ func (v *agentView) layOut(p picture, width int) string {
 
 // again is a reader that is opened anew after it failed.
 type again struct {
-	dir    string
+	open   func() (*nodedb.Reader, error)
 	reader *nodedb.Reader
 }
 
-func (a *again) with(ctx context.Context, ask func(*nodedb.Reader) error) error {
-	// A file is opened each time: a node may have come to serve it.
-	if a.reader != nil && a.reader.Origin() == nodedb.File {
+func (a *again) with(ask func(*nodedb.Reader) error) error {
+	// A file is opened each time: a node may have come to serve it. A list is a snapshot.
+	if a.reader != nil && (a.reader.Origin() == nodedb.File || a.reader.Origin() == nodedb.Memory) {
 		a.close()
 	}
 	if a.reader == nil {
-		reader, err := openAgents(ctx, a.dir)
+		reader, err := a.open()
 		if err != nil {
 			return err
 		}

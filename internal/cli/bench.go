@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -14,11 +13,11 @@ import (
 // benchCmd measures whole clusters on this machine.
 type benchCmd struct {
 	Integrity benchIntegrityCmd `cmd:"" help:"Measure how files get from the master to its workers."`
-	Agents    benchAgentsCmd    `cmd:"" help:"Measure databases of agents, and how states and groups get from node to node."`
+	Agents    benchAgentsCmd    `cmd:"" help:"Measure agent databases, and the sync of states and groups."`
 	DAPI      benchDAPICmd      `cmd:"" name:"dapi" help:"Measure local sockets, and the distributed API behind them."`
 	Events    benchEventsCmd    `cmd:"" help:"Measure how fast the analysis turns events into alerts."`
-	Enroll    benchEnrollCmd    `cmd:"" help:"Measure how agents get their keys, at the master and through a worker."`
-	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure how fast events of connected agents become alerts, and what idle agents cost."`
+	Enroll    benchEnrollCmd    `cmd:"" help:"Measure enrolment at the master and through a worker."`
+	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure how fast events of connected agents become alerts. Also measure what idle agents cost."`
 
 	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Answer at the socket that is inherited; bench dapi starts it."`
 }
@@ -70,10 +69,8 @@ func (c *benchIntegrityCmd) Run(e *env) error {
 		return fmt.Errorf("bench integrity: %w", err)
 	}
 	if c.JSON {
-		enc := json.NewEncoder(e.out)
-		enc.SetIndent("", "  ")
-		return enc.Encode(report)
+		return writeJSON(e.out, report)
 	}
-	_, err = fmt.Fprint(e.out, report.Table())
+	_, err = fmt.Fprint(e.out, report.Table(screen.New(e.out).Width()))
 	return err
 }

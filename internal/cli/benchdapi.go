@@ -44,7 +44,7 @@ func (c *benchDAPICmd) Run(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, report)
 	}
-	_, err = fmt.Fprint(e.out, report.Table())
+	_, err = fmt.Fprint(e.out, report.Table(screen.New(e.out).Width()))
 	return err
 }
 

@@ -17,7 +17,7 @@ type benchEnrollCmd struct {
 	Rate         float64       `default:"200" help:"Measure also agents that begin at this rate, whose times count from when they should have begun; 0 leaves it out."`
 	Duration     time.Duration `default:"5s" help:"How long each measurement takes."`
 	Rounds       int           `default:"3" help:"How often all of them are made, in turn."`
-	Servers      []string      `name:"server" aliases:"servers" placeholder:"ADDR[:PORT]" help:"Measure these running servers, of the original as well, instead of new clusters. The agents stay; 'testudo simulate enroll --cleanup' removes them."`
+	Servers      []string      `name:"server" aliases:"servers" placeholder:"ADDR[:PORT]" help:"Measure these running servers, of the original as well, instead of new clusters. The agents stay; 'testudo simulate enroll --cleanup HOME' removes them."`
 	PID          int           `name:"pid" help:"Process of the --server, to tell what it costs."`
 	PasswordFile string        `placeholder:"FILE" help:"The password of the --server, from this file (- for standard input)."`
 	Dir          string        `placeholder:"DIR" help:"Put the homes below this directory; its path must be short, as sockets' are."`
@@ -57,6 +57,6 @@ func (c *benchEnrollCmd) Run(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, report)
 	}
-	_, err = fmt.Fprint(e.out, report.Table())
+	_, err = fmt.Fprint(e.out, report.Table(screen.New(e.out).Width()))
 	return err
 }

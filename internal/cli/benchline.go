@@ -50,6 +50,6 @@ func (c *benchLineCmd) Run(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, report)
 	}
-	_, err = fmt.Fprint(e.out, report.Table())
+	_, err = fmt.Fprint(e.out, report.Table(screen.New(e.out).Width()))
 	return err
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -71,7 +70,7 @@ func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings 
 			rows = append(rows, []string{s.Path, s.Value, s.Source})
 		}
 		columns := []screen.Column{{Title: "setting"}, {Title: "value"}, {Title: "from"}}
-		if _, err := io.WriteString(e.out, screen.Table(columns, rows, 0)); err != nil {
+		if _, err := io.WriteString(e.out, screen.Table(columns, rows, screen.New(e.out).Width())); err != nil {
 			return fmt.Errorf("write the settings: %w", err)
 		}
 	}
@@ -96,25 +95,4 @@ func plural(n int, word string) string {
 		return "1 " + word
 	}
 	return fmt.Sprintf("%d %ss", n, word)
-}
-
-// writeJSON writes one indented document.
-func writeJSON(w io.Writer, v any) error {
-	enc := json.NewEncoder(w)
-	enc.SetIndent("", "  ")
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		return fmt.Errorf("write JSON: %w", err)
-	}
-	return nil
-}
-
-// writeLine writes a value as JSON on one line.
-func writeLine(w io.Writer, v any) error {
-	enc := json.NewEncoder(w)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		return fmt.Errorf("write JSON: %w", err)
-	}
-	return nil
 }

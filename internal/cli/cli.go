@@ -38,6 +38,7 @@ type env struct {
 	err  io.Writer
 	args []string // of the whole program, with its name
 
+	hints  *hints        // nil unless the verb works in a home
 	daemon *daemonReport // set while this process starts as a daemon
 }
 
@@ -53,8 +54,7 @@ type root struct {
 	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Ask a running node about its cluster: nodes, health, problems."`
 	Files filesCmd `cmd:"" group:"Cluster" help:"Show what each node has of the synchronised files."`
 
-	Agent  agentCmd  `cmd:"" group:"Agents" help:"Add, remove, list, import and export the keys of agents."`
-	Agents agentsCmd `cmd:"" group:"Agents" help:"List the agents that a node knows."`
+	Agents agentsCmd `cmd:"" group:"Agents" help:"List, add and remove agents; their keys and groups."`
 	Groups groupsCmd `cmd:"" group:"Agents" help:"List, create and remove groups of agents."`
 	Enroll enrollCmd `cmd:"" group:"Agents" help:"Ask a node for a key, as an agent does."`
 
@@ -69,6 +69,7 @@ type root struct {
 	Completion completionCmd `cmd:"" group:"This program" help:"Print the completion script for bash, zsh or fish."`
 	Version    versionCmd    `cmd:"" group:"This program" help:"Print the version, as --version does."`
 
+	Agent    agentCmd    `cmd:"" hidden:"" set:"by=id" help:"Add, remove, list, import and export the keys of agents."`
 	Man      manCmd      `cmd:"" hidden:"" help:"Print the man page."`
 	Complete completeCmd `cmd:"" hidden:"" help:"Complete a command line; the completion scripts call it."`
 }
@@ -105,16 +106,18 @@ func (e *env) testudo() error {
 	if err != nil || run == nil {
 		return err
 	}
+	e.completeHints(run)
 	return usageOf(run, run.Run(e))
 }
 
 // usageOf says which command's help is meant where an error is about usage.
 func usageOf(run *kong.Context, err error) error {
 	usage, ok := errors.AsType[usageError](err)
-	if !ok || run == nil || run.Selected() == nil {
+	if !ok || run == nil {
 		return err
 	}
-	usage.command = strings.TrimSpace(run.Selected().Path())
+	verb, _ := findVerb(run.Model.Node, run.Args)
+	usage.command = verb.Path()
 	return usage
 }
 
@@ -138,11 +141,10 @@ func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) 
 		return nil, nil
 	}
 	if err != nil {
-		usage := usageError{text: err.Error()}
 		if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
-			return nil, usageOf(wrong.Context, usage)
+			return nil, usageOf(wrong.Context, usageError{text: withSuggestion(wrong)})
 		}
-		return nil, usage
+		return nil, usageError{text: err.Error()}
 	}
 	return run, nil
 }

@@ -1,12 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"embed"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"testudo/internal/installation/home"
 )
 
 //go:embed completion
@@ -108,7 +113,7 @@ func candidates(ctx context.Context, root *kong.Node, before []string, current s
 		return lines
 	case !isFlag && arguments < len(verb.Positional):
 		argument := verb.Positional[arguments]
-		return valuesOf(ctx, argument, strings.ToUpper(argument.Name), where)
+		return valuesOf(ctx, argument, cmp.Or(argument.Tag.Get("placeholder"), strings.ToUpper(argument.Name)), where)
 	}
 	return flagCandidates(verb)
 }
@@ -132,6 +137,10 @@ func described(word, help string) string { return word + "\t" + firstSentence(he
 // valuesOf returns the possible values of a flag or an argument. They come from the
 // tags enum and values, or else from the placeholder that stands for it in the help.
 func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where homeFlag) []string {
+	if below, ok := strings.CutPrefix(where.Home, "~/"); ok { // shells pass the words unexpanded
+		where.Home = filepath.Join(os.Getenv("HOME"), below)
+	}
+	dir, _ := home.Locate(where.Home)
 	switch {
 	case v.Enum != "":
 		return v.EnumSlice()
@@ -141,6 +150,12 @@ func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where home
 		return []string{completeDirectories}
 	case placeholder == "FILE", placeholder == "PATH":
 		return []string{completeFiles}
+	case placeholder == "AGENT":
+		return agentNames(dir)
+	case placeholder == "GROUP":
+		return groupNames(dir)
+	case placeholder == "NODE":
+		return nodeNames(ctx, dir)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 // program are understood here, too (docs/ctl.md §2).
 type ctlCmd struct {
 	Nodes  ctlNodesCmd  `cmd:"" help:"List the nodes."`
-	Agents ctlAgentsCmd `cmd:"" help:"List the agents of the cluster."`
+	Agents ctlAgentsCmd `cmd:"" hidden:"" help:"List the agents of the cluster."`
 	Health ctlHealthCmd `cmd:"" help:"Show the health of the nodes."`
 	Why    ctlWhyCmd    `cmd:"" help:"Say why a node is behind or disconnected, and what to do."`
 	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster live."`
@@ -93,7 +93,7 @@ func (c *ctlNodesCmd) Run(e *env) error {
 	}
 	switch {
 	case err != nil:
-		return advised(err, dir)
+		return withNodeSuggestion(e.ctx, advised(err, dir), dir, c.Names...)
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"nodes": orEmpty(nodes)})
 	}
@@ -110,7 +110,7 @@ func orEmpty[T any](list []T) []T {
 
 type ctlAgentsCmd struct {
 	nodeFlags
-	Node  []string `placeholder:"NAME" help:"Only agents that report to this node. Repeatable."`
+	Node  []string `placeholder:"NODE" help:"Only agents that report to this node. Repeatable."`
 	State []string `placeholder:"STATE" help:"Only agents in this state. Repeatable."`
 }
 
@@ -151,7 +151,7 @@ func (c *ctlHealthCmd) Run(e *env) error {
 	}
 	switch {
 	case err != nil:
-		return advised(err, dir)
+		return withNodeSuggestion(e.ctx, advised(err, dir), dir, c.Names...)
 	case c.JSON:
 		return writeJSON(e.out, json.RawMessage(h.AppendJSON(nil)))
 	case c.More:

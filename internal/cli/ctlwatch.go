@@ -80,7 +80,7 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterPicture) error {
 	}
 	text := p.Time.Local().Format("15:04:05") + "\n"
 	for _, f := range p.Lost {
-		text += within(" ! "+printable(f.Text), out.Width()) + "\n"
+		text += " ! " + printable(f.Text) + "\n"
 	}
 	if len(p.States) > 0 {
 		text += ctl.StatesTable(p.States, p.Time, out.Width())
@@ -89,19 +89,11 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterPicture) error {
 		text += "\n" + ctl.HealthTable(p.health, p.Time, out.Width())
 	}
 	if p.Error != "" {
-		text += within(p.Error, out.Width()) + "\n"
+		text += p.Error + "\n"
 	}
 	if out.Terminal() {
-		out.Live(text)
+		out.Live(e.hints.complete(text)) // before Live measures the lines
 		return nil
 	}
 	return e.say(text + "\n")
-}
-
-// within cuts a line to a width; 0 is any.
-func within(line string, width int) string {
-	if runes := []rune(line); width > 0 && len(runes) > width {
-		return string(runes[:width])
-	}
-	return line
 }

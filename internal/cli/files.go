@@ -15,7 +15,7 @@ import (
 // filesCmd shows the state of files.
 type filesCmd struct {
 	homeFlag
-	Node         string `placeholder:"NAME" help:"Only this node."`
+	Node         string `placeholder:"NODE" help:"Only this node."`
 	State        string `placeholder:"STATE" values:"synchronized,pending,failed,to be deleted" help:"Only files in this state: synchronized, pending, failed, 'to be deleted'."`
 	Prefix       string `placeholder:"PATH" help:"Only files whose path begins with this, such as etc/shared/."`
 	Limit        int    `default:"100" help:"Maximum number of files; 0 for all."`
@@ -61,7 +61,7 @@ func (c *filesCmd) Run(e *env) error {
 	case c.AcceptShrink:
 		return c.accept(e, path, view)
 	case c.Node != "" && len(view.Nodes) == 0:
-		return fmt.Errorf("no node %s is known in %s", c.Node, dir)
+		return withNodeSuggestion(e.ctx, fmt.Errorf("no node %s is known in %s", c.Node, dir), dir, c.Node)
 	}
 	if ctl.New(dir).Running(e.ctx) != nil {
 		view.atRest()
@@ -110,7 +110,7 @@ func (c *filesCmd) view(ctx context.Context, path string) (*fileView, error) {
 		return nil, err
 	}
 	if held != nil {
-		v.Held = &heldBack{Since: held.Since.UTC(), Detail: held.Detail}
+		v.Held = &heldBack{Since: held.Since.UTC(), Detail: held.Detail, Text: held.Detail}
 	}
 	for _, n := range nodes {
 		if c.Node == "" || c.Node == n.Node {

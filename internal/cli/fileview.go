@@ -27,6 +27,7 @@ type fileView struct {
 type heldBack struct {
 	Since  time.Time `json:"since"`
 	Detail string    `json:"detail"`
+	Text   string    `json:"text"` // Detail under its common name
 }
 
 // nodeSummary is one node in short.
@@ -228,7 +229,7 @@ func (v *fileView) summaryRows() [][]string {
 }
 
 func fileColumns() []screen.Column {
-	return []screen.Column{{Title: "node"}, {Title: "file"}, {Title: "state"}, {Title: "since"}, {Title: "reason"}}
+	return []screen.Column{{Title: "node"}, {Title: "file"}, {Title: "state"}, {Title: "since", Optional: true}, {Title: "reason"}}
 }
 
 // moment writes a time for people, the zero time as "-".

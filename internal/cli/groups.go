@@ -21,7 +21,7 @@ import (
 
 // groupsCmd manages agents' groups.
 type groupsCmd struct {
-	List   groupsListCmd   `cmd:"" help:"List the groups with the numbers of their agents and files."`
+	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with the numbers of their agents and files."`
 	Create groupsCreateCmd `cmd:"" help:"Create a group on the master."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
@@ -146,7 +146,7 @@ func members(ctx context.Context, reader *nodedb.Reader, group string) (int, err
 // changeFlags are what create and remove have in common.
 type changeFlags struct {
 	homeFlag
-	Name string `arg:"" help:"Name of the group: letters, digits, '.', '_' and '-'."`
+	Name string `arg:"" placeholder:"GROUP" help:"Name of the group: letters, digits, '.', '_' and '-'."`
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
@@ -226,6 +226,9 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 		was[0].Agents = nil
 	}
 	err = groups.Remove(root, c.Name)
+	if errors.Is(err, groups.ErrNotFound) {
+		return fmt.Errorf("%w%s", err, suggestAmong(groupNames(dir), c.Name))
+	}
 	if errors.Is(err, groups.ErrLeft) { // the group is gone all the same
 		fmt.Fprintln(e.err, err)
 		err = nil

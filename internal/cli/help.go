@@ -48,6 +48,10 @@ func printHelp(options kong.HelpOptions, run *kong.Context) error {
 		return err
 	}
 	fmt.Fprintf(run.Stdout, "The default command is %s.\n\n", verb.DefaultCmd.Name)
+	run, err := kong.Trace(run.Kong, strings.Fields(verb.DefaultCmd.Path()))
+	if err != nil {
+		return err
+	}
 	return kong.DefaultHelpPrinter(options, run)
 }
 

@@ -28,7 +28,7 @@ func (h homeFlag) locate(confFile string) (string, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s (%s) does not exist: %w; make one with 'testudo init' or say where it is with --home", dir, why, errNoHome)
+		return "", fmt.Errorf("%s (%s) does not exist: %w; make one with 'testudo init --role master --name NAME' or say where it is with --home", dir, why, errNoHome)
 	case err != nil:
 		return "", fmt.Errorf("look for the home: %w", err)
 	case !info.IsDir():
@@ -38,7 +38,7 @@ func (h homeFlag) locate(confFile string) (string, error) {
 		return dir, nil
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s (%s) holds no %s: %w; make one with 'testudo init' or say where it is with --home", dir, why, config.ConfPath, errNoHome)
+		return "", fmt.Errorf("%s (%s) holds no %s: %w; make one with 'testudo init --role master --name NAME' or say where it is with --home", dir, why, config.ConfPath, errNoHome)
 	}
 	return dir, nil
 }
@@ -51,4 +51,10 @@ func (h homeFlag) locateRunning(ctx context.Context) (string, error) {
 		return dir, nil
 	}
 	return h.locate("")
+}
+
+// isWorker reports whether a home is configured as a worker's.
+func isWorker(dir string) bool {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	return !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker
 }

@@ -37,8 +37,8 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 // ossec.conf: a worker would come back as the master of a new cluster.
 func (c *initCmd) createUnattended(e *env, dir string) (err error) {
 	if err := home.CheckUnused(dir); err != nil {
-		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --home %s --force' and the flags of this node",
-			dir, config.ConfPath, err, quoteArg(dir))
+		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",
+			dir, config.ConfPath, err)
 	}
 	if c.Role == "" && c.Master != "" {
 		return usageError{text: "--master needs --role"}

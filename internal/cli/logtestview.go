@@ -47,7 +47,10 @@ func (s *logtestSession) text(a *logtest.Answer, line string, number int) string
 	}
 	lines = append(lines, resultLines(a.Data.Output, report)...)
 	if report.Rule != nil {
-		lines = append(append(lines, ""), report.Rule.Lines()...)
+		lines = append(lines, "")
+		for _, answer := range report.Rule.Lines() {
+			lines = append(lines, s.hints.complete(answer))
+		}
 	}
 	for i := range lines {
 		lines[i] = printable(lines[i])

@@ -202,7 +202,7 @@ func (r *runner) openLog() (err error) {
 	r.log, err = logging.Open(logging.Options{
 		Path: filepath.Join(r.cfg.Home, logFile), Archive: filepath.Join(r.cfg.Home, logArchive),
 		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: level, UID: r.owner.uid, GID: r.owner.gid,
-		Count: r.metrics.LogLine,
+		Count: r.metrics.LogLine, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
 	})
 	return err
 }

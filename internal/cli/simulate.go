@@ -15,9 +15,9 @@ import (
 
 // simulateCmd makes load on a cluster.
 type simulateCmd struct {
-	Agents simulateAgentsCmd `cmd:"" help:"Write states of simulated agents into the nodes' databases, and check that the nodes agree."`
+	Agents simulateAgentsCmd `cmd:"" help:"Write states of simulated agents into the nodes' databases. Then check that the nodes agree."`
 	Enroll simulateEnrollCmd `cmd:"" help:"Enrol simulated agents at a given rate, and count the results."`
-	Fleet  simulateFleetCmd  `cmd:"" help:"Connect simulated agents to nodes, send events, and count what arrives."`
+	Fleet  simulateFleetCmd  `cmd:"" help:"Connect simulated agents, send events, and count what arrives."`
 }
 
 // simulateAgentsCmd simulates agents.
@@ -98,7 +98,7 @@ func (c *simulateAgentsCmd) Run(e *env) error {
 		if err := writeJSON(e.out, report); err != nil {
 			return err
 		}
-	} else if _, err := fmt.Fprint(e.out, simulationTable(report)); err != nil {
+	} else if _, err := fmt.Fprint(e.out, simulationTable(report, screen.New(e.out).Width())); err != nil {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if !c.Remove {
@@ -219,7 +219,7 @@ func lagText(l simulate.Lag) string {
 }
 
 // simulationTable lays a report out for people.
-func simulationTable(r simulate.Report) string {
+func simulationTable(r simulate.Report, width int) string {
 	verdict := "yes"
 	if !r.Converged {
 		verdict = "NO: " + r.Problem
@@ -252,5 +252,5 @@ func simulationTable(r simulate.Report) string {
 	for text, n := range r.Refusals {
 		rows = append(rows, []string{"  refused", fmt.Sprintf("%d times: %s", n, text)})
 	}
-	return screen.Table([]screen.Column{{Title: "simulation"}, {Title: ""}}, rows, 0)
+	return screen.Table([]screen.Column{{Title: "simulation"}, {Title: ""}}, rows, width)
 }

@@ -80,7 +80,7 @@ func (c *simulateEnrollCmd) Run(e *env) error {
 	if c.JSON {
 		err = writeJSON(e.out, report)
 	} else {
-		_, err = fmt.Fprint(e.out, enrolTable(report))
+		_, err = fmt.Fprint(e.out, enrolTable(report, screen.New(e.out).Width()))
 	}
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func latencyText(l simulate.Latency) string {
 }
 
 // enrolTable lays a report out for people.
-func enrolTable(r simulate.EnrolReport) string {
+func enrolTable(r simulate.EnrolReport, width int) string {
 	asked := fmt.Sprintf("%.0f a second", r.Asked)
 	if r.Asked == 0 {
 		asked = "as fast as they are answered"
@@ -165,5 +165,5 @@ func enrolTable(r simulate.EnrolReport) string {
 		verdict = "NO: " + r.Problem
 	}
 	rows = append(rows, []string{"all well", verdict})
-	return screen.Table([]screen.Column{{Title: "enrolment"}, {Title: ""}}, rows, 0)
+	return screen.Table([]screen.Column{{Title: "enrolment"}, {Title: ""}}, rows, width)
 }

@@ -91,13 +91,13 @@ func (c *simulateFleetCmd) Run(e *env) error {
 	if c.JSON {
 		err = writeJSON(e.out, report)
 	} else {
-		_, err = fmt.Fprint(e.out, fleetTable(report))
+		_, err = fmt.Fprint(e.out, fleetTable(report, screen.New(e.out).Width()))
 	}
 	if err != nil {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if c.Keys == "" {
-		told.out.Linef("The agents stay. To use them again: --keys HOME; to remove them: testudo simulate enroll --cleanup HOME, with the home of the master")
+		told.out.Linef("The agents stay. To use them again: --keys HOME; to remove them: 'testudo simulate enroll --cleanup HOME', with the home of the master")
 	}
 	if report.Problem != "" {
 		return errors.New(report.Problem)
@@ -150,7 +150,7 @@ func (s *simulationScreen) fleetStatus(st simulate.FleetStatus) {
 }
 
 // fleetTable lays a report out for people.
-func fleetTable(r simulate.FleetReport) string {
+func fleetTable(r simulate.FleetReport, width int) string {
 	rows := [][]string{
 		{"agents", fmt.Sprintf("%d, with %d connections; %d broke", r.Agents, r.Connections, r.Cuts)},
 		{"events sent", fmt.Sprintf("%d, %.0f a second of %.0f asked, for %.1f s", r.Sent, r.Achieved, r.Asked, r.Seconds)},
@@ -180,5 +180,5 @@ func fleetTable(r simulate.FleetReport) string {
 		verdict = "NO: " + r.Problem
 	}
 	rows = append(rows, []string{"all well", verdict})
-	return screen.Table([]screen.Column{{Title: "fleet"}, {Title: ""}}, rows, 0)
+	return screen.Table([]screen.Column{{Title: "fleet"}, {Title: ""}}, rows, width)
 }

@@ -166,7 +166,7 @@ func (n *Node) enrolHint(err error) string {
 	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, unixsock.ErrInUse):
 		return "; if that is the wazuh-authd of the installation, set services.enrolment to external in " + config.SettingsPath
 	case errors.Is(missing, fs.ErrNotExist):
-		return "; testudo init --force makes a certificate where there is none"
+		return "; 'testudo init --force' makes a certificate where there is none"
 	}
 	return ""
 }

@@ -17,7 +17,7 @@ var (
 	ErrOldSchema = errors.New("agent database has an older schema: let a 4.7.5 database daemon start on it once, which brings it up to date, or restore a backup made by 4.7.5")
 
 	// ErrNewSchema is returned by Open for a global.db of a later release.
-	ErrNewSchema = errors.New("agent database has a newer schema than this release knows: restore a backup made by 4.7.5 (testudo db restore)")
+	ErrNewSchema = errors.New("agent database has a newer schema than this release knows: restore a backup made by 4.7.5 ('testudo db restore')")
 
 	// ErrNotAgents is returned by Open when the file is a database, but not one of
 	// agents.

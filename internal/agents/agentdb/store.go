@@ -167,7 +167,7 @@ func (s *Store) openFile(ctx context.Context) (*sqlitedb.DB, error) {
 // advise says what to do about a file that cannot be used.
 func advise(err error) error {
 	if sqlitedb.IsBroken(err) {
-		return fmt.Errorf("%w; put a backup in its place with \"testudo db restore\" (backups are in backup/db), or move the file away: a worker's is filled again by the master, a master's from etc/client.keys", err)
+		return fmt.Errorf("%w; put a backup in its place with 'testudo db restore' (backups are in backup/db), or move the file away: a worker's is filled again by the master, a master's from etc/client.keys", err)
 	}
 	return err
 }

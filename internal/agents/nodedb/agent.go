@@ -14,8 +14,8 @@ type Agent struct {
 
 // Filter says which agents are wanted. Empty fields want all.
 type Filter struct {
-	Status  string // exactly
-	Node    string // exactly
+	Status  string // exactly; or several, separated by commas
+	Node    string // like Status
 	Version string // exactly: "Wazuh v4.7.5"
 	Group   string // one of the agent's groups
 	Name    string // a part of it, case counts

@@ -93,12 +93,15 @@ func (q queries) counts(ctx context.Context) (c Counts, err error) {
 
 func (q queries) close() error { return q.conn.Close() }
 
+// ErrNoFile is returned, together with ErrNobody, for a home without a database.
+var ErrNoFile = errors.New("the node has not run")
+
 // fileBackend reads the file itself.
 type fileBackend struct{ db *sqlitedb.DB }
 
 func openFile(ctx context.Context, path string) (*fileBackend, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is not there; the node has not run", path)
+		return nil, fmt.Errorf("%s is not there; %w", path, ErrNoFile)
 	}
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
 		Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // any schema that has the columns

@@ -18,6 +18,7 @@ const (
 	Served Origin = "node"    // a Testudo node, by its own verbs
 	Asked  Origin = "service" // another database service, by SQL
 	File   Origin = "file"    // the file, which nobody serves
+	Memory Origin = "memory"  // the list given to FromList
 )
 
 // backend is one origin.
@@ -31,8 +32,8 @@ type backend interface {
 
 // Reader reads the agents of one node. It is safe for concurrent use.
 type Reader struct {
-	conn *Conn // nil for a file
-	file *fileBackend
+	conn  *Conn   // nil without a socket
+	local backend // a file or a list; nil for a socket
 
 	mu     sync.Mutex
 	origin Origin // until the first answer of a socket, Served
@@ -53,7 +54,7 @@ func Open(ctx context.Context, home string) (*Reader, error) {
 	if fileErr != nil {
 		return nil, errors.Join(err, fileErr)
 	}
-	return &Reader{file: file, origin: File}, nil
+	return &Reader{local: file, origin: File}, nil
 }
 
 // OpenSocket is Open for a socket alone.
@@ -74,8 +75,8 @@ func (r *Reader) Origin() Origin {
 
 // Close ends the reading.
 func (r *Reader) Close() error {
-	if r.file != nil {
-		return r.file.close()
+	if r.local != nil {
+		return r.local.close()
 	}
 	return r.conn.Close()
 }
@@ -84,6 +85,11 @@ func (r *Reader) Close() error {
 // filter, whatever its After and Limit are. An error of each ends it and is
 // returned.
 func (r *Reader) List(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {
+	if strings.Contains(f.Status+f.Node, ",") { // a database filters by one state and one node
+		s := selection{filter: f, each: each}
+		_, err := r.List(ctx, Filter{Version: f.Version, Group: f.Group, Name: f.Name}, s.offer)
+		return s.total, err
+	}
 	err = r.ask(func(b backend) error {
 		total, err = b.list(ctx, f, each)
 		return err
@@ -103,8 +109,8 @@ func (r *Reader) Counts(ctx context.Context) (c Counts, err error) {
 // ask asks the best backend there is. That a service does not know our verbs
 // shows in its first answer, before anything was handed over.
 func (r *Reader) ask(question func(backend) error) error {
-	if r.file != nil {
-		return question(r.file)
+	if r.local != nil {
+		return question(r.local)
 	}
 	if r.Origin() == Served {
 		err := question(verbs{r.conn})

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
@@ -61,4 +62,52 @@ func Find(dir, id string) (agent.Key, error) {
 		return agent.Key{}, fmt.Errorf("agent %s: several have this number; write it as the list shows it", id)
 	}
 	return agent.Key{}, fmt.Errorf("agent %s: %w", id, ErrUnknown)
+}
+
+// By says what a word that names an agent may be.
+type By string
+
+// The meanings of a word.
+const (
+	ByAny  By = "any"
+	ByID   By = "id"
+	ByName By = "name"
+)
+
+// ErrAmbiguous is returned for a word that is the id or name of several agents.
+var ErrAmbiguous = errors.New("several agents match")
+
+// Lookup returns the key of the one agent that has a word as its id (see Find) or name.
+func Lookup(dir, word string, by By) (agent.Key, error) {
+	if by == ByID {
+		return Find(dir, word)
+	}
+	var found []agent.Key
+	if _, err := agent.ParseID(word); err == nil && by == ByAny {
+		key, err := Find(dir, word)
+		if err != nil && !errors.Is(err, ErrUnknown) {
+			return agent.Key{}, err
+		}
+		if err == nil && key.Name != word {
+			found = append(found, key)
+		}
+	}
+	_, err := Each(dir, func(k agent.Key) {
+		if !k.Removed && k.Name == word {
+			found = append(found, k)
+		}
+	})
+	switch {
+	case err != nil:
+		return agent.Key{}, err
+	case len(found) == 0:
+		return agent.Key{}, fmt.Errorf("agent %s: %w", word, ErrUnknown)
+	case len(found) == 1:
+		return found[0], nil
+	}
+	matches := make([]string, len(found))
+	for i, k := range found {
+		matches[i] = fmt.Sprintf("%s (%s)", k.Text, k.Name)
+	}
+	return agent.Key{}, fmt.Errorf("%w %s: %s", ErrAmbiguous, word, strings.Join(matches, ", "))
 }

@@ -34,8 +34,8 @@ func TestAgents_MeasuresRealNodes(t *testing.T) {
 		t.Errorf("queries: %+v", r.Queries)
 	}
 	for _, want := range []string{"300 agents all changed, worker to master (1)", "queries of 500 agents", "a read beside them"} {
-		if !strings.Contains(r.Table(), want) {
-			t.Errorf("no %q in\n%s", want, r.Table())
+		if !strings.Contains(r.Table(0), want) {
+			t.Errorf("no %q in\n%s", want, r.Table(0))
 		}
 	}
 	if len(steps) < 10 {

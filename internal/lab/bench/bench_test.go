@@ -45,7 +45,7 @@ func TestIntegrity_MeasuresARealCluster(t *testing.T) {
 	if len(steps) < 4 {
 		t.Errorf("steps told: %q", steps)
 	}
-	if table := r.Table(); !strings.Contains(table, "40 files of 2.0 KiB, 2 workers") {
+	if table := r.Table(0); !strings.Contains(table, "40 files of 2.0 KiB, 2 workers") {
 		t.Errorf("table:\n%s", table)
 	}
 	if _, err := json.Marshal(r); err != nil {

@@ -28,7 +28,7 @@ func TestDAPI_MeasuresARealCluster(t *testing.T) {
 	if rows["alone"] != 2 || rows["master"] != 18 || rows["worker"] != 18 {
 		t.Errorf("%v", rows)
 	}
-	table := report.Table()
+	table := report.Table(0)
 	for _, title := range []string{"a socket without a node", "get_agents, limit 500", "beside 20 calls to a stopped node"} {
 		if !strings.Contains(table, title) {
 			t.Errorf("no %q in\n%s", title, table)

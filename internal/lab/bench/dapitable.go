@@ -7,14 +7,14 @@ import (
 )
 
 // Table lays a report out for people.
-func (r *DAPIReport) Table() string {
+func (r *DAPIReport) Table(width int) string {
 	title := "call, a connection each"
 	if r.Agents > 0 {
 		title = fmt.Sprintf("call, a connection each; %d agents", r.Agents)
 	}
-	text := callTable(title, r.Calls)
+	text := callTable(title, r.Calls, width)
 	if len(r.Frozen) > 0 {
-		text += "\n" + callTable(fmt.Sprintf("the same, beside %d calls to a stopped node", frozenCalls), r.Frozen)
+		text += "\n" + callTable(fmt.Sprintf("the same, beside %d calls to a stopped node", frozenCalls), r.Frozen, width)
 	}
 	if l := r.Large; l != nil {
 		text += "\n" + screen.Table([]screen.Column{{Title: "one large answer through a worker"}, {Title: "", Right: true}}, [][]string{
@@ -23,12 +23,12 @@ func (r *DAPIReport) Table() string {
 			{"CPU of master, worker, client", fmt.Sprintf("%.2fs, %.2fs, %.2fs", l.CPU.Master/1e6, l.CPU.Worker/1e6, l.CPU.Client/1e6)},
 			{"memory of the master, before and peak", screen.Size(l.MasterBase) + ", " + screen.Size(l.MasterPeak)},
 			{"memory of the worker, before and peak", screen.Size(l.WorkerBase) + ", " + screen.Size(l.WorkerPeak)},
-		}, 0)
+		}, width)
 	}
 	return text
 }
 
-func callTable(title string, calls []CallReport) string {
+func callTable(title string, calls []CallReport, width int) string {
 	columns := append([]screen.Column{
 		{Title: title}, {Title: "where"}, {Title: "clients", Right: true}, {Title: "a second", Right: true},
 		{Title: "median", Right: true}, {Title: "p99", Right: true},
@@ -40,5 +40,5 @@ func callTable(title string, calls []CallReport) string {
 			fmt.Sprintf("%.2fms", c.MS.Median), fmt.Sprintf("%.2fms", c.MS.P99),
 		}, c.CPU.cells()...))
 	}
-	return screen.Table(columns, rows, 0)
+	return screen.Table(columns, rows, width)
 }

@@ -40,7 +40,7 @@ func TestEnrol_MeasuresRealNodes(t *testing.T) {
 			t.Errorf("%s: the worker costs nothing: %+v", want[i], run.CPU)
 		}
 	}
-	table := r.Table()
+	table := r.Table(0)
 	for _, part := range []string{"TLS alone", " master ", " worker ", "20/s", "A line of a file is durable after"} {
 		if !strings.Contains(table, part) {
 			t.Errorf("no %q in\n%s", part, table)

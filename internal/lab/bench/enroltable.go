@@ -10,7 +10,7 @@ import (
 )
 
 // Table lays a report out for people.
-func (r *EnrolReport) Table() string {
+func (r *EnrolReport) Table(width int) string {
 	columns := append([]screen.Column{
 		{Title: "enrolment"}, {Title: "agents before", Right: true}, {Title: "clients", Right: true}, {Title: "a second", Right: true},
 		{Title: "median", Right: true}, {Title: "p99", Right: true}, {Title: "keys", Right: true},
@@ -30,7 +30,7 @@ func (r *EnrolReport) Table() string {
 			fmt.Fprintf(&failed, "%s, %s: %d times %s\n", run.Where, run.load(), run.Failures[text], text)
 		}
 	}
-	return screen.Table(columns, rows, 0) +
+	return screen.Table(columns, rows, width) +
 		fmt.Sprintf("A line of a file is durable after %.2f ms (p99 %.2f ms) here. \"TLS alone\" has both ends in one process.\n", r.Sync.Median, r.Sync.P99) +
 		failed.String()
 }

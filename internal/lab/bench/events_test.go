@@ -28,7 +28,7 @@ func TestEvents_MeasuresARealNode(t *testing.T) {
 			t.Errorf("run %d: %+v", i, run)
 		}
 	}
-	table := r.Table()
+	table := r.Table(0)
 	for _, part := range []string{"events of 10 agents", bench.NewNode, "full", "half"} {
 		if !strings.Contains(table, part) {
 			t.Errorf("no %q in\n%s", part, table)

@@ -7,7 +7,7 @@ import (
 )
 
 // Table lays a report out for people.
-func (r *EventReport) Table() string {
+func (r *EventReport) Table(width int) string {
 	columns := []screen.Column{
 		{Title: fmt.Sprintf("events of %d agents, %s", r.Agents, r.Mix)}, {Title: "load"}, {Title: "a second", Right: true},
 		{Title: "lost", Right: true}, {Title: "alerts", Right: true}, {Title: "CPU an event", Right: true}, {Title: "sender", Right: true},
@@ -28,5 +28,5 @@ func (r *EventReport) Table() string {
 			fmt.Sprintf("%.1fus", run.CPU), fmt.Sprintf("%.1fus", run.ClientCPU), screen.Size(run.PeakRSS), median, p99,
 		})
 	}
-	return screen.Table(columns, rows, 0)
+	return screen.Table(columns, rows, width)
 }

@@ -30,7 +30,7 @@ func TestLine_MeasuresARealNode(t *testing.T) {
 	if ms := r.Runs[1].MS; ms == nil || ms.Median <= 0 || ms.Samples == 0 {
 		t.Errorf("latency: %+v", ms)
 	}
-	if table := r.Table(); !strings.Contains(table, "CPU an event") || !strings.Contains(table, "half") {
+	if table := r.Table(0); !strings.Contains(table, "CPU an event") || !strings.Contains(table, "half") {
 		t.Errorf("table:\n%s", table)
 	}
 }

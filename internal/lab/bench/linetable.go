@@ -7,9 +7,9 @@ import (
 )
 
 // Table lays a report out for people.
-func (r *LineReport) Table() string {
+func (r *LineReport) Table(width int) string {
 	events := EventReport{Machine: r.Machine, Mix: r.Mix, Agents: r.Agents, Runs: r.Runs}
-	text := events.Table()
+	text := events.Table(width)
 	if i := r.Idle; i != nil {
 		text += "\n" + screen.Table([]screen.Column{
 			{Title: "idle agents", Right: true}, {Title: "memory each", Right: true}, {Title: "CPU a keep-alive", Right: true},
@@ -17,7 +17,7 @@ func (r *LineReport) Table() string {
 		}, [][]string{{
 			fmt.Sprint(i.Connections), screen.Size(i.Memory), fmt.Sprintf("%.0fus", i.CPU), fmt.Sprintf("%.1f%%", 100*i.Share),
 			fmt.Sprintf("%.1fms", i.Acks.P50), fmt.Sprintf("%.1fms", i.Acks.P99),
-		}}, 0)
+		}}, width)
 	}
 	return text
 }

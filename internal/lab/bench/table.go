@@ -7,7 +7,7 @@ import (
 )
 
 // Table lays a report out for people.
-func (r *Report) Table() string {
+func (r *Report) Table(width int) string {
 	columns := []screen.Column{
 		{Title: fmt.Sprintf("%d files of %s, %d workers, %d runs", r.Files, screen.Size(r.Size), r.Workers, r.Runs)},
 		{Title: "median", Right: true}, {Title: "p99", Right: true}, {Title: "samples", Right: true},
@@ -28,5 +28,5 @@ func (r *Report) Table() string {
 		{"peak memory of the master", screen.Size(r.Master.PeakRSS), "", ""},
 		{"peak memory of a worker", screen.Size(r.Worker.PeakRSS), "", ""},
 	}
-	return screen.Table(columns, rows, 0)
+	return screen.Table(columns, rows, width)
 }

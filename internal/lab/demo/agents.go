@@ -195,7 +195,7 @@ func (s *show) counts(ctx context.Context) (nodedb.Counts, error) {
 // showAgents writes the table of agents where nobody sees the live one.
 func (s *show) showAgents(ctx context.Context) {
 	if !s.out.Terminal() {
-		s.out.Linef("%s", s.agentTable(ctx, 0))
+		s.out.Linef("%s", s.agentTable(ctx, s.out.Width()))
 	}
 }
 

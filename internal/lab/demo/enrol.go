@@ -110,7 +110,7 @@ func (s *show) showEnrolled(key agent.Key, nodes []*fleet.Node, e *Enrolled) {
 	}
 	s.out.Linef("\n%s", screen.Table([]screen.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "agent"}, {Title: "SHA-256 of its key"}, {Title: "there after", Right: true},
-	}, rows, 0))
+	}, rows, s.out.Width()))
 }
 
 func fingerprint(key agent.Secret) string {

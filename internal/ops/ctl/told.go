@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/cluster/why"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/spelling"
 )
 
 // WhyText writes reports for people, each with its findings, as of now.
@@ -21,7 +22,7 @@ func WhyText(reports []why.Report, now time.Time) string {
 			writeFinding(&b, f, now)
 		}
 		if len(r.Known) > 0 {
-			fmt.Fprintf(&b, "Known nodes: %s\n", clean(strings.Join(r.Known, ", ")))
+			fmt.Fprintf(&b, "Known nodes: %s\n", clean(strings.Join(r.Known, ", ")+spelling.Suggest(r.Node, r.Known)))
 		}
 	}
 	return b.String()

@@ -115,7 +115,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		return x.done()
 	}
 	if info == nil || !info.IsDir() {
-		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Make one with 'testudo init', or say where it is with --home.")
+		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Make one with 'testudo init --role master --name NAME', or say where it is with --home.")
 		return x.done()
 	}
 	asking, cancel := context.WithTimeout(ctx, patience)
@@ -190,9 +190,9 @@ func (x *exam) configuration(context.Context) {
 		case config.SeverityError:
 			remedy := "Correct " + p.File
 			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
-				remedy = "Put " + p.File + " back, or make a home with 'testudo init' where there has never been one"
+				remedy = "Put " + p.File + " back, or make a home with 'testudo init --role master --name NAME' where there has never been one"
 			}
-			x.fail(fmt.Sprintf("%s; 'testudo node -t --home %s' checks it again.", remedy, x.Home), "%s", text)
+			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text)
 		case config.SeverityWarning:
 			x.warn("Look whether it is meant so.", "%s", text)
 		}

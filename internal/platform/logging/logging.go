@@ -51,6 +51,9 @@ type Options struct {
 	// Count, when set, is told the level of each record written. It must be
 	// quick and must not log.
 	Count func(level string)
+
+	// Rewrite, when set, edits each line before it is written. It must not log.
+	Rewrite func(line string) string
 }
 
 // Log is an open log. It is safe for concurrent use.
@@ -117,6 +120,9 @@ func (l *Log) Close() error {
 
 // writeLine writes one whole line, which ends with a newline.
 func (l *Log) writeLine(line []byte) error {
+	if l.o.Rewrite != nil {
+		line = []byte(l.o.Rewrite(string(line)))
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.o.Stderr {

@@ -21,6 +21,7 @@ const plainWidth = 80
 type Screen struct {
 	terminal bool
 	width    func() int
+	rows     func() int // of the window; nil or 0 if unknown
 
 	mu    sync.Mutex
 	w     io.Writer
@@ -32,11 +33,15 @@ type Screen struct {
 // TERM is "dumb".
 func New(w io.Writer) *Screen {
 	s := &Screen{w: w, width: func() int { return plainWidth }}
-	file, ok := w.(*os.File)
+	file, ok := w.(interface{ Fd() uintptr })
 	if !ok || os.Getenv("TERM") == "dumb" || !term.IsTerminal(int(file.Fd())) {
 		return s
 	}
 	s.terminal = true
+	s.rows = func() int {
+		_, rows, _ := term.GetSize(int(file.Fd()))
+		return rows
+	}
 	s.width = func() int {
 		if width, _, err := term.GetSize(int(file.Fd())); err == nil && width > 0 {
 			return width
@@ -64,17 +69,17 @@ func (s *Screen) Linef(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.write(s.eraseLocked() + text + "\n" + s.live)
-	s.lines = strings.Count(s.live, "\n")
+	s.lines = s.height(s.live)
 }
 
-// Live draws text at the bottom, in place of what Live drew before. Its lines
-// must not be longer than Width. Without a terminal nothing is drawn.
+// Live draws text at the bottom, in place of what Live drew before. Lines longer
+// than Width take several rows. Without a terminal nothing is drawn.
 func (s *Screen) Live(text string) {
 	if !s.terminal {
 		return
 	}
 	if text != "" {
-		text = strings.TrimSuffix(clean(text), "\n") + "\n"
+		text = s.clip(strings.TrimSuffix(clean(text), "\n") + "\n")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,7 +87,34 @@ func (s *Screen) Live(text string) {
 		return
 	}
 	s.write(s.eraseLocked() + text)
-	s.live, s.lines = text, strings.Count(text, "\n")
+	s.live, s.lines = text, s.height(text)
+}
+
+// clipped ends a region that is higher than the window.
+const clipped = "Enlarge the window to see the rest.\n"
+
+// clip shortens a region to the window, because rows that scroll out can't be erased.
+func (s *Screen) clip(text string) string {
+	if s.rows == nil || s.rows() <= 0 || s.height(text) < s.rows() {
+		return text
+	}
+	end, room := 0, s.rows()-1-s.height(clipped)
+	for line := range strings.Lines(text) {
+		if room -= s.height(line); room < 0 {
+			break
+		}
+		end += len(line)
+	}
+	return text[:end] + clipped
+}
+
+// height returns the number of rows that a text takes on the terminal.
+func (s *Screen) height(text string) (rows int) {
+	width := s.width()
+	for line := range strings.Lines(text) {
+		rows += 1 + max(widest(line)-1, 0)/width
+	}
+	return rows
 }
 
 // Leave ends the region: what was drawn stays, and the next line follows it.

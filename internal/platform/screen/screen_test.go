@@ -80,15 +80,6 @@ func TestTable(t *testing.T) {
 	}
 }
 
-func TestTable_CutToWidth(t *testing.T) {
-	got := Table([]Column{{Title: "file"}}, [][]string{{strings.Repeat("x", 200)}}, 40)
-	for line := range strings.Lines(got) {
-		if n := len([]rune(strings.TrimRight(line, "\n"))); n > 40 {
-			t.Errorf("a line of %d columns: %s", n, line)
-		}
-	}
-}
-
 func TestProgress_LinesEachFewSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

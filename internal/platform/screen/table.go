@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -9,26 +10,134 @@ import (
 
 // Column is one column of a table.
 type Column struct {
-	Title string
-	Right bool // numbers stand at the right
+	Title    string
+	Right    bool // numbers stand at the right
+	Optional bool // may be left out for lack of room
 }
 
-// Table lays rows out under their titles. width is the longest line wanted, 0
-// for any; what does not fit is cut at the right. The result ends with a line
-// break.
+const (
+	padding = 2 // blanks around a cell
+	// narrowest is the width below which cells aren't wrapped. An IPv4 address fits.
+	narrowest = 15
+)
+
+// column is a Column with its content.
+type column struct {
+	Column
+	cells []string
+	width int
+}
+
+// Table lays rows out under their titles. The result ends with a line break.
+//
+// With a width of 0, each row is one complete line. Otherwise Table takes these steps
+// until no line is longer: it wraps titles, leaves out optional columns and says so,
+// wraps the widest cells, and moves the last columns to a second table. It never cuts a cell.
 func Table(columns []Column, rows [][]string, width int) string {
+	all := make([]column, len(columns))
+	for i, c := range columns {
+		cells := make([]string, len(rows))
+		for j, row := range rows {
+			if i < len(row) {
+				cells[j] = strings.ReplaceAll(clean(row[i]), "\n", " ")
+			}
+		}
+		all[i] = column{c, cells, max(widest(cells...), widest(c.Title))}
+	}
+	if width == 0 || lineWidth(all) <= width {
+		return render(all)
+	}
+	for i, c := range all {
+		all[i].width = max(widest(c.cells...), widest(strings.Fields(c.Title)...))
+	}
+	var omitted []string
+	for i := len(all) - 1; i > 0 && lineWidth(all) > width; i-- {
+		if all[i].Optional {
+			omitted = slices.Insert(omitted, 0, all[i].Title)
+			all = slices.Delete(all, i, i+1)
+		}
+	}
+	if len(omitted) == 0 {
+		return fit(all, width)
+	}
+	return fit(all, width) + wrap("No room for "+strings.Join(omitted, ", ")+"; add '| less -S' to see all.", width) + "\n"
+}
+
+// fit renders as many columns as fit, and the others in further tables that repeat the
+// first column.
+func fit(columns []column, width int) string {
+	if narrowed := narrow(columns, width); lineWidth(narrowed) <= width || len(columns) <= 2 {
+		return render(narrowed)
+	}
+	n := 2
+	for lineWidth(columns[:n+1]) <= width {
+		n++
+	}
+	return fit(columns[:n], width) + "\n" + fit(slices.Concat(columns[:1], columns[n:]), width)
+}
+
+// narrow returns the columns with the widest ones reduced until all fit, if possible.
+func narrow(columns []column, width int) []column {
+	columns = slices.Clone(columns)
+	for limit := width; limit >= narrowest && lineWidth(columns) > width; limit-- {
+		for i := range columns {
+			columns[i].width = min(columns[i].width, limit)
+		}
+	}
+	return columns
+}
+
+func lineWidth(columns []column) (width int) {
+	for _, c := range columns {
+		width += c.width + padding
+	}
+	return width
+}
+
+func widest(texts ...string) (width int) {
+	for _, s := range texts {
+		width = max(width, text.StringWidth(s))
+	}
+	return width
+}
+
+// wrap breaks a text into lines: at a blank, else after punctuation, else anywhere.
+func wrap(s string, width int) string {
+	var b strings.Builder
+	for len(s) > width && widest(s) > width {
+		end, used := 0, 0
+		for i, r := range s {
+			if used += text.RuneWidth(r); used > width && i > 0 {
+				end = i
+				break
+			}
+		}
+		if end == 0 {
+			break
+		}
+		if blank := strings.LastIndexByte(s[:end+1], ' '); blank > 0 {
+			end = blank
+		} else if mark := strings.LastIndexAny(s[:end], ",/:.-_"); mark >= end/2 {
+			end = mark + 1
+		}
+		b.WriteString(s[:end] + "\n")
+		s = strings.TrimPrefix(s[end:], " ")
+	}
+	return b.String() + s
+}
+
+func render(columns []column) string {
 	t := table.NewWriter()
 	style := table.StyleLight
 	style.Options = table.OptionsNoBordersAndSeparators
 	style.Options.SeparateHeader = true
 	style.Format.Header = text.FormatDefault
-	style.Size.WidthMax = width
 	t.SetStyle(style)
 	t.SuppressTrailingSpaces()
 	header := make(table.Row, len(columns))
 	configs := make([]table.ColumnConfig, len(columns))
 	for i, c := range columns {
-		header[i] = c.Title
+		header[i] = wrap(c.Title, c.width)
 		configs[i] = table.ColumnConfig{Number: i + 1}
 		if c.Right {
 			configs[i].Align, configs[i].AlignHeader = text.AlignRight, text.AlignRight
@@ -36,10 +145,10 @@ func Table(columns []Column, rows [][]string, width int) string {
 	}
 	t.AppendHeader(header)
 	t.SetColumnConfigs(configs)
-	for _, cells := range rows {
-		row := make(table.Row, len(cells))
-		for i, cell := range cells {
-			row[i] = strings.ReplaceAll(clean(cell), "\n", " ")
+	for j := range columns[0].cells {
+		row := make(table.Row, len(columns))
+		for i, c := range columns {
+			row[i] = wrap(c.cells[j], c.width)
 		}
 		t.AppendRow(row)
 	}

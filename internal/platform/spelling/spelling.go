@@ -14,7 +14,7 @@ const maxSuggestions = 3
 // case doesn't count, and the beginning of a name is near that name.
 func Closest(word string, known []string) []string {
 	word = strings.ToLower(word)
-	allowed := min(len(word)/3, 2)
+	allowed := min((len(word)+1)/3, 2)
 	best := allowed + 1 // the rank of a name that only begins with word
 	var found []string
 	for _, name := range known {

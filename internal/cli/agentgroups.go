@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/agents/nodedb"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
+	"testudo/internal/ops/ctl"
+)
+
+// agentGroupsCmd shows and changes the groups of one agent.
+type agentGroupsCmd struct {
+	nodeFlags
+	Agent  string   `arg:"" help:"Id or name of the agent."`
+	Set    []string `placeholder:"GROUP" xor:"add,remove" help:"Put the agent in exactly these groups, in this order."`
+	Add    []string `placeholder:"GROUP" xor:"add" help:"Add these groups after the others."`
+	Remove []string `placeholder:"GROUP" xor:"remove" help:"Take the agent out of these groups. If none is left, it joins default."`
+	byFlag
+}
+
+// Help returns the details for the help and the man page.
+func (*agentGroupsCmd) Help() string {
+	return "The settings of a later group override those of an earlier one. A change works on any running node that reaches its master."
+}
+
+// Validate is called by the parser.
+func (c *agentGroupsCmd) Validate() error {
+	for _, groups := range [][]string{c.Set, c.Add, c.Remove} {
+		if groups != nil && len(groups) == 0 {
+			return errors.New("--set, --add and --remove need the name of a group")
+		}
+		for _, group := range groups {
+			if err := agent.CheckGroupName(group); err != nil {
+				return fmt.Errorf("%.64q: %w", group, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (c *agentGroupsCmd) named() []string { return slices.Concat(c.Set, c.Add, c.Remove) }
+
+// membershipReport is what --json writes.
+type membershipReport struct {
+	agentReport
+	Groups  []string `json:"groups"`
+	Changed bool     `json:"changed"`
+}
+
+// Run makes the change, if any, and prints the groups that the agent has afterwards.
+func (c *agentGroupsCmd) Run(e *env) error {
+	client, dir, err := c.client()
+	if err != nil {
+		return err
+	}
+	key, err := c.find(dir, c.Agent)
+	if err != nil {
+		return err
+	}
+	groups, err := client.Groups(e.ctx, key.ID.String())
+	changed := false
+	switch change := len(c.named()) > 0; {
+	case change && err == nil:
+		old := groups
+		groups, err = c.change(e.ctx, client, dir, key.ID.String(), old)
+		changed = !slices.Equal(old, groups)
+	case !change && (fault.Has(err, fault.NotRunning) || fault.Has(err, fault.NotConnected)):
+		fmt.Fprintf(e.err, "testudo: the master can't be asked; this is what the database of %s says\n", dir)
+		groups, err = storedGroups(e.ctx, dir, key.ID)
+	}
+	if err != nil {
+		return advised(err, dir)
+	}
+	if c.JSON {
+		return writeJSON(e.out, membershipReport{reportOf(key), orEmpty(groups), changed})
+	}
+	return e.say(printable(fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, cmp.Or(strings.Join(groups, ", "), "(none)"))) + "\n")
+}
+
+// change checks all names before it changes anything, and returns the new groups.
+func (c *agentGroupsCmd) change(ctx context.Context, client *ctl.Client, dir, id string, old []string) ([]string, error) {
+	wanted := c.wanted(old)
+	if len(wanted) > agent.MaxGroups {
+		return nil, fmt.Errorf("an agent can be in %d groups at most, not in %d", agent.MaxGroups, len(wanted))
+	}
+	for _, group := range c.named() {
+		if slices.Contains(old, group) {
+			continue
+		}
+		if err := client.CheckGroup(ctx, group); fault.Has(err, fault.GroupAbsent) {
+			return nil, unknownGroup(dir, group)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if err := client.ChangeGroups(ctx, id, old, wanted); err != nil {
+		return nil, fmt.Errorf("the change may be incomplete, see 'testudo agents groups %s': %w", id, err)
+	}
+	return client.Groups(ctx, id)
+}
+
+// wanted applies the flags to the groups of an agent.
+func (c *agentGroupsCmd) wanted(old []string) (groups []string) {
+	if len(c.Set) > 0 {
+		old = c.Set
+	}
+	for _, group := range slices.Concat(old, c.Add) {
+		if !slices.Contains(groups, group) && !slices.Contains(c.Remove, group) {
+			groups = append(groups, group)
+		}
+	}
+	if len(groups) == 0 {
+		return []string{agent.DefaultGroup}
+	}
+	return groups
+}
+
+// storedGroups reads the groups of an agent from the database of a home.
+func storedGroups(ctx context.Context, dir string, id agent.ID) (groups []string, err error) {
+	reader, err := openAgents(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	_, err = reader.List(ctx, nodedb.Filter{After: int64(id) - 1, Limit: 1}, func(a nodedb.Agent) error {
+		if a.ID == id.String() {
+			groups = a.Groups
+		}
+		return nil
+	})
+	return groups, err
+}

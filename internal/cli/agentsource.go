@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/nodekeys"
+	"testudo/internal/installation/agent"
+	"testudo/internal/ops/ctl"
+)
+
+// open returns the agents of the source that the flags choose.
+func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
+	switch {
+	case c.Cluster:
+		agents, err := ctl.New(dir).MasterAgents(e.ctx)
+		return nodedb.FromList(agents), advised(err, dir)
+	case c.Keys, c.Removed:
+		agents, err := keyedAgents(e, dir, c.Removed)
+		return nodedb.FromList(agents), err
+	}
+	reader, err := openAgents(e.ctx, dir)
+	if errors.Is(err, nodedb.ErrNoFile) && len(agentNames(dir)) > 0 { // added before the node's first start
+		agents, err := keyedAgents(e, dir, false)
+		return nodedb.FromList(agents), err
+	}
+	return reader, err
+}
+
+func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
+	reader, err := nodedb.Open(ctx, dir)
+	if errors.Is(err, nodedb.ErrNobody) {
+		return nil, fmt.Errorf("nothing is known of the agents of %s: %w", dir, err)
+	}
+	return reader, err
+}
+
+// warnOfSource says what a list from the home's own database may lack.
+func warnOfSource(e *env, dir string, reader *nodedb.Reader) {
+	switch origin := reader.Origin(); {
+	case origin == nodedb.File:
+		fmt.Fprintf(e.err, "testudo: no node runs in %s; this is what its database says\n", dir)
+		keys := len(agentNames(dir))
+		if counts, err := reader.Counts(e.ctx); err == nil && counts.Total != keys {
+			fmt.Fprintf(e.err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", plural(keys, "agent"))
+		}
+	case origin != nodedb.Memory && isWorker(dir):
+		fmt.Fprintln(e.err, "testudo: a worker knows only the states of its own agents; 'testudo agents --cluster' asks the master")
+	}
+}
+
+// keyedAgents returns the agents of client.keys, or the removed ones, in the order of
+// their ids. Id, name and address come from the file, the rest from the database.
+func keyedAgents(e *env, dir string, removed bool) ([]nodedb.Agent, error) {
+	var keys []agent.Key
+	bad, err := nodekeys.Each(dir, func(k agent.Key) {
+		if k.Removed == removed {
+			keys = append(keys, k)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, line := range bad {
+		fmt.Fprintf(e.err, "testudo: etc/client.keys: %v\n", line)
+	}
+	var stored map[string]nodedb.Agent
+	if len(keys) > 0 && !removed {
+		if stored, err = storedAgents(e.ctx, dir); err != nil && e.ctx.Err() == nil {
+			fmt.Fprintf(e.err, "testudo: how the agents are is not known: %s\n", oneLine(err.Error()))
+		}
+	}
+	slices.SortStableFunc(keys, func(a, b agent.Key) int { return cmp.Compare(a.ID, b.ID) })
+	agents := make([]nodedb.Agent, len(keys))
+	for i, k := range keys {
+		a := stored[k.ID.String()]
+		a.ID, a.Name, a.IP = k.Text, k.Name, k.Address
+		if removed {
+			a.Status = "removed"
+		}
+		agents[i] = a
+	}
+	return agents, e.ctx.Err()
+}
+
+// storedAgents returns the agents in the database of a home, by id.
+func storedAgents(ctx context.Context, dir string) (map[string]nodedb.Agent, error) {
+	reader, err := nodedb.Open(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	agents := map[string]nodedb.Agent{}
+	_, err = reader.List(ctx, nodedb.Filter{}, func(a nodedb.Agent) error {
+		agents[a.ID] = a
+		return nil
+	})
+	return agents, err
+}

@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"testudo/internal/platform/jsonobject"
+)
+
+// commonNames gives all verbs the same field names (docs/cli.md). Many reports have
+// their names from a protocol or an earlier release. Those fields stay, and each gets a
+// copy under the common name.
+var commonNames = map[string]struct {
+	name   string
+	beside string // only in objects that have this field too
+}{
+	"ip":        {"address", "name"},
+	"status":    {"state", "name"},
+	"by_status": {"by_state", "by_node"},
+	"node_name": {"node", "id"},
+	"name":      {"node", "type"},
+	"type":      {"role", "name"},
+	"detail":    {"text", "since"},
+	"advice":    {"remedy", "severity"},
+	"error":     {"code", "severity"},
+	"problem":   {"error", "problem"},
+}
+
+// writeJSON writes a value as indented JSON, with the common field names.
+func writeJSON(w io.Writer, v any) error { return encodeJSON(w, v, "  ") }
+
+// writeLine is writeJSON on one line.
+func writeLine(w io.Writer, v any) error { return encodeJSON(w, v, "") }
+
+func encodeJSON(w io.Writer, v any, indent string) error {
+	text, err := json.Marshal(v)
+	if err == nil {
+		dec := json.NewDecoder(bytes.NewReader(text))
+		dec.UseNumber()
+		v, err = withCommonNames(dec)
+	}
+	if err == nil {
+		enc := json.NewEncoder(w)
+		enc.SetIndent("", indent)
+		enc.SetEscapeHTML(false)
+		err = enc.Encode(v)
+	}
+	if err != nil {
+		return fmt.Errorf("write JSON: %w", err)
+	}
+	return nil
+}
+
+// withCommonNames decodes the next value and appends the common names to its objects.
+func withCommonNames(dec *json.Decoder) (any, error) {
+	token, err := dec.Token()
+	if _, nested := token.(json.Delim); !nested {
+		return token, err
+	}
+	items := []any{} // in an object, names and values in turn
+	for dec.More() {
+		item, err := withCommonNames(dec)
+		if err != nil {
+			return nil, err
+		}
+		items = append(items, item)
+	}
+	if _, err := dec.Token(); err != nil || token == json.Delim('[') {
+		return items, err
+	}
+	object, has := new(jsonobject.Object), map[any]bool{}
+	for i := 0; i < len(items); i += 2 {
+		object.Add(items[i].(string), items[i+1])
+		has[items[i]] = true
+	}
+	for i := 0; i < len(items); i += 2 {
+		if common, ok := commonNames[items[i].(string)]; ok && has[common.beside] && !has[common.name] {
+			object.Add(common.name, items[i+1])
+		}
+	}
+	return object, nil
+}

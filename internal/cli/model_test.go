@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kong"
+
+	"testudo/internal/agents/nodedb"
+	"testudo/internal/platform/screen"
+)
+
+// output runs a command line in this process and returns all that it prints.
+func output(t *testing.T, words ...string) string {
+	var b strings.Builder
+	e := &env{ctx: t.Context(), out: &b, err: &b, args: append([]string{"testudo"}, words...)}
+	e.finish("testudo", e.testudo())
+	return b.String()
+}
+
+func fits(t *testing.T, text string) {
+	t.Helper()
+	for line := range strings.SplitSeq(text, "\n") {
+		if len([]rune(line)) > 80 {
+			t.Errorf("longer than 80 columns: %s", line)
+		}
+	}
+}
+
+func TestHelpFits(t *testing.T) {
+	var visit func(verb *kong.Node)
+	visit = func(verb *kong.Node) {
+		text := output(t, strings.Fields("help "+verb.Path())...)
+		if !strings.HasPrefix(text, "Usage: testudo "+verb.Path()) {
+			t.Errorf("help %s: %s", verb.Path(), text)
+		}
+		fits(t, text)
+		for _, child := range visibleVerbs(verb) {
+			visit(child)
+		}
+	}
+	visit(model())
+}
+
+func TestAgentTableFits(t *testing.T) {
+	row := agentRow(nodedb.Agent{
+		ID: "10234", Name: "ip-10-20-30-40.eu-central-1.compute.internal", IP: "2001:0DB8:85A3:0000:0000:8A2E:0370:7334",
+		Status: "disconnected", Node: "wazuh-worker-02", Version: "Wazuh v4.7.5", Groups: []string{"default", "linux"}, LastKeepalive: 1,
+	})
+	text := screen.Table(agentColumns(), [][]string{row}, 80)
+	fits(t, text)
+	if !regexp.MustCompile(`10234 +ip-.* disconnected +wazuh-worker-02`).MatchString(text) {
+		t.Errorf("id, state and node aren't on one line:\n%s", text)
+	}
+}
+
+func TestSuggestions(t *testing.T) {
+	for line, want := range map[string]string{
+		"stauts":            "stauts; did you mean status?\nSee testudo --help.",
+		"why":               "did you mean ctl why?",
+		"start":             "did you mean node?",
+		"agents remvoe x":   "did you mean remove?\nSee testudo agents --help.",
+		"groups add x":      "did you mean create?",
+		"help docter":       "did you mean doctor?",
+		"agents --status x": "did you mean --state?",
+		"doctor --hoem x":   "did you mean --home?",
+		"doctor -json":      "did you mean --json?",
+		"--verison":         "did you mean --version?",
+		"--home x status":   "put it after the command",
+		"node -x":           "unknown flag -x\n",
+		"zebra":             "unexpected argument zebra\n",
+	} {
+		if got := output(t, strings.Fields(line)...); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestComplete(t *testing.T) {
+	description := regexp.MustCompile("\t.*")
+	for line, want := range map[string]string{
+		"ag":                   "agents",
+		"ctl a":                "",
+		"help db r":            "restore",
+		"db restore --no":      "--no-save",
+		"agents --cl":          "--cluster",
+		"agents --state d":     "disconnected",
+		"init --role ":         "master worker",
+		"init --role =":        "master worker",
+		"init --role=w":        "worker",
+		"init --name ":         "",
+		"node -t -c x":         ":files",
+		"status --home ":       ":directories",
+		"ruleset check a b ":   ":files",
+		"completion ":          "bash zsh fish",
+		"completion bash ":     "--help",
+		"agents export --home": "--home",
+	} {
+		text := description.ReplaceAllString(output(t, strings.Split("complete -- "+line, " ")...), "")
+		if got := strings.Join(strings.Fields(text), " "); got != want {
+			t.Errorf("%q: got %q, want %q", line, got, want)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/agents/groups"
+	"testudo/internal/agents/nodekeys"
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/installation/agent"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/spelling"
+)
+
+// byFlag says how to read the argument that names an agent.
+type byFlag struct {
+	By nodekeys.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Read the argument only as an id or only as a name, in case one agent's name is another's id."`
+}
+
+// check refuses arguments that must be ids and aren't.
+func (f byFlag) check(words ...string) error {
+	if f.By == nodekeys.ByID {
+		return checkIDs(words...)
+	}
+	return nil
+}
+
+// find returns the key of the one agent that a word names.
+func (f byFlag) find(dir, word string) (agent.Key, error) {
+	key, err := nodekeys.Lookup(dir, word, f.By)
+	switch {
+	case errors.Is(err, nodekeys.ErrAmbiguous):
+		err = fmt.Errorf("%w; choose one with its id and --by id", err)
+	case errors.Is(err, nodekeys.ErrUnknown) && f.By != nodekeys.ByID:
+		err = fmt.Errorf("%w%s", err, spelling.Suggest(word, agentNames(dir)))
+	}
+	return key, err
+}
+
+// The following lists serve completion and suggestions. They ignore errors: a name that
+// can't be read just isn't offered.
+
+func agentNames(dir string) (names []string) {
+	_, _ = nodekeys.Each(dir, func(k agent.Key) {
+		if !k.Removed {
+			names = append(names, k.Name)
+		}
+	})
+	return names
+}
+
+func groupNames(dir string) []string {
+	root, err := confine.Open(dir)
+	if err != nil {
+		return nil
+	}
+	defer root.Close()
+	names, _ := groups.List(root)
+	return names
+}
+
+// nodeNames returns the connected nodes and those that the home has a record of.
+func nodeNames(ctx context.Context, dir string) []string {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	recorded, _ := filestate.Nodes(ctx, filepath.Join(dir, stateFile))
+	connected, _ := ctl.New(dir).Nodes(ctx, nil)
+	names := make([]string, 0, len(recorded)+len(connected))
+	for _, n := range recorded {
+		names = append(names, n.Node)
+	}
+	for _, n := range connected {
+		names = append(names, n.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// suggestAmong returns a suggestion for the first of the words that isn't known, or "".
+func suggestAmong(known []string, words ...string) string {
+	for _, word := range words {
+		if !slices.Contains(known, word) {
+			return spelling.Suggest(word, known)
+		}
+	}
+	return ""
+}
+
+// withNodeSuggestion adds a suggestion to an error if a name looks like that of a node, misspelt.
+func withNodeSuggestion(ctx context.Context, err error, dir string, names ...string) error {
+	if len(names) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w%s", err, suggestAmong(nodeNames(ctx, dir), names...))
+}
+
+func unknownGroup(dir, name string) error {
+	return fmt.Errorf("there is no group %s%s", name, cmp.Or(suggestAmong(groupNames(dir), name), "; 'testudo groups list' shows the groups"))
+}

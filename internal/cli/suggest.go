@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"testudo/internal/platform/spelling"
+)
+
+// synonyms maps words that other programs use to our verbs and flags.
+var synonyms = map[string]string{
+	"start": "node", "run": "node", "serve": "node", "cluster": "ctl", "ls": "list", "show": "list",
+	"rm": "remove", "delete": "remove", "add": "create", "create": "add", "ip": "address", "config": "conf",
+}
+
+// withSuggestion replaces the suggestion in the parser's error about an unknown verb or
+// flag. The parser offers unrelated short flags, and only verbs of one level.
+func withSuggestion(wrong *kong.ParseError) string {
+	text, _, _ := strings.Cut(wrong.Error(), ", did you mean")
+	if wrong.Context == nil {
+		return text
+	}
+	verb, rest := findVerb(wrong.Context.Model.Node, wrong.Context.Args)
+	if word, ok := strings.CutPrefix(text, "unexpected argument "); ok {
+		return text + spelling.Question(similarVerbs(verb, word))
+	}
+	word, ok := strings.CutPrefix(text, "unknown flag ")
+	if !ok {
+		return text
+	}
+	if slices.ContainsFunc(verb.Leaves(true), func(leaf *kong.Node) bool { return findFlag(leaf, word) != nil }) {
+		return text + "; put it after the command that it belongs to"
+	}
+	// The parser reports -json as -j.
+	if i := slices.IndexFunc(rest, func(typed string) bool { return strings.HasPrefix(typed, word) }); i >= 0 && len(word) == 2 {
+		word = rest[i]
+	}
+	return text + spelling.Question(similarFlags(verb, strings.TrimLeft(word, "-")))
+}
+
+// similarVerbs returns the verbs below a verb, at any level, that word may stand for.
+func similarVerbs(verb *kong.Node, word string) (similar []string) {
+	var names []string
+	paths := map[string][]string{}
+	for _, child := range visibleVerbs(verb) {
+		names = append(names, child.Name)
+		paths[child.Name] = []string{child.Name}
+	}
+	direct := len(names)
+	for _, leaf := range verb.Leaves(true) {
+		if !slices.Contains(names[:direct], leaf.Name) {
+			names = append(names, leaf.Name)
+			paths[leaf.Name] = append(paths[leaf.Name], leaf.Path())
+		}
+	}
+	for _, name := range closest(word, names) {
+		similar = append(similar, paths[name]...)
+	}
+	return similar
+}
+
+func similarFlags(verb *kong.Node, word string) []string {
+	names := flagCandidates(verb)
+	for i, line := range names {
+		names[i], _, _ = strings.Cut(strings.TrimPrefix(line, "--"), "\t")
+	}
+	similar := closest(word, names)
+	for i, name := range similar {
+		similar[i] = "--" + name
+	}
+	return similar
+}
+
+func closest(word string, names []string) []string {
+	if !slices.Contains(names, word) && slices.Contains(names, synonyms[word]) {
+		word = synonyms[word]
+	}
+	return spelling.Closest(word, names)
+}

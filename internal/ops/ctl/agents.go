@@ -1,0 +1,127 @@
+package ctl
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"testudo/internal/agents/nodedb"
+	"testudo/internal/api/result"
+	"testudo/internal/installation/fault"
+)
+
+// arguments are the named arguments of a function of the distributed API.
+type arguments map[string]any
+
+// callMaster runs a function of the module wazuh.agent on the master and returns the
+// affected items. A failed item is an error.
+func (c *Client) callMaster(ctx context.Context, function string, args arguments) ([]json.RawMessage, error) {
+	request, err := json.Marshal(map[string]any{
+		"f":        result.Callable{Name: function, Module: "wazuh.agent", Qualname: function, Type: "function"},
+		"f_kwargs": args, "request_type": "local_master",
+	})
+	if err != nil {
+		return nil, fmt.Errorf("call %s: %w", function, err)
+	}
+	answer, err := c.ask(ctx, "dapi", request)
+	if err != nil {
+		return nil, err
+	}
+	outcome, err := result.Decode(answer, result.Limits{})
+	affected, ok := outcome.Result.(*result.Affected)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read the answer to %s: %w", function, err)
+	case outcome.Err != nil:
+		return nil, outcome.Err
+	case !ok:
+		return nil, fmt.Errorf("the answer to %s has no list of items", function)
+	case len(affected.Failed) > 0:
+		return nil, affected.Failed[0].Err
+	}
+	return affected.Items, nil
+}
+
+// agentsPerRequest keeps each answer far below the time and size limits of a request.
+const agentsPerRequest = 5000
+
+// MasterAgents returns all agents as the master knows them, in the order of their ids,
+// without the master's own entry 000.
+func (c *Client) MasterAgents(ctx context.Context) (all []nodedb.Agent, err error) {
+	for after := "000"; ; after = all[len(all)-1].ID {
+		page, err := c.getAgents(ctx, arguments{"q": "id>" + after, "limit": agentsPerRequest})
+		if all = append(all, page...); err != nil || len(page) < agentsPerRequest {
+			return all, err
+		}
+	}
+}
+
+func (c *Client) getAgents(ctx context.Context, args arguments) ([]nodedb.Agent, error) {
+	args["select"] = []string{"id", "name", "ip", "status", "node_name", "version", "group", "lastKeepAlive"}
+	items, err := c.callMaster(ctx, "get_agents", args)
+	if err != nil {
+		return nil, err
+	}
+	agents := make([]nodedb.Agent, len(items))
+	for i, item := range items {
+		var a struct {
+			Agent
+			Groups    []string     `json:"group"`
+			Keepalive *result.Time `json:"lastKeepAlive"`
+		}
+		if err := json.Unmarshal(item, &a); err != nil {
+			return nil, fmt.Errorf("read the agents: %w", err)
+		}
+		agents[i] = nodedb.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.Node, Version: a.Version, Groups: a.Groups}
+		if a.Keepalive != nil {
+			agents[i].LastKeepalive = time.Time(*a.Keepalive).Unix()
+		}
+	}
+	return agents, nil
+}
+
+// Groups returns the groups of an agent as the master knows them, lowest priority first.
+func (c *Client) Groups(ctx context.Context, id string) ([]string, error) {
+	agents, err := c.getAgents(ctx, arguments{"agent_list": []string{id}})
+	if err != nil {
+		return nil, err
+	}
+	if len(agents) == 0 {
+		return nil, fault.New(fault.UnknownAgent, nil)
+	}
+	return agents[0].Groups, nil
+}
+
+// CheckGroup returns fault.GroupAbsent if the master has no directory for a group.
+func (c *Client) CheckGroup(ctx context.Context, group string) error {
+	_, err := c.callMaster(ctx, "get_group_files", arguments{"group_list": []string{group}, "limit": 1})
+	return err
+}
+
+// ChangeGroups makes the master change the groups of an agent from old to wanted, which
+// isn't empty. The API adds one group a call, so an error can leave a part of the change.
+func (c *Client) ChangeGroups(ctx context.Context, id string, old, wanted []string) error {
+	// The agent stays in the groups that it already has in the wanted order.
+	kept := 0
+	var leave []string
+	for _, group := range old {
+		if kept < len(wanted) && group == wanted[kept] {
+			kept++
+		} else {
+			leave = append(leave, group)
+		}
+	}
+	if kept > 0 && len(leave) > 0 {
+		if _, err := c.callMaster(ctx, "remove_agent_from_groups", arguments{"agent_list": []string{id}, "group_list": leave}); err != nil {
+			return err
+		}
+	}
+	for i := kept; i < len(wanted); i++ {
+		args := arguments{"agent_list": []string{id}, "group_list": wanted[i : i+1], "replace": i == 0, "replace_list": old}
+		if _, err := c.callMaster(ctx, "assign_agents_to_group", args); err != nil {
+			return err
+		}
+	}
+	return nil
+}
