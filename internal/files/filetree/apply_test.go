@@ -263,29 +263,38 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 	}
 }
 
-func TestApply_NeverLeavesTheHome(t *testing.T) {
+// An item's directory may be a link to another disk. No link below it is followed.
+func TestApply_Links(t *testing.T) {
 	p := newPair(t)
 	outside := home{t, t.TempDir()}.write("a", "mine")
 	p.worker.remove("etc/rules").remove("etc/lists").write("etc/elsewhere/x", "1")
-	p.worker.link(outside.dir, "etc/rules")
+	disk := home{t, t.TempDir()}
+	p.worker.link(disk.dir, "etc/rules")
 	p.worker.link("elsewhere", "etc/lists") // stays inside
 	p.worker.link(outside.dir, "etc/decoders/out")
 	p.worker.link("../decoders", "etc/shared/over")
 	p.master.write("etc/rules/a", "theirs", "etc/rules/b", "theirs", "etc/lists/l", "1", "etc/decoders/out/a", "theirs", "etc/shared/over/c", "1")
 	done := p.sync(t)
-	wantProblems(t, done.Problems, "etc/rules/a: path escapes", "etc/rules/b: path escapes")
-	if outside.content("a") != "mine" || outside.exists("b") {
-		t.Error("written outside")
+	wantProblems(t, done.Problems)
+	if outside.content("a") != "mine" || disk.content("b") != "theirs" {
+		t.Error("written to the wrong place")
 	}
 	if p.worker.content("etc/elsewhere/l") != "1" || p.worker.content("etc/decoders/out/a") != "theirs" || p.worker.exists("etc/decoders/c") {
 		t.Error("not written inside")
 	}
-	// Nor is anything removed there.
 	p.master.remove("etc/rules/a").remove("etc/rules/b")
-	wantProblems(t, p.sync(t).Problems, "etc/rules/a: path escapes")
-	if !outside.exists("a") {
-		t.Error("removed outside")
+	wantProblems(t, p.sync(t).Problems)
+	if !outside.exists("a") || disk.exists("a") {
+		t.Error("removed from the wrong place")
 	}
+}
+
+func TestScan_MissingDiskIsNoEmptyDirectory(t *testing.T) {
+	h := newHome(t).remove("etc/rules")
+	h.link(t.TempDir()+"/unmounted", "etc/rules")
+	scan, err := h.open().Scan(t.Context())
+	h.must(err)
+	wantProblems(t, scan.Directories, "etc/rules: leads nowhere")
 }
 
 // While some files are new and others old, the tree says so.

@@ -86,6 +86,12 @@ type walker struct {
 // walkRoot scans the item's own directory and those below.
 func (w *walker) walkRoot(d *directory) error {
 	fd, err := openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW, 0)
+	if errors.Is(err, unix.ENOENT) {
+		// Behind a link to a disk that isn't mounted, the files are unreadable, not deleted.
+		if _, cause := w.root.Stat(d.path); cause != nil {
+			err = cause
+		}
+	}
 	if err != nil {
 		w.noDirectory(d, err)
 		return nil

@@ -14,8 +14,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// itemRoot opens an item's own directory, made first if create says so. Links
-// on the way to it are followed while they stay inside the home.
+// itemRoot opens an item's own directory, made first if create says so.
 func (a *application) itemRoot(item manifest.Item, create bool) (int, error) {
 	if root, ok := a.roots[item.Key]; ok {
 		if root.err != nil {

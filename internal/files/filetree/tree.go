@@ -4,9 +4,9 @@
 // to what a master said (Stage and Apply, docs/integrity.md §6).
 //
 // Which directories those are is said by manifest.Items. An item's own directory
-// may be reached through symbolic links when it is read; when it is written, only
-// through links that stay inside the home. Below it no link to a directory is
-// ever followed, so no name leads out of it. Links to files are read through.
+// may be reached through symbolic links (package confine). Below it no link to a
+// directory is ever followed, so no name leads out of it. Links to files are read
+// through.
 package filetree
 
 import (

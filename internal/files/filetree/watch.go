@@ -2,21 +2,20 @@ package filetree
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
-
-	"testudo/internal/files/manifest"
 )
 
 // gather is how long events are gathered before they are told: a change comes
 // in several.
 const gather = 20 * time.Millisecond
+
+// retryLinks is the time between two looks at links that lead nowhere.
+const retryLinks = time.Second
 
 // Watch sends to changed, without waiting for a receiver, when something in the
 // synchronised directories may have changed. Many changes at once are told once,
@@ -67,6 +66,10 @@ type watch struct {
 	*Tree
 	notify *fsnotify.Watcher
 
+	dirs     map[string]struct{} // directories that are watched
+	dangling []string            // links to items' directories whose targets are missing
+	moved    bool                // one of them has got another name, or its name leads elsewhere
+
 	failed    map[string]struct{} // directories that cannot be watched, at most mostFailed
 	uncounted bool                // there were more of them
 }
@@ -76,12 +79,14 @@ func (t *Tree) newWatch() (*watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &watch{Tree: t, notify: notify, failed: map[string]struct{}{}}, nil
+	return &watch{Tree: t, notify: notify, dirs: map[string]struct{}{}, failed: map[string]struct{}{}}, nil
 }
 
 func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 	timer := time.NewTimer(0)
 	<-timer.C
+	retry := time.NewTicker(retryLinks)
+	defer retry.Stop()
 	waiting := false
 	start := func() {
 		w.hear()
@@ -102,10 +107,18 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 		case err := <-w.notify.Errors:
 			// Events were lost, and with them perhaps new directories.
 			w.log.Warn("Events of synchronised directories lost, watching all anew.", "error", err)
-			w.addRoots()
+			w.moved = true
 			start()
+		case <-retry.C:
+			if w.linkMended() {
+				w.moved = true
+				start()
+			}
 		case <-timer.C:
 			waiting = false
+			if w.moved {
+				w.renew()
+			}
 			tell(changed)
 		}
 	}
@@ -128,10 +141,13 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 	}
 	if event.Has(fsnotify.Remove) || event.Has(fsnotify.Rename) {
 		w.succeed(rel) // there is nothing to watch any more
+		_, watched := w.dirs[rel]
+		delete(w.dirs, rel)
+		w.moved = w.moved || watched && (event.Has(fsnotify.Rename) || w.leadsToRoot(rel))
 	}
 	if event.Has(fsnotify.Create) {
 		if w.leadsToRoot(rel) {
-			w.addRoots()
+			w.moved = true
 			return true
 		}
 		if info, err := os.Lstat(event.Name); err == nil && info.IsDir() {
@@ -141,7 +157,7 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 	_, err = w.opts.Items.Match(rel)
 	// A name that is gone may have been a directory.
 	gone := !event.Has(fsnotify.Create) && !event.Has(fsnotify.Write)
-	return err == nil || gone && w.inside(rel) && !w.opts.Items.Excluded(lastName(rel))
+	return w.moved || err == nil || gone && w.inside(rel) && !w.opts.Items.Excluded(lastName(rel))
 }
 
 // inside tells whether a path is an item's directory or lies in a recursive one.
@@ -164,117 +180,4 @@ func (w *watch) leadsToRoot(rel string) bool {
 		}
 	}
 	return false
-}
-
-// addRoots watches every item's directory, with those below if it is recursive.
-// In the place of one that does not exist the nearest directory above it is
-// watched.
-func (w *watch) addRoots() {
-	failed := !w.complete()
-	clear(w.failed)
-	w.uncounted = false
-	for i := range w.opts.Items.List {
-		dir := w.opts.Items.List[i].Dir()
-		for ; ; dir = filepath.Dir(dir) {
-			if info, err := os.Stat(filepath.Join(w.home, dir)); err == nil && info.IsDir() {
-				break
-			}
-			if dir == "." {
-				break
-			}
-		}
-		if dir == w.opts.Items.List[i].Dir() && w.opts.Items.List[i].Recursive {
-			w.addBelow(dir)
-		} else {
-			w.add(dir)
-		}
-	}
-	if w.complete() {
-		w.rely(failed)
-	} else {
-		w.hear()
-	}
-}
-
-// rely takes down that everything is watched. Of what happened before nothing was
-// heard.
-func (w *watch) rely(again bool) {
-	w.hear()
-	w.watched.Store(true)
-	if again && w.warned.Swap(false) {
-		w.log.Info("All synchronised directories are watched again.")
-	}
-}
-
-// addBelow watches a directory and all below it, if it belongs to a recursive
-// item. It follows no link.
-func (w *watch) addBelow(rel string) bool {
-	if !w.inside(rel) {
-		return false
-	}
-	if !w.add(rel) {
-		return true
-	}
-	entries, err := os.ReadDir(filepath.Join(w.home, rel))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		w.fail(rel, err)
-	}
-	for _, e := range entries {
-		sub := rel + "/" + e.Name()
-		if e.IsDir() && len(sub) <= manifest.MaxPath && strings.Count(sub, "/") < maxDepth {
-			w.addBelow(sub)
-		}
-	}
-	return true
-}
-
-func (w *watch) add(rel string) bool {
-	err := w.notify.Add(filepath.Join(w.home, rel))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		w.fail(rel, err)
-		return false
-	}
-	w.succeed(rel)
-	return err == nil
-}
-
-// readableNow watches a directory that could not be watched, as one has to be
-// that root makes first and gives away then. It tells whether it could.
-func (w *watch) readableNow(rel string) bool {
-	if _, failed := w.failed[rel]; !failed {
-		return false
-	}
-	w.addBelow(rel)
-	_, failed := w.failed[rel]
-	return !failed
-}
-
-// mostFailed bounds the directories that are remembered for not being watched.
-const mostFailed = 256
-
-// complete tells whether every directory is watched.
-func (w *watch) complete() bool { return len(w.failed) == 0 && !w.uncounted }
-
-// fail tells the first failure only: mostly the limit of watches is reached, and
-// the others fail alike.
-func (w *watch) fail(rel string, err error) {
-	w.warnOnce("A synchronised directory is not watched, its changes are found by the periodic scan.", "directory", rel, "error", err)
-	if len(w.failed) < mostFailed {
-		w.failed[rel] = struct{}{}
-	} else {
-		w.uncounted = true
-	}
-	w.watched.Store(false)
-}
-
-// succeed takes down that a directory is watched or gone. With the last one that
-// was not, the watch can be relied upon again.
-func (w *watch) succeed(rel string) {
-	if _, failed := w.failed[rel]; !failed {
-		return
-	}
-	delete(w.failed, rel)
-	if w.complete() {
-		w.rely(true)
-	}
 }

@@ -67,6 +67,7 @@ func watching(h home, tree *Tree) (told, quiet func() bool) {
 func TestWatch_TellsChanges(t *testing.T) {
 	h := newHome(t).write("etc/shared/g/a", "1", "etc/rules/dir/b", "2", "etc/client.keys", "3", "etc/rules/dir2/c/d", "4")
 	told, quiet := watching(h, h.open())
+	disk := t.TempDir()
 	for _, step := range []struct {
 		name   string
 		change func()
@@ -89,6 +90,23 @@ func TestWatch_TellsChanges(t *testing.T) {
 		{"a file in it", func() { h.write("etc/lists/moved/x", "77") }},
 		{"a directory renamed", func() { h.must(os.Rename(h.path("etc/lists/moved"), h.path("etc/lists/again"))) }},
 		{"a file in it", func() { h.write("etc/lists/again/x", "777") }},
+		{"a directory with subdirectories renamed", func() { h.must(os.Rename(h.path("etc/rules/dir2"), h.path("etc/rules/dir3"))) }},
+		{"a directory in a subdirectory", func() { h.must(os.Mkdir(h.path("etc/rules/dir3/c/e"), 0o770)) }},
+		{"a file in it", func() { h.write("etc/rules/dir3/c/e/f", "9") }},
+		{"an item's directory moved to another disk", func() {
+			h.must(os.Rename(h.path("etc/shared"), disk+"/shared"))
+			h.must(os.Symlink(disk+"/shared", h.path("etc/shared")))
+		}},
+		{"a file below it", func() { h.write("etc/shared/g/a", "111") }},
+		{"the link's target gone", func() { h.must(os.Rename(disk+"/shared", disk+"/away")) }},
+		{"back again", func() { h.must(os.Rename(disk+"/away", disk+"/shared")) }},
+		{"a file below it", func() { h.write("etc/shared/g/a", "1111") }},
+		{"the directory above an item's replaced", func() {
+			h.write("new/multigroups/m/merged.mg", "1")
+			h.must(os.Rename(h.path("var"), h.path("old")))
+			h.must(os.Rename(h.path("new"), h.path("var")))
+		}},
+		{"a file below it", func() { h.write("var/multigroups/m/merged.mg", "11") }},
 		{"an item's directory removed", func() { h.remove("etc/decoders") }},
 		{"made again", func() { h.must(os.Mkdir(h.path("etc/decoders"), 0o770)) }},
 		{"a file in it", func() { h.write("etc/decoders/x", "8") }},
