@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/envelope"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // counters number the messages in both directions and keep the numbers in queue/rids.
 type counters struct {
-	dir    *os.Root // queue/rids; a file for each agent
+	home   confine.Dir
 	log    *slog.Logger
 	verify bool
 	flush  uint64
@@ -55,12 +56,8 @@ func newCounters(c Config, refusals *slog.Logger) (*counters, error) {
 	if err := c.Home.MkdirAll(counterDir, counterDirMode); err != nil {
 		return nil, fmt.Errorf("make %s: %w", counterDir, err)
 	}
-	dir, err := c.Home.OpenRoot(counterDir)
-	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", counterDir, err)
-	}
 	n := &counters{
-		dir: dir, log: c.Log, verify: c.VerifyCounters, flush: uint64(c.CounterFlush),
+		home: c.Home, log: c.Log, verify: c.VerifyCounters, flush: uint64(c.CounterFlush),
 		refusals: refusals, saves: make(chan savedCounter, 64), changed: map[*agentState]struct{}{},
 	}
 	n.sent = n.load(senderCounter)
@@ -156,7 +153,7 @@ func (n *counters) saveChanged() {
 
 // load reads a counter. It begins again at zero if there is none.
 func (n *counters) load(name string) envelope.Counter {
-	f, err := n.dir.Open(name)
+	f, err := n.home.Open(counterDir + "/" + name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return envelope.Counter{}
 	}
@@ -174,7 +171,7 @@ func (n *counters) load(name string) envelope.Counter {
 }
 
 func (n *counters) save(name string, c envelope.Counter) {
-	f, err := n.dir.OpenFile(name, os.O_WRONLY|os.O_CREATE, counterMode)
+	f, err := n.home.OpenFile(counterDir+"/"+name, os.O_WRONLY|os.O_CREATE, counterMode)
 	if err == nil {
 		text := c.String()
 		_, err = f.WriteString(text)

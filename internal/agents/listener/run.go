@@ -165,7 +165,6 @@ func (l *Listener) protocols() string {
 // Close closes the port of a Listener that isn't to be run.
 func (l *Listener) Close() {
 	l.kill()
-	_ = l.counters.dir.Close()
 	if l.tcp != nil {
 		_ = l.tcp.Close()
 	}

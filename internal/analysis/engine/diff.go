@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
-	"os"
 	"path"
 	"path/filepath"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"sync"
 
 	"testudo/internal/analysis/rule"
+	"testudo/internal/platform/confine"
 )
 
 // Limits of the logs that check_diff compares.
@@ -27,12 +27,14 @@ var (
 	errManyLogs = fmt.Errorf("there are %d logs already; delete those of old hosts below queue/diff", maxLastLogs)
 )
 
+const diffDir = "queue/diff"
+
 // lastLogs keeps the last log of each host and rule with check_diff.
 type lastLogs struct {
 	mu     sync.Mutex
-	root   *os.Root // queue/diff; nil to keep the logs in memory
+	root   confine.Dir // the home; nil to keep the logs in memory
 	owner  owner
-	memory map[string]string // by HOST/RULE
+	memory map[string]string // by directory
 	count  int
 }
 
@@ -41,7 +43,7 @@ func newLastLogs(o Options) (*lastLogs, error) {
 	if o.Home == "" {
 		return l, nil
 	}
-	dir := filepath.Join(o.Home, "queue", "diff")
+	dir := filepath.Join(o.Home, diffDir)
 	if err := l.owner.makeDir(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("keeping the logs that check_diff compares: %w", err)
 	}
@@ -50,7 +52,7 @@ func newLastLogs(o Options) (*lastLogs, error) {
 		return nil, err
 	}
 	l.count = len(files)
-	if l.root, err = os.OpenRoot(dir); err != nil {
+	if l.root, err = confine.Open(o.Home); err != nil {
 		return nil, fmt.Errorf("keeping the logs that check_diff compares: %w", err)
 	}
 	return l, nil
@@ -70,7 +72,7 @@ func (l *lastLogs) replace(host string, id int, log string) (before string, foun
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	name := directory(host) + "/" + strconv.Itoa(id)
+	name := diffDir + "/" + directory(host) + "/" + strconv.Itoa(id)
 	if before, found, err = l.read(name); err != nil || found && before == log {
 		return before, found, err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/fold"
+	"testudo/internal/platform/openfile"
 )
 
 // Limits of the keys of events seen for the first time.
@@ -118,7 +119,11 @@ func (s *seen) add(key string, ids bool) (bool, error) {
 		err = s.turnOver()
 	}
 	s.keys[maphash.String(s.seed, key)] = true
-	if s.file == nil && s.path != "" { // it could not be opened before
+	if s.file != nil && !openfile.HasName(s.file, s.path) {
+		s.file.Close()
+		s.file = nil
+	}
+	if s.file == nil && s.path != "" { // it is deleted, or could not be opened before
 		err = errors.Join(err, s.open())
 	}
 	if s.file != nil {

@@ -40,6 +40,7 @@ type file struct {
 
 	// Guarded by Journal.io.
 	open    *os.File
+	id      fs.FileInfo // of open
 	path    string
 	opened  time.Time // arrival of the last event before the file was opened
 	number  int       // of the current file of the day, 0 for the first
@@ -154,6 +155,10 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 	if err == nil && size == 0 {
 		err = errors.Join(open.Chmod(fileMode), j.own(path)) // whatever the umask
 	}
+	var id fs.FileInfo
+	if err == nil {
+		id, err = open.Stat()
+	}
 	if err == nil {
 		err = replaceLink(path, filepath.Join(j.o.Dir, f.folder.name, f.link))
 	}
@@ -165,7 +170,7 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 			j.o.Log.Warn("Closing a log file failed.", "path", f.path, "err", err)
 		}
 	}
-	f.open, f.path, f.opened, f.number, f.size = open, path, now, number, size
+	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
 	if missing != "" { // waits like a record: the disk may still be full
 		f.append(missing)
 		signal(j.wake)

@@ -222,7 +222,7 @@ func TestRotate_DayChange(t *testing.T) {
 
 // A new file that can't be opened leaves the old one in use.
 // Somebody deletes log files to make room. Later records are in new ones.
-func TestRotate_DeletedFiles(t *testing.T) {
+func TestFlush_DeletedFiles(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON}, evening)
 	var b Batch
@@ -239,7 +239,6 @@ func TestRotate_DeletedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	j.Rotate(evening.Add(time.Second))
 	record("two")
 	closeJournal(t, j)
 	checkFiles(t, dir, map[string]string{

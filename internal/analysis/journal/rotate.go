@@ -45,14 +45,14 @@ func (j *Journal) Rotate(now time.Time) {
 	}
 }
 
-// deleted returns for each file whether somebody has deleted it or the link to it. j.io
-// is held.
+// deleted returns for each file whether somebody has deleted or replaced it or the link
+// to it. j.io is held.
 func (j *Journal) deleted() []bool {
 	deleted := make([]bool, len(j.files))
 	for i, f := range j.files {
 		for _, path := range []string{f.path, filepath.Join(j.o.Dir, f.folder.name, f.link)} {
-			_, err := os.Lstat(path)
-			deleted[i] = deleted[i] || errors.Is(err, fs.ErrNotExist)
+			named, err := os.Stat(path)
+			deleted[i] = deleted[i] || errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(named, f.id)
 		}
 	}
 	return deleted

@@ -36,10 +36,14 @@ func (j *Journal) run() {
 func (j *Journal) flush() (waiting, ok bool) {
 	j.io.Lock()
 	defer j.io.Unlock()
+	deleted := j.deleted()
 	// All files at once: what is taken for alerts.json is never ahead of what is
 	// taken for alerts.log.
 	j.mu.Lock()
-	for _, f := range j.files {
+	for i, f := range j.files {
+		if deleted[i] {
+			_ = j.reopen(f) // Rotate tries again and reports the error
+		}
 		f.takeWaiting()
 	}
 	j.mu.Unlock()

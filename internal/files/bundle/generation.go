@@ -16,6 +16,9 @@ func (s *Spool) currentLocked() (*generation, error) {
 	if n := len(s.gens); n > 0 && s.gens[n-1].cost < s.max/generations {
 		return s.gens[n-1], nil
 	}
+	if err := s.root.MkdirAll(s.dir, spoolDirMode); err != nil { // a clean-up job may have deleted it
+		return nil, err
+	}
 	s.numbered++
 	name := path.Join(s.dir, fmt.Sprint(spoolPrefix, s.numbered, spoolSuffix))
 	file, err := s.root.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, spoolFileMode)

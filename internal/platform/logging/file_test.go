@@ -120,8 +120,8 @@ func TestLog_Reopen(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Logger().Info("three")
-	want(t, messages(read(t, name+".1")), "one", "two")
-	want(t, messages(read(t, name)), "three")
+	want(t, messages(read(t, name+".1")), "one")
+	want(t, messages(read(t, name)), "two", "three")
 }
 
 func TestLog_CountsRecords(t *testing.T) {

@@ -16,6 +16,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/openfile"
 )
 
 // LevelDebug2 is the level below debug, for what is only of use to those who
@@ -131,6 +133,9 @@ func (l *Log) writeLine(line []byte) error {
 	}
 	if l.file == nil {
 		return nil
+	}
+	if !openfile.HasName(l.file, l.o.Path) {
+		_ = l.reopenLocked() // on failure the old file stays in use, and the next line tries again
 	}
 	if now := time.Now(); l.o.Archive != "" && !now.Before(l.boundary) {
 		l.rotateLocked(now)

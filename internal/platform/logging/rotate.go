@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"testudo/internal/platform/openfile"
 )
 
 const (
@@ -93,8 +95,7 @@ func (l *Log) moveAsideLocked() error {
 	if err != nil {
 		return err
 	}
-	there, err := os.Stat(l.o.Path)
-	if err != nil || !os.SameFile(open, there) || open.Size() == 0 {
+	if !openfile.HasName(l.file, l.o.Path) || open.Size() == 0 {
 		return l.reopenLocked() // somebody else moved it, or it holds nothing
 	}
 	name, err := l.asideName(l.boundary.AddDate(0, 0, -1))
