@@ -82,8 +82,8 @@ func Main(args []string, s Streams) int {
 	if report := adoptDaemon(e); report != nil {
 		defer report.close()
 	}
-	if filepath.Base(args[0]) == clusterdName {
-		return e.finish(clusterdName, e.clusterd())
+	if name := filepath.Base(args[0]); slices.Contains(daemonNames, name) {
+		return e.finish(name, e.clusterd(name))
 	}
 	if filepath.Base(args[0]) == controlName {
 		return e.finish(controlName, e.control(args[1:]))

@@ -10,12 +10,19 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/node"
 	"testudo/internal/platform/buildinfo"
 )
 
 // clusterdName is the name under which we are the original's daemon: its flags,
 // their meaning, its exit codes (docs/configuration.md §4).
 const clusterdName = home.Daemon
+
+// daemonNames all start the node as clusterdName does. The installation's control script
+// starts its daemons one by one, so the first embedded one has to start the node.
+var daemonNames = []string{
+	clusterdName, home.DatabaseDaemon, home.EnrolmentDaemon, home.ListenerDaemon, home.AnalysisDaemon,
+}
 
 // clusterdCmd is its grammar.
 type clusterdCmd struct {
@@ -29,9 +36,9 @@ type clusterdCmd struct {
 }
 
 // clusterd is the whole of the original's program.
-func (e *env) clusterd() error {
+func (e *env) clusterd(name string) error {
 	var c clusterdCmd
-	run, err := e.parse(&c, kong.Name(clusterdName), kong.Description("The cluster daemon of a node."))
+	run, err := e.parse(&c, kong.Name(name), kong.Description("The cluster daemon of a node."))
 	switch {
 	case err != nil || run == nil:
 		return err
@@ -39,13 +46,13 @@ func (e *env) clusterd() error {
 		return usageError{text: "there is no TLS on the cluster's port here (--ssl); all traffic is encrypted with the cluster's key, and a tunnel can carry it"}
 	case c.Version:
 		_, err := fmt.Fprintf(e.out, "%s (Testudo) %s\nCluster protocol %s\nBy the authors of Testudo\nApache License 2.0\n",
-			clusterdName, buildinfo.Version(), config.Default("").Testudo.Version)
+			name, buildinfo.Version(), config.Default("").Testudo.Version)
 		return err
 	}
-	return e.runClusterd(c)
+	return e.runClusterd(name, c)
 }
 
-func (e *env) runClusterd(c clusterdCmd) error {
+func (e *env) runClusterd(name string, c clusterdCmd) error {
 	dir, err := homeFlag{}.locate(c.Conf)
 	if err != nil {
 		return err
@@ -69,6 +76,9 @@ func (e *env) runClusterd(c clusterdCmd) error {
 	switch {
 	case config.HasErrors(problems):
 		return r.refuse()
+	case name != clusterdName && (cfg.Cluster.Disabled || !slices.Contains(node.Daemons(cfg), name)):
+		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or put the original program back",
+			name, config.SettingsPath)
 	case cfg.Cluster.Disabled:
 		return nil
 	case c.Test:
@@ -76,7 +86,7 @@ func (e *env) runClusterd(c clusterdCmd) error {
 	case !c.Foreground && e.daemon == nil:
 		return e.becomeDaemon()
 	case c.Foreground:
-		fmt.Fprintf(e.out, "%s runs in the foreground (pid: %d)\n", clusterdName, os.Getpid())
+		fmt.Fprintf(e.out, "%s runs in the foreground (pid: %d)\n", name, os.Getpid())
 	}
 	err = r.run()
 	if s := e.signal(); s == syscall.SIGTERM && err == nil {

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -88,6 +89,7 @@ func (r *runner) run() (err error) {
 	if err := home.CleanQueue(r.cfg.Home); err != nil {
 		return err
 	}
+	home.MakeWorkDirectories(r.cfg.Home)
 	if err := r.becomeOwner(); err != nil {
 		return err
 	}
@@ -99,7 +101,7 @@ func (r *runner) run() (err error) {
 	for _, pid := range stale {
 		r.log.Logger().Info("Removed the pid file of a node that did not end properly.", slog.Int("pid", pid))
 	}
-	if err := r.live(); err != nil {
+	if err := r.live(lock); err != nil {
 		return r.failed(err)
 	}
 	return nil
@@ -125,22 +127,32 @@ func (r *runner) inUse(e *home.InUseError) error {
 	return fmt.Errorf("another node runs in %s (process %d); one home is for one node", e.Home, e.PID)
 }
 
-// live is the life of the node, from its pid file to its removal.
-func (r *runner) live() (err error) {
+// live runs the node. When the node steps aside for another process, live builds it again
+// without that service.
+func (r *runner) live(lock *home.Hold) error {
 	hangup := make(chan os.Signal, 1) // from the start: it would end us
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	pid := os.Getpid()
-	// Last of all: who waits for it to go may then start the next node.
-	defer func() { err = errors.Join(err, home.RemovePID(r.cfg.Home, pid)) }()
-	built, err := node.New(r.ctx, node.Options{Config: r.cfg, Log: r.log.Logger(), Metrics: r.metrics, UID: r.owner.uid, GID: r.owner.gid})
+	o := node.Options{Config: r.cfg, Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock}
+	for {
+		o.Metrics = r.metrics
+		err := r.runNode(o, hangup)
+		taken, ok := errors.AsType[*upkeep.TakenError](err)
+		if !ok {
+			return err
+		}
+		o.SteppedAside = append(o.SteppedAside, taken)
+		r.resetMetrics()
+	}
+}
+
+// runNode builds a node and runs it with the tasks of its log.
+func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
+	built, err := node.New(r.ctx, o)
 	if err != nil {
 		return err
 	}
 	defer built.Close()
-	if err := home.WritePID(r.cfg.Home, pid); err != nil {
-		return err
-	}
 	if err := r.detach(); err != nil {
 		return err
 	}
@@ -195,14 +207,18 @@ func (r *runner) tellSignal(ctx context.Context) error {
 	return nil
 }
 
+func (r *runner) resetMetrics() {
+	r.metrics = metrics.New(r.cfg.Cluster.NodeName, string(r.cfg.Cluster.Role))
+}
+
 func (r *runner) openLog() (err error) {
 	level := new(slog.LevelVar)
 	level.Set(logging.Level(r.cfg.DebugLevel(r.debug)))
-	r.metrics = metrics.New(r.cfg.Cluster.NodeName, string(r.cfg.Cluster.Role))
+	r.resetMetrics()
 	r.log, err = logging.Open(logging.Options{
 		Path: filepath.Join(r.cfg.Home, logFile), Archive: filepath.Join(r.cfg.Home, logArchive),
 		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: level, UID: r.owner.uid, GID: r.owner.gid,
-		Count: r.metrics.LogLine, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
+		Count: func(level string) { r.metrics.LogLine(level) }, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
 	})
 	return err
 }

@@ -32,7 +32,7 @@ import (
 // TestMain makes this test program testudo, wazuh-clusterd and cluster_control, too.
 func TestMain(m *testing.M) {
 	program := func() { os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr})) }
-	testscript.Main(m, map[string]func(){"testudo": program, "wazuh-clusterd": program, "cluster_control": program})
+	testscript.Main(m, map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
 }
 
 // TestCommandLine runs the scripts of testdata. Beside the usual commands they
@@ -78,6 +78,7 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 		"arrives": arrives,
 		"logged":  logged,
 		"picture": picture,
+		"takes":   takeSocket,
 		"owned":   owned,
 		"agents":  herd,
 		"watched": watched,
@@ -191,6 +192,20 @@ func logged(ts *testscript.TestScript, _ bool, args []string) {
 		text, err := os.ReadFile(ts.MkAbs(args[0]))
 		return err == nil && strings.Contains(string(text), args[1])
 	})
+}
+
+// takeSocket: takes PATH replaces a socket by one that hangs up on every client.
+func takeSocket(ts *testscript.TestScript, _ bool, args []string) {
+	path := ts.MkAbs(args[0])
+	ln, err := net.Listen("unix", path+".new")
+	ts.Check(err)
+	ts.Defer(func() { ln.Close() })
+	go func() {
+		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
+			conn.Close()
+		}
+	}()
+	ts.Check(os.Rename(path+".new", path))
 }
 
 // owned: owned FILE... wants files of the account.

@@ -306,7 +306,7 @@ func TestEmbedded_Daemons(t *testing.T) {
 		ln.Close()
 		c := enrolling(t, "m", config.Master, port)
 		c.Auth.Present = present
-		if got := strings.Join(run(t, c).embedded(), " "); got != want {
+		if got := strings.Join(Daemons(run(t, c).cfg), " "); got != want {
 			t.Errorf("embedded are %s, want %s", got, want)
 		}
 	}

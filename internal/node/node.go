@@ -4,9 +4,11 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,6 +24,8 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/lifecycle"
@@ -44,6 +48,9 @@ type Options struct {
 	Metrics *metrics.Set
 	UID     int // owner of the files the node writes, -1 to leave it
 	GID     int
+	Lock    *home.Hold // the caller's lock on the home, which the node renews; may be nil
+	// SteppedAside lists the services that this process has left to others since its start.
+	SteppedAside []*upkeep.TakenError
 }
 
 // Node is one node, built but not yet running.
@@ -63,6 +70,9 @@ type Node struct {
 	analysis analysis
 	monitor  *monitor.Monitor // nil where other programs keep the agents or analyse events
 	line     line
+
+	standIns []string // daemons that get a pid file though nobody does their work
+	pidFiles []string // daemons whose pid files this node has written
 
 	cluster net.Listener // of a master
 	group   *lifecycle.Group
@@ -87,6 +97,8 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		}
 	}()
 	n.leaveToOthers(ctx)
+	n.stepAside(o.SteppedAside)
+	n.standIns = n.missingDaemons()
 	if n.home, err = confine.Open(cfg.Home); err != nil {
 		return n, fmt.Errorf("open home: %w", err)
 	}
@@ -140,7 +152,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		return n, err
 	}
 	n.addOps(ctx)
-	return n, nil
+	return n, n.addUpkeep(o)
 }
 
 // Run runs the node until ctx ends or a part of it fails.
@@ -149,7 +161,9 @@ func (n *Node) Run(ctx context.Context) error {
 		n.log.Debug("systemd was not told of readiness", "error", err)
 	}
 	err := n.group.Run(ctx)
-	_ = sdnotify.Stopping() // systemd may be gone; the node stops anyway
+	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn {
+		_ = sdnotify.Stopping() // systemd may be gone; the node stops anyway
+	}
 	return err
 }
 
@@ -186,6 +200,10 @@ func (n *Node) Close() {
 	}
 	if n.home != nil {
 		_ = n.home.Close()
+	}
+	// Last of all: whoever waits for the pid files to go may then start the next node.
+	if err := home.RemovePIDs(n.cfg.Home, os.Getpid(), n.pidFiles...); err != nil {
+		n.log.Error("Removing the pid files failed", "error", err)
 	}
 }
 

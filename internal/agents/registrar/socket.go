@@ -55,6 +55,9 @@ func Listen(cfg SocketConfig) (*Socket, error) {
 	}, nil
 }
 
+// Named returns the listening socket.
+func (s *Socket) Named() unixsock.Named { return s.ln }
+
 // Close ends a socket that is not served.
 func (s *Socket) Close() error { return s.ln.Close() }
 

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"path/filepath"
 	"sync"
 	"time"
@@ -152,27 +151,15 @@ func (s *Server) Run(ctx context.Context) error {
 	var tasks sync.WaitGroup
 	var failures [3]error
 	tasks.Go(func() { failures[0] = server.Serve(ctx, s.commands, s.answer) })
-	tasks.Go(func() { failures[1] = each(ctx, s.responses, maxMessage, s.respond) })
-	tasks.Go(func() { failures[2] = each(ctx, s.policies, maxPolicy, s.dumpPolicy) })
+	tasks.Go(func() { failures[1] = s.responses.Each(ctx, maxMessage, s.respond) })
+	tasks.Go(func() { failures[2] = s.policies.Each(ctx, maxPolicy, s.dumpPolicy) })
 	tasks.Go(func() { s.keepState(ctx) })
 	tasks.Go(func() { s.sendLate(ctx) })
 	tasks.Wait()
 	return errors.Join(append(failures[:], s.Close())...)
 }
 
-// each calls take with every datagram until ctx ends.
-func each(ctx context.Context, d *unixsock.Datagrams, limit int, take func([]byte)) error {
-	stop := context.AfterFunc(ctx, func() { _ = d.SetReadDeadline(time.Unix(1, 0)) })
-	defer stop()
-	buffer := make([]byte, limit)
-	for {
-		n, err := d.Read(buffer)
-		switch {
-		case ctx.Err() != nil, errors.Is(err, net.ErrClosed):
-			return nil
-		case err != nil:
-			return err
-		}
-		take(buffer[:n])
-	}
+// Sockets returns the sockets that Listen made.
+func (s *Server) Sockets() []unixsock.Named {
+	return []unixsock.Named{s.commands, s.responses, s.policies}
 }

@@ -350,7 +350,7 @@ func TestKeyRequests(t *testing.T) {
 	for range 2 * maxQueries {
 		k.Ask("id:007") // nobody reads yet
 	}
-	socket, err := unixsock.ListenDatagrams(filepath.Join(w.home, KeySocket), 0o600, -1, -1)
+	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(w.home, KeySocket)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -106,9 +106,11 @@ type Service struct {
 	queue   *unixsock.Datagrams // input socket
 	control *unixsock.Listener  // control socket
 	tests   *unixsock.Listener  // test socket; nil if it is disabled
-	ready   chan struct{}
-	running atomic.Bool
-	behind  metrics.Stopwatch // of senders that wait for workers, and of workers that wait for log files
+
+	listening atomic.Bool // the three sockets are set
+	ready     chan struct{}
+	running   atomic.Bool
+	behind    metrics.Stopwatch // of senders that wait for workers, and of workers that wait for log files
 }
 
 // Ready returns a channel that is closed when the sockets are there.
@@ -262,6 +264,7 @@ func (s *Service) listen() (err error) {
 		if err != nil {
 			err = errors.Join(err, s.closeSockets())
 		}
+		s.listening.Store(err == nil)
 	}()
 	if s.queue, err = unixsock.ListenDatagrams(at("queue"), 0o660, s.c.UID, s.c.GID); err != nil {
 		return err
@@ -273,6 +276,18 @@ func (s *Service) listen() (err error) {
 		s.tests, err = unixsock.Listen(at("logtest"), 0o660, s.c.UID, s.c.GID)
 	}
 	return err
+}
+
+// Sockets returns the local sockets of the analysis: none until it has a ruleset.
+func (s *Service) Sockets() []unixsock.Named {
+	if !s.listening.Load() {
+		return nil
+	}
+	sockets := []unixsock.Named{s.queue, s.control}
+	if s.tests != nil {
+		sockets = append(sockets, s.tests)
+	}
+	return sockets
 }
 
 func (s *Service) closeSockets() (err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"time"
 )
@@ -24,20 +25,20 @@ const busyTime = 100 * time.Millisecond
 // serveQueue reads messages from the input socket until ctx ends, then what was
 // sent before.
 func (s *Service) serveQueue(ctx context.Context) error {
-	socket := s.queue
-	defer socket.Close()
-	stop := context.AfterFunc(ctx, func() { _ = socket.SetReadDeadline(time.Unix(1, 0)) })
-	defer stop()
-
 	if limit := datagramLimit(); limit > 0 && limit < fewDatagrams {
 		s.log.Info(fmt.Sprintf("Linux lets only %d events wait at queue/sockets/queue. Local programs can send faster if net.unix.max_dgram_qlen is 512 before the node starts.", limit))
 	}
-	r, err := newReceiver(socket.UnixConn)
+	return s.queue.Serve(ctx, func(socket *net.UnixConn) error { return s.readQueue(ctx, socket) })
+}
+
+// readQueue reads messages until the socket is retired and empty.
+func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
+	r, err := newReceiver(socket)
 	if err != nil {
 		return err
 	}
 	var backlog time.Time // when a read last left messages behind
-	for ctx.Err() == nil {
+	for {
 		messages, err := r.receive(true)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			break
@@ -51,9 +52,6 @@ func (s *Service) serveQueue(ctx context.Context) error {
 		if err := s.receive(ctx, messages, time.Since(backlog) < busyTime); err != nil {
 			return err
 		}
-	}
-	if err := socket.EndSending(); err != nil {
-		return fmt.Errorf("close queue/sockets/queue: %w", err)
 	}
 	for {
 		messages, err := r.receive(false)

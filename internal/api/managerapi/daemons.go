@@ -44,6 +44,7 @@ type Daemons struct {
 	Dir      string                   // the home
 	Embedded []string                 // daemons whose work this process does: they run
 	Starting func(daemon string) bool // of Embedded; nil: none
+	StandIns []string                 // daemons that don't run, though this process has written their pid files
 	Proc     string                   // where the system tells of processes; empty: /proc
 }
 
@@ -127,7 +128,7 @@ func (d Daemons) state(name string, files map[string]bool) string {
 	state := Stopped
 	for file := range files {
 		pid, ok := pidOf(file, name)
-		if !ok {
+		if !ok || pid == os.Getpid() && slices.Contains(d.StandIns, name) {
 			continue
 		}
 		if _, err := os.Stat(filepath.Join(d.proc(), strconv.Itoa(pid))); err == nil {

@@ -41,6 +41,7 @@ type Config struct {
 
 	// Starting tells of a daemon of Embedded whether it can't work yet; nil: all work.
 	Starting func(daemon string) bool
+	StandIns []string // as in Daemons
 
 	UID, GID int // owner of a configuration that is written; below 0 it stays
 
@@ -64,7 +65,7 @@ func New(cfg Config) *API {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &API{cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting}, writing: make(chan struct{}, 1)}
+	return &API{cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns}, writing: make(chan struct{}, 1)}
 }
 
 // Functions lists the functions.

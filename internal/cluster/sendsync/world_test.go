@@ -3,6 +3,7 @@ package sendsync
 import (
 	"context"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -60,11 +61,12 @@ func deadDaemon(t *testing.T, home, name string) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	ln, err := unixsock.Listen(path, 0o600, -1, -1)
+	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = ln.UnixListener.Close() // and not ours, which removes the file
+	ln.SetUnlinkOnClose(false)
+	ln.Close()
 }
 
 func echo(_ context.Context, message string) string { return "answer to " + message }

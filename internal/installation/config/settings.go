@@ -46,7 +46,16 @@ type ServicesSettings struct {
 	Listener string
 	// Analysis says who analyses events: Embedded or External.
 	Analysis string
+	// SocketTaken says what the node does when another process takes one of its
+	// sockets: Reclaim or StepAside.
+	SocketTaken string
 }
+
+// Values of services.socket_taken.
+const (
+	Reclaim   = "reclaim"
+	StepAside = "step_aside"
+)
 
 // AgentDBSettings is the section agentdb: the socket of an embedded database.
 type AgentDBSettings struct {
@@ -157,7 +166,7 @@ func defaultSettings() Settings {
 		Version:  "4.7.5",
 		Metrics:  MetricsSettings{Address: "127.0.0.1:9616"},
 		Log:      LogSettings{Format: "text"},
-		Services: ServicesSettings{AgentDB: Embedded, Enrolment: Embedded, Listener: Embedded, Analysis: Embedded},
+		Services: ServicesSettings{AgentDB: Embedded, Enrolment: Embedded, Listener: Embedded, Analysis: Embedded, SocketTaken: Reclaim},
 		AgentDB: AgentDBSettings{
 			Connections: 256, MessageBytes: 64 << 10, MessageTime: 10 * time.Second, QueryTime: time.Minute,
 		},

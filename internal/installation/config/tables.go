@@ -82,6 +82,8 @@ func serviceFields() []field {
 			doc: "Who agents connect to: \"embedded\" (this node, if ossec.conf has a section <remote>) or\n\"external\" (the wazuh-remoted of the installation). Started as wazuh-clusterd it is\nexternal unless said here."},
 		{path: analysisService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Analysis },
 			doc: "Who analyses events and writes alerts: \"embedded\" (this node) or \"external\" (the\nwazuh-analysisd of the installation). Started as wazuh-clusterd it is external unless\nsaid here."},
+		{path: "services.socket_taken", check: checkSocketTaken, at: func(c *Config) any { return &c.Testudo.Services.SocketTaken },
+			doc: "What the node does when another process takes the socket of an embedded service:\n\"reclaim\" (take it back) or \"step_aside\" (leave the service to that process until the\nnode restarts)."},
 	}
 }
 
@@ -213,6 +215,13 @@ const (
 func checkService(text string) error {
 	if text != Embedded && text != External {
 		return fmt.Errorf("%.64q is neither %q nor %q", text, Embedded, External)
+	}
+	return nil
+}
+
+func checkSocketTaken(text string) error {
+	if text != Reclaim && text != StepAside {
+		return fmt.Errorf("%.64q is neither %q nor %q", text, Reclaim, StepAside)
 	}
 	return nil
 }

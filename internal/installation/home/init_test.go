@@ -389,16 +389,16 @@ func TestInit_StrangersDirectory(t *testing.T) {
 	}
 }
 
-func TestInit_LinksLeadNowhereElse(t *testing.T) {
+func TestInit_FollowsLinkToAnotherDisk(t *testing.T) {
 	outside, dir := t.TempDir(), t.TempDir()
 	if err := os.Symlink(outside, filepath.Join(dir, "etc")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Init(dir, masterSpec(), true); err == nil {
-		t.Error("made a home through a link that leads out of it")
+	if _, err := Init(dir, masterSpec(), true); err != nil {
+		t.Error(err)
 	}
-	if entries, err := os.ReadDir(outside); err != nil || len(entries) > 0 {
-		t.Errorf("outside: %v, %v", entries, err)
+	if _, err := os.Stat(filepath.Join(outside, "ossec.conf")); err != nil {
+		t.Error(err)
 	}
 }
 

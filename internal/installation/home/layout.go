@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"os/user"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -137,6 +138,33 @@ func Prepare(dir string) (created []string, err error) {
 	}
 	defer root.Close()
 	return makeDirectories(root, layout())
+}
+
+// WorkDirectories lists the directories in which a node keeps its own files, parents
+// first. The directories with the operator's files, such as etc, aren't among them.
+func WorkDirectories() []Directory {
+	return slices.DeleteFunc(Directories(), func(d Directory) bool {
+		top, _, _ := strings.Cut(d.Path, "/")
+		return top == "bin" || top == "etc" || top == "ruleset"
+	})
+}
+
+// MakeWorkDirectories makes the missing WorkDirectories, as far as this process may. It
+// reports no error: a node needs only some of them, and names the one that it misses.
+func MakeWorkDirectories(dir string) {
+	root, err := confine.Open(dir)
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	for _, d := range WorkDirectories() {
+		_, _ = d.Make(root)
+	}
+}
+
+// Make makes the directory with its mode and owner, unless it exists.
+func (d Directory) Make(root confine.Dir) (made bool, err error) {
+	return makeDirectory(root, directory{d.Path, d.Mode, d.Own}, currentOwner())
 }
 
 // leadingTo picks the directories of the layout that path needs.

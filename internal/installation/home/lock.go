@@ -15,11 +15,15 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 )
 
 // Hold is a lock on a home. It ends with Release, and with the process in any
 // case.
-type Hold struct{ file *os.File }
+type Hold struct {
+	file         *os.File
+	dir, program string
+}
 
 // Lock makes sure that only one node runs in a home: the first has the lock, any
 // other gets a *InUseError. The file of the lock stays; it names the last holder.
@@ -52,7 +56,7 @@ func LockAs(dir, program string) (*Hold, error) {
 		file.Close()
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
-	return &Hold{file}, nil
+	return &Hold{file, dir, program}, nil
 }
 
 func lock(file *os.File) error {
@@ -113,6 +117,20 @@ func sign(file *os.File, as string) error {
 	}
 	_, err := file.WriteAt([]byte(strings.TrimSpace(strconv.Itoa(os.Getpid())+" "+as)+"\n"), 0)
 	return err
+}
+
+// Renew locks the home again if somebody has deleted or replaced the lock's file.
+func (h *Hold) Renew() error {
+	if openfile.HasName(h.file, filepath.Join(h.dir, LockPath)) {
+		return nil
+	}
+	renewed, err := LockAs(h.dir, h.program)
+	if err != nil {
+		return err
+	}
+	h.file.Close()
+	h.file = renewed.file
+	return nil
 }
 
 // Release gives the lock back.

@@ -286,7 +286,15 @@ func TestPID_WrittenAndRemoved(t *testing.T) {
 	if _, err := Init(dir, masterSpec(), false); err != nil {
 		t.Fatal(err)
 	}
-	if err := WritePID(dir, 4711); err != nil {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	if err := root.WriteFile(RunDir+"/wazuh-db.failed", nil, 0o640); err != nil {
+		t.Fatal(err)
+	}
+	if err := WritePIDs(root, 4711, Daemon, DatabaseDaemon); err != nil {
 		t.Fatal(err)
 	}
 	name := filepath.Join(dir, RunDir, "wazuh-clusterd-4711.pid")
@@ -298,7 +306,7 @@ func TestPID_WrittenAndRemoved(t *testing.T) {
 		t.Errorf("mode %v, %v", info.Mode(), err)
 	}
 	for range 2 {
-		if err := RemovePID(dir, 4711); err != nil {
+		if err := RemovePIDs(dir, 4711, Daemon, DatabaseDaemon); err != nil {
 			t.Error(err)
 		}
 	}

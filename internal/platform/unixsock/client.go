@@ -61,7 +61,7 @@ func Dial(ctx context.Context, path string, framing Framing, limits Limits) (*Cl
 }
 
 // Peer returns the process that serves the socket.
-func (c *Client) Peer() (Credentials, error) { return peerOf(c.conn) }
+func (c *Client) Peer() (Credentials, error) { return PeerOf(c.conn) }
 
 // Call sends a request and returns the reply, which is the caller's. Time is
 // bounded by ctx; from the first byte of the reply to the last by Limits.Read.

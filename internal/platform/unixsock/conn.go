@@ -72,9 +72,10 @@ type Credentials struct {
 // Peer returns who the client is.
 func (c *Conn) Peer() (Credentials, error) { return c.peer() }
 
-func (c *Conn) askPeer() (Credentials, error) { return peerOf(c.net) }
+func (c *Conn) askPeer() (Credentials, error) { return PeerOf(c.net) }
 
-func peerOf(conn *net.UnixConn) (Credentials, error) {
+// PeerOf returns the process at the other end of a connection.
+func PeerOf(conn *net.UnixConn) (Credentials, error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
 		return Credentials{}, fmt.Errorf("ask for the peer's credentials: %w", err)

@@ -1,61 +1,137 @@
 package unixsock
 
 import (
+	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
-	"sync"
+	"os"
+	"syscall"
+	"time"
 )
 
-// Datagrams is a datagram socket with a name in the file system.
-type Datagrams struct {
-	*net.UnixConn
+// maxUnread bounds the replaced sockets that wait for a stalled reader.
+const maxUnread = 8
 
-	path   string
-	id     fs.FileInfo
-	closed sync.Once
-	err    error
+var errUnread = errors.New("the datagrams of the sockets before it haven't been read yet")
+
+// Datagrams is a datagram socket with a name in the file system. It implements Named.
+type Datagrams struct {
+	socketFile
+	sockets []*net.UnixConn // the last has the name; the others are replaced and still unread
 }
 
 // ListenDatagrams makes a datagram socket at path, in the same way as Listen.
 func ListenDatagrams(path string, mode fs.FileMode, uid, gid int) (*Datagrams, error) {
-	d, err := listenDatagrams(path, mode, uid, gid)
-	if err != nil {
-		return nil, fmt.Errorf("listen on socket %s: %w", path, err)
+	d := &Datagrams{socketFile: socketFile{path: path, network: "unixgram", mode: mode, uid: uid, gid: gid}}
+	if err := claim(d); err != nil {
+		return nil, err
 	}
 	return d, nil
 }
 
-func listenDatagrams(path string, mode fs.FileMode, uid, gid int) (*Datagrams, error) {
-	birth, err := birthName(path, "unixgram")
-	if err != nil {
-		return nil, err
+// Renew implements Named. Connected senders get an error and have to connect again.
+// The datagrams that they have sent are still read.
+func (d *Datagrams) Renew() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.sockets) > maxUnread {
+		return errUnread
 	}
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: birth, Net: "unixgram"})
+	socket, err := bind(&d.socketFile, net.ListenUnixgram)
 	if err != nil {
-		return nil, bindError(err, path)
+		return err
 	}
-	id, err := settle(birth, path, mode, uid, gid)
-	if err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return &Datagrams{UnixConn: conn, path: path, id: id}, nil
+	d.retire()
+	d.sockets = append(d.sockets, socket)
+	return nil
 }
 
-// EndSending makes further sends to the socket fail and removes its file, unless
-// it is another's by now. What was sent before can still be read; a read from the
-// empty socket waits until its deadline.
-func (d *Datagrams) EndSending() error {
-	return errors.Join(removeOwn(d.path, d.id), d.CloseRead())
+// retire makes sends to the newest socket fail and wakes its reader. d.mu is held.
+func (d *Datagrams) retire() {
+	if len(d.sockets) > 0 {
+		// Both fail only on a closed socket.
+		socket := d.sockets[len(d.sockets)-1]
+		_ = socket.CloseRead()
+		_ = socket.SetReadDeadline(time.Unix(1, 0))
+	}
+}
+
+// Serve calls read with the socket, and again after each Renew, until ctx ends or read
+// fails. Then it closes d.
+//
+// A read that fails with os.ErrDeadlineExceeded means that nobody can send to this socket
+// any more. The function should then take the remaining datagrams and return nil.
+func (d *Datagrams) Serve(ctx context.Context, read func(*net.UnixConn) error) (err error) {
+	defer func() { err = errors.Join(err, d.Close()) }()
+	defer context.AfterFunc(ctx, func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		_ = d.release() // the next start replaces a file that stays
+		d.retire()
+	})()
+	for socket := d.next(nil); socket != nil; socket = d.next(socket) {
+		if err := read(socket); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// next closes the socket that has been read and returns the one after it, nil at the end.
+func (d *Datagrams) next(done *net.UnixConn) *net.UnixConn {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.sockets) > 0 && d.sockets[0] == done {
+		done.Close()
+		d.sockets = d.sockets[1:]
+	}
+	if len(d.sockets) == 0 {
+		return nil
+	}
+	return d.sockets[0]
+}
+
+// Each calls take with every datagram, cut to limit bytes, until ctx ends. The datagram is
+// valid during the call. Then Each closes d.
+func (d *Datagrams) Each(ctx context.Context, limit int, take func([]byte)) error {
+	buffer := make([]byte, limit)
+	return d.Serve(ctx, func(socket *net.UnixConn) error {
+		for {
+			n, err := socket.Read(buffer)
+			if errors.Is(err, os.ErrDeadlineExceeded) {
+				n, err = readNow(socket, buffer)
+			}
+			switch {
+			case ctx.Err() != nil, errors.Is(err, net.ErrClosed), errors.Is(err, syscall.EAGAIN):
+				return nil
+			case err != nil:
+				return err
+			}
+			take(buffer[:n])
+		}
+	})
+}
+
+// readNow reads a datagram whatever the deadline. An empty socket is EAGAIN.
+func readNow(socket *net.UnixConn, buffer []byte) (n int, err error) {
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	closed := raw.Control(func(fd uintptr) { n, err = syscall.Read(int(fd), buffer) })
+	return n, errors.Join(closed, err)
 }
 
 // Close closes the socket and removes its file, unless it is another's by now.
-// Later calls return what the first did.
+// Later calls do nothing.
 func (d *Datagrams) Close() error {
-	d.closed.Do(func() {
-		d.err = errors.Join(removeOwn(d.path, d.id), d.UnixConn.Close())
-	})
-	return d.err
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	err := d.release()
+	for _, socket := range d.sockets {
+		err = errors.Join(err, socket.Close())
+	}
+	d.sockets = nil
+	return err
 }

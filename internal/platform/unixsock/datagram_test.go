@@ -1,10 +1,13 @@
 package unixsock
 
 import (
+	"context"
 	"errors"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"testudo/internal/testkit/shortdir"
@@ -34,18 +37,30 @@ func TestListenDatagrams(t *testing.T) {
 	if _, err := sender.Write([]byte("before")); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.EndSending(); err != nil {
+	if err := errors.Join(os.Remove(path), d.Renew()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := sender.Write([]byte("after")); err == nil {
-		t.Error("a message was taken after EndSending")
+	if _, err := sender.Write([]byte("lost")); err == nil {
+		t.Error("the replaced socket took a message")
 	}
-	buffer := make([]byte, 16)
-	if n, err := d.Read(buffer); err != nil || string(buffer[:n]) != "before" {
-		t.Errorf("read %q, %v", buffer[:n], err)
+	again, err := net.Dial("unixgram", path)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err := d.Close(); err != nil {
-		t.Error(err)
+	defer again.Close()
+	if _, err := again.Write([]byte("after")); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var got []string
+	err = d.Each(ctx, 16, func(message []byte) {
+		if got = append(got, string(message)); string(message) == "after" {
+			cancel()
+		}
+	})
+	if err != nil || !slices.Equal(got, []string{"before", "after"}) {
+		t.Errorf("read %q, %v", got, err)
 	}
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("file of a closed socket: %v", err)
@@ -65,5 +80,38 @@ func TestListenDatagrams_ReplacesDeadSocket(t *testing.T) {
 	}
 	if err := d.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestDatagrams_BoundsUnreadSockets(t *testing.T) {
+	d, err := ListenDatagrams(filepath.Join(shortdir.New(t), "queue"), 0o660, -1, -1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	for range maxUnread + 1 {
+		err = d.Renew()
+	}
+	if !errors.Is(err, errUnread) {
+		t.Errorf("Renew: %v", err)
+	}
+}
+
+func TestListen_LongestPath(t *testing.T) {
+	dir := shortdir.New(t) + "/"
+	dir += strings.Repeat("d", maxPath-len(dir)-len("/wdb"))
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	ln, err := Listen(dir+"/wdb", 0o600, -1, -1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	if _, err := Listen(dir+"/wdb", 0o600, -1, -1); !errors.Is(err, ErrInUse) {
+		t.Errorf("nobody answers at the longest path: %v", err)
+	}
+	if _, err := Listen(dir+"/wdb2", 0o600, -1, -1); !errors.Is(err, ErrPathTooLong) {
+		t.Errorf("one byte more: %v", err)
 	}
 }

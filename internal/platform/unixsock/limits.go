@@ -15,6 +15,8 @@ var (
 	// ErrForeign is returned when the socket there may not be used by this account,
 	// so that nobody can say whether it is dead.
 	ErrForeign = errors.New("there is a socket of another account")
+	// ErrVanished is returned when somebody has deleted the name of a socket.
+	ErrVanished = errors.New("the socket's file is gone")
 	// ErrPathTooLong is returned when the path does not fit into a socket address.
 	ErrPathTooLong = errors.New("the path is too long for a socket")
 	// ErrTooLong is returned when a message is longer than the limit.

@@ -1,0 +1,134 @@
+package home
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+// Daemons of an installation whose pid files a node may write. Every node has Daemon's.
+const (
+	Daemon          = "wazuh-clusterd"
+	DatabaseDaemon  = "wazuh-db"
+	EnrolmentDaemon = "wazuh-authd"
+	ListenerDaemon  = "wazuh-remoted"
+	AnalysisDaemon  = "wazuh-analysisd"
+	MonitorDaemon   = "wazuh-monitord"
+	ExecDaemon      = "wazuh-execd"
+	ModulesDaemon   = "wazuh-modulesd"
+)
+
+var otherDaemons = []string{DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, AnalysisDaemon, MonitorDaemon, ExecDaemon, ModulesDaemon}
+
+func pidPath(daemon string, pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, daemon, pid) }
+
+// WritePIDs writes the missing pid files of daemons, so that the installation's control
+// script and API see them running. It also removes their marks of a failed start.
+// Daemon must come first: after a crash, ClearPIDs finds the others by its file.
+func WritePIDs(root confine.Dir, pid int, daemons ...string) error {
+	o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep}
+	for _, daemon := range daemons {
+		if _, err := root.Lstat(pidPath(daemon, pid)); err == nil {
+			continue
+		}
+		if err := atomicfile.Write(root, pidPath(daemon, pid), []byte(strconv.Itoa(pid)+"\n"), o); err != nil {
+			return fmt.Errorf("write pid file: %w", err)
+		}
+		if err := root.Remove(RunDir + "/" + daemon + ".failed"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("remove the mark of a failed start: %w", err)
+		}
+	}
+	return nil
+}
+
+// RemovePIDs removes the pid files of daemons, the first one last. Absent files are fine.
+func RemovePIDs(dir string, pid int, daemons ...string) error {
+	for _, daemon := range slices.Backward(daemons) {
+		err := os.Remove(filepath.Join(dir, pidPath(daemon, pid)))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("remove pid file: %w", err)
+		}
+	}
+	return nil
+}
+
+var pidFile = regexp.MustCompile(`^` + Daemon + `\w*-([0-9]{1,10})\.pid$`)
+
+// ClearPIDs removes the pid files, of a node and of the original's child
+// processes, that a crash left. It returns the pids that they named.
+//
+// Where such a process of the original still runs in this home, it is left
+// alone and a *InUseError returned. The original kills whatever has the number
+// by now; ours looks whether it is what the file says. Nodes of our own are kept
+// apart by Lock, which comes first.
+func ClearPIDs(dir string) (removed []int, err error) {
+	entries, err := os.ReadDir(filepath.Join(dir, RunDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("look for pid files: %w", err)
+	}
+	for _, e := range entries {
+		parts := pidFile.FindStringSubmatch(e.Name())
+		if parts == nil {
+			continue
+		}
+		pid, err := strconv.Atoi(parts[1])
+		if err == nil && runsOriginal(pid, dir) {
+			return removed, &InUseError{Home: dir, PID: pid}
+		}
+		if err := RemovePIDs(dir, pid, daemonsBut(pid)...); err != nil {
+			return removed, err
+		}
+		if err := os.Remove(filepath.Join(dir, RunDir, e.Name())); err != nil {
+			return removed, fmt.Errorf("remove old pid file: %w", err)
+		}
+		removed = append(removed, pid)
+	}
+	return removed, nil
+}
+
+// daemonsBut returns otherDaemons without the one that really has this pid. After a
+// reboot, a daemon can get the pid of a crashed node.
+func daemonsBut(pid int) []string {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // empty if there is no such process
+	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool { return daemon+"\n" == string(name) })
+}
+
+// originalScript is the program that a process of the original shows as its
+// first argument.
+const originalScript = "wazuh_clusterd.py"
+
+// runsOriginal says whether pid is a process of the original's daemon in the
+// home. Without /proc nothing can be known and the answer is no.
+func runsOriginal(pid int, dir string) bool {
+	if pid == os.Getpid() {
+		return false
+	}
+	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return err == nil && isOriginal(string(line), dir)
+}
+
+func isOriginal(commandLine, dir string) bool {
+	real, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		real = dir
+	}
+	for argument := range strings.SplitSeq(commandLine, "\x00") {
+		inHome := strings.HasPrefix(argument, filepath.Clean(dir)+"/") || strings.HasPrefix(argument, real+"/")
+		if inHome && filepath.Base(argument) == originalScript {
+			return true
+		}
+	}
+	return false
+}

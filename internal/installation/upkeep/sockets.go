@@ -1,0 +1,123 @@
+package upkeep
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/unixsock"
+)
+
+// rivalMemory is how long the board shows that an unknown process took a socket.
+const rivalMemory = 10 * time.Minute
+
+// Socket is a local socket of the node.
+type Socket struct {
+	unixsock.Named
+	Daemon  string // serves this socket in a 4.7.5 installation
+	Service string // the setting that leaves it to Daemon; empty if there is none
+}
+
+// TakenError says that another process has taken a socket.
+type TakenError struct {
+	Daemon, Service string // as in Socket
+	Path            string
+	PID             int    // 0 if unknown, as with all datagram sockets
+	Program         string // empty if unknown
+}
+
+func (e *TakenError) Error() string {
+	if e.Program == "" {
+		return "another process took the socket " + e.Path
+	}
+	return fmt.Sprintf("another process (%s, pid %d) took the socket %s", e.Program, e.PID, e.Path)
+}
+
+// rival is a process from which the node has taken a socket back. It may still serve
+// the clients that it got meanwhile, and write to the same files.
+type rival struct {
+	*TakenError
+	seen   time.Time
+	logged logging.Recurring
+}
+
+func rivalCondition(daemon string) string { return "socket-taken-" + daemon }
+
+// keepSocket gives a socket its name back. It returns a *TakenError if the node is to
+// step aside.
+func (k *Keeper) keepSocket(s Socket, now time.Time) error {
+	err := s.Check()
+	switch {
+	case errors.Is(err, unixsock.ErrVanished):
+		if err = s.Renew(); err == nil {
+			k.cfg.Log.Warn("Somebody deleted a socket of this node; it has made it again: " + s.Path())
+		}
+	case errors.Is(err, unixsock.ErrInUse), errors.Is(err, unixsock.ErrForeign):
+		pid := serverPID(s.Path())
+		taken := &TakenError{Daemon: s.Daemon, Service: s.Service, Path: s.Path(), PID: pid, Program: program(pid)}
+		if k.cfg.StepAside && s.Service != "" {
+			return taken
+		}
+		if err = s.Renew(); err == nil {
+			k.reportRival(taken, now)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("socket %s: %w", s.Path(), err)
+	}
+	return nil
+}
+
+func (k *Keeper) reportRival(taken *TakenError, now time.Time) {
+	r := k.rivals[taken.Daemon]
+	if r == nil {
+		r = &rival{}
+		k.rivals[taken.Daemon] = r
+	}
+	r.TakenError, r.seen = taken, now
+	detail := fmt.Sprintf("This node does the work of %s, but %v. The node has taken it back.", taken.Daemon, taken)
+	remedy := "End that process and restart the node: both may have written the same files."
+	if taken.Service != "" {
+		remedy += fmt.Sprintf(" To leave the work to it, set %s to external in %s.", taken.Service, config.SettingsPath)
+	}
+	k.cfg.Health.Raise(rivalCondition(taken.Daemon), health.Warning, detail, remedy)
+	r.logged.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
+}
+
+// forgetRivals clears the conditions of rivals that have ended.
+func (k *Keeper) forgetRivals(now time.Time) {
+	for daemon, r := range k.rivals {
+		ended := program(r.PID) != r.Program
+		if ended || r.Program == "" && now.Sub(r.seen) > rivalMemory {
+			delete(k.rivals, daemon)
+			k.cfg.Health.Clear(rivalCondition(daemon))
+		}
+	}
+}
+
+// serverPID returns the process that listens at a stream socket, 0 if it is unknown.
+func serverPID(path string) int {
+	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path, Net: "unix"})
+	if err != nil {
+		return 0
+	}
+	defer conn.Close()
+	peer, err := unixsock.PeerOf(conn)
+	if err != nil {
+		return 0
+	}
+	return int(peer.PID)
+}
+
+// program returns the name of a process, or "" if there is none.
+func program(pid int) string {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
+	return strings.TrimSpace(string(name))
+}

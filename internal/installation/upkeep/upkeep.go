@@ -1,0 +1,132 @@
+// Package upkeep restores the directories, the lock, the pid files and the sockets of a
+// running node when somebody deletes or takes them (docs/daemons.md).
+package upkeep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/logging"
+)
+
+// interval is the time between two rounds.
+const interval = time.Second
+
+// Config says what a Keeper keeps.
+type Config struct {
+	Home      confine.Dir
+	Lock      *home.Hold // may be nil
+	Daemons   []string   // whose pid files name this process
+	Sockets   func() []Socket
+	StepAside bool // end with a *TakenError instead of taking a service's socket back
+	Log       *slog.Logger
+	Health    *health.Board
+}
+
+// Keeper keeps the files of one node.
+type Keeper struct {
+	cfg     Config
+	dirs    []home.Directory  // those that existed at the start
+	missing map[string]bool   // directories that the last round didn't find
+	rivals  map[string]*rival // by daemon
+	failing logging.Recurring
+}
+
+// New returns a keeper of the directories that the home has at this moment.
+func New(cfg Config) *Keeper {
+	dirs := slices.DeleteFunc(home.WorkDirectories(), func(d home.Directory) bool {
+		_, err := cfg.Home.Stat(d.Path)
+		return err != nil
+	})
+	return &Keeper{cfg: cfg, dirs: dirs, rivals: map[string]*rival{}}
+}
+
+// Run keeps the files until ctx ends. Its only error is a *TakenError.
+func (k *Keeper) Run(ctx context.Context) error {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case now := <-tick.C:
+			if err := k.round(now); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// round restores everything that is missing.
+func (k *Keeper) round(now time.Time) error {
+	settled, err := k.keepDirectories()
+	if !settled {
+		return nil
+	}
+	failures := []error{err}
+	if k.cfg.Lock != nil {
+		failures = append(failures, k.cfg.Lock.Renew())
+	}
+	failures = append(failures, home.WritePIDs(k.cfg.Home, os.Getpid(), k.cfg.Daemons...))
+	for _, socket := range k.cfg.Sockets() {
+		err := k.keepSocket(socket, now)
+		if taken, ok := errors.AsType[*TakenError](err); ok {
+			return taken
+		}
+		failures = append(failures, err)
+	}
+	k.forgetRivals(now)
+	k.report(cmp.Or(failures...)) // the first failure causes the others
+	return nil
+}
+
+// keepDirectories makes the directories that two rounds in a row have missed. The pause
+// lets an operator finish "mv" and "ln -s"; settled is false during it.
+func (k *Keeper) keepDirectories() (settled bool, err error) {
+	before := k.missing
+	k.missing, settled = map[string]bool{}, true
+	var made []string
+	for _, d := range k.dirs {
+		_, failure := k.cfg.Home.Stat(d.Path)
+		if errors.Is(failure, fs.ErrNotExist) {
+			if !before[d.Path] {
+				k.missing[d.Path], settled = true, false
+				continue
+			}
+			if _, failure = d.Make(k.cfg.Home); failure == nil {
+				made = append(made, d.Path)
+			}
+		}
+		if failure != nil {
+			k.missing[d.Path], err = true, cmp.Or(err, failure)
+		}
+	}
+	if len(made) > 0 {
+		k.cfg.Log.Warn("Somebody deleted directories of this node; it has made them again: " + strings.Join(made, ", "))
+	}
+	return settled, err
+}
+
+func (k *Keeper) report(err error) {
+	const condition = "home-incomplete"
+	if err == nil {
+		k.cfg.Health.Clear(condition)
+		k.failing.Recovered(k.cfg.Log, "The node has its directories and sockets again.")
+		return
+	}
+	detail := fmt.Sprintf("The node can't restore its files: %v.", err)
+	const remedy = "Remove the cause. If a directory is missing, run 'testudo init --force' as root."
+	k.cfg.Health.Raise(condition, health.Critical, detail, remedy)
+	k.failing.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
+}

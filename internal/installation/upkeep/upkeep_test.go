@@ -1,0 +1,140 @@
+package upkeep
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/shortdir"
+)
+
+// site is a home with a keeper whose rounds the test runs.
+type site struct {
+	*Keeper
+	t      *testing.T
+	dir    string
+	socket *unixsock.Listener
+	log    strings.Builder
+}
+
+func newSite(t *testing.T) *site {
+	t.Helper()
+	s := &site{t: t, dir: shortdir.New(t)}
+	home.MakeWorkDirectories(s.dir)
+	root, err := confine.Open(s.dir)
+	s.must(err)
+	lock, err := home.Lock(s.dir)
+	s.must(err)
+	s.socket, err = unixsock.Listen(s.dir+"/queue/db/wdb", 0o660, -1, -1)
+	s.must(err)
+	t.Cleanup(func() { s.must(s.socket.Close(), lock.Release(), root.Close()) })
+	s.Keeper = New(Config{
+		Home: root, Lock: lock, Daemons: []string{home.Daemon, home.DatabaseDaemon},
+		Sockets: func() []Socket { return []Socket{{s.socket, home.DatabaseDaemon, "services.agentdb"}} },
+		Log:     slog.New(slog.NewTextHandler(&s.log, nil)), Health: health.New(),
+	})
+	s.must(s.round(time.Now()))
+	return s
+}
+
+func (s *site) must(errs ...error) {
+	s.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// wantWhole checks the socket, the pid file and the lock.
+func (s *site) wantWhole() {
+	s.t.Helper()
+	_, err := os.Stat(fmt.Sprintf("%s/var/run/wazuh-db-%d.pid", s.dir, os.Getpid()))
+	s.must(err, s.socket.Check())
+	if _, err := home.Lock(s.dir); !errors.Is(err, home.ErrInUse) {
+		s.t.Errorf("a second lock: %v", err)
+	}
+}
+
+func (s *site) wantConditions(want string) {
+	s.t.Helper()
+	var names []string
+	for _, c := range s.cfg.Health.All() {
+		names = append(names, c.Name)
+	}
+	if got := strings.Join(names, " "); got != want {
+		s.t.Errorf("conditions %q, want %q", got, want)
+	}
+}
+
+func TestKeeper_RestoresDeletedFiles(t *testing.T) {
+	for _, name := range []string{"queue/db/wdb", "queue/db", "queue", home.LockPath, "var/run", "logs", "backup/db"} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t)
+			s.must(os.RemoveAll(filepath.Join(s.dir, name)), s.round(time.Now()), s.round(time.Now()))
+			_, err := os.Stat(filepath.Join(s.dir, name))
+			s.must(err)
+			s.wantWhole()
+			s.wantConditions("")
+		})
+	}
+}
+
+func TestKeeper_LetsAMoveFinish(t *testing.T) {
+	s, target := newSite(t), shortdir.New(t)+"/queue"
+	s.must(os.Rename(s.dir+"/queue", target), s.round(time.Now()), os.Symlink(target, s.dir+"/queue"), s.round(time.Now()))
+	s.wantWhole()
+	if s.log.Len() > 0 {
+		t.Errorf("log: %s", &s.log)
+	}
+}
+
+func TestKeeper_ReportsAnObstacleOnce(t *testing.T) {
+	s := newSite(t)
+	s.must(os.Remove(s.socket.Path()), os.WriteFile(s.socket.Path(), nil, 0o600), s.round(time.Now()), s.round(time.Now()))
+	s.wantConditions("home-incomplete")
+	if strings.Count(s.log.String(), "level=ERROR") != 1 {
+		t.Errorf("log: %s", &s.log)
+	}
+	s.must(os.Remove(s.socket.Path()), s.round(time.Now()))
+	s.wantWhole()
+	s.wantConditions("")
+}
+
+func TestKeeper_TakenSocket(t *testing.T) {
+	s := newSite(t)
+	s.must(os.Remove(s.socket.Path()))
+	other, err := net.Listen("unix", s.socket.Path())
+	s.must(err)
+	defer other.Close()
+
+	s.cfg.StepAside = true
+	if taken, ok := errors.AsType[*TakenError](s.round(time.Now())); !ok || taken.PID != os.Getpid() || s.socket.Check() == nil {
+		t.Errorf("stepping aside: %+v, socket: %v", taken, s.socket.Check())
+	}
+
+	s.cfg.StepAside = false
+	s.must(s.round(time.Now()), s.round(time.Now().Add(2*rivalMemory)))
+	s.wantWhole()
+	s.wantConditions("socket-taken-wazuh-db") // the other process still runs
+}
+
+func TestKeeper_ForgetsAnUnknownRival(t *testing.T) {
+	s := newSite(t)
+	s.must(os.Remove(s.socket.Path()))
+	other, err := net.ListenPacket("unixgram", s.socket.Path())
+	s.must(err)
+	defer other.Close()
+	s.must(s.round(time.Now()))
+	s.wantConditions("socket-taken-wazuh-db")
+	s.must(s.round(time.Now().Add(2 * rivalMemory)))
+	s.wantConditions("")
+}

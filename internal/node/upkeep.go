@@ -1,0 +1,63 @@
+package node
+
+import (
+	"fmt"
+	"os"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/upkeep"
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/unixsock"
+)
+
+// addUpkeep writes the pid files, and adds the task that restores them, the sockets and
+// the directories. It comes last, so that it ends before the sockets close.
+func (n *Node) addUpkeep(o Options) error {
+	n.pidFiles = append(Daemons(n.cfg), n.standIns...)
+	keeper := upkeep.New(upkeep.Config{
+		Home: n.home, Lock: o.Lock, Daemons: n.pidFiles, Sockets: n.sockets,
+		StepAside: n.cfg.Testudo.Services.SocketTaken == config.StepAside, Log: n.log, Health: n.board,
+	})
+	n.group.Add("upkeep", keeper.Run)
+	return home.WritePIDs(n.home, os.Getpid(), n.pidFiles...)
+}
+
+// sockets returns the local sockets that this node serves.
+func (n *Node) sockets() (all []upkeep.Socket) {
+	add := func(service, daemon string, sockets ...unixsock.Named) {
+		for _, socket := range sockets {
+			all = append(all, upkeep.Socket{Named: socket, Service: service, Daemon: daemon})
+		}
+	}
+	add("", home.Daemon, n.api.listener)
+	if n.agents.listener != nil {
+		add("services.agentdb", home.DatabaseDaemon, n.agents.listener)
+	}
+	if n.enrol.socket != nil {
+		add("services.enrolment", home.EnrolmentDaemon, n.enrol.socket.Named())
+	}
+	if n.line.server != nil {
+		add("services.listener", home.ListenerDaemon, n.line.server.Sockets()...)
+	}
+	if n.analysis.service != nil {
+		add("services.analysis", home.AnalysisDaemon, n.analysis.service.Sockets()...)
+	}
+	return all
+}
+
+// stepAside makes the services external whose sockets other processes have taken.
+func (n *Node) stepAside(taken []*upkeep.TakenError) {
+	set := &n.cfg.Testudo.Services
+	settings := map[string]*string{
+		home.DatabaseDaemon: &set.AgentDB, home.EnrolmentDaemon: &set.Enrolment,
+		home.ListenerDaemon: &set.Listener, home.AnalysisDaemon: &set.Analysis,
+	}
+	for _, t := range taken {
+		*settings[t.Daemon] = config.External
+		detail := fmt.Sprintf("This node has left the work of %s to others, because %v.", t.Daemon, t)
+		remedy := fmt.Sprintf("Set %s to external in %s, or end that process. Then restart the node.", t.Service, config.SettingsPath)
+		n.board.Raise("stepped-aside-"+t.Daemon, health.Warning, detail, remedy)
+		n.log.Warn(detail + " " + remedy)
+	}
+}

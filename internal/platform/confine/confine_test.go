@@ -1,0 +1,93 @@
+package confine
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// moved opens a directory with a/b/c/file and a/file. The names have been moved elsewhere
+// and replaced by links.
+func moved(t *testing.T, names ...string) Dir {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.MkdirAll(dir+"/a/b/c", 0o700), os.WriteFile(dir+"/a/b/c/file", []byte("x"), 0o600), os.WriteFile(dir+"/a/file", []byte("x"), 0o600))
+	d, err := Open(dir)
+	must(t, err)
+	t.Cleanup(func() { d.Close() })
+	for _, name := range names {
+		from, to := filepath.Join(dir, name), filepath.Join(t.TempDir(), "target")
+		must(t, os.Rename(from, to), os.Symlink(to, from))
+	}
+	return d
+}
+
+func TestDir_FollowsLinksOfTwoLevels(t *testing.T) {
+	for _, links := range []string{"", "a", "a/b", "a a/b", "a/file", "a a/file"} {
+		t.Run(links, func(t *testing.T) {
+			d := moved(t, strings.Fields(links)...)
+			must(t, d.MkdirAll("a/b", 0o700), d.MkdirAll("a/b/new/deep", 0o700), d.Mkdir("a/b/dir", 0o700),
+				d.WriteFile("a/b/new/f", []byte("x"), 0o600), d.Chmod("a/b/new/f", 0o640), d.Rename("a/b/new/f", "a/b/g"),
+				d.RemoveAll("a/b/new"), d.Remove("a/b/dir"))
+			for _, name := range []string{"a/file", "a/b/g", "a/b/c/file"} {
+				if data, err := d.ReadFile(name); string(data) != "x" {
+					t.Errorf("%s: %q, %v", name, data, err)
+				}
+			}
+			if names, err := fs.Glob(d.FS(), "a/b/*"); strings.Join(names, " ") != "a/b/c a/b/g" {
+				t.Errorf("listed %v, %v", names, err)
+			}
+			if _, err := d.Stat("a/b/none"); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), " a/b/none:") {
+				t.Errorf("absent file: %v", err)
+			}
+		})
+	}
+}
+
+func TestDir_RefusesOtherWaysOut(t *testing.T) {
+	for _, test := range []struct{ links, name string }{
+		{"a/b/c", "a/b/c/file"},
+		{"a a/b a/b/c", "a/b/c/file"},
+		{"a/b a/b/c/file", "a/b/c/file"},
+		{"a", "a/../target/file"},
+		{"a/b", "a/b/.."},
+		{"", ".."},
+	} {
+		if _, err := moved(t, strings.Fields(test.links)...).Stat(test.name); err == nil {
+			t.Errorf("%s is reached with links at %q", test.name, test.links)
+		}
+	}
+}
+
+func TestDir_MissingTargetIsNoAbsentFile(t *testing.T) {
+	d := moved(t)
+	must(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), d.Name()+"/a/link"))
+	if _, err := d.Stat("a/link/file"); err == nil || errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "mount its disk") {
+		t.Errorf("Stat: %v", err)
+	}
+}
+
+func TestDir_RootDistrustsLinksOfOthers(t *testing.T) {
+	d := moved(t, "a/b")
+	const account = 4711
+	if err := d.Lchown("a/b", account, -1); err != nil || os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	if _, err := d.Stat("a/b/c"); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("link to a directory of root: %v", err)
+	}
+	must(t, os.Chown(d.Name()+"/a/b", account, -1))
+	if _, err := d.Stat("a/b/c"); err != nil {
+		t.Errorf("link to the account's own directory: %v", err)
+	}
+}

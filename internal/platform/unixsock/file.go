@@ -1,0 +1,201 @@
+package unixsock
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// maxPath is the longest path of a socket: 107 bytes on Linux.
+const maxPath = len(syscall.RawSockaddrUnix{}.Path) - 1
+
+// answerTime is how long Listen waits for somebody to answer at its path.
+const answerTime = time.Second
+
+// Named is a socket with a name in the file system. Others can delete or take the name.
+type Named interface {
+	// Path returns the name.
+	Path() string
+	// Check returns nil if the name leads to this socket or the socket is closed,
+	// ErrVanished if nobody answers there, and ErrInUse or ErrForeign if another
+	// process has taken it.
+	Check() error
+	// Renew binds the name again, even if another process has taken it.
+	Renew() error
+}
+
+// socketFile is the name of a socket.
+type socketFile struct {
+	path     string
+	network  string
+	mode     fs.FileMode
+	uid, gid int
+
+	mu       sync.Mutex // also guards the socket that embeds this
+	id       fs.FileInfo
+	released bool
+}
+
+// Path returns the name of the socket.
+func (f *socketFile) Path() string { return f.path }
+
+// Check implements Named.
+func (f *socketFile) Check() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.released || f.isOurs() {
+		return nil
+	}
+	if err := makeWay(f.path, f.network); err != nil {
+		return err
+	}
+	return ErrVanished
+}
+
+func (f *socketFile) isOurs() bool {
+	now, err := os.Lstat(f.path)
+	return err == nil && os.SameFile(now, f.id)
+}
+
+// release removes the file, unless it is another's by now.
+func (f *socketFile) release() error {
+	isOurs := !f.released && f.isOurs()
+	f.released = true
+	if !isOurs {
+		return nil
+	}
+	return removeIfThere(f.path)
+}
+
+// claim binds a new socket, unless somebody answers at its name.
+func claim(socket Named) error {
+	err := socket.Check()
+	if errors.Is(err, ErrVanished) {
+		err = socket.Renew()
+	}
+	if err != nil {
+		return fmt.Errorf("listen on socket %s: %w", socket.Path(), err)
+	}
+	return nil
+}
+
+// bind makes a socket under a temporary name, and renames it once it has its mode and
+// owner. f.mu is held.
+func bind[S io.Closer](f *socketFile, listen func(network string, at *net.UnixAddr) (S, error)) (none S, err error) {
+	switch {
+	case f.released:
+		return none, net.ErrClosed
+	case len(f.path) > maxPath:
+		return none, fmt.Errorf("%w: %d bytes, limit %d", ErrPathTooLong, len(f.path), maxPath)
+	}
+	birth := filepath.Join(filepath.Dir(f.path), ".s"+rand.Text()[:8])
+	birth = birth[:min(len(birth), maxPath)]
+	socket, err := listen(f.network, &net.UnixAddr{Name: birth, Net: f.network})
+	if err != nil {
+		return none, bindError(err, f.path)
+	}
+	id, err := settle(birth, f.path, f.mode, f.uid, f.gid)
+	if err != nil {
+		socket.Close()
+		return none, err
+	}
+	f.id = id
+	return socket, nil
+}
+
+func bindError(err error, path string) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("this account may not make files in %s: give it the directory (chown): %w", filepath.Dir(path), syscall.EACCES)
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return op.Err // without the temporary name
+	}
+	return err
+}
+
+// settle gives a socket its mode, its owner and then its name. If that fails it
+// removes the socket's file.
+func settle(birth, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, err error) {
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, removeIfThere(birth))
+		}
+	}()
+	if err := os.Chmod(birth, mode); err != nil {
+		return nil, err
+	}
+	if uid >= 0 || gid >= 0 {
+		if err := os.Lchown(birth, uid, gid); err != nil {
+			return nil, err
+		}
+	}
+	if id, err = os.Lstat(birth); err != nil {
+		return nil, err
+	}
+	return id, os.Rename(birth, path)
+}
+
+// makeWay checks that nobody answers at path and nothing but a socket is there.
+func makeWay(path, network string) error {
+	info, err := os.Lstat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if info.Mode().Type() != fs.ModeSocket {
+		return ErrNotSocket
+	}
+	conn, err := net.DialTimeout(network, path, answerTime)
+	if err == nil {
+		conn.Close()
+		return ErrInUse
+	}
+	if errors.Is(err, syscall.EPROTOTYPE) { // a socket of another kind
+		return ErrInUse
+	}
+	// A full queue of connections is a sign of life as well.
+	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, os.ErrDeadlineExceeded) {
+		return ErrInUse
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w%s, which this one may not use: end the program that serves it, if one does, then remove the file as root (rm %s)",
+			ErrForeign, ownerOf(info), path)
+	}
+	return fmt.Errorf("look for a process that answers there: %w", err)
+}
+
+// ownerOf names the account that owns a file, after a comma; empty when that is not
+// known.
+func ownerOf(info fs.FileInfo) string {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return ""
+	}
+	id := strconv.Itoa(int(stat.Uid))
+	if u, err := user.LookupId(id); err == nil {
+		return ", " + u.Username
+	}
+	return ", number " + id
+}
+
+func removeIfThere(path string) error {
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
