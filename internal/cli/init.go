@@ -1,14 +1,17 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"strings"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/textfile"
 )
 
@@ -25,7 +28,7 @@ type initCmd struct {
 	Bind    string `default:"0.0.0.0" placeholder:"ADDR" help:"Address on which a master listens. Default: 0.0.0.0."`
 	Metrics string `placeholder:"HOST:PORT" help:"Address of metrics and health checks; off for none. Default: 127.0.0.1:9616."`
 	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" help:"Port for agents that enrol; 0 for none. Default: 1515."`
-	Agents  int    `name:"agent-port" default:"1514" placeholder:"PORT" help:"Port for agents' events; 0 for none. Default: 1514."`
+	Agents  *int   `name:"agent-port" placeholder:"PORT" help:"Port for agents' events; 0 for none. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
 	Force   bool   `help:"Add what is missing in a directory that isn't empty, and change nothing else. A home with etc/ossec.conf needs no other flags."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 
@@ -56,8 +59,8 @@ func (c *initCmd) Validate() error {
 	if c.Enrol < 0 || c.Enrol > 65535 {
 		return fmt.Errorf("--enrol-port: %d is no port", c.Enrol)
 	}
-	if c.Agents < 0 || c.Agents > 65535 {
-		return fmt.Errorf("--agent-port: %d is no port", c.Agents)
+	if c.Agents != nil && (*c.Agents < 0 || *c.Agents > 65535) {
+		return fmt.Errorf("--agent-port: %d is no port", *c.Agents)
 	}
 	return nil
 }
@@ -70,13 +73,30 @@ func portOrNone(port int) int {
 	return port
 }
 
+// agentPort returns the agents' port as home.Spec has it. A node of a loopback cluster
+// that avoids the usual enrolment port shares its machine, so it avoids 1514 too.
+func (c *initCmd) agentPort(ctx context.Context) (int, error) {
+	if c.Agents != nil {
+		return portOrNone(*c.Agents), nil
+	}
+	loopback := c.Master == "localhost" || net.ParseIP(c.Master).IsLoopback() || net.ParseIP(c.Bind).IsLoopback()
+	if !loopback || c.Enrol == 1515 {
+		return 0, nil
+	}
+	ports, err := fleet.FreePorts(ctx, 1)
+	if err != nil {
+		return 0, fmt.Errorf("%w; give --agent-port", err)
+	}
+	return ports[0], nil
+}
+
 // Run makes the home.
 func (c *initCmd) Run(e *env) error {
 	dir, _ := home.Locate(c.Home)
 	if c.Unattended {
 		return c.runUnattended(e, dir)
 	}
-	report, err := c.create(dir, c.Force)
+	report, err := c.create(e.ctx, dir, c.Force)
 	switch {
 	case errors.Is(err, home.ErrNotEmpty):
 		return fmt.Errorf("%w; nothing was changed; --force makes what is missing and changes nothing that is there", err)
@@ -88,19 +108,23 @@ func (c *initCmd) Run(e *env) error {
 		})
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // "node -t" shows the problems
-	_, err = io.WriteString(e.out, account(dir, report, &cfg.Cluster))
+	_, err = io.WriteString(e.out, account(dir, report, cfg))
 	return err
 }
 
 // create makes the home that the flags describe.
-func (c *initCmd) create(dir string, force bool) (home.Report, error) {
+func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Report, error) {
 	key, err := c.key()
+	if err != nil {
+		return home.Report{}, err
+	}
+	agents, err := c.agentPort(ctx)
 	if err != nil {
 		return home.Report{}, err
 	}
 	report, err := home.Init(dir, home.Spec{
 		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Key: key, Master: c.Master, Port: c.Port, Bind: c.Bind, Metrics: c.Metrics,
-		EnrolPort: portOrNone(c.Enrol), AgentPort: portOrNone(c.Agents),
+		EnrolPort: portOrNone(c.Enrol), AgentPort: agents,
 	}, force)
 	if errors.Is(err, home.ErrSpec) {
 		err = usageError{text: err.Error()}
@@ -155,7 +179,8 @@ func readSmall(name string) ([]byte, error) {
 }
 
 // account tells what was made and what comes next.
-func account(dir string, r home.Report, c *config.Cluster) string {
+func account(dir string, r home.Report, cfg *config.Config) string {
+	c := &cfg.Cluster
 	var b strings.Builder
 	fmt.Fprintf(&b, "Home of %s %s: %s\n", c.Role, c.NodeName, dir)
 	shipped := 0
@@ -171,6 +196,9 @@ func account(dir string, r home.Report, c *config.Cluster) string {
 	}
 	for _, name := range r.Kept {
 		fmt.Fprintf(&b, "  kept  %s\n", name)
+	}
+	if agents := cfg.Remote.Secure; agents != nil {
+		fmt.Fprintf(&b, "\nAgents connect to port %d.\n", agents.Port)
 	}
 	if r.Key != "" {
 		fmt.Fprintf(&b, "\nNew key of cluster %s, shown this once (it is in etc/ossec.conf):\n\n  %s\n", c.Name, r.Key)

@@ -49,7 +49,7 @@ func (c *initCmd) createUnattended(e *env, dir string) (err error) {
 			return fmt.Errorf("name the node after this machine: %w; give --name", err)
 		}
 	}
-	if _, err := c.create(dir, true); err != nil {
+	if _, err := c.create(e.ctx, dir, true); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(e.out, "Created %s for %s %s. The cluster's key is in its %s.\n", dir, c.Role, c.Name, config.ConfPath)

@@ -179,7 +179,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	c := serving(t, "<group><rule>")
 	n := run(t, c)
 	daemon := func() string {
-		return managerapi.Daemons{Dir: c.Home, Embedded: Daemons(n.cfg), Starting: n.starting}.State(analysisDaemon)
+		return managerapi.Daemons{Dir: c.Home, Embedded: Daemons(n.cfg), Starting: n.starting}.State("wazuh-analysisd")
 	}
 	eventually(t, "agents can connect, and the ruleset is reported", func() bool {
 		return n.agents.ready() && n.line.ready() && len(n.board.All()) > 0

@@ -87,7 +87,7 @@ func TempDir() string {
 
 func (f *Fleet) makeHomes(ctx context.Context) error {
 	count := f.options.Workers + 1
-	ports, err := freePorts(ctx, 1+3*count)
+	ports, err := FreePorts(ctx, 1+3*count)
 	if err != nil {
 		return err
 	}

@@ -292,7 +292,7 @@ func TestNode_GetOfAnotherStatus(t *testing.T) {
 }
 
 func TestFreePorts(t *testing.T) {
-	ports, err := freePorts(t.Context(), 50)
+	ports, err := FreePorts(t.Context(), 50)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -302,7 +302,7 @@ func TestFreePorts(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := freePorts(ctx, 1); !errors.Is(err, context.Canceled) {
+	if _, err := FreePorts(ctx, 1); !errors.Is(err, context.Canceled) {
 		t.Errorf("after the end of the context: %v", err)
 	}
 }

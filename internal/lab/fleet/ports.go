@@ -16,8 +16,8 @@ const (
 	highestPort = 32000
 )
 
-// freePorts finds different TCP ports that are free on the loopback address.
-func freePorts(ctx context.Context, count int) (ports []int, err error) {
+// FreePorts finds different TCP ports that are free on the loopback address.
+func FreePorts(ctx context.Context, count int) (ports []int, err error) {
 	var held []net.Listener
 	defer func() {
 		for _, l := range held {
