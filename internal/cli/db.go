@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,10 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
+	"time"
 
+	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/platform/screen"
 )
@@ -26,9 +27,6 @@ type dbCmd struct {
 
 // backupDir is where backups are, relative to the home.
 const backupDir = "backup/db"
-
-// backupName is how they are called (docs/agentdb.md §14).
-var backupName = regexp.MustCompile(`^global\.db-backup-(\d{4}-\d\d-\d\d-\d\d:\d\d:\d\d)(-pre_restore|-pre_upgrade)?\.gz$`)
 
 // dbBackupCmd makes a backup.
 type dbBackupCmd struct {
@@ -105,7 +103,7 @@ type restoreReport struct {
 
 // Validate is called by the parser.
 func (c *dbRestoreCmd) Validate() error {
-	if c.Name != "" && !backupName.MatchString(filepath.Base(c.Name)) {
+	if c.Name != "" && !agentdb.IsBackupName(filepath.Base(c.Name)) {
 		return fmt.Errorf("%s is not called like a backup; 'testudo db list' shows them", c.Name)
 	}
 	return nil
@@ -190,34 +188,29 @@ type dbListCmd struct {
 // backup is one backup.
 type backup struct {
 	Name  string `json:"name"`
-	Time  string `json:"time"` // in its name: the node's local time
+	Time  string `json:"time"` // local time
+	Made  string `json:"made"` // the same in UTC, RFC 3339
 	Kind  string `json:"kind"` // daily, before a restore, before an upgrade
 	Bytes int64  `json:"bytes"`
 }
 
 // listBackups finds them, the newest first.
 func listBackups(dir string) ([]backup, error) {
-	entries, err := os.ReadDir(filepath.Join(dir, backupDir))
+	entries, err := agentdb.ListBackups(filepath.Join(dir, backupDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("look for backups: %w", err)
 	}
-	var found []backup
-	for _, entry := range entries {
-		parts := backupName.FindStringSubmatch(entry.Name())
-		info, err := entry.Info()
-		if parts == nil || err != nil || !info.Mode().IsRegular() {
-			continue
-		}
-		b := backup{Name: entry.Name(), Time: parts[1][:10] + " " + parts[1][11:], Kind: "backup", Bytes: info.Size()}
-		if parts[2] != "" {
-			b.Kind = "before a" + map[string]string{"-pre_restore": " restore", "-pre_upgrade": "n upgrade"}[parts[2]]
-		}
-		found = append(found, b)
+	kinds := map[string]string{"-pre_restore": "before a restore", "-pre_upgrade": "before an upgrade"}
+	found := make([]backup, 0, len(entries))
+	for _, b := range slices.Backward(entries) {
+		found = append(found, backup{
+			Name: b.Name, Time: b.Made.Format(time.DateTime), Made: b.Made.UTC().Format(time.RFC3339),
+			Kind: cmp.Or(kinds[b.Tag], "backup"), Bytes: b.Bytes,
+		})
 	}
-	slices.SortFunc(found, func(a, b backup) int { return strings.Compare(b.Time+b.Name, a.Time+a.Name) })
 	return found, nil
 }
 
@@ -241,7 +234,7 @@ func (c *dbListCmd) Run(e *env) error {
 	for _, b := range backups {
 		rows = append(rows, []string{b.Name, b.Time, b.Kind, screen.Size(b.Bytes)})
 	}
-	columns := []screen.Column{{Title: "backup"}, {Title: "time"}, {Title: "kind"}, {Title: "size", Right: true}}
+	columns := []screen.Column{{Title: "backup"}, {Title: "local time"}, {Title: "kind"}, {Title: "size", Right: true}}
 	_, err = fmt.Fprint(e.out, screen.Table(columns, rows, screen.New(e.out).Width()))
 	return err
 }

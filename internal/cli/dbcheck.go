@@ -7,7 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 
+	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sqlitedb"
@@ -29,14 +32,13 @@ type dbReport struct {
 	Agents   int      `json:"agents"`
 	Groups   int      `json:"groups"`
 	Problems []string `json:"problems"`
+	Older    bool     `json:"older,omitempty"` // a node upgrades the schema when it starts
+
+	newer bool
 }
 
-const (
-	// knownSchema is the version of the schema of 4.7.5 (docs/agentdb.md §8).
-	knownSchema = "6"
-	// maxProblems bounds what is told of a damaged database.
-	maxProblems = 20
-)
+// maxProblems bounds what is told of a damaged database.
+const maxProblems = 20
 
 // Run looks and tells.
 func (c *dbCheckCmd) Run(e *env) error {
@@ -63,6 +65,10 @@ func (r *dbReport) write(e *env) error {
 	for _, problem := range r.Problems {
 		fmt.Fprintln(e.err, problem)
 	}
+	if r.newer {
+		fmt.Fprintf(e.err, "testudo: %s is not damaged, but a node can't use it; restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'\n", r.File)
+		return nil
+	}
 	if !r.OK {
 		fmt.Fprintf(e.err, "testudo: %s is not sound; stop the node and put a backup in its place with 'testudo db restore', or move the file away: a worker's is filled again by the master, a master's from etc/client.keys, without the groups of the agents\n", r.File)
 		return nil
@@ -70,6 +76,9 @@ func (r *dbReport) write(e *env) error {
 	state := "no node runs"
 	if r.Served {
 		state = "a node runs"
+	}
+	if r.Older {
+		state += ".\nThe schema is an older one; a Testudo node backs it up and upgrades it when it starts"
 	}
 	_, err := fmt.Fprintf(e.out, "%s is sound: schema %s, %s, %s, %s; %s.\n",
 		r.File, r.Schema, plural(r.Agents, "agent"), plural(r.Groups, "group"), screen.Size(r.Bytes), state)
@@ -102,7 +111,7 @@ func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
 
 func (r *dbReport) read(ctx context.Context) error {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: r.File, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // what is there is the question
+		Path: r.File, ReadOnly: true, Setup: sqlitedb.AnySchema, // what is there is the question
 	})
 	if err != nil {
 		return err
@@ -118,15 +127,16 @@ func (r *dbReport) read(ctx context.Context) error {
 
 // findings are what SQLite itself finds.
 func (r *dbReport) findings(c *sqlitedb.Conn) error {
-	err := sqlitedb.Select(c, fmt.Sprintf("PRAGMA integrity_check(%d)", maxProblems), func(s *sqlitedb.Stmt) error {
+	return sqlitedb.Select(c, fmt.Sprintf("PRAGMA integrity_check(%d)", maxProblems), func(s *sqlitedb.Stmt) error {
 		if text := s.ColumnText(0); text != "ok" {
 			r.Problems = append(r.Problems, text)
 		}
 		return nil
 	})
-	if err != nil || len(r.Problems) > 0 {
-		return err
-	}
+}
+
+// orphans finds rows whose agent or group is missing.
+func (r *dbReport) orphans(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, "PRAGMA foreign_key_check", func(s *sqlitedb.Stmt) error {
 		if len(r.Problems) < maxProblems {
 			r.Problems = append(r.Problems, fmt.Sprintf("row %d of table %s belongs to a row of %s that is not there", s.ColumnInt64(1), s.ColumnText(0), s.ColumnText(2)))
@@ -137,29 +147,38 @@ func (r *dbReport) findings(c *sqlitedb.Conn) error {
 
 // content is what the database holds.
 func (r *dbReport) content(c *sqlitedb.Conn) error {
-	tables := map[string]bool{}
-	err := sqlitedb.Select(c, "SELECT name FROM sqlite_master WHERE type = 'table'", func(s *sqlitedb.Stmt) error {
-		tables[s.ColumnText(0)] = true
+	version, err := agentdb.ReadVersion(c)
+	if version >= 0 {
+		r.Schema = strconv.Itoa(version)
+	}
+	r.newer = errors.Is(err, agentdb.ErrNewSchema)
+	if r.newer || errors.Is(err, agentdb.ErrNotAgents) {
+		r.Problems = append(r.Problems, err.Error())
 		return nil
-	})
-	if err != nil {
+	}
+	tables, tablesErr := sqlitedb.Tables(c)
+	if err := errors.Join(err, tablesErr); err != nil {
 		return err
 	}
+	r.Older = version >= 0 && version < agentdb.SchemaVersion
 	for _, name := range []string{"agent", "labels", "info", "metadata", "group", "belongs"} {
-		if !tables[name] {
+		if !r.Older && !slices.Contains(tables, name) {
 			r.Problems = append(r.Problems, "the table "+name+" is missing")
 		}
 	}
 	if len(r.Problems) > 0 {
 		return nil
 	}
-	err = sqlitedb.Select(c, `SELECT (SELECT value FROM metadata WHERE key = 'db_version'), (SELECT count(*) FROM agent WHERE id > 0), (SELECT count(*) FROM "group")`,
-		func(s *sqlitedb.Stmt) error {
-			r.Schema, r.Agents, r.Groups = s.ColumnText(0), s.ColumnInt(1), s.ColumnInt(2)
-			return nil
-		})
-	if err == nil && r.Schema != knownSchema {
-		r.Problems = append(r.Problems, fmt.Sprintf("the schema has version %q, not %s", r.Schema, knownSchema))
+	groups := "0"
+	if slices.Contains(tables, "group") {
+		groups = `(SELECT count(*) FROM "group")`
 	}
-	return err
+	err = sqlitedb.Select(c, "SELECT count(*), "+groups+" FROM agent WHERE id > 0", func(s *sqlitedb.Stmt) error {
+		r.Agents, r.Groups = s.ColumnInt(0), s.ColumnInt(1)
+		return nil
+	})
+	if err != nil || r.Older { // the upgrade removes orphans
+		return err
+	}
+	return r.orphans(c)
 }

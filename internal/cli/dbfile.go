@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"sync"
@@ -12,16 +13,23 @@ import (
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/sqlitedb"
 )
 
 // withFile works on the database of a home in which no node runs.
 func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) (err error) {
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		defer func() { err = errors.Join(err, handOver(dir, identity{uid, gid})) }()
+	defer func() { err = errors.Join(err, handOverIfRoot(dir)) }()
+	path := filepath.Join(dir, nodedb.FilePath)
+	if err := sqlitedb.MakeDir(filepath.Dir(path)); err != nil {
+		return err
 	}
-	store, err := agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(dir, nodedb.FilePath)})
+	keep := math.MaxInt // without a valid configuration no backup is deleted
+	if cfg, problems := config.Load(config.LoadOptions{Home: dir}); !config.HasErrors(problems) {
+		keep = cfg.Backup.MaxFiles
+	}
+	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Backups: agentdb.BackupOptions{MaxFiles: keep}})
 	if err != nil {
 		return err
 	}
@@ -35,10 +43,24 @@ func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) 
 	return errors.Join(err, ended, store.Close())
 }
 
+// handOverIfRoot gives the files that root has made to the node's account.
+func handOverIfRoot(dir string) error {
+	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
+		return handOver(dir, identity{uid, gid})
+	}
+	return nil
+}
+
 // backupFile saves the database itself.
 func backupFile(ctx context.Context, dir string) (path string, err error) {
-	if _, err := os.Stat(filepath.Join(dir, nodedb.FilePath)); errors.Is(err, fs.ErrNotExist) {
+	file := filepath.Join(dir, nodedb.FilePath)
+	version, err := agentdb.FileVersion(ctx, file)
+	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%s is not there; the node has not run", nodedb.FilePath)
+	}
+	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.SchemaVersion {
+		path, err = agentdb.BackupFile(ctx, file) // its own release may still need it
+		return path, errors.Join(err, handOverIfRoot(dir))
 	}
 	err = withFile(ctx, dir, func(s *agentdb.Store) error {
 		path, err = s.Backup(ctx)
@@ -56,16 +78,21 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	}
 	restore := func(s *agentdb.Store) error { return s.Restore(ctx, name, save) }
 	err = withFile(ctx, dir, restore)
-	if !sqlitedb.IsBroken(err) || !broken(ctx, path) {
+	unusable := sqlitedb.IsBroken(err) || errors.Is(err, agentdb.ErrNewSchema) || errors.Is(err, agentdb.ErrNotAgents)
+	if !unusable || !broken(ctx, path) {
 		return "", err
 	}
 	save = false
-	aside = path + time.Now().Format(".damaged-2006-01-02-15:04:05")
-	if err := moveDatabase(path, aside); err != nil {
-		return "", fmt.Errorf("move the damaged database aside: %w", err)
+	mark := ".damaged-"
+	if errors.Is(err, agentdb.ErrNewSchema) {
+		mark = ".newer-"
+	}
+	aside = path + mark + time.Now().Format("2006-01-02-15:04:05")
+	if err := sqlitedb.Rename(path, aside); err != nil {
+		return "", fmt.Errorf("move the database aside: %w", err)
 	}
 	if err := withFile(ctx, dir, restore); err != nil {
-		return "", errors.Join(err, moveDatabase(aside, path))
+		return "", errors.Join(err, sqlitedb.Rename(aside, path))
 	}
 	return aside, nil
 }
@@ -75,14 +102,4 @@ func broken(ctx context.Context, path string) bool {
 	report := dbReport{File: path}
 	err := report.read(ctx)
 	return sqlitedb.IsBroken(err) || err == nil && len(report.Problems) > 0
-}
-
-// moveDatabase renames a database with the files beside it.
-func moveDatabase(from, to string) error {
-	for _, suffix := range []string{"-wal", "-shm", "-journal", ""} {
-		if err := os.Rename(from+suffix, to+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return nil
 }

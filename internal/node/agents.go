@@ -25,9 +25,10 @@ import (
 
 // The files and the socket of the agent database.
 const (
-	databaseDir    = "queue/db"
-	databaseFile   = databaseDir + "/global.db"
-	databaseSocket = databaseDir + "/wdb"
+	databaseDir     = "queue/db"
+	databaseFile    = databaseDir + "/global.db"
+	databaseSocket  = databaseDir + "/wdb"
+	databaseBackups = "backup/db"
 )
 
 // early is the shortest time between two messages that tell a Testudo peer of
@@ -97,6 +98,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	n.group.Add("agent database backups", store.RunBackups)
 	n.agents.follower = n.reconciler()
 	n.group.Add("agents and groups follow files", n.agents.follower.Run)
+	n.group.Add("groups of releases before 4.4", func(ctx context.Context) error { return store.RunGroupImport(ctx, n.agents.ready) })
 	n.group.Add("agents by state", n.newCensus().Run)
 	if n.cfg.Cluster.Role != config.Worker && n.cfg.Shared.Merge {
 		n.group.Add("groups' files", n.groupBuilder(o).Run)
@@ -119,7 +121,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	}
 	n.agents.inventory, err = inventory.Open(inventory.Options{
 		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxOpen: cfg.Database.OpenFiles,
-		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log,
+		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, databaseBackups),
 	})
 	if err != nil {
 		return fmt.Errorf("open agents' own databases: %w", err)

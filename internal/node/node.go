@@ -115,7 +115,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if err := groups.CleanRemoved(n.home); err != nil { // it takes room, and is in nobody's way
 		n.log.Warn("Files of removed groups are left.", slog.Any("error", err))
 	}
-	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log)
+	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
 	if err != nil {
 		return n, fmt.Errorf("open file states: %w", err)
 	}

@@ -10,8 +10,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"testudo/internal/platform/sqlitedb"
@@ -44,6 +42,8 @@ const (
 
 	// tagPreRestore marks a snapshot of what a restore replaced.
 	tagPreRestore = "-pre_restore"
+	// tagPreUpgrade marks a snapshot of an older version.
+	tagPreUpgrade = "-pre_upgrade"
 
 	backupDirMode = 0o750
 
@@ -75,20 +75,35 @@ func (s *Store) Backup(ctx context.Context) (path string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("back up the agent database: %w", err)
 	}
-	if err := s.prune(); err != nil {
-		s.log.Warn("Old backups of the agent database were not deleted.", slog.Any("error", err))
-	}
+	s.prune(false)
 	return backupReply + name, nil
 }
 
-// snapshot makes one file and returns its name. It appears whole or not at all.
+// snapshot backs up the database in use and returns the backup's name.
 func (s *Store) snapshot(ctx context.Context, tag string) (name string, err error) {
 	if s.catchUpAll(ctx) != nil && ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
 	// A database that cannot be written is all the more worth a snapshot: for us it
 	// has the journal, and for the original almost all.
-	dir := s.backupOptions().Dir
+	s.backupMu.Lock()
+	defer s.backupMu.Unlock()
+	return writeBackup(ctx, s.db.Load(), s.backupOptions().Dir, tag)
+}
+
+// BackupFile is Backup for a file that no Store has open. It leaves the file at its
+// version, and deletes no backups.
+func BackupFile(ctx context.Context, database string) (path string, err error) {
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: database, ReadOnly: true, Setup: sqlitedb.AnySchema})
+	if err != nil {
+		return "", err
+	}
+	name, err := writeBackup(ctx, db, BackupOptions{}.withDefaults(database).Dir, "")
+	return backupReply + name, errors.Join(err, db.Close())
+}
+
+// writeBackup makes one file in dir and returns its name. It appears whole or not at all.
+func writeBackup(ctx context.Context, db *sqlitedb.DB, dir, tag string) (name string, err error) {
 	if err := os.MkdirAll(dir, backupDirMode); err != nil {
 		return "", err
 	}
@@ -98,26 +113,30 @@ func (s *Store) snapshot(ctx context.Context, tag string) (name string, err erro
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 	plain := filepath.Join(work, "global.db")
-	if err := s.db.Load().Backup(ctx, plain); err != nil {
+	if err := db.Backup(ctx, plain); err != nil {
 		return "", err
 	}
 	if err := compact(ctx, plain); err != nil {
 		return "", err
 	}
+	others, err := ListBackups(dir)
+	if err != nil {
+		return "", err
+	}
+	next := nextBackup(others, time.Now(), tag)
 	packed := filepath.Join(work, "global.db.gz")
-	if err := pack(ctx, plain, packed); err != nil {
+	if err := pack(ctx, plain, packed, next); err != nil {
 		return "", err
 	}
-	name = backupPrefix + time.Now().Format(backupTime) + tag + backupSuffix
-	if err := os.Rename(packed, filepath.Join(dir, name)); err != nil {
+	if err := os.Rename(packed, filepath.Join(dir, next.Name)); err != nil {
 		return "", err
 	}
-	return name, syncDir(dir)
+	return next.Name, syncDir(dir)
 }
 
 // compact rewrites a copy without its free pages and leaves it as one file.
 func compact(ctx context.Context, path string) error {
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }})
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Rollback: true, Setup: sqlitedb.AnySchema})
 	if err != nil {
 		return err
 	}
@@ -125,8 +144,8 @@ func compact(ctx context.Context, path string) error {
 	return errors.Join(err, db.Close())
 }
 
-// pack compresses a file into another.
-func pack(ctx context.Context, from, to string) (err error) {
+// pack compresses a file into the backup b at the path to.
+func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
@@ -141,6 +160,7 @@ func pack(ctx context.Context, from, to string) (err error) {
 	if err != nil {
 		return err
 	}
+	z.Comment = b.comment()
 	if _, err := io.Copy(z, &contextReader{ctx, in}); err != nil {
 		return err
 	}
@@ -171,55 +191,10 @@ func syncDir(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// Backups returns the names of the snapshots, the oldest first.
-func (s *Store) Backups() ([]string, error) {
-	entries, err := os.ReadDir(s.backupOptions().Dir)
-	if err != nil {
-		return nil, fmt.Errorf("list backups of the agent database: %w", err)
-	}
-	var names []string
-	for _, e := range entries {
-		if _, ok := backupDate(e.Name()); ok && e.Type().IsRegular() {
-			names = append(names, e.Name())
-		}
-	}
-	// The name begins with the time.
-	slices.Sort(names)
-	return names, nil
-}
-
-// backupDate reads the time in a snapshot's name; ok is false for other names.
-func backupDate(name string) (at time.Time, ok bool) {
-	rest, ok := strings.CutPrefix(name, backupPrefix)
-	if !ok {
-		return at, false
-	}
-	if rest, ok = strings.CutSuffix(rest, backupSuffix); !ok || len(rest) < len(backupTime) {
-		return at, false
-	}
-	at, err := time.ParseInLocation(backupTime, rest[:len(backupTime)], time.Local)
-	return at, err == nil
-}
-
-// prune deletes the oldest snapshots beyond the limit.
-func (s *Store) prune() error {
-	o := s.backupOptions()
-	names, err := s.Backups()
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for len(names) > o.MaxFiles {
-		errs = append(errs, os.Remove(filepath.Join(o.Dir, names[0])))
-		names = names[1:]
-	}
-	return errors.Join(errs...)
-}
-
 const (
 	// backupLook is how often RunBackups looks whether a snapshot is due, at most:
 	// the clock may be set, the file deleted.
-	backupLook = time.Hour
+	backupLook = time.Minute
 
 	// backupRetry is how long it waits after a failure.
 	backupRetry = 10 * time.Minute
@@ -236,7 +211,7 @@ func (s *Store) RunBackups(ctx context.Context) error {
 	}
 	s.sweep(o)
 	for {
-		wait := s.backupWait(o)
+		wait := min(s.backupWait(o), backupLook)
 		if wait <= 0 {
 			wait = min(o.Interval, backupLook)
 			if path, err := s.Backup(ctx); err == nil {
@@ -246,7 +221,7 @@ func (s *Store) RunBackups(ctx context.Context) error {
 				wait = backupRetry
 			}
 		}
-		timer := time.NewTimer(min(wait, backupLook))
+		timer := time.NewTimer(wait)
 		select {
 		case <-ctx.Done():
 			timer.Stop()
@@ -258,6 +233,8 @@ func (s *Store) RunBackups(ctx context.Context) error {
 
 // sweep removes what a process that died has left.
 func (s *Store) sweep(o BackupOptions) {
+	s.backupMu.Lock()
+	defer s.backupMu.Unlock()
 	for _, pattern := range []string{filepath.Join(o.Dir, backupWork), filepath.Join(filepath.Dir(s.o.Path), restoreWork)} {
 		left, _ := filepath.Glob(pattern)
 		for _, dir := range left {
@@ -270,15 +247,14 @@ func (s *Store) sweep(o BackupOptions) {
 
 // backupWait is how long the newest snapshot is good enough.
 func (s *Store) backupWait(o BackupOptions) time.Duration {
-	names, err := s.Backups()
+	backups, err := ListBackups(o.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn("The backups of the agent database cannot be listed.", slog.Any("error", err))
 	}
-	if len(names) == 0 {
+	if len(backups) == 0 {
 		return 0
 	}
-	at, _ := backupDate(names[len(names)-1])
-	age := time.Since(at)
+	age := time.Since(backups[len(backups)-1].Made)
 	if age < 0 { // the clock was set back
 		return 0
 	}

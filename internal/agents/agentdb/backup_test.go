@@ -148,14 +148,14 @@ func TestBackup_KeepsTheNewest(t *testing.T) {
 	s := startHome(t, BackupOptions{MaxFiles: 2})
 	dir := s.backupOptions().Dir
 	must(t, os.MkdirAll(dir, 0o750))
-	for _, name := range []string{"global.db-backup-2020-01-01-00:00:00.gz", "global.db-backup-2021-01-01-00:00:00-pre_upgrade.gz", "other.gz"} {
+	for _, name := range []string{"global.db-backup-2020-01-01-00:00:00.gz", "global.db-backup-2021-01-01-00:00:00-pre_restore.gz", "other.gz"} {
 		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 	}
 	path, err := s.Backup(t.Context())
 	must(t, err)
 	names, err := s.Backups()
 	must(t, err)
-	if len(names) != 2 || names[0] != "global.db-backup-2021-01-01-00:00:00-pre_upgrade.gz" || names[1] != filepath.Base(path) {
+	if len(names) != 2 || names[0] != "global.db-backup-2021-01-01-00:00:00-pre_restore.gz" || names[1] != filepath.Base(path) {
 		t.Error(names)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "other.gz")); err != nil {

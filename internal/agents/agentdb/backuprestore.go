@@ -20,11 +20,11 @@ const restoreLimit = 64 << 30
 
 // Restore puts a snapshot in the place of the database; the newest one for the
 // name "". With saveFirst a snapshot tagged pre_restore is made of what is there
-// now. The snapshot is unpacked and checked beside the database before it takes
+// now. The snapshot is unpacked, checked and upgraded beside the database before it takes
 // its place in one step; writes wait meanwhile, reads go on or are repeated.
 //
 // Errors: ErrNoBackup; what Open returns for a file that is no database of
-// agents of this version or is damaged; those of the file system. The database
+// agents, is too new or is damaged; those of the file system. The database
 // is then as it was.
 func (s *Store) Restore(ctx context.Context, name string, saveFirst bool) error {
 	name, err := s.pickBackup(name)
@@ -58,6 +58,9 @@ func (s *Store) pickBackup(name string) (string, error) {
 }
 
 func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err error) {
+	if err := sqlitedb.MakeDir(filepath.Dir(s.o.Path)); err != nil {
+		return err
+	}
 	work, err := os.MkdirTemp(filepath.Dir(s.o.Path), restoreWork)
 	if err != nil {
 		return err
@@ -67,7 +70,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	if err := unpack(ctx, filepath.Join(s.backupOptions().Dir, name), fresh); err != nil {
 		return err
 	}
-	if err := inspect(ctx, fresh); err != nil {
+	if err := s.makeUsable(ctx, fresh); err != nil {
 		return err
 	}
 	if saveFirst {
@@ -147,29 +150,20 @@ func unpack(ctx context.Context, from, to string) (err error) {
 	return out.Sync()
 }
 
-// inspect checks that a file is a sound database of agents that Open will take.
-func inspect(ctx context.Context, path string) error {
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: isAgents})
+// makeUsable checks that a private copy is a sound database of agents, and upgrades it.
+func (s *Store) makeUsable(ctx context.Context, path string) (err error) {
+	db, version, err := openAnyVersion(ctx, path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(db.QuickCheck(ctx), db.Close())
-}
-
-// isAgents is setUp for a file that must have its tables.
-func isAgents(c *sqlitedb.Conn) error {
-	tables := 0
-	err := sqlitedb.Select(c, "SELECT count(*) FROM sqlite_schema", func(st *sqlitedb.Stmt) error {
-		tables = st.ColumnInt(0)
-		return nil
-	})
-	switch {
-	case err != nil:
-		return err
-	case tables == 0:
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if version == noTables {
 		return ErrNotAgents
 	}
-	return setUp(c)
+	if err := db.QuickCheck(ctx); err != nil || version == SchemaVersion {
+		return err
+	}
+	return s.upgrade(ctx, db, version)
 }
 
 // keepOwner gives a file the owner of the one it replaces, as far as we may.

@@ -13,11 +13,8 @@ var (
 	// is closed.
 	ErrClosed = errors.New("agent database is closed")
 
-	// ErrOldSchema is returned by Open for a global.db of an earlier release.
-	ErrOldSchema = errors.New("agent database has an older schema: let a 4.7.5 database daemon start on it once, which brings it up to date, or restore a backup made by 4.7.5")
-
 	// ErrNewSchema is returned by Open for a global.db of a later release.
-	ErrNewSchema = errors.New("agent database has a newer schema than this release knows: restore a backup made by 4.7.5 ('testudo db restore')")
+	ErrNewSchema = errors.New("agent database comes from a release after 4.7.5")
 
 	// ErrNotAgents is returned by Open when the file is a database, but not one of
 	// agents.

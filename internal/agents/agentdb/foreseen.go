@@ -1,7 +1,6 @@
 package agentdb
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -60,25 +59,22 @@ func (s *Store) publishForeseen(t *tx) {
 
 // loadForeseen makes the table when there is none, forgets in it what is not
 // foreseen any more, and reads it. Only a master has one: elsewhere nobody enrols.
-func (s *Store) loadForeseen(ctx context.Context) error {
+func (s *Store) loadForeseen(c *sqlitedb.Conn) error {
 	clear(s.foreseen)
 	if !s.o.Master {
 		return nil
 	}
-	err := s.db.Load().Write(ctx, func(c *sqlitedb.Conn) error {
-		if err := sqlitedb.Exec(c, foreseenTable); err != nil {
-			return err
-		}
+	err := sqlitedb.Exec(c, foreseenTable)
+	if err == nil {
 		oldest := time.Now().Add(-foreseenFor).Unix()
-		err := sqlitedb.Exec(c, "DELETE FROM t_foreseen WHERE since <= ?1 OR id NOT IN (SELECT id FROM agent)", oldest)
-		if err != nil {
-			return err
-		}
-		return sqlitedb.Select(c, "SELECT id, since FROM t_foreseen", func(st *sqlitedb.Stmt) error {
+		err = sqlitedb.Exec(c, "DELETE FROM t_foreseen WHERE since <= ?1 OR id NOT IN (SELECT id FROM agent)", oldest)
+	}
+	if err == nil {
+		err = sqlitedb.Select(c, "SELECT id, since FROM t_foreseen", func(st *sqlitedb.Stmt) error {
 			s.foreseen[agent.ID(st.ColumnInt64(0))] = st.ColumnInt64(1)
 			return nil
 		})
-	})
+	}
 	if err != nil {
 		return fmt.Errorf("read which agents are foreseen: %w", err)
 	}

@@ -12,7 +12,7 @@ import (
 // epsilon is the distance from 1 to the next double.
 const epsilon = 1.0 / (1 << 52)
 
-// exactInteger is the first whole float that is not written digit by digit.
+// exactInteger is the first whole real number that is not written digit by digit.
 const exactInteger = 1_000_000_000_000_000
 
 // appendText appends s as a JSON string the way the database socket writes them

@@ -1,7 +1,6 @@
 package agentdb
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"math"
@@ -15,14 +14,12 @@ const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_kee
 
 // loadRoster reads all agents. keep says that of those that are known what rarely
 // changes is as it was.
-func (s *Store) loadRoster(ctx context.Context, keep bool) error {
+func (s *Store) loadRoster(c *sqlitedb.Conn, keep bool) error {
 	fresh := newRoster()
-	err := s.db.Load().Read(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
-			r := readRecord(st, fresh)
-			fresh.putLocked(&r)
-			return nil
-		})
+	err := sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
+		r := readRecord(st, fresh)
+		fresh.putLocked(&r)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -44,8 +41,8 @@ func (s *Store) loadRoster(ctx context.Context, keep bool) error {
 }
 
 // reloadAfterWrite is loadRoster for what was written behind the records' back.
-func (s *Store) reloadAfterWrite(keep bool) {
-	err := errors.Join(s.loadRoster(context.Background(), keep), s.loadForeseen(context.Background()))
+func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keep bool) {
+	err := errors.Join(s.loadRoster(c, keep), s.loadForeseen(c))
 	if err != nil {
 		s.log.Error("The agents could not be read again; lists and counts are old until the next start.", slog.Any("error", err))
 	}

@@ -120,7 +120,7 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 	}
 	err = s.between(ctx, func(context.Context) error {
 		// With the caller's context: the statement may take long and can be ended.
-		err := s.db.Load().WriteSync(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) error {
+		err := s.db.Load().WriteThen(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) error {
 			// All agents are read again behind it, and what the file does not say is lost.
 			if err := s.writeMarks(c); err != nil {
 				return err
@@ -130,13 +130,13 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 				return err
 			}
 			return emptyJournal(c) // the statement may have been about it
-		})
-		if err == nil {
+		}, func(c *sqlitedb.Conn) {
 			s.journal.clear()
 			s.groupsChanged.Add(1)
-			s.reloadAfterWrite(setsOnlyStates(statement))
+			s.reloadAfterWrite(c, setsOnlyStates(statement))
 			s.infoHint.give()
-		}
+			s.groupsHint.give()
+		})
 		return asQuery(err)
 	})
 	return p.page(), err

@@ -266,7 +266,7 @@ func (s *Store) publish(t *tx) {
 	}
 	s.publishForeseen(t)
 	if t.reload {
-		s.reloadAfterWrite(false)
+		s.reloadAfterWrite(t.c, false)
 		s.infoHint.give()
 		s.groupsHint.give()
 		return

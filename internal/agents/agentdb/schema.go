@@ -2,12 +2,14 @@ package agentdb
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 
 	"testudo/internal/platform/sqlitedb"
 )
 
-// schemaVersion is the metadata's db_version (docs/agentdb.md §8).
-const schemaVersion = "6"
+// SchemaVersion is the metadata's db_version (docs/agentdb.md §8).
+const SchemaVersion = 6
 
 // neverSilent is the last keep-alive of the manager's own row: 31 December 9999.
 const neverSilent = 253402300799
@@ -70,9 +72,15 @@ func schema() []string {
 		"CREATE INDEX belongs_id_agent ON belongs (id_agent)",
 		"CREATE INDEX belongs_id_group ON belongs (id_group)",
 		"CREATE TABLE metadata (key TEXT PRIMARY KEY, value TEXT)",
-		"INSERT INTO metadata (key, value) VALUES ('db_version', '" + schemaVersion + "')",
-		"INSERT INTO info (key, value) VALUES ('openssl_support', 'yes')",
-		`INSERT INTO agent (id, name, ip, register_ip, date_add, last_keepalive, ` + "`group`" + `, connection_status)
+	}
+}
+
+// firstRows returns the statements that add the rows that every database has.
+func firstRows() []string {
+	return []string{
+		"REPLACE INTO metadata (key, value) VALUES ('db_version', '" + strconv.Itoa(SchemaVersion) + "')",
+		"INSERT OR IGNORE INTO info (key, value) VALUES ('openssl_support', 'yes')",
+		`INSERT OR IGNORE INTO agent (id, name, ip, register_ip, date_add, last_keepalive, ` + "`group`" + `, connection_status)
 	VALUES (0, 'localhost', '127.0.0.1', '127.0.0.1', unixepoch(), ` + fmt.Sprint(neverSilent) + `, NULL, 'active')`,
 	}
 }
@@ -82,51 +90,38 @@ func schema() []string {
 const foreseenTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
 	" (id INTEGER PRIMARY KEY REFERENCES agent (id) ON DELETE CASCADE, since INTEGER NOT NULL)"
 
+// noTables is the version of an empty file.
+const noTables = -1
+
 // setUp makes the schema in an empty file and checks the version of another.
 func setUp(c *sqlitedb.Conn) error {
-	tables, agents, versions := 0, 0, 0
-	err := sqlitedb.Select(c, "SELECT name FROM sqlite_schema WHERE type = 'table'", func(s *sqlitedb.Stmt) error {
-		tables++
-		switch s.ColumnText(0) {
-		case "agent":
-			agents++
-		case "metadata":
-			versions++
-		}
-		return nil
-	})
-	switch {
-	case err != nil:
+	if version, err := ReadVersion(c); err != nil || version != noTables {
 		return err
-	case tables == 0:
-		for _, statement := range schema() {
-			if err := sqlitedb.SelectOne(c, statement, func(*sqlitedb.Stmt) error { return nil }); err != nil {
-				return fmt.Errorf("make the tables: %w", err)
-			}
-		}
-		return nil
-	case agents == 0:
-		return ErrNotAgents
-	case versions == 0:
-		return ErrOldSchema // version 0 had no such table
 	}
-	return checkVersion(c)
+	if err := sqlitedb.ExecAll(c, append(schema(), firstRows()...)...); err != nil {
+		return fmt.Errorf("make the tables: %w", err)
+	}
+	return nil
 }
 
-func checkVersion(c *sqlitedb.Conn) error {
-	version := int64(0)
-	err := sqlitedb.Select(c, "SELECT value FROM metadata WHERE key = 'db_version'", func(s *sqlitedb.Stmt) error {
-		version = s.ColumnInt64(0)
+// ReadVersion returns the version of a database's schema: 0 for releases before 4.0,
+// which wrote none, and -1 for an empty file. Errors: ErrNewSchema, ErrNotAgents.
+func ReadVersion(c *sqlitedb.Conn) (version int, err error) {
+	tables, err := sqlitedb.Tables(c)
+	switch {
+	case err != nil || len(tables) == 0:
+		return noTables, err
+	case !slices.Contains(tables, "agent"):
+		return 0, ErrNotAgents
+	case !slices.Contains(tables, "metadata"):
+		return 0, nil
+	}
+	err = sqlitedb.Select(c, "SELECT value FROM metadata WHERE key = 'db_version'", func(s *sqlitedb.Stmt) error {
+		version = max(0, s.ColumnInt(0))
 		return nil
 	})
-	switch {
-	case err != nil:
-		return err
-	case fmt.Sprint(version) == schemaVersion:
-		return nil
-	case version < 6:
-		return fmt.Errorf("%w (version %d)", ErrOldSchema, version)
-	default:
-		return fmt.Errorf("%w (version %d)", ErrNewSchema, version)
+	if version > SchemaVersion {
+		err = fmt.Errorf("%w: it has version %d, and Testudo reads versions up to %d", ErrNewSchema, version, SchemaVersion)
 	}
+	return version, err
 }

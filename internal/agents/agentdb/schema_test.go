@@ -109,8 +109,6 @@ func TestOpen_RefusesWhatItCannotUse(t *testing.T) {
 		want error
 		text string
 	}{
-		{"older", func(t *testing.T) string { return prepare(t, "UPDATE metadata SET value = '5'") }, ErrOldSchema, "version 5"},
-		{"before versions", func(t *testing.T) string { return prepare(t, "DROP TABLE metadata") }, ErrOldSchema, ""},
 		{"newer", func(t *testing.T) string { return prepare(t, "UPDATE metadata SET value = '7'") }, ErrNewSchema, "version 7"},
 		{"other database", func(t *testing.T) string { return prepare(t, "DROP TABLE agent") }, ErrNotAgents, ""},
 		{"no database", func(t *testing.T) string {

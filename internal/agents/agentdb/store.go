@@ -7,6 +7,7 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -89,6 +90,9 @@ type Store struct {
 
 	infoHint, groupsHint, replacedHint hint
 
+	backupMu      sync.Mutex // held while a backup is made
+	hadGroupFiles bool       // Open upgraded a version whose groups were in files
+
 	// For the writer alone.
 	tx       *tx
 	foreseen foreseen
@@ -98,9 +102,10 @@ type Store struct {
 }
 
 // Open opens the database, and makes it when there is none. A file of a 4.7.5
-// node is used as it is. The context bounds the opening only.
+// node is used as it is; an older one is backed up and upgraded.
+// The context bounds the opening only.
 //
-// Errors: ErrInUse; ErrOldSchema, ErrNewSchema and ErrNotAgents; sqlitedb.ErrNotDatabase and
+// Errors: ErrInUse; ErrNewSchema and ErrNotAgents; sqlitedb.ErrNotDatabase and
 // sqlitedb.ErrDamaged, with advice; sqlitedb.ErrBusy; those of the file system.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if o.Log == nil {
@@ -121,6 +126,9 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		return nil, err
 	}
 	s.release = release
+	if err := s.upgradeOwnFile(ctx); err != nil {
+		return nil, errors.Join(advise(err), release())
+	}
 	if err := s.load(ctx); err != nil {
 		return nil, errors.Join(err, release())
 	}
@@ -135,10 +143,13 @@ func (s *Store) load(ctx context.Context) error {
 	}
 	s.db.Store(db)
 	if err = s.replayJournal(ctx); err == nil {
-		err = s.loadRoster(ctx, false)
+		err = db.Read(ctx, func(c *sqlitedb.Conn) error { return s.loadRoster(c, false) })
 	}
 	if err == nil {
-		err = s.loadForeseen(ctx)
+		err = db.Write(ctx, s.loadForeseen)
+	}
+	if err == nil {
+		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.o.Health, Refill: s.refill})
 	}
 	if err != nil {
 		return advise(errors.Join(fmt.Errorf("read the agents of %s: %w", s.o.Path, err), db.Close()))
@@ -164,8 +175,16 @@ func (s *Store) openFile(ctx context.Context) (*sqlitedb.DB, error) {
 	return db, nil
 }
 
+// homePath returns the path of a file of the home in whose queue/db the database is.
+func (s *Store) homePath(name string) string {
+	return filepath.Join(filepath.Dir(s.o.Path), "..", "..", name)
+}
+
 // advise says what to do about a file that cannot be used.
 func advise(err error) error {
+	if errors.Is(err, ErrNewSchema) {
+		return fmt.Errorf("%w; the file is unchanged. Restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'", err)
+	}
 	if sqlitedb.IsBroken(err) {
 		return fmt.Errorf("%w; put a backup in its place with 'testudo db restore' (backups are in backup/db), or move the file away: a worker's is filled again by the master, a master's from etc/client.keys", err)
 	}

@@ -220,10 +220,13 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	t.reset()
 	ran, began := 0, time.Now()
 	defer func() { s.count(batch[:len(batch)-len(rest)], len(rest), time.Since(began)) }()
-	err := s.db.Load().WriteSync(context.WithoutCancel(ctx), level, func(c *sqlitedb.Conn) (err error) {
+	err := s.db.Load().WriteThen(context.WithoutCancel(ctx), level, func(c *sqlitedb.Conn) (err error) {
 		t.c = c
 		ran, err = t.runAll(batch)
 		return err
+	}, func(*sqlitedb.Conn) {
+		s.journal.publish(&t.news)
+		s.publish(t)
 	})
 	t.c = nil
 	s.noticeTrouble(batch[:ran], err)
@@ -244,8 +247,6 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 		answer(batch[:ran], func(o *op) error { return o.err })
 		return batch[ran:]
 	}
-	s.journal.publish(&t.news)
-	s.publish(t)
 	answer(batch[:ran], func(o *op) error { return o.err })
 	return batch[ran:]
 }

@@ -24,15 +24,24 @@ func fileName(id agent.ID) string { return id.String() + ".db" }
 
 // Exists tells whether the agent has a database.
 func (s *Store) Exists(id agent.ID) bool {
-	info, err := s.root.Stat(fileName(id))
+	s.mu.Lock()
+	h := s.open[id]
+	s.mu.Unlock()
+	return h != nil && !h.gone || s.onDisk(id) // an open file comes back if it is deleted
+}
+
+func (s *Store) onDisk(id agent.ID) bool {
+	info, err := os.Stat(s.path(id))
 	return err == nil && info.Mode().IsRegular()
 }
+
+func (s *Store) path(id agent.ID) string { return filepath.Join(s.o.Dir, fileName(id)) }
 
 // openFile opens the agent's database, making it when there is none.
 func (s *Store) openFile(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) {
 	db, err := s.tryOpen(ctx, id)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = s.create(id); err == nil {
+		if err = s.create(s.path(id)); err == nil {
 			db, err = s.tryOpen(ctx, id)
 		}
 	}
@@ -43,29 +52,53 @@ func (s *Store) openFile(ctx context.Context, id agent.ID) (*sqlitedb.DB, error)
 }
 
 func (s *Store) tryOpen(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) {
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path:     filepath.Join(s.o.Dir, fileName(id)),
-		Existing: true, // as it is, journal mode included: other programs know it so
-		Readers:  readersPerFile,
-	})
+	o := sqlitedb.Options{
+		Path:          s.path(id),
+		Existing:      true, // as it is, journal mode included: other programs know it so
+		Readers:       readersPerFile,
+		NoForeignKeys: true, // files of the original name parents that no row has
+	}
+	db, err := sqlitedb.Open(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	// Files of the original name parents that no row has: it does not enforce them.
-	err = db.Alone(ctx, func(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, "PRAGMA foreign_keys = OFF") })
+	version, err := readVersion(ctx, db)
+	if err == nil && !s.makeCurrent(ctx, db, version) {
+		if err := db.Close(); err != nil {
+			return nil, err
+		}
+		o.ReadOnly = true
+		return sqlitedb.Open(ctx, o)
+	}
+	if err == nil {
+		err = db.Protect(ctx, sqlitedb.Protection{Log: s.o.Log, Health: s.o.Health, Refill: s.refill})
+	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return db, nil
 }
 
-// create makes an empty database for the agent.
-func (s *Store) create(id agent.ID) error {
+// refill starts an empty database if nothing of an overwritten one could be saved.
+func (s *Store) refill(_ context.Context, path string) error {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return s.create(path)
+}
+
+// create makes an empty database.
+func (s *Store) create(path string) error {
 	data, err := s.template.get(s.o.Dir)
 	if err != nil {
 		return fmt.Errorf("make an empty database: %w", err)
 	}
-	return atomicfile.Write(s.root, fileName(id), data, atomicfile.Options{
+	dir, err := os.OpenRoot(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return atomicfile.Write(dir, filepath.Base(path), data, atomicfile.Options{
 		Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep,
 	})
 }
@@ -115,12 +148,7 @@ func newTemplate(dir string) (data []byte, err error) {
 		return nil, err
 	}
 	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-		for _, statement := range schema() {
-			if err := sqlitedb.Exec(c, statement); err != nil {
-				return err
-			}
-		}
-		return nil
+		return sqlitedb.ExecAll(c, append(schema(), firstRows()...)...)
 	})
 	if err := errors.Join(err, db.Close()); err != nil {
 		return nil, err
@@ -172,9 +200,9 @@ func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 			s.o.Log.Warn("database of a removed agent closed with an error", "agent", id.String(), "error", err)
 		}
 	}
-	err = s.root.Remove(fileName(id))
+	err = os.Remove(s.path(id))
 	for _, suffix := range beside() {
-		if e := s.root.Remove(fileName(id) + suffix); e != nil && !errors.Is(e, fs.ErrNotExist) {
+		if e := os.Remove(s.path(id) + suffix); e != nil && !errors.Is(e, fs.ErrNotExist) {
 			err = errors.Join(err, e)
 		}
 	}

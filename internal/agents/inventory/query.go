@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
@@ -12,6 +13,10 @@ import (
 // MaxReply is how many bytes of an answer the socket sends, with the word before
 // it. SQL stops collecting rows beyond it.
 const MaxReply = 65536
+
+// routineWrite matches the statements that may write without Options.Writable. The
+// original's API clears results with them, and its vulnerability detector records scans.
+var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
 
 // SQL runs the first statement of the text on the agent's database and returns
 // its rows as a JSON array (docs/agentdb.md §5); "[]" when it has none. An array
@@ -30,7 +35,7 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 		if !errors.Is(err, sqlitedb.ErrReadOnly) {
 			return err
 		}
-		if !s.o.Writable {
+		if !s.o.Writable && !routineWrite.MatchString(statement) {
 			return ErrWriteRefused
 		}
 		return db.Write(ctx, run)

@@ -1,14 +1,16 @@
 package inventory
 
+import "strconv"
+
 // schemaVersion is what the table metadata says (docs/agentdb.md §12).
-const schemaVersion = "13"
+const schemaVersion = 13
 
 // schema is the statements that make an agent's database, in order. Tables,
 // columns, keys, checks and names of indices are those that readers and writers
 // of such files rely on. The references between the tables of interfaces and of
 // policies are left out: nobody enforces them.
 func schema() []string {
-	return append(append(inventoryTables(), otherTables()...), firstRows()...)
+	return append(inventoryTables(), otherTables()...)
 }
 
 // inventoryTables are what the inventory endpoints read.
@@ -84,10 +86,10 @@ func inventoryTables() []string {
 // firstRows are what a database has before an agent delivered anything.
 func firstRows() []string {
 	return []string{
-		`INSERT INTO metadata (key, value) VALUES ('db_version', '` + schemaVersion + `')`,
-		`INSERT INTO scan_info (module) VALUES ('fim'), ('syscollector')`,
-		`INSERT INTO vuln_metadata (LAST_PARTIAL_SCAN, LAST_FULL_SCAN) VALUES (0, 0)`,
-		`INSERT INTO sync_info (component) VALUES ('fim'), ('fim_file'), ('fim_registry'),
+		`REPLACE INTO metadata (key, value) VALUES ('db_version', '` + strconv.Itoa(schemaVersion) + `')`,
+		`INSERT OR IGNORE INTO scan_info (module) VALUES ('fim'), ('syscollector')`,
+		`INSERT INTO vuln_metadata (LAST_PARTIAL_SCAN, LAST_FULL_SCAN) SELECT 0, 0 WHERE NOT EXISTS (SELECT 1 FROM vuln_metadata)`,
+		`INSERT OR IGNORE INTO sync_info (component) VALUES ('fim'), ('fim_file'), ('fim_registry'),
   ('fim_registry_key'), ('fim_registry_value'), ('syscollector-processes'), ('syscollector-packages'),
   ('syscollector-hotfixes'), ('syscollector-ports'), ('syscollector-netproto'), ('syscollector-netaddress'),
   ('syscollector-netinfo'), ('syscollector-hwinfo'), ('syscollector-osinfo')`,

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/health"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -26,13 +27,14 @@ type Options struct {
 	MaxOpen  int           // files open at once, and requests that run at once; 0 means 64
 	Timeout  time.Duration // of one request; 0 means 30 s
 	Log      *slog.Logger  // nil: nothing is logged
+	Health   *health.Board // gets files that vanish and can't be rebuilt; may be nil
+	Backups  string        // directory for copies made before an upgrade; Dir unless set
 }
 
 // Store gives access to the databases of all agents. It is safe for use by many
 // goroutines.
 type Store struct {
 	o        Options
-	root     *os.Root
 	turns    chan struct{} // one token for each request that runs, MaxOpen at most
 	template template
 
@@ -62,6 +64,9 @@ func Open(o Options) (*Store, error) {
 	if o.Timeout <= 0 {
 		o.Timeout = defaultTimeout
 	}
+	if o.Backups == "" {
+		o.Backups = o.Dir
+	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
@@ -69,10 +74,11 @@ func Open(o Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
+	defer root.Close()
 	if err := removeTemplates(root); err != nil {
-		return nil, errors.Join(fmt.Errorf("open inventory: %w", err), root.Close())
+		return nil, fmt.Errorf("open inventory: %w", err)
 	}
-	return &Store{o: o, root: root, turns: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}}, nil
+	return &Store{o: o, turns: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}}, nil
 }
 
 // Close interrupts what runs and closes every database.
@@ -93,7 +99,7 @@ func (s *Store) Close() error {
 			errs = append(errs, h.db.Close())
 		}
 	}
-	return errors.Join(append(errs, s.root.Close())...)
+	return errors.Join(errs...)
 }
 
 // with calls fn with the agent's database and a context that ends after the
@@ -107,12 +113,18 @@ func (s *Store) with(ctx context.Context, id agent.ID, fn func(context.Context, 
 		return ctx.Err()
 	}
 	defer func() { <-s.turns }()
-	h, err := s.acquire(ctx, id)
-	if err != nil {
-		return err
+	for retried := false; ; retried = true {
+		h, err := s.acquire(ctx, id)
+		if err != nil {
+			return err
+		}
+		err = fn(ctx, h.db)
+		retry := err != nil && !retried && s.closeIfOverwritten(ctx, id, h, err)
+		s.release(h)
+		if !retry {
+			return err
+		}
 	}
-	defer s.release(h)
-	return fn(ctx, h.db)
 }
 
 // acquire returns the handle of the agent's database, opened, with one user

@@ -97,19 +97,24 @@ func (q queries) close() error { return q.conn.Close() }
 var ErrNoFile = errors.New("the node has not run")
 
 // fileBackend reads the file itself.
-type fileBackend struct{ db *sqlitedb.DB }
+type fileBackend struct {
+	db   *sqlitedb.DB
+	view string // goes before each statement, for a file of an older release
+}
 
 func openFile(ctx context.Context, path string) (*fileBackend, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s is not there; %w", path, ErrNoFile)
 	}
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // any schema that has the columns
-	})
+	var view string
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(c *sqlitedb.Conn) (err error) {
+		view, err = agentdb.AgentView(c)
+		return err
+	}})
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
-	return &fileBackend{db}, nil
+	return &fileBackend{db, view}, nil
 }
 
 func (b *fileBackend) close() error { return b.db.Close() }
@@ -120,7 +125,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 		limit = -1
 	}
 	err = b.db.Read(ctx, func(c *sqlitedb.Conn) error {
-		err := sqlitedb.Select(c, f.count(), func(s *sqlitedb.Stmt) error {
+		err := sqlitedb.Select(c, b.view+f.count(), func(s *sqlitedb.Stmt) error {
 			total = s.ColumnInt(0)
 			return nil
 		})
@@ -131,7 +136,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 		if err != nil {
 			return err
 		}
-		return sqlitedb.Select(c, f.page(f.After, limit), func(s *sqlitedb.Stmt) error {
+		return sqlitedb.Select(c, b.view+f.page(f.After, limit), func(s *sqlitedb.Stmt) error {
 			r := row{
 				ID: s.ColumnInt64(0), Name: s.ColumnText(1), IP: s.ColumnText(2), Status: s.ColumnText(3), Node: s.ColumnText(4),
 				Version: s.ColumnText(5), Groups: s.ColumnText(6), LastKeepalive: s.ColumnInt64(7),
@@ -148,7 +153,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 func (b *fileBackend) counts(ctx context.Context) (Counts, error) {
 	counts := Counts{ByStatus: map[string]int{}, ByNode: map[string]map[string]int{}}
 	err := b.db.Read(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.Select(c, countStatement, func(s *sqlitedb.Stmt) error {
+		return sqlitedb.Select(c, b.view+countStatement, func(s *sqlitedb.Stmt) error {
 			counts.add(countRow{Node: s.ColumnText(0), Status: s.ColumnText(1), N: s.ColumnInt(2)})
 			return nil
 		})

@@ -105,10 +105,15 @@ func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
 	return okText("")
 }
 
-// rootcheck knows no results, so there is nothing to delete.
-func rootcheck(_ context.Context, args string) reply {
+// rootcheck deletes the results that the original has stored; a node stores none.
+func (s *Server) rootcheck(ctx context.Context, id agent.ID, args string) reply {
 	switch args {
 	case "delete":
+		if s.inv != nil && s.inv.Exists(id) {
+			if _, err := s.inv.SQL(ctx, id, "DELETE FROM pm_event"); err != nil {
+				return s.orText(err, "Error deleting rootcheck PM tuple")
+			}
+		}
 		return okText("0")
 	case "":
 		return near("Invalid Rootcheck query syntax", "rootcheck")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/agentdb"
+	"testudo/internal/platform/sqlitedb"
 )
 
 func (s *Server) sql(ctx context.Context, args string) reply {
@@ -95,6 +96,9 @@ func (s *Server) restore(ctx context.Context, args string) reply {
 	err := s.store.Restore(ctx, name, saveFirst)
 	if errors.Is(err, agentdb.ErrNoBackup) && name == "" {
 		return fail("Unable to found a snapshot to restore")
+	}
+	if errors.Is(err, agentdb.ErrNewSchema) || errors.Is(err, agentdb.ErrNotAgents) || sqlitedb.IsBroken(err) {
+		return fail("Cannot " + err.Error())
 	}
 	return s.orText(err, "Failed during backup decompression")
 }

@@ -73,7 +73,7 @@ func (s *Server) agentVerbs() []verb {
 		{name: "remove", group: "db", may: bare, of: s.removeFile},
 		{name: "sql", group: "db", of: s.agentSQL},
 		{name: "sleep", group: "db", do: sleep},
-		{name: "rootcheck", group: "rootcheck", may: bare, do: rootcheck},
+		{name: "rootcheck", group: "rootcheck", may: bare, of: s.rootcheck},
 		{name: "dbsync", group: "sync", of: s.dbsync},
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -60,10 +59,48 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, register, error)
 	if err == nil {
 		nodes, err = readRegister(ctx, db)
 	}
+	if err == nil {
+		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.health, Refill: s.refill})
+	}
 	if err != nil {
 		return nil, nil, errors.Join(err, db.Close())
 	}
 	return db, nodes, nil
+}
+
+// refill keeps the copy of an overwritten file if it is one of ours, and has the writer
+// fill it again.
+func (s *Store) refill(ctx context.Context, path string) error {
+	s.overwritten.Store(true)
+	signal(s.kick)
+	db, err := sqlitedb.Open(ctx, options(path))
+	if err != nil {
+		return os.RemoveAll(path)
+	}
+	return db.Close()
+}
+
+// rewriteNodes writes the register again after the file was overwritten, and asks for
+// the states of all files.
+func (s *Store) rewriteNodes(ctx context.Context) error {
+	if !s.overwritten.Swap(false) {
+		return nil
+	}
+	err := s.database().Write(ctx, func(c *sqlitedb.Conn) error {
+		err := sqlitedb.ExecAll(c, "DELETE FROM file_state", "DELETE FROM file_count", "DELETE FROM node_state")
+		for _, k := range s.nodes {
+			if k.merged = false; err == nil {
+				err = writeNode(c, k.state, k.touched)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		s.overwritten.Store(true)
+		return err
+	}
+	s.epoch.Add(1)
+	return nil
 }
 
 // reopen replaces the database in use, because of cause.
@@ -86,11 +123,8 @@ func (s *Store) reopen(ctx context.Context, cause error) error {
 func moveAside(path string, now time.Time) (string, error) {
 	const mark = ".damaged-"
 	aside := path + mark + now.UTC().Format("20060102T150405.000")
-	for _, end := range []string{"", "-wal", "-shm"} {
-		err := os.Rename(path+end, aside+end)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return "", fmt.Errorf("move %s aside: %w", path+end, err)
-		}
+	if err := sqlitedb.Rename(path, aside); err != nil {
+		return "", fmt.Errorf("move %s aside: %w", path, err)
 	}
 	stamps := map[string]bool{}
 	names, err := filepath.Glob(path + mark + "*")

@@ -240,3 +240,26 @@ func TestStore_SurvivesKill(t *testing.T) {
 		t.Errorf("log: %s", buf)
 	}
 }
+
+func TestStore_FileVanishes(t *testing.T) {
+	for name, accident := range map[string]func(string) error{
+		"deleted": os.Remove,
+		"emptied": func(path string) error { return os.Truncate(path, 0) },
+	} {
+		path := newPath(t)
+		s := mustOpenLogged(t, path, nil)
+		s.Set("w1", tree(30, Pending, "a"))
+		mustFlush(t, s)
+		if err := accident(path); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.SetHeld(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+		s.Set("w1", tree(30, Pending, "a"))
+		mustFlush(t, s)
+		if n := len(mustQuery(t, path, Filter{})); n != 30 {
+			t.Errorf("%s: %d rows, want 30", name, n)
+		}
+	}
+}

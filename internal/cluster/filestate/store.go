@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/health"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -60,7 +61,9 @@ type Store struct {
 	hurry chan struct{} // somebody waits for it
 	close func() error
 
-	epoch atomic.Uint64
+	epoch       atomic.Uint64
+	overwritten atomic.Bool // by another program; rewriteNodes is due
+	health      *health.Board
 
 	dbMu sync.RWMutex
 	db   *sqlitedb.DB // replaced when the file turns out to be damaged
@@ -91,6 +94,9 @@ type Option func(*Store)
 // WithNodeLimit sets how many nodes are remembered (4096 unless set). For one
 // more, the node that has been away for the longest is forgotten.
 func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
+
+// WithHealth sets the board that gets a file that vanishes and can't be rebuilt.
+func WithHealth(b *health.Board) Option { return func(s *Store) { s.health = b } }
 
 // Open opens the database at path, making it with mode 0640 when it is absent,
 // and starts the goroutine that writes. A file that is no database or a damaged

@@ -172,6 +172,9 @@ func (s *Store) putBackLocked(node string, old *order) {
 // writeBatch writes orders and takes from each what has been dealt with. bad is
 // about pictures that no repetition makes better; err ended the work.
 func (s *Store) writeBatch(ctx context.Context, batch map[string]*order, all bool) (bad, err error) {
+	if err := s.rewriteNodes(ctx); err != nil {
+		return nil, err
+	}
 	names := slices.Sorted(maps.Keys(batch))
 	if err := s.writeNodes(ctx, names, batch); err != nil {
 		return nil, err

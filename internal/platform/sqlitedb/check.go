@@ -17,18 +17,21 @@ const backupPages = 1024
 // QuickCheck reads the whole file and returns ErrDamaged, with the first
 // finding, when its structure is not sound. It takes about a second for 100 MB.
 func (db *DB) QuickCheck(ctx context.Context) error {
-	err := db.Read(ctx, func(c *Conn) error {
-		return Select(c, "PRAGMA quick_check(1)", func(s *Stmt) error {
-			if finding := s.ColumnText(0); finding != "ok" {
-				return fmt.Errorf("%w: %s", ErrDamaged, finding)
-			}
-			return nil
-		})
-	})
+	err := db.Read(ctx, func(c *Conn) error { return checkStructure(c, "quick_check") })
 	if err != nil {
 		return fmt.Errorf("check database %s: %w", db.o.Path, err)
 	}
 	return nil
+}
+
+// checkStructure runs the pragma quick_check or integrity_check.
+func checkStructure(c *Conn, check string) error {
+	return SelectOnce(c, "PRAGMA "+check+"(1)", func(s *Stmt) error {
+		if finding := s.ColumnText(0); finding != "ok" {
+			return fmt.Errorf("%w: %s", ErrDamaged, finding)
+		}
+		return nil
+	})
 }
 
 // Backup writes a copy of the database, as it is at this moment, to the file

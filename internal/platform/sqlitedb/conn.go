@@ -24,6 +24,16 @@ func Exec(c *Conn, query string, args ...any) error {
 	return sqlitex.Execute(c, query, &sqlitex.ExecOptions{Args: args})
 }
 
+// ExecAll runs statements without parameters, up to the first that fails.
+func ExecAll(c *Conn, statements ...string) error {
+	for _, statement := range statements {
+		if err := sqlitex.ExecuteTransient(c, statement, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Select is Exec, handing each row to each. An error of each ends the statement
 // and is returned. The Stmt is valid during the call only.
 func Select(c *Conn, query string, each func(*Stmt) error, args ...any) error {

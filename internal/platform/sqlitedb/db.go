@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"sync"
+	"sync/atomic"
 
 	"zombiezen.com/go/sqlite"
 	"zombiezen.com/go/sqlite/sqlitex"
@@ -25,6 +26,9 @@ type DB struct {
 	writer  chan *Conn  // holds the writing connection while nobody uses it
 	level   Synchronous // of the writing connection; for whoever holds it
 	readers chan *Conn  // one slot a reader; nil is a connection not yet opened
+
+	protector atomic.Pointer[protector] // nil without Protect
+	watching  sync.WaitGroup
 }
 
 func newDB(o Options) *DB {
@@ -45,7 +49,17 @@ func (db *DB) Path() string { return db.o.Path }
 func (db *DB) Close() error {
 	db.closed.Do(func() {
 		db.stop()
-		var errs []error
+		var writer *Conn
+		var unsaved error
+		if !db.o.ReadOnly {
+			writer = <-db.writer
+		}
+		db.watching.Wait()
+		if p := db.protector.Load(); p != nil {
+			writer, unsaved = db.repair(p, writer)
+			p.Health.Clear(db.condition())
+		}
+		errs := []error{unsaved}
 		// Readers first: the connection that goes last folds in the log, and only
 		// the writer may.
 		for range cap(db.readers) {
@@ -53,12 +67,11 @@ func (db *DB) Close() error {
 				errs = append(errs, c.Close())
 			}
 		}
-		if !db.o.ReadOnly {
-			c := <-db.writer
-			if db.o.Rollback {
-				leaveWAL(c)
+		if writer != nil {
+			if db.o.Rollback && unsaved == nil {
+				leaveWAL(writer)
 			}
-			errs = append(errs, c.Close())
+			errs = append(errs, writer.Close())
 		}
 		if err := errors.Join(errs...); err != nil {
 			db.err = fmt.Errorf("close database %s: %w", db.o.Path, err)
@@ -73,6 +86,7 @@ func (db *DB) Close() error {
 func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 	ctx, done := db.scope(ctx)
 	defer done()
+	harmed := db.checkFiles(ctx)
 	var c *Conn
 	select {
 	case c = <-db.readers:
@@ -84,6 +98,9 @@ func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 		return context.Cause(ctx)
 	}
 	if c == nil {
+		if harmed != nil { // only connections that are open still reach the data
+			return harmed
+		}
 		opened, err := db.openReader()
 		if err != nil {
 			return explain(ctx, err)
@@ -104,6 +121,12 @@ func (db *DB) Write(ctx context.Context, fn func(*Conn) error) error {
 // WriteSync is Write with a commit that waits for the disk as much as level says,
 // whatever Options.Synchronous is.
 func (db *DB) WriteSync(ctx context.Context, level Synchronous, fn func(*Conn) error) error {
+	return db.WriteThen(ctx, level, fn, func(*Conn) {})
+}
+
+// WriteThen is WriteSync that calls committed after the commit, before any other write
+// or Protection.Refill can run. committed may use its connection, but not the DB.
+func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) error, committed func(*Conn)) error {
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) error {
 		if level != db.level {
 			if err := pragma(c, "synchronous", level.pragma()); err != nil {
@@ -111,7 +134,11 @@ func (db *DB) WriteSync(ctx context.Context, level Synchronous, fn func(*Conn) e
 			}
 			db.level = level
 		}
-		return db.transact(ctx, c, "BEGIN IMMEDIATE", fn)
+		err := db.transact(ctx, c, "BEGIN IMMEDIATE", fn)
+		if err == nil {
+			committed(c)
+		}
+		return err
 	})
 }
 
@@ -147,6 +174,13 @@ func (db *DB) withWriter(ctx context.Context, fn func(context.Context, *Conn) er
 	defer func() { db.writer <- c }()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
+	}
+	if p := db.protector.Load(); p != nil {
+		var err error
+		if c, err = db.repair(p, c); err != nil {
+			return err
+		}
+		defer func() { p.files.Store(p.files.Load().afterWrite(c, db.o.LogPages)) }()
 	}
 	return fn(ctx, c)
 }

@@ -9,6 +9,9 @@
 // context ends, also in the middle of a statement and while waiting for a lock
 // that another process holds.
 //
+// [DB.Protect] rebuilds files that another program deletes or replaces, and [Reshape]
+// upgrades a schema that is not ours to number.
+//
 // The package owns the SQLite library: others see it as [Conn] and [Stmt] and
 // need not import it.
 package sqlitedb

@@ -33,6 +33,10 @@ var (
 	// It is also a permission error: errors.Is(err, fs.ErrPermission).
 	ErrReadOnly = fmt.Errorf("database cannot be written: %w", fs.ErrPermission)
 
+	// ErrVanished is returned while the files of a protected database are gone and
+	// can't be rebuilt.
+	ErrVanished = errors.New("database file is gone and can't be rebuilt")
+
 	// ErrClosed is returned by operations on a closed database.
 	ErrClosed = errors.New("database is closed")
 )

@@ -12,7 +12,7 @@ const guardedLength = 4 << 20
 // Guard calls fn while c refuses what a statement of a stranger must not do:
 // reach other files, change the connection's settings, end the transaction, or
 // make values of more than 4 MiB. (Code is never loaded by this build of SQLite.) Such a statement fails with "not
-// authorized".
+// authorized". Text may stand in double quotes meanwhile.
 func Guard(c *Conn, fn func() error) error { return GuardReads(c, nil, fn) }
 
 // GuardReads is Guard that asks mayRead, unless it is nil, for each column of a table
@@ -25,6 +25,10 @@ func GuardReads(c *Conn, mayRead func(table, column string) bool, fn func() erro
 		}
 		return authorize(a)
 	}
+	if err := allowDoubleQuotes(c, true); err != nil {
+		return err
+	}
+	defer func() { _ = allowDoubleQuotes(c, false) }() // it has just worked
 	if err := c.SetAuthorizer(sqlite.AuthorizeFunc(both)); err != nil {
 		return err
 	}

@@ -154,15 +154,18 @@ func (db *DB) setUpJournal(c *Conn) error {
 	if err := harden(c, writerCacheKiB); err != nil {
 		return err
 	}
+	if db.o.NoForeignKeys {
+		if err := pragma(c, "foreign_keys", "OFF"); err != nil {
+			return err
+		}
+	}
 	if !db.o.Existing {
 		if err := useWAL(c); err != nil {
 			return err
 		}
 	}
-	if db.o.LogPages > 0 {
-		if err := pragma(c, "wal_autocheckpoint", fmt.Sprint(db.o.LogPages)); err != nil {
-			return err
-		}
+	if err := pragma(c, "wal_autocheckpoint", fmt.Sprint(db.o.LogPages)); err != nil {
+		return err
 	}
 	if err := pragma(c, "journal_size_limit", fmt.Sprint(walKeepBytes)); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 
 const (
 	defaultReaders     = 4
+	defaultLogPages    = 1000
 	defaultMode        = fs.FileMode(0o640)
 	defaultBusyTimeout = 5 * time.Second
 
@@ -68,6 +69,9 @@ type Options struct {
 	// may open when this one has ended.
 	Rollback bool
 
+	// NoForeignKeys switches the enforcement of foreign keys off.
+	NoForeignKeys bool
+
 	// LogPages is how many pages the write-ahead log may hold before a commit
 	// folds it into the file. 0 means 1000. More makes large writes cheaper.
 	LogPages int
@@ -91,10 +95,16 @@ type Options struct {
 	ReadOnly bool
 }
 
+// AnySchema is a Setup that accepts every database.
+func AnySchema(*Conn) error { return nil }
+
 // withDefaults fills in what was left out.
 func (o Options) withDefaults() Options {
 	if o.Readers < 1 {
 		o.Readers = defaultReaders
+	}
+	if o.LogPages < 1 {
+		o.LogPages = defaultLogPages
 	}
 	if o.Mode == 0 {
 		o.Mode = defaultMode

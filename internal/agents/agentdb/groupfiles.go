@@ -1,0 +1,135 @@
+package agentdb
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/textfile"
+)
+
+const (
+	// groupFilesDir has the groups of releases before 4.4: a file for each agent, named
+	// by its id, with the names of its groups between commas.
+	groupFilesDir = "queue/agent-groups"
+	maxGroupFile  = 64 << 10
+
+	// skippedSuffix marks a file that wasn't imported in full.
+	skippedSuffix = ".skipped"
+
+	readyPoll = 50 * time.Millisecond
+)
+
+// RunGroupImport moves the groups in queue/agent-groups into a master's database, once
+// ready reports that the database has all agents and groups. It returns when ctx ends.
+func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
+	dir := s.homePath(groupFilesDir)
+	if _, err := os.Stat(dir); s.o.Master && !errors.Is(err, fs.ErrNotExist) {
+		for !ready() {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(readyPoll):
+			}
+		}
+		if err := s.importGroupFiles(ctx, dir); err != nil && ctx.Err() == nil {
+			s.log.Error("Can't import the groups in "+groupFilesDir+"; correct this and restart the node.", slog.Any("error", err))
+		}
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// importGroupFiles deletes the files only after their groups are on the disk.
+func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	known, err := s.GroupNames(ctx)
+	if err != nil {
+		return err
+	}
+	change := GroupChange{Mode: GroupsOverride, Sync: syncReq}
+	var imported, skipped []string
+	var errs []error
+	for _, e := range entries {
+		id, err := agent.ParseID(e.Name())
+		if err != nil || id == agent.Manager || !e.Type().IsRegular() {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		wanted, err := readGroupFile(path)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		names := s.importable(id, wanted, known)
+		if len(names) > 0 {
+			change.Data = append(change.Data, AgentGroups{ID: id, Groups: names})
+		}
+		if len(names) == len(wanted) {
+			imported = append(imported, path)
+		} else {
+			skipped = append(skipped, path)
+		}
+	}
+	if err := s.SetGroups(ctx, change); err != nil {
+		return err
+	}
+	for _, path := range imported {
+		errs = append(errs, os.Remove(path))
+	}
+	for _, path := range skipped {
+		errs = append(errs, os.Rename(path, path+skippedSuffix))
+	}
+	if len(change.Data) > 0 {
+		s.log.Info("The groups in "+groupFilesDir+" were moved into the agent database.", slog.Int("agents", len(change.Data)))
+	}
+	if len(skipped) > 0 {
+		s.log.Warn("Some files in "+groupFilesDir+" name an unknown agent or group, or the agent has got other groups since. They are kept as ID"+skippedSuffix+".",
+			slog.Int("files", len(skipped)))
+	}
+	_ = os.Remove(dir) // only if it is empty
+	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
+		return errs[i]
+	}
+	return nil
+}
+
+// importable returns the wanted groups that the agent is to get. Groups assigned in a
+// database of 4.4 or later are newer than any file, and stay.
+func (s *Store) importable(id agent.ID, wanted, known []string) []string {
+	r, exists := s.roster.get(id)
+	assigned := r.group != "" && r.group != agent.DefaultGroup && r.group != agent.GroupsText(wanted)
+	if !exists || assigned && !s.hadGroupFiles {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(wanted), func(name string) bool { return !slices.Contains(known, name) })
+}
+
+func readGroupFile(path string) ([]string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, maxGroupFile))
+	if err != nil {
+		return nil, err
+	}
+	text, err := textfile.Clean(data)
+	if err != nil {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
+	}
+	line, _, _ := strings.Cut(text, "\n")
+	return splitGroups(line), nil
+}

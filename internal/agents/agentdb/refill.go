@@ -1,0 +1,129 @@
+package agentdb
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// refill completes the new database at path after another program has overwritten the
+// old one in place (sqlitedb.Protection). The roster has every agent with its state and
+// groups, and client.keys has the keys. Labels and operating systems come from the saved
+// copy or a backup, until the agents report them again.
+func (s *Store) refill(ctx context.Context, path string) error {
+	if s.makeUsable(ctx, path) != nil {
+		name, err := s.unpackNewest(ctx, path)
+		if err != nil {
+			return err
+		}
+		s.log.Warn("The overwritten agent database can't be read. Agents, states and groups are restored from memory; "+
+			"labels and operating systems are those of the last backup until the agents report them again.", slog.String("backup", name))
+	}
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Setup: setUp, Rollback: true})
+	if err != nil {
+		return err
+	}
+	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
+		if err := sqlitedb.ExecAll(c, foreseenTable); err != nil {
+			return err
+		}
+		if err := s.writeRoster(c); err != nil {
+			return err
+		}
+		if err := s.writeMissingKeys(c); err != nil {
+			return err
+		}
+		return emptyJournal(c)
+	})
+	s.groupsChanged.Add(1)
+	s.replacedHint.give() // for groups without agents, and the manager's row
+	return errors.Join(err, db.Close())
+}
+
+// unpackNewest replaces path by the newest usable backup and returns its name. Without
+// one it removes path.
+func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
+	names, _ := s.Backups() // the directory may be gone too
+	for _, name := range slices.Backward(names) {
+		if err := os.RemoveAll(path); err != nil {
+			return "", err
+		}
+		if unpack(ctx, filepath.Join(s.backupOptions().Dir, name), path) == nil && s.makeUsable(ctx, path) == nil {
+			return name, nil
+		}
+	}
+	return "none", os.RemoveAll(path)
+}
+
+// writeRoster makes the agents in the file those of the roster.
+func (s *Store) writeRoster(c *sqlitedb.Conn) error {
+	var ids, stale []agent.ID
+	s.roster.mu.Lock()
+	for p := range s.roster.afterLocked(math.MinInt32) {
+		p.print, p.told = 0, 0 // so that the next report is written in full
+		ids = append(ids, p.id())
+	}
+	s.roster.mu.Unlock()
+	err := sqlitedb.Select(c, "SELECT id, date_add FROM agent", func(st *sqlitedb.Stmt) error {
+		id := agent.ID(st.ColumnInt64(0))
+		if r, ok := s.roster.get(id); !ok || id != agent.Manager && r.added != st.ColumnInt64(1) {
+			stale = append(stale, id) // removed, or its id went to another agent
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, id := range stale {
+		if err := sqlitedb.Exec(c, "DELETE FROM agent WHERE id = ?1", id); err != nil {
+			return err
+		}
+	}
+	for _, id := range ids {
+		r, _ := s.roster.get(id)
+		if err := writeRecord(c, &r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func writeRecord(c *sqlitedb.Conn, r *record) error {
+	const (
+		columns = "name, ip, node_name, version, last_keepalive, date_add, disconnection_time," +
+			" connection_status, sync_status, group_sync_status, status_code"
+		values = "?2, iif(?3, ?4, NULL), nullif(?5, ''), nullif(?6, ''), ?7, ?8, ?9, ?10, ?11, ?12, nullif(?13, ?14)"
+		upsert = "INSERT INTO agent (id, " + columns + ") VALUES (?1, " + values + ")" +
+			" ON CONFLICT DO UPDATE SET (" + columns + ") = (" + values + ")"
+	)
+	err := sqlitedb.Exec(c, upsert, r.id, r.name, r.hasIP, r.ip, r.node, r.version, timeOrNil(r.keepalive), r.added,
+		timeOrNil(r.gone), r.status, syncText(r.syncreq != r.lags), syncText(r.regroup), r.code, noCode)
+	if err != nil {
+		return err
+	}
+	return rewriteGroups(c, r.id, splitGroups(r.group))
+}
+
+// writeMissingKeys copies key and address from client.keys into the rows that lack them.
+func (s *Store) writeMissingKeys(c *sqlitedb.Conn) (err error) {
+	f, readErr := os.Open(s.homePath("etc/client.keys"))
+	if readErr == nil {
+		defer f.Close()
+		_, readErr = agent.ReadKeys(f, agent.KeyLimits{}, func(k agent.Key) {
+			if err == nil && !k.Removed {
+				err = sqlitedb.Exec(c, "UPDATE agent SET register_ip = ?2, internal_key = ?3 WHERE id = ?1 AND internal_key IS NULL", k.ID, k.Address, k.Secret.Reveal())
+			}
+		})
+	}
+	if readErr != nil {
+		s.log.Warn("Can't copy the keys into the rebuilt agent database; the API may show agents without a key.", slog.Any("error", readErr))
+	}
+	return err
+}

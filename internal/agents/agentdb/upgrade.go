@@ -1,0 +1,208 @@
+package agentdb
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// groupsVersion is the first version, that of release 4.4, in which the table belongs
+// says which groups an agent has and in which order.
+const groupsVersion = 4
+
+// FileVersion is ReadVersion for a file, which it doesn't change. Its errors are those
+// that Open would return, and fs.ErrNotExist.
+func FileVersion(ctx context.Context, path string) (version int, err error) {
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(c *sqlitedb.Conn) (err error) {
+		version, err = ReadVersion(c)
+		return err
+	}})
+	if err != nil {
+		return version, advise(err)
+	}
+	return version, db.Close()
+}
+
+// openAnyVersion opens a file for an upgrade, without changing it yet.
+func openAnyVersion(ctx context.Context, path string) (db *sqlitedb.DB, version int, err error) {
+	db, err = sqlitedb.Open(ctx, sqlitedb.Options{
+		Path: path, Existing: true, NoForeignKeys: true, Synchronous: sqlitedb.SyncFull,
+		Setup: func(c *sqlitedb.Conn) (err error) {
+			version, err = ReadVersion(c)
+			return err
+		},
+	})
+	return db, version, err
+}
+
+// upgradeOwnFile backs up and upgrades the store's file if it has an older version.
+func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
+	db, version, err := openAnyVersion(ctx, s.o.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		s.suggestRestore()
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	switch version {
+	case SchemaVersion:
+		return nil
+	case noTables:
+		s.suggestRestore()
+		return nil
+	}
+	dir := s.backupOptions().Dir
+	name, err := writeBackup(ctx, db, dir, tagPreUpgrade)
+	if err != nil {
+		return fmt.Errorf("back up %s to %s before its upgrade from version %d: %w", s.o.Path, dir, version, err)
+	}
+	s.log.Info("The agent database was backed up before its upgrade.", slog.String("file", backupReply+name))
+	s.prune(true)
+	s.hadGroupFiles = version < groupsVersion
+	return s.upgrade(ctx, db, version)
+}
+
+// suggestRestore warns if a master starts an empty database although it had one before.
+func (s *Store) suggestRestore() {
+	if names, _ := s.Backups(); s.o.Master && len(names) > 0 {
+		s.log.Warn(fmt.Sprintf("The agent database is missing or empty, so agents have lost their groups. To get them back: testudo db restore --home %s %s",
+			s.homePath("."), names[len(names)-1]))
+	}
+}
+
+// upgrade brings a database from any older version to SchemaVersion in one transaction.
+func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error {
+	dropped := 0
+	err := db.Write(ctx, func(c *sqlitedb.Conn) (err error) {
+		if dropped, err = sqlitedb.Reshape(c, schema(), convertColumn); err != nil {
+			return err
+		}
+		if err := sqlitedb.ExecAll(c, append(firstRows(), deleteOrphans()...)...); err != nil {
+			return err
+		}
+		return upgradeGroups(c, version)
+	})
+	if err != nil {
+		return fmt.Errorf("upgrade %s from version %d: %w", db.Path(), version, err)
+	}
+	s.log.Info("The agent database was upgraded.", slog.Int("from", version), slog.Int("to", SchemaVersion), slog.Int("invalid_rows", dropped))
+	return nil
+}
+
+// deleteOrphans returns statements that do what the foreign keys would have done.
+func deleteOrphans() []string {
+	return []string{
+		"DELETE FROM labels WHERE id NOT IN (SELECT id FROM agent)",
+		"DELETE FROM belongs WHERE id_agent NOT IN (SELECT id FROM agent) OR id_group NOT IN (SELECT id FROM `group`)",
+	}
+}
+
+// convertColumn is the sqlitedb.Conversion from all older versions.
+func convertColumn(column string, old []string) string {
+	has := func(name string) bool { return slices.Contains(old, name) }
+	keepalive := epochOf("last_keepalive")
+	status := "connection_status"
+	if !has(status) { // before version 2
+		status = "CASE WHEN id = 0 THEN 'active' WHEN last_keepalive IS NULL THEN 'never_connected' ELSE 'disconnected' END"
+	}
+	switch {
+	case column == "agent.date_add":
+		return "coalesce(" + epochOf("date_add") + ", unixepoch())"
+	case column == "agent.last_keepalive":
+		return fmt.Sprintf("iif(id = 0, %d, %s)", neverSilent, keepalive)
+	case column == "agent.connection_status":
+		return status
+	case column == "agent.disconnection_time" && !has("disconnection_time"): // before version 3
+		return "iif(" + status + " = 'disconnected', coalesce(" + keepalive + ", 0), 0)"
+	case column == "agent.register_ip" && !has("register_ip") && has("ip"): // early 3.x
+		return "ip"
+	case column == "agent.internal_key" && has("key"): // early 3.x
+		return "key"
+	case column == "belongs.priority" && !has("priority"): // before version 4
+		return "rowid"
+	}
+	return ""
+}
+
+// epochOf converts a column to seconds since 1970. Before 3.10 it held local time as text.
+func epochOf(column string) string {
+	return fmt.Sprintf("iif(%[1]s LIKE '%%-%%:%%', unixepoch(%[1]s, 'utc'), %[1]s)", column)
+}
+
+// AgentView returns a WITH clause through which a statement sees the listed columns of
+// an older file's agents as an upgrade would leave them; "" if none is needed.
+func AgentView(c *sqlitedb.Conn) (string, error) {
+	old, err := sqlitedb.Columns(c, "agent")
+	if err != nil || slices.Contains(old, "connection_status") {
+		return "", err
+	}
+	columns := []string{"id", "name", "ip", "connection_status", "node_name", "version", "group", "last_keepalive"}
+	for i, name := range columns {
+		columns[i] = cmp.Or(sqlitedb.Conversion(convertColumn).Value("agent", name, old), "NULL") + " AS `" + name + "`"
+	}
+	return "WITH agent AS (SELECT " + strings.Join(columns, ", ") + " FROM main.agent) ", nil
+}
+
+// upgradeGroups makes each agent's memberships, text of groups and hash agree.
+func upgradeGroups(c *sqlitedb.Conn, version int) error {
+	const query = "SELECT id, `group`, (SELECT group_concat(g.name ORDER BY priority) FROM belongs" +
+		" JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id) FROM agent WHERE id > 0 ORDER BY id"
+	var all []AgentGroups
+	err := sqlitedb.SelectOnce(c, query, func(st *sqlitedb.Stmt) error {
+		text, memberships := st.ColumnText(1), st.ColumnText(2)
+		if text == "" || version >= groupsVersion && memberships != "" {
+			text = memberships
+		}
+		all = append(all, AgentGroups{ID: agent.ID(st.ColumnInt64(0)), Groups: splitGroups(text)})
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, a := range all {
+		if err := rewriteGroups(c, a.ID, a.Groups); err != nil {
+			return fmt.Errorf("groups of agent %s: %w", a.ID, err)
+		}
+	}
+	return nil
+}
+
+// splitGroups returns the names in a text of groups, each once. Of more than
+// agent.MaxGroups it keeps the last, whose settings win.
+func splitGroups(text string) (names []string) {
+	for name := range strings.SplitSeq(text, ",") {
+		if name = strings.TrimSpace(name); name != "" && !slices.Contains(names, name) {
+			names = append(names[max(0, len(names)+1-agent.MaxGroups):], name)
+		}
+	}
+	return names
+}
+
+// rewriteGroups sets an agent's groups in a file that no roster describes, and adds the
+// groups that are missing.
+func rewriteGroups(c *sqlitedb.Conn, id agent.ID, names []string) error {
+	if err := sqlitedb.Exec(c, "DELETE FROM belongs WHERE id_agent = ?1", id); err != nil {
+		return err
+	}
+	for priority, name := range names {
+		err := sqlitedb.Exec(c, "INSERT INTO `group` (name) SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM `group` WHERE name = ?1)", name)
+		if err == nil {
+			err = sqlitedb.Exec(c, "INSERT INTO belongs (id_agent, id_group, priority) SELECT ?1, id, ?2 FROM `group` WHERE name = ?3", id, priority, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	text := agent.GroupsText(names)
+	return sqlitedb.Exec(c, "UPDATE agent SET `group` = nullif(?2, ''), group_hash = nullif(?3, '') WHERE id = ?1", id, text, agent.GroupHash(text))
+}

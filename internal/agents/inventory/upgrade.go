@@ -1,0 +1,156 @@
+package inventory
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// noTables is the version of an empty file.
+const noTables = -1
+
+// readVersion returns the version of the schema; 0 for releases before 3.8.
+func readVersion(ctx context.Context, db *sqlitedb.DB) (version int, err error) {
+	err = db.Alone(ctx, func(c *sqlitedb.Conn) error {
+		tables, err := sqlitedb.Tables(c)
+		if len(tables) == 0 {
+			version = noTables
+		}
+		if err != nil || !slices.Contains(tables, "metadata") {
+			return err
+		}
+		return sqlitedb.SelectOnce(c, "SELECT value FROM metadata WHERE key = 'db_version'", func(s *sqlitedb.Stmt) error {
+			version = max(0, s.ColumnInt(0))
+			return nil
+		})
+	})
+	return version, err
+}
+
+// makeCurrent upgrades an older database, and reports whether it may be written.
+func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) bool {
+	switch {
+	case version > schemaVersion:
+		s.o.Log.Warn("The database of an agent comes from a release after 4.7.5; it is read but not changed. Delete it to start an empty one.",
+			"file", db.Path(), "version", version, "supported", schemaVersion)
+		return false
+	case version < schemaVersion:
+		if err := s.upgrade(ctx, db, version); err != nil {
+			s.o.Log.Error("Can't upgrade the database of an agent; it is read but not changed. Correct this and restart the node.", "error", err)
+			return false
+		}
+	}
+	return true
+}
+
+// upgrade backs up a database of any older version and brings it to schemaVersion in
+// one transaction.
+func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error {
+	backup := filepath.Join(s.o.Backups, fmt.Sprintf("%s-backup-v%d-pre_upgrade", filepath.Base(db.Path()), version))
+	if version != noTables {
+		if err := errors.Join(sqlitedb.MakeDir(s.o.Backups), db.Backup(ctx, backup)); err != nil {
+			return fmt.Errorf("before the upgrade from version %d: %w", version, err)
+		}
+	}
+	dropped := 0
+	err := db.WriteSync(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) (err error) {
+		if dropped, err = sqlitedb.Reshape(c, schema(), convertColumn); err != nil {
+			return err
+		}
+		return sqlitedb.ExecAll(c, firstRows()...)
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("upgrade %s from version %d: %w", db.Path(), version, err)
+	case version == noTables:
+		s.o.Log.Warn("The database of an agent was emptied; its inventory is missing until the agent sends it again.", "file", db.Path())
+	default:
+		s.o.Log.Info("The database of an agent was upgraded.",
+			"file", db.Path(), "from", version, "to", schemaVersion, "invalid_rows", dropped, "backup", backup)
+	}
+	return nil
+}
+
+// convertColumn is the sqlitedb.Conversion from all older versions. Vulnerabilities of
+// version 7 lack their type and are dropped; the next scan finds them again.
+func convertColumn(column string, old []string) string {
+	table, name, _ := strings.Cut(column, ".")
+	has := func(name string) bool { return slices.Contains(old, name) }
+	orElse := func(value string) string {
+		if !has(name) {
+			return value
+		}
+		return "coalesce(nullif(" + name + ", ''), " + value + ")"
+	}
+	switch {
+	case column == "fim_entry.attributes" && has(name) && !has("checksum"): // before version 4
+		return attributeNames()
+	case column == "fim_entry.full_path" && !has(name): // before version 6
+		return "file"
+	case column == "fim_entry.type" && has(name): // before version 6
+		return "iif(type = 'registry', 'registry_key', type)"
+	case strings.HasPrefix(table, "sys_") && name == "checksum": // before version 7
+		return orElse("'legacy'")
+	case column == "sca_check.result" && has("status"): // before version 10
+		return "iif(status = 'Not applicable', 'not applicable', result)"
+	case column == "sys_programs.format", column == "sys_programs.location": // in the key since version 11
+		return orElse("''")
+	}
+	return ""
+}
+
+// attributeNames returns an expression that turns a bit mask of Windows file attributes
+// into their names: "ARCHIVE, HIDDEN".
+func attributeNames() string {
+	bits := map[string]int{
+		"READONLY": 0, "HIDDEN": 1, "SYSTEM": 2, "DIRECTORY": 4, "ARCHIVE": 5, "DEVICE": 6, "NORMAL": 7,
+		"TEMPORARY": 8, "SPARSE_FILE": 9, "REPARSE_POINT": 10, "COMPRESSED": 11, "OFFLINE": 12,
+		"NOT_CONTENT_INDEXED": 13, "ENCRYPTED": 14, "INTEGRITY_STREAM": 15, "VIRTUAL": 16,
+		"NO_SCRUB_DATA": 17, "RECALL_ON_OPEN": 18, "RECALL_ON_DATA_ACCESS": 22,
+	}
+	terms := slices.Sorted(maps.Keys(bits))
+	for i, name := range terms {
+		terms[i] = fmt.Sprintf("iif(attributes & %d, '%s', NULL)", 1<<bits[name], name)
+	}
+	return "iif(typeof(attributes) = 'integer', nullif(concat_ws(', ', " + strings.Join(terms, ", ") + "), ''), attributes)"
+}
+
+// closeIfOverwritten examines a database after a request has failed with cause. If the
+// file has become empty, older or damaged since it was opened, it closes the database,
+// moves a damaged file aside and returns true: the request is worth a retry.
+func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, cause error) bool {
+	version, err := readVersion(ctx, h.db)
+	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(err)
+	// A read-only database isn't rebuilt: the log has advised to delete it.
+	stale := errors.Is(err, sqlitedb.ErrReadOnly) && !s.onDisk(id)
+	if !damaged && !stale && (err != nil || version == schemaVersion) {
+		return false
+	}
+	bar, old, err := s.bar(ctx, id)
+	if err != nil {
+		return false
+	}
+	defer func() {
+		s.drop(id, bar)
+		close(bar.ready)
+	}()
+	if old != nil {
+		s.shut(old)
+	}
+	if damaged && old == h {
+		aside := s.path(id) + ".damaged"
+		if err := sqlitedb.Rename(s.path(id), aside); err != nil {
+			s.o.Log.Error("Can't move the damaged database of an agent aside; delete it.", "error", err)
+			return false
+		}
+		s.o.Log.Warn("The database of an agent is damaged; its inventory is missing until the agent sends it again.", "moved_to", aside)
+	}
+	return true
+}

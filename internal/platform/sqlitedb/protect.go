@@ -1,0 +1,162 @@
+package sqlitedb
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/logging"
+)
+
+// checkInterval is how often the files of an idle database are checked, and the
+// pause after a failed rebuild.
+const checkInterval = 250 * time.Millisecond
+
+// Protection configures [DB.Protect].
+type Protection struct {
+	Log    *slog.Logger
+	Health *health.Board // gets a rebuild that fails; may be nil
+
+	// Refill is called if content may be lost, because a file was overwritten in
+	// place. It completes the new database at path before that is used. path is a
+	// sound but perhaps outdated copy, or missing if nothing could be saved. Reads and
+	// writes wait meanwhile.
+	Refill func(ctx context.Context, path string) error
+}
+
+// protector is the state of Protect. Except for files, it belongs to whoever holds
+// the writing connection.
+type protector struct {
+	Protection
+	files atomic.Pointer[fileSet]
+	mode  fs.FileMode // of the main file
+
+	failing  logging.Recurring
+	failure  error
+	failedAt time.Time
+}
+
+// Protect makes the database survive that another program deletes, replaces or
+// overwrites its files or deletes their directory. The files are checked before each
+// read and write, at Close and every 250 ms, and rebuilt from the writing connection.
+// While that fails, writes fail with ErrVanished.
+//
+// Only the process that owns the database calls it, once.
+func (db *DB) Protect(ctx context.Context, o Protection) error {
+	return db.Alone(ctx, func(c *Conn) error {
+		info, err := os.Stat(db.o.Path)
+		if err != nil {
+			return err
+		}
+		p := &protector{Protection: o, mode: info.Mode().Perm()}
+		if err := p.adopt(db.o.Path, c); err != nil {
+			return err
+		}
+		db.protector.Store(p)
+		db.watching.Go(db.watch)
+		return nil
+	})
+}
+
+// adopt records the files that the writing connection c has open.
+func (p *protector) adopt(path string, c *Conn) error {
+	files := statFiles(path)
+	// The first read creates the log, so the files are looked at again after it.
+	if _, err := pragmaInt(c, "schema_version"); err != nil {
+		return err
+	}
+	if files[mainFile].inode == 0 {
+		return fmt.Errorf("%s: %w", path, fs.ErrNotExist)
+	}
+	files[walFile], files[shmFile] = files[walFile].stat(), files[shmFile].stat()
+	if files.hasLog() && files[mainFile].size < writerCacheKiB<<10 {
+		// This fills the page cache, which outlives a file that is overwritten.
+		_ = checkStructure(c, "quick_check") // damage shows when the page is needed
+	}
+	p.files.Store(files)
+	return nil
+}
+
+func (db *DB) watch() {
+	tick := time.NewTicker(checkInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-db.closing.Done():
+			return
+		case <-tick.C:
+			_ = db.checkFiles(db.closing) // repair logs it
+		}
+	}
+}
+
+// checkFiles repairs harmed files, for a caller that doesn't hold the writing
+// connection.
+func (db *DB) checkFiles(ctx context.Context) error {
+	p := db.protector.Load()
+	if p == nil {
+		return nil
+	}
+	harms, found := p.files.Load().harms()
+	// A write that runs changes the main file and the log itself.
+	ownWrite := len(db.writer) == 0 && harms[shmFile] == unharmed &&
+		!slices.Contains(harms[:], deleted) && !slices.Contains(harms[:], replaced)
+	if !found || ownWrite {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, db.o.BusyTimeout, ErrVanished)
+	defer cancel()
+	return db.withWriter(ctx, func(context.Context, *Conn) error { return nil })
+}
+
+// repair rebuilds the files if one is harmed. c is the writing connection; the result
+// takes its place, also after an error.
+func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
+	files := p.files.Load()
+	harms, found := files.harms()
+	if !found {
+		db.clearFailure(p) // somebody has put the file back
+		return c, nil
+	}
+	if p.failure != nil && time.Since(p.failedAt) < checkInterval && db.closing.Err() == nil {
+		return c, p.failure
+	}
+	first := slices.IndexFunc(harms[:], func(h harm) bool { return h != unharmed })
+	event := fmt.Sprintf("The database file %s was %s while in use", files[first].path, harms[first])
+	r := rebuild{db: db, p: p, harms: harms, path: followLink(db.o.Path)}
+	fresh, err := r.run(context.Background(), c)
+	if err != nil {
+		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries by itself."
+		p.failure, p.failedAt = fmt.Errorf("%w: %w", ErrVanished, err), time.Now()
+		p.failing.Fail(p.Log, slog.LevelError, event+" and can't be rebuilt. "+remedy, slog.Any("error", err))
+		p.Health.Raise(db.condition(), health.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)
+		return c, p.failure
+	}
+	text := event + "; rebuilt it from the open connection without loss."
+	if r.lossy {
+		text = event + "; rebuilt it from memory as far as possible."
+	}
+	if r.aside != "" {
+		text += " The other file is kept as " + r.aside + "; stop the node before you replace a database."
+	}
+	p.Log.Warn(text)
+	db.clearFailure(p)
+	return fresh, nil
+}
+
+func (db *DB) clearFailure(p *protector) {
+	if p.failure != nil {
+		p.failure = nil
+		p.failing.Recovered(p.Log, "The database is on the disk again.", slog.String("file", db.o.Path))
+		p.Health.Clear(db.condition())
+	}
+}
+
+func (db *DB) condition() string { return "database-vanished:" + filepath.Base(db.o.Path) }

@@ -1,0 +1,182 @@
+package sqlitedb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/platform/health"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// logLines passes each line of a log on.
+type logLines chan string
+
+func (l logLines) Write(p []byte) (int, error) {
+	l <- string(p)
+	return len(p), nil
+}
+
+// protected opens a database with one pet in the main file and one in the log.
+func protected(t *testing.T, board *health.Board) (*DB, logLines) {
+	t.Helper()
+	o := testOptions(t)
+	o.Path, o.Rollback, o.LogPages = filepath.Join(t.TempDir(), "queue", "db", "pets.db"), true, 20
+	must(t, MakeDir(filepath.Dir(o.Path)))
+	db := mustOpen(t, o)
+	addPet(t, db, "in the file")
+	must(t, db.Close())
+	must(t, os.Chtimes(o.Path, time.Time{}, time.Unix(1, 0))) // any change gives another time
+	db, log := mustOpen(t, o), make(logLines, 100)
+	must(t, db.Protect(t.Context(), Protection{
+		Log: slog.New(slog.NewTextHandler(log, nil)), Health: board, Refill: func(context.Context, string) error { return nil },
+	}))
+	addPet(t, db, "in the log")
+	return db, log
+}
+
+// petsOnDisk counts the pets that a start after kill -9 would find.
+func petsOnDisk(t *testing.T, db *DB) int {
+	t.Helper()
+	o := testOptions(t)
+	must(t, os.CopyFS(filepath.Dir(o.Path), os.DirFS(filepath.Dir(db.Path()))))
+	return countPets(t, mustOpen(t, o))
+}
+
+func TestProtect_LosesNothing(t *testing.T) {
+	empty := mustOpen(t, testOptions(t))
+	must(t, empty.Close())
+	other, err := os.ReadFile(empty.Path())
+	must(t, err)
+	accidents := map[string]func(path string) error{
+		"rm":           os.Remove,
+		"rm wal":       func(p string) error { return os.Remove(p + "-wal") },
+		"rm shm":       func(p string) error { return os.Remove(p + "-shm") },
+		"rm queue":     func(p string) error { return os.RemoveAll(filepath.Join(p, "../..")) },
+		"mv away":      func(p string) error { return os.Rename(p, p+".old") },
+		"mv over":      func(p string) error { return errors.Join(os.WriteFile(p+"2", other, 0o600), os.Rename(p+"2", p)) },
+		"cp over":      func(p string) error { return os.WriteFile(p, other, 0o600) },
+		"truncate":     func(p string) error { return os.Truncate(p, 0) },
+		"truncate wal": func(p string) error { return os.Truncate(p+"-wal", 0) },
+		"truncate shm": func(p string) error { return os.Truncate(p+"-shm", 0) },
+	}
+	for name, accident := range accidents {
+		for _, then := range []string{"write", "read", "close", "idle"} {
+			t.Run(name+"/"+then, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					db, log := protected(t, nil)
+					must(t, accident(db.Path()))
+					want := 2
+					switch then {
+					case "write":
+						addPet(t, db, "afterwards")
+						want++
+					case "read":
+						if got := countPets(t, db); got != want {
+							t.Errorf("read %d pets", got)
+						}
+					case "close":
+						must(t, db.Close())
+					}
+					if line := <-log; !strings.Contains(line, "rebuilt it") {
+						t.Error(line)
+					}
+					if got := petsOnDisk(t, db); got != want {
+						t.Errorf("%d pets on the disk, want %d", got, want)
+					}
+					if kept, _ := filepath.Glob(db.Path() + ".replaced-*"); name == "mv over" && len(kept) != 1 {
+						t.Errorf("the other file is kept as %v", kept)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestProtect_OrdinaryUseIsNoHarm(t *testing.T) {
+	db, log := protected(t, nil)
+	addPet(t, mustOpen(t, db.o), "of another program")
+	for i := range 70 { // some checkpoints
+		addPet(t, db, fmt.Sprint(i))
+	}
+	must(t, os.Chmod(db.Path(), 0o600))
+	must(t, db.Alone(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }))
+	addPet(t, db, "last")
+	if len(log) > 0 {
+		t.Error(<-log)
+	}
+}
+
+func TestProtect_DeletedUnderLoad(t *testing.T) {
+	db, log := protected(t, nil)
+	ctx, stop := context.WithCancel(t.Context())
+	var users sync.WaitGroup
+	want := 2
+	users.Go(func() {
+		for ; ctx.Err() == nil; want++ {
+			addPet(t, db, fmt.Sprint(want))
+			countPets(t, db)
+		}
+	})
+	for _, suffix := range []string{"", "-wal", "-shm", ""} {
+		must(t, os.Remove(db.Path()+suffix))
+		<-log
+	}
+	stop()
+	users.Wait()
+	if got := petsOnDisk(t, db); got != want {
+		t.Errorf("%d pets, want %d", got, want)
+	}
+}
+
+func TestProtect_RefusesWritesUntilRebuilt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		board := health.New()
+		db, log := protected(t, board)
+		dir := filepath.Dir(db.Path())
+		must(t, errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
+		if err := db.Write(t.Context(), AnySchema); !errors.Is(err, ErrVanished) || board.Worst() != health.Critical {
+			t.Errorf("%v, %v", err, board.All())
+		}
+		<-log
+		must(t, os.Remove(dir))
+		<-log
+		addPet(t, db, "afterwards")
+		if got := petsOnDisk(t, db); got != 3 || len(board.All()) > 0 {
+			t.Errorf("%d pets, %v", got, board.All())
+		}
+	})
+}
+
+func TestGuard_TextInDoubleQuotes(t *testing.T) {
+	db := mustOpen(t, testOptions(t))
+	addPet(t, db, "rex")
+	const query = `SELECT "name" || "'s" FROM pet WHERE name = "rex"`
+	must(t, db.Read(t.Context(), func(c *Conn) error {
+		must(t, Guard(c, func() error {
+			got, err := texts(c, query)
+			if fmt.Sprint(got) != "[rex's]" {
+				t.Error(got)
+			}
+			return err
+		}))
+		if _, err := texts(c, query); err == nil {
+			t.Error("our own statements may misspell a column")
+		}
+		return nil
+	}))
+}

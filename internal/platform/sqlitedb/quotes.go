@@ -1,0 +1,32 @@
+package sqlitedb
+
+import (
+	"errors"
+	"reflect"
+
+	"modernc.org/libc"
+	lib "modernc.org/sqlite/lib"
+	"zombiezen.com/go/sqlite"
+)
+
+// allowDoubleQuotes sets whether "word" is a string literal where no column has that
+// name. This is SQLite's default, and clients rely on it. The library switches it off
+// and has no method for it, so we call SQLite with the connection's handle.
+func allowDoubleQuotes(c *Conn, allow bool) error {
+	handle := reflect.ValueOf(c).Elem().FieldByName("conn")
+	if handle.Kind() != reflect.Uintptr {
+		return errors.New("allow double quotes: this version of the SQLite library hides its handle")
+	}
+	var on int32
+	if allow {
+		on = 1
+	}
+	tls := libc.NewTLS()
+	defer tls.Close()
+	args := libc.NewVaList(on, uintptr(0))
+	if args == 0 {
+		return sqlite.ResultNoMem.ToError()
+	}
+	defer libc.Xfree(tls, args)
+	return sqlite.ResultCode(lib.Xsqlite3_db_config(tls, uintptr(handle.Uint()), lib.SQLITE_DBCONFIG_DQS_DML, args)).ToError()
+}
