@@ -175,7 +175,7 @@ func reachable(address string) string {
 		return address
 	}
 	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
-		host = "localhost"
+		host = "127.0.0.1" // a minimal system has no name "localhost"
 	}
 	return net.JoinHostPort(host, port)
 }

@@ -192,7 +192,7 @@ func TestParseLimits(t *testing.T) {
 }
 
 func TestReachable(t *testing.T) {
-	for address, want := range map[string]string{"0.0.0.0:1516": "localhost:1516", ":1": "localhost:1", "[::]:1": "localhost:1", "192.0.2.1:1": "192.0.2.1:1", "x": "x"} {
+	for address, want := range map[string]string{"0.0.0.0:1516": "127.0.0.1:1516", ":1": "127.0.0.1:1", "[::]:1": "127.0.0.1:1", "192.0.2.1:1": "192.0.2.1:1", "x": "x"} {
 		if got := reachable(address); got != want {
 			t.Errorf("%s: %s, want %s", address, got, want)
 		}
