@@ -30,6 +30,7 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 	if cfg.Cluster.Disabled {
 		return nil // no node starts here; it may be the home of an agent
 	}
+	home.MakeWorkDirectories(dir)
 	return handOverHome(cfg, identity{uid, gid})
 }
 
