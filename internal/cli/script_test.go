@@ -77,6 +77,7 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 		"gone":    gone,
 		"arrives": arrives,
 		"logged":  logged,
+		"prints":  prints,
 		"picture": picture,
 		"takes":   takeSocket,
 		"owned":   owned,
@@ -206,6 +207,14 @@ func takeSocket(ts *testscript.TestScript, _ bool, args []string) {
 		}
 	}()
 	ts.Check(os.Rename(path+".new", path))
+}
+
+// prints: prints TEXT COMMAND ARG... repeats a command until its output holds a text.
+func prints(ts *testscript.TestScript, _ bool, args []string) {
+	waitUntil(ts, args[0]+" is printed", func() bool {
+		_ = ts.Exec(args[1], args[2:]...) // only the output counts
+		return strings.Contains(ts.ReadFile("stdout"), args[0])
+	})
 }
 
 // owned: owned FILE... wants files of the account.

@@ -42,6 +42,17 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 	})
 }
 
+// forgetOtherNodes drops the file states that a worker has kept from its time as
+// master or under another name. Nothing would ever update them.
+func (n *Node) forgetOtherNodes(ctx context.Context) {
+	stored, _ := n.storedNodes(ctx) // the next start tries again
+	for _, s := range stored {
+		if s.Node != n.cfg.Cluster.NodeName {
+			n.states.Forget(s.Node)
+		}
+	}
+}
+
 // storedNodes returns the nodes that have file states.
 func (n *Node) storedNodes(ctx context.Context) ([]filestate.NodeState, error) {
 	nodes, err := filestate.Nodes(ctx, filepath.Join(n.cfg.Home, stateFile))

@@ -128,6 +128,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		return n, err
 	}
 	if cfg.Cluster.Role == config.Worker {
+		n.forgetOtherNodes(ctx)
 		err = n.addWorker(key, db)
 	} else if err = n.addKeys(o); err == nil {
 		err = n.addMaster(ctx, key, db)
