@@ -2,6 +2,7 @@ package groups
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -167,7 +168,7 @@ func (w *walker) file(name string, link bool) error {
 
 func fileOf(name string, info fs.FileInfo, until time.Time) file {
 	f := file{name: name, stamp: stampOf(info)}
-	f.sure = max(f.stamp.modified, f.stamp.changed) <= until.UnixNano()
+	f.sure = cmp.Or(f.stamp.changed, f.stamp.modified) <= until.UnixNano() // a copied mtime can lie in the future
 	return f
 }
 

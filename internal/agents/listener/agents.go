@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/agents/envelope"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/steady"
 )
 
 // registration is a line of client.keys. It doesn't change.
@@ -92,7 +93,7 @@ type agentState struct {
 	id           string
 	registration atomic.Pointer[registration] // nil once the agent is removed
 	link         atomic.Pointer[link]         // nil until a control message came
-	heard        atomic.Int64                 // Unix nanoseconds of the latest valid message
+	heard        steady.Time                  // of the latest valid message
 	first        atomic.Int64                 // of the first one
 	cipher       atomic.Uint32                // envelope.Cipher of the latest message
 	events       atomic.Uint64
@@ -105,18 +106,13 @@ type agentState struct {
 }
 
 // lastHeard is when the latest valid message came; zero if none.
-func (a *agentState) lastHeard() time.Time {
-	if n := a.heard.Load(); n != 0 {
-		return time.Unix(0, n)
-	}
-	return time.Time{}
-}
+func (a *agentState) lastHeard() time.Time { return a.heard.Load() }
 
 // hear notes a valid message.
 func (a *agentState) hear(now time.Time, c envelope.Cipher) {
-	n := now.UnixNano()
-	if a.heard.Swap(n) == 0 {
-		a.first.Store(n)
+	a.heard.Store(now)
+	if a.first.Load() == 0 {
+		a.first.Store(now.UnixNano())
 	}
 	if a.cipher.Load() != uint32(c) {
 		a.cipher.Store(uint32(c))

@@ -151,7 +151,7 @@ func (c *conn) reassure() {
 		return
 	}
 	c.reassured = time.Now()
-	c.sender.agent.heard.Store(c.reassured.UnixNano())
+	c.sender.agent.heard.Store(c.reassured)
 	_ = c.l.sendOn(c.sender.agent, c, []byte("#!-agent ack "))
 }
 

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/steady"
 )
 
 const keysPath = "etc/client.keys"
@@ -36,7 +37,7 @@ type keyTable struct {
 	failing logging.Recurring
 
 	version atomic.Uint64 // counts the versions of the file that were read
-	looked  atomic.Int64  // Unix nanoseconds of the latest look at the file
+	looked  steady.Time   // of the latest look at the file
 
 	mu        sync.RWMutex // held for moments; who has loading may read without it
 	agents    map[string]*agentState
@@ -100,7 +101,7 @@ const awaitInterval = 50 * time.Millisecond
 // one. It returns false if that isn't so in time.
 func (t *keyTable) awaitNewer(version *uint64, until time.Time) bool {
 	for known := *version; time.Now().Before(until); time.Sleep(awaitInterval) {
-		if time.Now().UnixNano()-t.looked.Load() >= int64(awaitInterval) {
+		if time.Since(t.looked.Load()) >= awaitInterval {
 			t.refresh()
 		}
 		if *version = t.version.Load(); *version != known {
@@ -114,7 +115,7 @@ func (t *keyTable) awaitNewer(version *uint64, until time.Time) bool {
 func (t *keyTable) refresh() {
 	t.loading.Lock()
 	defer t.loading.Unlock()
-	t.looked.Store(time.Now().UnixNano())
+	t.looked.Store(time.Now())
 	f, err := t.home.Open(keysPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // between two versions, or before the first

@@ -73,13 +73,14 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 	found, known := c.agents.Load(agent)
 	var old *entry
 	if known {
-		if old = found.(*entry); now.Sub(old.read) <= c.o.MaxAge {
+		if old = found.(*entry); now.Sub(old.read).Abs() <= c.o.MaxAge {
 			return old.labels
 		}
 	} else {
 		old = &entry{}
 	}
-	if now.UnixNano() < c.retryAt.Load() {
+	// A much longer pause than any of ours means that the clock was set back.
+	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
 	}
 	id, err := strconv.ParseUint(agent, 10, 31)

@@ -11,14 +11,15 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/steady"
 )
 
 // conn is a client of the server.
 type conn struct {
 	link
 	server *Server
-	id     uint32       // names the client in requests that other nodes answer
-	heard  atomic.Int64 // unix nanoseconds of the last whole frame
+	id     uint32      // names the client in requests that other nodes answer
+	heard  steady.Time // of the last whole frame
 
 	tasks    sync.WaitGroup
 	underWay atomic.Int32 // tasks
@@ -54,7 +55,7 @@ func (c *conn) read(in *input) {
 			c.server.count(c, err)
 			return
 		}
-		c.heard.Store(time.Now().UnixNano())
+		c.heard.Store(time.Now())
 		if first { // our numbers are far from theirs: a reply is told by its number (docs/local.md §1)
 			c.last, first = f.Counter+1<<31, false
 		}
@@ -119,7 +120,7 @@ func (c *conn) later(f wire.Frame, text string, task func(ctx context.Context)) 
 	c.server.hands.Go(func() {
 		defer c.tasks.Done()
 		task(c.ctx)
-		c.heard.Store(time.Now().UnixNano()) // it has had to wait for us
+		c.heard.Store(time.Now()) // it has had to wait for us
 		c.held.Add(-size)
 		c.underWay.Add(-1)
 	})
@@ -128,5 +129,5 @@ func (c *conn) later(f wire.Frame, text string, task func(ctx context.Context)) 
 // silentSince is when the client was heard last; ok is false while it waits for
 // something.
 func (c *conn) silentSince() (since time.Time, ok bool) {
-	return time.Unix(0, c.heard.Load()), c.underWay.Load() == 0
+	return c.heard.Load(), c.underWay.Load() == 0
 }

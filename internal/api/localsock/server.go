@@ -137,7 +137,7 @@ func (s *Server) meet(nc net.Conn) {
 // admit enters a client under a new id, or closes the connection.
 func (s *Server) admit(nc net.Conn) *conn {
 	c := &conn{link: link{conn: nc, limits: &s.limits}, server: s}
-	c.heard.Store(time.Now().UnixNano())
+	c.heard.Store(time.Now())
 	entered := s.enter(c) || s.makeRoom() && s.enter(c)
 	if !entered {
 		s.refusal.Add(1)

@@ -11,11 +11,11 @@ import (
 	"context"
 	"io"
 	"iter"
-	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/files/filetree"
+	"testudo/internal/platform/steady"
 )
 
 // Commands of the exchange. Those that begin with t_ are spoken between
@@ -88,7 +88,7 @@ func (l lastScan) holds(tree Tree, age time.Duration) bool {
 
 // rest keeps a tree from being read again and again while it changes all the time,
 // as a large client.keys when many agents enrol: what is read goes to every node.
-type rest struct{ until atomic.Int64 } // nanoseconds since 1970
+type rest struct{ until steady.Time }
 
 const (
 	// restBytes is how much changed content is read in a second because of the watch.
@@ -100,11 +100,11 @@ const (
 // after says how much there was to read, just now.
 func (r *rest) after(bytes int64) {
 	d := min(time.Duration(float64(bytes)/restBytes*float64(time.Second)), restMost)
-	r.until.Store(time.Now().Add(d).UnixNano())
+	r.until.Store(time.Now().Add(d))
 }
 
 // left is how long a change has to wait.
-func (r *rest) left() time.Duration { return time.Duration(r.until.Load() - time.Now().UnixNano()) }
+func (r *rest) left() time.Duration { return max(time.Until(r.until.Load()), 0) }
 
 // follow forwards the tree's changes to wake until ctx ends.
 func follow(ctx context.Context, tree Tree, rest *rest, wake chan<- struct{}) error {

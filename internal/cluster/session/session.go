@@ -15,6 +15,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/runners"
+	"testudo/internal/platform/steady"
 )
 
 var (
@@ -71,7 +72,7 @@ type Session struct {
 	sealing     sealing
 
 	opened    time.Time
-	lastHeard atomic.Int64 // unix nanoseconds of the last whole frame
+	lastHeard steady.Time // of the last whole frame
 	peer      atomic.Pointer[Capabilities]
 }
 
@@ -148,9 +149,13 @@ func (s *Session) LocalAddr() string {
 func (s *Session) Opened() time.Time { return s.opened }
 
 // LastHeard is when the last whole frame of the peer was read.
-func (s *Session) LastHeard() time.Time { return time.Unix(0, s.lastHeard.Load()) }
+func (s *Session) LastHeard() time.Time { return s.lastHeard.Load() }
 
-func (s *Session) heard() { s.lastHeard.Store(time.Now().UnixNano()) }
+func (s *Session) heard() { s.lastHeard.Store(time.Now()) }
+
+// TokenLead returns how far the peer's clock is ahead of ours, by the token of its last
+// frame; 0 if that frame had none.
+func (s *Session) TokenLead() time.Duration { return s.dec.TokenLead() }
 
 // Done is closed when the session has ended or is about to.
 func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }

@@ -15,13 +15,14 @@ import (
 const readAhead = 16 << 10
 
 // A Decoder reads whole messages from a connection. Its methods belong to one
-// goroutine, except SetLimits, OpenSealed and Recycle, which any may call.
+// goroutine, except SetLimits, OpenSealed, TokenLead and Recycle, which any may call.
 type Decoder struct {
 	r       *bufio.Reader
 	key     *Key
 	policy  *TokenPolicy
 	limits  atomic.Pointer[Limits]
 	sealed  atomic.Pointer[Stream]
+	lead    atomic.Int64 // see TokenLead
 	buffers *Buffers
 	busy    func()
 	idle    func()
@@ -188,6 +189,7 @@ func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	sealed := h.sealed && stream != nil // the flag means nothing to other peers
 	switch {
 	case sealed:
+		d.lead.Store(0)
 		buf, err = stream.open(d.head[:], buf)
 	case d.key != nil:
 		buf, reason, err = d.openToken(buf)

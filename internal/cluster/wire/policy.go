@@ -52,13 +52,13 @@ func NewTokenPolicy(age time.Duration) *TokenPolicy {
 // that. Call it before the first Next.
 func (d *Decoder) SetTokenPolicy(p *TokenPolicy) { d.policy = p }
 
+// TokenLead returns how far the time in the last message's token was ahead of our clock;
+// 0 if the message had no token.
+func (d *Decoder) TokenLead() time.Duration { return time.Duration(d.lead.Load()) }
+
 // openToken opens buf in its own place and applies the policy, of which reason
 // is what it found wrong.
 func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error) {
-	if d.policy == nil {
-		clear, err = d.key.Open(buf[:0], buf)
-		return clear, ReasonToken, err
-	}
 	stamp, ok := d.key.stampOf(buf)
 	if !ok {
 		return buf, ReasonToken, ErrToken
@@ -66,6 +66,10 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 	// The signature is checked first: what is not genuine fills no memory.
 	if clear, err = d.key.Open(buf[:0], buf); err != nil {
 		return clear, ReasonToken, err
+	}
+	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // its fraction was cut off
+	if d.policy == nil {
+		return clear, "", nil
 	}
 	if reason = d.policy.refuses(stamp, time.Now()); reason != "" {
 		return clear, reason, ErrTokenPolicy

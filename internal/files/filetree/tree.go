@@ -26,6 +26,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/steady"
 )
 
 var (
@@ -114,9 +115,9 @@ type Tree struct {
 	// from Apply, until the next complete scan.
 	known map[stamp]manifest.Digest
 
-	watched atomic.Bool  // all directories are being watched
-	warned  atomic.Bool  // it was logged that something is not watched
-	heard   atomic.Int64 // when something last changed as far as is known, unix nanoseconds
+	watched atomic.Bool // all directories are being watched
+	warned  atomic.Bool // it was logged that something is not watched
+	heard   steady.Time // when something last changed as far as is known
 
 	applying atomic.Int32 // calls of Apply that are replacing files
 }

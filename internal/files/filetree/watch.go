@@ -48,11 +48,11 @@ func (t *Tree) warnOnce(msg string, args ...any) {
 // happened may not have been heard of yet, and of the targets of links nothing
 // is heard at all.
 func (t *Tree) Quiet(since time.Time) bool {
-	return t.watched.Load() && t.heard.Load() < since.UnixNano()
+	return t.watched.Load() && t.heard.Load().Before(since)
 }
 
 // hear takes down that something has changed just now.
-func (t *Tree) hear() { t.heard.Store(time.Now().UnixNano()) }
+func (t *Tree) hear() { t.heard.Store(time.Now()) }
 
 func tell(changed chan<- struct{}) {
 	select {

@@ -182,7 +182,7 @@ func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 		return nil, time.Time{}, fmt.Errorf("open log: %w", err)
 	}
 	last := time.Now()
-	if statErr == nil && before.Mode().IsRegular() && before.Size() > 0 {
+	if statErr == nil && before.Mode().IsRegular() && before.Size() > 0 && before.ModTime().Before(last) {
 		last = before.ModTime()
 	}
 	// A link or a device at this place is somebody's wish: its mode and owner
