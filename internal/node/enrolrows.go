@@ -20,11 +20,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// What belongs to an agent beside its row and its key, in the home.
-const (
-	ridsDir = "queue/rids"
-	diffDir = "queue/diff"
-)
+// ridsDir holds the message counter of each agent.
+const ridsDir = "queue/rids"
 
 // agentTable is an agent database as enrolment uses it: the node's own, or
 // another program's.
@@ -184,12 +181,15 @@ func (e enrolled) addGroups(ctx context.Context, names []string) error {
 // Delete implements registrar.Agents. Only the row counts: the rest, should it
 // stay, does no harm.
 func (e enrolled) Delete(ctx context.Context, id agent.ID, name string) error {
+	if id == agent.Manager {
+		return nil // a line of client.keys had this id, but the row is the node's own
+	}
 	if err := e.table.DeleteAgent(ctx, id); err != nil {
 		return fmt.Errorf("delete agent %v: %w", id, err)
 	}
 	errs := []error{e.files(ctx, id), e.home.Remove(path.Join(ridsDir, id.String()))}
-	if oneElement(name) {
-		errs = append(errs, e.home.RemoveAll(path.Join(diffDir, name)))
+	if dir, ok := agent.DiffDir(name); ok {
+		errs = append(errs, e.home.RemoveAll(dir))
 	}
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -197,9 +197,4 @@ func (e enrolled) Delete(ctx context.Context, id agent.ID, name string) error {
 		}
 	}
 	return nil
-}
-
-// oneElement tells whether a name can be that of an entry of a directory.
-func oneElement(name string) bool {
-	return name != "" && name != "." && name != ".." && !strings.ContainsAny(name, "/\x00")
 }

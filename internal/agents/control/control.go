@@ -164,7 +164,7 @@ const (
 // Control handles a control message without its mark "#!-". It returns at once.
 func (h *Handler) Control(from listener.Peer, text []byte) {
 	id, err := agent.ParseID(from.ID)
-	if err != nil {
+	if err != nil || id == agent.Manager {
 		h.odd.Warn("An agent with an impossible id sends messages; mend its line in client.keys", slog.String("agent", from.ID))
 		return
 	}

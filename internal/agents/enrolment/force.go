@@ -46,7 +46,7 @@ func (f Force) Decide(e Existing, newcomerHash string, now int64) (replace bool,
 	if f.DisconnectedEnabled && e.Status != agent.NeverConnected {
 		gone := e.Status == agent.Disconnected && e.DisconnectedAt > 0
 		switch {
-		case gone && now-e.DisconnectedAt < seconds(f.Disconnected):
+		case gone && max(now-e.DisconnectedAt, 0) < seconds(f.Disconnected):
 			return false, "it has not been disconnected for long enough (force/disconnected_time)"
 		case e.DisconnectedAt == 0:
 			return false, "it is not disconnected (force/disconnected_time)"

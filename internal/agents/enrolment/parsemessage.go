@@ -98,7 +98,7 @@ func (a *Arguments) readAddition(o object) *Refusal {
 
 // readOwn reads what the original takes unseen into client.keys.
 func (a *Arguments) readOwn(o object) *Refusal {
-	if !storable(a.Name) || a.Name[0] == '!' || a.Name[0] == '#' {
+	if !storable(a.Name) || agent.CheckName(a.Name) != nil {
 		return Refused(CodeNoName)
 	}
 	if id, ok := o.get("id"); ok && !isNull(id) {

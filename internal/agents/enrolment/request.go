@@ -78,9 +78,9 @@ func (r Request) Check() error {
 }
 
 // CheckName returns a *Refusal unless name is 2 to 128 letters, digits, '-', '_'
-// and '.'.
+// and '.', and isn't reserved.
 func CheckName(name string) error {
-	if !plainWord(name) {
+	if !plainWord(name) || agent.CheckName(name) != nil {
 		return InvalidName(name)
 	}
 	return nil

@@ -33,10 +33,9 @@ const emptyConf = "<agent_config>\n\n</agent_config>\n"
 var (
 	// ErrName is returned when a text cannot be the name of a group.
 	ErrName = agent.ErrGroupName
-	// ErrReserved is returned when a name is kept for something else: "all"
-	// stands for all groups, names with a leading dot are passed over, and a file
-	// of etc/shared may be in the way.
-	ErrReserved = errors.New("the name is reserved")
+	// ErrReserved is returned when a name is kept for something else, or a file of
+	// etc/shared is in the way.
+	ErrReserved = agent.ErrGroupReserved
 	// ErrExists is returned when the group to be created is there.
 	ErrExists = errors.New("the group exists already")
 	// ErrNotFound is returned when there is no such group.
@@ -50,16 +49,8 @@ var (
 // them ours.
 type Owner struct{ UID, GID int }
 
-// CheckName tells whether a group can have the name: ErrName or ErrReserved.
-func CheckName(name string) error {
-	if err := agent.CheckGroupName(name); err != nil {
-		return err
-	}
-	if name == "all" || name[0] == '.' {
-		return ErrReserved
-	}
-	return nil
-}
+// CheckName tells whether a new group can have the name: ErrName or ErrReserved.
+func CheckName(name string) error { return agent.CheckNewGroupName(name) }
 
 // Create makes the directory of a group, with an agent.conf from
 // etc/shared/agent-template.conf or else an empty one. Everything else about a
@@ -106,7 +97,7 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 // newConf gives what a new group's agent.conf holds.
 func newConf(shared *os.Root) ([]byte, error) {
 	info, err := shared.Stat(template)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
 		return []byte(emptyConf), nil
 	}
 	if err != nil {
@@ -157,7 +148,7 @@ func listShared(shared *os.Root) (names []string, err error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		if e.IsDir() && CheckName(e.Name()) == nil {
+		if e.IsDir() && agent.IsGroupDirectory(e.Name()) {
 			names = append(names, e.Name())
 		}
 	}

@@ -63,7 +63,7 @@ func (r remover) remove(name string) (err error) {
 		return ErrNotFound
 	case err != nil:
 		return err
-	case !info.IsDir() || CheckName(name) != nil:
+	case !info.IsDir() || !agent.IsGroupDirectory(name):
 		return ErrNotFound
 	}
 	aside, err := r.setAside(at)

@@ -98,11 +98,11 @@ func number(id string) int {
 // check finds what would spoil client.keys. The id may be missing.
 func (e Entry) check() error {
 	for _, c := range []byte(e.ID) {
-		if c < '0' || c > '9' || len(e.ID) > maxIDDigits {
+		if c < '0' || c > '9' || len(e.ID) > maxIDDigits || number(e.ID) == int(agent.Manager) {
 			return fmt.Errorf("agent id %q %w", e.ID, ErrEntry)
 		}
 	}
-	if !word(e.Name) || e.Name[0] == '!' || e.Name[0] == '#' {
+	if !word(e.Name) || agent.CheckName(e.Name) != nil {
 		return fmt.Errorf("agent name %q %w", e.Name, ErrEntry)
 	}
 	if !word(e.Address) || e.Address[0] == '!' {

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -245,8 +244,8 @@ func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used 
 	}
 	errs = append(errs, r.cfg.Home.Remove(path.Join("queue/rids", id.String())))
 	// A new agent may have the name of the old one.
-	if oneElement(name) && !used {
-		errs = append(errs, r.cfg.Home.RemoveAll(path.Join("queue/diff", name)))
+	if dir, ok := agent.DiffDir(name); ok && !used {
+		errs = append(errs, r.cfg.Home.RemoveAll(dir))
 	}
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -254,9 +253,4 @@ func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used 
 		}
 	}
 	return nil
-}
-
-// oneElement tells whether a name can be that of an entry of a directory.
-func oneElement(name string) bool {
-	return name != "" && name != "." && name != ".." && !strings.ContainsAny(name, "/\x00")
 }

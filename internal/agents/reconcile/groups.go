@@ -44,7 +44,7 @@ func (r *Reconciler) directories() (names []string, err error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		if name := e.Name(); e.IsDir() && name[0] != '.' && agent.CheckGroupName(name) == nil {
+		if name := e.Name(); e.IsDir() && agent.IsGroupDirectory(name) {
 			names = append(names, name)
 		}
 	}

@@ -278,7 +278,7 @@ func (m *Master) checkGroups(groups []string) *denial {
 		return tooManyGroups()
 	}
 	for _, name := range groups {
-		if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
+		if name == "" || name[0] == '.' || strings.ContainsAny(name, "/\x00") {
 			return unknownGroup(name)
 		}
 		if info, err := m.cfg.Home.Stat(sharedDir + name); err != nil || !info.IsDir() {

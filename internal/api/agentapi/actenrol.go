@@ -132,7 +132,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 	switch n.Name = a.Name; {
 	case len(a.Name) > maxAgentName:
 		return n, fault.New(fault.AgentNameLong, nil)
-	case !agentName.MatchString(a.Name):
+	case !agentName.MatchString(a.Name), agent.CheckName(a.Name) != nil:
 		return wrong("name", "name")
 	}
 	if n.IP = enrolment.AnyAddress; a.IP != nil {

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/groups"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
@@ -60,7 +59,7 @@ func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 		return nil, fmt.Errorf("read the agents' keys: %w", err)
 	}
 	k.have, k.of = have, nil
-	if time.Since(info.ModTime()) > keysSettle {
+	if time.Since(info.ModTime()).Abs() > keysSettle {
 		k.of = info
 	}
 	return have, nil
@@ -119,7 +118,7 @@ func (x *Changes) enrolled(texts []string, r *result.Affected) ([]agent.ID, erro
 
 // isGroup tells whether there is a group of the name.
 func (x *Changes) isGroup(name string) bool {
-	if groups.CheckName(name) != nil {
+	if !agent.IsGroupDirectory(name) {
 		return false
 	}
 	info, err := x.cfg.Home.Lstat(sharedDir + "/" + name)

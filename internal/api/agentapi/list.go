@@ -211,8 +211,8 @@ func (a *API) filter(w *query.Where, name string, values texts) error {
 		}
 		if seconds > 0 {
 			before := a.cfg.Now().Unix() - seconds
-			// What has never connected has no last keep-alive.
-			w.And("id <> 0 AND CASE connection_status WHEN 'never_connected' THEN date_add ELSE last_keepalive END < ?", before)
+			// What has never connected has no last keep-alive. wazuh-db stores an unknown date as 0.
+			w.And("id <> 0 AND CASE connection_status WHEN 'never_connected' THEN nullif(date_add, 0) ELSE last_keepalive END < ?", before)
 		}
 	}
 	return nil

@@ -11,16 +11,16 @@ import (
 // admit keeps the nodes that the user may read and that are there. Nodes that
 // nobody named are left out without a word.
 func (p planner) admit(r *Request, out *plan, named bool) error {
+	connected := p.nodes.Connected()
 	var names []string
 	if named {
 		names = []string{}
 		for _, s := range out.shares {
-			if s.node != "" && s.node != noNode {
+			if !isNoNode(s.node, connected) {
 				names = append(names, s.node)
 			}
 		}
 	}
-	connected := p.nodes.Connected()
 	known := r.Nodes
 	if len(known) == 0 { // nobody has told
 		known = connected
@@ -66,7 +66,7 @@ func (p *plan) keep(allowed, known, connected []string, named bool) error {
 	}
 	for _, s := range p.shares {
 		switch {
-		case s.node == "" || s.node == noNode:
+		case isNoNode(s.node, connected):
 			kept = append(kept, s)
 		case !slices.Contains(allowed, s.node):
 		case !slices.Contains(known, s.node):

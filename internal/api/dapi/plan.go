@@ -20,6 +20,11 @@ const (
 
 const noNode = "unknown" // the node of an agent that has never reported
 
+// isNoNode returns whether a name stands for no node. A worker may be called noNode.
+func isNoNode(name string, connected []string) bool {
+	return name == "" || name == noNode && !slices.Contains(connected, name)
+}
+
 // share is the part of a request that one node gets.
 type share struct {
 	node   string
@@ -238,8 +243,9 @@ func (p planner) reporting(ctx context.Context) (shares []share, err error) {
 // collect gives the master the shares of no node.
 func (p planner) collect(shares []share) []share {
 	var out []share
+	connected := p.nodes.Connected()
 	for _, s := range shares {
-		if s.node == "" || s.node == noNode {
+		if isNoNode(s.node, connected) {
 			s.node = p.own
 		}
 		out = add(out, s.node, s.agents)

@@ -5,27 +5,16 @@ import (
 	"regexp"
 
 	"testudo/internal/cluster/session"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 )
 
-var (
-	nodeName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$`)
-	nodeType = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
-)
+var nodeType = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 
-// reserved names are good ones that must not be a worker's: "master" ends a
-// 4.7.5 master (docs/wire.md §11, row 7), and the other is the local socket,
-// which lies where the workers' directories do.
-var reserved = map[string]bool{"master": true, "c-internal.sock": true}
-
-// CheckName says whether a worker's name can be used: it becomes a directory,
-// a part of file names and a key in log lines and queues.
+// CheckName returns the error that a worker gets for a name that can't be used, or nil.
 func CheckName(name string) error {
-	if !nodeName.MatchString(name) {
-		return fault.New(fault.Unspecified, fmt.Sprintf("node name %.64q: 1 to 128 letters, digits, '_', '.', '-' and no leading dot", name))
-	}
-	if reserved[name] {
-		return fault.New(fault.Unspecified, fmt.Sprintf("node name %q is reserved", name))
+	if err := config.CheckWorkerName(name); err != nil {
+		return fault.New(fault.Unspecified, err.Error())
 	}
 	return nil
 }

@@ -7,7 +7,10 @@ import (
 	"errors"
 	"hash"
 	"path"
+	"slices"
 	"strings"
+
+	"testudo/internal/files/manifest"
 )
 
 const (
@@ -39,6 +42,28 @@ func CheckGroupName(name string) error {
 		if !groupByte(name[i]) {
 			return ErrGroupName
 		}
+	}
+	return nil
+}
+
+// IsGroupDirectory returns whether a directory of this name in etc/shared is a group.
+// Hidden directories aren't. An existing one with another reserved name is, so that its
+// agents keep their files and it can be removed.
+func IsGroupDirectory(name string) bool { return CheckGroupName(name) == nil && name[0] != '.' }
+
+// ErrGroupReserved is returned for a name that no new group may have.
+var ErrGroupReserved = errors.New("the name is reserved")
+
+// CheckNewGroupName returns ErrGroupName or ErrGroupReserved unless a group of this name
+// may be created. Reserved are "all", which stands for all groups, the names of the
+// manager's own files in etc/shared, hidden names, and names that aren't synchronised.
+func CheckNewGroupName(name string) error {
+	if err := CheckGroupName(name); err != nil {
+		return err
+	}
+	reserved := []string{"all", "agent-template.conf", "ar.conf", "files.yml", "merged.mg"}
+	if name[0] == '.' || slices.Contains(reserved, name) || manifest.DefaultItems().Excluded(name) {
+		return ErrGroupReserved
 	}
 	return nil
 }

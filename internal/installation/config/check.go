@@ -90,10 +90,6 @@ func (ch *checker) nodes() {
 	}
 }
 
-// nodeNameForm is what masters that guard themselves let in. Names become
-// directories and parts of requests there.
-var nodeNameForm = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$`)
-
 // names looks at what travels in the hello, whose words are parted by blanks.
 // On a master nothing breaks at once, so there it is only a warning.
 func (ch *checker) names() {
@@ -110,14 +106,12 @@ func (ch *checker) names() {
 	}
 	breaks("name", ch.cluster.Name)
 	name := ch.cluster.NodeName
-	switch {
-	case breaks("node_name", name), ch.cluster.Role != Worker:
-	case strings.ContainsAny(name, "/*") || name == "." || name == "..":
+	switch warning := nodeNameWarning(name, ch.cluster.Role); {
+	case breaks("node_name", name):
+	case ch.cluster.Role == Worker && (strings.ContainsAny(name, "/*") || name == "." || name == ".."):
 		ch.refuse("node_name", "Node name %s cannot be used as the name of a directory.", printable(name))
-	case name == "master":
-		ch.warn("node_name", "a worker called 'master' is refused by careful masters and ends careless ones")
-	case !nodeNameForm.MatchString(name):
-		ch.warn("node_name", "careful masters accept only 1 to 128 letters, digits, '_', '.', '-' and no leading dot")
+	case warning != "":
+		ch.warn("node_name", "%s", warning)
 	}
 }
 

@@ -1,0 +1,42 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+)
+
+var nodeNameForm = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$`)
+
+// CheckWorkerName returns why a master refuses a worker of this name, or nil. The name
+// becomes a directory, a part of file names and a key in log lines and queues.
+func CheckWorkerName(name string) error {
+	if !nodeNameForm.MatchString(name) {
+		return fmt.Errorf("node name %.64q: 1 to 128 letters, digits, '_', '.', '-' and no leading dot", name)
+	}
+	// "master" ends a 4.7.5 master (docs/wire.md §11, row 7). The local socket lies
+	// beside the workers' directories.
+	if name == "master" || name == "c-internal.sock" {
+		return fmt.Errorf("node name %q is reserved", name)
+	}
+	return nil
+}
+
+// nodeNameWarning returns what speaks against the name of a node, or "". Such a node
+// still starts, but init makes no home for it.
+func nodeNameWarning(name string, role Role) string {
+	switch err := CheckWorkerName(name); {
+	case name == "unknown":
+		return "'unknown' is shown as the node of agents that have never connected; choose another name"
+	case name == "all":
+		return "'all' stands for every node in filters; choose another name"
+	case err == nil, name == "master" && role != Worker:
+		return ""
+	case name == "master":
+		return "a worker called 'master' is refused by careful masters and ends careless ones"
+	case nodeNameForm.MatchString(name):
+		return err.Error() + "; choose another one"
+	case role != Worker:
+		return "use 1 to 128 letters, digits, '_', '.', '-' and no leading dot"
+	}
+	return "careful masters accept only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"
+}
