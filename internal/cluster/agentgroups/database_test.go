@@ -108,7 +108,6 @@ func TestDatabases_AgreeInBothDirections(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				time.Sleep(2 * time.Second) // an agent of this very second is left out, as in the original
 				groups, _ := runMaster(t, master, delayed)
 				info := agentinfo.NewMaster(agentinfo.MasterConfig{}, master)
 				w := NewWorker(WorkerConfig{Mismatches: 2}, worker)

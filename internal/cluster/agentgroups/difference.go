@@ -27,6 +27,14 @@ type entry struct {
 	Groups []string `json:"groups"`
 }
 
+func idsOf(all []entry) []agent.ID {
+	ids := make([]agent.ID, len(all))
+	for i, e := range all {
+		ids[i] = e.ID
+	}
+	return ids
+}
+
 // add compares a list of the master's with our database.
 func (d *difference) add(ctx context.Context, sink Sink, data []byte) error {
 	var theirs []entry
@@ -35,10 +43,7 @@ func (d *difference) add(ctx context.Context, sink Sink, data []byte) error {
 		d.incomplete = true
 		return fmt.Errorf("read groups: %w", err)
 	}
-	ids := make([]agent.ID, len(theirs))
-	for i, e := range theirs {
-		ids[i] = e.ID
-	}
+	ids := idsOf(theirs)
 	ours, err := sink.GroupsOf(ctx, ids)
 	if err != nil {
 		d.incomplete = true

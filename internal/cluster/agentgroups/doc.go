@@ -3,7 +3,8 @@
 //
 // worker.go and master.go are the two ends of the conversation; read side by
 // side they tell all of it. send.go is the master's way to one worker, full.go
-// the answer to a worker whose groups have another checksum.
+// the answer to a worker whose groups have another checksum. waiting.go keeps
+// assignments that arrive before their agent or group.
 package agentgroups
 
 import (
@@ -76,6 +77,7 @@ type Sink interface {
 	// GroupsHash is the checksum of all groups; there may be none.
 	GroupsHash(ctx context.Context) (hash string, ok bool, err error)
 	RecalculateGroupHashes(ctx context.Context) error
+	GroupNames(ctx context.Context) ([]string, error)
 	// GroupsOf gives the groups of those of the agents that the database knows.
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }

@@ -221,6 +221,10 @@ func (s *sink) RecalculateGroupHashes(context.Context) error {
 	return s.err
 }
 
+func (*sink) GroupNames(context.Context) ([]string, error) {
+	return []string{"default", "web", "db"}, nil
+}
+
 func (s *sink) GroupsOf(_ context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

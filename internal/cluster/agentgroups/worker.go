@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 )
@@ -32,6 +33,7 @@ const maxStrings = 4
 type Worker struct {
 	cfg  WorkerConfig
 	sink Sink
+	room waitingRoom
 
 	mu      sync.Mutex
 	changes Status
@@ -42,7 +44,9 @@ type Worker struct {
 func NewWorker(cfg WorkerConfig, sink Sink) *Worker {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Mismatches = cmp.Or(cfg.Mismatches, 5)
-	return &Worker{cfg: cfg, sink: sink}
+	return &Worker{cfg: cfg, sink: sink, room: waitingRoom{
+		sink: sink, most: maxWaiting, wake: make(chan struct{}, 1), waiting: map[agent.ID]waiter{},
+	}}
 }
 
 // Status is how the last receptions went: of changes, and of everything.
@@ -63,6 +67,8 @@ type applying struct {
 	different int           // checksums in a row that were
 	refused   int           // of inbox, as far as that has been acted upon
 	asked     bool          // everything has been asked for
+	ours      string        // our checksum at the last mismatch
+	unchanged time.Time     // since when it has neither changed nor matched
 	diff      difference    // found in everything
 }
 
@@ -77,7 +83,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		What: what, Task: taskRecvFull, Command: setCommand, Done: cmdFullDone, Failed: cmdFullFailed,
 		Store: c.storeAll, After: c.explain, Finally: c.recalculate,
 	}))
-	return nil
+	return func(ctx context.Context) { w.room.run(ctx, s.Log().With(logging.Task(taskRecv))) }
 }
 
 // storeChanges stores the chunks of a message.
@@ -88,7 +94,7 @@ func (c *applying) storeChanges(ctx context.Context, log *slog.Logger, list [][]
 			c.masters = last
 		}
 	}
-	return c.store(ctx, log, list, c.w.sink.SetSyncGroups)
+	return c.store(ctx, log, list, c.w.room.store)
 }
 
 // store stores chunks by set, which gets the list of agents of each.
@@ -129,11 +135,14 @@ func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Tim
 			reset = "Counter reset."
 		}
 		log.Debug("The checksum of both databases match. " + reset)
-		c.different, c.asked = 0, false
+		c.different, c.asked, c.unchanged = 0, false, time.Time{}
 		return
 	}
 	if err == nil {
 		log.Debug(fmt.Sprintf("The checksum of master (%s) and worker (%s) are different.", shown(c.masters.Hash), shown(ours)))
+	}
+	if c.unchanged.IsZero() || ours != c.ours {
+		c.ours, c.unchanged = ours, time.Now()
 	}
 	c.different++
 	if refused := c.inbox.Refused(); refused > c.refused { // of what we refuse a 4.7.5 master sends nothing again
@@ -173,25 +182,28 @@ func (c *applying) storeAll(ctx context.Context, log *slog.Logger, list [][]byte
 		if err := c.diff.add(ctx, c.w.sink, data); err != nil && ctx.Err() == nil {
 			log.Debug("Groups could not be compared", "error", logging.Cut(err.Error()))
 		}
-		return c.w.sink.SetSyncGroups(ctx, data)
+		return c.w.room.store(ctx, data)
 	})
 }
 
 // explain says which agents had other groups than on the master.
-func (c *applying) explain(_ context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
+func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
 	c.w.mu.Lock()
 	c.w.full = Status{Started: began, Ended: time.Now(), Chunks: r.Chunks}
 	c.w.mu.Unlock()
 	if c.diff.incomplete || len(r.Errors) > 0 && c.diff.count == 0 {
 		return
 	}
+	// Differences are usual after a start or an absence, and while agents come and go.
+	level := slog.LevelInfo
+	if c.asked && time.Since(c.unchanged) > fileDelay {
+		level = slog.LevelWarn
+	}
 	switch {
-	case c.diff.count > 0 && !c.asked: // what is usual after a start or an absence
-		log.Info(c.diff.String())
 	case c.diff.count > 0:
-		log.Warn(c.diff.String())
+		log.Log(ctx, level, c.diff.String())
 	case c.asked:
-		log.Warn("No agent of the master's had other groups here, but the checksums differ: this node has agents that the master has not.")
+		log.Log(ctx, level, "No agent of the master's had other groups here, but the checksums differ: this node has agents that the master has not.")
 	}
 	c.asked = false
 }

@@ -1,0 +1,206 @@
+package agentgroups
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	// fileDelay is how long the agents and groups of two healthy nodes may differ: files
+	// travel apart from assignments, and a master keeps an agent without a key for up to
+	// two minutes.
+	fileDelay = 3 * time.Minute
+	// retryPause is the shortest time between two attempts to store waiting assignments.
+	retryPause = 200 * time.Millisecond
+	// maxWaiting bounds the memory of waiting assignments, in bytes.
+	maxWaiting = 64 << 20
+	// retryAgents is how many assignments are looked up at once.
+	retryAgents = 1000
+	// listBytes is about the size of a list for the database, whose socket takes 64 KiB.
+	listBytes = 24 << 10
+)
+
+// waitingRoom stores the master's assignments. It keeps an assignment that has overtaken
+// the agent's key or the group's directory until the database has both. After fileDelay
+// it drops the assignment, and the checksum tells if something is missing.
+type waitingRoom struct {
+	sink Sink
+	most int           // bytes
+	wake chan struct{} // poked while assignments wait
+
+	mu      sync.Mutex // held while assignments are stored, so that the newest stays
+	waiting map[agent.ID]waiter
+	bytes   int
+}
+
+type waiter struct {
+	entry
+	since time.Time
+}
+
+// size estimates the memory of an assignment. Its JSON is shorter.
+func (e entry) size() int {
+	n := 96
+	for _, name := range e.Groups {
+		n += 16 + len(name)
+	}
+	return n
+}
+
+// store stores a JSON list of assignments, or keeps them for retry.
+func (r *waitingRoom) store(ctx context.Context, list []byte) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	failed := r.sink.SetSyncGroups(ctx, list)
+	var all []entry
+	if failed == nil && len(r.waiting) == 0 || json.Unmarshal(list, &all) != nil {
+		return failed
+	}
+	for _, e := range all {
+		r.dropLocked(e.ID)
+	}
+	if failed == nil {
+		return nil
+	}
+	early, err := r.storeKnown(ctx, all)
+	if err != nil {
+		return err
+	}
+	for _, e := range early {
+		if r.bytes+e.size() > r.most {
+			return failed
+		}
+		r.dropLocked(e.ID)
+		r.waiting[e.ID] = waiter{e, time.Now()}
+		r.bytes += e.size()
+		poke(r.wake)
+	}
+	return nil
+}
+
+func (r *waitingRoom) dropLocked(id agent.ID) {
+	if w, ok := r.waiting[id]; ok {
+		r.bytes -= w.size()
+		delete(r.waiting, id)
+	}
+}
+
+// storeKnown stores the assignments whose agent and groups the database has, and returns
+// the others. It tries again if that fails: an agent or group may just have been removed.
+func (r *waitingRoom) storeKnown(ctx context.Context, all []entry) (early []entry, err error) {
+	for range 3 {
+		var ready []entry
+		if ready, early, err = r.split(ctx, all); err != nil {
+			return nil, err
+		}
+		if err = r.write(ctx, ready); err == nil {
+			return early, nil
+		}
+	}
+	return nil, err
+}
+
+func (r *waitingRoom) split(ctx context.Context, all []entry) (ready, early []entry, err error) {
+	agents, err := r.sink.GroupsOf(ctx, idsOf(all))
+	if err != nil {
+		return nil, nil, err
+	}
+	groups, err := r.sink.GroupNames(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	slices.Sort(groups)
+	mayCome := func(name string) bool {
+		_, there := slices.BinarySearch(groups, name)
+		return !there && agent.CheckGroupName(name) == nil
+	}
+	for _, e := range all {
+		if _, known := agents[e.ID]; !known || slices.ContainsFunc(e.Groups, mayCome) {
+			early = append(early, e)
+		} else {
+			ready = append(ready, e)
+		}
+	}
+	return ready, early, nil
+}
+
+func (r *waitingRoom) write(ctx context.Context, all []entry) error {
+	for len(all) > 0 {
+		n := 0
+		for size := 0; n < len(all) && size < listBytes; n++ {
+			size += all[n].size()
+		}
+		list, err := json.Marshal(all[:n])
+		if err != nil {
+			return fmt.Errorf("encode groups: %w", err)
+		}
+		if err := r.sink.SetSyncGroups(ctx, list); err != nil {
+			return err
+		}
+		all = all[n:]
+	}
+	return nil
+}
+
+// run retries until ctx ends, and spends at most a tenth of the time on that.
+func (r *waitingRoom) run(ctx context.Context, log *slog.Logger) {
+	for pause := retryPause; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.wake:
+		}
+		began := time.Now()
+		if err := r.retry(ctx); err != nil && ctx.Err() == nil {
+			log.Debug("Can't store waiting groups; retrying", "error", logging.Cut(err.Error()))
+		}
+		pause = max(retryPause, 9*time.Since(began))
+	}
+}
+
+func (r *waitingRoom) retry(ctx context.Context) error {
+	if !r.mu.TryLock() {
+		poke(r.wake) // a message is being stored
+		return nil
+	}
+	defer r.mu.Unlock()
+	all := make([]entry, 0, len(r.waiting))
+	for id, w := range r.waiting {
+		if time.Since(w.since) > fileDelay {
+			r.dropLocked(id)
+		} else {
+			all = append(all, w.entry)
+		}
+	}
+	if len(all) > 0 {
+		poke(r.wake)
+	}
+	byID := func(a, b entry) int { return cmp.Compare(a.ID, b.ID) }
+	slices.SortFunc(all, byID)
+	for some := range slices.Chunk(all, retryAgents) {
+		early, err := r.storeKnown(ctx, some)
+		if err != nil {
+			return err
+		}
+		for _, e := range some {
+			if _, waits := slices.BinarySearchFunc(early, e, byID); !waits {
+				r.dropLocked(e.ID)
+			}
+		}
+	}
+	return nil
+}
