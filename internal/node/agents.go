@@ -75,6 +75,14 @@ func (a *agents) groups(db database) agentgroups.Source {
 	return db
 }
 
+// sink is the database for the reports of workers.
+func (a *agents) sink(db database) agentinfo.Sink {
+	if a.store != nil {
+		return received{a.store, a.ready}
+	}
+	return db
+}
+
 // addAgents opens the agent database, or a client of it, and adds its tasks. They
 // come before those of the cluster, so that they end after them.
 func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
@@ -191,7 +199,7 @@ func (n *Node) masterOfAgents(db database) []member.Exchange {
 	n.agents.groupsOut = agentgroups.NewMaster(agentgroups.MasterConfig{
 		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: early, Log: n.log,
 	}, n.agents.groups(db))
-	n.agents.reports = agentinfo.NewMaster(agentinfo.MasterConfig{Timeout: own.TimeoutAgentInfo}, db)
+	n.agents.reports = agentinfo.NewMaster(agentinfo.MasterConfig{Timeout: own.TimeoutAgentInfo}, n.agents.sink(db))
 	n.group.Add("groups to workers", n.agents.groupsOut.Run)
 	return []member.Exchange{n.agents.reports, n.agents.groupsOut}
 }

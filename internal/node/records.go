@@ -2,8 +2,10 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/installation/agent"
@@ -24,6 +26,24 @@ type grouped struct{ *agentdb.Store }
 
 // Changed implements agentgroups.Changer.
 func (g grouped) Changed() <-chan struct{} { return g.GroupsChanged() }
+
+// received is the database as the master stores its workers' reports in it.
+type received struct {
+	*agentdb.Store
+	complete func() bool // the database has had a row for every key
+}
+
+// SetSyncInfo implements agentinfo.Sink. A worker reports a removed agent until it has the
+// new client.keys, which is no error. While rows are still missing, the error makes the
+// worker repeat its report.
+func (r received) SetSyncInfo(ctx context.Context, list []byte) error {
+	complete := r.complete()
+	err := r.Store.SetSyncInfo(ctx, list)
+	if complete && errors.As(err, new(agentdb.UnknownAgentError)) {
+		return nil
+	}
+	return err
+}
 
 // AddAgent implements reconcile.Agents.
 func (r records) AddAgent(ctx context.Context, key agent.Key, added int64) error {
@@ -71,9 +91,9 @@ func (r records) DistinctGroups(ctx context.Context, after string) (page []byte,
 	return p.JSON, p.More, err
 }
 
-// DisconnectAgents implements census.Source.
-func (r records) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (page []byte, more bool, err error) {
-	p, err := r.Store.DisconnectAgents(ctx, after, before, sync)
+// DisconnectSilent implements census.Source.
+func (r records) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error) {
+	p, err := r.Store.DisconnectSilent(ctx, after, silence, sync)
 	return p.JSON, p.More, err
 }
 

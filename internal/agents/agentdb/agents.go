@@ -36,11 +36,14 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 
 // FollowAgent adds an agent, unless it is there, because its key is. On a master
 // enrolment writes the key first and inserts the agent a moment later, which
-// succeeds then.
+// succeeds then. An agent whose DateAdd is 0 or in the future counts as added now.
 func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if _, there := t.get(a.ID); there {
 			return nil
+		}
+		if a.DateAdd <= 0 || a.DateAdd > t.time {
+			a.DateAdd = t.time
 		}
 		if err := t.insertAgent(a); err != nil {
 			return err

@@ -38,6 +38,7 @@ type row struct {
 	syncreq     bool
 	regroup     bool
 	lags        bool
+	heard       int32 // steady.Seconds when keepalive last changed
 	keepalive   int64
 	added, gone int64
 	seq         uint64

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/steady"
 )
 
 // The reasons for a disconnection that this package gives (status_code,
@@ -34,13 +36,24 @@ func (e *DisconnectError) Unwrap() error { return e.err }
 // or pending and were last seen before a time (seconds since 1970), as many as
 // the page of their ids holds.
 func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (Page, error) {
+	return s.disconnectIf(ctx, after, sync, func(p place) bool { return p.keepalive < before })
+}
+
+// DisconnectSilent is DisconnectAgents for agents whose last keep-alive hasn't changed for
+// longer than silence. It uses the monotonic clock, so no node's wall clock matters.
+func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
+	now := steady.Seconds()
+	return s.disconnectIf(ctx, after, sync, func(p place) bool { return time.Duration(now-p.heard)*time.Second > silence })
+}
+
+func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, isSilent func(place) bool) (Page, error) {
 	var page Page
 	err := s.writeFresh(ctx, false, func(t *tx) error {
 		silent, ids := newPager(), []agent.ID(nil)
 		s.roster.mu.RLock()
 		for p := range s.roster.afterLocked(after) {
 			status := p.status()
-			if status != agent.Active && status != agent.Pending || p.keepalive == noKeepalive || p.keepalive >= before {
+			if status != agent.Active && status != agent.Pending || p.keepalive == noKeepalive || !isSilent(p) {
 				continue
 			}
 			if !silent.add(func(dst []byte) []byte { return appendID(dst, p.id()) }) {
@@ -112,6 +125,29 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 		return p.isConnected() && (name == node || name == "" || name == unknownNode)
 	}
 	return s.eachPiece(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+}
+
+// FillUnknownTimes sets an unknown time of registration, and that of disconnection of a
+// disconnected agent, to now. Other programs and older releases store them as 0, which
+// reads as 1970 or as "connected".
+func (s *Store) FillUnknownTimes(ctx context.Context) error {
+	unknown := func(p place) bool { return p.added <= 0 || p.status() == agent.Disconnected && p.gone <= 0 }
+	return s.eachPiece(ctx, unknown, func(t *tx, id agent.ID) error {
+		r, _ := t.get(id)
+		if r.added <= 0 {
+			if err := t.exec("UPDATE agent SET date_add = ?1 WHERE id = ?2", t.time, int64(id)); err != nil {
+				return err
+			}
+			t.edit(id).added = t.time
+		}
+		if r.status == agent.Disconnected && r.gone <= 0 {
+			if err := t.exec("UPDATE agent SET disconnection_time = ?1 WHERE id = ?2", t.time, int64(id)); err != nil {
+				return err
+			}
+			t.edit(id).gone = t.time
+		}
+		return nil
+	})
 }
 
 // isConnected tells whether the agent is active or pending and not the manager itself.

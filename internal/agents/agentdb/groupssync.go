@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -140,7 +141,9 @@ func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit
 	defer r.mu.RUnlock()
 	var ids []agent.ID
 	for p := range r.afterLocked(after) {
-		if q.Condition == GroupsPending && !p.regroup || p.added >= now-q.RegistrationDelta {
+		// An agent from the future was added before the clock was set back.
+		recent := p.added >= now-q.RegistrationDelta && p.added <= now
+		if q.Condition == GroupsPending && !p.regroup || recent {
 			continue
 		}
 		if ids = append(ids, p.id()); len(ids) == limit {
@@ -215,7 +218,7 @@ type sentGroups struct {
 // all groups, and there is one in any case. confirm takes down that the workers
 // have them, except for agents whose groups have changed since.
 func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error) {
-	sent := s.roster.pendingGroups(time.Now().Unix())
+	sent := s.roster.pendingGroups()
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
 		ids := make([]agent.ID, len(sent))
 		for i := range sent {
@@ -244,12 +247,12 @@ func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm fun
 }
 
 // pendingGroups returns the agents whose groups are to be sent out.
-func (r *roster) pendingGroups(now int64) []sentGroups {
+func (r *roster) pendingGroups() []sentGroups {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var due []sentGroups
 	for p := range r.afterLocked(agent.Manager) {
-		if p.regroup && p.added < now {
+		if p.regroup {
 			due = append(due, sentGroups{p.id(), p.regroups})
 		}
 	}
@@ -281,7 +284,7 @@ func (s *Store) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 		return nil, err
 	}
 	q := GroupsQuery{Condition: GroupsAll}
-	ids := s.roster.groupCandidates(agent.Manager, q, time.Now().Unix(), -1)
+	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // the newest agents, too
 	if len(ids) == 0 {
 		return nil, nil
 	}

@@ -29,9 +29,7 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keep bool) error {
 	for p := range fresh.afterLocked(math.MinInt32) {
 		p.seq, p.regroups = seq, s.regroups
 	}
-	if keep {
-		fresh.keepPrints(s.roster)
-	}
+	fresh.inherit(s.roster, keep)
 	s.roster.mu.Lock()
 	defer s.roster.mu.Unlock()
 	s.roster.blocks, s.roster.size, s.roster.seq = fresh.blocks, fresh.size, seq
@@ -48,12 +46,17 @@ func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keep bool) {
 	}
 }
 
-// keepPrints takes the fingerprints of the agents that are in old as well.
-func (r *roster) keepPrints(old *roster) {
+// inherit copies from old when agents were heard and, if prints is set, their fingerprints.
+func (r *roster) inherit(old *roster, prints bool) {
 	for p := range r.afterLocked(math.MinInt32) {
 		if b, i, ok := old.findLocked(p.id()); ok {
 			was := old.blocks[b].at(i)
-			p.print, p.told = was.print, was.told
+			if p.keepalive == was.keepalive {
+				p.heard = was.heard
+			}
+			if prints {
+				p.print, p.told = was.print, was.told
+			}
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/steady"
 )
 
 const (
@@ -141,8 +142,12 @@ func (r *roster) packLocked(p place, c *record) {
 	r.groups.change(&b.groups[i], c.group)
 	b.rename(i, c.name)
 	b.ips.set(i, c.ip)
+	heard := p.heard
+	if p.keepalive != c.keepalive {
+		heard = steady.Seconds()
+	}
 	*p.row = row{
-		hasIP: c.hasIP, syncreq: c.syncreq, regroup: c.regroup, lags: c.lags, code: c.code,
+		hasIP: c.hasIP, syncreq: c.syncreq, regroup: c.regroup, lags: c.lags, code: c.code, heard: heard,
 		keepalive: c.keepalive, added: c.added, gone: c.gone, seq: c.seq, regroups: c.regroups, print: c.print, told: c.told,
 	}
 }

@@ -13,7 +13,7 @@ import (
 // then. Something else than an array writes nothing either. The first agent that
 // the database refuses ends the work with a QueryError (or ErrLabelID), those
 // before it stay written. Agents without a row are passed over. If they have labels the
-// result is a QueryError, so that the report comes again, but the others are written.
+// result is an UnknownAgentError, but the others are written.
 //
 // The newest wins: a row is passed over, with its labels, when it is stale. That
 // is the case only when it and ours do not name the same node, so that the agent
@@ -30,9 +30,23 @@ import (
 // A last keep-alive of ours that lies ahead of our own clock proves nothing: the
 // row is taken. Rows of the node that we know the agent at always apply, whatever
 // their times, so that its changes of status do, and a clock set back does no
-// harm. Where clocks of nodes differ, a move is seen late by as much at most,
-// since the new node's keep-alives go on and the old one's do not.
+// harm. The times of the report must be by our clock; see SetRelayedInfo for others.
 func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
+	return s.setReport(ctx, array, func(t *tx, ours record, r *infoRow) bool {
+		return !t.stale(&ours, r, r.columns[colLastKeepalive].time())
+	})
+}
+
+// UnknownAgentError says that a report is stored but for agents without a row.
+type UnknownAgentError struct{ error }
+
+// Unwrap returns the QueryError.
+func (e UnknownAgentError) Unwrap() error { return e.error }
+
+// admission returns whether a row of a report replaces our record.
+type admission func(t *tx, ours record, r *infoRow) bool
+
+func (s *Store) setReport(ctx context.Context, array []byte, admit admission) error {
 	scan := scanner{text: string(array)}
 	if !scan.skip(maxDepth) || scan.peek() != 0 || scan.at != len(scan.text) {
 		return ErrSyntax
@@ -46,7 +60,7 @@ func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	var failed, unknown error
 	flush := func() bool {
 		if len(rows) > 0 {
-			failed = s.writeLazily(ctx, func(t *tx) error { return t.setInfo(rows, &unknown) })
+			failed = s.writeLazily(ctx, func(t *tx) error { return t.setInfo(rows, admit, &unknown) })
 		}
 		rows = rows[:0]
 		return failed == nil
@@ -81,22 +95,22 @@ func (s *Store) someRows() (rows []infoRow, giveBack func()) {
 
 // setInfo applies rows in their order. The first refusal of the labels of an agent
 // without a row goes to unknown: a worker may keep agents that this node has removed.
-func (t *tx) setInfo(rows []infoRow, unknown *error) error {
+func (t *tx) setInfo(rows []infoRow, admit admission, unknown *error) error {
 	for i := range rows {
 		r := &rows[i]
-		err := t.setAgent(r)
+		err := t.setAgent(r, admit)
 		if err == nil {
 			continue
 		}
 		if _, known := t.get(agent.ID(r.id.number)); known || r.id.kind != number {
 			return err
 		}
-		*unknown = cmp.Or(*unknown, err)
+		*unknown = cmp.Or[error](*unknown, UnknownAgentError{err})
 	}
 	return nil
 }
 
-func (t *tx) setAgent(r *infoRow) error {
+func (t *tx) setAgent(r *infoRow, admit admission) error {
 	if r.id.kind != number {
 		if r.hasLabels {
 			return ErrLabelID
@@ -108,7 +122,7 @@ func (t *tx) setAgent(r *infoRow) error {
 	if !known {
 		return t.setLabels(id, r)
 	}
-	if t.stale(&ours, r) {
+	if !admit(t, ours, r) {
 		return nil
 	}
 	print := r.fingerprint()
@@ -136,14 +150,14 @@ func (t *tx) setAgent(r *infoRow) error {
 	return nil
 }
 
-// stale reports whether a row is older than what we have; see SetSyncInfo.
-func (t *tx) stale(ours *record, r *infoRow) bool {
+// stale reports whether a row is older than what we have; see SetSyncInfo. theirs is the
+// row's last keep-alive.
+func (t *tx) stale(ours *record, r *infoRow, theirs int64) bool {
 	node := &r.columns[colNodeName]
 	named := node.kind == text && isNode(node.text)
 	if named && ours.node == node.text {
 		return false
 	}
-	theirs := r.columns[colLastKeepalive].time()
 	if theirs != ours.keepalive {
 		return t.isBefore(theirs, ours.keepalive)
 	}

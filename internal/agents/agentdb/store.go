@@ -96,6 +96,7 @@ type Store struct {
 	// For the writer alone.
 	tx       *tx
 	foreseen foreseen
+	clocks   nodeClocks
 	cursor   agent.ID // of SyncInfo
 	regroups uint32   // the last one given, see record
 	trouble  trouble

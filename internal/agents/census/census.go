@@ -17,11 +17,12 @@ import (
 
 // Source is the database of agents.
 type Source interface {
-	// DisconnectAgents sets active and pending agents with an id above after and
-	// a last keep-alive before the time (seconds of the epoch) to disconnected,
-	// and gives a page of them as a JSON array of {"id":N}; more says that others
-	// are left.
-	DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (page []byte, more bool, err error)
+	// DisconnectSilent sets active and pending agents with an id above after and no new
+	// keep-alive for longer than silence to disconnected. It returns a page of them as a
+	// JSON array of {"id":N}; more says that others are left.
+	DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error)
+	// FillUnknownTimes sets unknown times of registration and disconnection to now.
+	FillUnknownTimes(ctx context.Context) error
 	// CountAgents counts the agents but agent 0, by the node they report to.
 	CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error)
 }
@@ -65,6 +66,7 @@ type Census struct {
 	present   int             // agents, active or pending, before many fell silent; 0: they did not
 	timer     logging.Recurring
 	counting  logging.Recurring
+	filling   logging.Recurring
 
 	mu     sync.Mutex
 	latest Counts
@@ -92,6 +94,7 @@ func (c *Census) Run(ctx context.Context) error {
 	look := time.NewTimer(c.cfg.Silence)
 	defer look.Stop()
 	c.count(ctx)
+	c.fillTimes(ctx)
 	for {
 		select {
 		case <-ctx.Done():
@@ -100,8 +103,17 @@ func (c *Census) Run(ctx context.Context) error {
 			c.count(ctx)
 		case <-look.C:
 			c.look(ctx)
+			c.fillTimes(ctx)
 			look.Reset(min(c.cfg.Silence, maxEvery))
 		}
+	}
+}
+
+func (c *Census) fillTimes(ctx context.Context) {
+	if err := c.cfg.Source.FillUnknownTimes(ctx); err == nil {
+		c.filling.Recovered(c.log, "Unknown times of agents are filled in.")
+	} else if ctx.Err() == nil {
+		c.filling.Fail(c.log, slog.LevelWarn, "Can't fill in unknown times of agents; retrying.", slog.Any("error", err))
 	}
 }
 
@@ -133,10 +145,9 @@ func (c *Census) look(ctx context.Context) {
 // Disconnect looks once for agents that have been silent for too long. It gives
 // how many became disconnected, also together with an error.
 func (c *Census) Disconnect(ctx context.Context) (n int, err error) {
-	before := time.Now().Add(-c.cfg.Silence).Unix()
 	after := agent.Manager
 	for {
-		page, more, err := c.cfg.Source.DisconnectAgents(ctx, after, before, synced)
+		page, more, err := c.cfg.Source.DisconnectSilent(ctx, after, c.cfg.Silence, synced)
 		if err != nil {
 			return n, err
 		}

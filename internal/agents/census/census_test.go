@@ -31,7 +31,7 @@ type table struct {
 	seen  map[agent.ID]time.Time
 	state map[agent.ID]agent.Status
 	node  map[agent.ID]string
-	calls []string // of DisconnectAgents
+	calls []string // of DisconnectSilent
 	err   error
 	stuck bool
 }
@@ -55,7 +55,9 @@ func (t *table) keep(ids ...agent.ID) {
 
 const pageRows = 3
 
-func (t *table) DisconnectAgents(_ context.Context, after agent.ID, before int64, sync string) ([]byte, bool, error) {
+func (*table) FillUnknownTimes(context.Context) error { return nil }
+
+func (t *table) DisconnectSilent(_ context.Context, after agent.ID, silence time.Duration, sync string) ([]byte, bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.calls = append(t.calls, fmt.Sprintf("%d %s", after, sync))
@@ -70,7 +72,7 @@ func (t *table) DisconnectAgents(_ context.Context, after agent.ID, before int64
 	}
 	rows := []row{}
 	for _, id := range slices.Sorted(maps.Keys(t.state)) {
-		if id > after && t.seen[id].Unix() < before && (t.state[id] == agent.Active || t.state[id] == agent.Pending) {
+		if id > after && time.Since(t.seen[id]) > silence && (t.state[id] == agent.Active || t.state[id] == agent.Pending) {
 			if len(rows) == pageRows {
 				page, err := json.Marshal(rows)
 				return page, true, err

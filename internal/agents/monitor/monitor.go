@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/steady"
 )
 
 // Store answers questions to the agent database. agentdb.Store is one.
@@ -58,6 +59,9 @@ type Monitor struct {
 	mu     sync.Mutex
 	silent map[agent.ID]time.Time // disconnected agents, and when they are to be reported
 	names  map[agent.ID]listener.Peer
+
+	stepped   time.Duration // how far the clock was set forward within RemoveAfter
+	steppedAt time.Time
 
 	failing logging.Recurring
 }
@@ -112,7 +116,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 	report, remove := time.NewTicker(reportInterval), time.NewTicker(removeInterval)
 	defer report.Stop()
 	defer remove.Stop()
-	for {
+	for looked := time.Now(); ; {
 		var err error
 		select {
 		case <-ctx.Done():
@@ -121,7 +125,10 @@ func (m *Monitor) Run(ctx context.Context) error {
 			err = m.c.Events.Submit(ctx, []byte(managerStarted))
 		case now := <-report.C:
 			err = m.report(ctx, now)
-		case now := <-remove.C:
+		case <-remove.C:
+			now := time.Now()
+			m.noteStep(now, steady.Step(looked, now))
+			looked = now
 			err = m.removeOld(ctx, now)
 		}
 		if err != nil && ctx.Err() == nil {

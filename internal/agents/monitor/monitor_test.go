@@ -185,3 +185,20 @@ func TestMonitor_RemovesOldAgents(t *testing.T) {
 		}
 	})
 }
+
+func TestMonitor_ClockSetForwardRemovesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, Config{})
+		w.status(1, agent.Disconnected)
+		m := New(Config{Store: w.store, Remove: w.m.c.Remove, RemoveAfter: time.Hour})
+		const step = 1000 * time.Hour
+		now := time.Now().Add(step)
+		m.noteStep(now, step)
+		for want, passed := range []time.Duration{59 * time.Minute, 61 * time.Minute} {
+			m.noteStep(now.Add(passed), 0)
+			if err := m.removeOld(t.Context(), now.Add(passed)); err != nil || len(w.removed) != want {
+				t.Errorf("after %v: removed %v, %v", passed, w.removed, err)
+			}
+		}
+	})
+}

@@ -15,6 +15,16 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
+// noteStep records that the clock was set forward: agents that were disconnected before
+// look older by as much. After RemoveAfter they are old enough anyway.
+func (m *Monitor) noteStep(now time.Time, step time.Duration) {
+	if step > time.Second {
+		m.stepped, m.steppedAt = m.stepped+step, now
+	} else if now.Sub(m.steppedAt) > m.c.RemoveAfter {
+		m.stepped = 0
+	}
+}
+
 // removeOld removes agents that have been disconnected for longer than RemoveAfter.
 func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	if m.c.RemoveAfter <= 0 || m.c.Remove == nil {
@@ -23,7 +33,7 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	old := map[agent.ID]listener.Peer{}
 	err := m.c.Store.Query(ctx, "SELECT id, name, coalesce(register_ip, 'any') FROM agent"+
 		" WHERE connection_status = 'disconnected' AND disconnection_time > 0 AND disconnection_time < ?1 AND id > 0 LIMIT 1000",
-		[]any{now.Add(-m.c.RemoveAfter).Unix()}, func(row *sqlitedb.Stmt) error {
+		[]any{now.Add(-m.c.RemoveAfter - m.stepped).Unix()}, func(row *sqlitedb.Stmt) error {
 			old[agent.ID(row.ColumnInt64(0))] = listener.Peer{Name: row.ColumnText(1), Address: row.ColumnText(2)}
 			return nil
 		})

@@ -23,7 +23,11 @@ func (s *Server) findGroup(ctx context.Context, args string) reply {
 }
 
 func (s *Server) insertGroup(ctx context.Context, args string) reply {
-	return s.orText(s.store.InsertGroup(ctx, args), "Error inserting group in global.db.")
+	const refused = "Error inserting group in global.db."
+	if agent.CheckNewGroupName(args) != nil {
+		return fail(refused)
+	}
+	return s.orText(s.store.InsertGroup(ctx, args), refused)
 }
 
 func (s *Server) deleteGroup(ctx context.Context, args string) reply {
@@ -150,7 +154,7 @@ func (s *Server) syncInfo(ctx context.Context, args string) reply {
 }
 
 func (s *Server) setSyncInfo(ctx context.Context, args string) reply {
-	err := s.store.SetSyncInfo(ctx, []byte(args))
+	err := s.store.SetRelayedInfo(ctx, []byte(args))
 	switch {
 	case errors.Is(err, agentdb.ErrSyntax):
 		return badJSON(args)

@@ -85,8 +85,9 @@ type receiving struct {
 
 	trouble chunks.Troubles
 
-	mu   sync.Mutex
-	last Status
+	mu    sync.Mutex
+	last  Status
+	clock workerClock
 }
 
 // Offer implements cluster.Exchange.
@@ -113,7 +114,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 func (c *receiving) storeBrief(ctx context.Context, log *slog.Logger, sink BriefSink, list [][]byte) (chunks.Result, error) {
 	var whole []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
-		some, err := sink.SetBrief(ctx, chunk)
+		some, err := sink.SetBrief(ctx, toOwnClock(chunk, briefTimes, c.lead()))
 		whole = append(whole, some...)
 		return err
 	})
@@ -136,8 +137,11 @@ func (c *receiving) run(ctx context.Context) {
 }
 
 // permission answers whether the worker may send: when nothing of it is being
-// stored, and not too much of the others waits.
-func (c *receiving) permission(context.Context, *session.Session, []byte) (session.Reply, error) {
+// stored, and not too much of the others waits. The request also shows the worker's clock.
+func (c *receiving) permission(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+	c.mu.Lock()
+	c.clock.add(measureLead(s, payload))
+	c.mu.Unlock()
 	if open, _ := c.inbox.Open(); open > 0 || c.m.held() >= c.m.cfg.Bytes {
 		return session.OK("False"), nil
 	}
@@ -146,7 +150,16 @@ func (c *receiving) permission(context.Context, *session.Session, []byte) (sessi
 
 // store writes the chunks of one string into the database.
 func (c *receiving) store(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
-	return c.storeWith(ctx, log, list, c.m.sink.SetSyncInfo)
+	return c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
+		return c.m.sink.SetSyncInfo(ctx, toOwnClock(chunk, wholeTimes, c.lead()))
+	})
+}
+
+// lead returns how many seconds the worker's clock is ahead of ours.
+func (c *receiving) lead() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.clock.lead()
 }
 
 func (c *receiving) storeWith(ctx context.Context, log *slog.Logger, list [][]byte, put func(context.Context, []byte) error) (chunks.Result, error) {

@@ -205,7 +205,7 @@ func (c *reporting) explain(log *slog.Logger, err error) {
 
 // permitted asks the master whether we may send.
 func (c *reporting) permitted(ctx context.Context, log *slog.Logger) (bool, error) {
-	answer, err := c.s.Request(ctx, cmdPermission, nil)
+	answer, err := c.s.Request(ctx, cmdPermission, clockPayload(c.s))
 	switch {
 	case err != nil:
 		return false, err

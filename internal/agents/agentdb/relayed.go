@@ -1,0 +1,115 @@
+package agentdb
+
+import (
+	"context"
+	"math"
+	"strings"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/steady"
+)
+
+const (
+	// usualDelay is how old a keep-alive can be when its report arrives, in seconds.
+	// Smaller differences between clocks can't be told from such delays.
+	usualDelay = 60
+
+	// maxClocks and maxMoves bound the maps of nodeClocks. A full map starts over.
+	maxClocks = 1024
+	maxMoves  = 1 << 16
+)
+
+// SetRelayedInfo is SetSyncInfo for a report that another program relays, with times
+// by the unknown clock of the reporting node. It estimates this clock from the node's
+// newest keep-alives to decide which rows are stale, and stores future times as now.
+func (s *Store) SetRelayedInfo(ctx context.Context, array []byte) error {
+	return s.setReport(ctx, array, (*tx).admitRelayed)
+}
+
+// nodeClocks estimates the clocks of nodes whose reports are relayed. It belongs to the
+// writer.
+type nodeClocks struct {
+	byNode map[string]*nodeClock
+	left   map[agent.ID]string // the former node of agents that have moved
+}
+
+// nodeClock holds the greatest lead of a node's keep-alives over our clock, in seconds,
+// for the last two periods with reports. A delay only ever lowers a lead.
+type nodeClock struct {
+	current, previous int64
+	since             int32 // steady.Seconds at the start of the current period
+}
+
+// observe takes the lead of one keep-alive.
+func (c *nodeClocks) observe(node string, lead int64) {
+	now := steady.Seconds()
+	switch n := c.byNode[node]; {
+	case n == nil:
+		if c.byNode == nil || len(c.byNode) == maxClocks {
+			c.byNode = map[string]*nodeClock{}
+		}
+		c.byNode[strings.Clone(node)] = &nodeClock{lead, lead, now}
+	case now-n.since >= usualDelay:
+		*n = nodeClock{lead, n.current, now}
+	default:
+		n.current = max(n.current, lead)
+	}
+}
+
+// lead returns how far a node's clock is ahead of ours; 0 and false if that is unknown.
+func (c *nodeClocks) lead(node string) (seconds int64, known bool) {
+	if n := c.byNode[node]; n != nil {
+		return max(n.current, n.previous), true
+	}
+	return 0, false
+}
+
+// skew returns how far the times that a node reports are ahead of the stored times of
+// another node; 0 if the difference is small or unknown.
+func (c *nodeClocks) skew(reporting, stored string) int64 {
+	theirs, known := c.lead(reporting)
+	ours, _ := c.lead(stored)
+	if ours >= usualDelay {
+		ours = 0 // future times were stored as now
+	}
+	if d := theirs - ours; known && max(d, -d) >= usualDelay {
+		return d
+	}
+	return 0
+}
+
+func (c *nodeClocks) moved(id agent.ID, from string) {
+	if c.left == nil || len(c.left) == maxMoves {
+		c.left = map[agent.ID]string{}
+	}
+	c.left[id] = from
+}
+
+// admitRelayed returns whether a relayed row is to be stored, and caps its times.
+func (t *tx) admitRelayed(ours record, r *infoRow) bool {
+	clocks, node := &t.s.clocks, r.columns[colNodeName].text
+	keepalive := r.columns[colLastKeepalive].time()
+	if isNode(node) && keepalive > 0 && keepalive < math.MaxInt32 {
+		if isConnected(agent.Status(r.columns[colConnectionStatus].text)) {
+			clocks.observe(node, keepalive-t.time)
+		}
+		skew := clocks.skew(node, ours.node)
+		keepalive -= skew
+		if skew != 0 && node != ours.node && keepalive == ours.keepalive && clocks.left[ours.id] == node {
+			return false // an estimate can't order two reports of one second
+		}
+	}
+	if t.stale(&ours, r, keepalive) {
+		return false
+	}
+	if node != ours.node && isNode(ours.node) {
+		clocks.moved(ours.id, ours.node)
+	}
+	for _, col := range [...]int{colLastKeepalive, colDisconnectionTime} {
+		// The greatest number is no time: a manager's own row has it for "always".
+		if v := &r.columns[col]; v.time() >= t.time+usualDelay && v.number < math.MaxInt32 {
+			v.number = int32(t.time)
+		}
+	}
+	return true
+}

@@ -1,0 +1,73 @@
+package agentinfo
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"testudo/internal/cluster/session"
+)
+
+// leastLead is the smallest difference between two clocks that is corrected. Tokens
+// carry whole seconds, and a request takes its time.
+const leastLead = 3 * time.Second
+
+// clockPayload returns the payload of a request for permission: the worker's clock in
+// milliseconds for a Testudo master, since sealed frames carry no time.
+func clockPayload(s *session.Session) []byte {
+	if !s.PeerHas(session.FeatureAgents) {
+		return nil
+	}
+	return strconv.AppendInt(nil, time.Now().UnixMilli(), 10)
+}
+
+// measureLead returns how far the clock of a worker that asks for permission is ahead of
+// ours; 0 if neither the payload nor a token tells.
+func measureLead(s *session.Session, payload []byte) time.Duration {
+	if millis, err := strconv.ParseInt(string(payload), 10, 64); err == nil {
+		return time.Until(time.UnixMilli(millis))
+	}
+	return s.TokenLead()
+}
+
+// workerClock holds the last two measurements of a worker's lead. The greater one
+// counts, since a request that was held up looks like one from a slow clock.
+type workerClock []time.Duration
+
+func (c *workerClock) add(lead time.Duration) { *c = append((*c)[max(len(*c)-1, 0):], lead) }
+
+// lead returns how many seconds the worker's clock is ahead of ours.
+func (c *workerClock) lead() int64 {
+	if len(*c) == 0 || slices.Max(*c).Abs() < leastLead {
+		return 0
+	}
+	return int64(slices.Max(*c).Round(time.Second) / time.Second)
+}
+
+// The groups of these expressions are the times in a chunk of whole agents, and in one of
+// agents in brief (docs/extensions.md).
+var (
+	wholeTimes = regexp.MustCompile(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
+	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)
+)
+
+// toOwnClock returns the chunk with lead taken off its times, none of which is then
+// after now. 0 stands for no time, and stays.
+func toOwnClock(chunk []byte, times *regexp.Regexp, lead int64) []byte {
+	if lead == 0 {
+		return chunk
+	}
+	out, done, now := make([]byte, 0, len(chunk)), 0, time.Now().Unix()
+	for _, match := range times.FindAllSubmatchIndex(chunk, -1) {
+		for span := range slices.Chunk(match[2:], 2) {
+			at, err := strconv.ParseInt(string(chunk[span[0]:span[1]]), 10, 64)
+			if err != nil || at == 0 {
+				continue
+			}
+			out = strconv.AppendInt(append(out, chunk[done:span[0]]...), min(max(at-lead, 1), now), 10)
+			done = span[1]
+		}
+	}
+	return append(out, chunk[done:]...)
+}
