@@ -2,6 +2,7 @@ package sqlitedb
 
 import (
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"testing"
 )
@@ -51,5 +52,18 @@ func BenchmarkRead_OneRow(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+// BenchmarkProtect is what Protect adds to a transaction.
+func BenchmarkProtect(b *testing.B) {
+	db := benchDB(b, SyncNormal)
+	if err := db.Protect(b.Context(), Protection{Log: slog.Default()}); err != nil {
+		b.Fatal(err)
+	}
+	files := db.protector.Load().files.Load()
+	for b.Loop() {
+		files.harms()
+		files.afterWrite(nil, defaultLogPages)
 	}
 }

@@ -86,28 +86,39 @@ func (db *DB) Close() error {
 func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 	ctx, done := db.scope(ctx)
 	defer done()
+	c, err := db.takeReader(ctx)
+	for errors.Is(err, errJustHarmed) { // the next attempt rebuilds the file, or fails
+		c, err = db.takeReader(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { db.readers <- c }()
+	return db.transact(ctx, c, "BEGIN", fn)
+}
+
+// takeReader returns a reading connection, which the caller puts back into db.readers.
+func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
 	harmed := db.checkFiles(ctx)
-	var c *Conn
 	select {
 	case c = <-db.readers:
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return nil, context.Cause(ctx)
 	}
-	defer func() { db.readers <- c }()
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	switch {
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
+	case c != nil: // an open connection reaches the data even if the files are gone
+	case harmed != nil:
+		err = harmed
+	default:
+		c, err = db.openCheckedReader()
 	}
-	if c == nil {
-		if harmed != nil { // only connections that are open still reach the data
-			return harmed
-		}
-		opened, err := db.openReader()
-		if err != nil {
-			return explain(ctx, err)
-		}
-		c = opened
+	if err != nil {
+		db.readers <- c
+		return nil, explain(ctx, err)
 	}
-	return db.transact(ctx, c, "BEGIN", fn)
+	return c, nil
 }
 
 // Write calls fn with the writing connection inside a transaction, which is

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -92,6 +93,11 @@ func (s *fileSet) harms() (harms [3]harm, found bool) {
 		}
 	}
 	return harms, harms != [3]harm{}
+}
+
+// anyMoved reports whether a name no longer leads to the file that is open.
+func anyMoved(harms [3]harm) bool {
+	return slices.Contains(harms[:], deleted) || slices.Contains(harms[:], replaced)
 }
 
 // afterWrite returns the files as a write through c has left them. Changes that

@@ -2,6 +2,7 @@ package sqlitedb
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -67,15 +68,22 @@ func (db *DB) Protect(ctx context.Context, o Protection) error {
 
 // adopt records the files that the writing connection c has open.
 func (p *protector) adopt(path string, c *Conn) error {
-	files := statFiles(path)
-	// The first read creates the log, so the files are looked at again after it.
-	if _, err := pragmaInt(c, "schema_version"); err != nil {
+	if _, err := pragmaInt(c, "schema_version"); err != nil { // the first read creates the log
 		return err
 	}
-	if files[mainFile].inode == 0 {
-		return fmt.Errorf("%s: %w", path, fs.ErrNotExist)
+	mode, err := texts(c, "PRAGMA journal_mode")
+	if err != nil {
+		return err
 	}
-	files[walFile], files[shmFile] = files[walFile].stat(), files[shmFile].stat()
+	files := statFiles(path)
+	for i, f := range files {
+		switch {
+		case i != mainFile && !slices.Contains(mode, "wal"):
+			files[i].inode = 0
+		case f.inode == 0:
+			return fmt.Errorf("%s: %w", f.path, fs.ErrNotExist)
+		}
+	}
 	if files.hasLog() && files[mainFile].size < writerCacheKiB<<10 {
 		// This fills the page cache, which outlives a file that is overwritten.
 		_ = checkStructure(c, "quick_check") // damage shows when the page is needed
@@ -106,14 +114,30 @@ func (db *DB) checkFiles(ctx context.Context) error {
 	}
 	harms, found := p.files.Load().harms()
 	// A write that runs changes the main file and the log itself.
-	ownWrite := len(db.writer) == 0 && harms[shmFile] == unharmed &&
-		!slices.Contains(harms[:], deleted) && !slices.Contains(harms[:], replaced)
+	ownWrite := len(db.writer) == 0 && harms[shmFile] == unharmed && !anyMoved(harms)
 	if !found || ownWrite {
 		return nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, db.o.BusyTimeout, ErrVanished)
 	defer cancel()
 	return db.withWriter(ctx, func(context.Context, *Conn) error { return nil })
+}
+
+// errJustHarmed says that a file vanished while a connection was being opened.
+var errJustHarmed = errors.New("database file has just vanished")
+
+// openCheckedReader is openReader that makes sure that the reader has the writer's files.
+func (db *DB) openCheckedReader() (*Conn, error) {
+	c, err := db.openReader()
+	if p := db.protector.Load(); p != nil {
+		if harms, _ := p.files.Load().harms(); anyMoved(harms) {
+			if err == nil {
+				err = c.Close()
+			}
+			return nil, errors.Join(errJustHarmed, err)
+		}
+	}
+	return c, err
 }
 
 // repair rebuilds the files if one is harmed. c is the writing connection; the result
