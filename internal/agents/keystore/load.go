@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -35,7 +36,9 @@ func (s *Store) load(alone bool) error {
 	s.modified, s.unclean = m.crash(alone, s.modified)
 	if m.Open && alone {
 		s.cleanTemporary()
-		if s.file.unended {
+		// We write neither CR nor UTF-16, so such a tail is an editor's.
+		tail := text[strings.LastIndexByte(text, '\n')+1:]
+		if tail != "" && !strings.Contains(tail, "\r") && agent.CheckKeysEncoding(text) == nil {
 			if text, err = s.cutTail(text); err != nil {
 				return err
 			}
@@ -79,9 +82,19 @@ func (s *Store) cleanTemporary() {
 	}
 }
 
-// parse reads the text of the file, with the times of enrolment.
+// parse reads the text of the file, with the times of enrolment. It notes whether the
+// file is unreadable or needs cleaning.
 func (s *Store) parse(text string) *table {
-	t, bad := parseTable(text)
+	clean := agent.CleanKeys(text)
+	t, bad := parseTable(clean)
+	s.unreadable, s.untidy = nil, clean != text
+	if len(bad) > 0 {
+		_, err := agent.ReadKeys(strings.NewReader(text), agent.KeyLimits{}, func(agent.Key) {})
+		if errors.Is(err, agent.ErrKeysUnreadable) {
+			s.unreadable = fmt.Errorf("%s, %w", keysPath, err)
+			return newTable(0)
+		}
+	}
 	if err := readTimestamps(s.root, t); err != nil {
 		s.o.Log.Warn("The times of enrolment cannot be read.", slog.Any("error", err))
 	}
@@ -118,8 +131,11 @@ func (s *Store) look() error {
 	} else {
 		s.missing.Recovered(s.o.Log, "client.keys is there again.")
 	}
+	if s.file.missing {
+		s.unreadable = nil
+	}
 	if !touched {
-		return nil
+		return s.unreadable
 	}
 	text, err := s.file.read()
 	if err != nil {
@@ -133,6 +149,9 @@ func (s *Store) look() error {
 		return err
 	}
 	t := s.parse(text)
+	if s.unreadable != nil {
+		return s.unreadable
+	}
 	s.highest = max(s.highest, m.Highest, t.highest)
 	if t.highest < s.highest && m.Highest < s.highest {
 		if err := s.writeMark(s.highest); err != nil {
@@ -162,6 +181,10 @@ func (s *Store) refresh(ctx context.Context) {
 	switch {
 	case err != nil || touched || s.file.missing:
 		err = s.locked(ctx, s.look)
+	case s.unreadable != nil:
+		err = s.unreadable
+	case s.untidy:
+		err = s.locked(ctx, s.tidy)
 	case s.file.unended:
 		err = s.locked(ctx, s.endLine)
 	case s.marked && s.highest > s.noted:
@@ -170,6 +193,8 @@ func (s *Store) refresh(ctx context.Context) {
 	switch {
 	case err == nil:
 		s.looks.Recovered(s.o.Log, "client.keys can be looked at again.")
+	case errors.Is(err, agent.ErrKeysUnreadable):
+		s.looks.Fail(s.o.Log, slog.LevelWarn, "Agents can't be added or removed until client.keys is repaired.", slog.Any("error", err))
 	case ctx.Err() == nil:
 		s.looks.Fail(s.o.Log, slog.LevelWarn, "client.keys cannot be looked at.", slog.Any("error", err))
 	}
@@ -194,6 +219,20 @@ func (s *Store) endLine() error {
 		}
 	}
 	return s.look()
+}
+
+// tidy rewrites a file that an editor has saved in a form that programs of 4.7.5 misread.
+// It leaves a file alone that is still changing.
+func (s *Store) tidy() error {
+	seen := s.file.seen
+	text, err := s.file.read()
+	if clean := agent.CleanKeys(text); err == nil && unchanged(seen, s.file.seen) && clean != text {
+		if _, err = s.o.replace(s.root, keysPath, strings.NewReader(clean), !s.o.NoSync); err == nil {
+			s.o.Log.Info("client.keys is rewritten without byte-order marks, CRs and extra blanks, which programs of 4.7.5 misread.")
+		}
+	}
+	s.file.forget()
+	return errors.Join(err, s.look())
 }
 
 // writeMark has the mark say that we are open, and the highest id.

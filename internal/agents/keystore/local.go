@@ -164,7 +164,7 @@ func (l *Local) putBackLocked() error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", keysPath, err)
 	}
-	newest := l.arrivedLocked(text, file.seen)
+	newest := l.arrivedLocked(agent.CleanKeys(text), file.seen)
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
 		if number(id) < newest {

@@ -70,6 +70,9 @@ type Store struct {
 	missing  logging.Recurring // the file is not there
 	times    logging.Recurring // times of enrolment cannot be written
 	looks    logging.Recurring // the file cannot be looked at
+
+	unreadable error // why no key can be read from the file; nothing is written to it then
+	untidy     bool  // agent.CleanKeys would change the file
 }
 
 // Open reads the keys of the home at root, which stays open as long as the store.

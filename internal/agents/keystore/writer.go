@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"time"
+
+	"testudo/internal/installation/removal"
 )
 
 // maxTries is how often a batch is written anew when another file takes the place
@@ -182,6 +184,9 @@ func (s *Store) rewrite(p *plan) error {
 		}
 	}
 	s.emptied.Store(t.live == 0 && !s.robbed) // before others can see the file
+	if s.o.Brief && s.Emptied() {             // the master can't ask this store
+		removal.Announce(s.root, keysPath)
+	}
 	if err := s.file.rewrite(t); err != nil {
 		s.emptied.Store(false)
 		return err

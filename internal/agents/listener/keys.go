@@ -134,10 +134,11 @@ func (t *keyTable) refresh() {
 	if !changed && (!t.grown || time.Now().Before(t.reload)) {
 		return
 	}
-	if changed && t.hasGrown(f, info) {
-		err = t.append(f, info)
-	} else {
+	if !changed || !t.hasGrown(f, info) || t.append(f, info) != nil {
 		err = t.load(f, info)
+	}
+	if errors.Is(err, agent.ErrKeysUnreadable) { // the keys stay until the file changes
+		t.seen, t.tail, t.grown = info, nil, false
 	}
 	if err != nil {
 		t.fail(err)

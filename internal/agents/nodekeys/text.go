@@ -1,7 +1,6 @@
 package nodekeys
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/base64"
 	"errors"
@@ -11,6 +10,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/textfile"
 )
 
 // ErrText is returned for a line that is no key.
@@ -34,23 +34,24 @@ const importLine = 8 << 10
 // Empty lines and those that begin with '#' do not count. Errors name the line,
 // and never what is in it.
 func Import(r io.Reader, take func(agent.Key)) error {
-	lines := bufio.NewScanner(r)
-	lines.Buffer(make([]byte, 0, importLine), importLine)
 	number := 0
-	for lines.Scan() {
+	for line, err := range textfile.Lines(r, importLine) {
+		if err != nil {
+			return fmt.Errorf("after line %d: %w", number, err)
+		}
 		number++
-		text := bytes.TrimSpace(lines.Bytes())
-		if len(text) == 0 || text[0] == '#' {
+		if len(line) == importLine {
+			return fmt.Errorf("line %d: %w", number, agent.ErrKeyLineLong)
+		}
+		text := agent.CleanKeys(strings.TrimSpace(line))
+		if text == "" || text[0] == '#' {
 			continue
 		}
-		key, err := parseText(text)
+		key, err := parseText([]byte(text))
 		if err != nil {
 			return fmt.Errorf("line %d: %w", number, err)
 		}
 		take(key)
-	}
-	if err := lines.Err(); err != nil {
-		return fmt.Errorf("after line %d: %w", number, err)
 	}
 	return nil
 }
@@ -62,7 +63,7 @@ func parseText(text []byte) (agent.Key, error) {
 		if err != nil {
 			return agent.Key{}, ErrText
 		}
-		text = plain
+		text = bytes.TrimSpace(plain) // "echo | base64" encodes a line end too
 	}
 	k, counts, err := agent.ParseKey(string(text))
 	if err != nil || !counts || k.Removed || len(bytes.Fields(text)) != keyParts || strings.HasPrefix(k.Address, "!") {

@@ -34,10 +34,11 @@ type keysFile struct {
 type doubt int
 
 const (
-	noDoubt doubt = iota
-	broken        // it has more lines that are none than when all was well, or stops in the middle of one
-	empty         // it has no agent
-	absent        // it is not there
+	noDoubt    doubt = iota
+	broken           // it has more lines that are none than when all was well, or stops in the middle of one
+	empty            // it has no agent
+	absent           // it is not there
+	unreadable       // see agent.ErrKeysUnreadable
 )
 
 // row is an agent of the database.
@@ -103,13 +104,14 @@ func (r *Reconciler) readKeys(known rows) (ring *keyring, info fs.FileInfo, err 
 			r.add(&ring.all, k.ID, k.Name)
 		}
 	})
-	if err != nil {
-		return nil, nil, fmt.Errorf("read %s: %w", keysPath, err)
-	}
 	switch {
+	case errors.Is(err, agent.ErrKeysUnreadable):
+		ring.doubt = unreadable
+	case err != nil:
+		return nil, nil, fmt.Errorf("read %s: %w", keysPath, err)
 	case ring.all.count == 0:
 		ring.doubt = empty
-	case len(ring.badLines) > min(r.badBefore, mostBad-1) || last.b != '\n':
+	case len(ring.badLines) > min(r.badBefore, mostBad-1) || last.b != '\n' && last.b != '\r':
 		ring.doubt = broken
 	default:
 		ring.doubt = noDoubt

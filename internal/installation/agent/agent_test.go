@@ -170,7 +170,7 @@ func FuzzReadKeys(f *testing.F) {
 	f.Add("#\n 1\n1 2 3")
 	f.Fuzz(func(t *testing.T, file string) {
 		keys, bad, err := allKeys(file, KeyLimits{Keys: 50, Line: 100, Bad: 50})
-		if err != nil && !errors.Is(err, ErrTooManyKeys) {
+		if err != nil && !errors.Is(err, ErrTooManyKeys) && !errors.Is(err, ErrKeysUnreadable) {
 			t.Fatal(err)
 		}
 		if len(keys) > 50 || len(bad) > 50 {

@@ -114,10 +114,18 @@ func (e LineError) Unwrap() error { return e.Err }
 // ReadKeys reads the lines of client.keys (docs/enrolment.md §8) and gives each
 // key to take, in the order of the file; removed agents are among them. Lines that
 // begin with '#' or a blank, and empty ones, do not count. A bad line is reported
-// and passed over; err is of the reader, or ErrTooManyKeys.
+// and passed over. The file may have any form that CleanKeys knows. err is of the
+// reader, ErrTooManyKeys, or a LineError with ErrKeysUnreadable.
 func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, err error) {
 	limits = limits.withDefaults()
-	b := bufio.NewReaderSize(r, limits.Line+2)
+	b := bufio.NewReaderSize(&unixLines{from: r}, limits.Line+2)
+	sample, err := b.Peek(encodingSample)
+	if err == nil || errors.Is(err, io.EOF) {
+		err = CheckKeysEncoding(string(sample))
+	}
+	if err != nil {
+		return nil, err
+	}
 	for number, keys := 1, 0; ; number++ {
 		line, tooLong, readErr := readLine(b)
 		last := errors.Is(readErr, io.EOF)
@@ -126,7 +134,7 @@ func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, e
 		}
 		key, counts, wrong := Key{}, false, ErrKeyLineLong
 		if !tooLong {
-			key, counts, wrong = ParseKey(line)
+			key, counts, wrong = ParseKey(cleanKeyLine(line))
 		}
 		switch {
 		case wrong != nil && len(bad) < limits.Bad:
@@ -136,6 +144,9 @@ func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, e
 		case wrong == nil && counts:
 			keys++
 			take(key)
+		}
+		if last && keys == 0 && len(bad) > 0 {
+			return nil, LineError{bad[0].Line, fmt.Errorf("%w: %w", ErrKeysUnreadable, bad[0].Err)}
 		}
 		if last {
 			return bad, nil
@@ -147,7 +158,7 @@ func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, e
 // the buffer is read and dropped.
 func readLine(b *bufio.Reader) (line string, tooLong bool, err error) {
 	data, err := b.ReadSlice('\n')
-	line = strings.TrimRight(string(data), "\r\n")
+	line = strings.TrimSuffix(string(data), "\n")
 	for errors.Is(err, bufio.ErrBufferFull) {
 		tooLong = true
 		_, err = b.ReadSlice('\n')
@@ -166,7 +177,7 @@ func ParseKey(line string) (key Key, counts bool, err error) {
 	for i, rest, more := 0, line, true; i < len(parts) && more; i++ {
 		parts[i], rest, more = strings.Cut(rest, " ")
 	}
-	if parts[1] == "" || parts[2] == "" || parts[3] == "" {
+	if parts[1] == "" || parts[2] == "" || parts[3] == "" || strings.Contains(line, "\x00") {
 		return Key{}, false, ErrKeyLine
 	}
 	id, err := ParseID(parts[0])

@@ -10,10 +10,12 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -54,15 +56,14 @@ func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Gua
 
 // openKeys reads client.keys of a home; one that is not there is empty.
 func openKeys(root confine.Dir) (*keyFile, error) {
-	file, err := root.Open(keysPath)
-	if errors.Is(err, fs.ErrNotExist) {
-		return readKeys(bytes.NewReader(nil))
+	data, err := root.ReadFile(keysPath)
+	if err == nil {
+		_, err = agent.ReadKeys(bytes.NewReader(data), agent.KeyLimits{}, func(agent.Key) {})
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read client.keys: %w", err)
 	}
-	defer file.Close()
-	return readKeys(file)
+	return readKeys(strings.NewReader(agent.CleanKeys(string(data))))
 }
 
 // writeKeys writes client.keys: the lines of others as they were, then ours.
@@ -178,6 +179,7 @@ const removeTries = 10
 // in it. One that holds anything else stays without our agent.conf.
 func removeGroup(root confine.Dir, group string) (removed bool, err error) {
 	dir := filepath.Join(sharedPath, group)
+	removal.Announce(root, filepath.Join(dir, "agent.conf"))
 	for range removeTries { // a node may just be making merged.mg
 		for _, name := range []string{"merged.mg", "agent.conf"} {
 			if err := root.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -1,0 +1,91 @@
+package agent
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"testudo/internal/platform/textfile"
+)
+
+// ErrKeysUnreadable is in the error about a client.keys that is in UTF-16 or UTF-32, or
+// has bad lines only. Readers keep the keys that they have.
+var ErrKeysUnreadable = errors.New("no key can be read")
+
+// encodingSample is the number of bytes that show the encoding of client.keys.
+const encodingSample = 16
+
+// CheckKeysEncoding returns a LineError with ErrKeysUnreadable if a client.keys that
+// begins with text is in UTF-16 or UTF-32.
+func CheckKeysEncoding(text string) error {
+	_, form, _ := textfile.Decode([]byte(text[:min(len(text), encodingSample)])) // the form is valid despite an error
+	if form.Wide == "" {
+		return nil
+	}
+	return LineError{1, fmt.Errorf("%w: the file is in %s; save it as UTF-8", ErrKeysUnreadable, form.Wide)}
+}
+
+// CleanKeys returns the text of client.keys in the only form that the original reads
+// correctly: LF line ends, no byte-order marks, one blank between the parts of a line and
+// none behind them.
+func CleanKeys(text string) string {
+	text = textfile.UnixLines(text)
+	var clean strings.Builder
+	at, copied := 0, 0
+	for line := range strings.SplitSeq(text, "\n") {
+		if cleaned := cleanKeyLine(line); cleaned != line {
+			clean.WriteString(text[copied:at])
+			clean.WriteString(cleaned)
+			copied = at + len(line)
+		}
+		at += len(line) + 1
+	}
+	if copied == 0 {
+		return text
+	}
+	return clean.String() + text[copied:]
+}
+
+// cleanKeyLine is CleanKeys for one line. Comments and indented lines keep their blanks.
+func cleanKeyLine(line string) string {
+	const byteOrderMark, ctrlZ, noBreakSpace = "\ufeff", "\x1a", "\u00a0"
+	for strings.HasPrefix(line, byteOrderMark) {
+		line = line[len(byteOrderMark):]
+	}
+	if line == ctrlZ {
+		return ""
+	}
+	if line == "" || line[0] < '0' || line[0] > '9' {
+		return line
+	}
+	if strings.Contains(line, "\t") || strings.Contains(line, "  ") || strings.Contains(line, noBreakSpace) {
+		line = strings.Join(strings.Fields(line), " ")
+	}
+	return strings.TrimRight(line, " "+ctrlZ)
+}
+
+// unixLines is a reader that yields LF in place of CR LF and CR.
+type unixLines struct {
+	from    io.Reader
+	afterCR bool
+}
+
+func (u *unixLines) Read(p []byte) (int, error) {
+	n, err := u.from.Read(p)
+	if !u.afterCR && bytes.IndexByte(p[:n], '\r') < 0 {
+		return n, err
+	}
+	out := p[:0]
+	for _, c := range p[:n] {
+		switch {
+		case c == '\r':
+			out = append(out, '\n')
+		case c != '\n' || !u.afterCR:
+			out = append(out, c)
+		}
+		u.afterCR = c == '\r'
+	}
+	return len(out), err
+}
