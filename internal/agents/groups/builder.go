@@ -50,6 +50,12 @@ type Config struct {
 	Log     *slog.Logger
 	Metrics *metrics.Set
 	Health  *health.Board
+
+	// CheckConf returns why agents would refuse an agent.conf; nil: all are merged.
+	CheckConf func(content []byte) error
+	// Released returns the version of a file, by its path in the home, that the master last
+	// let go to its workers. CheckConf needs it.
+	Released func(path string) (content []byte, ok bool)
 }
 
 // Builder makes the files merged.mg of a master.
@@ -69,7 +75,9 @@ type Builder struct {
 
 	looked time.Time // when the groups were looked at and nothing was left to do; zero: there was
 
-	failing, database logging.Recurring
+	downloaded map[string]bool // groups whose merged.mg files.yml names
+
+	failing, database, downloads logging.Recurring
 }
 
 // NewBuilder makes a Builder. The log lines are its own, without a tag.
@@ -83,7 +91,7 @@ func NewBuilder(cfg Config) *Builder {
 	return &Builder{
 		cfg: cfg, log: cfg.Log, seed: seed{maphash.MakeSeed()}, settled: settled, shrinkWait: shrinkWait,
 		trees: map[string]*tree{}, outputs: map[string]*output{}, unneeded: map[string]time.Time{},
-		moving: map[string]int{},
+		moving: map[string]int{}, downloaded: map[string]bool{},
 	}
 }
 
@@ -216,89 +224,4 @@ func (s *scan) fail(what string, err error) {
 	if len(s.errs) < maxErrors {
 		s.errs = append(s.errs, fmt.Errorf("merge %s: %w", what, err))
 	}
-}
-
-// groups brings trees up to date and makes each group's merged.mg.
-func (s *scan) groups(ctx context.Context) error {
-	if s.asBefore() {
-		s.result.Groups = len(s.trees)
-		return nil
-	}
-	names, err := listShared(s.shared)
-	if err != nil {
-		return fmt.Errorf("look at groups: %w", err)
-	}
-	if err := s.readAr(); err != nil {
-		return fmt.Errorf("look at %s/%s: %w", sharedDir, arConf, err)
-	}
-	trees := make(map[string]*tree, len(names))
-	for _, name := range names {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		t, err := readTree(s.shared, name, s.trees[name], s.seed, s.now.Add(-s.settled))
-		if err == nil {
-			_, absent := s.shared.Lstat(name + "/" + mergedName)
-			trees[name] = t
-			if s.waits(t, s.trees[name], absent == nil) {
-				continue
-			}
-			err = s.make(sharedDir+"/"+name+"/"+mergedName, s.seed.of(s.arKey(), t.digest),
-				func() *plan { return planOf(name, t, s.ar) })
-			t.merged = err == nil
-		}
-		if err != nil {
-			s.fail("group "+name, err)
-		}
-	}
-	for name := range s.trees {
-		if trees[name] == nil {
-			delete(s.outputs, sharedDir+"/"+name+"/"+mergedName)
-		}
-	}
-	s.trees, s.result.Groups = trees, len(names)
-	s.looked = time.Time{}
-	if len(s.errs) == 0 && !s.result.waiting {
-		s.looked = s.now
-	}
-	return nil
-}
-
-// trusted is for how long a quiet watch stands for a look at the groups' files.
-const trusted = time.Minute
-
-// asBefore tells whether the groups' files need not be looked at.
-func (s *scan) asBefore() bool {
-	return s.cfg.Quiet != nil && !s.looked.IsZero() && s.now.Sub(s.looked) < trusted && s.cfg.Quiet(s.looked)
-}
-
-// readAr looks at etc/shared/ar.conf, which goes to every agent.
-func (s *scan) readAr() error {
-	info, err := s.shared.Stat(arConf)
-	if errors.Is(err, os.ErrNotExist) {
-		s.ar = nil
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if !info.Mode().IsRegular() {
-		return errSpecial
-	}
-	ar := fileOf(arConf, info, s.now.Add(-s.settled))
-	if s.ar != nil && ar.same(*s.ar) {
-		return nil
-	}
-	if ar.binary, err = holdsNUL(s.shared, arConf); err != nil {
-		return err
-	}
-	s.ar = &ar
-	return nil
-}
-
-func (s *scan) arKey() uint64 {
-	if s.ar == nil {
-		return 0
-	}
-	return s.seed.of(*s.ar)
 }

@@ -18,9 +18,8 @@ type part struct {
 
 // member is one file in merged.mg. That of a multigroup may have several parts.
 type member struct {
-	name   string
-	parts  []part
-	binary bool // left out
+	name  string
+	parts []part
 }
 
 func (m *member) size() (n int64) {
@@ -40,15 +39,24 @@ type plan struct {
 func planOf(group string, t *tree, ar *file) *plan {
 	p := newPlan(group, ar)
 	for _, f := range t.files {
-		p.members = append(p.members, member{f.name, []part{{path: group + "/" + f.name, size: f.stamp.size}}, f.binary})
+		if !f.binary {
+			p.members = append(p.members, memberOf(group, f))
+		}
 	}
 	return p
+}
+
+func memberOf(group string, f file) member {
+	if f.vetted {
+		return member{f.name, []part{{head: f.text}}}
+	}
+	return member{f.name, []part{{path: group + "/" + f.name, size: f.stamp.size}}}
 }
 
 func newPlan(title string, ar *file) *plan {
 	p := &plan{title: title}
 	if ar != nil {
-		p.members = append(p.members, member{arConf, []part{{path: arConf, size: ar.stamp.size}}, ar.binary})
+		p.members = append(p.members, member{arConf, []part{{path: arConf, size: ar.stamp.size}}})
 	}
 	return p
 }
@@ -66,13 +74,15 @@ func planOfMany(hash string, groups []string, trees map[string]*tree, ar *file) 
 			continue
 		}
 		for _, f := range t.files {
-			one := member{f.name, []part{{path: group + "/" + f.name, size: f.stamp.size}}, f.binary}
+			if f.binary {
+				continue
+			}
+			one := memberOf(group, f)
 			index, known := at[f.name]
 			if f.name == agentConf {
-				one.parts[0].head = "<!-- Source file: " + group + "/" + agentConf + " -->\n"
+				one.parts[0].head = "<!-- Source file: " + group + "/" + agentConf + " -->\n" + one.parts[0].head
 				if known {
 					one.parts = append(p.members[index].parts, one.parts...)
-					one.binary = one.binary || p.members[index].binary
 				}
 			}
 			if known {
@@ -114,9 +124,6 @@ func (p *plan) open(shared *os.Root) *stream {
 	s.todo = append(s.todo, part{head: "#" + p.title + "\n"})
 	for i := range p.members {
 		m := &p.members[i]
-		if m.binary {
-			continue
-		}
 		header := fmt.Sprintf("!%d %s\n", m.size(), m.name)
 		for j, one := range m.parts {
 			if j == 0 {

@@ -123,6 +123,7 @@ func (s *scan) multigroup(m multigroup) error {
 			whole = false
 			continue
 		}
+		whole = whole && !t.frozen
 		key = s.seed.of(key, group, t.digest)
 	}
 	info, err := s.cfg.Home.Lstat(dir)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
 )
 
@@ -66,6 +67,7 @@ func (r remover) remove(name string) (err error) {
 	case !info.IsDir() || !agent.IsGroupDirectory(name):
 		return ErrNotFound
 	}
+	removal.Announce(r.home, at)
 	aside, err := r.setAside(at)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -50,19 +52,36 @@ func stampOf(info fs.FileInfo) stamp {
 type file struct {
 	name   string // its path in the group
 	stamp  stamp
-	binary bool // it holds a NUL byte, and is left out
+	binary bool // see isBinary; it is left out
 	// sure says that its last change was not just now. Two changes may share one
 	// time, so what was read of a file before that is read again.
 	sure bool
+
+	// Of agent.conf, see vetConf.
+	vetted bool // text goes into merged.mg, in place of the file on disk
+	text   string
 }
 
 // tree is what a group's directory holds, in the order of merged.mg.
 type tree struct {
 	files  []file
 	digest uint64 // of its files
+	held   bool   // its agent.conf is broken or lost
+	frozen bool   // held, and no good agent.conf is known: a merged.mg with this group stays as it is
 
 	merged bool      // its merged.mg was there
 	until  time.Time // nothing is written before, see waits
+}
+
+// find returns the index at which a file is, or would be.
+func (t *tree) find(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(t.files, name, func(f file, name string) int { return comparePaths(f.name, name) })
+}
+
+// leavesOut returns whether the tree has a binary file of this name.
+func (t *tree) leavesOut(name string) bool {
+	at, found := t.find(name)
+	return found && t.files[at].binary
 }
 
 // seed makes the digests of one process comparable.
@@ -89,7 +108,7 @@ type walker struct {
 
 // readTree looks at a group's directory. What was known of it before saves
 // reading files that have not changed.
-func readTree(shared *os.Root, group string, before *tree, s seed, until time.Time) (*tree, error) {
+func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tree, error) {
 	root, err := shared.OpenRoot(group)
 	if err != nil {
 		return nil, err
@@ -105,9 +124,6 @@ func readTree(shared *os.Root, group string, before *tree, s seed, until time.Ti
 	}
 	if err := w.directory("."); err != nil {
 		return nil, err
-	}
-	for _, f := range w.tree.files {
-		w.tree.digest = s.of(w.tree.digest, f)
 	}
 	return w.tree, nil
 }
@@ -158,8 +174,8 @@ func (w *walker) file(name string, link bool) error {
 	}
 	f := fileOf(name, info, w.until)
 	if old, ok := w.before[name]; ok && f.same(old) {
-		f.binary = old.binary
-	} else if f.binary, err = holdsNUL(w.shared, path.Join(w.group, name)); err != nil {
+		f = old
+	} else if f.binary, err = isBinary(w.shared, path.Join(w.group, name)); err != nil {
 		return err
 	}
 	w.tree.files = append(w.tree.files, f)
@@ -191,25 +207,29 @@ func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
 	return f, info, nil
 }
 
-// holdsNUL tells whether a file holds a NUL byte, which merged.mg has no place
-// for.
-func holdsNUL(root *os.Root, name string) (bool, error) {
-	f, _, err := openFile(root, name)
+// binaryWindow is the longest piece of a line that the original examines at once.
+const binaryWindow = 64 << 10
+
+// isBinary returns whether the original leaves a file out of merged.mg: a line holds a NUL
+// byte. It examines only the piece of a line that has the line feed, so a NUL byte in a
+// last line without one doesn't count.
+func isBinary(root confine.Dir, name string) (bool, error) {
+	f, info, err := openFile(root, name)
 	if err != nil {
 		return false, err
 	}
 	defer f.Close()
-	buf := make([]byte, 32<<10)
+	lines := bufio.NewReaderSize(f, int(min(info.Size()+1, binaryWindow)))
 	for {
-		n, err := f.Read(buf)
-		if bytes.IndexByte(buf[:n], 0) >= 0 {
-			return true, nil
-		}
-		if errors.Is(err, io.EOF) {
+		piece, err := lines.ReadSlice('\n')
+		switch {
+		case errors.Is(err, bufio.ErrBufferFull):
+		case errors.Is(err, io.EOF):
 			return false, nil
-		}
-		if err != nil {
+		case err != nil:
 			return false, err
+		case bytes.IndexByte(piece, 0) >= 0:
+			return true, nil
 		}
 	}
 }

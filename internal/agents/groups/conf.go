@@ -1,0 +1,54 @@
+package groups
+
+import (
+	"bytes"
+	"io"
+	"path"
+	"slices"
+
+	"testudo/internal/platform/confine"
+)
+
+// maxText bounds the files that are read into memory: agent.conf and files.yml. A larger
+// agent.conf is merged unchecked.
+const maxText = 16 << 20
+
+// vetConf decides which agent.conf the agents of a group get. The version that the master
+// last released stands in for a broken file, and for one whose loss the master holds back.
+// The master reports both.
+func (s *scan) vetConf(group string, t *tree) error {
+	at, found := t.find(agentConf)
+	if s.cfg.CheckConf == nil || found && (t.files[at].vetted || t.files[at].stamp.size > maxText) {
+		return nil
+	}
+	released, known := s.cfg.Released(path.Join(sharedDir, group, agentConf))
+	if found {
+		content, err := readText(s.shared, path.Join(group, agentConf))
+		if err != nil {
+			return err
+		}
+		if int64(len(content)) != t.files[at].stamp.size {
+			return errChanged
+		}
+		if known && bytes.Equal(content, released) || s.cfg.CheckConf(content) == nil {
+			t.files[at].vetted, t.files[at].text = true, string(content)
+			return nil
+		}
+		t.files = slices.Delete(t.files, at, at+1)
+	}
+	t.held, t.frozen = found || known, found && !known
+	if known { // without a stamp, so that the next look vets the file again
+		t.files = slices.Insert(t.files, at, file{name: agentConf, vetted: true, text: string(released)})
+	}
+	return nil
+}
+
+// readText returns the first maxText bytes of a regular file.
+func readText(root confine.Dir, name string) ([]byte, error) {
+	f, _, err := openFile(root, name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, maxText))
+}
