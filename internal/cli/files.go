@@ -20,7 +20,7 @@ type filesCmd struct {
 	Prefix       string `placeholder:"PATH" help:"Only files whose path begins with this, such as etc/shared/."`
 	Limit        int    `default:"100" help:"Maximum number of files; 0 for all."`
 	Summary      bool   `help:"Only a summary for each node."`
-	AcceptShrink bool   `help:"Tell a master that holds back the loss of many files to pass it on. Valid for ten minutes."`
+	AcceptShrink bool   `help:"Tell a master that holds back lost or broken files to pass them on. Valid for ten minutes."`
 	JSON         bool   `name:"json" help:"Write JSON."`
 }
 
@@ -89,7 +89,7 @@ func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	if v.Held != nil {
 		what = "Held back: " + v.Held.Detail + "."
 	}
-	_, err := fmt.Fprintf(e.out, "%s\nAccepted: the master lets the loss of files pass at its next look, until %s.\n", what, until.Format("15:04:05"))
+	_, err := fmt.Fprintf(e.out, "%s\nAccepted: the master lets the change pass at its next look, until %s.\n", what, until.Format("15:04:05"))
 	return err
 }
 

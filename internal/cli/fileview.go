@@ -165,7 +165,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
 	if v.Held != nil {
-		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep what they have.\nTo go on: bring the files back, or 'testudo files --accept-shrink' when this is meant.\n\n",
+		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep what they have.\nTo go on: repair or restore the files, or 'testudo files --accept-shrink' when this is meant.\n\n",
 			moment(&v.Held.Since), v.Held.Detail)
 	}
 	fmt.Fprint(out, screen.Table(summaryColumns(), v.summaryRows(), width))

@@ -189,6 +189,7 @@ func (n *Node) groupBuilder(o Options) *groups.Builder {
 	return groups.NewBuilder(groups.Config{
 		Home: n.home, Source: records{n.agents.store}, Reload: n.cfg.Shared.Reload,
 		Watch: n.agents.hints.Watch, Quiet: n.agents.hints.Quiet,
+		CheckConf: n.agentConfCheck(), Released: func(path string) ([]byte, bool) { return n.files.Released(path) },
 		Owner: groups.Owner{UID: o.UID, GID: o.GID}, Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
 }

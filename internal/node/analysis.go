@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"testudo/internal/agents/eventsocket"
@@ -34,7 +33,6 @@ type analysis struct {
 	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
 
 	sightings *sightings.Worker // nil unless this is a worker whose events count over the cluster
-	checked   []manifest.Entry  // of a master: the synchronised files of the ruleset at the last check
 }
 
 // events takes messages for the analysis, "Q:LOCATION:TEXT".
@@ -86,20 +84,6 @@ func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 
 // ruleDirs are the directories in which rules, decoders and lists usually are.
 var ruleDirs = []string{"etc/decoders/", "etc/lists/", "etc/rules/", "ruleset/decoders/", "ruleset/rules/"}
-
-// checkRuleset has a master report a broken ruleset before its files go to the workers.
-func (a *analysis) checkRuleset(ctx context.Context, files *manifest.Manifest) {
-	var entries []manifest.Entry
-	for _, e := range files.Entries() {
-		if slices.Contains(ruleDirs, e.ItemKey) {
-			entries = append(entries, e)
-		}
-	}
-	if a.service != nil && !slices.Equal(entries, a.checked) {
-		a.checked = entries
-		a.service.CheckRuleset(ctx)
-	}
-}
 
 // ruleFiles are ossec.conf and ruleDirs. Changes elsewhere are found by looking.
 func ruleFiles() manifest.Items {

@@ -3,24 +3,48 @@ package node
 import (
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/files/bundle"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/filecheck"
 )
 
 func integrityMaster(n *Node) *integrity.Master {
 	own, com, set := n.cfg.Intervals.Master, n.cfg.Intervals.Communication, n.cfg.Testudo
-	return integrity.NewMaster(integrity.MasterConfig{
+	var checker integrity.Checker
+	if set.Integrity.HoldBroken {
+		checker = filecheck.New(n.cfg, !n.mergesAlone())
+	}
+	n.files = integrity.NewMaster(integrity.MasterConfig{
 		Node: n.cfg.Cluster.NodeName, Version: set.Version, Items: n.cfg.Items,
 		Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile,
 		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Limits: n.manifestLimits(), Watch: set.Integrity.Watch,
 		HoldShrink: set.Integrity.HoldShrink, ShrinkRatio: set.Integrity.ShrinkRatio, Decision: n.states.TakeShrinkDecision, Held: n.states.SetHeld,
-		KeysRemoved: n.enrol.keysRemoved, Inspect: n.analysis.checkRuleset,
+		KeysRemoved: n.enrol.keysRemoved, Checker: checker,
 		Home: n.home, States: n.states, Health: n.board, Metrics: n.metrics, Log: n.log,
 	}, n.tree, n.spool)
+	return n.files
+}
+
+// mergesAlone returns whether this master, and no daemon of 4.7.5, makes the files merged.mg.
+func (n *Node) mergesAlone() bool {
+	return n.cfg.AgentDBEmbedded() && n.cfg.Shared.Merge && n.cfg.Testudo.Services.Listener != config.External
+}
+
+// agentConfCheck returns the check for groups.Config. There is none beside a daemon of 4.7.5,
+// because the two would overwrite each other's merged.mg without end.
+func (n *Node) agentConfCheck() func([]byte) error {
+	if !n.cfg.Testudo.Integrity.HoldBroken || !n.mergesAlone() {
+		return nil
+	}
+	return filecheck.AgentConf
 }
 
 func integrityWorker(n *Node) *integrity.Worker {
 	com, set := n.cfg.Intervals.Communication, n.cfg.Testudo
+	if err := integrity.ForgetReleased(n.home); err != nil {
+		n.log.Warn("Can't delete the copies of files that this node kept as a master; delete them by hand.", "error", err)
+	}
 	var ahead integrity.Ahead
 	if n.cfg.EnrolmentEmbedded() {
 		ahead = integrity.Ahead{Path: home.KeysPath, Is: n.enrol.ahead}
@@ -32,7 +56,7 @@ func integrityWorker(n *Node) *integrity.Worker {
 		Package: bundle.Limits{
 			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
 		},
-		Limits: n.manifestLimits(), Ahead: ahead,
+		Limits: n.manifestLimits(), Ahead: ahead, Checker: filecheck.New(n.cfg, false),
 		States: n.states, Health: n.board, Metrics: n.metrics, Log: n.log,
 	}, n.tree)
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/monitor"
 	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/why"
@@ -62,7 +63,8 @@ type Node struct {
 	home    confine.Dir
 	tree    *filetree.Tree
 	states  *filestate.Store
-	spool   *bundle.Spool // of a master
+	spool   *bundle.Spool     // of a master
+	files   *integrity.Master // of a master
 	agents  agents
 	enrol   enroller
 	api     api

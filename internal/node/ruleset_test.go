@@ -85,6 +85,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 			}
 		}
 	}
+	write(m, "etc/shared/default/agent.conf", "<agent_config/>")
 	master, worker := run(t, m), run(t, w)
 	// alerts sends an event and returns the alerts so far.
 	alerts := func() string {
@@ -101,17 +102,17 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Saved once"))
 	eventually(t, "the rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Saved once") })
 	write(m, "etc/rules/local_rules.xml", "<group name='local,'>\n<rule id='x'")
-	eventually(t, "the broken rule arrives", func() bool {
-		text, _ := os.ReadFile(filepath.Join(w.Home, "etc/rules/local_rules.xml"))
-		return strings.Contains(string(text), "id='x'")
+	write(m, "etc/shared/default/agent.conf", "<agent_config>broken")
+	write(m, "etc/shared/default/later", "travels")
+	eventually(t, "the master names the broken files", func() bool {
+		conditions := fmt.Sprint(master.board.All())
+		return strings.Contains(fmt.Sprint(figures(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) &&
+			strings.Contains(conditions, "etc/rules/local_rules.xml, line 2") && strings.Contains(conditions, "agent.conf, line 1")
 	})
-	if !strings.Contains(fmt.Sprint(figures(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) {
-		t.Error("the file has travelled before the master reported it")
-	}
-	eventually(t, "the worker names the broken rule", func() bool {
-		return figures(worker)["ruleset_broken"] == "1" && slices.ContainsFunc(worker.board.All(), func(c health.Condition) bool {
-			return c.Name == "ruleset-broken" && strings.Contains(c.Detail, "etc/rules/local_rules.xml:2")
-		})
+	eventually(t, "the worker has the good files only", func() bool {
+		rules, _ := os.ReadFile(filepath.Join(w.Home, "etc/rules/local_rules.xml"))
+		merged, _ := os.ReadFile(filepath.Join(w.Home, "etc/shared/default/merged.mg"))
+		return strings.Contains(string(rules), "Saved once") && strings.HasSuffix(string(merged), "<agent_config/>!7 later\ntravels")
 	})
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Mended"))
 	eventually(t, "the mended rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Mended") })

@@ -11,7 +11,7 @@ import (
 )
 
 // errUnicodeClass is the error for what sets of bytes can't hold.
-var errUnicodeClass = errors.New("with (*UTF), character classes can name ASCII characters only")
+var errUnicodeClass = unsupported("with (*UTF), character classes can name ASCII characters only")
 
 // posix are the classes by the name between [: and :].
 var posix = map[string]set{
@@ -175,7 +175,7 @@ func (p *parser) char(r rune) (*node, error) {
 		return p.byteNode(byte(r)), nil
 	}
 	if p.flags.ignoreCase && unicode.SimpleFold(r) != r {
-		return nil, errors.New("(?i) with letters beyond ASCII is not supported")
+		return nil, unsupported("(?i) with letters beyond ASCII is not supported")
 	}
 	return byteSequence(string(r)), nil
 }

@@ -1,8 +1,6 @@
 package pcre
 
 import (
-	"fmt"
-
 	"testudo/internal/analysis/fold"
 )
 
@@ -47,7 +45,7 @@ type instruction struct {
 // maxProgram bounds the memory of a pattern with nested repetitions such as (a{999}){999}.
 const maxProgram = 50_000
 
-var errTooBig = fmt.Errorf("the pattern needs more than %d instructions; use smaller numbers in {}", maxProgram)
+var errTooBig = unsupported("the pattern needs more than %d instructions; use smaller numbers in {}", maxProgram)
 
 // compiler translates nodes to instructions.
 type compiler struct {

@@ -2,7 +2,6 @@ package pcre
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"unicode"
@@ -62,7 +61,7 @@ func (p *parser) escape() (*node, error) {
 	}
 	c := p.next()
 	if p.utf && strings.IndexByte("hHvVR", c) >= 0 {
-		return nil, fmt.Errorf("\\%c is not supported with (*UTF)", c)
+		return nil, unsupported("\\%c is not supported with (*UTF)", c)
 	}
 	if s, ok := classEscape(c); ok {
 		p.at++
@@ -85,7 +84,7 @@ func (p *parser) escape() (*node, error) {
 		p.at++
 		if p.next() == '{' {
 			if _, _, length := counts(p.pattern[p.at:]); length == 0 {
-				return nil, errors.New(`\N{NAME} is not supported; write \N{U+...}`)
+				return nil, unsupported(`\N{NAME} is not supported; write \N{U+...}`)
 			}
 		}
 		return p.setNode(notLineFeed), nil
@@ -138,7 +137,7 @@ func (p *parser) escapedChar() (rune, error) {
 		p.at++
 		return unicode.ToUpper(rune(p.pattern[p.at-1])) ^ 0x40, nil
 	case wordSet.has(c) && c != '_':
-		return 0, fmt.Errorf("\\%c is not supported", c)
+		return 0, unsupported("\\%c is not supported", c)
 	}
 	return rune(c), nil
 }
@@ -187,7 +186,7 @@ func (p *parser) reference() (*node, error) {
 	closing := map[byte]byte{'{': '}', '<': '>', '\'': '\''}[p.next()]
 	if c == 'g' && closing != '}' {
 		if closing != 0 {
-			return nil, errors.New("a call of a group as a subroutine is not supported")
+			return nil, unsupported("a call of a group as a subroutine is not supported")
 		}
 		end := p.at
 		for end < len(p.pattern) && (digitSet.has(p.pattern[end]) || end == p.at && p.pattern[end] == '-') {
@@ -218,14 +217,14 @@ func (p *parser) namedReference(name string, closed bool) (*node, error) {
 		n = p.groups + 1 - n
 	}
 	if !closed || !ok || n < 1 {
-		return nil, fmt.Errorf("there is no group %q before the reference to it", name)
+		return nil, unsupported("there is no group %q before the reference to it", name)
 	}
 	return p.backreference(n)
 }
 
 func (p *parser) backreference(group int) (*node, error) {
 	if p.open[group] {
-		return nil, fmt.Errorf("a reference to group %d inside of it is not supported", group)
+		return nil, unsupported("a reference to group %d inside of it is not supported", group)
 	}
 	p.highest = max(p.highest, group)
 	return &node{kind: kindBackreference, group: group, fold: p.flags.ignoreCase}, nil

@@ -19,7 +19,7 @@ func (p *parser) group() (*node, error) {
 	outer := p.flags
 	switch {
 	case p.accept("*"):
-		return nil, errors.New("verbs such as (*SKIP) are not supported; only (*UTF) at the start is")
+		return nil, unsupported("verbs such as (*SKIP) are not supported; only (*UTF) at the start is")
 	case !p.accept("?"):
 		if p.flags.noCapture {
 			return p.body(outer, false)
@@ -139,7 +139,7 @@ func (p *parser) options(outer flags) (*node, error) {
 		case ')':
 			return &node{kind: kindEmpty}, nil
 		default:
-			return nil, fmt.Errorf("(?%c is not supported", c)
+			return nil, unsupported("(?%c is not supported", c)
 		}
 	}
 	return nil, errUnclosed

@@ -11,7 +11,7 @@ import (
 // backslash. Bytes count as the characters of Latin-1.
 func (p *parser) property() (set, error) {
 	if p.utf {
-		return set{}, errors.New(`\p is not supported with (*UTF)`)
+		return set{}, unsupported(`\p is not supported with (*UTF)`)
 	}
 	negative := p.next() == 'P'
 	p.at++

@@ -21,6 +21,9 @@ const (
 	defaultRules    = "ruleset/rules"
 )
 
+// defaultPattern selects the files of a Dir without a Pattern.
+const defaultPattern = ".xml$"
+
 // selection says which files of one kind belong to a ruleset.
 type selection struct {
 	normal   string // directory used when there is no other
@@ -70,8 +73,7 @@ func (s selection) files(home string) ([]string, error) {
 			return nil, err
 		}
 		for _, file := range found {
-			excluded := slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
-			if !excluded && !homes.Superseded(home, file) && !slices.Contains(files, file) {
+			if !s.isExcluded(file) && !homes.Superseded(home, file) && !slices.Contains(files, file) {
 				files = append(files, file)
 			}
 		}
@@ -80,10 +82,14 @@ func (s selection) files(home string) ([]string, error) {
 	return files, nil
 }
 
+func (s selection) isExcluded(file string) bool {
+	return slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
+}
+
 // files returns the files of a directory whose paths fit its pattern. A missing
 // directory has none.
 func (d Dir) files(home string) ([]string, error) {
-	pattern := cmp.Or(d.Pattern, ".xml$")
+	pattern := cmp.Or(d.Pattern, defaultPattern)
 	fits, err := match.Compile(match.OSRegex, pattern)
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %q of directory %s in <ruleset>: %w", pattern, d.Path, err)

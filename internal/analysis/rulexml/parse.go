@@ -28,6 +28,7 @@ var (
 type parser struct {
 	notes
 	advice string // follows the message of a syntax error
+	strict bool   // see ParseStrict
 
 	text    string
 	pos     int
@@ -70,7 +71,7 @@ func (p *parser) markup() (c byte, tag, ok bool, err error) {
 			p.escaped = c == '\\' && !p.escaped
 			return c, false, true, nil
 		}
-		if p.outside && !p.escaped && p.prolog() {
+		if p.outside && !p.strict && !p.escaped && p.prolog() {
 			continue
 		}
 		comment, err := p.comment()

@@ -67,6 +67,24 @@ func Parse(file string, data []byte) ([]*Element, error) {
 	return roots, err
 }
 
+// ParseStrict reads XML as the original's daemons and agents do: it converts no encoding and
+// knows no XML declaration. It leaves variables as they are.
+func ParseStrict(data []byte) ([]*Element, *Problem) {
+	text, form, _ := textfile.Decode(data) // the parser judges NUL bytes
+	if form.Wide != "" {
+		return nil, &Problem{Line: 1, Text: "the file is in " + form.Wide + "; save it as UTF-8."}
+	}
+	p := parser{text: text, line: 1, strict: true}
+	if strings.HasPrefix(text, "<?") {
+		p.advice = " Remove the XML declaration."
+	}
+	roots, err := p.roots()
+	if err != nil {
+		return nil, &Problem{Line: p.line, Text: err.Error() + p.advice}
+	}
+	return roots, nil
+}
+
 // prolog skips an XML declaration, processing instruction or DOCTYPE whose '<' has
 // been read.
 func (p *parser) prolog() bool {

@@ -143,24 +143,6 @@ func TestLoader_StartsWithLastGoodRuleset(t *testing.T) {
 	}
 }
 
-// A check reports a broken file before the files have settled, and the report goes with
-// the file.
-func TestLoader_Check(t *testing.T) {
-	c := newConfig(newHome(t))
-	l := newLoaderOf(t, &c)
-	writeFile(t, c.Home, "ruleset/rules/new.xml", broken)
-	l.check()
-	if p := l.state.Load().Fault; p == nil || p.File != "ruleset/rules/new.xml" || p.Line != 2 {
-		t.Errorf("fault %v", p)
-	}
-	if err := os.Remove(filepath.Join(c.Home, "ruleset/rules/new.xml")); err != nil {
-		t.Fatal(err)
-	}
-	if l.settle(); l.state.Load().Fault != nil {
-		t.Errorf("without the file: %v", l.state.Load().Fault)
-	}
-}
-
 // A file that keeps being replaced is loaded all the same. A file that keeps growing isn't
 // whole yet.
 func TestLoader_FilesThatNeverSettle(t *testing.T) {

@@ -27,18 +27,16 @@ const (
 type loader struct {
 	c       *Config
 	log     *slog.Logger
-	quiet   time.Duration      // settleTime
-	changed chan struct{}      // told by Config.Watch
-	checks  chan chan struct{} // requests of CheckRuleset; each is closed when done
+	quiet   time.Duration // settleTime
+	changed chan struct{} // told by Config.Watch
 
 	settings ruleset.Settings
 	read     ruleset.FileStamp // ossec.conf when settings were read
 
-	seen          files      // at the last look
-	seenAt        time.Time  // when a look first saw this state
-	changingSince time.Time  // of the first change since the last load; zero if none
-	compiled      *candidate // waits for the files to settle; nil if none
-	tried         *files     // of the last ruleset, whether broken or not; nil before the first
+	seen          files     // at the last look
+	seenAt        time.Time // when a look first saw this state
+	changingSince time.Time // of the first change since the last load; zero if none
+	tried         *files    // of the last ruleset, whether broken or not; nil before the first
 
 	broken       string          // why the files can't be loaded, as logged; "" if they can
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have been good once
@@ -57,7 +55,6 @@ func (f files) equal(other files) bool { return f.conf.Equal(other.conf) && f.ru
 
 // candidate is the result of compiling one state of the files.
 type candidate struct {
-	files    files
 	source   *ruleset.Source
 	rules    *ruleset.Ruleset
 	problems []*ruleset.Problem
@@ -67,7 +64,7 @@ type candidate struct {
 func newLoader(c *Config, log *slog.Logger) *loader {
 	l := &loader{
 		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
-		changed: make(chan struct{}, 1), checks: make(chan chan struct{}),
+		changed: make(chan struct{}, 1),
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
@@ -105,9 +102,6 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 		select {
 		case <-l.changed:
 		case <-time.After(wait):
-		case done := <-l.checks:
-			l.check()
-			close(done)
 		case <-ctx.Done():
 			return nil
 		}
@@ -139,7 +133,7 @@ func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	if c == nil {
 		return nil, true
 	}
-	l.tried, l.compiled, l.changingSince = &now, nil, time.Time{}
+	l.tried, l.changingSince = &now, time.Time{}
 	if faults := l.faults(c); faults != nil {
 		return l.fallBack(faults), false
 	}
@@ -163,10 +157,7 @@ func (l *loader) observe(now files) (settled bool) {
 // compile returns the ruleset of a state of the files. It returns nil if they changed
 // while it read them.
 func (l *loader) compile(now files) *candidate {
-	if l.compiled != nil && l.compiled.files.equal(now) {
-		return l.compiled
-	}
-	c := &candidate{files: now}
+	c := &candidate{}
 	c.source, c.err = ruleset.Read(l.c.Home, l.settings)
 	if !l.stamp().equal(now) {
 		return nil
@@ -174,21 +165,5 @@ func (l *loader) compile(now files) *candidate {
 	if c.err == nil {
 		c.rules, c.problems, c.err = c.source.Compile()
 	}
-	l.compiled = c
 	return c
-}
-
-// check reports a broken ruleset without waiting for the files to settle.
-func (l *loader) check() {
-	now := l.stamp()
-	l.observe(now)
-	if l.tried != nil && now.equal(*l.tried) {
-		return
-	}
-	if c := l.compile(now); c != nil {
-		if faults := l.faults(c); faults != nil {
-			l.tried = nil // so that the report goes when the files return to that state
-			l.refuse(faults)
-		}
-	}
 }

@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"time"
 
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
@@ -10,25 +9,6 @@ import (
 
 // Ruleset returns which ruleset is in use.
 func (s *Service) Ruleset() RulesetState { return *s.loader.state.Load() }
-
-// checkTime bounds CheckRuleset.
-const checkTime = 5 * time.Second
-
-// CheckRuleset has the files of the ruleset compiled at once. It returns when a broken
-// file has been reported or none is broken, or after 5 seconds.
-func (s *Service) CheckRuleset(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
-	defer cancel()
-	done := make(chan struct{})
-	select {
-	case s.loader.checks <- done:
-	case <-ctx.Done():
-	}
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
-}
 
 // followRules puts each changed ruleset in force until ctx ends.
 func (s *Service) followRules(ctx context.Context) error {

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -257,6 +258,7 @@ func (a *API) unlink(k *kind, dir, name string) error {
 	case info.IsDir():
 		return fault.New(fault.UploadKept, nil)
 	}
+	removal.Announce(a.cfg.Home, path.Join(k.own, t.within))
 	if k == listKind {
 		// The compiled list goes first: without its text it would be an orphan.
 		if err := root.Remove(t.within + compiledEnding); err != nil && !errors.Is(err, fs.ErrNotExist) {

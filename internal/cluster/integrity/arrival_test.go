@@ -39,7 +39,7 @@ func TestMaster_ACheckThatOvertakesTheTaskCounts(t *testing.T) {
 	log, states := slog.New(slog.DiscardHandler), nodeStates{}
 	s := session.New(conn, session.Config{Key: key, Log: log})
 	s.Establish(session.Hello{Name: "w"}, session.NewMux(), log)
-	m := NewMaster(MasterConfig{States: states, Log: log}, nil, nil)
+	m := NewMaster(MasterConfig{Home: emptyHome(t), States: states, Log: log}, nil, nil)
 	m.local.current = &generation{number: 1, manifest: manifest.Empty()}
 	c := &checking{m: m, s: s}
 

@@ -217,7 +217,7 @@ func TestCluster_ShrinkIsHeldBack(t *testing.T) {
 		boss.Stop()
 		boss.Remove("etc/rules")
 		c.StartMaster()
-		c.Wait(inStep, held(boss, "20 of 21 synchronised files are gone"))
+		c.Wait(inStep, held(boss, "20 of 20 files in etc/rules are gone"))
 		time.Sleep(time.Minute) // the bubble's
 		if got := worker.Read("etc/rules/7.xml"); got != "rule" {
 			t.Errorf("the worker lost a held back file: %s", got)

@@ -4,7 +4,7 @@
 //
 // master.go and worker.go are the two ends of the conversation; read side by
 // side they tell all of it. local.go is the master's view of its own tree,
-// shrink.go the guard that holds back what looks like an accident.
+// gate.go holds back broken files and what looks like an accident.
 package integrity
 
 import (

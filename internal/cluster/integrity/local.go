@@ -1,8 +1,11 @@
 package integrity
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"slices"
@@ -20,18 +23,19 @@ import (
 
 // generation is one state of the master's tree, as workers are compared with.
 type generation struct {
-	number     uint64
-	manifest   *manifest.Manifest
-	unreadable map[string]string // path or directory to reason; nothing of it is deleted at a worker
-	at         time.Time         // when the change was noticed
+	number   uint64
+	manifest *manifest.Manifest
+	withheld map[string]string // unreadable or held file or directory to reason; nothing of it is deleted at a worker
+	standIns edits             // where manifest differs from the disk
+	at       time.Time         // when the change was noticed
 }
 
 func (g *generation) spare(d manifest.Difference) manifest.Difference {
-	if len(g.unreadable) == 0 {
+	if len(g.withheld) == 0 {
 		return d
 	}
-	paths := make([]string, 0, len(g.unreadable))
-	for p := range g.unreadable {
+	paths := make([]string, 0, len(g.withheld))
+	for p := range g.withheld {
 		paths = append(paths, p)
 	}
 	return d.Spare(paths, paths)
@@ -40,16 +44,16 @@ func (g *generation) spare(d manifest.Difference) manifest.Difference {
 // local is the master's knowledge of its own tree: scanned at start, each
 // period and whenever the watch says so.
 type local struct {
-	cfg   MasterConfig
-	tree  Tree
-	guard shrinkGuard
-	log   *slog.Logger
+	cfg  MasterConfig
+	tree Tree
+	gate *gate
+	log  *slog.Logger
 
 	started    time.Time
 	away       away
 	unreadable logging.Recurring
 	failed     logging.Recurring
-	last       lastScan // that was admitted; belongs to run
+	last       lastScan // of which nothing was withheld; belongs to run
 	rest       rest
 
 	mu      sync.Mutex
@@ -58,9 +62,6 @@ type local struct {
 }
 
 func (l *local) run(ctx context.Context) error {
-	if err := l.guard.load(); err != nil {
-		l.log.Warn("The last accepted state of the files is not readable; starting without it", "error", err)
-	}
 	wake := make(chan struct{}, 1)
 	g, ctx := errgroup.WithContext(ctx)
 	if l.cfg.Watch {
@@ -112,11 +113,12 @@ func (l *local) recalculate(ctx context.Context, level slog.Level) {
 	l.cfg.Metrics.Hashed(scan.HashedBytes)
 	l.rest.after(scan.HashedBytes)
 	l.last = lastScan{}
-	if l.guard.admit(ctx, scan) {
-		if l.cfg.Inspect != nil {
-			l.cfg.Inspect(ctx, scan.Manifest)
-		}
-		l.accept(scan, began)
+	next := l.gate.pass(ctx, scan)
+	if next == nil {
+		return
+	}
+	l.accept(next, began)
+	if len(next.withheld) == 0 {
 		l.last = lastScan{scan, began}
 	}
 	finished(scan)
@@ -139,13 +141,12 @@ func (l *local) report(scan *filetree.Scan) {
 	l.cfg.Health.Raise(condUnreadable, health.Warning, text, "make the file readable for the node's user, or take it out of the synchronised directories")
 }
 
-func (l *local) accept(scan *filetree.Scan, noticed time.Time) {
-	unreadable := reasons(scan)
+func (l *local) accept(next *generation, noticed time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	next := &generation{number: 1, manifest: scan.Manifest, unreadable: unreadable, at: noticed}
+	next.number, next.at = 1, noticed
 	if old := l.current; old != nil {
-		if old.manifest.Sum() == scan.Manifest.Sum() && maps.Equal(unreadable, old.unreadable) {
+		if old.manifest.Sum() == next.manifest.Sum() && maps.Equal(next.withheld, old.withheld) && len(next.standIns) == len(old.standIns) {
 			return
 		}
 		next.number = old.number + 1
@@ -195,4 +196,22 @@ func (l *local) subscribe(wake chan<- struct{}) (cancel func()) {
 		defer l.mu.Unlock()
 		delete(l.waiting, wake)
 	}
+}
+
+// published is the master's tree as workers see it: with copies in place of held files.
+type published struct {
+	Tree
+	local *local
+}
+
+// OpenFile implements Tree.
+func (p published) OpenFile(path string) (io.ReadCloser, error) {
+	if p.local.now().standIns[path] == nil {
+		return p.Tree.OpenFile(path)
+	}
+	content, ok := p.local.gate.copies.read(path)
+	if !ok {
+		return nil, fs.ErrNotExist
+	}
+	return io.NopCloser(bytes.NewReader(content)), nil
 }

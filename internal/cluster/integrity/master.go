@@ -43,8 +43,7 @@ type MasterConfig struct {
 	Held        func(ctx context.Context, h *filestate.Held) error   // records what is held back, nil for nothing; may be nil
 	KeysRemoved func() bool                                          // no agent has a key because all were removed as they should be; may be nil
 
-	// Inspect sees each state of the files before any worker does; may be nil.
-	Inspect func(ctx context.Context, files *manifest.Manifest)
+	Checker Checker // finds the files to hold back as broken; nil: none are
 
 	Home    confine.Dir
 	States  States
@@ -52,9 +51,6 @@ type MasterConfig struct {
 	Metrics *metrics.Set
 	Log     *slog.Logger
 }
-
-// acceptedFile keeps the last state that went to the workers.
-const acceptedFile = "queue/db/testudo-accepted.json"
 
 // Master is the master's end of the exchange.
 type Master struct {
@@ -71,11 +67,8 @@ type Master struct {
 func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 	log := cfg.Log.With(logging.Task(taskLocal))
 	l := &local{cfg: cfg, tree: tree, log: log, started: time.Now(), away: away{states: cfg.States}, waiting: make(map[chan<- struct{}]struct{})}
-	l.guard = shrinkGuard{
-		enabled: cfg.HoldShrink, ratio: cfg.ShrinkRatio, home: cfg.Home, file: acceptedFile,
-		decided: cfg.Decision, tell: cfg.Held, keysRemoved: cfg.KeysRemoved, log: log, health: cfg.Health, metrics: cfg.Metrics,
-	}
-	return &Master{cfg: cfg, local: l, pack: packer{tree: tree, spool: spool}, workers: make(map[string]*checking)}
+	l.gate = newGate(&l.cfg, tree, log)
+	return &Master{cfg: cfg, local: l, pack: packer{tree: published{tree, l}, spool: spool}, workers: make(map[string]*checking)}
 }
 
 // Run keeps the knowledge of the master's own tree up to date until ctx ends.
@@ -84,6 +77,12 @@ func (m *Master) Run(ctx context.Context) error { return m.local.run(ctx) }
 // Ready says whether the tree has been read once: before that no worker is
 // compared with it.
 func (m *Master) Ready() bool { return m.local.now() != nil }
+
+// Released returns the version of a file that the master last let go to its workers. It knows
+// only files that the Checker selects.
+func (m *Master) Released(path string) (content []byte, ok bool) {
+	return m.local.gate.copies.read(path)
+}
 
 // Files is how many files the tree has.
 func (m *Master) Files() int {
@@ -304,7 +303,7 @@ func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte)
 		return session.OK(answerBusy), nil
 	case g.manifest.Sum() != sum:
 		// A worker may have copies of what the master cannot read, and all else.
-		if len(g.unreadable) == 0 || !c.had(g) {
+		if len(g.withheld) == 0 || !c.had(g) {
 			c.differs(g)
 		}
 		return session.OK(answerDiffers), nil

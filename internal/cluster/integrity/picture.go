@@ -27,6 +27,9 @@ func pictureOf(node string, g *generation, d manifest.Difference, why map[string
 					row.State, row.Reason = filestate.Failed, reason
 				}
 			}
+			if reason := g.withheld[e.Path]; reason != "" && g.standIns[e.Path] != nil {
+				row.State, row.Reason = filestate.Failed, reason
+			}
 			return row
 		}
 		mergeRows(g.manifest.Entries(), at, otherRows(node, g, d, why), yield)
@@ -78,11 +81,11 @@ func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, 
 	}
 }
 
-// failedRows are the files that the master cannot read. One that changes all
+// failedRows are the files that the master withholds. One that changes all
 // the time is in the manifest as well, as it was last.
 func failedRows(node string, g *generation) []filestate.Row {
 	var rows []filestate.Row
-	for path, reason := range g.unreadable {
+	for path, reason := range g.withheld {
 		if _, known := g.manifest.Lookup(path); known {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"iter"
 	"log/slog"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,10 +54,7 @@ func TestLocal_RestsBetweenLargeChanges(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				tree := &growing{size: c.size}
 				log := slog.New(slog.NewTextHandler(io.Discard, nil))
-				l := &local{
-					cfg: MasterConfig{Recalculate: time.Hour, Watch: true, States: noStates{}}, tree: tree, log: log, started: time.Now(),
-					away: away{states: noStates{}}, waiting: make(map[chan<- struct{}]struct{}), guard: shrinkGuard{log: log},
-				}
+				l := NewMaster(MasterConfig{Recalculate: time.Hour, Watch: true, States: noStates{}, Home: emptyHome(t), Log: log}, tree, nil).local
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
 				if err := l.run(ctx); err != nil {
@@ -68,4 +66,14 @@ func TestLocal_RestsBetweenLargeChanges(t *testing.T) {
 			})
 		})
 	}
+}
+
+func emptyHome(t *testing.T) *os.Root {
+	t.Helper()
+	home, err := os.OpenRoot(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { home.Close() })
+	return home
 }

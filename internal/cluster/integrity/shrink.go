@@ -2,64 +2,53 @@ package integrity
 
 import (
 	"bytes"
-	"context"
-	"fmt"
+	"errors"
+	"io/fs"
 	"log/slog"
-	"os"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
-	"testudo/internal/cluster/filestate"
-	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 )
 
 const (
-	condShrink     = "shrink-held"
-	condUnreadable = "files-unreadable"
+	// acceptedFile keeps the last state that went to the workers.
+	acceptedFile = "queue/db/testudo-accepted.json"
+	// keysLostFile is an empty file that exists while the loss of all keys is held back.
+	keysLostFile = "queue/db/testudo-keys-lost"
 
-	keysFile = "etc/client.keys"
+	// noteAge is how long an announced deletion may take.
+	noteAge = time.Minute
 )
 
 // shrinkGuard keeps an accident on the master (an unmounted volume, a script
 // gone wrong) from emptying every worker. It compares each new state with the
-// last accepted one, which it keeps on disk, and holds a state back that lost
-// more than the ratio of its files, or the agents' keys, at once.
+// last accepted one, which it keeps on disk.
 type shrinkGuard struct {
-	enabled bool
-	ratio   float64
-	home    confine.Dir
-	file    string // where the accepted state is kept, relative to the home
-	decided func(ctx context.Context) (bool, error)
-	tell    func(ctx context.Context, h *filestate.Held) error // may be nil
+	ratio float64
+	home  confine.Dir
 	// keysRemoved says that no agent has a key since all were removed as they
 	// should be; may be nil.
 	keysRemoved func() bool
-
-	log     *slog.Logger
-	health  *health.Board
-	metrics *metrics.Set
+	log         *slog.Logger
 
 	accepted *manifest.Manifest
 	keysLost bool // held for the agents' keys
 	saved    manifest.Digest
-	told     *string // what tell was last told: why, "" for nothing held
-	held     logging.Recurring
 	unsaved  logging.Recurring
 }
 
 // load reads the last accepted state. None is no error.
 func (g *shrinkGuard) load() error {
-	if !g.enabled {
-		return nil
-	}
-	f, err := g.home.Open(g.file)
-	if os.IsNotExist(err) {
+	g.accepted = manifest.Empty()
+	f, err := g.home.Open(acceptedFile)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
@@ -68,70 +57,54 @@ func (g *shrinkGuard) load() error {
 	defer f.Close()
 	m, err := manifest.Read(f, manifest.Limits{})
 	if err != nil {
-		return fmt.Errorf("%s: %w", g.file, err)
+		return &fs.PathError{Op: "read", Path: acceptedFile, Err: err}
 	}
-	g.accepted, g.saved = m, m.Sum()
+	g.accepted, g.saved, g.keysLost = m, m.Sum(), g.exists(keysLostFile)
 	return nil
 }
 
-// admit says whether a state of the tree may go to the workers. What cannot be
-// read is not lost: nobody deletes it, and it counts as it was last accepted.
-func (g *shrinkGuard) admit(ctx context.Context, scan *filetree.Scan) bool {
-	if !g.enabled {
-		return true
-	}
-	m, err := g.withUnreadable(scan)
-	if err != nil {
-		g.log.Error("Files that cannot be read count as lost: " + err.Error())
-		m = scan.Manifest
-	}
-	if why := g.suspicion(m); why != "" {
-		ok, err := g.decided(ctx)
-		if err != nil {
-			g.log.Error("Decision about held back files is not readable", "error", err)
-		}
-		if !ok {
-			g.hold(ctx, why)
-			return false
-		}
-		g.log.Warn("Held back files are accepted by the operator: " + why)
-	}
-	g.release(ctx)
-	g.keep(m)
-	return true
+// exists returns whether a file exists or, for a name with a final slash, a directory.
+func (g *shrinkGuard) exists(name string) bool {
+	info, err := g.home.Stat(path.Clean(name))
+	return err == nil && info.IsDir() == strings.HasSuffix(name, "/")
 }
 
-// withUnreadable is what was found, and of what could not be read what was
-// accepted before.
-func (g *shrinkGuard) withUnreadable(scan *filetree.Scan) (*manifest.Manifest, error) {
-	if g.accepted == nil || len(scan.Unreadable)+len(scan.Directories) == 0 {
-		return scan.Manifest, nil
+// forgetRemoved takes the files out of the accepted state that a verb or the API has deleted.
+func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
+	notes := removal.Notes(g.home)
+	if len(notes) == 0 {
+		return
 	}
-	gone := manifest.Difference{Extra: manifest.Compare(g.accepted, scan.Manifest).Missing}
-	lost := make(map[string]bool)
-	for _, e := range scan.Spare(gone).Extra {
-		lost[e.Path] = true
+	done := make(map[string]bool, len(notes))
+	for _, note := range notes {
+		done[note.Path] = false
 	}
-	all := slices.Clone(scan.Manifest.Entries())
-	for _, e := range gone.Extra {
-		if !lost[e.Path] {
-			all = append(all, e)
+	removed := edits{}
+	for _, old := range g.accepted.Entries() {
+		if e, there := now.Lookup(old.Path); there && e.Digest != emptyDigest {
+			continue
+		}
+		for _, name := range []string{old.Path, path.Clean(groupOf(old.Path))} {
+			if _, announced := done[name]; announced {
+				removed[old.Path], done[name] = nil, true
+			}
 		}
 	}
-	return manifest.New(all)
+	g.accepted = removed.apply(g.accepted)
+	for _, note := range notes {
+		if done[note.Path] || time.Since(note.Time).Abs() > noteAge {
+			_ = note.Discard(g.home) // the next scan tries again
+		}
+	}
 }
 
-// suspicion is what is lost, when that is too much to be meant.
-func (g *shrinkGuard) suspicion(m *manifest.Manifest) string {
-	old := g.accepted
-	if old == nil || old.Len() == 0 {
-		return ""
+// losses returns what a state has lost, where that is too much to be meant.
+func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
+	found := findLosses(g.accepted, now, g.ratio, g.exists)
+	if why := g.keysSuspicion(now); why != "" {
+		found[keysFile] = why
 	}
-	lost := len(manifest.Compare(old, m).Missing)
-	if float64(lost) > g.ratio*float64(old.Len()) {
-		return fmt.Sprintf("%d of %d synchronised files are gone", lost, old.Len())
-	}
-	return g.keysSuspicion(m)
+	return found
 }
 
 // keysSuspicion is what is wrong with the agents' keys. Once they are lost, it is
@@ -155,60 +128,52 @@ func (g *shrinkGuard) keysSuspicion(m *manifest.Manifest) string {
 	return ""
 }
 
-var emptyDigest = manifest.DigestOf(nil)
-
 func hasKeys(m *manifest.Manifest) bool {
 	e, ok := m.Lookup(keysFile)
 	return ok && e.Digest != emptyDigest
 }
 
-func (g *shrinkGuard) hold(ctx context.Context, why string) {
-	const remedy = "bring the files back, or run 'testudo files --accept-shrink' when this is meant"
-	g.held.Fail(g.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedy+".")
-	g.health.Raise(condShrink, health.Critical, why, remedy)
-	g.metrics.HeldBack(true)
-	g.record(ctx, why)
+// accept makes a state the accepted one, except for its losses. It returns the files that
+// are held back for them, with the reason.
+func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[string]string) {
+	held, undone := map[string]string{}, edits{}
+	diff := manifest.Compare(g.accepted, now)
+	for _, old := range slices.Concat(diff.Missing, diff.Shared) {
+		e, there := now.Lookup(old.Path)
+		edited := there && e.Digest != emptyDigest && e.Path != keysFile && path.Base(e.Path) != mergedName
+		if why := lost.of(old); why != "" && !edited {
+			held[old.Path], undone[old.Path] = why, &old
+		}
+	}
+	for _, e := range diff.Extra { // new files travel, but don't make a loss look smaller
+		if lost.of(e) != "" {
+			undone[e.Path] = nil
+		}
+	}
+	g.accepted = undone.apply(now)
+	return held
 }
 
-func (g *shrinkGuard) release(ctx context.Context) {
-	g.held.Recovered(g.log, "Changes are no longer held back.")
-	g.health.Clear(condShrink)
-	g.metrics.HeldBack(false)
-	g.record(ctx, "")
-}
-
-// record notes what is held back, for 'testudo files' to show.
-func (g *shrinkGuard) record(ctx context.Context, why string) {
-	if g.tell == nil || g.told != nil && *g.told == why {
-		return
+// save writes the guard's state to disk: a node that starts with an empty tree must notice
+// it too.
+func (g *shrinkGuard) save() {
+	var err error
+	switch marked := g.exists(keysLostFile); {
+	case g.keysLost && !marked:
+		err = g.home.WriteFile(keysLostFile, nil, 0o640)
+	case !g.keysLost && marked:
+		err = g.home.Remove(keysLostFile)
 	}
-	var h *filestate.Held
-	if why != "" {
-		h = &filestate.Held{Since: time.Now(), Detail: why}
-	}
-	if err := g.tell(ctx, h); err != nil {
-		g.log.Debug("what is held back is not recorded", "error", err)
-		return
-	}
-	g.told = &why
-}
-
-// keep remembers an accepted state, on disk as well: a node that starts with
-// an empty tree must notice it too.
-func (g *shrinkGuard) keep(m *manifest.Manifest) {
-	g.accepted, g.keysLost = m, false
-	if m.Sum() == g.saved {
-		return
-	}
-	var buf bytes.Buffer
-	err := m.WriteJSON(&buf)
-	if err == nil {
-		err = atomicfile.Write(g.home, g.file, buf.Bytes(), atomicfile.Options{Mode: 0o640, UID: -1, GID: -1})
+	if err == nil && (g.accepted.Sum() != g.saved || !g.exists(acceptedFile)) {
+		var buf bytes.Buffer
+		if err = g.accepted.WriteJSON(&buf); err == nil {
+			err = atomicfile.Write(g.home, acceptedFile, buf.Bytes(), atomicfile.Options{Mode: 0o640, UID: -1, GID: -1})
+		}
 	}
 	if err != nil {
 		g.unsaved.Fail(g.log, slog.LevelError, "The accepted state of the files is not saved: "+err.Error())
 		return
 	}
 	g.unsaved.Recovered(g.log, "The accepted state of the files is saved again.")
-	g.saved = m.Sum()
+	g.saved = g.accepted.Sum()
 }

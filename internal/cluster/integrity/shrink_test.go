@@ -37,7 +37,7 @@ func TestShrinkGuard_KeysThatAreLost(t *testing.T) {
 		{all, false, ""},
 	} {
 		removed = step.removed
-		if got := g.suspicion(treeWithKeys(t, step.keys)); !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
+		if got := g.keysSuspicion(treeWithKeys(t, step.keys)); !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
 			t.Errorf("%d bytes, removed %v: %q, want %q", len(step.keys), step.removed, got, step.want)
 		}
 	}

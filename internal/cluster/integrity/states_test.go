@@ -18,7 +18,7 @@ func TestPictures_ChangingFileStandsOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &generation{number: 1, manifest: m, unreadable: map[string]string{"etc/rules/a": "changing", "etc/rules/aa": "denied"}}
+	g := &generation{number: 1, manifest: m, withheld: map[string]string{"etc/rules/a": "changing", "etc/rules/aa": "denied"}}
 	for name, picture := range map[string]iter.Seq[filestate.Row]{
 		"own": ownRows("n", g), "a worker's": pictureOf("n", g, manifest.Difference{}, nil),
 	} {
@@ -46,7 +46,7 @@ func TestPictures_OfADifference(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &generation{number: 1, manifest: ours, unreadable: map[string]string{"e": "denied"}}
+	g := &generation{number: 1, manifest: ours, withheld: map[string]string{"e": "denied"}}
 	picture := pictureOf("w", g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
 	want := []filestate.Row{
 		{Node: "w", File: "a", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},

@@ -33,7 +33,8 @@ type WorkerConfig struct {
 	Package        bundle.Limits   // of what the master sends
 	Limits         manifest.Limits // of its metadata
 
-	Ahead Ahead
+	Ahead   Ahead
+	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
 
 	States  States
 	Health  *health.Board
@@ -50,6 +51,7 @@ type Worker struct {
 	apply  sync.Mutex // one package at a time
 	rest   rest
 	known  lastScan // belongs to the session's run
+	review review   // belongs to the session's run
 	ahead  ahead
 	ready  atomic.Bool
 	shown  atomic.Pointer[manifest.Manifest] // whose picture is in States
@@ -146,6 +148,9 @@ func (c *comparing) check(ctx context.Context) (busy bool) {
 		return false // the end of applying wakes us
 	}
 	log := c.s.Log().With(logging.Task(taskCheck))
+	if c.w.cfg.Checker != nil && (!c.s.PeerIsTestudo() || len(c.w.review.broken) > 0) {
+		c.w.reviewFiles(ctx, log)
+	}
 	quick := c.s.PeerHas(session.FeatureDigest)
 	if !quick && !c.permitted(ctx, log) {
 		return false

@@ -124,6 +124,7 @@ type LogSettings struct {
 
 // IntegritySettings is the section integrity.
 type IntegritySettings struct {
+	HoldBroken  bool     // hold back the master's broken keys, ruleset files and agent.conf
 	HoldShrink  bool     // hold back a sudden loss of many of the master's files
 	ShrinkRatio float64  // the part of the files that counts as many; above 0, at most 1
 	Watch       bool     // notice changed files at once, besides the periodic scan
@@ -181,7 +182,7 @@ func defaultSettings() Settings {
 		Requests: RequestSettings{Open: 2048, Owed: 1024, AnswerBytes: 100 << 20},
 		Executor: ExecutorSettings{Processes: 2, IdleTime: 5 * time.Minute, AnswerBytes: 64 << 20, MemoryBytes: 1 << 30},
 		Integrity: IntegritySettings{
-			HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
+			HoldBroken: true, HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
 		},
 		Correlation: CorrelationSettings{MemoryBytes: 128 << 20},
 		Limits: Limits{

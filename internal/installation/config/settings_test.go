@@ -41,6 +41,7 @@ metrics: {address: "[::1]:9000"}
 log:
   format: json
 integrity:
+  hold_broken: false
   hold_shrink: false
   shrink_ratio: 0.25
   watch: false

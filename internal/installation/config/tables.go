@@ -146,6 +146,8 @@ func partFields() []field {
 			doc: "Size of one of its answers."},
 		{path: "executor.memory_bytes", min: 16 * mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Executor.MemoryBytes },
 			doc: "Memory that one process may allocate, where the system can bound it."},
+		{path: "integrity.hold_broken", at: func(c *Config) any { return &c.Testudo.Integrity.HoldBroken },
+			doc: "On the master: workers and agents keep the last good version of a broken\nclient.keys, rule file, decoder file, list or agent.conf."},
 		{path: "integrity.hold_shrink", at: func(c *Config) any { return &c.Testudo.Integrity.HoldShrink },
 			doc: "On the master: when many synchronised files vanish at once, or client.keys becomes\nempty, keep the workers as they are until somebody says that this is meant."},
 		{path: "integrity.shrink_ratio", min: 0.01, max: 1, at: func(c *Config) any { return &c.Testudo.Integrity.ShrinkRatio },

@@ -78,6 +78,7 @@ var checks = []struct {
 	{"ports", (*exam).ports, true},
 	{"enrolment", (*exam).enrolment, true},
 	{"agents", (*exam).agents, true},
+	{"content", (*exam).content, false},
 	{"analysis", (*exam).analysis, true},
 	{"files", (*exam).files, false},
 	{"disk", (*exam).disk, false},

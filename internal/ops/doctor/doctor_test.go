@@ -202,6 +202,8 @@ var broken = []struct {
 	{"port taken", nil, func(b *bed) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
 	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*bed) {}, "ports", Error, "no address of this machine", "0.0.0.0"},
 	{"no master", func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" }, func(*bed) {}, "ports", Error, "master cannot be reached at 127.0.0.1", "<nodes>"},
+	{"keys in UTF-16", nil, func(b *bed) { b.write("etc/client.keys", "\xff\xfe0\x00") }, "content", Error, "UTF-16", "Repair"},
+	{"broken agent.conf", nil, func(b *bed) { b.write("etc/shared/default/agent.conf", "\n<a>") }, "content", Error, "agent.conf is broken: line 2", "Repair"},
 	{"everybody writes the rules", nil, func(b *bed) { b.chmod("etc/rules", 0o777) }, "files", Error, "directory etc/rules", "chmod o-w"},
 	{"a file where a directory is", nil, func(b *bed) {
 		_ = os.RemoveAll(b.path("queue/rids"))

@@ -84,7 +84,7 @@ func TestLife_SecondInstanceIsRefused(t *testing.T) {
 	if err := os.Remove(left); err != nil {
 		t.Fatal(err)
 	}
-	put(t, boss, "etc/rules/after.xml", "<group/>")
+	put(t, boss, "etc/lists/after", "key:value")
 	waitEqual(t, f, 15*time.Second)
 	verify(t, f)
 }
@@ -145,7 +145,7 @@ func TestLife_LogIsReopenedOnHangup(t *testing.T) {
 		}
 		return ""
 	})
-	put(t, boss, "etc/rules/after.xml", "<group/>")
+	put(t, boss, "etc/lists/after", "key:value")
 	waitEqual(t, f, 15*time.Second)
 	verify(t, f)
 }

@@ -66,16 +66,16 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 		return os.Chown(filepath.Join(n.Home, "etc/cluster.json"), uid, gid)
 	}})
 	boss, worker := f.Master(), f.Workers()[0]
-	for _, path := range []string{"etc/rules/a.xml", "etc/shared/group/agent.conf"} {
+	for _, path := range []string{"etc/rules/a.txt", "etc/shared/group/agent.conf"} {
 		put(t, boss, path, "readable")
 		chmod(t, boss, path, 0o644)
 	}
 	chmod(t, boss, "etc/shared/group", 0o755)
 	waitEqual(t, f, 15*time.Second)
 
-	chmod(t, boss, "etc/rules/a.xml", 0)
+	chmod(t, boss, "etc/rules/a.txt", 0)
 	chmod(t, boss, "etc/shared/group", 0)
-	failed(t, boss, boss.Name, "etc/rules/a.xml", "permission denied")
+	failed(t, boss, boss.Name, "etc/rules/a.txt", "permission denied")
 	failed(t, boss, boss.Name, "etc/shared/group", "permission denied")
 	put(t, boss, "etc/lists/after", "")
 	chmod(t, boss, "etc/lists/after", 0o644)
@@ -85,12 +85,12 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 		}
 		return ""
 	})
-	for _, path := range []string{"etc/rules/a.xml", "etc/shared/group/agent.conf"} {
+	for _, path := range []string{"etc/rules/a.txt", "etc/shared/group/agent.conf"} {
 		if content, err := os.ReadFile(filepath.Join(worker.Home, path)); string(content) != "readable" {
 			t.Errorf("the worker's %s holds %q, %v", path, content, err)
 		}
 	}
-	chmod(t, boss, "etc/rules/a.xml", 0o644)
+	chmod(t, boss, "etc/rules/a.txt", 0o644)
 	chmod(t, boss, "etc/shared/group", 0o755)
 
 	// Now the worker may not write where the file belongs.
@@ -99,10 +99,10 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	chmod(t, worker, "etc/rules", 0o755)
-	put(t, boss, "etc/rules/a.xml", "changed")
-	chmod(t, boss, "etc/rules/a.xml", 0o644)
-	failed(t, boss, worker.Name, "etc/rules/a.xml", "permission denied")
-	failed(t, worker, worker.Name, "etc/rules/a.xml", "permission denied")
+	put(t, boss, "etc/rules/a.txt", "changed")
+	chmod(t, boss, "etc/rules/a.txt", 0o644)
+	failed(t, boss, worker.Name, "etc/rules/a.txt", "permission denied")
+	failed(t, worker, worker.Name, "etc/rules/a.txt", "permission denied")
 	if err := os.Chown(rules, uid, gid); err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/removal"
 	"testudo/internal/lab/fleet"
 )
 
@@ -97,7 +98,7 @@ type writer struct {
 func newWriter(home string, seed uint64) *writer {
 	w := &writer{home: home, rand: rand.New(rand.NewPCG(seed, 1)), files: map[string]bool{}}
 	for i := range 120 {
-		w.names = append(w.names, fmt.Sprintf("%s/%s%03d.xml", chaosDirs[i%len(chaosDirs)], magic, i))
+		w.names = append(w.names, fmt.Sprintf("%s/%s%03d.dat", chaosDirs[i%len(chaosDirs)], magic, i))
 	}
 	return w
 }
@@ -107,7 +108,7 @@ func (w *writer) step() error {
 	for range 1 + w.rand.IntN(12) {
 		path := w.names[w.rand.IntN(len(w.names))]
 		if w.files[path] && w.rand.IntN(4) == 0 {
-			if err := os.Remove(filepath.Join(w.home, path)); err != nil {
+			if err := w.remove(path); err != nil {
 				return err
 			}
 			delete(w.files, path)
@@ -119,6 +120,17 @@ func (w *writer) step() error {
 		w.files[path] = true
 	}
 	return nil
+}
+
+// remove deletes a file on purpose, so that the master doesn't take it for an accident.
+func (w *writer) remove(path string) error {
+	home, err := os.OpenRoot(w.home)
+	if err != nil {
+		return err
+	}
+	defer home.Close()
+	removal.Announce(home, path)
+	return home.Remove(path)
 }
 
 // body is mostly small and now and then a megabyte that does not shrink.

@@ -45,6 +45,7 @@ type Cluster struct {
 	Config  *config.Config    // what all nodes share; change it before Start
 	Plain   bool              // workers speak 4.7.5 only
 	Package bundle.Limits     // of what workers take; change it before StartWorker
+	Checker integrity.Checker // of all nodes; nil: no content is judged
 
 	key   *wire.Key
 	nodes map[string]*Node
@@ -113,8 +114,8 @@ func (c *Cluster) StartMaster() *Node {
 		Node: n.Name, Version: "4.7.5", Items: c.Config.Items, Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime,
 		ReceiveTimeout: com.TimeoutReceivingFile, MaxZip: com.MaxZipSize, MinZip: com.MinZipSize,
 		Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
-		Limits:     manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
-		HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
+		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
+		Checker: c.Checker, HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
 		Home: root, States: n.Store, Health: n.Board, Log: n.logger(),
 	}, tree, spool)
 	master := member.NewMaster(member.MasterConfig{
@@ -140,9 +141,9 @@ func (c *Cluster) StartWorker(name string) *Node {
 	com, own := c.Config.Intervals.Communication, c.Config.Intervals.Worker
 	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
 		Node: name, Items: c.Config.Items, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
-		Package: c.Package,
-		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
-		States:  n.Store, Health: n.Board, Log: n.logger(),
+		Package: c.Package, Checker: c.Checker,
+		Limits: manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
+		States: n.Store, Health: n.Board, Log: n.logger(),
 	}, tree)
 	host := c.Network.Host("10.0.1." + name)
 	dial := c.Faults.Dialer(host.DialContext)

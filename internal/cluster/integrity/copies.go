@@ -1,0 +1,120 @@
+package integrity
+
+import (
+	"io/fs"
+	"log/slog"
+	"path"
+	"strings"
+	"sync"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+)
+
+// copiesDir holds the last released version of each file that a Checker judges, under the
+// file's own path.
+const copiesDir = "queue/db/testudo-released"
+
+// copies is the content of copiesDir. While a file is held back, new workers get its copy.
+// Copies aren't synced to disk: their digests are verified instead.
+type copies struct {
+	home    confine.Dir
+	log     *slog.Logger
+	unsaved logging.Recurring
+
+	mu    sync.Mutex
+	files map[string]released
+}
+
+// released is a version of a file that may go to the workers.
+type released struct {
+	manifest.Entry
+	source manifest.Digest // of the master's file; not Digest if the Checker has replaced the content
+}
+
+// load finds the copies that belong to the accepted state, and deletes all others.
+func (c *copies) load(accepted *manifest.Manifest) {
+	c.files = map[string]released{}
+	_ = fs.WalkDir(c.home.FS(), copiesDir, func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return nil //nolint:nilerr // a missing copy is made again
+		}
+		file := strings.TrimPrefix(name, copiesDir+"/")
+		e, _ := accepted.Lookup(file)
+		if content, err := c.home.ReadFile(name); err == nil && manifest.DigestOf(content) == e.Digest {
+			e.Size = int64(len(content))
+			c.files[file] = released{e, e.Digest}
+		} else {
+			c.removeLocked(file)
+		}
+		return nil
+	})
+}
+
+func (c *copies) lookup(file string) (released, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r, ok := c.files[file]
+	return r, ok
+}
+
+// read returns the copy of a file, if there is an undamaged one.
+func (c *copies) read(file string) ([]byte, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r, ok := c.files[file]
+	if !ok {
+		return nil, false
+	}
+	content, err := c.home.ReadFile(path.Join(copiesDir, file))
+	if err != nil || manifest.DigestOf(content) != r.Digest {
+		c.removeLocked(file)
+		return nil, false
+	}
+	return content, true
+}
+
+// save replaces the copy of a file. After a failure the file has no copy, because the old
+// one would take workers back in time.
+func (c *copies) save(r released, content []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	name := path.Join(copiesDir, r.Path)
+	err := c.home.MkdirAll(path.Dir(name), 0o750)
+	if err == nil {
+		err = atomicfile.Write(c.home, name, content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+	}
+	if err != nil {
+		c.removeLocked(r.Path)
+		c.unsaved.Fail(c.log, slog.LevelWarn, "Can't save the last good version of a file; if the file breaks, new workers won't get it.", slog.Any("error", err))
+		return
+	}
+	c.files[r.Path] = r
+}
+
+// prune deletes the copies that aren't needed. It forgets all of them if somebody has
+// deleted the directory.
+func (c *copies) prune(needed func(file string) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, err := c.home.Stat(copiesDir)
+	for file := range c.files {
+		if err != nil || !needed(file) {
+			c.removeLocked(file)
+		}
+	}
+}
+
+// removeLocked deletes a copy and the directories that become empty.
+func (c *copies) removeLocked(file string) {
+	delete(c.files, file)
+	for file != "." && c.home.Remove(path.Join(copiesDir, file)) == nil {
+		file = path.Dir(file)
+	}
+}
+
+// ForgetReleased deletes the copies that a node has kept as a master. A worker calls it,
+// because they would be out of date if it became the master again.
+func ForgetReleased(home confine.Dir) error { return home.RemoveAll(copiesDir) }

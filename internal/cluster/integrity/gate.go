@@ -1,0 +1,193 @@
+package integrity
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"maps"
+
+	"testudo/internal/files/filetree"
+	"testudo/internal/files/manifest"
+)
+
+// gate decides which version of each file the workers get. It holds back broken files and
+// accidental losses; all other changes pass.
+type gate struct {
+	cfg    *MasterConfig
+	tree   Tree
+	log    *slog.Logger
+	guard  shrinkGuard
+	copies copies
+	report holdReport
+}
+
+func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
+	g := &gate{
+		cfg: cfg, tree: tree, log: log, copies: copies{home: cfg.Home, log: log}, report: holdReport{cfg: cfg, log: log},
+		guard: shrinkGuard{ratio: cfg.ShrinkRatio, home: cfg.Home, keysRemoved: cfg.KeysRemoved, log: log},
+	}
+	if err := g.guard.load(); err != nil {
+		log.Warn("The last accepted state of the files is not readable; starting without it", "error", err)
+	}
+	g.copies.load(g.guard.accepted)
+	if keys, ok := g.copies.lookup(keysFile); ok { // the saved state has no sizes
+		g.guard.accepted = edits{keysFile: &keys.Entry}.apply(g.guard.accepted)
+	}
+	return g
+}
+
+// edits are changes to a manifest, by path. nil deletes the entry.
+type edits map[string]*manifest.Entry
+
+func (ed edits) apply(m *manifest.Manifest) *manifest.Manifest {
+	if len(ed) == 0 {
+		return m
+	}
+	entries := make([]manifest.Entry, 0, m.Len()+len(ed))
+	for _, e := range m.Entries() {
+		if _, edited := ed[e.Path]; !edited {
+			entries = append(entries, e)
+		}
+	}
+	for _, e := range ed {
+		if e != nil {
+			entries = append(entries, *e)
+		}
+	}
+	edited, _ := manifest.New(entries) // no path comes twice
+	return edited
+}
+
+// inspection is the Checker's verdict on one scan.
+type inspection struct {
+	selected  func(path string) bool
+	changes   []*Change
+	versions  map[string]released // of the changes, and of files whose content is replaced
+	broken    map[string]string   // path to reason
+	unsettled []string            // files that have changed since the scan
+}
+
+// inspect has the Checker judge the files that differ from their copies.
+func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspection {
+	in := &inspection{selected: func(string) bool { return false }, versions: map[string]released{}, broken: map[string]string{}}
+	if g.cfg.Checker == nil {
+		return in
+	}
+	in.selected = g.cfg.Checker.Select()
+	var originals [][]byte
+	for _, e := range files.Entries() {
+		if !in.selected(e.Path) || e.Size > maxChecked {
+			continue
+		}
+		if last, ok := g.copies.lookup(e.Path); ok && last.source == e.Digest {
+			if last.Digest != e.Digest {
+				in.versions[e.Path] = last
+			}
+		} else if content, ok := readEntry(g.tree, e); ok {
+			in.changes = append(in.changes, &Change{Path: e.Path, Content: content, Previous: func() ([]byte, bool) { return g.copies.read(e.Path) }})
+			in.versions[e.Path], originals = released{e, e.Digest}, append(originals, content)
+		} else {
+			in.unsettled = append(in.unsettled, e.Path)
+		}
+	}
+	g.cfg.Checker.Check(ctx, in.changes)
+	for i, c := range in.changes {
+		if c.Err != nil {
+			in.broken[c.Path] = c.Err.Error()
+		}
+		if v := in.versions[c.Path]; !bytes.Equal(c.Content, originals[i]) {
+			v.Digest, v.Size = manifest.DigestOf(c.Content), int64(len(c.Content))
+			in.versions[c.Path] = v
+		}
+	}
+	return in
+}
+
+// candidate returns the state that the guard judges. In it, files that are broken, unsettled
+// or unreadable are as they were last accepted; kept has the reasons by path.
+func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.Manifest, kept map[string]string) {
+	kept, changed := map[string]string{}, edits{}
+	for path, v := range in.versions {
+		if v.Digest != v.source {
+			changed[path] = &v.Entry
+		}
+	}
+	gone := manifest.Compare(g.guard.accepted, scan.Manifest).Missing
+	for _, e := range gone {
+		kept[e.Path] = "unreadable"
+	}
+	for _, e := range scan.Spare(manifest.Difference{Extra: gone}).Extra {
+		delete(kept, e.Path)
+	}
+	for _, path := range in.unsettled {
+		kept[path] = reasonChanged
+	}
+	for path, why := range in.broken {
+		kept[path] = "held back: " + why
+	}
+	for path := range kept {
+		changed[path] = nil
+		if old, ok := g.guard.accepted.Lookup(path); ok {
+			changed[path] = &old
+		}
+	}
+	return changed.apply(scan.Manifest), kept
+}
+
+// pass returns what the workers are to have after a scan; nil if ctx has ended.
+func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
+	in := g.inspect(ctx, scan.Manifest)
+	if ctx.Err() != nil {
+		return nil
+	}
+	g.guard.forgetRemoved(scan.Manifest)
+	state, held := g.candidate(scan, in)
+	var lost losses
+	if g.cfg.HoldShrink {
+		lost = g.guard.losses(state)
+	}
+	// One decision releases one kind: who confirms a deletion doesn't mean a broken file.
+	switch {
+	case !g.report.isOverruled(ctx, lost, in.broken):
+	case len(lost) > 0:
+		lost = nil
+	default:
+		in.broken = nil
+		state, held = g.candidate(scan, in)
+	}
+	for path, why := range g.guard.accept(state, lost) {
+		held[path] = "held back: " + why
+	}
+	g.guard.keysLost = g.guard.keysLost && held[keysFile] != ""
+	g.copies.prune(func(path string) bool {
+		e, there := scan.Manifest.Lookup(path)
+		return held[path] != "" || there && in.selected(path) && e.Size <= maxChecked
+	})
+	for _, c := range in.changes {
+		if held[c.Path] == "" {
+			g.copies.save(in.versions[c.Path], c.Content)
+		}
+	}
+	g.guard.save()
+	g.report.update(ctx, lost, in.broken)
+	return g.publish(scan, in, held)
+}
+
+// publish makes a generation in which copies stand in for files that are held back or whose
+// content is replaced. A held file without a copy is left out.
+func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]string) *generation {
+	standIns := edits{}
+	for path, v := range in.versions {
+		if last, ok := g.copies.lookup(path); ok && v.Digest != v.source {
+			standIns[path] = &last.Entry
+		}
+	}
+	for path := range held {
+		standIns[path] = nil
+		if last, ok := g.copies.lookup(path); ok {
+			standIns[path] = &last.Entry
+		}
+	}
+	maps.Copy(held, reasons(scan))
+	return &generation{manifest: standIns.apply(scan.Manifest), withheld: held, standIns: standIns}
+}

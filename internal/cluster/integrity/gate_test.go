@@ -1,0 +1,127 @@
+package integrity_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/installation/removal"
+	"testudo/internal/testkit/clustertest"
+)
+
+const ruleA, ruleB, someList, keys = "etc/rules/a.xml", "etc/rules/b.xml", "etc/lists/l", "etc/client.keys"
+
+// wordChecker refuses the word "broken" and removes CRs.
+type wordChecker struct{}
+
+func (wordChecker) Select() func(string) bool { return func(string) bool { return true } }
+
+func (wordChecker) Check(_ context.Context, changes []*integrity.Change) {
+	for _, c := range changes {
+		if c.Content = bytes.ReplaceAll(c.Content, []byte("\r"), nil); string(c.Content) == "broken" {
+			c.Err = errors.New("line 1: the word")
+		}
+	}
+}
+
+// settles lets some rounds pass and compares a node's files; "" stands for no file.
+func settles(t *testing.T, n *clustertest.Node, want map[string]string) {
+	t.Helper()
+	time.Sleep(inStep) // the bubble's
+	for path, content := range want {
+		if got := n.Read(path); got != content && (content != "" || !strings.Contains(got, "no such file")) {
+			t.Fatalf("%s has %q in %s, want %q", n.Name, got, path, content)
+		}
+	}
+}
+
+func TestGate_BrokenFile(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		c.Checker = wordChecker{}
+		boss, worker := c.StartMaster(), c.StartWorker("1")
+		boss.Write(ruleA, "good\r")
+		settles(t, worker, map[string]string{ruleA: "good"})
+
+		boss.Store.AcceptShrink() // given in advance, it isn't about these files
+		boss.Write(ruleA, "broken")
+		boss.Write(ruleB, "broken")
+		boss.Write(someList, "travels")
+		whileHeld := map[string]string{ruleA: "good", ruleB: "", someList: "travels"}
+		settles(t, worker, whileHeld)
+		lines, row := boss.Log.Count(`held back: etc/rules/a.xml, line 1: the word`), boss.Store.File("1", ruleA)
+		if lines != 1 || row.State != filestate.Failed || !strings.Contains(fmt.Sprint(boss.Board.All()), ruleB+", line 1") {
+			t.Errorf("%d log lines, row %+v, conditions %v", lines, row, boss.Board.All())
+		}
+
+		boss.Stop()
+		c.StartMaster()
+		fresh := c.StartWorker("2")
+		if settles(t, fresh, whileHeld); !fresh.Worker.Ready() {
+			t.Error("the new worker isn't ready")
+		}
+		boss.Remove("queue/db/testudo-released")
+		settles(t, worker, whileHeld)
+
+		boss.Write(ruleA, "repaired")
+		boss.Remove(someList)
+		settles(t, worker, map[string]string{ruleA: "repaired", someList: "travels"})
+		boss.Store.AcceptShrink()
+		settles(t, worker, map[string]string{ruleB: "", someList: ""})
+		boss.Store.AcceptShrink()
+		settles(t, worker, map[string]string{ruleB: "broken"})
+		if c.Plain && (worker.Log.Count(`sent a broken file: etc/rules/b.xml, line 1`) != 1 || len(worker.Board.All()) != 1) {
+			t.Errorf("the worker of a 4.7.5 master says %v", worker.Board.All())
+		}
+		boss.Write(ruleB, "repaired")
+		settles(t, worker, map[string]string{ruleB: "repaired"})
+		if left := append(boss.Board.All(), worker.Board.All()...); len(left) > 0 {
+			t.Errorf("conditions: %v", left)
+		}
+		c.Verify(`held back`, `broken file`, `(?i)connect`)
+	})
+}
+
+func TestGate_LossOfOneDirectory(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		c.Checker = wordChecker{}
+		boss, worker := c.StartMaster(), c.StartWorker("1")
+		files := map[string]string{ruleA: "a", someList: "l", keys: "many keys"}
+		for path, content := range files {
+			boss.Write(path, content)
+		}
+		settles(t, worker, files)
+
+		boss.Stop()
+		home, err := os.OpenRoot(boss.Home)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer home.Close()
+		removal.Announce(home, someList)
+		boss.Remove(someList)
+		boss.Remove(ruleA)
+		boss.Write(ruleB, "new")
+		boss.Write(keys, "")
+		c.StartMaster()
+		files[someList], files[ruleB] = "", "new"
+		settles(t, worker, files)
+
+		boss.Stop()
+		boss.Write(keys, "one")
+		c.StartMaster()
+		settles(t, c.StartWorker("2"), files)
+		if notes := removal.Notes(home); len(notes) > 0 {
+			t.Errorf("notes are left: %v", notes)
+		}
+		boss.Store.AcceptShrink()
+		c.WaitEqual(inStep)
+		c.Verify(`held back`, `(?i)connect`)
+	})
+}

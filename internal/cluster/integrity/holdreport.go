@@ -1,0 +1,109 @@
+package integrity
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/platform/health"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	condShrink     = "shrink-held"
+	condUnreadable = "files-unreadable"
+
+	remedyShrink = "bring the files back, or run 'testudo files --accept-shrink' when this is meant"
+	remedyBroken = "repair the file, or run 'testudo files --accept-shrink' to send it as it is"
+)
+
+var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, health.Critical}
+
+// holdReport tells the operator what the gate holds back, and takes the operator's decision.
+type holdReport struct {
+	cfg *MasterConfig
+	log *slog.Logger
+
+	lost     logging.Recurring
+	broken   map[string]string // as logged: path to reason
+	recorded *string           // the last summary that cfg.Held has stored
+}
+
+// summary says what the operator's next decision releases; "" if nothing is held back.
+func summary(lost losses, broken map[string]string) string {
+	texts := slices.Sorted(maps.Values(lost))
+	if len(lost) == 0 {
+		_, texts = describe(broken)
+	} else if len(texts) > maxNamed {
+		texts = append(texts[:maxNamed], "and more")
+	}
+	return strings.Join(texts, "; ")
+}
+
+// isOverruled returns whether something is held back and the operator has accepted it. It
+// uses the decision up.
+func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[string]string) bool {
+	if len(lost)+len(broken) == 0 {
+		return false
+	}
+	accepted, err := r.cfg.Decision(ctx)
+	if err != nil {
+		r.log.Error("Decision about held back files is not readable", "error", err)
+	}
+	// A decision that was given in advance is about a loss, not about the next typing error.
+	accepted = accepted && (len(lost) > 0 || maps.Equal(broken, r.broken))
+	if accepted {
+		r.log.Warn("Held back files are accepted by the operator: " + summary(lost, broken))
+	}
+	return accepted
+}
+
+// update brings log, conditions, metric and 'testudo files' up to date.
+func (r *holdReport) update(ctx context.Context, lost losses, broken map[string]string) {
+	why := summary(lost, broken)
+	if len(lost) > 0 {
+		r.lost.Fail(r.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedyShrink+".")
+		r.cfg.Health.Raise(condShrink, health.Critical, why, remedyShrink)
+	} else {
+		r.lost.Recovered(r.log, "Changes are no longer held back.")
+		r.cfg.Health.Clear(condShrink)
+	}
+	r.updateBroken(broken)
+	r.cfg.Metrics.HeldBack(why != "")
+	r.record(ctx, why)
+}
+
+func (r *holdReport) updateBroken(broken map[string]string) {
+	for _, path := range slices.Sorted(maps.Keys(broken)) {
+		if broken[path] != r.broken[path] {
+			r.log.Error("A broken file is held back: " + path + ", " + broken[path] + ". To go on: " + remedyBroken + ".")
+		}
+	}
+	for path := range r.broken {
+		if broken[path] == "" {
+			r.log.Info("A file is no longer held back as broken: " + path)
+		}
+	}
+	condBrokenHeld.update(r.cfg.Health, r.broken, broken)
+	r.broken = broken
+}
+
+// record notes what is held back, for 'testudo files' to show.
+func (r *holdReport) record(ctx context.Context, why string) {
+	if r.cfg.Held == nil || r.recorded != nil && *r.recorded == why {
+		return
+	}
+	var h *filestate.Held
+	if why != "" {
+		h = &filestate.Held{Since: time.Now(), Detail: why}
+	}
+	if err := r.cfg.Held(ctx, h); err != nil {
+		r.log.Debug("what is held back is not recorded", "error", err)
+		return
+	}
+	r.recorded = &why
+}

@@ -1,0 +1,120 @@
+package integrity
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"strings"
+
+	"testudo/internal/files/manifest"
+)
+
+const (
+	keysFile       = "etc/client.keys"
+	sharedDir      = "etc/shared/"
+	defaultGroup   = sharedDir + "default/"
+	multigroupsDir = "var/multigroups/"
+	mergedName     = "merged.mg"
+)
+
+var emptyDigest = manifest.DigestOf(nil)
+
+// losses says what looks like an accident, by directory (with a final slash) or keysFile.
+type losses map[string]string
+
+// of returns the loss that concerns a file, "" for none. Multigroups are made of groups,
+// so a loss in etc/shared concerns them too.
+func (l losses) of(e manifest.Entry) string {
+	if e.ItemKey == multigroupsDir {
+		for dir := range l {
+			if strings.HasPrefix(dir, sharedDir) {
+				return "files of groups are gone"
+			}
+		}
+	}
+	return cmp.Or(l[e.Path], l[e.ItemKey], l[groupOf(e.Path)])
+}
+
+// groupOf returns the directory of a file's group with a final slash, "" for none.
+func groupOf(file string) string {
+	below, shared := strings.CutPrefix(file, sharedDir)
+	if slash := strings.IndexByte(below, '/'); shared && slash >= 0 {
+		return file[:len(sharedDir)+slash+1]
+	}
+	return ""
+}
+
+// tally counts the files that one directory had.
+type tally struct{ files, gone, emptied int }
+
+// isAccident returns whether more than the ratio of the files is lost. One file among
+// several is no accident, and neither is one emptied file.
+func (t tally) isAccident(ratio float64) bool {
+	lost := t.gone + t.emptied
+	return float64(lost) > ratio*float64(t.files) && (lost > 1 || t.gone == t.files)
+}
+
+// counts returns whether a file is somebody's work. Generated files come and go, and
+// "rm *" leaves hidden ones.
+func counts(file string) bool {
+	return file != keysFile && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
+}
+
+// tallies counts the losses of each synchronised directory and of each group. A file that
+// was renamed within its synchronised directory isn't lost.
+func tallies(before, now *manifest.Manifest) map[string]tally {
+	type content struct {
+		dir    string
+		digest manifest.Digest
+	}
+	added := map[content]int{}
+	for _, e := range manifest.Compare(before, now).Extra {
+		added[content{e.ItemKey, e.Digest}]++
+	}
+	byDir := map[string]tally{}
+	for _, old := range before.Entries() {
+		if !counts(old.Path) {
+			continue
+		}
+		gone, emptied := 0, 0
+		switch e, there := now.Lookup(old.Path); {
+		case !there && added[content{old.ItemKey, old.Digest}] > 0:
+			added[content{old.ItemKey, old.Digest}]--
+		case !there:
+			gone = 1
+		case e.Digest == emptyDigest && old.Digest != emptyDigest:
+			emptied = 1
+		}
+		for _, dir := range []string{old.ItemKey, groupOf(old.Path)} {
+			if t := byDir[dir]; dir != "" {
+				byDir[dir] = tally{t.files + 1, t.gone + gone, t.emptied + emptied}
+			}
+		}
+	}
+	return byDir
+}
+
+// findLosses judges each directory by itself. Deleting the directory of a group is the way
+// to remove that group, so this is an accident only for "default", for many at once, and for
+// a group that had most of all synchronised files.
+func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir string) bool) losses {
+	byDir, found := tallies(before, now), losses{}
+	shared, groups := byDir[sharedDir], 0
+	for dir, t := range byDir {
+		if groupOf(dir) != "" && t.gone+t.emptied > 0 {
+			groups++
+		}
+	}
+	wholeShared := shared.isAccident(ratio) && (groups != 1 || float64(shared.gone) > ratio*float64(before.Len()))
+	for dir, t := range byDir {
+		switch {
+		case !t.isAccident(ratio), dir == sharedDir && !wholeShared:
+		case groupOf(dir) != "" && (wholeShared || dir != defaultGroup && !exists(dir)):
+		case t.emptied > 0:
+			found[dir] = fmt.Sprintf("%d of %d files in %s are gone or empty", t.gone+t.emptied, t.files, path.Clean(dir))
+		default:
+			found[dir] = fmt.Sprintf("%d of %d files in %s are gone", t.gone, t.files, path.Clean(dir))
+		}
+	}
+	return found
+}

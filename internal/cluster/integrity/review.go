@@ -1,0 +1,58 @@
+package integrity
+
+import (
+	"context"
+	"log/slog"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/platform/health"
+)
+
+// condBrokenReceived is never critical: a load balancer would give up all workers at once.
+var condBrokenReceived = brokenCondition{"broken-file-received", "the master has sent a broken file: ", "repair it on the master", health.Warning}
+
+// review is a worker's verdict on the files of a 4.7.5 master, which sends broken files too.
+type review struct {
+	of     *manifest.Manifest
+	good   map[string]manifest.Digest
+	broken map[string]string // path to reason
+}
+
+// reviewFiles reports the broken files of the worker's tree.
+func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
+	own, err := w.read(ctx, log)
+	if err != nil || own == w.review.of {
+		return
+	}
+	next := review{of: own, good: map[string]manifest.Digest{}, broken: map[string]string{}}
+	selected := w.cfg.Checker.Select()
+	var changes []*Change
+	for _, e := range own.Entries() {
+		if !selected(e.Path) || e.Size > maxChecked {
+			continue
+		}
+		if w.review.good[e.Path] != e.Digest {
+			content, ok := readEntry(w.tree, e)
+			if !ok {
+				continue
+			}
+			changes = append(changes, &Change{Path: e.Path, Content: content, Previous: func() ([]byte, bool) { return nil, false }})
+		}
+		next.good[e.Path] = e.Digest
+	}
+	if w.cfg.Checker.Check(ctx, changes); ctx.Err() != nil {
+		return
+	}
+	for _, c := range changes {
+		if c.Err == nil {
+			continue
+		}
+		delete(next.good, c.Path)
+		next.broken[c.Path] = c.Err.Error()
+		if next.broken[c.Path] != w.review.broken[c.Path] {
+			log.Error("The master has sent a broken file: " + c.Path + ", " + c.Err.Error() + ". Repair it on the master.")
+		}
+	}
+	condBrokenReceived.update(w.cfg.Health, w.review.broken, next.broken)
+	w.review = next
+}

@@ -1,0 +1,17 @@
+package config
+
+import "path/filepath"
+
+// LoadAnalysis reads the settings of the analysis, also where another program does it. Values
+// that make no sense have their defaults. ok is false if confFile can't be read or enables no
+// cluster.
+func LoadAnalysis(home, confFile string) (a *Analysis, ok bool) {
+	c := Default(home)
+	conf := &report{file: confFile}
+	if conf.readClusterFile(c, nil) == nil || c.Cluster.Disabled {
+		return nil, false
+	}
+	shipped, local := &report{file: filepath.Join(home, OptionsPath)}, &report{file: filepath.Join(home, LocalOptionsPath)}
+	c.readDaemonOptions(shipped.readOptionFile(), local.readOptionFile())
+	return &c.Analysis, true
+}

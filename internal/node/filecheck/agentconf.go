@@ -1,0 +1,52 @@
+package filecheck
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"testudo/internal/analysis/rulexml"
+	"testudo/internal/platform/textfile"
+)
+
+const agentConf = "agent.conf"
+
+// AgentConf returns why every agent would refuse an agent.conf, or never get it. It doesn't
+// judge options, which depend on an agent's version and system.
+func AgentConf(content []byte) error {
+	roots, problem := rulexml.ParseStrict(content)
+	if problem != nil {
+		return lineError(problem.Line, problem.Text)
+	}
+	if at := bytes.IndexByte(content, 0); at >= 0 && (len(roots) == 0 || at < bytes.LastIndexByte(content, '\n')) {
+		return lineError(textfile.LineAt(string(content), at), "the line has a NUL byte")
+	}
+	for _, root := range roots {
+		if root.Name != "agent_config" {
+			return lineError(root.Line, fmt.Sprintf("<%.64s> stands outside of <agent_config>", root.Name))
+		}
+	}
+	return nil
+}
+
+// checkMerged judges the agent.conf in a merged.mg, if it finds one.
+func checkMerged(rest []byte) error {
+	for len(rest) > 0 {
+		var line []byte
+		line, rest, _ = bytes.Cut(rest, []byte("\n"))
+		header, isHeader := strings.CutPrefix(string(line), "!")
+		digits, name, _ := strings.Cut(header, " ")
+		size, err := strconv.Atoi(digits)
+		if !isHeader || err != nil || size < 0 || size > len(rest) {
+			continue
+		}
+		if name == agentConf {
+			if err := AgentConf(rest[:size]); err != nil {
+				return fmt.Errorf("in its %s, %w", agentConf, err)
+			}
+		}
+		rest = rest[size:]
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+// Package filecheck judges the content of synchronised files before they travel: the agents'
+// keys, the ruleset and the agent.conf of groups (docs/held-files.md).
+package filecheck
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/service"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/logging"
+)
+
+// Checker implements integrity.Checker for one home.
+type Checker struct {
+	cfg           *config.Config
+	foreignMerger bool
+
+	conf     ruleset.FileStamp // ossec.conf when settings were read
+	settings ruleset.Settings
+	kindOf   func(path string) ruleset.Kind
+	compiled compilation
+}
+
+// New returns the Checker of a node. foreignMerger says that another program makes the
+// files merged.mg, so that they can hold a broken agent.conf.
+func New(cfg *config.Config, foreignMerger bool) *Checker {
+	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
+	if cfg.AnalysisEmbedded() { // otherwise cfg lacks <ruleset>, and Select reads it
+		c.conf = ruleset.NewFileStamp(cfg.ConfFile)
+	}
+	return c
+}
+
+// Select implements integrity.Checker. It follows changes of <ruleset> in ossec.conf.
+func (c *Checker) Select() func(path string) bool {
+	if conf := ruleset.NewFileStamp(c.cfg.ConfFile); !conf.Equal(c.conf) {
+		c.conf = conf
+		if analysis, ok := config.LoadAnalysis(c.cfg.Home, c.cfg.ConfFile); ok {
+			c.settings = service.RulesetSettings(analysis)
+		}
+	}
+	c.kindOf = c.settings.Kinds(c.cfg.Home)
+	return func(file string) bool {
+		return file == home.KeysPath || isAgentConf(file) || c.isForeignMerged(file) || c.kindOf(file) != ruleset.Unused
+	}
+}
+
+func isAgentConf(file string) bool {
+	below, shared := strings.CutPrefix(file, "etc/shared/")
+	_, name, _ := strings.Cut(below, "/")
+	return shared && name == agentConf && below[0] != '.'
+}
+
+func (c *Checker) isForeignMerged(file string) bool {
+	return c.foreignMerger && path.Base(file) == "merged.mg"
+}
+
+// Check implements integrity.Checker. Select comes first.
+func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
+	var ofRuleset []*integrity.Change
+	for _, change := range changes {
+		switch {
+		case change.Path == home.KeysPath:
+			change.Err = checkKeys(change)
+		case isAgentConf(change.Path):
+			change.Err = AgentConf(change.Content)
+		case c.isForeignMerged(change.Path):
+			change.Err = checkMerged(change.Content)
+		case c.kindOf(change.Path) == ruleset.List:
+			change.Err = checkList(change.Content)
+			if change.Err != nil { // the content of a good list can't break a rule
+				ofRuleset = append(ofRuleset, change)
+			}
+		default:
+			change.Err = c.checkSyntax(change)
+			ofRuleset = append(ofRuleset, change)
+		}
+	}
+	c.checkRuleset(ctx, ofRuleset)
+}
+
+// lineError returns the reason why a file is broken, in a form that is safe for a log.
+func lineError(line int, reason string) error {
+	return fmt.Errorf("line %d: %s", max(line, 1), logging.Quote(strings.TrimSuffix(reason, ".")))
+}

@@ -1,0 +1,77 @@
+package filecheck
+
+import (
+	"bytes"
+	"strings"
+
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/textfile"
+)
+
+// checkKeys judges client.keys, and gives a good file the form that 4.7.5 workers read
+// correctly. Single bad lines pass, since all readers skip them. So does damage that the
+// workers have already, or else each enrolment would need the operator's decision again.
+func checkKeys(change *integrity.Change) error {
+	text := string(change.Content)
+	if err := agent.CheckKeysEncoding(text); err != nil {
+		return err
+	}
+	if text = agent.CleanKeys(text); strings.TrimSpace(text) == "" {
+		text = "" // for the guard against loss
+	}
+	previous, _ := change.Previous()
+	appended := len(previous) > 0 && len(text) >= len(previous) && text[:len(previous)] == string(previous)
+	if at := strings.IndexByte(text, 0); at >= 0 && strings.Count(text, "\x00") > bytes.Count(previous, []byte{0}) {
+		return lineError(textfile.LineAt(text, at), "the line has NUL bytes, so the file is damaged or a part of it is UTF-16")
+	}
+	if !appended {
+		if err := checkKeyLines(text, string(previous)); err != nil {
+			return err
+		}
+	}
+	if text != string(change.Content) {
+		change.Content = []byte(text)
+	}
+	return nil
+}
+
+func checkKeyLines(text, previous string) error {
+	keys, bad, err := countKeys(text)
+	if err != nil {
+		return err
+	}
+	if at := cutAt(text, previous); at > 0 {
+		return lineError(textfile.LineAt(text, at), "the line is cut off")
+	}
+	if len(bad) > keys {
+		if _, badBefore, _ := countKeys(previous); len(bad) > len(badBefore) {
+			return lineError(bad[0].Line, "most lines are "+agent.ErrKeyLine.Error())
+		}
+	}
+	return nil
+}
+
+func countKeys(text string) (keys int, bad []agent.LineError, err error) {
+	bad, err = agent.ReadKeys(strings.NewReader(text), agent.KeyLimits{}, func(agent.Key) { keys++ })
+	return keys, bad, err
+}
+
+// cutAt returns the index at which text is the previous version cut off inside a key's line,
+// or 0. Lines that were appended after the cut don't hide it.
+func cutAt(text, previous string) int {
+	at := 0
+	for at < min(len(text), len(previous)) && text[at] == previous[at] {
+		at++
+	}
+	start := strings.LastIndexByte(text[:at], '\n') + 1
+	if at == start || at < len(text) && text[at] != '\n' {
+		return 0
+	}
+	whole, _, _ := strings.Cut(previous[start:], "\n")
+	before, wasKey, _ := agent.ParseKey(whole)
+	if now, _, _ := agent.ParseKey(text[start:at]); !wasKey || now.Secret.Equal(before.Secret) {
+		return 0
+	}
+	return at
+}

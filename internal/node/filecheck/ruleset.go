@@ -1,0 +1,160 @@
+package filecheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/pcre"
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rulexml"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/files/manifest"
+	"testudo/internal/platform/textfile"
+)
+
+// fewLines is the number of bad lines that a list with entries may always have.
+const fewLines = 3
+
+// checkList returns why a CDB list is of no use. The original skips bad lines, so a list is
+// broken only if it has nothing else, or if it is binary and has mostly bad lines.
+func checkList(content []byte) error {
+	text, _, err := textfile.Decode(content)
+	number, entries, bad, firstBad := 0, 0, 0, 0
+	for line := range strings.Lines(textfile.UnixLines(text)) {
+		number++
+		switch line = strings.TrimSpace(line); {
+		case strings.Contains(line, ":") && !strings.Contains(line, "\x00"):
+			entries++
+		case line != "" && line[0] != '#':
+			bad, firstBad = bad+1, cmp.Or(firstBad, number)
+		}
+	}
+	if damage, ok := errors.AsType[*textfile.Error](err); ok && (entries == 0 || bad > max(entries, fewLines)) {
+		return lineError(damage.Line, damage.Cause)
+	}
+	if entries == 0 && bad > 0 {
+		return lineError(firstBad, "no line is of the form KEY: or KEY:VALUE")
+	}
+	return nil
+}
+
+// checkSyntax judges the XML of a decoder or rule file. An external analysis is the
+// original's, which reads fewer forms than ours.
+func (c *Checker) checkSyntax(change *integrity.Change) error {
+	_, problem := rulexml.ParseStrict(change.Content)
+	if problem == nil {
+		return nil
+	}
+	if c.cfg.AnalysisEmbedded() {
+		_, err := rulexml.Parse(change.Path, change.Content)
+		ours, refused := errors.AsType[*rulexml.Problem](err)
+		if !refused {
+			return nil
+		}
+		if ours.Line != problem.Line { // otherwise the same reason in more words
+			problem = ours
+		}
+	}
+	return lineError(problem.Line, problem.Text)
+}
+
+// compilation is the last result of checkRuleset. It saves compiling the ruleset at each
+// scan while a file is held back.
+type compilation struct {
+	stamp   ruleset.Stamp
+	changes map[string]manifest.Digest
+	errs    map[string]error
+}
+
+// checkRuleset finds the changed files with which the workers' ruleset wouldn't load.
+func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change) {
+	if !slices.ContainsFunc(changes, func(change *integrity.Change) bool { return change.Err == nil }) {
+		return
+	}
+	now := compilation{ruleset.NewStamp(c.cfg.Home, c.settings), map[string]manifest.Digest{}, map[string]error{}}
+	byPath := map[string]*integrity.Change{}
+	for _, change := range changes {
+		byPath[change.Path], now.changes[change.Path] = change, manifest.DigestOf(change.Content)
+	}
+	if now.stamp.Equal(c.compiled.stamp) && maps.Equal(now.changes, c.compiled.changes) {
+		for _, change := range changes {
+			change.Err = c.compiled.errs[change.Path]
+		}
+		return
+	}
+	source, err := ruleset.Read(c.cfg.Home, c.settings)
+	if err != nil {
+		return // the scan reports unreadable directories
+	}
+	for c.blameNext(*source, byPath) {
+		if ctx.Err() != nil {
+			return
+		}
+	}
+	for _, change := range changes {
+		now.errs[change.Path] = change.Err
+	}
+	c.compiled = now
+}
+
+// blameNext compiles the ruleset as the workers would get it. If that fails in a changed
+// file, it marks the file as broken and returns true. A failure in any other file says
+// nothing about the changes.
+func (c *Checker) blameNext(source ruleset.Source, changes map[string]*integrity.Change) bool {
+	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Lists, &source.Rules} {
+		*files = c.asSent(*files, changes)
+	}
+	_, problems, _ := source.Compile()
+	for _, p := range problems {
+		change := changes[ruleset.HomePath(c.cfg.Home, p.File)]
+		if p.Warning || change == nil || change.Err != nil {
+			continue
+		}
+		if roots, _ := rulexml.Parse(change.Path, change.Content); hasUnsupportedPattern(roots) {
+			return false
+		}
+		var reasons []string // the original says some things in two messages
+		for _, other := range problems {
+			if !other.Warning && other.File == p.File {
+				reasons = append(reasons, other.Text)
+			}
+		}
+		change.Err = lineError(p.Line, strings.Join(reasons, " "))
+		return true
+	}
+	return false
+}
+
+// asSent returns the files with the content that the workers would have.
+func (c *Checker) asSent(files []ruleset.File, changes map[string]*integrity.Change) (sent []ruleset.File) {
+	for _, f := range files {
+		exists := true
+		switch change := changes[ruleset.HomePath(c.cfg.Home, f.Name)]; {
+		case change == nil:
+		case change.Err == nil:
+			f.Text, f.Err = change.Content, nil
+		default:
+			f.Text, exists = change.Previous()
+		}
+		if exists {
+			sent = append(sent, f)
+		}
+	}
+	return sent
+}
+
+// hasUnsupportedPattern returns whether the elements use a part of PCRE2 that we lack. The
+// original may load such a file.
+func hasUnsupportedPattern(elements []*rulexml.Element) bool {
+	return slices.ContainsFunc(elements, func(e *rulexml.Element) bool {
+		if language, _ := e.Attr("type"); strings.EqualFold(language, "pcre2") {
+			_, err := pcre.Compile(e.Text)
+			return errors.Is(err, errors.ErrUnsupported)
+		}
+		return hasUnsupportedPattern(e.Children)
+	})
+}
