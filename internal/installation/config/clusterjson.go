@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 
 	"testudo/internal/installation/fault"
 )
@@ -30,11 +31,28 @@ func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {
 		r.malformed(err)
 		return
 	}
+	if !overlay && sendsGroupFiles(root) {
+		r.warnf(root.line, "", "this file belongs to a release before 4.4 and is ignored; put your own changes into %s", OwnJSONPath)
+		return
+	}
 	d := newDecoder(r, c, intervalFields(), true)
 	items := itemsDecoder{decoder: d, items: &c.Items, overlay: overlay}
 	d.special["files"] = items.files
 	d.object(root, "")
 	items.together()
+}
+
+// sendsGroupFiles recognises the cluster.json of releases before 4.4, whose workers sent
+// queue/agent-groups to the master. The original's upgrade replaces that file.
+func sendsGroupFiles(n *node) bool {
+	for _, key := range []string{"files", "queue/agent-groups/", "extra_valid"} {
+		i := slices.IndexFunc(n.members, func(m member) bool { return m.key == key || m.key == "/"+key })
+		if i < 0 {
+			return false
+		}
+		n = n.members[i].value
+	}
+	return n.text == "true"
 }
 
 // clusterRelations looks at values that make no sense together.

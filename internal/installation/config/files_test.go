@@ -74,6 +74,15 @@ func loadJSON(t *testing.T, place, text string) (*Config, string) {
 	return c, lines(home, problems)
 }
 
+func TestClusterJSON_OfAnOlderReleaseIsIgnored(t *testing.T) {
+	for _, key := range []string{"queue/agent-groups/", "/queue/agent-groups/"} {
+		c, problems := loadJSON(t, InstalledJSONPath, `{"files": {"`+key+`": {"extra_valid": true}}, "sync_options": {}}`)
+		if _, ok := c.Items.Lookup("etc/"); !ok || !strings.Contains(problems, "before 4.4") || strings.Contains(problems, "error") {
+			t.Errorf("%s: %s", key, problems)
+		}
+	}
+}
+
 func TestClusterJSON_WholeFileOfDefaultsChangesNothing(t *testing.T) {
 	for _, place := range []string{InstalledJSONPath, OwnJSONPath} {
 		c, problems := loadJSON(t, place, marshal(t, wholeJSON(t)))
