@@ -30,6 +30,14 @@ func Daemons(cfg *config.Config) []string {
 	return daemons
 }
 
+// daemonsWithPIDFile returns the daemons that the control script is to leave alone. An
+// installed wazuh-monitord isn't one: it also compresses old logs, and the node doesn't.
+func (n *Node) daemonsWithPIDFile() []string {
+	installed := managerapi.Daemons{Dir: n.cfg.Home}.Installed
+	daemons := slices.DeleteFunc(Daemons(n.cfg), func(d string) bool { return d == home.MonitorDaemon && installed(d) })
+	return append(daemons, n.standIns...)
+}
+
 // missingDaemons returns the daemons that the original's API demands and the home doesn't
 // have. The node writes their pid files, so that the API works. An installed daemon gets
 // none: the control script would not start it.

@@ -28,7 +28,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func homeOf(t *testing.T, name string, role config.Role, port int) *config.Config {
 	t.Helper()
 	dir := shortdir.New(t)
-	for _, below := range []string{"etc/shared/default", "queue/db", "queue/cluster", "var/multigroups", "backup/db"} {
+	for _, below := range []string{"etc/shared/default", "queue/db", "queue/cluster", "var/multigroups", "var/run", "backup/db"} {
 		if err := os.MkdirAll(filepath.Join(dir, below), 0o770); err != nil {
 			t.Fatal(err)
 		}

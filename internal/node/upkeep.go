@@ -14,7 +14,7 @@ import (
 // addUpkeep writes the pid files, and adds the task that restores them, the sockets and
 // the directories. It comes last, so that it ends before the sockets close.
 func (n *Node) addUpkeep(o Options) error {
-	n.pidFiles = append(Daemons(n.cfg), n.standIns...)
+	n.pidFiles = n.daemonsWithPIDFile()
 	keeper := upkeep.New(upkeep.Config{
 		Home: n.home, Lock: o.Lock, Daemons: n.pidFiles, Sockets: n.sockets,
 		StepAside: n.cfg.Testudo.Services.SocketTaken == config.StepAside, Log: n.log, Health: n.board,
