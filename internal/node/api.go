@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/localsock"
+	"testudo/internal/api/managerapi"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/nodeinfo"
@@ -36,6 +38,9 @@ type api struct {
 	requests requests           // nil before its end is made
 	daemons  *sendsync.Worker   // of a worker: asks daemons of the master
 	keys     *sendsync.Watch    // of a worker: asks the master for agents' keys
+
+	manager    *managerapi.API
+	execSocket *unixsock.Listener // nil unless the node stands in for wazuh-execd
 }
 
 // requests is this node's end of the distributed API.
@@ -149,6 +154,7 @@ func (n *Node) addAPI(o Options) error {
 	}
 	n.api.listener, n.api.server = listener, server
 	n.group.Add("local socket", func(ctx context.Context) error { return server.Serve(ctx, listener) })
+	n.addExecSocket(o)
 	return nil
 }
 
@@ -159,6 +165,9 @@ func (a *api) close() error {
 	}
 	if a.listener == nil {
 		return nil
+	}
+	if a.execSocket != nil {
+		return errors.Join(a.execSocket.Close(), a.listener.Close())
 	}
 	return a.listener.Close()
 }

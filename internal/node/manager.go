@@ -1,12 +1,15 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"os"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/managerapi"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/unixsock"
 )
 
 // managerFunctions makes the functions about this node.
@@ -20,7 +23,24 @@ func (n *Node) managerFunctions() *managerapi.API {
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
 		cfg.UID, cfg.GID = uid, gid
 	}
-	return managerapi.New(cfg)
+	n.api.manager = managerapi.New(cfg)
+	return n.api.manager
+}
+
+// addExecSocket answers the original's API in place of a missing wazuh-execd.
+func (n *Node) addExecSocket(o Options) {
+	listener, err := n.api.manager.ListenAsExecutor(o.UID, o.GID)
+	if err != nil && !errors.Is(err, unixsock.ErrInUse) {
+		n.log.Warn("Can't serve the socket of wazuh-execd; the installed API can't show logs or check configurations", "error", err)
+	}
+	if listener == nil {
+		return
+	}
+	n.api.execSocket = listener
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.DefaultLimits(), n.log)
+	n.group.Add("socket of wazuh-execd", func(ctx context.Context) error {
+		return server.Serve(ctx, listener, n.api.manager.AnswerAsExecutor)
+	})
 }
 
 // readiness says which daemons functions may rely on.

@@ -31,6 +31,9 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 		}
 	}
 	add("", home.Daemon, n.api.listener)
+	if n.api.execSocket != nil {
+		add("", home.ExecDaemon, n.api.execSocket)
+	}
 	if n.agents.listener != nil {
 		add("services.agentdb", home.DatabaseDaemon, n.agents.listener)
 	}

@@ -90,6 +90,7 @@ func BenchmarkAgents(b *testing.B) {
 		{"query", "get_agents", `{"limit":500,"q":"(name~99,version=null);status=active"}`, rbac.All()},
 		{"search", "get_agents", `{"limit":500,"search":{"value":"agent-0042","negation":false}}`, rbac.All()},
 		{"by name", "get_agents", `{"limit":500,"sort":{"fields":["name"],"order":"desc"}}`, rbac.All()},
+		{"by version", "get_agents", `{"limit":500,"sort":{"fields":["version"],"order":"desc"}}`, rbac.All()},
 		{"named", "get_agents", `{"agent_list":["007","4711","8000"]}`, rbac.All()},
 		{"one is refused", "get_agents", `{"limit":500}`, white},
 		{"summary", "get_agents_summary_status", `{}`, rbac.All()},

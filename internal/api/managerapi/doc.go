@@ -55,6 +55,8 @@ type API struct {
 	cfg     Config
 	daemons Daemons
 
+	ownsComSocket bool // see ListenAsExecutor
+
 	// writing holds a token while the configuration is changed and tried out.
 	writing chan struct{}
 }

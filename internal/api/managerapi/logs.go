@@ -149,7 +149,7 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 // commands knows; where it is not installed, the file does that is there.
 func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *time.Location) (logLine, bool), err error) {
 	if !a.executor() {
-		if !present(a.path(plainLog)) && present(a.path(jsonLog)) {
+		if a.onlyJSONLog() {
 			return jsonLog, parseJSONLine, nil
 		}
 		return plainLog, parseLine, nil
@@ -169,6 +169,8 @@ func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *tim
 	}
 	return plainLog, parseLine, nil
 }
+
+func (a *API) onlyJSONLog() bool { return !present(a.path(plainLog)) && present(a.path(jsonLog)) }
 
 // lastLines reads the last lines of a file from its end. A long line is cut, and
 // no more is looked at than mostLog.

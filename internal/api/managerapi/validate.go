@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,7 +46,7 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ none) (result.Resu
 // executor tells whether the daemon that checks configurations is here: it is
 // installed, or answers.
 func (a *API) executor() bool {
-	return a.daemons.Installed(executorDaemon) || present(a.path(comSocket))
+	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || present(a.path(comSocket)))
 }
 
 // validate has the configuration of this node checked: by the daemon of the
@@ -116,12 +117,15 @@ func checkOwn(text []byte) error {
 	_, problems := config.CheckConf(config.ConfPath, bytes.NewReader(text))
 	var list []string
 	for _, p := range problems {
-		if p.Severity == config.SeverityError && !slices.Contains(list, p.Text) && len(list) < mostFindings {
+		if p.Severity == config.SeverityError && !slices.Contains(list, p.Text) {
 			list = append(list, p.Text)
 		}
 	}
 	if len(list) == 0 {
 		return nil
+	}
+	if more := len(list) - mostFindings; more > 0 {
+		list = append(list[:mostFindings], fmt.Sprintf("and %d more", more))
 	}
 	return fault.New(fault.ValidationFound, strings.Join(list, ", "))
 }
