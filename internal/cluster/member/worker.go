@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"strconv"
@@ -47,6 +46,8 @@ type Worker struct {
 	trouble   logging.Recurring
 	troubles  troubles
 	connected atomic.Int64 // unix nanoseconds since when, 0 when not
+
+	masterLeft time.Time // when the master last closed a session; belongs to Run
 }
 
 // NewWorker returns a worker that offers the exchanges to its master.
@@ -113,8 +114,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	if err != nil {
 		if ctx.Err() == nil {
 			w.undialled(address, err)
-			w.trouble.Fail(log, slog.LevelError, dialLine(err, w.cfg.Retry),
-				slog.String("master", address))
+			w.unreachable(dialLine(err, w.cfg.Retry), slog.String("master", address))
 		}
 		return false
 	}
@@ -213,13 +213,29 @@ func (w *Worker) explain(err error, try *attempt) {
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
 			slog.String("hint", "it takes connections but does not answer hello"))
 	case !try.welcome && isClosed(err):
-		w.trouble.Fail(log, slog.LevelError, "The master closed the connection",
+		w.unreachable("The master closed the connection",
 			slog.String("hint", "it did not answer hello: the cluster keys of the two nodes probably differ, or its limit of connections is reached"))
-	case errors.Is(err, io.EOF), errors.Is(err, errSilent):
+	case isClosed(err):
+		w.masterLeft = time.Now()
+		fallthrough
+	case errors.Is(err, errSilent):
 		log.Info("The master closed the connection")
 	default:
 		w.trouble.Fail(log, slog.LevelError, "Connection closed due to an unhandled error: "+connectionText(err))
 	}
+}
+
+// restartRetries is how long a master may take to restart, in units of Retry.
+const restartRetries = 3
+
+// unreachable logs a failed attempt to reach the master. That is no error while the master
+// may be restarting.
+func (w *Worker) unreachable(line string, detail slog.Attr) {
+	if time.Since(w.masterLeft) < restartRetries*w.cfg.Retry {
+		w.cfg.Log.Info(line, detail)
+		return
+	}
+	w.trouble.Fail(w.cfg.Log, slog.LevelError, line, detail)
 }
 
 // hint says what to do about a refused hello.

@@ -2,9 +2,11 @@ package filetree
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -106,7 +108,10 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 			}
 		case err := <-w.notify.Errors:
 			// Events were lost, and with them perhaps new directories.
-			w.log.Warn("Events of synchronised directories lost, watching all anew.", "error", err)
+			// EINVAL only means that a renamed directory was deleted before its watch.
+			if !errors.Is(err, syscall.EINVAL) {
+				w.log.Warn("Events of synchronised directories lost, watching all anew.", "error", err)
+			}
 			w.moved = true
 			start()
 		case <-retry.C:
