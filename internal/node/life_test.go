@@ -49,8 +49,8 @@ func (s site) home(name string, role config.Role) *config.Config {
 		s.Fatal(problems)
 	}
 	c.Auth.Port, c.Remote.Secure.Port = 0, 0
-	c.Intervals.Master.AgentGroupStartDelay, c.Intervals.Master.SyncAgentGroups = 0, 50*time.Millisecond
-	c.Intervals.Worker.SyncAgentInfo, c.Intervals.Worker.ConnectionRetry = 50*time.Millisecond, 100*time.Millisecond
+	c.Intervals.Master.AgentGroupStartDelay, c.Intervals.Master.SyncAgentGroups = 0, 200*time.Millisecond
+	c.Intervals.Worker.SyncAgentInfo = 50 * time.Millisecond
 	return c
 }
 
@@ -129,11 +129,12 @@ func (s site) probe(addresses ...string) {
 	}
 }
 
-// edit saves a file with the temporary files of vim and sed.
+// edit saves a file with the temporary files of vim and sed, and leaves it open in Emacs.
 func (s site) edit(path string) {
 	dir, name := filepath.Split(path)
 	text, err := os.ReadFile(path)
 	s.must(err)
+	s.must(os.Symlink("user@host.1", dir+".#"+name))
 	for _, temporary := range []string{"4913", "." + name + ".swp", name + "~"} {
 		s.must(os.WriteFile(dir+temporary, text, 0o660))
 		defer os.Remove(dir + temporary)
@@ -152,7 +153,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 			t.Errorf("nothing was wrong, but the logs say:\n%s", lines)
 		}
 	})
-	m, _ := s.start(s.home("m", config.Master))
+	m, stopMaster := s.start(s.home("m", config.Master))
 	w1, stopW1 := s.start(s.home("w1", config.Worker))
 	s.probe(ln.Addr().String(), m.enrol.port.Addresses()[0], m.line.listener.Addr().String())
 
@@ -189,6 +190,8 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	}
 	_, err := m.agents.store.Backup(t.Context())
 	s.must(err)
+	stopMaster()
+	m, _ = s.start(m.cfg)
 	w1, _ = s.start(w1.cfg) // it reports the removed agent
 	s.awaitSameGroups(m, w1, w2)
 }

@@ -204,7 +204,7 @@ func TestRefusal_IsSafeInALog(t *testing.T) {
 func TestLine_IsReadBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := Request{
-			Name:    rapid.StringMatching(`[A-Za-z0-9_.-]{2,128}`).Draw(t, "name"),
+			Name:    rapid.StringMatching(`[A-Za-z0-9_.-]{2,128}`).Filter(func(s string) bool { return s != ".." }).Draw(t, "name"),
 			Version: rapid.SampledFrom([]string{"", "v4.7.5", "v4.3.10"}).Draw(t, "version"),
 			Groups:  rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z@;]{1,9}`), 0, 100, rapid.ID).Draw(t, "groups"),
 			Address: rapid.SampledFrom([]string{"", "any", "10.0.0.0/8", "src"}).Draw(t, "address"),

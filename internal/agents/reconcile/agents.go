@@ -19,6 +19,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
+// identity tells an agent from an earlier one with the same id.
+type identity struct {
+	id   agent.ID
+	name string
+}
+
 // settled is a sum over agents' ids and names, whatever their order.
 type settled struct {
 	valid bool
@@ -28,10 +34,7 @@ type settled struct {
 
 func (r *Reconciler) add(s *settled, id agent.ID, name string) {
 	s.count++
-	s.sum += maphash.Comparable(r.seed, struct {
-		id   agent.ID
-		name string
-	}{id, name})
+	s.sum += maphash.Comparable(r.seed, identity{id, name})
 }
 
 // amiss remembers since when agents have been amiss.
@@ -179,7 +182,10 @@ func (r *Reconciler) insert(ctx context.Context, ring *keyring, ids []agent.ID) 
 		return nil, nil
 	}
 	times := readTimestamps(r.cfg.Home)
-	return each(ctx, ids, func(id agent.ID) error { return r.cfg.Agents.AddAgent(ctx, ring.missing[id], times[id]) })
+	return each(ctx, ids, func(id agent.ID) error {
+		key := ring.missing[id]
+		return r.cfg.Agents.AddAgent(ctx, key, times[identity{id, key.Name}])
+	})
 }
 
 // maxErrors bounds how many errors of one kind are told.

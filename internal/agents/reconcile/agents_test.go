@@ -255,9 +255,9 @@ func TestRun_ByTimeByHintAndAfterFailure(t *testing.T) {
 func FuzzTimestamps(f *testing.F) {
 	f.Add([]byte("001 a any 2026-11-20 10:00:00\n002 b 10.0.0.1 x y\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		for id, at := range parseTimestamps(data) {
-			if id < 0 || at <= 0 {
-				t.Errorf("agent %v at %d", id, at)
+		for who, at := range parseTimestamps(data) {
+			if who.id < 0 || at <= 0 {
+				t.Errorf("agent %v at %d", who.id, at)
 			}
 		}
 	})

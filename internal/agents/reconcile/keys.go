@@ -175,7 +175,7 @@ const maxTimestamps = 256 << 20
 // lines "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time. Only enrolment
 // writes the file: a worker mostly has none, and lines that are none are passed
 // over.
-func readTimestamps(home confine.Dir) map[agent.ID]int64 {
+func readTimestamps(home confine.Dir) map[identity]int64 {
 	info, err := home.Stat(timestampsPath)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTimestamps {
 		return nil
@@ -187,8 +187,8 @@ func readTimestamps(home confine.Dir) map[agent.ID]int64 {
 	return parseTimestamps(data)
 }
 
-func parseTimestamps(data []byte) map[agent.ID]int64 {
-	times := map[agent.ID]int64{}
+func parseTimestamps(data []byte) map[identity]int64 {
+	times := map[identity]int64{}
 	for line := range bytes.Lines(data) {
 		words := bytes.Fields(line)
 		if len(words) != 5 {
@@ -200,7 +200,7 @@ func parseTimestamps(data []byte) map[agent.ID]int64 {
 		}
 		at, err := time.ParseInLocation(time.DateTime, string(words[3])+" "+string(words[4]), time.Local)
 		if err == nil && at.Unix() > 0 {
-			times[id] = at.Unix()
+			times[identity{id, string(words[1])}] = at.Unix()
 		}
 	}
 	return times

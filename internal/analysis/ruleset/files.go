@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/match"
+	"testudo/internal/files/manifest"
 	homes "testudo/internal/installation/home"
 )
 
@@ -103,6 +104,9 @@ func (d Dir) files(home string) ([]string, error) {
 	}
 	var files []string
 	for _, entry := range entries {
+		if entry.Type() == fs.ModeSymlink && manifest.IsEditorLock(entry.Name()) {
+			continue
+		}
 		if file := d.Path + "/" + entry.Name(); fits.Match(file) {
 			files = append(files, file)
 		}

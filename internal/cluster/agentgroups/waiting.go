@@ -87,6 +87,12 @@ func (r *waitingRoom) store(ctx context.Context, list []byte) error {
 	return nil
 }
 
+func (r *waitingRoom) isEmpty() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.waiting) == 0
+}
+
 func (r *waitingRoom) dropLocked(id agent.ID) {
 	if w, ok := r.waiting[id]; ok {
 		r.bytes -= w.size()

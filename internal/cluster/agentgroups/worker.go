@@ -69,6 +69,8 @@ type applying struct {
 	asked     bool          // everything has been asked for
 	ours      string        // our checksum at the last mismatch
 	unchanged time.Time     // since when it has neither changed nor matched
+	theirs    string        // the master's checksum then
+	calm      int           // mismatches in a row of these two checksums, while no assignment waited
 	diff      difference    // found in everything
 }
 
@@ -141,10 +143,7 @@ func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Tim
 	if err == nil {
 		log.Debug(fmt.Sprintf("The checksum of master (%s) and worker (%s) are different.", shown(c.masters.Hash), shown(ours)))
 	}
-	if c.unchanged.IsZero() || ours != c.ours {
-		c.ours, c.unchanged = ours, time.Now()
-	}
-	c.different++
+	c.noteMismatch(ours)
 	if refused := c.inbox.Refused(); refused > c.refused { // of what we refuse a 4.7.5 master sends nothing again
 		c.refused, c.different = refused, max(c.different, c.w.cfg.Mismatches)
 	}
@@ -152,6 +151,18 @@ func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Tim
 	if c.different >= c.w.cfg.Mismatches {
 		c.ask(ctx, log)
 	}
+}
+
+// noteMismatch counts a mismatch and records whether anything has changed since the last.
+func (c *applying) noteMismatch(ours string) {
+	if c.unchanged.IsZero() || ours != c.ours {
+		c.ours, c.unchanged, c.calm = ours, time.Now(), 0
+	}
+	if c.theirs != c.masters.Hash || !c.w.room.isEmpty() {
+		c.theirs, c.calm = c.masters.Hash, 0
+	}
+	c.calm++
+	c.different++
 }
 
 // shown is a checksum in the log.
@@ -196,7 +207,8 @@ func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Tim
 	}
 	// Differences are usual after a start or an absence, and while agents come and go.
 	level := slog.LevelInfo
-	if c.asked && time.Since(c.unchanged) > fileDelay {
+	unexplained := c.diff.count > 0 && c.calm >= c.w.cfg.Mismatches
+	if c.asked && (unexplained || time.Since(c.unchanged) > fileDelay) {
 		level = slog.LevelWarn
 	}
 	switch {

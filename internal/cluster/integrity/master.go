@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/filestate"
@@ -94,14 +95,15 @@ func (m *Master) Files() int {
 
 // checking is the conversation with one worker.
 type checking struct {
-	m       *Master
-	s       *session.Session
-	limit   sizeLimit
-	arrival sync.Once         // by run, or by a check that overtakes it
-	changed chan struct{}     // poked at each new generation
-	failing logging.Recurring // checks
-	unsent  logging.Recurring // packages
-	leftOut logging.Recurring // files too large or unreadable
+	m        *Master
+	s        *session.Session
+	limit    sizeLimit
+	arrival  sync.Once         // by run, or by a check that overtakes it
+	changed  chan struct{}     // poked at each new generation
+	failing  logging.Recurring // checks
+	unsent   logging.Recurring // packages
+	leftOut  logging.Recurring // files too large or unreadable
+	unsteady atomic.Int32      // packages in a row that left files out
 
 	mu     sync.Mutex
 	status Status
@@ -379,13 +381,25 @@ func refusal(err error) error {
 	return err
 }
 
+// maxUnsteady is how many packages in a row may miss a file that was just being written
+// before that is worth a warning.
+const maxUnsteady = 10
+
 // warn tells of files that cannot be sent, once and not each round.
 func (c *checking) warn(log *slog.Logger, p *parcel) {
 	if len(p.left) == 0 {
+		c.unsteady.Store(0)
 		c.leftOut.Recovered(log, "No file is left out any more.")
 		return
 	}
-	first := slices.Min(slices.Collect(maps.Keys(p.left)))
+	paths := slices.Collect(maps.Keys(p.left))
+	if c.unsteady.Add(1) <= maxUnsteady {
+		paths = slices.DeleteFunc(paths, func(path string) bool { return p.left[path] == reasonChanged })
+	}
+	if len(paths) == 0 {
+		return
+	}
+	first := slices.Min(paths)
 	c.leftOut.Fail(log, slog.LevelWarn, fmt.Sprintf("{'%s': ['%s']}", logging.Quote(first), logging.Quote(p.left[first])),
 		slog.Int("left_out", len(p.left)))
 }

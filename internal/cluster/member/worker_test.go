@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"os"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/cluster/wire"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
+	"testudo/internal/testkit/peertest"
 )
 
 func TestWorker_Connects(t *testing.T) {
@@ -295,4 +297,19 @@ func TestDialText(t *testing.T) {
 			t.Errorf("%v: %q, want %q", err, got, want)
 		}
 	}
+}
+
+func TestWorker_GivesTheMasterTimeToRestart(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		lines := peertest.NewLines()
+		w := &Worker{cfg: WorkerConfig{Log: lines.Logger(), Retry: 10 * time.Second}}
+		w.explain(syscall.ECONNRESET, &attempt{welcome: true})
+		for want := range 2 {
+			time.Sleep(20 * time.Second)
+			w.unreachable("Could not connect", slog.Attr{})
+			if lines.Count("level=ERROR") != want {
+				t.Errorf("want %d errors:\n%s", want, lines)
+			}
+		}
+	})
 }

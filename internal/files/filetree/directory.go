@@ -202,6 +202,8 @@ func (w *walker) list(dir *handle, d *directory) (complete bool, err error) {
 		switch {
 		case isDir && !w.item.Recursive, !isDir && !accepted:
 			continue
+		case w.stat.Mode&unix.S_IFMT == unix.S_IFLNK && manifest.IsEditorLock(name):
+			continue
 		case w.cannotTravel(d, name):
 			continue
 		case isDir:

@@ -103,3 +103,7 @@ func (it Items) Accepts(item Item, name string) bool {
 func (i *Item) lists(name string) bool {
 	return slices.Contains(i.Files, name) || (len(i.Files) == 1 && i.Files[0] == AllFiles)
 }
+
+// IsEditorLock returns whether a link of this name is a lock of Emacs. Such a link leads
+// nowhere, and lies beside a file while somebody edits it.
+func IsEditorLock(name string) bool { return strings.HasPrefix(name, ".#") }

@@ -1,0 +1,18 @@
+package integrity
+
+import (
+	"testing"
+
+	"testudo/internal/testkit/peertest"
+)
+
+func TestWarn_OnlyOfFilesThatKeepChanging(t *testing.T) {
+	var c checking
+	lines := peertest.NewLines()
+	for round := range maxUnsteady + 1 {
+		c.warn(lines.Logger(), &parcel{left: map[string]string{"etc/client.keys": reasonChanged}})
+		if warned := lines.Count("level=WARN") > 0; warned != (round == maxUnsteady) {
+			t.Fatalf("round %d: %q", round, lines)
+		}
+	}
+}
