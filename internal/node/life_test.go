@@ -50,7 +50,7 @@ func (s site) home(name string, role config.Role) *config.Config {
 	}
 	c.Auth.Port, c.Remote.Secure.Port = 0, 0
 	c.Intervals.Master.AgentGroupStartDelay, c.Intervals.Master.SyncAgentGroups = 0, 200*time.Millisecond
-	c.Intervals.Worker.SyncAgentInfo = 50 * time.Millisecond
+	c.Intervals.Worker.SyncAgentInfo, c.Intervals.Worker.SyncIntegrity = 50*time.Millisecond, 200*time.Millisecond
 	return c
 }
 

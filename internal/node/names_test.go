@@ -69,7 +69,7 @@ func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(c.Home, "queue/diff/file")); err != nil || rowOf(t, n, 0) == "" {
 		t.Errorf("the manager's snapshots: %v; its row: %s", err, rowOf(t, n, 0))
 	}
-	awaitReady(t, run(t, homeOf(t, "unknown", config.Worker, port)))
+	awaitReady(t, run(t, enrolling(t, "unknown", config.Worker, port)))
 	answer, err := asker(t, c)("dapi", `{"f": {"__callable__": {"__name__": "get_node_wrapper", "__module__": "wazuh.cluster", "__qualname__": "get_node_wrapper",`+
 		` "__type__": "function"}}, "f_kwargs": {"node_id": "unknown"}, "request_type": "distributed_master"}`)
 	if err != nil || !strings.Contains(answer, `"worker"`) {

@@ -222,7 +222,7 @@ func (s *sink) RecalculateGroupHashes(context.Context) error {
 }
 
 func (*sink) GroupNames(context.Context) ([]string, error) {
-	return []string{"default", "web", "db"}, nil
+	return []string{"default", "web", "db", "linux", "dmz"}, nil
 }
 
 func (s *sink) GroupsOf(_ context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
