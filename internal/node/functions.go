@@ -23,7 +23,7 @@ func (n *Node) registry(info functions.Nodes) (*dapi.Registry, error) {
 		Config: n.clusterSection().JSON, Nodes: info,
 		Parts: []functions.Part{
 			agents, changes, n.managerFunctions(),
-			rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity}),
+			rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded()}),
 		},
 	})...)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/analysis/rulexml"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/ossecjson"
 	"testudo/internal/api/query"
@@ -67,7 +68,11 @@ func data(v any) (result.Result, error) {
 func configuration(text []byte, req *query.Request) (result.Object, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{})
 	if err != nil {
-		return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
+		read, problem := rulexml.ParseStrict(text) // as agents do
+		if problem != nil || len(read) == 0 || errors.Is(err, ossecxml.ErrLimit) {
+			return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
+		}
+		roots = ossecjson.FromDaemon(read)
 	}
 	parts, err := ossecjson.Agent(roots)
 	if err != nil {

@@ -22,7 +22,7 @@ const uploaded = `{"message":"Agent configuration was successfully updated"}`
 
 func TestUpload(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
-	const first = "<agent_config>\n  <labels>1 & 2 < 3</labels>\n</agent_config>\n"
+	const first = "<agent_config>\n  <labels>1 & 2 > 3</labels>\n</agent_config>\n"
 	const second = "<agent_config os=\"Linux\">\n</agent_config>\n<!-- two -->\n<agent_config name=\"ü\">\n</agent_config>"
 	w.expect(uploading(t, first), uploaded)
 	w.expect(uploading(t, second), uploaded)

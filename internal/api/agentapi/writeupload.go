@@ -14,11 +14,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"testudo/internal/analysis/rulexml"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
-	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -94,9 +94,9 @@ func checkConf(text string) error {
 	case !utf8.ValidString(text) || strings.ContainsRune(text, 0):
 		return fault.New(fault.InvalidXML, "not UTF-8 text")
 	}
-	roots, err := ossecxml.Parse(strings.NewReader(text), ossecxml.Limits{})
-	if err != nil {
-		return fault.Wrap(fault.InvalidXML, err.Error(), err)
+	roots, problem := rulexml.ParseStrict([]byte(text))
+	if problem != nil {
+		return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Text))
 	}
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element")

@@ -24,6 +24,9 @@ type Config struct {
 	// does; nil, or ok false, leaves new ones to whoever runs the node.
 	Identity func() (uid, gid int, ok bool)
 
+	// ExternalAnalysis says that wazuh-analysisd reads the files.
+	ExternalAnalysis bool
+
 	// KeptBytes bounds the text of the files that are kept, of rules, decoders
 	// and lists each; 0 means 64 MiB.
 	KeptBytes int64

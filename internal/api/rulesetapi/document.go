@@ -1,9 +1,11 @@
 package rulesetapi
 
 import (
+	"errors"
 	"strings"
 
 	"testudo/internal/analysis/rulexml"
+	"testudo/internal/api/ossecjson"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/textfile"
@@ -17,6 +19,11 @@ func parseXML(data []byte) ([]*ossecxml.Element, error) {
 		return nil, err
 	}
 	roots, err := ossecxml.Parse(strings.NewReader(strings.ToValidUTF8(textfile.UnixLines(text), "\uFFFD")), ossecxml.Limits{})
+	if err != nil { // the analysis reads more, such as a tag over two lines or \<
+		if read, analysisErr := rulexml.Parse("", data); analysisErr == nil && !errors.Is(err, ossecxml.ErrLimit) {
+			roots, err = ossecjson.FromDaemon(read), nil
+		}
+	}
 	lowerAttributes(roots)
 	return roots, err
 }

@@ -116,13 +116,13 @@ func TestUpload_HostileXML(t *testing.T) {
 		"attributes":    {"<aa " + strings.Repeat("x ", 100_000) + "/>", fault.InvalidXML},
 		"control signs": {"<aa>\x00</aa>", fault.InvalidXML},
 		"never closed":  {"<aa><!-- </aa>", fault.InvalidXML},
-		"entities":      {bomb, 0},
+		"entities":      {bomb, fault.InvalidXML},
 		"outer file":    {"<!DOCTYPE x SYSTEM \"file:///etc/passwd\">\n<aa>&x;</aa>", 0},
 	} {
 		w.play([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": test.content, "overwrite": true}, path, test.want}})
 		if test.want == 0 {
 			r := w.list("rule.get_rule_file", `{"filename": "x.xml"}`)
-			if got := string(r.Items[0]); got != `{"aa": "&b;&b;"}` && got != `{"aa": "&x;"}` {
+			if got := string(r.Items[0]); got != `{"aa": "&x;"}` {
 				t.Errorf("%s is read as %.200s", name, got)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/analysis/rulexml"
 	"testudo/internal/installation/fault"
 )
 
@@ -77,7 +78,7 @@ func (a *API) place(k *kind, dir string) (within string, err error) {
 }
 
 // checkContent refuses what could not be read back.
-func (k *kind) checkContent(content string, most int64) error {
+func (k *kind) checkContent(content string, most int64, isExternal bool) error {
 	if strings.TrimSpace(content) == "" {
 		return fault.New(fault.EmptyFile, nil)
 	}
@@ -94,12 +95,26 @@ func (k *kind) checkContent(content string, most int64) error {
 		}
 		return nil
 	}
-	roots, err := parseXML([]byte(content))
-	switch {
-	case err != nil:
-		return fault.New(fault.InvalidXML, reason(err))
-	case len(roots) == 0:
+	return checkXML([]byte(content), isExternal)
+}
+
+// checkXML reads a file of rules or decoders with the reader of the analysis. An external
+// analysis reads fewer forms. The error is fault.InvalidXML.
+func checkXML(content []byte, isExternal bool) error {
+	roots, err := rulexml.Parse("upload", content)
+	if problem, ok := errors.AsType[*rulexml.Problem](err); ok {
+		return fault.New(fault.InvalidXML, problem.Text)
+	}
+	if isExternal {
+		if _, problem := rulexml.ParseStrict(content); problem != nil {
+			return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Text))
+		}
+	}
+	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element: line 1")
+	}
+	if _, err := parseXML(content); err != nil { // too large to show, or no text
+		return fault.New(fault.InvalidXML, reason(err))
 	}
 	return nil
 }

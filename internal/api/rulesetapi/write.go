@@ -114,7 +114,7 @@ func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
 	if err != nil {
 		return err
 	}
-	if err := k.checkContent(args.Content, a.cfg.FileBytes); err != nil {
+	if err := k.checkContent(args.Content, a.cfg.FileBytes, a.cfg.ExternalAnalysis); err != nil {
 		return err
 	}
 	a.writing.Lock()

@@ -112,7 +112,7 @@ func TestUpload_ModeAndLine(t *testing.T) {
 		t.Errorf("mode of the file: %v, %v", info.Mode(), err)
 	}
 	r := w.list("rule.upload_rule_file", `{"filename": "b.xml", "content": "<aa>\n\n</bb></aa>"}`)
-	if want, got := "closing tag </bb> does not fit <aa> of line 1: line 3", r.Failed[0].Err.Extra; got != want {
+	if want, got := "(1226): Error reading XML file 'upload': XMLERR: Element 'aa' not closed. (line 3).", r.Failed[0].Err.Extra; got != want {
 		t.Errorf("reason %q, want %q", got, want)
 	}
 	r = w.list("cdb_list.upload_list_file", `{"filename": "b", "content": "a:b\nc\n"}`)
@@ -140,7 +140,7 @@ func TestWriting_OnMasterOnly(t *testing.T) {
 // Whoever reads while a file is overwritten sees one version or the other.
 func TestUpload_ReadersSeeWholeFiles(t *testing.T) {
 	w := newWorld(t)
-	content := func(c string) string { return "<aa>" + strings.Repeat(c, 100_000) + "</aa>" }
+	content := func(c string) string { return "<aa><!--" + strings.Repeat(c, 100_000) + "--></aa>" }
 	put := func(c string) {
 		args, _ := json.Marshal(m{"filename": "big.xml", "content": content(c), "overwrite": true})
 		if r := w.list("rule.upload_rule_file", string(args)); len(r.Failed) > 0 {
@@ -212,7 +212,7 @@ func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
 	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 1 << 20, Max: before.Max}); err != nil {
 		t.Skip("the size of files cannot be limited here:", err)
 	}
-	args := m{"filename": "local_rules.xml", "content": "<aa>" + strings.Repeat("x", 2<<20) + "</aa>", "overwrite": true}
+	args := m{"filename": "local_rules.xml", "content": "<aa><!--" + strings.Repeat("x", 2<<20) + "--></aa>", "overwrite": true}
 	w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", fault.ConfigWrite}})
 	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &before); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,22 @@
+package rulesetapi
+
+import "testing"
+
+// An upload is taken if the analysis reads it, and what is taken can be shown.
+func TestCheckContent_AsTheAnalysis(t *testing.T) {
+	for content, want := range map[string][2]bool{ // embedded, external
+		"<group\n name=\"a\"\n></group>":             {true, true},
+		`<group><match>\<div> & x</match></group>`:   {true, true},
+		"<group><match>a < b</match></group>":        {false, false},
+		"<?xml version=\"1.0\"?>\n<group>\n</group>": {true, false},
+	} {
+		for i, isExternal := range []bool{false, true} {
+			if err := checkXML([]byte(content), isExternal); (err == nil) != want[i] {
+				t.Errorf("%q, external %t: %v", content, isExternal, err)
+			}
+		}
+		if _, err := parseXML([]byte(content)); want[0] && err != nil {
+			t.Errorf("%q isn't shown: %v", content, err)
+		}
+	}
+}
