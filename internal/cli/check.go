@@ -83,9 +83,6 @@ func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings 
 		return nil
 	}
 	what := fmt.Sprintf("%s %s of cluster %s", cfg.Cluster.Role, cfg.Cluster.NodeName, cfg.Cluster.Name)
-	if cfg.Cluster.Disabled {
-		what = "the cluster is disabled"
-	}
 	fmt.Fprintf(e.out, "The configuration of %s is good: %s.\n", cfg.Home, what)
 	return nil
 }

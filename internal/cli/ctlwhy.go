@@ -41,7 +41,7 @@ func (c *ctlWhyCmd) Run(e *env) error {
 		reports, err = atRest(dir, name), nil
 		if name == cfg.Cluster.NodeName {
 			cfg, problems = node.ReadAgain(e.ctx, cfg, problems)
-			reports[0].Findings = append(reports[0].Findings, obstacles(startProblems(e.ctx, cfg, problems))...)
+			reports[0].Findings = append(reports[0].Findings, obstacles(startProblems(e.ctx, cfg, problems, false))...)
 		}
 	case errors.Is(err, ctl.ErrSilent):
 		reports, err = mute(dir, name), nil

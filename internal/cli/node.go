@@ -57,7 +57,7 @@ func (c *nodeCmd) Run(e *env) error {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf})
 	cfg, problems = node.ReadAgain(e.ctx, cfg, problems)
 	if c.Test {
-		return e.check(cfg, startProblems(e.ctx, cfg, problems), c.Verbose, c.JSON)
+		return e.check(cfg, startProblems(e.ctx, cfg, problems, c.Root), c.Verbose, c.JSON)
 	}
 	r := &runner{env: e, cfg: cfg, problems: slices.Concat(told, problems), debug: c.Debug, stayRoot: c.Root}
 	r.stderr = !c.Quiet && e.daemon == nil
@@ -65,18 +65,18 @@ func (c *nodeCmd) Run(e *env) error {
 	case config.HasErrors(problems):
 		return r.refuse()
 	case cfg.Cluster.Disabled:
-		return fmt.Errorf("the cluster is disabled in %s; set <disabled>no</disabled> in its section <cluster>", confName(dir, conf))
+		return fmt.Errorf("the cluster is disabled in %s; %s", confName(dir, conf), node.EnableHint(cfg))
 	}
 	return r.run()
 }
 
 // startProblems adds to the problems of the configuration what else keeps a node from
 // its work.
-func startProblems(ctx context.Context, cfg *config.Config, problems []config.Problem) []config.Problem {
+func startProblems(ctx context.Context, cfg *config.Config, problems []config.Problem, stayRoot bool) []config.Problem {
 	if config.HasErrors(problems) {
 		return problems
 	}
-	return slices.Concat(problems, node.CheckEnrolment(ctx, cfg), node.CheckEvents(ctx, cfg))
+	return slices.Concat(problems, node.Check(ctx, cfg, stayRoot))
 }
 
 func confName(dir, conf string) string {

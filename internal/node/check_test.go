@@ -11,7 +11,14 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/shortdir"
 )
+
+// checkEnrolment is Check for a node that opens no other port and has no ruleset.
+func checkEnrolment(t *testing.T, c *config.Config) []config.Problem {
+	c.Cluster.Role, c.Testudo.Metrics.Address, c.Testudo.Services.Analysis = config.Worker, "", config.External
+	return Check(t.Context(), c, true)
+}
 
 func TestCheckEnrolment(t *testing.T) {
 	c := enrolling(t, "m", config.Master, 1600)
@@ -36,8 +43,8 @@ func TestCheckEnrolment(t *testing.T) {
 		"a bad authority":    {func(c *config.Config) { c.Auth.AgentCA = "etc/other.key" }, "etc/other.key: error: auth.ssl_agent_ca: authority of agents' certificates: "},
 		"no ciphers":         {func(c *config.Config) { c.Auth.Ciphers = "eNULL" }, "etc/ossec.conf: error: auth.ciphers: the list leaves"},
 		"a password to make": {func(c *config.Config) { c.Auth.UsePassword = true }, ""},
-		"a port in use":      {func(c *config.Config) { c.Auth.Port = used }, fmt.Sprintf("etc/ossec.conf: error: auth.port: enrolment port: 127.0.0.1:%d is in use by another program", used)},
-		"another's address":  {func(c *config.Config) { c.Testudo.Enrolment.Address = "192.0.2.1" }, "etc/ossec.conf: error: enrolment.address: enrolment port: "},
+		"a port in use":      {func(c *config.Config) { c.Auth.Port = used }, fmt.Sprintf("etc/ossec.conf: error: auth.port: 127.0.0.1:%d (tcp) is in use by another program", used)},
+		"another's address":  {func(c *config.Config) { c.Testudo.Enrolment.Address = "192.0.2.1" }, "etc/ossec.conf: error: enrolment.address: 192.0.2.1:0 (tcp) can't be opened"},
 		"password": {func(c *config.Config) {
 			put(enrolport.PasswordPath, "\nsecret\n")
 			c.Auth.UsePassword = true
@@ -47,7 +54,7 @@ func TestCheckEnrolment(t *testing.T) {
 			_ = os.Remove(filepath.Join(c.Home, enrolport.PasswordPath))
 			changed := *c
 			test.change(&changed)
-			problems := CheckEnrolment(t.Context(), &changed)
+			problems := checkEnrolment(t, &changed)
 			got := ""
 			if len(problems) > 0 {
 				got = strings.TrimPrefix(problems[0].String(), c.Home+"/")
@@ -65,20 +72,20 @@ func TestCheckEnrolment(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Auth.Port = used
-	if problems := CheckEnrolment(t.Context(), c); len(problems) > 0 {
+	if problems := checkEnrolment(t, c); len(problems) > 0 {
 		t.Errorf("the port is that of the node that runs: %v", problems)
 	}
 	if err := hold.Release(); err != nil {
 		t.Fatal(err)
 	}
-	if problems := CheckEnrolment(t.Context(), c); len(problems) != 1 || home.StartedAs(c.Home) != home.Daemon {
+	if problems := checkEnrolment(t, c); len(problems) != 1 || home.StartedAs(c.Home) != home.Daemon {
 		t.Errorf("%v; the last node was started as %q", problems, home.StartedAs(c.Home))
 	}
 }
 
 // The line that names a file is told, where there is one.
 func TestCheckEnrolment_Line(t *testing.T) {
-	dir := t.TempDir()
+	dir := shortdir.New(t)
 	if err := os.MkdirAll(filepath.Join(dir, "etc"), 0o770); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +107,7 @@ func TestCheckEnrolment_Line(t *testing.T) {
 		t.Fatal(problems)
 	}
 	cfg.Auth.Port = 0
-	problems = CheckEnrolment(t.Context(), cfg)
+	problems = checkEnrolment(t, cfg)
 	if len(problems) != 1 || !strings.HasPrefix(problems[0].String(), filepath.Join(dir, "etc/ossec.conf")+":3: error: auth.ssl_manager_cert: ") {
 		t.Error(problems)
 	}

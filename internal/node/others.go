@@ -57,8 +57,11 @@ func (n *Node) leaveToOthers(ctx context.Context) {
 // installation do some of the work: what is wrong in their sections is no error of this
 // node. Otherwise it returns what it was given.
 func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Problem) (*config.Config, []config.Problem) {
-	c := startCheck{cfg: cfg}
-	if !config.HasErrors(problems) || c.running() {
+	if !config.HasErrors(problems) {
+		return cfg, problems
+	}
+	c := newStartCheck(cfg)
+	if c.running {
 		return cfg, problems
 	}
 	left := leftToOthers(ctx, cfg)

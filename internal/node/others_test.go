@@ -17,7 +17,7 @@ func TestNew_BesideOtherDaemons(t *testing.T) {
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
 	otherAnalysis(t, c.Home)
-	problems := CheckEvents(t.Context(), c)
+	problems := Check(t.Context(), c, true)
 	if len(problems) != 1 || problems[0].Severity != config.SeverityWarning || problems[0].Path != "services.analysis" {
 		t.Errorf("node -t says %v", problems)
 	}

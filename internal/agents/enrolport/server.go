@@ -99,7 +99,7 @@ func (s *Server) listen(ctx context.Context) error {
 	for _, end := range ends {
 		ln, err := new(net.ListenConfig).Listen(ctx, end.network, end.address)
 		if err != nil {
-			if Taken(err) {
+			if errors.Is(err, syscall.EADDRINUSE) {
 				return fmt.Errorf("enrolment port: %s is in use by another program: %w", end.address, err)
 			}
 			return fmt.Errorf("enrolment port: %w", err)
@@ -108,17 +108,6 @@ func (s *Server) listen(ctx context.Context) error {
 	}
 	return nil
 }
-
-// Free tells whether the port could be opened now; the error says why not.
-func Free(ctx context.Context, cfg Config) error {
-	s := &Server{cfg: cfg}
-	defer s.Close()
-	return s.listen(ctx)
-}
-
-// Taken tells whether an error of Listen or Free is that another program has the
-// port.
-func Taken(err error) bool { return errors.Is(err, syscall.EADDRINUSE) }
 
 // Close closes the port of a server that is not served.
 func (s *Server) Close() {

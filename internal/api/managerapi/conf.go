@@ -28,6 +28,9 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 	var raw *result.Plain
 	r2, err := a.about(c, "read", r, func() error {
 		text, err := a.confText()
+		if a.cfg.HideKey {
+			text = []byte(a.keyHider(string(text)).Replace(string(text)))
+		}
 		if err == nil && args.Raw {
 			raw, err = result.NewPlain(map[string]string{"message": string(bytes.ToValidUTF8(text, []byte("\ufffd")))})
 			return err

@@ -85,7 +85,7 @@ func TestUpdateConf_Refused(t *testing.T) {
 	}{
 		{"nothing", "", fault.InvalidConfig},
 		{"a tag left open", "<ossec_config><bb></ossec_config>", fault.InvalidXML},
-		{"what only we can read", add("<global><aa>a < b & c</aa></global>"), fault.InvalidXML},
+		{"no element", "a < b & c", fault.InvalidXML},
 		{"what only others can read", "<ossec_config>\n<aa\n x=\"1\">\n</aa></ossec_config>", fault.InvalidXML},
 		{"a command to be run", add("<localfile><command>rm x</command></localfile>"), fault.RemoteCommand},
 		{"a command of a module", add(`<wodle name="command"><command>rm x</command></wodle>`), fault.RemoteCommand},

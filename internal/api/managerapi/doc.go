@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/confine"
 )
@@ -42,6 +43,13 @@ type Config struct {
 	// Starting tells of a daemon of Embedded whether it can't work yet; nil: all work.
 	Starting func(daemon string) bool
 	StandIns []string // as in Daemons
+
+	Key     config.Secret // of the cluster, as the node uses it
+	HideKey bool          // answers show *** in its place
+
+	// Check returns the problems that the next start would have with an ossec.conf.
+	// If it is nil, only the text itself is checked.
+	Check func(ctx context.Context, conf []byte) []config.Problem
 
 	UID, GID int // owner of a configuration that is written; below 0 it stays
 

@@ -24,14 +24,14 @@ const trialFile = "etc/.testudo-ossec.conf"
 
 // try puts a configuration in the place of the one before, and leaves it there
 // only if it is found valid. Should the process die meanwhile, or the one before not
-// be put back, EndTrial does that. Errors: fault.BackupFailed, ConfigWrite, those of validate.
+// be put back, EndTrial does that. Errors: fault.BackupFailed, ConfigWrite, those of askExecutor.
 func (a *API) try(ctx context.Context, text, before []byte) error {
 	if err := atomicfile.Write(a.cfg.Home, trialFile, trialOf(text, before), a.owned(0o600)); err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
 	err := a.writeConf(text)
 	if err == nil {
-		err = a.validate(ctx)
+		err = a.askExecutor(ctx)
 	}
 	if err == nil {
 		err = forgetTrial(a.cfg.Home) // before anybody is told that it is in force

@@ -3,11 +3,7 @@ package managerapi
 import (
 	"bytes"
 	"context"
-	"encoding/xml"
-	"errors"
-	"io"
 	"io/fs"
-	"strings"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
@@ -46,13 +42,6 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if len(text) == 0 || len(text) > mostConf {
 		return fault.New(fault.InvalidConfig, nil)
 	}
-	if err := wellFormed(text); err != nil {
-		return fault.Wrap(fault.InvalidXML, nil, err)
-	}
-	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: mostConf})
-	if err != nil {
-		return fault.Wrap(fault.InvalidXML, err.Error(), err)
-	}
 	if _, err := EndTrial(a.cfg.Dir); err != nil { // of one that could not be put back
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
@@ -60,11 +49,19 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
+	text = []byte(a.restoreKey(string(text), string(before)))
+	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: mostConf})
+	if err != nil {
+		return fault.Wrap(fault.InvalidXML, nil, err) // the original gives no cause
+	}
+	if len(roots) == 0 {
+		return fault.New(fault.InvalidXML, "no element")
+	}
 	if err := a.mayUpload(before, roots); err != nil {
 		return err
 	}
 	// What keeps this node from starting is refused before it is written.
-	if err := checkOwn(text); err != nil {
+	if err := a.checkOwn(ctx, text); err != nil {
 		return err
 	}
 	switch {
@@ -86,18 +83,4 @@ func (a *API) writeConf(text []byte) error {
 // owned says how files of the configuration are written.
 func (a *API) owned(mode fs.FileMode) atomicfile.Options {
 	return atomicfile.Options{Mode: mode, UID: a.cfg.UID, GID: a.cfg.GID, Sync: true}
-}
-
-// wellFormed tells whether a text is XML to any reader, but for the one root. Our
-// own reader takes more than other daemons may.
-func wellFormed(text []byte) error {
-	dec := xml.NewDecoder(io.MultiReader(strings.NewReader("<root_tag>"), bytes.NewReader(text), strings.NewReader("</root_tag>")))
-	for {
-		switch _, err := dec.Token(); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		}
-	}
 }

@@ -49,18 +49,25 @@ func (a *API) executor() bool {
 	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || present(a.path(comSocket)))
 }
 
-// validate has the configuration of this node checked: by the daemon of the
-// installation, or where there is none by ourselves, who know our own part of it.
-// Errors: fault.ValidationFound (the user's), ExecQueueMissing, SocketMissing,
-// SocketTalk, BadAnswer.
+// validate checks the stored configuration as update_ossec_conf checks a new one.
+// Errors: those of confText, askExecutor and checkOwn.
 func (a *API) validate(ctx context.Context) error {
-	if !a.executor() {
-		text, err := a.confText()
-		if err != nil {
+	if a.executor() {
+		if err := a.askExecutor(ctx); err != nil {
 			return err
 		}
-		return checkOwn(text)
 	}
+	text, err := a.confText()
+	if err != nil {
+		return err
+	}
+	return a.checkOwn(ctx, text)
+}
+
+// askExecutor has the daemon of the installation check the stored configuration.
+// Errors: fault.ValidationFound (the user's), ExecQueueMissing, SocketMissing,
+// SocketTalk, BadAnswer.
+func (a *API) askExecutor(ctx context.Context) error {
 	answer, err := a.ask(ctx, comSocket, []byte("check-manager-configuration"))
 	switch {
 	case errors.Is(err, errNoSocket):
@@ -113,12 +120,21 @@ func findings(lines string) (list []string) {
 
 // checkOwn checks what this node itself needs of a configuration. The error is
 // fault.ValidationFound.
-func checkOwn(text []byte) error {
-	_, problems := config.CheckConf(config.ConfPath, bytes.NewReader(text))
+func (a *API) checkOwn(ctx context.Context, text []byte) error {
+	var problems []config.Problem
+	if a.cfg.Check != nil {
+		problems = a.cfg.Check(ctx, text)
+	} else {
+		_, problems = config.CheckConf(config.ConfPath, bytes.NewReader(text))
+	}
 	var list []string
 	for _, p := range problems {
-		if p.Severity == config.SeverityError && !slices.Contains(list, p.Text) {
-			list = append(list, p.Text)
+		finding := p.Text // with a code it is the original's text
+		if p.Code == 0 {
+			finding = a.relative(p.String())
+		}
+		if p.Severity == config.SeverityError && !slices.Contains(list, finding) {
+			list = append(list, finding)
 		}
 	}
 	if len(list) == 0 {

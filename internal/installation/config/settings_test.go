@@ -102,7 +102,7 @@ func TestSettings_ReferenceUncommented(t *testing.T) {
 func TestSettings_Refused(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"not YAML", "log:\n  format: [\n", "2: did not find expected node content"},
-		{"tabs", "log:\n\tformat: json\n", "2: found character that cannot start any token"},
+		{"tabs", "log:\n\tformat: json\n", "2: found character that cannot start any token; line 2 has a tab or a no-break space: use plain spaces"},
 		{"a list", "- 1\n", "1: must be an object, not a list"},
 		{"a second document", "log:\n---\nlog:\n", "2: a second document begins here"},
 		{"unknown key", "log:\n  fromat: json\n", "2: log.fromat: unknown key; did you mean log.format?"},

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"testudo/internal/platform/textfile"
 )
 
 // parseYAML reads a YAML file of one document. An empty file gives nil. Errors
@@ -25,13 +27,13 @@ func parseYAML(data []byte) (*node, error) {
 	case errors.Is(err, io.EOF):
 		return nil, nil
 	case err != nil:
-		return nil, yamlFault(err)
+		return nil, yamlFault(err, data)
 	}
 	switch err := dec.Decode(&second); {
 	case err == nil:
 		return nil, &lineError{max(second.Line, 1), "a second document begins here"}
 	case !errors.Is(err, io.EOF):
-		return nil, yamlFault(err)
+		return nil, yamlFault(err, data)
 	}
 	if len(document.Content) != 1 {
 		return nil, nil
@@ -41,12 +43,18 @@ func parseYAML(data []byte) (*node, error) {
 
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
 
-func yamlFault(err error) error {
+// yamlBadSpace finds a tab in the indentation, or a no-break space outside a comment.
+var yamlBadSpace = regexp.MustCompile(`(?m)^(?: *\t|[^#\n]*\x{a0})`)
+
+func yamlFault(err error, data []byte) error {
 	parts := yamlLine.FindStringSubmatch(err.Error())
 	if parts == nil {
 		return &lineError{1, strconv.QuoteToGraphic(err.Error())}
 	}
 	line, _ := strconv.Atoi(parts[1])
+	if at := yamlBadSpace.FindIndex(data); at != nil {
+		parts[2] += fmt.Sprintf("; line %d has a tab or a no-break space: use plain spaces", textfile.LineAt(string(data), at[0]))
+	}
 	return &lineError{max(line, 1), parts[2]}
 }
 

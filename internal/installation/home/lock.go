@@ -80,6 +80,21 @@ func StartedAs(dir string) string {
 	return as
 }
 
+// LockHolder returns whether a process holds the lock of a home, and its id if that is
+// known. It writes nothing.
+func LockHolder(dir string) (pid int, isHeld bool) {
+	file, err := os.Open(filepath.Join(dir, LockPath))
+	if err != nil {
+		return 0, false
+	}
+	defer file.Close()
+	if !errors.Is(lock(file), unix.EWOULDBLOCK) {
+		return 0, false
+	}
+	pid, _ = holder(file)
+	return pid, true
+}
+
 // ReadConfig reads the configuration as a node does that was started as a program
 // (StartedAs): as the original's daemon it leaves to the other daemons what its
 // settings do not give to it.

@@ -3,6 +3,9 @@ package filecheck
 import (
 	"bytes"
 	"fmt"
+	"io/fs"
+	"iter"
+	"os"
 	"strconv"
 	"strings"
 
@@ -28,6 +31,25 @@ func AgentConf(content []byte) error {
 		}
 	}
 	return nil
+}
+
+// BrokenAgentConfs yields the path and the error of each agent.conf in a home that agents
+// would refuse. It skips files that can't be opened.
+func BrokenAgentConfs(home string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		files := os.DirFS(home)
+		names, _ := fs.Glob(files, "etc/shared/[^.]*/"+agentConf) // the pattern is valid
+		for _, name := range names {
+			if info, err := fs.Stat(files, name); err != nil || !info.Mode().IsRegular() {
+				continue
+			}
+			if text, err := fs.ReadFile(files, name); err == nil {
+				if err := AgentConf(text); err != nil && !yield(name, err) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // checkMerged judges the agent.conf in a merged.mg, if it finds one.

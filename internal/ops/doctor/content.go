@@ -3,9 +3,6 @@ package doctor
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"testudo/internal/agents/nodekeys"
 	"testudo/internal/installation/agent"
@@ -23,16 +20,7 @@ func (x *exam) content(context.Context) {
 	} else if len(bad) > 0 {
 		x.warn(remedy, "%s has lines that are skipped; the first is %s.", home.KeysPath, bad[0])
 	}
-	confs, _ := fs.Glob(os.DirFS(x.Home), "etc/shared/[^.]*/agent.conf") // the pattern is valid
-	for _, name := range confs {
-		path := filepath.Join(x.Home, name)
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-			continue
-		}
-		if text, err := os.ReadFile(path); err == nil {
-			if err := filecheck.AgentConf(text); err != nil {
-				x.fail(remedy, "%s is broken: %s.", name, err)
-			}
-		}
+	for name, err := range filecheck.BrokenAgentConfs(x.Home) {
+		x.fail(remedy, "%s is broken: %s.", name, err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
 )
 
@@ -127,6 +128,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		as = home.StartedAs(dir)
 	}
 	x.cfg, x.problems = home.ReadConfig(dir, as)
+	x.cfg, x.problems = node.ReadAgain(ctx, x.cfg, x.problems)
 	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
 	var left []string
 	for _, c := range checks {
@@ -143,6 +145,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 			x.Findings[i].Check = c.name
 		}
 	}
+	x.start(ctx)
 	if len(left) > 0 {
 		x.add("configuration", Warning, fmt.Sprintf("Not looked at, because what they should be is not known: %s.", strings.Join(left, ", ")),
 			"Examine again when the configuration is right.")
@@ -199,7 +202,7 @@ func (x *exam) configuration(context.Context) {
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
-		x.warn("Set <disabled> to no in the <cluster> section of etc/ossec.conf.", "The cluster is disabled: no node runs with this configuration.")
+		x.fail("Edit etc/ossec.conf; "+node.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.")
 	}
 	if len(x.Findings) == n {
 		x.fine("The configuration is good: %s %s of cluster %s.", x.Role, x.Node, x.cfg.Cluster.Name)
@@ -237,7 +240,7 @@ func badKey(key string) string {
 		return fmt.Sprintf("it has %d characters, not 32", len(key))
 	}
 	for _, c := range key {
-		if letter, digit := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z', c >= '0' && c <= '9'; !letter && !digit {
+		if letter, digit := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z', c >= '0' && c <= '9'; !letter && !digit && c != '_' {
 			return "it has characters other than letters and digits"
 		}
 	}

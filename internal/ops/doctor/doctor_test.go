@@ -188,7 +188,8 @@ var broken = []struct {
 	{"no configuration", nil, func(b *bed) { _ = os.Remove(b.path("etc/ossec.conf")) }, "configuration", Error, "Error 3006", "testudo init"},
 	{"configuration cut off", nil, func(b *bed) { b.write("etc/ossec.conf", "<ossec_config><cluster>") }, "configuration", Error, "", "Correct"},
 	{"wrong type of node", nil, func(b *bed) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") }, "configuration", Error, "Error 3004", "Correct"},
-	{"cluster disabled", nil, func(b *bed) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Warning, "disabled", "<disabled>"},
+	{"cluster disabled", nil, func(b *bed) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Error, "disabled", "<disabled>"},
+	{"what only node -t looks at", nil, func(b *bed) { b.write("queue/sockets/logtest", "") }, "sockets", Error, "logtest", "node -t"},
 	{"strange setting", nil, func(b *bed) { b.write("etc/testudo.yaml", "nonsense: 1\n") }, "configuration", Error, "nonsense", "Correct"},
 	{"short key", nil, func(b *bed) { b.edit("etc/ossec.conf", key, "short") }, "key", Error, "5 characters, not 32", "openssl rand -hex 16"},
 	{"key of other characters", nil, func(b *bed) { b.edit("etc/ossec.conf", key, strings.Repeat("-", 32)) }, "key", Error, "other than letters and digits", "openssl"},
@@ -196,7 +197,7 @@ var broken = []struct {
 	{"a process that does not answer", nil, func(b *bed) {
 		b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", os.Getpid()), strconv.Itoa(os.Getpid()))
 	}, "process", Error, "nobody answers", "logs/cluster.log"},
-	{"no socket where one is to be", nil, func(b *bed) { b.write("queue/cluster/c-internal.sock", "") }, "sockets", Error, "c-internal.sock is no socket", "Move it away"},
+	{"no socket where one is to be", nil, func(b *bed) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is no socket", "Move it away"},
 	{"agent database served beside the node", nil, func(b *bed) { b.listen("unix", b.path("queue/db/wdb")) }, "sockets", Error, "Another program answers at queue/db/wdb", "services"},
 	{"agent database of another program", nil, func(b *bed) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "nobody answers at queue/db/wdb", "embedded"},
 	{"port taken", nil, func(b *bed) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
@@ -216,7 +217,7 @@ var broken = []struct {
 		_ = os.Mkdir(b.path("etc/client.keys"), 0o750)
 	}, "files", Error, "etc/client.keys is no regular file", "put the file back"},
 	{"database that is none", nil, func(b *bed) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
-	{"database damaged", nil, func(b *bed) { b.damage("queue/db/cluster.db") }, "databases", Error, "cluster.db", "made and filled again"},
+	{"database damaged", nil, func(b *bed) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "made and filled again"},
 	{"another version is installed", nil, func(b *bed) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "version 4.7.4", "etc/testudo.yaml"},
 	{"files of the future", nil, func(b *bed) {
 		later := time.Now().Add(48 * time.Hour)

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"io/fs"
@@ -9,11 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
+	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -108,17 +108,18 @@ func (x *exam) certificate(now time.Time) {
 
 // password looks at the password of enrolment.
 func (x *exam) password() {
-	file, err := os.Open(filepath.Join(x.Home, passwordPath))
-	switch {
+	root, err := confine.Open(x.Home)
+	if err != nil {
+		return // told by files
+	}
+	defer root.Close()
+	switch _, err := enrolport.ReadPassword(root); {
 	case errors.Is(err, fs.ErrNotExist):
 		x.fine("There is no %s: the node makes a password when it starts.", passwordPath)
 		return
+	case err != nil && !errors.Is(err, enrolport.ErrPassword):
+		return // told by start
 	case err != nil:
-		return // told by files
-	}
-	defer file.Close()
-	line, _ := bufio.NewReader(file).ReadString('\n') // what can be read counts
-	if len(strings.TrimRight(line, "\r\n")) < 2 {
 		x.fail("Write the password into its first line, or remove the file: the node makes one when it starts.",
 			"The first line of %s is no password, and the node does not start with it.", passwordPath)
 		return

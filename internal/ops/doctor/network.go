@@ -59,6 +59,7 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	}
 	err = x.dial(ctx, "unix", path)
 	switch {
+	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // the start empties that directory
 	case info.Mode().Type() != fs.ModeSocket:
 		x.fail("Move it away.", "%s is no socket, and the node does not start while it is there.", name)
 	case err == nil && x.pid() == 0: // that of a node is told by process

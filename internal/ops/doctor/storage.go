@@ -194,6 +194,8 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	switch {
 	case err == nil:
 		x.fine("The database %s is sound (%s).", name, screen.Size(info.Size()))
+	case sqlitedb.IsBroken(err) && name != agentDatabase: // the node replaces it once it notices
+		x.warn(remedy, "The database %s is damaged: %s.", name, err)
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
 	case errors.Is(err, context.DeadlineExceeded):

@@ -145,6 +145,15 @@ func settle(birth, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo,
 	return id, os.Rename(birth, path)
 }
 
+// CheckPath returns the error that listening at path would give for its length or for
+// the file that is there. network is "unix" or "unixgram".
+func CheckPath(path, network string) error {
+	if len(path) > maxPath {
+		return fmt.Errorf("%w: %d bytes, limit %d", ErrPathTooLong, len(path), maxPath)
+	}
+	return makeWay(path, network)
+}
+
 // makeWay checks that nobody answers at path and nothing but a socket is there.
 func makeWay(path, network string) error {
 	info, err := os.Lstat(path)

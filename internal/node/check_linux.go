@@ -1,0 +1,60 @@
+package node
+
+import (
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// holdsPort returns whether a process listens on a port. It returns true if this
+// user may not look at the process.
+func holdsPort(pid int, protocol string, port int) bool {
+	dir := fmt.Sprintf("/proc/%d/", pid)
+	files, err := os.ReadDir(dir + "fd")
+	if err != nil {
+		return true
+	}
+	const localColumn, remoteColumn, inodeColumn = 1, 2, 9
+	listening := map[string]bool{}
+	suffix := fmt.Sprintf(":%04X", port)
+	for _, name := range []string{protocol, protocol + "6"} {
+		table, _ := os.ReadFile(dir + "net/" + name) // missing without IPv6
+		for line := range strings.Lines(string(table)) {
+			row := strings.Fields(line)
+			if len(row) > inodeColumn && strings.HasSuffix(row[localColumn], suffix) && strings.HasSuffix(row[remoteColumn], ":0000") {
+				listening["socket:["+row[inodeColumn]+"]"] = true
+			}
+		}
+	}
+	for _, file := range files {
+		if target, err := os.Readlink(dir + "fd/" + file.Name()); listening[target] || os.IsPermission(err) {
+			return true
+		}
+	}
+	return false
+}
+
+// runAs runs f on a thread with the rights of an account, so that the kernel judges
+// files and ports as it will for the node. The caller is root, and stays root.
+func runAs(uid, gid int, f func()) error {
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+		// The wrappers of these calls would change all threads.
+		const keep = ^uintptr(0)
+		for _, call := range [][4]uintptr{
+			{unix.SYS_SETGROUPS}, {unix.SYS_SETRESGID, keep, uintptr(gid), keep}, {unix.SYS_SETRESUID, keep, uintptr(uid), keep},
+		} {
+			if _, _, errno := unix.RawSyscall(call[0], call[1], call[2], call[3]); errno != 0 {
+				done <- errno
+				return
+			}
+		}
+		f()
+		done <- nil
+	}()
+	return <-done
+}

@@ -1,0 +1,227 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/remote"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node/filecheck"
+	"testudo/internal/platform/unixsock"
+)
+
+// writtenPaths returns what a node can't work without writing, parents first.
+// Directories end in a slash.
+func writtenPaths(cfg *config.Config) []string {
+	paths := []string{"logs/", "logs/cluster.log", home.RunDir + "/", home.LockPath, home.QueueDir + "/", databaseDir + "/", stateFile}
+	if cfg.AgentDBEmbedded() {
+		paths = append(paths, databaseFile, databaseDir+"/.global.db.lock")
+	}
+	if cfg.EnrolmentEmbedded() || cfg.ListenerEmbedded() || cfg.AnalysisEmbedded() {
+		paths = append(paths, "queue/sockets/")
+	}
+	if cfg.EnrolmentEmbedded() && cfg.Cluster.Role != config.Worker {
+		paths = append(paths, home.KeysPath, home.RunDir+"/testudo-keys.lock", home.RunDir+"/testudo-keys.open")
+	}
+	if cfg.ListenerEmbedded() && cfg.Remote.Secure != nil {
+		paths = append(paths, "queue/alerts/", "queue/rids/")
+	}
+	if cfg.AnalysisEmbedded() {
+		paths = append(paths, analysisPaths(&cfg.Analysis)...)
+	}
+	return paths
+}
+
+// analysisPaths is writtenPaths for the analysis.
+func analysisPaths(a *config.Analysis) []string {
+	paths := []string{"stats/", "queue/fts/", "queue/fts/fts-queue"}
+	for _, kind := range []string{"alerts", "archives", "firewall"} {
+		dir := "logs/" + kind + "/"
+		paths = append(paths, dir, dir+time.Now().Format("2006/Jan/"), dir+kind+".log")
+	}
+	if a.JSONAlerts {
+		paths = append(paths, "logs/alerts/alerts.json")
+	}
+	if a.JSONArchives {
+		paths = append(paths, "logs/archives/archives.json")
+	}
+	return paths
+}
+
+// isHandedOver returns whether a start as root gives this file to the account. It does so
+// with root's files, except those of the analysis.
+func (c *startCheck) isHandedOver(name string) bool {
+	var stat unix.Stat_t
+	return c.dropsRoot && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
+		stat.Uid == 0 && stat.Mode&unix.S_IFMT == unix.S_IFREG &&
+		!strings.HasSuffix(name, "/") && !slices.Contains(analysisPaths(&c.cfg.Analysis), name)
+}
+
+// files checks that the node may write where it has to. Other directories of the home
+// that it can't write are warnings.
+func (c *startCheck) files() {
+	needed := writtenPaths(c.cfg)
+	paths := slices.Clone(needed)
+	for _, d := range home.Directories() {
+		if d.Own {
+			paths = append(paths, d.Path+"/")
+		}
+	}
+	for i, name := range paths {
+		if c.isUnwritable(name) || c.isHandedOver(name) {
+			continue
+		}
+		err := c.mayWrite(filepath.Join(c.cfg.Home, name), strings.HasSuffix(name, "/"))
+		if err == nil {
+			continue
+		}
+		severity := config.SeverityWarning
+		if i < len(needed) {
+			severity = config.SeverityError
+		}
+		c.add(severity, "files", name, err.Error())
+		c.unwritable = append(c.unwritable, name)
+	}
+}
+
+// synchronisedDirectories checks that the start can list them.
+func (c *startCheck) synchronisedDirectories() {
+	for _, item := range c.cfg.Items.List {
+		top := item.Dir()
+		_ = fs.WalkDir(os.DirFS(c.cfg.Home), top, func(name string, entry fs.DirEntry, err error) error { // it returns no error
+			if errors.Is(err, fs.ErrPermission) && !c.isUnwritable(name) {
+				c.add(config.SeverityError, "files", name, fmt.Sprintf("user %d can't read the directory; %s", os.Geteuid(), ownerAdvice))
+				c.unwritable = append(c.unwritable, name+"/")
+			}
+			if err == nil && entry.IsDir() && name != top && !item.Recursive {
+				return fs.SkipDir
+			}
+			return nil
+		})
+	}
+}
+
+const ownerAdvice = "give it to the account that runs the node (chown, chmod)"
+
+// isUnwritable returns whether a path or a directory above it has been reported.
+func (c *startCheck) isUnwritable(name string) bool {
+	return slices.ContainsFunc(c.unwritable, func(reported string) bool { return strings.HasPrefix(name, reported) })
+}
+
+// mayWrite returns why the node couldn't write a file or directory, or make it.
+func (c *startCheck) mayWrite(path string, isDir bool) error {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		if target, err := os.Readlink(path); err == nil && isDir {
+			return fmt.Errorf("%s is a link to %s, which doesn't exist; mount the disk or correct the link", filepath.Base(path), target)
+		}
+		isHomeDirectory := slices.ContainsFunc(home.Directories(), func(d home.Directory) bool { return filepath.Join(c.cfg.Home, d.Path) == path })
+		if c.dropsRoot && isHomeDirectory {
+			return nil // root makes it
+		}
+		return c.mayWrite(filepath.Dir(path), true)
+	case err != nil:
+		return err
+	case isDir && !info.IsDir():
+		return errors.New("must be a directory; move the file away")
+	case !isDir && info.IsDir():
+		return errors.New("must be a file; move the directory away")
+	}
+	mode := uint32(unix.R_OK | unix.W_OK)
+	if isDir {
+		mode |= unix.X_OK
+	}
+	if err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS); err != nil {
+		return fmt.Errorf("user %d can't write %s: %w; %s", os.Geteuid(), filepath.Base(path), err, ownerAdvice)
+	}
+	return nil
+}
+
+// sockets checks that the node could serve each of its sockets.
+func (c *startCheck) sockets() {
+	cfg := c.cfg
+	agents := cfg.ListenerEmbedded() && cfg.Remote.Secure != nil
+	for _, s := range []struct {
+		isServed               bool
+		network, name, service string
+	}{
+		{true, "unix", localSocket, ""},
+		{cfg.AgentDBEmbedded(), "unix", databaseSocket, "services.agentdb"},
+		{cfg.EnrolmentEmbedded(), "unix", registrar.SocketPath, "services.enrolment"},
+		{agents, "unix", remote.CommandSocket, "services.listener"},
+		{agents, "unixgram", remote.ResponseSocket, "services.listener"},
+		{agents, "unixgram", remote.PolicySocket, "services.listener"},
+		{cfg.AnalysisEmbedded(), "unixgram", eventQueue, "services.analysis"},
+		{cfg.AnalysisEmbedded(), "unix", "queue/sockets/analysis", "services.analysis"},
+		{cfg.AnalysisEmbedded() && cfg.Analysis.RuleTest.Enabled, "unix", "queue/sockets/logtest", "services.analysis"},
+	} {
+		if !s.isServed || c.isUnwritable(s.name) {
+			continue
+		}
+		switch err := unixsock.CheckPath(filepath.Join(cfg.Home, s.name), s.network); {
+		case err == nil:
+		case errors.Is(err, unixsock.ErrPathTooLong):
+			c.add(config.SeverityError, "sockets", s.name, err.Error()+"; move the home, or name it by a shorter link")
+			return
+		case errors.Is(err, unixsock.ErrInUse):
+			if !c.running {
+				c.add(config.SeverityError, "sockets", s.name, err.Error()+orLeave(s.service))
+			}
+		case errors.Is(err, unixsock.ErrNotSocket) && s.name == localSocket: // the start empties its directory
+		default:
+			c.add(config.SeverityError, "sockets", s.name, err.Error())
+		}
+	}
+}
+
+// database checks the agent database, unless a node has it open. The database of file
+// states needs no check: the start replaces an unusable one.
+func (c *startCheck) database(ctx context.Context) {
+	if c.running || !c.cfg.AgentDBEmbedded() || c.isUnwritable(databaseFile) {
+		return
+	}
+	if err := agentdb.CheckOpen(ctx, filepath.Join(c.cfg.Home, databaseFile)); err != nil {
+		c.add(config.SeverityError, "databases", databaseFile, err.Error())
+	}
+}
+
+// otherFiles warns of files without which the node starts, but fails some requests.
+func (c *startCheck) otherFiles() {
+	if _, err := config.ReadAPIConf(c.cfg.Home); err != nil {
+		c.add(config.SeverityWarning, "api", config.APIConfPath, "requests to change the configuration will fail: "+err.Error())
+	}
+	if program := c.cfg.Testudo.Executor.Program; program != "" {
+		if err := unix.Faccessat(unix.AT_FDCWD, program, unix.X_OK, unix.AT_EACCESS); err != nil {
+			c.add(config.SeverityWarning, "executor.program", "", "can't run "+program+": "+err.Error())
+		}
+	}
+}
+
+// agentFiles warns of a broken client.keys or agent.conf. The node starts, but doesn't
+// pass them on.
+func (c *startCheck) agentFiles() {
+	skipped, err := nodekeys.Each(c.cfg.Home, func(agent.Key) {})
+	if line, ok := errors.AsType[agent.LineError](err); ok {
+		c.add(config.SeverityWarning, "content", home.KeysPath, line.Error())
+	} else if len(skipped) > 0 {
+		c.add(config.SeverityWarning, "content", home.KeysPath, fmt.Sprint("lines are skipped; the first is ", skipped[0]))
+	}
+	for name, err := range filecheck.BrokenAgentConfs(c.cfg.Home) {
+		c.add(config.SeverityWarning, "content", name, err.Error())
+	}
+}

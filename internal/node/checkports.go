@@ -1,0 +1,135 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"testudo/internal/installation/config"
+)
+
+// wantedPort is a port that a node opens at its start.
+type wantedPort struct {
+	setting  string
+	protocol string // "tcp" or "udp"
+	family   string // "4", or "" for both
+	address  string
+	service  string // the setting that leaves the port to another program, if any
+}
+
+const metricsSetting = "metrics.address"
+
+// wantedPorts returns the ports of a node in the order in which it opens them.
+func wantedPorts(cfg *config.Config) (ports []wantedPort) {
+	add := func(setting, service, protocol string, ipv6 bool, address string) {
+		p := wantedPort{setting: setting, protocol: protocol, address: address, service: service}
+		if !ipv6 {
+			p.family = "4"
+		}
+		ports = append(ports, p)
+	}
+	addRemote := func(setting string, line *config.RemoteLine) {
+		if line.TCP {
+			add(setting, "services.listener", "tcp", line.IPv6, line.Address())
+		}
+		if line.UDP {
+			add(setting, "services.listener", "udp", line.IPv6, line.Address())
+		}
+	}
+	if cfg.Cluster.Role != config.Worker {
+		add("cluster.port", "", "tcp", true, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port)))
+	}
+	if host := cfg.Testudo.Enrolment.Address; cfg.EnrolmentEmbedded() && cfg.Auth.RemoteEnrollment {
+		add("auth.port", "services.enrolment", "tcp", cfg.Auth.IPv6 || host != "", net.JoinHostPort(host, strconv.Itoa(cfg.Auth.Port)))
+	}
+	if cfg.ListenerEmbedded() && cfg.Remote.Secure != nil {
+		addRemote("remote.secure", cfg.Remote.Secure)
+	}
+	if cfg.ListenerEmbedded() && len(cfg.Remote.Allowed) > 0 {
+		for i := range cfg.Remote.Syslog {
+			addRemote("remote.syslog", &cfg.Remote.Syslog[i])
+		}
+	}
+	if address := cfg.Testudo.Metrics.Address; address != "" {
+		add(metricsSetting, "", "tcp", true, address)
+	}
+	return ports
+}
+
+// addressSettings names the setting of a port's address, where that is another one.
+var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address"}
+
+// ports opens and closes each port. A port that the running node holds is fine.
+func (c *startCheck) ports(ctx context.Context) {
+	ports := wantedPorts(c.cfg)
+	for i, p := range ports {
+		severity, name := config.SeverityError, p.address+" ("+p.protocol+")"
+		if p.setting == metricsSetting {
+			severity, name = config.SeverityWarning, "the node starts without metrics: "+name
+		}
+		if other := slices.IndexFunc(ports[:i], p.overlaps); other >= 0 {
+			c.add(severity, p.setting, "", name+" is also the port of "+ports[other].setting+"; change one of the two")
+			continue
+		}
+		switch err := p.try(ctx); {
+		case err == nil:
+		case errors.Is(err, syscall.EADDRINUSE):
+			if _, port := p.split(); !c.running || !holdsPort(c.pid, p.protocol, port) {
+				c.add(severity, p.setting, "", name+" is in use by another program; end that program or choose another port"+orLeave(p.service))
+			}
+		case errors.Is(err, syscall.EACCES):
+			if !c.running || c.pid == os.Getpid() { // a service manager may give the node a capability that we lack
+				c.add(severity, p.setting, "", name+" needs root or CAP_NET_BIND_SERVICE; start the node with -r or through its systemd unit, or choose a port above 1023")
+			}
+		default:
+			c.add(severity, cmp.Or(addressSettings[p.setting], p.setting), "", name+" can't be opened; set an address of this machine: "+err.Error())
+		}
+	}
+}
+
+// orLeave returns the advice to leave a service to the program that has its port or socket.
+func orLeave(service string) string {
+	if service == "" {
+		return ""
+	}
+	return "; if it is a daemon of the installation, set " + service + " to external in " + config.SettingsPath
+}
+
+func (p wantedPort) split() (host string, port int) {
+	host, number, _ := net.SplitHostPort(p.address) // config has checked the form
+	port, _ = strconv.Atoi(number)
+	return host, port
+}
+
+// overlaps returns whether the two ports can't be open together.
+func (p wantedPort) overlaps(other wantedPort) bool {
+	covers := func(a, b wantedPort) bool {
+		hostA, _ := a.split()
+		hostB, _ := b.split()
+		isAll := hostA == "" || net.ParseIP(hostA).IsUnspecified()
+		return hostA == hostB || isAll && (a.family == "" || net.ParseIP(hostB).To4() != nil)
+	}
+	_, port := p.split()
+	_, otherPort := other.split()
+	return p.protocol == other.protocol && port == otherPort && port != 0 && (covers(p, other) || covers(other, p))
+}
+
+func (p wantedPort) try(ctx context.Context) (err error) {
+	var lc net.ListenConfig
+	var open io.Closer
+	if p.protocol == "udp" {
+		open, err = lc.ListenPacket(ctx, p.protocol+p.family, p.address)
+	} else {
+		open, err = lc.Listen(ctx, p.protocol+p.family, p.address)
+	}
+	if err != nil {
+		return err
+	}
+	return open.Close()
+}

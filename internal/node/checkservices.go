@@ -1,0 +1,106 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/enrolport"
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/service"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
+)
+
+// enrolment checks what the port for enrolment needs: certificate, key, certificate
+// authority, ciphers and password.
+func (c *startCheck) enrolment() {
+	if c.cfg.EnrolmentEmbedded() && c.cfg.Auth.RemoteEnrollment {
+		c.certificates(time.Now())
+		c.ciphers()
+		c.password()
+	}
+}
+
+func (c *startCheck) certificates(now time.Time) {
+	auth := &c.cfg.Auth
+	chain, err := certificate.ReadChain(c.cfg.Home, auth.Certificate)
+	if err != nil {
+		c.add(config.SeverityError, "auth.ssl_manager_cert", auth.Certificate, err.Error())
+	} else {
+		if _, err := certificate.ReadPair(c.cfg.Home, auth.Certificate, auth.CertificateKey); err != nil {
+			c.add(config.SeverityError, "auth.ssl_manager_key", auth.CertificateKey, err.Error())
+		}
+		if until := chain[0].NotAfter; now.After(until) {
+			c.add(config.SeverityWarning, "auth.ssl_manager_cert", auth.Certificate,
+				fmt.Sprintf("certificate %s has expired on %s: agents that check it do not enrol", auth.Certificate, until.UTC().Format(time.DateOnly)))
+		}
+	}
+	if auth.AgentCA == "" {
+		return
+	}
+	if _, err := certificate.ReadChain(c.cfg.Home, auth.AgentCA); err != nil {
+		c.add(config.SeverityError, "auth.ssl_agent_ca", auth.AgentCA, "authority of agents' certificates: "+err.Error())
+	}
+}
+
+func (c *startCheck) ciphers() {
+	if suites, unknown := enrolport.Ciphers(c.cfg.Auth.Ciphers); len(suites) == 0 {
+		c.add(config.SeverityError, "auth.ciphers", "", "the list leaves no cipher that this program has")
+	} else if len(unknown) > 0 {
+		c.add(config.SeverityWarning, "auth.ciphers", "", "unknown words are ignored: "+strings.Join(unknown, ", "))
+	}
+}
+
+func (c *startCheck) password() {
+	if !c.cfg.Auth.UsePassword {
+		return
+	}
+	var password agent.Secret
+	root, err := confine.Open(c.cfg.Home)
+	if err == nil {
+		defer root.Close()
+		password, err = enrolport.ReadPassword(root)
+	}
+	if warning := enrolport.PasswordWarning(password); warning != "" {
+		c.add(config.SeverityWarning, "auth.use_password", "", warning)
+	}
+	if errors.Is(err, fs.ErrNotExist) { // the start makes one
+		err = c.mayWrite(filepath.Join(c.cfg.Home, enrolport.PasswordPath), false)
+	}
+	if err == nil {
+		return
+	}
+	p := config.Problem{Severity: config.SeverityError, File: filepath.Join(c.cfg.Home, enrolport.PasswordPath), Path: "auth.use_password", Text: err.Error()}
+	if errors.Is(err, enrolport.ErrPassword) {
+		p.Line = 1
+	}
+	c.problems = append(c.problems, p)
+}
+
+func (c *startCheck) ruleset() {
+	if !c.cfg.AnalysisEmbedded() {
+		return
+	}
+	_, problems, err := ruleset.Load(c.cfg.Home, service.RulesetSettings(&c.cfg.Analysis))
+	for _, p := range problems {
+		severity := config.SeverityError
+		if p.Warning {
+			severity = config.SeverityWarning
+		}
+		file := cmp.Or(p.File, config.ConfPath) // a ruleset without files is named there
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(c.cfg.Home, file)
+		}
+		c.problems = append(c.problems, config.Problem{Severity: severity, File: file, Line: p.Line, Path: "ruleset", Text: p.Text})
+	}
+	if err != nil && len(problems) == 0 {
+		c.add(config.SeverityError, "ruleset", "", err.Error())
+	}
+}

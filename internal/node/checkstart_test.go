@@ -1,0 +1,106 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+)
+
+func TestCheck_AgreesWithStart(t *testing.T) {
+	_, tcp := taken(t)
+	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	udp := config.RemoteLine{UDP: true, LocalIP: netip.MustParseAddr("127.0.0.1"), Port: conn.LocalAddr().(*net.UDPAddr).Port}
+	junk := func(name string) func(*config.Config) {
+		return func(c *config.Config) {
+			path := filepath.Join(c.Home, name)
+			if err := errors.Join(os.RemoveAll(path), os.WriteFile(path, []byte("junk"), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for want, change := range map[string]func(*config.Config){
+		"":                    junk(stateFile),
+		"databases":           junk(databaseFile),
+		"wdb: error: sockets": junk(databaseSocket),
+		"must be a directory": junk(databaseDir),
+		"cluster.port":        func(c *config.Config) { c.Cluster.Port = tcp },
+		"cluster.bind_addr":   func(c *config.Config) { c.Cluster.BindAddr = "192.0.2.1" },
+		"also the port of":    func(c *config.Config) { c.Cluster.Port, c.Auth.Port = tcp, tcp },
+		"remote.secure":       func(c *config.Config) { c.Remote.Secure = &udp },
+		"remote.syslog": func(c *config.Config) {
+			c.Remote.Syslog, c.Remote.Allowed = []config.RemoteLine{udp}, []netip.Prefix{netip.PrefixFrom(udp.LocalIP, 8)}
+		},
+		"shorter link": func(c *config.Config) {
+			c.Home = filepath.Join(c.Home, strings.Repeat("x", 100))
+			os.Symlink(".", c.Home)
+		},
+	} {
+		c := enrolling(t, "m", config.Master, 0)
+		c.Testudo.Services.Analysis = config.External
+		change(c)
+		checked := config.Error(Check(t.Context(), c, true))
+		n, started := build(t, c)
+		if started == nil {
+			n.Close()
+		}
+		if (checked == nil) != (started == nil) || !strings.Contains(fmt.Sprint(checked), want) {
+			t.Errorf("%s: the check says %v, the start %v", want, checked, started)
+		}
+	}
+}
+
+func TestCheckConf_RefusesWhatTheStartRefuses(t *testing.T) {
+	c := enrolling(t, "m", config.Master, 0)
+	c.Testudo.Services.Analysis = config.External
+	hold, err := home.Lock(c.Home)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer hold.Release()
+	_, own := taken(t)
+	good := fmt.Sprintf("<cluster><key>%s</key><port>%d</port><bind_addr>127.0.0.1</bind_addr><nodes><node>127.0.0.1</node></nodes></cluster>",
+		c.Cluster.Key.Reveal(), own)
+	os.WriteFile(filepath.Join(c.Home, config.SettingsPath), []byte("enrolment: {address: 127.0.0.1}\nmetrics: {address: ''}"), 0o600)
+	for sections, want := range map[string]string{
+		good: "<nil>",
+		good + "<ruleset><for_the_other_daemon/></ruleset>": "<nil>",
+		"": "no section <cluster>",
+		good + "<auth><ssl_manager_cert>none</ssl_manager_cert></auth>": "auth.ssl_manager_cert",
+	} {
+		problems := (&Node{cfg: c}).checkConf(t.Context(), []byte("<ossec_config>"+sections+"</ossec_config>"))
+		if err := config.Error(problems); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", sections, err)
+		}
+	}
+	if runtime.GOOS == "linux" && holdsPort(os.Getpid(), "udp", own) {
+		t.Error("every port counts as the node's own")
+	}
+}
+
+func TestCheck_WithTheRightsOfTheAccount(t *testing.T) {
+	dir := t.TempDir()
+	os.Chmod(dir, 0o500)
+	var err error
+	check := func() { err = newStartCheck(config.Default(dir)).mayWrite(filepath.Join(dir, "cluster.log"), false) }
+	if os.Geteuid() != 0 {
+		check()
+	} else if runtime.GOOS != "linux" || runAs(65534, 65534, check) != nil {
+		t.Skip("can't take the rights of another account")
+	}
+	if !errors.Is(err, os.ErrPermission) {
+		t.Error(err)
+	}
+}
