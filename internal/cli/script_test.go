@@ -63,7 +63,8 @@ func TestCommandLine(t *testing.T) {
 			e.Setenv("TMPDIR", e.WorkDir)
 			e.Setenv("TZ", "UTC")
 			e.Setenv("KEY", strings.Repeat("k", 32))
-			return os.Chmod(public, 0o755)
+			// Root checks a home with the rights of the account, which must reach it.
+			return errors.Join(os.Chmod(public, 0o755), os.Chmod(filepath.Dir(e.WorkDir), 0o755))
 		},
 	})
 }
