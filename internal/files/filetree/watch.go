@@ -33,6 +33,7 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 		return nil
 	}
 	w.addRoots()
+	tell(changed) // a file may have changed since the caller first looked
 	w.run(ctx, changed)
 	t.watched.Store(false)
 	return w.notify.Close()
