@@ -289,6 +289,7 @@ func TestWatch_QuietUntilSomethingIsHeard(t *testing.T) {
 	changed := make(chan struct{}, 1)
 	earlier := time.Now()
 	go func() { ended <- tree.Watch(ctx, changed) }()
+	<-changed // the watch has begun
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for !tree.Quiet(time.Now()) {

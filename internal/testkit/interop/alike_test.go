@@ -128,6 +128,10 @@ func (n *node) firstSight() (marked int, hash string, err error) {
 
 // differAt compares the master's tables with those of one worker.
 func (k *crowd) differAt(w *node, m, got *tables) string {
+	for id := range k.at { // each node has its own time of first seeing a key
+		delete(m.agents[id], "date_add")
+		delete(got.agents[id], "date_add")
+	}
 	if m.hash != got.hash {
 		return fmt.Sprintf("checksums %s and %s", m.hash, got.hash)
 	}
@@ -157,7 +161,7 @@ func (k *crowd) differAt(w *node, m, got *tables) string {
 // identity is what all nodes know of all agents.
 func identity(r row) row {
 	known := row{}
-	for _, column := range []string{"id", "name", "register_ip", "internal_key", "date_add", "group", "group_hash", "group_sync_status"} {
+	for _, column := range []string{"id", "name", "register_ip", "internal_key", "group", "group_hash", "group_sync_status"} {
 		if value, ok := r[column]; ok {
 			known[column] = value
 		}

@@ -75,7 +75,7 @@ func (k *crowd) insert(n *node) {
 	}
 	for _, id := range k.ids(nil) {
 		requests = append(requests, "global insert-agent "+text(map[string]any{
-			"id": id, "name": agentName(id), "register_ip": "any", "internal_key": agentKey(id), "date_add": 0,
+			"id": id, "name": agentName(id), "register_ip": "any", "internal_key": agentKey(id), "date_add": 1700000000,
 		}))
 	}
 	n.tellAll(requests)
