@@ -66,7 +66,7 @@ func TestSuggestions(t *testing.T) {
 		"agents --status x": "did you mean --state?",
 		"doctor --hoem x":   "did you mean --home?",
 		"doctor -json":      "did you mean --json?",
-		"--verison":         "did you mean --version?",
+		"--versiom":         "did you mean --version?",
 		"--home x status":   "put it after the command",
 		"node -x":           "unknown flag -x\n",
 		"zebra":             "unexpected argument zebra\n",

@@ -13,7 +13,7 @@ import (
 func CheckOpen(ctx context.Context, path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil //nolint:nilerr // rights are the caller's to check
+		return nil // rights are the caller's to check
 	}
 	if err := inUse(ctx, path); err != nil {
 		return err

@@ -86,9 +86,10 @@ func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
 // workers in the order of their connection.
 func (m *Master) All() (reports []Report) {
 	r := m.cfg.Registry()
-	present := []Report{m.self(r)}
+	members := r.Members()
+	present := append(make([]Report, 0, 1+len(members)), m.self(r))
 	seen := map[string]bool{m.cfg.Name: true}
-	for _, w := range r.Members() {
+	for _, w := range members {
 		seen[w.Name] = true
 		present = append(present, m.connected(r, w))
 	}

@@ -104,7 +104,7 @@ func (d *Datagrams) Each(ctx context.Context, limit int, take func([]byte)) erro
 			}
 			switch {
 			case ctx.Err() != nil, errors.Is(err, net.ErrClosed), errors.Is(err, syscall.EAGAIN):
-				return nil
+				return nil //nolint:nilerr // these are the ordinary ends of a socket
 			case err != nil:
 				return err
 			}
