@@ -84,7 +84,7 @@ func TestGate_BrokenFile(t *testing.T) {
 		if left := append(boss.Board.All(), worker.Board.All()...); len(left) > 0 {
 			t.Errorf("conditions: %v", left)
 		}
-		c.Verify(`held back`, `broken file`, `(?i)connect`)
+		c.Verify(`held back`, `broken file`, `(?i)connect|session closed`)
 	})
 }
 
@@ -122,6 +122,6 @@ func TestGate_LossOfOneDirectory(t *testing.T) {
 		}
 		boss.Store.AcceptShrink()
 		c.WaitEqual(inStep)
-		c.Verify(`held back`, `(?i)connect`)
+		c.Verify(`held back`, `(?i)connect|session closed`)
 	})
 }

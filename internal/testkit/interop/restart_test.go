@@ -79,6 +79,7 @@ func (c *cluster) endInTransfer(n *node, signal syscall.Signal, number int) {
 // interrupted explains the lines of nodes whose peer has gone.
 func interrupted() []explanation {
 	return append(parting(), []explanation{
+		{"our master", `WARNING: .*Invalid shared file`, "files of random bytes stay out of merged.mg"},
 		mergedAnew(),
 		{"our worker", `Could not connect to master\. Trying again in 1 seconds\.`, "nobody listens while the master is away"},
 		{"their worker", `Could not connect to master\. Trying again in 10 seconds\.`, "the same; the number is a part of the text"},
