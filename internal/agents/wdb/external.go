@@ -182,11 +182,6 @@ func (e *External) ResetConnections(ctx context.Context, sync string) error {
 	return e.client.run(ctx, "global reset-agents-connection "+sync)
 }
 
-// Groups is the table of groups.
-func (e *External) Groups(ctx context.Context) (agentdb.Page, error) {
-	return e.page(ctx, "global select-groups")
-}
-
 // FindGroup is the group's number as a row.
 func (e *External) FindGroup(ctx context.Context, name string) (agentdb.Page, error) {
 	if err := checkName(name); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/installation/agent"
@@ -14,7 +15,11 @@ const hashLength = 40
 
 func (s *Server) groups(ctx context.Context, _ string) reply {
 	p, err := s.store.Groups(ctx)
-	p.More = false // cut in silence (docs/agentdb.md §6)
+	if p.More {
+		p.More = false // the verb has no next page (docs/agentdb.md §6)
+		s.groupsCut.Fail(s.o.Log, slog.LevelWarn, "The answer to 'global select-groups' is cut at 64 KiB, "+
+			"so the program that asked misses the newest groups. Remove unused groups, or let it page with 'global sql'.")
+	}
 	return s.rows(p, err)
 }
 

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/inventory"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/unixsock"
 )
@@ -75,6 +76,8 @@ type Server struct {
 	requests     *turns
 	queries      *turns // of these, statements of "global sql"
 	agentQueries *turns // and of "agent ID sql"
+
+	groupsCut logging.Recurring
 }
 
 // NewServer makes a server over the databases of one node. inv may be nil: then
