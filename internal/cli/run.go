@@ -121,6 +121,9 @@ func (r *runner) failed(err error) error {
 }
 
 func (r *runner) inUse(e *home.InUseError) error {
+	if home.WasReserved(e.Home) {
+		return fmt.Errorf("another command, such as an import of agents, is changing %s; start the node when it has ended", e.Home)
+	}
 	if e.PID == 0 {
 		return fmt.Errorf("another node runs in %s; one home is for one node", e.Home)
 	}

@@ -16,7 +16,7 @@ func endTrial(dir string) (told []config.Problem, err error) {
 	if !managerapi.Trial(dir) {
 		return nil, nil
 	}
-	lock, err := home.Lock(dir)
+	lock, err := home.Reserve(dir)
 	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
 		return nil, nil // who starts a second node is told so
 	} else if err != nil {

@@ -38,7 +38,10 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 			err = errors.Join(err, k.close())
 		}
 	}()
-	k.lock, err = home.Lock(dir)
+	k.lock, err = home.Reserve(dir)
+	if errors.Is(err, home.ErrInUse) && home.WasReserved(dir) && cfg.EnrolmentEmbedded() {
+		return k, fmt.Errorf("%w, which changes its keys; try again when it has ended", err)
+	}
 	if inUse, ok := errors.AsType[*home.InUseError](err); ok && inUse.As != "" {
 		cfg, _ = home.ReadConfig(dir, inUse.As)
 	}

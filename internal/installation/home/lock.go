@@ -31,7 +31,14 @@ func Lock(dir string) (*Hold, error) { return LockAs(dir, "") }
 
 // LockAs is Lock, and lets others see as which program the node was started,
 // where that says what it does (StartedAs). Empty is our own.
-func LockAs(dir, program string) (*Hold, error) {
+func LockAs(dir, program string) (*Hold, error) { return lockFor(dir, os.Getpid(), program) }
+
+// Reserve locks a home for a command that is no node, so that none starts meanwhile.
+// The file of the lock then names process 0, and StartedAs keeps its answer.
+func Reserve(dir string) (*Hold, error) { return lockFor(dir, 0, StartedAs(dir)) }
+
+// lockFor locks a home for the node with this process id.
+func lockFor(dir string, node int, program string) (*Hold, error) {
 	root, err := confine.Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("lock home: %w", err)
@@ -52,7 +59,7 @@ func LockAs(dir, program string) (*Hold, error) {
 		}
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
-	if err := sign(file, program); err != nil {
+	if err := sign(file, node, program); err != nil {
 		file.Close()
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
@@ -80,7 +87,13 @@ func StartedAs(dir string) string {
 	return as
 }
 
-// LockHolder returns whether a process holds the lock of a home, and its id if that is
+// WasReserved reports whether the last holder of a home's lock took it with Reserve.
+func WasReserved(dir string) bool {
+	text, _ := os.ReadFile(filepath.Join(dir, LockPath))
+	return strings.HasPrefix(string(text), "0")
+}
+
+// LockHolder returns whether a node holds the lock of a home, and its id if that is
 // known. It writes nothing.
 func LockHolder(dir string) (pid int, isHeld bool) {
 	file, err := os.Open(filepath.Join(dir, LockPath))
@@ -88,7 +101,7 @@ func LockHolder(dir string) (pid int, isHeld bool) {
 		return 0, false
 	}
 	defer file.Close()
-	if !errors.Is(lock(file), unix.EWOULDBLOCK) {
+	if WasReserved(dir) || !errors.Is(lock(file), unix.EWOULDBLOCK) {
 		return 0, false
 	}
 	pid, _ = holder(file)
@@ -119,9 +132,9 @@ func holder(file *os.File) (pid int, as string) {
 	return pid, as
 }
 
-// sign writes our pid into the file, which the account must be able to open
+// sign writes a pid into the file, which the account must be able to open
 // when it is its turn.
-func sign(file *os.File, as string) error {
+func sign(file *os.File, pid int, as string) error {
 	if uid, gid := currentOwner().ids(true); gid >= 0 {
 		if err := file.Chown(uid, gid); err != nil {
 			return err
@@ -130,7 +143,7 @@ func sign(file *os.File, as string) error {
 	if err := file.Truncate(0); err != nil {
 		return err
 	}
-	_, err := file.WriteAt([]byte(strings.TrimSpace(strconv.Itoa(os.Getpid())+" "+as)+"\n"), 0)
+	_, err := file.WriteAt([]byte(strings.TrimSpace(strconv.Itoa(pid)+" "+as)+"\n"), 0)
 	return err
 }
 

@@ -18,12 +18,12 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// FindProcess returns the process that holds the lock of a home, or else the one
+// FindProcess returns the node that holds the lock of a home, or else the process
 // that serves its local socket. The number comes from the kernel, because a number in
 // a file may be stale, or copied with the home. pid is 0 for a process outside our
 // pid namespace.
 func FindProcess(ctx context.Context, dir string) (pid int, running bool, err error) {
-	if pid, err = lockHolder(filepath.Join(dir, home.LockPath)); err != nil || pid > 0 {
+	if pid, err = lockHolder(filepath.Join(dir, home.LockPath)); err != nil || pid > 0 && !home.WasReserved(dir) {
 		return pid, pid > 0, err
 	}
 	conn, err := unixsock.Dial(ctx, filepath.Join(dir, socket), unixsock.LengthPrefix(), unixsock.Limits{}) // nothing is sent

@@ -1,0 +1,31 @@
+package ctl
+
+import (
+	"testing"
+
+	"testudo/internal/installation/home"
+	"testudo/internal/testkit/shortdir"
+)
+
+func TestFindProcess_ACommandIsNoNode(t *testing.T) {
+	dir := shortdir.New(t)
+	asDaemon := func(dir string) (*home.Hold, error) { return home.LockAs(dir, home.Daemon) }
+	for i, step := range []struct {
+		lock   func(string) (*home.Hold, error)
+		isNode bool
+	}{{asDaemon, true}, {home.Reserve, false}, {asDaemon, true}} {
+		hold, err := step.lock(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, running, err := FindProcess(t.Context(), dir); err != nil || running != step.isNode {
+			t.Errorf("step %d: running is %t, %v", i, running, err)
+		}
+		if _, isHeld := home.LockHolder(dir); isHeld != step.isNode || home.StartedAs(dir) != home.Daemon {
+			t.Errorf("step %d: held is %t, started as %q", i, isHeld, home.StartedAs(dir))
+		}
+		if err := hold.Release(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
