@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"unicode"
@@ -54,10 +55,12 @@ func New(w io.Writer) *Screen {
 // Terminal says whether somebody watches a terminal.
 func (s *Screen) Terminal() bool { return s.terminal }
 
-// Width is the number of columns, 0 when there is no terminal and so no limit.
+// Width returns the number of columns. Without a terminal that is $COLUMNS, which
+// watch(1) sets, or else 0 for no limit.
 func (s *Screen) Width() int {
 	if !s.terminal {
-		return 0
+		columns, _ := strconv.Atoi(os.Getenv("COLUMNS"))
+		return max(columns, 0)
 	}
 	return s.width()
 }

@@ -36,6 +36,11 @@ func TestScreen_WithoutTerminalOnlyLines(t *testing.T) {
 	if got, want := out.String(), "a line\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+	t.Setenv("COLUMNS", "72")
+	if s.Width() != 72 {
+		t.Errorf("width %d with COLUMNS=72", s.Width())
+	}
+	t.Setenv("COLUMNS", "")
 	if s.Terminal() || s.Width() != 0 {
 		t.Error("a buffer was taken for a terminal")
 	}

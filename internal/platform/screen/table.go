@@ -30,8 +30,9 @@ type column struct {
 
 // Table lays rows out under their titles. The result ends with a line break.
 //
-// With a width of 0, each row is one complete line. Otherwise Table takes these steps
-// until no line is longer: it wraps titles, leaves out optional columns and says so,
+// With a width of 0, each row is one complete line, and the columns move closer together
+// if the table then fits 80 columns. Otherwise Table takes these steps until no line is
+// longer: it wraps titles, leaves out optional columns and says so,
 // wraps the widest cells, and moves the last columns to a second table. It never cuts a cell.
 func Table(columns []Column, rows [][]string, width int) string {
 	all := make([]column, len(columns))
@@ -44,8 +45,11 @@ func Table(columns []Column, rows [][]string, width int) string {
 		}
 		all[i] = column{c, cells, max(widest(cells...), widest(c.Title))}
 	}
+	if excess := lineWidth(all) - plainWidth; width == 0 && excess > 0 && excess <= len(all) {
+		return render(all, "")
+	}
 	if width == 0 || lineWidth(all) <= width {
-		return render(all)
+		return render(all, " ")
 	}
 	for i, c := range all {
 		all[i].width = max(widest(c.cells...), widest(strings.Fields(c.Title)...))
@@ -60,14 +64,14 @@ func Table(columns []Column, rows [][]string, width int) string {
 	if len(omitted) == 0 {
 		return fit(all, width)
 	}
-	return fit(all, width) + wrap("No room for "+strings.Join(omitted, ", ")+"; add '| less -S' to see all.", width) + "\n"
+	return fit(all, width) + wrap("No room for "+strings.Join(omitted, ", ")+"; --json shows all.", width) + "\n"
 }
 
 // fit renders as many columns as fit, and the others in further tables that repeat the
 // first column.
 func fit(columns []column, width int) string {
 	if narrowed := narrow(columns, width); lineWidth(narrowed) <= width || len(columns) <= 2 {
-		return render(narrowed)
+		return render(narrowed, " ")
 	}
 	n := 2
 	for lineWidth(columns[:n+1]) <= width {
@@ -126,12 +130,14 @@ func wrap(s string, width int) string {
 	return b.String() + s
 }
 
-func render(columns []column) string {
+// render writes each cell between a blank and the margin.
+func render(columns []column, margin string) string {
 	t := table.NewWriter()
 	style := table.StyleLight
 	style.Options = table.OptionsNoBordersAndSeparators
 	style.Options.SeparateHeader = true
 	style.Format.Header = text.FormatDefault
+	style.Box.PaddingRight = margin
 	t.SetStyle(style)
 	t.SuppressTrailingSpaces()
 	header := make(table.Row, len(columns))

@@ -24,6 +24,16 @@ func TestTable_Fits(t *testing.T) {
 	}
 }
 
+func TestTable_InAPipe(t *testing.T) {
+	for length, gap := range map[int]string{73: "  ", 74: " ", 75: " ", 76: "  "} {
+		name := strings.Repeat("x", length)
+		lines := strings.Split(Table([]Column{{Title: "id"}, {Title: "name", Optional: true}}, [][]string{{"001", name}}, 0), "\n")
+		if lines[2] != " 001"+gap+name || length <= 75 && widest(lines...) > 80 {
+			t.Errorf("a name of %d: %q", length, lines)
+		}
+	}
+}
+
 func TestTable_LosesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := rapid.SliceOfN(rapid.StringMatching(`[x語: ]{0,150}`), 1, 12).Draw(t, "cells")
