@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
+	"testudo/internal/cluster/why"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
 )
@@ -57,6 +59,9 @@ func (c *statusCmd) Run(e *env) error {
 		err = writeJSON(e.out, r)
 	} else {
 		err = e.say(printable(r.summary()) + "\n" + ctl.ConditionsText(r.Conditions, time.Now()))
+		if r.ready() {
+			warnUnlessWell(e, r)
+		}
 	}
 	switch {
 	case err != nil:
@@ -69,6 +74,17 @@ func (c *statusCmd) Run(e *env) error {
 		return codeError(exitNotReady)
 	}
 	return nil
+}
+
+// warnUnlessWell reports trouble that leaves a node ready, such as an absent worker or
+// a lost master.
+func warnUnlessWell(e *env, r statusReport) {
+	ctx, cancel := context.WithTimeout(e.ctx, statusTimeout)
+	defer cancel()
+	reports, _ := ctl.New(r.Home).Why(ctx, r.Node) // the status is right without the warning
+	if i := slices.IndexFunc(reports, func(report why.Report) bool { return report.State != why.Well }); i >= 0 {
+		fmt.Fprintf(e.err, "testudo: %s See 'testudo ctl why'.\n", printable(reports[i].Summary))
+	}
 }
 
 // await reads the status until the node is ready or --wait has passed.
