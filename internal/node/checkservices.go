@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -84,6 +85,13 @@ func (c *startCheck) password() {
 	c.problems = append(c.problems, p)
 }
 
+// isClusterOnly reports whether the home has neither a <remote> nor installed decoders,
+// like those of versions that analysed no events. Its node gets ready without a ruleset.
+func (c *startCheck) isClusterOnly() bool {
+	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, "ruleset/decoders"))
+	return len(decoders) == 0 && c.cfg.Remote.Secure == nil && len(c.cfg.Remote.Syslog) == 0
+}
+
 func (c *startCheck) ruleset() {
 	if !c.cfg.AnalysisEmbedded() {
 		return
@@ -91,7 +99,7 @@ func (c *startCheck) ruleset() {
 	_, problems, err := ruleset.Load(c.cfg.Home, service.RulesetSettings(&c.cfg.Analysis))
 	for _, p := range problems {
 		severity := config.SeverityError
-		if p.Warning {
+		if p.Warning || p.File == "" && c.isClusterOnly() {
 			severity = config.SeverityWarning
 		}
 		file := cmp.Or(p.File, config.ConfPath) // a ruleset without files is named there
