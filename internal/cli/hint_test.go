@@ -59,6 +59,7 @@ func TestHints_SurviveJSONAndShell(t *testing.T) {
 func TestMessagesNameRealCommands(t *testing.T) {
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
+	backup := regexp.MustCompile(`db restore (NAME|%s)`)
 	verbs, count := model(), 0
 	eachString(t, func(file, text string) {
 		if file == "../cli/completion.go" || file == "../installation/config/reference.go" || strings.HasPrefix(text, "<!--") {
@@ -66,7 +67,8 @@ func TestMessagesNameRealCommands(t *testing.T) {
 		}
 		for _, m := range mention.FindAllStringSubmatch(text, -1) {
 			count++
-			words := strings.Fields(formatVerb.ReplaceAllString(m[2], "2000"))
+			command := backup.ReplaceAllString(m[2], "db restore global.db-backup-2026-01-01-00:00:00.gz")
+			words := strings.Fields(formatVerb.ReplaceAllString(command, "2000"))
 			verb, _ := findVerb(verbs, words)
 			e := &env{out: io.Discard, err: io.Discard, args: append([]string{"testudo"}, words...)}
 			switch _, err := e.parse(new(root)); {

@@ -195,7 +195,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 			if err := os.Remove(filepath.Join(c.Home, certificate.DefaultCertificate)); err != nil {
 				t.Fatal(err)
 			}
-		}, "testudo init --force makes a certificate"},
+		}, "'testudo init --force' makes a certificate"},
 		{"no password", func(t *testing.T, c *config.Config) {
 			c.Auth.UsePassword = true
 			if err := os.WriteFile(filepath.Join(c.Home, enrolport.PasswordPath), []byte("\n"), 0o640); err != nil {

@@ -75,8 +75,8 @@ func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 // suggestRestore warns if a master starts an empty database although it had one before.
 func (s *Store) suggestRestore() {
 	if names, _ := s.Backups(); s.o.Master && len(names) > 0 {
-		s.log.Warn(fmt.Sprintf("The agent database is missing or empty, so agents have lost their groups. To get them back: testudo db restore --home %s %s",
-			s.homePath("."), names[len(names)-1]))
+		s.log.Warn(fmt.Sprintf("The agent database is missing or empty, so agents have lost their groups. To get them back: 'testudo db restore %s'",
+			names[len(names)-1]))
 	}
 }
 

@@ -352,16 +352,17 @@ func TestSpool_Closed(t *testing.T) {
 	}
 }
 
+// The spool makes its directory again, unless a file is in the way.
 func TestSpool_DirectoryGone(t *testing.T) {
 	s, dir := openSpool(t, 1<<20)
-	if err := os.Rename(dir, dir+"x"); err != nil {
+	if err := errors.Join(os.Remove(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	content := []byte("content")
-	if _, err := s.Get(t.Context(), manifest.DigestOf(content), opens(content, new(atomic.Int64))); !errors.Is(err, fs.ErrNotExist) || err.Error() != "writing to the spool: no such file or directory" {
+	if _, err := s.Get(t.Context(), manifest.DigestOf(content), opens(content, new(atomic.Int64))); !errors.Is(err, fs.ErrExist) || err.Error() != "writing to the spool: file exists" {
 		t.Errorf("%v", err) // the file's name is no one's business
 	}
-	if err := os.Rename(dir+"x", dir); err != nil {
+	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}
 	p := get(t, s, content)

@@ -241,7 +241,7 @@ func (r *speaker) message(n int) string {
 	)
 	name := fmt.Sprintf(`"message-%d"`, n)
 	arguments := object(
-		member("name", name, name, `"message/1"`), member("ip", `"any"`, `"any"`, `"10.200.1.1"`, `"x"`, `""`, `"!10.200.0.1"`, `"::1/64"`),
+		member("name", name, name, `"message:1"`), member("ip", `"any"`, `"any"`, `"10.200.1.1"`, `"x"`, `""`, `"!10.200.0.1"`, `"::1/64"`),
 		seldom(member("id", `"001"`, `"777777"`, `"5"`)), seldom(member("groups", `""`, `"a"`, `"a,b"`, `"nope"`, `"a,,b"`, `","`)),
 		seldom(member("key_hash", `"abc"`, "7", "null")), seldom(member("key", `"kkkk"`, "null")),
 		seldom(member("purge", "true", "1", "false", `"true"`)), seldom(member("force", r.mostly(force, "null", "7", "{}"))),
