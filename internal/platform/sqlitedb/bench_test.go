@@ -64,6 +64,6 @@ func BenchmarkProtect(b *testing.B) {
 	files := db.protector.Load().files.Load()
 	for b.Loop() {
 		files.harms()
-		files.afterWrite(nil, defaultLogPages)
+		files.afterWrite(defaultLogPages)
 	}
 }

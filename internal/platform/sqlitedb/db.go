@@ -58,6 +58,7 @@ func (db *DB) Close() error {
 		if p := db.protector.Load(); p != nil {
 			writer, unsaved = db.repair(p, writer)
 			p.Health.Clear(db.condition())
+			defer p.files.Load().close()
 		}
 		errs := []error{unsaved}
 		// Readers first: the connection that goes last folds in the log, and only
@@ -191,7 +192,7 @@ func (db *DB) withWriter(ctx context.Context, fn func(context.Context, *Conn) er
 		if c, err = db.repair(p, c); err != nil {
 			return err
 		}
-		defer func() { p.files.Store(p.files.Load().afterWrite(c, db.o.LogPages)) }()
+		defer func() { p.files.Store(p.files.Load().afterWrite(db.o.LogPages)) }()
 	}
 	return fn(ctx, c)
 }

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The files of a database, as indices of a fileSet.
+// The files of a database, as indices of fileSet.states.
 const (
 	mainFile = iota
 	walFile
@@ -51,15 +51,28 @@ func (f fileState) sameFile(g fileState) bool { return f.device == g.device && f
 
 // fileSet holds the files that the connections have open. With a rollback journal
 // that is the main file alone.
-type fileSet [3]fileState
+type fileSet struct {
+	states   [3]fileState
+	position logPosition
+
+	// index is the -shm file, or nil. Close it only after the connections, since that
+	// drops their POSIX locks.
+	index *os.File
+}
 
 func statFiles(path string) *fileSet {
 	target := followLink(path)
-	files := fileSet{{path: path}, {path: target + "-wal"}, {path: target + "-shm"}}
-	for i := range files {
-		files[i] = files[i].stat()
+	var s fileSet
+	for i, name := range []string{path, target + "-wal", target + "-shm"} {
+		s.states[i] = fileState{path: name}.stat()
 	}
-	return &files
+	return &s
+}
+
+func (s *fileSet) close() {
+	if s.hasLog() {
+		_ = s.index.Close() // it was only read
+	}
 }
 
 // followLink returns the target of path if it is a symbolic link, else path.
@@ -72,14 +85,15 @@ func followLink(path string) string {
 	return path
 }
 
-func (s *fileSet) hasLog() bool { return s[walFile].inode != 0 }
+func (s *fileSet) hasLog() bool { return s.index != nil }
 
 // harms compares the files with the disk; found is false if all are unharmed.
 //
 // With a write-ahead log, commits of other SQLite programs only add to the log.
+// Their checkpoints look like harm until advance has recorded them.
 // With a rollback journal they change the main file, so such a change is no harm.
 func (s *fileSet) harms() (harms [3]harm, found bool) {
-	for i, was := range s {
+	for i, was := range s.states {
 		if was.inode == 0 {
 			continue
 		}
@@ -92,6 +106,9 @@ func (s *fileSet) harms() (harms [3]harm, found bool) {
 			harms[i] = overwritten
 		}
 	}
+	if s.hasLog() && harms[walFile] == unharmed && s.readPosition().rewoundSince(s.position) {
+		harms[walFile] = overwritten
+	}
 	return harms, harms != [3]harm{}
 }
 
@@ -100,35 +117,44 @@ func anyMoved(harms [3]harm) bool {
 	return slices.Contains(harms[:], deleted) || slices.Contains(harms[:], replaced)
 }
 
-// afterWrite returns the files as a write through c has left them. Changes that
-// the write doesn't explain stay visible to harms.
-func (s *fileSet) afterWrite(c *Conn, logPages int) *fileSet {
+// afterWrite returns the set as a write of ours has left it.
+func (s *fileSet) afterWrite(logPages int) *fileSet {
 	if !s.hasLog() {
 		return s
 	}
-	next := *s
-	if now := s[mainFile].stat(); now != s[mainFile] && now.sameFile(s[mainFile]) && checkpointed(c, logPages) {
-		next[mainFile] = now
-	}
-	if now := s[walFile].stat(); now.sameFile(s[walFile]) && now.size >= min(s[walFile].size, walKeepBytes) {
-		next[walFile] = now
-	}
-	if next[walFile].size > s[walFile].size { // the index grows with the log only
-		if now := s[shmFile].stat(); now.sameFile(s[shmFile]) && now.size > s[shmFile].size {
-			next[shmFile] = now
-		}
-	}
-	return &next
+	now := s.readPosition()
+	// The write may have waited for another program's checkpoint and then drawn a random salt.
+	restarted := now.salt != s.position.salt
+	// A full log starts a checkpoint, which leaves no trace in the index if it fails half-way.
+	checkpointed := restarted || now.checkpointedSince(s.position) || int(now.frames) >= logPages
+	return s.advance(now, restarted, checkpointed)
 }
 
-// checkpointed reports whether SQLite has copied pages of the present log into the
-// main file, or has tried to, as it does once the log has logPages pages.
-func checkpointed(c *Conn, logPages int) (yes bool) {
-	err := SelectOnce(c, "PRAGMA wal_checkpoint(NOOP)", func(s *Stmt) error {
-		yes = s.ColumnInt(1) >= logPages || s.ColumnInt(2) != 0
-		return nil
-	})
-	return err == nil && yes
+// advance returns the set at a later position, with the changes that a restart of the
+// log or a checkpoint explains. Other changes stay visible to harms.
+func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet {
+	if to.rewoundSince(s.position) {
+		return s
+	}
+	next := *s
+	next.position = to
+	accept := func(i int, minSize int64) {
+		if now := s.states[i].stat(); now.sameFile(s.states[i]) && now.size >= minSize {
+			next.states[i] = now
+		}
+	}
+	if checkpointed {
+		accept(mainFile, minPageBytes)
+	}
+	if restarted {
+		accept(walFile, 0)
+	} else {
+		accept(walFile, min(s.states[walFile].size, walKeepBytes))
+	}
+	if next.states[walFile].size > s.states[walFile].size { // the index grows with the log only
+		accept(shmFile, s.states[shmFile].size)
+	}
+	return &next
 }
 
 // Rename renames a closed database together with the files beside it.

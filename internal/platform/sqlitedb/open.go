@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -14,8 +13,8 @@ import (
 	"zombiezen.com/go/sqlite/sqlitex"
 )
 
-// magic begins every SQLite database of at least one page.
-const magic = "SQLite format 3\x00"
+// minPageBytes is the size of the smallest database that isn't empty.
+const minPageBytes = 512
 
 // Open opens the database, making the file and bringing its schema up to date
 // unless o.Existing. The directory must exist. Errors: ErrNotDatabase,
@@ -54,8 +53,8 @@ func open(ctx context.Context, o Options) (*DB, error) {
 }
 
 // prepareFile makes the file when it may be made, with the mode that SQLite then
-// copies to the files beside it, and refuses what is no database before SQLite
-// touches it.
+// copies to the files beside it. It never opens an existing file: closing any
+// descriptor drops the POSIX locks of all connections that this process has to it.
 func prepareFile(o Options) error {
 	if !o.Existing {
 		f, err := os.OpenFile(o.Path, os.O_RDWR|os.O_CREATE|os.O_EXCL, o.Mode)
@@ -74,30 +73,10 @@ func prepareFile(o Options) error {
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("%w: not a regular file", ErrNotDatabase)
 	}
-	if info.Size() == 0 {
-		return nil
-	}
-	f, err := os.Open(o.Path)
-	if err != nil {
-		return err
-	}
-	head := make([]byte, len(magic))
-	_, err = io.ReadFull(f, head)
-	if err := errors.Join(ignoreShort(err), f.Close()); err != nil {
-		return err
-	}
-	if string(head) != magic {
+	if size := info.Size(); size > 0 && size < minPageBytes { // SQLite takes one byte for an empty file
 		return ErrNotDatabase
 	}
 	return nil
-}
-
-// ignoreShort drops the error of a file that ended early.
-func ignoreShort(err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil
-	}
-	return err
 }
 
 // openWriter makes the one connection that writes.

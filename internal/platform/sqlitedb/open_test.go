@@ -41,7 +41,7 @@ func TestOpen_SaysWhatIsWrongWithTheFile(t *testing.T) {
 	}{
 		{"text", write(strings.Repeat("not a database ", 1000)), ErrNotDatabase, true},
 		{"a few bytes", write("x"), ErrNotDatabase, true},
-		{"only the first line of a database", write(magic), ErrNotDatabase, true},
+		{"only the first line of a database", write("SQLite format 3\x00"), ErrNotDatabase, true},
 		{"database of somebody else", made(func(o *Options) { o.AppID++ }), ErrForeign, false},
 		{"tables without a mark", made(func(o *Options) { o.AppID = 0 }), ErrForeign, false},
 		{"schema of a later release", made(func(o *Options) {

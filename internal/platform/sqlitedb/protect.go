@@ -76,15 +76,21 @@ func (p *protector) adopt(path string, c *Conn) error {
 		return err
 	}
 	files := statFiles(path)
-	for i, f := range files {
+	for i, f := range files.states {
 		switch {
 		case i != mainFile && !slices.Contains(mode, "wal"):
-			files[i].inode = 0
+			files.states[i].inode = 0
 		case f.inode == 0:
 			return fmt.Errorf("%s: %w", f.path, fs.ErrNotExist)
 		}
 	}
-	if files.hasLog() && files[mainFile].size < writerCacheKiB<<10 {
+	if shm := files.states[shmFile]; shm.inode != 0 {
+		if files.index, err = os.Open(shm.path); err != nil {
+			return err
+		}
+		files.position = files.readPosition()
+	}
+	if files.hasLog() && files.states[mainFile].size < writerCacheKiB<<10 {
 		// This fills the page cache, which outlives a file that is overwritten.
 		_ = checkStructure(c, "quick_check") // damage shows when the page is needed
 	}
@@ -140,11 +146,30 @@ func (db *DB) openCheckedReader() (*Conn, error) {
 	return c, err
 }
 
+// confirmedHarms is fileSet.harms without the effects of other programs' checkpoints.
+func (p *protector) confirmedHarms() (harms [3]harm, found bool) {
+	for {
+		files := p.files.Load()
+		harms, found = files.harms()
+		if !found || anyMoved(harms) || harms[shmFile] != unharmed {
+			return harms, found
+		}
+		if checkpointRuns(files.index) {
+			return [3]harm{}, false
+		}
+		was, now := files.position, files.readPosition()
+		next := files.advance(now, now.restartedSince(was), now.checkpointedSince(was))
+		if next.position == was {
+			return harms, found
+		}
+		p.files.Store(next)
+	}
+}
+
 // repair rebuilds the files if one is harmed. c is the writing connection; the result
 // takes its place, also after an error.
 func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
-	files := p.files.Load()
-	harms, found := files.harms()
+	harms, found := p.confirmedHarms()
 	if !found {
 		db.clearFailure(p) // somebody has put the file back
 		return c, nil
@@ -152,8 +177,9 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 	if p.failure != nil && time.Since(p.failedAt) < checkInterval && db.closing.Err() == nil {
 		return c, p.failure
 	}
+	files := p.files.Load()
 	first := slices.IndexFunc(harms[:], func(h harm) bool { return h != unharmed })
-	event := fmt.Sprintf("The database file %s was %s while in use", files[first].path, harms[first])
+	event := fmt.Sprintf("The database file %s was %s while in use", files.states[first].path, harms[first])
 	r := rebuild{db: db, p: p, harms: harms, path: followLink(db.o.Path)}
 	fresh, err := r.run(context.Background(), c)
 	if err != nil {
@@ -163,6 +189,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 		p.Health.Raise(db.condition(), health.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)
 		return c, p.failure
 	}
+	files.close()
 	text := event + "; rebuilt it from the open connection without loss."
 	if r.lossy {
 		text = event + "; rebuilt it from memory as far as possible."

@@ -121,6 +121,61 @@ func TestProtect_OrdinaryUseIsNoHarm(t *testing.T) {
 	}
 }
 
+func TestProtect_CheckpointOfAnotherProgram(t *testing.T) {
+	const write = "INSERT INTO pet (name) VALUES (random())"
+	for _, script := range [][]string{
+		{"PRAGMA wal_checkpoint(PASSIVE)"},
+		{"PRAGMA wal_checkpoint(TRUNCATE)"},
+		{"PRAGMA wal_checkpoint(FULL)", write},
+		{"PRAGMA wal_autocheckpoint = 1", write, write, "VACUUM"},
+	} {
+		t.Run(script[0], func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				db, log := protected(t, nil)
+				must(t, mustOpen(t, db.o).Alone(t.Context(), func(c *Conn) error { return ExecAll(c, script...) }))
+				countPets(t, db)
+				if len(log) > 0 {
+					t.Fatal(<-log)
+				}
+				must(t, os.Truncate(db.Path(), 0))
+				countPets(t, db)
+				if len(log) == 0 {
+					t.Error("the checkpoint hides a later accident")
+				}
+			})
+		})
+	}
+}
+
+// After cp -a of a recent copy, all sizes and the time of the main file are unchanged.
+func TestProtect_LogRewound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, log := protected(t, nil)
+		earlier, err := os.ReadFile(db.Path() + "-shm")
+		must(t, err)
+		addPet(t, db, "after the copy")
+		must(t, os.WriteFile(db.Path()+"-shm", earlier, 0o600))
+		countPets(t, db)
+		if len(log) == 0 {
+			t.Error("a commit is lost without a word")
+		}
+	})
+}
+
+func TestProtect_KeepsFileThatArrivesDuringRebuild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, _ := protected(t, nil)
+		db.protector.Load().Refill = func(context.Context, string) error {
+			return os.WriteFile(db.Path(), []byte("the only copy"), 0o600)
+		}
+		must(t, errors.Join(os.Remove(db.Path()), os.Truncate(db.Path()+"-wal", 0)))
+		addPet(t, db, "afterwards")
+		if kept, _ := filepath.Glob(db.Path() + ".replaced-*"); len(kept) != 1 {
+			t.Errorf("the other file is kept as %v", kept)
+		}
+	})
+}
+
 func TestProtect_DeletedUnderLoad(t *testing.T) {
 	db, log := protected(t, nil)
 	ctx, stop := context.WithCancel(t.Context())

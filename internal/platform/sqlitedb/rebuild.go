@@ -33,7 +33,7 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	if r.harms[shmFile] == overwritten {
 		// Touching a mapped file beyond its end would kill the process. SQLite restores
 		// an index of zeros from the log.
-		shm := r.p.files.Load()[shmFile]
+		shm := r.p.files.Load().states[shmFile]
 		if err := os.Truncate(shm.path, shm.size); err != nil {
 			return nil, err
 		}
@@ -150,6 +150,7 @@ func verifyCopy(path string) error {
 // install moves the copy into place. A log that doesn't fit the copy goes first, so that
 // SQLite can't apply it after a crash.
 func (r *rebuild) install(copied string) error {
+	r.harms, _ = r.p.files.Load().harms() // a file may have arrived while the copy was made
 	aside := r.path + ".overwritten"
 	if slices.Contains(r.harms[:], replaced) { // perhaps somebody's only copy
 		aside = r.path + time.Now().UTC().Format(".replaced-20060102T150405.000Z")

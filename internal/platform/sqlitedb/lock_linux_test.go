@@ -1,0 +1,24 @@
+package sqlitedb
+
+import (
+	"os"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// Without our locks, another program would delete the log when it closes the database.
+func TestOpen_SecondOpenKeepsTheLocks(t *testing.T) {
+	db, _ := protected(t, nil)
+	must(t, mustOpen(t, db.o).Close())
+	for _, suffix := range []string{"", "-shm"} {
+		f, err := os.Open(db.Path() + suffix)
+		must(t, err)
+		lock := unix.Flock_t{Type: unix.F_WRLCK}
+		must(t, unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &lock))
+		must(t, f.Close())
+		if lock.Type == unix.F_UNLCK {
+			t.Errorf("%s isn't locked", f.Name())
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package sqlitedb
+
+import (
+	"encoding/binary"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// Offsets in the -shm file, SQLite's WAL-index. All versions of SQLite share its format.
+const (
+	framesOffset         = 16
+	saltOffset           = 32
+	backfilledOffset     = 96
+	checkpointLockOffset = 121
+)
+
+// maxRestarts is how often the log can restart between two checks. A salt that is
+// further away belongs to an earlier or unrelated log.
+const maxRestarts = 1 << 16
+
+// logPosition is the progress of the write-ahead log, whichever process made it.
+type logPosition struct {
+	salt       uint32 // grows by one when the log restarts
+	frames     uint32 // committed pages in the log
+	backfilled uint32 // frames that checkpoints have copied into the main file
+}
+
+// readPosition returns the present position, or the recorded one if the index is unreadable.
+func (s *fileSet) readPosition() logPosition {
+	var head [backfilledOffset + 4]byte
+	if _, err := s.index.ReadAt(head[:], 0); err != nil {
+		return s.position
+	}
+	return logPosition{
+		salt:       binary.BigEndian.Uint32(head[saltOffset:]),
+		frames:     binary.NativeEndian.Uint32(head[framesOffset:]),
+		backfilled: binary.NativeEndian.Uint32(head[backfilledOffset:]),
+	}
+}
+
+// rewoundSince reports whether commits have vanished from the log.
+func (p logPosition) rewoundSince(was logPosition) bool {
+	return p.salt == was.salt && p.frames < was.frames
+}
+
+func (p logPosition) restartedSince(was logPosition) bool {
+	return p.salt != was.salt && p.salt-was.salt <= maxRestarts
+}
+
+// checkpointedSince reports whether a checkpoint has written to the main file.
+func (p logPosition) checkpointedSince(was logPosition) bool {
+	switch p.salt - was.salt {
+	case 0:
+		return p.backfilled > was.backfilled
+	case 1: // a log restarts only after all its frames were copied
+		return p.backfilled > 0 || was.backfilled < was.frames
+	}
+	return p.restartedSince(was)
+}
+
+// checkpointRuns reports whether another process holds the checkpoint lock of the index.
+func checkpointRuns(index *os.File) bool {
+	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: checkpointLockOffset, Len: 1}
+	return unix.FcntlFlock(index.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+}
