@@ -228,6 +228,7 @@ func (s *Store) bar(ctx context.Context, id agent.ID) (bar, old *handle, err err
 		if old == nil || isReady(old) {
 			bar = &handle{ready: make(chan struct{}), gone: true, users: 1}
 			s.open[id] = bar
+			delete(s.stamps, id)
 			s.mu.Unlock()
 			return bar, old, nil
 		}

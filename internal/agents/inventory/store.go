@@ -40,7 +40,8 @@ type Store struct {
 
 	mu     sync.Mutex
 	open   map[agent.ID]*handle
-	clock  uint64 // counts uses, to find the handle unused for longest
+	stamps map[agent.ID]stamp // of the files on which no request runs
+	clock  uint64             // counts uses, to find the handle unused for longest
 	closed bool
 }
 
@@ -75,10 +76,11 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
 	defer root.Close()
-	if err := removeTemplates(root); err != nil {
+	stamps, err := listFiles(root)
+	if err := errors.Join(err, removeTemplates(root)); err != nil {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
-	return &Store{o: o, turns: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}}, nil
+	return &Store{o: o, turns: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}, stamps: stamps}, nil
 }
 
 // Close interrupts what runs and closes every database.
@@ -120,7 +122,7 @@ func (s *Store) with(ctx context.Context, id agent.ID, fn func(context.Context, 
 		}
 		err = fn(ctx, h.db)
 		retry := err != nil && !retried && s.closeIfOverwritten(ctx, id, h, err)
-		s.release(h)
+		s.release(id, h)
 		if !retry {
 			return err
 		}
@@ -149,14 +151,14 @@ func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 		select {
 		case <-h.ready:
 		case <-ctx.Done():
-			s.release(h)
+			s.release(id, h)
 			return nil, ctx.Err()
 		}
 		switch {
 		case h.gone:
-			s.release(h)
+			s.release(id, h)
 		case h.err != nil:
-			s.release(h)
+			s.release(id, h)
 			return nil, h.err
 		default:
 			return h, nil
@@ -173,6 +175,9 @@ func (s *Store) enter(id agent.ID) (h, victim *handle, mine bool, err error) {
 		return nil, nil, false, ErrClosed
 	}
 	h = s.open[id]
+	if h == nil || h.users == 0 {
+		s.checkStampLocked(id, h != nil)
+	}
 	if h == nil {
 		victim = s.makeRoomLocked()
 		h, mine = &handle{ready: make(chan struct{})}, true
@@ -203,10 +208,12 @@ func (s *Store) makeRoomLocked() *handle {
 	return victim
 }
 
-func (s *Store) release(h *handle) {
+func (s *Store) release(id agent.ID, h *handle) {
 	s.mu.Lock()
-	h.users--
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	if h.users--; h.users == 0 && s.open[id] == h {
+		s.saveStampLocked(id)
+	}
 }
 
 // drop forgets a handle that could not be opened.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"testudo/internal/agents/inventory"
 )
 
 func TestServer_Backups(t *testing.T) {
@@ -116,4 +118,24 @@ func TestServer_FilesOfAgents(t *testing.T) {
 	if _, err := os.Stat(file); !os.IsNotExist(err) {
 		t.Errorf("the file is still there: %v", err)
 	}
+}
+
+func TestServer_RootcheckDelete(t *testing.T) {
+	w := newWorld(t, Options{})
+	w.want(`global insert-agent {"id":7,"name":"x","date_add":1}`, "ok")
+	w.want("agent 007 rootcheck delete", "ok 0")
+	original, err := inventory.Open(inventory.Options{Dir: filepath.Join(w.home, "queue/db"), Writable: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer original.Close()
+	if original.Exists(7) {
+		t.Error("deleting nothing made a database")
+	}
+	if _, err := original.SQL(t.Context(), 7, "INSERT INTO pm_event (log) VALUES ('finding')"); err != nil {
+		t.Fatal(err)
+	}
+	w.want("agent 007 sql select log from pm_event", `ok [{"log":"finding"}]`)
+	w.want("agent 007 rootcheck delete", "ok 0")
+	w.want("agent 007 sql select log from pm_event", "ok []")
 }
