@@ -42,6 +42,7 @@ type protector struct {
 	failing  logging.Recurring
 	failure  error
 	failedAt time.Time
+	lossy    bool // the failed rebuild found overwritten content
 }
 
 // Protect makes the database survive that another program deletes, replaces or
@@ -180,11 +181,11 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 	files := p.files.Load()
 	first := slices.IndexFunc(harms[:], func(h harm) bool { return h != unharmed })
 	event := fmt.Sprintf("The database file %s was %s while in use", files.states[first].path, harms[first])
-	r := rebuild{db: db, p: p, harms: harms, path: followLink(db.o.Path)}
+	r := rebuild{db: db, p: p, harms: harms, path: followLink(db.o.Path), lossy: p.lossy}
 	fresh, err := r.run(context.Background(), c)
 	if err != nil {
 		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries by itself."
-		p.failure, p.failedAt = fmt.Errorf("%w: %w", ErrVanished, err), time.Now()
+		p.failure, p.failedAt, p.lossy = fmt.Errorf("%w: %w", ErrVanished, err), time.Now(), r.lossy
 		p.failing.Fail(p.Log, slog.LevelError, event+" and can't be rebuilt. "+remedy, slog.Any("error", err))
 		p.Health.Raise(db.condition(), health.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)
 		return c, p.failure
@@ -204,7 +205,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 
 func (db *DB) clearFailure(p *protector) {
 	if p.failure != nil {
-		p.failure = nil
+		p.failure, p.lossy = nil, false
 		p.failing.Recovered(p.Log, "The database is on the disk again.", slog.String("file", db.o.Path))
 		p.Health.Clear(db.condition())
 	}

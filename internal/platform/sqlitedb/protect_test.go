@@ -176,6 +176,26 @@ func TestProtect_KeepsFileThatArrivesDuringRebuild(t *testing.T) {
 	})
 }
 
+func TestProtect_RefillsAfterFailedRebuild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, log := protected(t, nil)
+		db.protector.Load().Refill = func(context.Context, string) error {
+			if os.Remove(db.Path()) == nil { // the next attempt sees only a deleted file
+				return errors.New("disk is full")
+			}
+			return nil
+		}
+		must(t, os.Chtimes(db.Path(), time.Time{}, time.Unix(2, 0)))
+		if db.Write(t.Context(), AnySchema) == nil {
+			t.Fatal("the first attempt didn't fail")
+		}
+		<-log
+		if line := <-log; !strings.Contains(line, "from memory") {
+			t.Error(line)
+		}
+	})
+}
+
 func TestProtect_DeletedUnderLoad(t *testing.T) {
 	db, log := protected(t, nil)
 	ctx, stop := context.WithCancel(t.Context())

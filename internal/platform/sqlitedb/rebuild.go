@@ -30,6 +30,7 @@ type rebuild struct {
 // run returns a writing connection to the new files and closes old. After an error
 // old is still open.
 func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
+	r.lossy = r.lossy || slices.Contains(r.harms[:], overwritten)
 	if r.harms[shmFile] == overwritten {
 		// Touching a mapped file beyond its end would kill the process. SQLite restores
 		// an index of zeros from the log.
@@ -108,7 +109,6 @@ func (r *rebuild) copy(ctx context.Context, from *Conn, path string) error {
 	if err := os.WriteFile(path, nil, r.p.mode); err != nil {
 		return err
 	}
-	r.lossy = slices.Contains(r.harms[:], overwritten)
 	err := r.db.transact(ctx, from, "BEGIN", func(c *Conn) error { return copyInto(ctx, path, c) })
 	if err == nil {
 		err = explain(ctx, verifyCopy(path))
