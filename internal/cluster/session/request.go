@@ -75,6 +75,7 @@ func (s *Session) startFrame(ctx context.Context, f wire.Frame, control bool) (*
 }
 
 func (s *Session) sendRequest(ctx context.Context, f wire.Frame, control bool) error {
+	s.makeQueues()
 	if control {
 		return s.send(ctx, f, &s.outbox.control)
 	}

@@ -59,6 +59,7 @@ type Session struct {
 	tasks  tasks
 
 	calls       calls
+	queuesOnce  sync.Once
 	window      window
 	outbox      outbox
 	unsent      gauge
@@ -116,12 +117,20 @@ func (s *Session) Establish(h Hello, mux *Mux, log *slog.Logger) {
 	if log != nil {
 		s.log = log
 	}
-	s.window.init(s.cfg.Limits)
-	s.outbox, s.inbox = newOutbox(s.cfg.Limits), make(chan request, s.cfg.Limits.Requests)
+	s.makeQueues()
 	s.uploads.dir = uploadDir(h.Name)
 	s.unsent.open(s.cfg.Metrics, "unsent "+h.Name)
 	s.addBuiltins(mux)
 	s.dec.SetLimits(s.cfg.Limits.established())
+}
+
+// makeQueues allocates the queues at their first use, so that a connection without a
+// hello costs little memory. A request may come before Establish.
+func (s *Session) makeQueues() {
+	s.queuesOnce.Do(func() {
+		s.window.init(s.cfg.Limits)
+		s.outbox, s.inbox = newOutbox(s.cfg.Limits), make(chan request, s.cfg.Limits.Requests)
+	})
 }
 
 // Name is the worker's name.

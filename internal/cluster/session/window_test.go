@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"testudo/internal/testkit/memnet"
@@ -89,6 +90,19 @@ func TestWindow_Unanswered(t *testing.T) {
 		time.Sleep(time.Minute)
 		got := ask(tab, "later", "")
 		tab.p.Reply("later", "ok", "")
+		if o := <-got; o.err != nil {
+			t.Error(o.err)
+		}
+	})
+}
+
+// A master probes a worker as soon as a second connection claims its name.
+func TestRequest_BeforeEstablish(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		tab := newTable(t, Config{})
+		got := ask(tab, "early", "")
+		synctest.Wait()
+		tab.run().p.Reply("early", "ok", "")
 		if o := <-got; o.err != nil {
 			t.Error(o.err)
 		}
