@@ -40,7 +40,7 @@ type nodeClock struct {
 	since             int32 // steady.Seconds at the start of the current period
 }
 
-// observe takes the lead of one keep-alive.
+// observe records the lead of one keep-alive.
 func (c *nodeClocks) observe(node string, lead int64) {
 	now := steady.Seconds()
 	switch n := c.byNode[node]; {

@@ -37,7 +37,7 @@ func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	})
 }
 
-// UnknownAgentError says that a report is stored but for agents without a row.
+// UnknownAgentError says that a report names agents without a row. The others are stored.
 type UnknownAgentError struct{ error }
 
 // Unwrap returns the QueryError.

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// identity tells an agent from an earlier one with the same id.
+// identity distinguishes an agent from an earlier one with the same id.
 type identity struct {
 	id   agent.ID
 	name string

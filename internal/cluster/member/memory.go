@@ -201,7 +201,7 @@ func (m *memory) refuse(h session.Hello, address string, err error) {
 	m.refused[name] = r
 }
 
-// stranger takes down a connection without a readable hello.
+// stranger records a connection without a readable hello.
 func (m *memory) stranger(address string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

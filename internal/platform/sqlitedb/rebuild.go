@@ -67,7 +67,7 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	if err := r.p.adopt(r.db.o.Path, fresh); err != nil {
 		return nil, errors.Join(err, fresh.Close())
 	}
-	// SQLite sees that their file has moved, and leaves the new log alone.
+	// The old connections see that their file has moved, and leave the new log alone.
 	for _, c := range append([]*Conn{old}, readers...) {
 		if c != nil {
 			_ = c.Close() // the copy has all that they had
