@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/config"
@@ -49,6 +51,10 @@ func integrityWorker(n *Node) *integrity.Worker {
 	if n.cfg.EnrolmentEmbedded() {
 		ahead = integrity.Ahead{Path: home.KeysPath, Is: n.enrol.ahead}
 	}
+	var backupAgents func(context.Context) (string, error)
+	if n.agents.store != nil {
+		backupAgents = n.agents.store.Backup
+	}
 	return integrity.NewWorker(integrity.WorkerConfig{
 		Node: n.cfg.Cluster.NodeName, Items: n.cfg.Items,
 		Interval: n.cfg.Intervals.Worker.SyncIntegrity, Rescan: n.cfg.Intervals.Master.RecalculateIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
@@ -57,6 +63,7 @@ func integrityWorker(n *Node) *integrity.Worker {
 			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
 		},
 		Limits: n.manifestLimits(), Ahead: ahead, Checker: filecheck.New(n.cfg, false),
+		Home: n.home, BackupAgents: backupAgents,
 		States: n.states, Health: n.board, Metrics: n.metrics, Log: n.log,
 	}, n.tree)
 }

@@ -128,6 +128,9 @@ func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.
 	log.Debug("Worker does not meet integrity checks. Actions required.")
 	log.Debug("Updating local files: Start.")
 	diff, taken := c.weigh(log, stage, diff)
+	if err := c.rescue(ctx, log, stage, diff); err != nil {
+		return false, err
+	}
 	applied, err := stage.Apply(ctx, diff)
 	if err != nil {
 		if ctx.Err() == nil {
@@ -139,6 +142,8 @@ func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.
 	c.w.ahead.applied(diff, applied.Problems)
 	c.show(diff, applied.Problems)
 	if len(applied.Problems) == 0 {
+		c.caughtUp.Store(true)
+		c.w.rescued = manifest.Digest{}
 		c.w.cfg.Health.Clear(condApply)
 		if taken > 0 && diff.Empty() {
 			c.w.ready.Store(true) // all is here, whatever the master says of it

@@ -4,7 +4,8 @@
 //
 // master.go and worker.go are the two ends of the conversation; read side by
 // side they tell all of it. local.go is the master's view of its own tree,
-// gate.go holds back broken files and what looks like an accident.
+// gate.go holds back broken files and what looks like an accident, and rescue.go
+// saves the files that a worker loses.
 package integrity
 
 import (

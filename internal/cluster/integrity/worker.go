@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
@@ -35,6 +36,9 @@ type WorkerConfig struct {
 
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
+
+	Home         confine.Dir                                    // gets archives of the files that the master takes away; nil: there are none
+	BackupAgents func(context.Context) (path string, err error) // saves the agent database; may be nil
 
 	States  States
 	Health  *health.Board
@@ -60,6 +64,9 @@ type Worker struct {
 	failed logging.Recurring
 	unread logging.Recurring
 	doubts logging.Recurring
+
+	rescued     manifest.Digest        // of the files saved for a package that isn't applied yet; guarded by apply
+	lossArchive atomic.Pointer[string] // the archive that condLost names
 }
 
 // NewWorker returns the worker's end over its tree.
@@ -88,6 +95,7 @@ type comparing struct {
 
 	doubted       map[string]bool // files of the last package that were not what was announced; guarded by w.apply
 	wipePostponed bool            // see postponeWipe; guarded by w.apply
+	caughtUp      atomic.Bool     // the worker was in step with this master, or has applied a package
 
 	mu       sync.Mutex
 	applying int                // packages announced or being applied
@@ -276,6 +284,8 @@ func (c *comparing) stepped(log *slog.Logger, own *manifest.Manifest, began time
 	w.cfg.Health.Clear(condApply)
 	w.cfg.Metrics.Round("in_step", time.Since(began).Seconds())
 	w.ready.Store(true)
+	c.caughtUp.Store(true)
+	w.forgetLoss()
 	w.ahead.inStep(own)
 	epoch := w.cfg.States.Epoch()
 	if w.shown.Swap(own) != own || w.epoch.Swap(epoch) != epoch {

@@ -1,6 +1,11 @@
 package filetree
 
-import "testudo/internal/files/manifest"
+import (
+	"io"
+	"io/fs"
+
+	"testudo/internal/files/manifest"
+)
 
 // Digest is the digest of the content that is staged for a path. It says whether
 // there is one.
@@ -10,4 +15,21 @@ func (s *Stage) Digest(path string) (manifest.Digest, bool) {
 		return manifest.Digest{}, false
 	}
 	return m.digest, true
+}
+
+// Size returns the length of the content that is staged for a path, 0 if there is none.
+func (s *Stage) Size(path string) int64 {
+	if m := s.members[path]; m != nil {
+		return m.stamp.size
+	}
+	return 0
+}
+
+// Open returns the content that is staged for a path, or fs.ErrNotExist.
+func (s *Stage) Open(path string) (io.ReadCloser, error) {
+	m := s.members[path]
+	if m == nil {
+		return nil, fs.ErrNotExist
+	}
+	return s.parent.Open(s.name + "/" + m.name)
 }

@@ -46,6 +46,7 @@ type Cluster struct {
 	Plain   bool              // workers speak 4.7.5 only
 	Package bundle.Limits     // of what workers take; change it before StartWorker
 	Checker integrity.Checker // of all nodes; nil: no content is judged
+	Rescue  bool              // workers save the files that they lose
 
 	key   *wire.Key
 	nodes map[string]*Node
@@ -139,9 +140,13 @@ func (c *Cluster) StartWorker(name string) *Node {
 	n := c.Node(name)
 	root, tree, ctx := n.begin()
 	com, own := c.Config.Intervals.Communication, c.Config.Intervals.Worker
+	var archives confine.Dir
+	if c.Rescue {
+		archives = root
+	}
 	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
 		Node: name, Items: c.Config.Items, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
-		Package: c.Package, Checker: c.Checker,
+		Package: c.Package, Checker: c.Checker, Home: archives,
 		Limits: manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
 		States: n.Store, Health: n.Board, Log: n.logger(),
 	}, tree)

@@ -1,0 +1,90 @@
+package integrity
+
+import (
+	"archive/tar"
+	"bufio"
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+	"time"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	// archiveDir is writable for the node in a 4.7.5 installation too, unlike its parent.
+	archiveDir = "backup/db"
+	// There are two series of archives, so that routine ones never displace that of a loss.
+	seriesLost, seriesReplaced = "files-lost-", "files-replaced-"
+	// maxArchives bounds the archives of a series, maxArchived the bytes of the files in one.
+	maxArchives, maxArchived = 5, 128 << 20
+)
+
+// fitting returns client.keys and the smallest other files that have at most limit bytes
+// together, and the number of files left out.
+func fitting(m *manifest.Manifest, limit int64) (files []manifest.Entry, leftOut int) {
+	for _, e := range slices.SortedStableFunc(slices.Values(m.Entries()), func(a, b manifest.Entry) int { return cmp.Compare(a.Size, b.Size) }) {
+		if e.Path != keysFile {
+			limit -= e.Size
+		}
+		if e.Path == keysFile || limit >= 0 {
+			files = append(files, e)
+		}
+	}
+	return files, m.Len() - len(files)
+}
+
+// saveArchive writes files to a new, durable tar archive and returns its path in the home. It
+// deletes the oldest archives of the series.
+func saveArchive(home confine.Dir, tree Tree, series string, files []manifest.Entry) (string, error) {
+	if err := home.MkdirAll(archiveDir, 0o750); err != nil {
+		return "", err
+	}
+	leftovers, _ := fs.Glob(home.FS(), archiveDir+"/."+series+"*") // of a crash
+	older, _ := fs.Glob(home.FS(), archiveDir+"/"+series+"*.tar")
+	name := archiveDir + "/" + series + time.Now().UTC().Format("20060102T150405.000Z") + ".tar"
+	r, w := io.Pipe()
+	defer r.Close() // ends the goroutine
+	go func() { w.CloseWithError(writeTar(w, tree, files)) }()
+	_, err := atomicfile.WriteFrom(home, name, r, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	if err != nil {
+		return "", err
+	}
+	for _, old := range slices.Concat(leftovers, older[:max(0, len(older)+1-maxArchives)]) {
+		_ = home.Remove(old) // the next archive tries again
+	}
+	return name, nil
+}
+
+func writeTar(w io.Writer, tree Tree, files []manifest.Entry) error {
+	buffer := bufio.NewWriterSize(w, 64<<10)
+	archive := tar.NewWriter(buffer)
+	for _, e := range files {
+		if err := addToTar(archive, tree, e.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return cmp.Or(archive.Close(), buffer.Flush())
+}
+
+// addToTar adds the present content of a file, which may have grown since the scan.
+func addToTar(archive *tar.Writer, tree Tree, path string) error {
+	f, err := tree.OpenFile(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	content, err := io.ReadAll(f)
+	if err != nil {
+		return err
+	}
+	if err := archive.WriteHeader(&tar.Header{Name: path, Mode: 0o640, Size: int64(len(content)), ModTime: time.Now().Truncate(time.Second)}); err != nil {
+		return err
+	}
+	_, err = archive.Write(content)
+	return err
+}

@@ -1,0 +1,147 @@
+package integrity
+
+import (
+	"context"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"log/slog"
+	"slices"
+
+	"testudo/internal/files/filetree"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/health"
+)
+
+const (
+	condLost   = "lost-files-saved"
+	remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/operating.md. Delete the archive when you no longer need it."
+)
+
+// damage describes what a package takes from a worker.
+type damage struct {
+	files   *manifest.Manifest // the worker's versions of the files that are deleted or replaced
+	keys    int                // agent keys that vanish
+	deleted int                // files that vanish
+	most    bool               // most keys vanish, or most files of a directory
+}
+
+// rescue saves the files that a package deletes or replaces, if they may exist nowhere else.
+// That is so for a large loss, and for the first package of a connection: the master may be
+// new, or restored from a backup. After an error the package must not be applied. The caller
+// holds w.apply.
+func (c *comparing) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
+	c.mu.Lock()
+	w, own := c.w, c.own
+	c.mu.Unlock()
+	if w.cfg.Home == nil || own == nil {
+		return nil
+	}
+	first := !c.caughtUp.Load()
+	d := w.assess(own, stage, diff, first)
+	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
+		return nil
+	}
+	// A Testudo master lets only deliberate losses pass, and a worker without keys is new.
+	alarming := d.most && d.keys+d.deleted > 1 && hasKeys(own) && (first || !c.s.PeerIsTestudo())
+	series := seriesReplaced
+	if alarming {
+		series = seriesLost
+	}
+	files, tooLarge := fitting(d.files, maxArchived)
+	name, err := saveArchive(w.cfg.Home, w.tree, series, files)
+	switch {
+	case err != nil && alarming:
+		return fmt.Errorf("the master removes most keys or files, and this node keeps them until it can save them in %s: %w", archiveDir, err)
+	case err != nil:
+		log.Warn("Can't save the files that the master deletes or replaces; going on without a copy.", "error", err)
+		return nil
+	}
+	w.rescued = d.files.Sum()
+	text := fmt.Sprintf("The master takes data from this node (agent keys: %d, files deleted: %d, replaced: %d). The old versions are saved in %s",
+		d.keys, d.deleted, d.files.Len()-d.deleted, name)
+	if tooLarge > 0 {
+		text += fmt.Sprintf(", except for the %d largest", tooLarge)
+	}
+	if alarming {
+		w.reportLoss(ctx, log, name, text)
+	} else {
+		log.Info(text + ".")
+	}
+	return nil
+}
+
+// reportLoss warns the operator. It also backs up the agent database, which is about to lose
+// the agents' groups.
+func (w *Worker) reportLoss(ctx context.Context, log *slog.Logger, archive, text string) {
+	if w.cfg.BackupAgents != nil {
+		if name, err := w.cfg.BackupAgents(ctx); err != nil {
+			log.Warn("Can't save the agents' groups; an older backup of the database may have them.", "error", err)
+		} else {
+			text += ", the agents' groups in " + name
+		}
+	}
+	log.Warn(text + ". " + remedyLost)
+	w.lossArchive.Store(&archive)
+	w.cfg.Health.Raise(condLost, health.Warning, text+".", remedyLost)
+}
+
+// forgetLoss clears the warning once the operator has deleted its archive.
+func (w *Worker) forgetLoss() {
+	if name := w.lossArchive.Load(); name != nil {
+		if _, err := w.cfg.Home.Stat(*name); err != nil && w.lossArchive.CompareAndSwap(name, nil) {
+			w.cfg.Health.Clear(condLost)
+		}
+	}
+}
+
+// assess returns the damage that a package does. Each enrolment changes client.keys, so after
+// the first package it compares keys only if that file shrinks by half.
+func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff manifest.Difference, first bool) (d damage) {
+	doomed, changes, shrinks := edits{}, edits{}, false
+	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {
+		deleted := i < len(diff.Extra)
+		if changes[e.Path] = &e; deleted {
+			changes[e.Path] = nil
+		}
+		switch old, had := own.Lookup(e.Path); {
+		case !had:
+		case e.Path == keysFile && (first || stage.Size(keysFile) < old.Size/2):
+			lost, all := w.lostKeys(stage)
+			if d.keys, d.most = lost, lost > all/2; lost > 0 {
+				doomed[e.Path] = &old
+			}
+		case counts(e.Path):
+			doomed[e.Path], shrinks = &old, shrinks || deleted || e.Digest == emptyDigest
+			if deleted {
+				d.deleted++
+			}
+		}
+	}
+	d.files = doomed.apply(manifest.Empty())
+	d.most = d.most || shrinks && len(findLosses(own, changes.apply(own), 0.5, func(string) bool { return false })) > 0
+	return d
+}
+
+// lostKeys returns how many of the worker's keys the staged client.keys lacks, and how many
+// keys the worker has. A missing or unreadable file has no keys.
+func (w *Worker) lostKeys(stage *filetree.Stage) (lost, all int) {
+	seed, keys := maphash.MakeSeed(), map[uint64]bool{}
+	each := func(open func(string) (io.ReadCloser, error), do func(hash uint64)) {
+		f, err := open(keysFile)
+		if err != nil {
+			return
+		}
+		defer f.Close()
+		_, _ = agent.ReadKeys(f, agent.KeyLimits{}, func(k agent.Key) {
+			if !k.Removed {
+				do(maphash.String(seed, k.Text+" "+k.Secret.Reveal()))
+			}
+		})
+	}
+	each(w.tree.OpenFile, func(hash uint64) { keys[hash] = true })
+	all = len(keys)
+	each(stage.Open, func(hash uint64) { delete(keys, hash) })
+	return len(keys), all
+}
