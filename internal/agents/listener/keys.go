@@ -149,7 +149,11 @@ func (t *keyTable) refresh() {
 }
 
 func (t *keyTable) fail(err error) {
-	t.failing.Fail(t.log, slog.LevelError, "Can't read the agent keys; new agents are refused", slog.Any("err", err))
+	text := "Can't read the agent keys; new agents are refused"
+	if t.version.Load() == 0 {
+		text = "Can't read the agent keys; this node refuses all agents until " + keysPath + " is repaired"
+	}
+	t.failing.Fail(t.log, slog.LevelError, text, slog.Any("err", err))
 }
 
 // tailSize is how much of the end of the file must be as it was for the file to

@@ -45,7 +45,7 @@ func hold(d doubt, master bool, remove, known int) time.Duration {
 		return 0
 	case d == absent, d == unreadable, d == empty && master:
 		return never
-	case d == empty:
+	case d == empty && known > 1: // removing the last agent is ordinary
 		return holdLong
 	case d == broken:
 		wait = holdShort
@@ -90,7 +90,8 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 	// At first it may be that the file is just being mended, or that somebody who
 	// removes many agents has got as far as their keys.
 	severity, level, line := health.Warning, slog.LevelWarn, "Agents without a key are kept for the time being."
-	if longest >= lasting {
+	// After the removal of all agents, a critical condition would fail all workers' health checks.
+	if longest >= lasting && (r.cfg.Master || d != empty) {
 		severity, level, line = health.Critical, slog.LevelError, "Agents without a key not removed."
 	}
 	r.cfg.Health.Raise(condAgents, severity,

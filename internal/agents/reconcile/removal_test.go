@@ -57,7 +57,8 @@ func TestHold(t *testing.T) {
 		{"most of a few", noDoubt, true, 9, 10, 0},
 		{"broken line, one agent", broken, false, 1, 100, holdShort},
 		{"broken line on a master, many", broken, true, 90, 100, holdLong},
-		{"empty, worker", empty, false, 1, 1, holdLong},
+		{"empty, worker", empty, false, 2, 2, holdLong},
+		{"last agent, worker", empty, false, 1, 1, 0},
 		{"empty, master", empty, true, 1, 1, never},
 		{"absent, worker", absent, false, 5, 5, never},
 	}

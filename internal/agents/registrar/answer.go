@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/health"
 )
 
@@ -212,11 +213,12 @@ func (m *Master) insertion(e keystore.Entry, w wanted) change {
 	}}
 }
 
-// keysWritten puts up that keys cannot be written, and takes it down.
+// keysWritten raises a condition after a failed write of the keys, until the next good one.
+// An unreadable file has other conditions, which end with its repair.
 func (m *Master) keysWritten(err error) {
 	const name = "keys-not-written"
 	_, passing := errors.AsType[*keystore.ConflictError](err)
-	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry} {
+	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable} {
 		passing = passing || errors.Is(err, known)
 	}
 	switch {
