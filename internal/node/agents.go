@@ -47,8 +47,9 @@ type agents struct {
 	listener  *unixsock.Listener
 	follower  *reconcile.Reconciler // nil when external
 
-	reports   *agentinfo.Master   // of a master
-	groupsOut *agentgroups.Master // of a master
+	reports   *agentinfo.Master          // of a master
+	groupsOut *agentgroups.Master        // of a master
+	members   func(hash string) []string // the groups of a multigroup; nil unless this node merges
 }
 
 // database is what the exchanges want of an agent database.
@@ -109,7 +110,9 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	n.group.Add("groups of releases before 4.4", func(ctx context.Context) error { return store.RunGroupImport(ctx, n.agents.ready) })
 	n.group.Add("agents by state", n.newCensus().Run)
 	if n.cfg.Cluster.Role != config.Worker && n.cfg.Shared.Merge {
-		n.group.Add("groups' files", n.groupBuilder(o).Run)
+		builder := n.groupBuilder(o)
+		n.agents.members = builder.Members
+		n.group.Add("groups' files", builder.Run)
 	}
 	return store, nil
 }

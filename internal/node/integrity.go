@@ -22,7 +22,7 @@ func integrityMaster(n *Node) *integrity.Master {
 		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Limits: n.manifestLimits(), Watch: set.Integrity.Watch,
 		HoldShrink: set.Integrity.HoldShrink, ShrinkRatio: set.Integrity.ShrinkRatio, Decision: n.states.TakeShrinkDecision, Held: n.states.SetHeld,
-		KeysRemoved: n.enrol.keysRemoved, Checker: checker,
+		KeysRemoved: n.enrol.keysRemoved, Members: n.agents.members, Checker: checker,
 		Home: n.home, States: n.states, Health: n.board, Metrics: n.metrics, Log: n.log,
 	}, n.tree, n.spool)
 	return n.files

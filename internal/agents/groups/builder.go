@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/platform/confine"
@@ -65,6 +66,8 @@ type Builder struct {
 	seed seed
 	// These are the constants of that name; tests cannot wait that long.
 	settled, shrinkWait time.Duration
+
+	members atomic.Pointer[map[string][]string] // the groups of each multigroup, by hash
 
 	mu       sync.Mutex // held while the directories are looked at
 	trees    map[string]*tree

@@ -89,18 +89,30 @@ func (s *scan) multigroups(ctx context.Context) error {
 		return err
 	}
 	s.database.Recovered(s.log, "Multigroups are looked after again.")
-	needed := make(map[string]bool, len(wanted))
+	needed := make(map[string][]string, len(wanted))
+	for _, m := range wanted {
+		needed[m.hash] = m.names
+	}
+	s.members.Store(&needed)
 	for _, m := range wanted {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		needed[m.hash] = true
 		if err := s.multigroup(m); err != nil {
 			s.fail("multigroup "+m.hash, err)
 		}
 	}
 	s.result.Multigroups = len(needed)
 	return s.removeUnneeded(needed)
+}
+
+// Members returns the groups of a multigroup, by the name of its directory; nil if no agent
+// is known to have it. It doesn't wait for a running Scan.
+func (b *Builder) Members(hash string) []string {
+	if members := b.members.Load(); members != nil {
+		return (*members)[hash]
+	}
+	return nil
 }
 
 func (s *scan) makeMultiDir() error {
@@ -146,7 +158,7 @@ func (s *scan) multigroup(m multigroup) error {
 
 // removeUnneeded removes the directories of multigroups that no agent has had
 // for a while. Only names that a multigroup can have are touched.
-func (s *scan) removeUnneeded(needed map[string]bool) error {
+func (s *scan) removeUnneeded(needed map[string][]string) error {
 	root, err := s.cfg.Home.OpenRoot(multiDir)
 	if err != nil {
 		return err
@@ -160,7 +172,7 @@ func (s *scan) removeUnneeded(needed map[string]bool) error {
 	s.unneeded = map[string]time.Time{}
 	for _, e := range entries {
 		hash := e.Name()
-		if needed[hash] || !e.IsDir() || !isHash(hash) {
+		if needed[hash] != nil || !e.IsDir() || !isHash(hash) {
 			continue
 		}
 		since, known := unneeded[hash]

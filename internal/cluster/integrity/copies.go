@@ -1,6 +1,7 @@
 package integrity
 
 import (
+	"errors"
 	"io/fs"
 	"log/slog"
 	"path"
@@ -115,6 +116,8 @@ func (c *copies) removeLocked(file string) {
 	}
 }
 
-// ForgetReleased deletes the copies that a node has kept as a master. A worker calls it,
-// because they would be out of date if it became the master again.
-func ForgetReleased(home confine.Dir) error { return home.RemoveAll(copiesDir) }
+// ForgetReleased deletes the copies and the accepted state that a node has kept as a master.
+// A worker calls it, because they would be out of date if it became the master again.
+func ForgetReleased(home confine.Dir) error {
+	return errors.Join(home.RemoveAll(copiesDir), home.RemoveAll(acceptedFile), home.RemoveAll(keysLostFile))
+}

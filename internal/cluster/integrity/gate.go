@@ -24,7 +24,7 @@ type gate struct {
 func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 	g := &gate{
 		cfg: cfg, tree: tree, log: log, copies: copies{home: cfg.Home, log: log}, report: holdReport{cfg: cfg, log: log},
-		guard: shrinkGuard{ratio: cfg.ShrinkRatio, home: cfg.Home, keysRemoved: cfg.KeysRemoved, log: log},
+		guard: shrinkGuard{ratio: cfg.ShrinkRatio, home: cfg.Home, keysRemoved: cfg.KeysRemoved, members: cfg.Members, log: log},
 	}
 	if err := g.guard.load(); err != nil {
 		log.Warn("The last accepted state of the files is not readable; starting without it", "error", err)
@@ -146,7 +146,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	if g.cfg.HoldShrink {
 		lost = g.guard.losses(state)
 	}
-	// One decision releases one kind: who confirms a deletion doesn't mean a broken file.
+	// One decision releases one kind: confirming a deletion doesn't send a broken file.
 	switch {
 	case !g.report.isOverruled(ctx, lost, in.broken):
 	case len(lost) > 0:
@@ -155,8 +155,12 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 		in.broken = nil
 		state, held = g.candidate(scan, in)
 	}
+	lostFiles := 0
 	for path, why := range g.guard.accept(state, lost) {
 		held[path] = "held back: " + why
+		if counts(path) {
+			lostFiles++
+		}
 	}
 	g.guard.keysLost = g.guard.keysLost && held[keysFile] != ""
 	g.copies.prune(func(path string) bool {
@@ -169,7 +173,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 		}
 	}
 	g.guard.save()
-	g.report.update(ctx, lost, in.broken)
+	g.report.update(ctx, lost, lostFiles, in.broken)
 	return g.publish(scan, in, held)
 }
 

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/installation/removal"
+	"testudo/internal/platform/health"
 	"testudo/internal/testkit/clustertest"
 )
 
@@ -123,5 +124,35 @@ func TestGate_LossOfOneDirectory(t *testing.T) {
 		boss.Store.AcceptShrink()
 		c.WaitEqual(inStep)
 		c.Verify(`held back`, `(?i)connect|session closed`)
+	})
+}
+
+func TestGate_OnlyFileOfADirectory(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		boss, worker := c.StartMaster(), c.StartWorker("1")
+		boss.Write(ruleA, "a")
+		settles(t, worker, map[string]string{ruleA: "a"})
+		boss.Write(ruleB, "renamed and edited")
+		boss.Remove(ruleA)
+		settles(t, worker, map[string]string{ruleA: ""})
+
+		boss.Remove(ruleB)
+		if settles(t, worker, nil); boss.Board.Worst() != health.Warning {
+			t.Errorf("conditions: %v", boss.Board.All())
+		}
+		boss.Write(ruleA, "later")
+		settles(t, worker, map[string]string{ruleA: "later", ruleB: "renamed and edited"})
+
+		boss.Stop() // it is a worker for a while
+		home, err := os.OpenRoot(boss.Home)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer home.Close()
+		if err := integrity.ForgetReleased(home); err != nil {
+			t.Fatal(err)
+		}
+		c.StartMaster()
+		settles(t, worker, map[string]string{ruleB: ""})
 	})
 }

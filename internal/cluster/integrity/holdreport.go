@@ -63,11 +63,15 @@ func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[st
 }
 
 // update brings log, conditions, metric and 'testudo files' up to date.
-func (r *holdReport) update(ctx context.Context, lost losses, broken map[string]string) {
+func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, broken map[string]string) {
 	why := summary(lost, broken)
 	if len(lost) > 0 {
 		r.lost.Fail(r.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedyShrink+".")
-		r.cfg.Health.Raise(condShrink, health.Critical, why, remedyShrink)
+		severity := health.Critical
+		if lostFiles == 1 && lost[keysFile] == "" { // probably meant, so the health check mustn't fail
+			severity = health.Warning
+		}
+		r.cfg.Health.Raise(condShrink, severity, why, remedyShrink)
 	} else {
 		r.lost.Recovered(r.log, "Changes are no longer held back.")
 		r.cfg.Health.Clear(condShrink)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"testudo/internal/files/manifest"
@@ -22,12 +23,16 @@ var emptyDigest = manifest.DigestOf(nil)
 // losses says what looks like an accident, by directory (with a final slash) or keysFile.
 type losses map[string]string
 
-// of returns the loss that concerns a file, "" for none. Multigroups are made of groups,
-// so a loss in etc/shared concerns them too.
-func (l losses) of(e manifest.Entry) string {
+// of returns the loss that concerns a file, "" for none. A loss in a group concerns the
+// multigroups that have this group, and all whose members are unknown.
+func (l losses) of(e manifest.Entry, members func(hash string) []string) string {
 	if e.ItemKey == multigroupsDir {
+		var groups []string
+		if members != nil {
+			groups = members(path.Base(path.Dir(e.Path)))
+		}
 		for dir := range l {
-			if strings.HasPrefix(dir, sharedDir) {
+			if dir == sharedDir || groupOf(dir) != "" && (groups == nil || slices.Contains(groups, path.Base(dir))) {
 				return "files of groups are gone"
 			}
 		}
@@ -109,7 +114,7 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 	for dir, t := range byDir {
 		switch {
 		case !t.isAccident(ratio), dir == sharedDir && !wholeShared:
-		case groupOf(dir) != "" && (wholeShared || dir != defaultGroup && !exists(dir)):
+		case groupOf(dir) != "" && (wholeShared || dir != defaultGroup && (!exists(dir) || isFirstMerge(before, now, dir))):
 		case t.emptied > 0:
 			found[dir] = fmt.Sprintf("%d of %d files in %s are gone or empty", t.gone+t.emptied, t.files, path.Clean(dir))
 		default:
@@ -117,4 +122,26 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 		}
 	}
 	return found
+}
+
+// isFirstMerge returns whether a group has just got its first merged.mg. No agent has its
+// files yet, and that merged.mg may have kept "rm -r" from deleting the directory.
+func isFirstMerge(before, now *manifest.Manifest, group string) bool {
+	_, had := before.Lookup(group + mergedName)
+	_, has := now.Lookup(group + mergedName)
+	return has && !had
+}
+
+// isReplacement returns whether a directory has at least as many files with content as before,
+// as after deploying files under new names.
+func isReplacement(before, now *manifest.Manifest, dir string) bool {
+	filled := func(m *manifest.Manifest) (n int) {
+		for _, e := range m.Entries() {
+			if strings.HasPrefix(e.Path, dir) && counts(e.Path) && e.Digest != emptyDigest {
+				n++
+			}
+		}
+		return n
+	}
+	return filled(now) >= max(filled(before), 1)
 }

@@ -40,6 +40,8 @@ func TestFindLosses(t *testing.T) {
 		{"a group is removed", sharedDir, "default/a g/a g/b g/merged.mg", "default/a", ""},
 		{"a group with most of all files", sharedDir, "default/a g/a g/b g/c g/d g/e", "default/a", sharedDir},
 		{"a group's files", sharedDir, "default/a stays/a", "default/a", sharedDir + "stays/"},
+		{"a new group is merged during rm -r", sharedDir, "default/a stays/a", "default/a stays/merged.mg", ""},
+		{"a merged group's files", sharedDir, "default/a stays/a stays/merged.mg", "default/a stays/merged.mg", sharedDir + "stays/"},
 		{"the default group", sharedDir, "default/a g/a h/a", "g/a h/a", defaultGroup},
 		{"most groups", sharedDir, "default/a g/a h/a", "default/a", sharedDir},
 		{"multigroups", multigroupsDir, "1/merged.mg 2/merged.mg", "", ""},
@@ -47,6 +49,16 @@ func TestFindLosses(t *testing.T) {
 		found := findLosses(filesIn(test.dir, test.before), filesIn(test.dir, test.now), 0.5, func(dir string) bool { return strings.Contains(dir, "stays") })
 		if got := strings.Join(slices.Sorted(maps.Keys(found)), " "); got != test.want {
 			t.Errorf("%s: %v", test.name, found)
+		}
+	}
+}
+
+func TestLosses_ConcernOnlyMultigroupsOfTheGroup(t *testing.T) {
+	members := map[string][]string{"with": {"db", "web"}, "without": {"db", "mail"}}
+	for hash, want := range map[string]bool{"with": true, "without": false, "unknown": true} {
+		e := manifest.Entry{Path: multigroupsDir + hash + "/" + mergedName, ItemKey: multigroupsDir}
+		if why := (losses{sharedDir + "web/": "gone"}).of(e, func(hash string) []string { return members[hash] }); (why != "") != want {
+			t.Errorf("%s: %q", hash, why)
 		}
 	}
 }

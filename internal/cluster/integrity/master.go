@@ -43,6 +43,7 @@ type MasterConfig struct {
 	Decision    func(ctx context.Context) (accepted bool, err error) // the operator's, about a held back state
 	Held        func(ctx context.Context, h *filestate.Held) error   // records what is held back, nil for nothing; may be nil
 	KeysRemoved func() bool                                          // no agent has a key because all were removed as they should be; may be nil
+	Members     func(hash string) []string                           // the groups of a multigroup, nil if unknown; may be nil
 
 	Checker Checker // finds the files to hold back as broken; nil: none are
 

@@ -33,18 +33,19 @@ const (
 type shrinkGuard struct {
 	ratio float64
 	home  confine.Dir
-	// keysRemoved says that no agent has a key since all were removed as they
-	// should be; may be nil.
+	// keysRemoved returns whether all agents were removed on purpose; may be nil.
 	keysRemoved func() bool
+	members     func(hash string) []string // see MasterConfig.Members
 	log         *slog.Logger
 
 	accepted *manifest.Manifest
-	keysLost bool // held for the agents' keys
+	lost     losses // of the previous scan; nil before the first
+	keysLost bool   // held for the agents' keys
 	saved    manifest.Digest
 	unsaved  logging.Recurring
 }
 
-// load reads the last accepted state. None is no error.
+// load reads the last accepted state. A missing file is no error.
 func (g *shrinkGuard) load() error {
 	g.accepted = manifest.Empty()
 	f, err := g.home.Open(acceptedFile)
@@ -101,13 +102,20 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 // losses returns what a state has lost, where that is too much to be meant.
 func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	found := findLosses(g.accepted, now, g.ratio, g.exists)
+	for dir := range found {
+		// Files that come after a loss don't make up for it.
+		if g.lost != nil && g.lost[dir] == "" && isReplacement(g.accepted, now, dir) {
+			delete(found, dir)
+		}
+	}
+	g.lost = found
 	if why := g.keysSuspicion(now); why != "" {
 		found[keysFile] = why
 	}
 	return found
 }
 
-// keysSuspicion is what is wrong with the agents' keys. Once they are lost, it is
+// keysSuspicion returns why the keys count as lost, or "". Once they are lost, it is
 // not enough that an agent enrols and the file has one key again.
 func (g *shrinkGuard) keysSuspicion(m *manifest.Manifest) string {
 	if !hasKeys(g.accepted) || g.keysRemoved != nil && g.keysRemoved() {
@@ -141,12 +149,12 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 	for _, old := range slices.Concat(diff.Missing, diff.Shared) {
 		e, there := now.Lookup(old.Path)
 		edited := there && e.Digest != emptyDigest && e.Path != keysFile && path.Base(e.Path) != mergedName
-		if why := lost.of(old); why != "" && !edited {
+		if why := lost.of(old, g.members); why != "" && !edited {
 			held[old.Path], undone[old.Path] = why, &old
 		}
 	}
 	for _, e := range diff.Extra { // new files travel, but don't make a loss look smaller
-		if lost.of(e) != "" {
+		if lost.of(e, g.members) != "" {
 			undone[e.Path] = nil
 		}
 	}
