@@ -1,5 +1,6 @@
 # An image with the binary and nothing else (docs/install.md).
-FROM golang:1.26 AS build
+ARG GO_IMAGE=golang:1.26
+FROM $GO_IMAGE AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
