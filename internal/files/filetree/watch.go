@@ -67,7 +67,7 @@ func tell(changed chan<- struct{}) {
 // watch is one running Watch. It belongs to one goroutine.
 type watch struct {
 	*Tree
-	notify *fsnotify.Watcher
+	notify *notifier
 
 	dirs     map[string]struct{} // directories that are watched
 	dangling []string            // links to items' directories whose targets are missing
@@ -78,7 +78,7 @@ type watch struct {
 }
 
 func (t *Tree) newWatch() (*watch, error) {
-	notify, err := fsnotify.NewBufferedWatcher(256)
+	notify, err := newNotifier()
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 			if w.relevant(event) {
 				start()
 			}
-		case err := <-w.notify.Errors:
+		case err := <-w.notify.failure:
 			// Events were lost, and with them perhaps new directories.
 			// EINVAL only means that a renamed directory was deleted before its watch.
 			if !errors.Is(err, syscall.EINVAL) {

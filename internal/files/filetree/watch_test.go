@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -331,5 +332,29 @@ func TestApply_IsHeardOfAtOnce(t *testing.T) {
 	p.sync(t)
 	if p.to.Quiet(before) {
 		t.Error("quiet, but a file has been put into its place")
+	}
+}
+
+// Removing a group renames its directory and deletes it at once. fsnotify then reports an
+// error while it holds the lock that adding a directory needs.
+func TestWatch_SurvivesRenamedAndDeletedDirectories(t *testing.T) {
+	h := newHome(t)
+	told, quiet := watching(h, h.open())
+	for range 5 {
+		for i := range 40 {
+			h.write("etc/shared/"+strconv.Itoa(i)+"/a", "1")
+		}
+		quiet()
+		for i := range 40 {
+			dir := h.path("etc/shared/" + strconv.Itoa(i))
+			h.must(os.Rename(dir, dir+"-aside"))
+			h.must(os.RemoveAll(dir + "-aside"))
+			h.must(os.Mkdir(dir, 0o770))
+		}
+	}
+	quiet()
+	h.write("etc/shared/0/a", "2")
+	if !told() {
+		t.Error("the watch is stuck")
 	}
 }
