@@ -26,6 +26,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -126,12 +127,10 @@ func exitCode(ts *testscript.TestScript, _ bool, args []string) {
 // ports: ports NAME... sets variables to free ports.
 func ports(ts *testscript.TestScript, _ bool, args []string) {
 	for _, name := range args {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		port, release, err := freeport.Reserve()
 		ts.Check(err)
-		defer l.Close()
-		_, port, err := net.SplitHostPort(l.Addr().String())
-		ts.Check(err)
-		ts.Setenv(name, port)
+		ts.Defer(release)
+		ts.Setenv(name, strconv.Itoa(port))
 	}
 }
 

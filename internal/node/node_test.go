@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -77,12 +78,13 @@ func run(t *testing.T, c *config.Config) *Node {
 // taken listens on a free port.
 func taken(t *testing.T) (ln net.Listener, port int) {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	port = freeport.New(t)
+	ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ln.Close() })
-	return ln, ln.Addr().(*net.TCPAddr).Port
+	return ln, port
 }
 
 // A node that cannot be built leaves no socket that nobody answers.

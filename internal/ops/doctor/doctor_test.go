@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/localsock"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -36,7 +37,7 @@ type bed struct {
 func newHome(t *testing.T, change func(*home.Spec)) *bed {
 	t.Helper()
 	dir := shortdir.New(t)
-	spec := home.Spec{Role: "master", Name: "m", Key: key, Bind: "127.0.0.1", Port: freePort(t), Metrics: "off", EnrolPort: -1, AgentPort: -1}
+	spec := home.Spec{Role: "master", Name: "m", Key: key, Bind: "127.0.0.1", Port: freeport.New(t), Metrics: "off", EnrolPort: -1, AgentPort: -1}
 	if change != nil {
 		change(&spec)
 	}
@@ -45,16 +46,6 @@ func newHome(t *testing.T, change func(*home.Spec)) *bed {
 		t.Fatal(err)
 	}
 	return b
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 func (b *bed) path(name string) string { return filepath.Join(b.dir, name) }

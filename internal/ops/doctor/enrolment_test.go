@@ -11,11 +11,12 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/freeport"
 )
 
 // enrolling is a home at whose node agents enrol.
 func enrolling(t *testing.T) *bed {
-	return newHome(t, func(s *home.Spec) { s.EnrolPort, s.EnrolBind = freePort(t), "127.0.0.1" })
+	return newHome(t, func(s *home.Spec) { s.EnrolPort, s.EnrolBind = freeport.New(t), "127.0.0.1" })
 }
 
 func TestExamine_Enrolment(t *testing.T) {
@@ -132,6 +133,6 @@ func TestCertificate_Times(t *testing.T) {
 
 // The port of a home without an address of its own is all of the machine's.
 func TestExamine_EnrolmentAtAllAddresses(t *testing.T) {
-	b := newHome(t, func(s *home.Spec) { s.EnrolPort = freePort(t) })
+	b := newHome(t, func(s *home.Spec) { s.EnrolPort = freeport.New(t) })
 	wants(t, Examine(t.Context(), b.dir), "enrolment", Fine, net.JoinHostPort("0.0.0.0", fmt.Sprint(enrolPort(b))), "")
 }

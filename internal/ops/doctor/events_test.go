@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/freeport"
 )
 
 func TestExamine_Events(t *testing.T) {
-	port := freePort(t)
+	port := freeport.New(t)
 	b := newHome(t, func(s *home.Spec) { s.AgentPort, s.AgentBind = port, "127.0.0.1" })
 	r := Examine(t.Context(), b.dir)
 	wants(t, r, "agents", Fine, "is free", "")
