@@ -249,8 +249,10 @@ func TestStore_ManyAtOnce(t *testing.T) {
 func FuzzTable(f *testing.F) {
 	f.Add("001 a any k\n# comment\n002 !b 10.0.0.1 k\n\n x\nbroken\n003 c !10.0.0.0/8 k more\r\n")
 	f.Add("1 a any k\n1 a any k\n01 #a any k")
+	f.Add("0")
+	f.Add("\ufeff1\ta  any k\r2 b any k")
 	f.Fuzz(func(t *testing.T, content string) {
-		first, _ := parseTable(content)
+		first, _ := parseTable(agent.CleanKeys(content))
 		count, removedOnes := 0, 0
 		if _, err := agent.ReadKeys(strings.NewReader(content), agent.KeyLimits{Line: maxLine}, func(k agent.Key) {
 			if k.Removed {
@@ -261,7 +263,9 @@ func FuzzTable(f *testing.F) {
 				t.Errorf("%q is not found", k.Text)
 			}
 			count++
-		}); err != nil {
+		}); errors.Is(err, agent.ErrKeysUnreadable) {
+			return // the store refuses such a file
+		} else if err != nil {
 			t.Fatal(err)
 		}
 		if first.live != count {

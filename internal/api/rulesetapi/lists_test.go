@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/platform/textfile"
 )
 
 func TestParseList(t *testing.T) {
@@ -90,7 +92,7 @@ func TestIsListName(t *testing.T) {
 
 // Every text is read; what a list was checked to be, is read back whole.
 func FuzzParseList(f *testing.F) {
-	for _, seed := range []string{"a:b\nc:d\n", "\"x:y\":\"z\"\n", "a\n:b\n", "\"\":\n", "a:b:c\r\n\r\n", "\xff:\x00", "\"a\":\"b\"c"} {
+	for _, seed := range []string{"a:b\nc:d\n", "a:0\r0:", "\"x:y\":\"z\"\n", "a\n:b\n", "\"\":\n", "a:b:c\r\n\r\n", "\xff:\x00", "\"a\":\"b\"c"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -115,13 +117,14 @@ func FuzzParseList(f *testing.F) {
 		}
 		err = checkList(text)
 		keys := map[string]bool{}
-		for line := range strings.Lines(string(text)) {
+		decoded, _, _ := textfile.Decode(text)
+		for line := range strings.SplitSeq(textfile.UnixLines(decoded), "\n") {
 			if strings.TrimSpace(line) != "" {
 				e, _, _ := parseEntry(line)
 				keys[e.key] = true
 			}
 		}
-		if err == nil && len(entries) != len(keys) && !strings.Contains(string(text), commentMark) {
+		if err == nil && len(entries) != len(keys) && !strings.Contains(decoded, commentMark) {
 			t.Fatalf("%q: is a list of %d keys, %d entries", text, len(keys), len(entries))
 		}
 		if errors.Is(err, errNoEntry) && len(entries) > 0 {

@@ -62,12 +62,13 @@ func FuzzConf(f *testing.F) {
 }
 
 func FuzzClusterJSON(f *testing.F) {
+	f.Add("0\x00 \x00") // UTF-16
 	f.Add(`{"intervals": {"worker": {"sync_integrity": 1}}, "distributed_api": {"enabled": false}}`)
 	f.Add(`{"files": {"etc/x/": {"permissions": "0o660", "files": ["all"], "recursive": true}, "etc/rules/": null, "excluded_files": ["a"]}}`)
 	f.Add("{\"a\": [1, 2,\n {\"b\": null}], \"a\": 1}")
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed, err := parseJSON([]byte(text))
-		if err == nil && !json.Valid([]byte(text)) {
+		if clean, _ := cleanText([]byte(text)); err == nil && !json.Valid(clean) {
 			t.Error("accepted what is no JSON")
 		}
 		if err == nil && parsed == nil {

@@ -52,6 +52,9 @@ func testFiles(t *testing.T, p plan) {
 	c.explain(mergedAnew(), explanation{
 		who: "our master", line: `Changes are held back from all workers: |Held back files are accepted by the operator`,
 		why: "a thousand of its files have gone at once, which an operator has to confirm",
+	}, explanation{
+		who: "our worker", line: `The master takes data from this node \(agent keys: 0,`,
+		why: "it saves the thousand files before it deletes them",
 	})
 	c.verify()
 }
