@@ -2,7 +2,7 @@ package rulesetapi
 
 import "testing"
 
-// An upload is taken if the analysis reads it, and what is taken can be shown.
+// The API accepts the uploads that the analysis can read, and can list them.
 func TestCheckContent_AsTheAnalysis(t *testing.T) {
 	for content, want := range map[string][2]bool{ // embedded, external
 		"<group\n name=\"a\"\n></group>":             {true, true},

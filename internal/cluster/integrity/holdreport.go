@@ -96,7 +96,7 @@ func (r *holdReport) updateBroken(broken map[string]string) {
 	r.broken = broken
 }
 
-// record notes what is held back, for 'testudo files' to show.
+// record saves the list of held files, for 'testudo files' to show.
 func (r *holdReport) record(ctx context.Context, why string) {
 	if r.cfg.Held == nil || r.recorded != nil && *r.recorded == why {
 		return

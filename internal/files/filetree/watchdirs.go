@@ -113,8 +113,8 @@ func (w *watch) add(rel string) bool {
 	return err == nil
 }
 
-// readableNow watches a directory that could not be watched, as one has to be
-// that root makes first and gives away then. It tells whether it could.
+// readableNow retries a failed watch after a change of rights, as when root makes a
+// directory and then gives it to the account. It returns whether the retry worked.
 func (w *watch) readableNow(rel string) bool {
 	if _, failed := w.failed[rel]; !failed {
 		return false
