@@ -9,7 +9,6 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
-	"testudo/internal/cluster/session"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
@@ -55,7 +54,7 @@ type Master struct {
 	locks    locks
 	held     *holding
 	rows     *rows
-	refusals session.Refusals
+	refusals logging.Refusals
 	failing  logging.Recurring // keys cannot be written
 	silent   logging.Recurring // the database does not say how an agent is
 }

@@ -61,7 +61,7 @@ type engine struct {
 	answers  answers
 	recent   ring
 	again    again
-	refusals session.Refusals
+	refusals logging.Refusals
 
 	// spread answers a request of type distributed_master; nil on a worker.
 	spread func(context.Context, *job) reply

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 )
@@ -17,7 +16,7 @@ import (
 type Pool struct {
 	cfg   Config
 	slots chan struct{} // one for each process that may be
-	lines session.Refusals
+	lines logging.Refusals
 
 	life context.Context // of all processes
 	end  context.CancelFunc

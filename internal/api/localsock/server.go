@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/runners"
@@ -36,7 +35,7 @@ type Server struct {
 	limits   limits
 	commands Commands
 	routes   map[string]route
-	refusals session.Refusals
+	refusals logging.Refusals
 	full     logging.Recurring
 	ctx      context.Context // ends when Serve is to end; from Serve on
 

@@ -41,7 +41,7 @@ type Master struct {
 	cfg       MasterConfig
 	exchanges []Exchange
 	admission admission
-	strangers session.Refusals
+	strangers logging.Refusals
 	members   registry
 	memory    memory
 }

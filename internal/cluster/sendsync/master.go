@@ -59,7 +59,7 @@ type Master struct {
 	cfg      MasterConfig
 	daemons  map[string]*daemon
 	log      *slog.Logger
-	refusals session.Refusals
+	refusals logging.Refusals
 }
 
 // NewMaster returns the master's end.

@@ -32,7 +32,7 @@ type WorkerConfig struct {
 type Worker struct {
 	cfg      WorkerConfig
 	log      *slog.Logger
-	refusals session.Refusals
+	refusals logging.Refusals
 
 	mu      sync.Mutex
 	session *session.Session // nil without a master

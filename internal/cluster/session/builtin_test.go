@@ -3,14 +3,10 @@ package session
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
-	"time"
 
 	"testudo/internal/installation/fault"
-	"testudo/internal/testkit/peertest"
 )
 
 func TestIntroduce(t *testing.T) {
@@ -98,40 +94,4 @@ func TestSession_Words(t *testing.T) {
 	if tab.LastHeard().Before(before) || tab.Opened().After(tab.LastHeard()) || tab.Cause() != nil {
 		t.Errorf("heard %v, before %v, opened %v", tab.LastHeard(), before, tab.Opened())
 	}
-}
-
-func TestRefusals_OnceAndThenWithACount(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		var log peertest.Lines
-		var r Refusals
-		for range 30 {
-			r.Log(log.Logger(), slog.LevelWarn, "refused", slog.String("by", "limit"))
-			time.Sleep(time.Minute)
-		}
-		got := strings.Split(strings.TrimSpace(log.String()), "\n")
-		if len(got) != 3 || strings.Contains(got[0], "repeated") || !strings.Contains(got[1], "repeated=10") || !strings.Contains(got[2], "by=limit") {
-			t.Errorf("log:\n%s", strings.Join(got, "\n"))
-		}
-	})
-}
-
-func TestRefusals_AreBounded(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		var log peertest.Lines
-		var r Refusals
-		for i := range 10000 {
-			r.Log(log.Logger(), slog.LevelError, fmt.Sprint("line ", i))
-		}
-		if n := strings.Count(log.String(), "\n"); n != mostRefusals+1 || len(r.lines) != mostRefusals {
-			t.Errorf("%d lines written, %d kept; want %d and one more", n, len(r.lines), mostRefusals)
-		}
-		if !strings.Contains(log.String(), `More is wrong with peers than is written here. The next of it: line 64"`) {
-			t.Error("nothing says that there is more")
-		}
-		time.Sleep(refusalsAgain) // then there is room again
-		r.Log(log.Logger(), slog.LevelError, "new")
-		if !strings.HasSuffix(log.String(), "msg=new\n") {
-			t.Error("a new line is not written ten minutes later")
-		}
-	})
 }

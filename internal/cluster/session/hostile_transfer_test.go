@@ -292,7 +292,7 @@ func TestHostile_Row32_LogIsNotFilled(t *testing.T) {
 		tab.p.Ask("new_str", fmt.Sprint("x", i))
 		tab.p.Ask("cancel_task", "None "+string(fault.New(fault.Unspecified, fmt.Sprint(i)).JSON()))
 	}
-	if n := strings.Count(tab.lines.String(), "\n"); n > mostRefusals+1 {
+	if n := strings.Count(tab.lines.String(), "\n"); n > 64+1 { // the bound of logging.Refusals
 		t.Errorf("%d lines", n)
 	}
 }

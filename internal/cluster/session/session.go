@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/wire"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/runners"
 	"testudo/internal/platform/steady"
@@ -69,7 +70,7 @@ type Session struct {
 	uploads     uploadStore
 	inbound     deliveries
 	sendings    sendings
-	refusals    Refusals
+	refusals    logging.Refusals
 	sealing     sealing
 
 	opened    time.Time

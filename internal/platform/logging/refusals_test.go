@@ -1,0 +1,46 @@
+package logging
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestRefusals_OnceAndThenWithACount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		var r Refusals
+		for range 30 {
+			r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelWarn, "refused", slog.String("by", "limit"))
+			time.Sleep(time.Minute)
+		}
+		got := strings.Split(strings.TrimSpace(log.String()), "\n")
+		if len(got) != 3 || strings.Contains(got[0], "repeated") || !strings.Contains(got[1], "repeated=10") || !strings.Contains(got[2], "by=limit") {
+			t.Errorf("log:\n%s", strings.Join(got, "\n"))
+		}
+	})
+}
+
+func TestRefusals_AreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		var r Refusals
+		for i := range 10000 {
+			r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, fmt.Sprint("line ", i))
+		}
+		if n := strings.Count(log.String(), "\n"); n != mostRefusals+1 || len(r.lines) != mostRefusals {
+			t.Errorf("%d lines written, %d kept; want %d and one more", n, len(r.lines), mostRefusals)
+		}
+		if !strings.Contains(log.String(), `More is wrong with peers than is written here. The next of it: line 64"`) {
+			t.Error("nothing says that there is more")
+		}
+		time.Sleep(refusalsAgain) // then there is room again
+		r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, "new")
+		if !strings.HasSuffix(log.String(), "msg=new\n") {
+			t.Error("a new line is not written ten minutes later")
+		}
+	})
+}
