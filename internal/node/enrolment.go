@@ -85,8 +85,9 @@ func (n *Node) addForwarding() {
 	local.Log = n.log
 	n.enrol.local = local
 	n.enrol.worker = registrar.NewWorker(registrar.WorkerConfig{
-		Ask: n.api.keys.Ask, PeerHas: n.api.daemons.PeerHas, Learn: local.Learn,
-		Settings: n.authSettings(), Log: n.log, Metrics: n.metrics,
+		Ask: n.api.keys.Ask, Learn: local.Learn,
+		MasterHolds: func() bool { return n.api.daemons.PeerHas(session.FeatureEnrol) },
+		Settings:    n.authSettings(), Log: n.log, Metrics: n.metrics,
 	})
 	n.group.Add("new keys", func(ctx context.Context) error { return n.keepNewKeys(ctx, local) })
 	n.group.Add("enrolment", n.enrol.worker.Run)

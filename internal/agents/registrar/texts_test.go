@@ -32,7 +32,7 @@ func (w *world) ask(ctx context.Context, _ string, question []byte) ([]byte, err
 // worker is one that asks this master.
 func (w *world) worker(testudo bool) *Worker {
 	return NewWorker(WorkerConfig{
-		Ask: w.ask, PeerHas: func(f string) bool { return testudo && f == Feature }, Settings: enrolment.DefaultSettings(),
+		Ask: w.ask, MasterHolds: func() bool { return testudo }, Settings: enrolment.DefaultSettings(),
 	})
 }
 

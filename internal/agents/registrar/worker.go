@@ -9,16 +9,11 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
-	"testudo/internal/cluster/session"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
 )
 
 const (
-	// Feature is what a master offers that knows held registrations
-	// (docs/extensions.md).
-	Feature = session.FeatureEnrol
-
 	// askClient is the name under which the master's answers come back.
 	askClient = "enrolment"
 
@@ -33,8 +28,9 @@ type WorkerConfig struct {
 	// Ask sends a question to the master's daemon and waits for its answer
 	// (docs/local.md §7).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
-	// PeerHas tells whether the master of this moment offers a feature.
-	PeerHas func(feature string) bool
+	// MasterHolds reports whether the connected master supports held registrations
+	// (docs/extensions.md). Nil means that it doesn't.
+	MasterHolds func() bool
 	// Learn makes this node know a key before it comes with client.keys; may be nil.
 	Learn    func(keystore.Entry) error
 	Settings enrolment.Settings // what "getconfig auth" tells
@@ -60,8 +56,8 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	if cfg.PeerHas == nil {
-		cfg.PeerHas = func(string) bool { return false }
+	if cfg.MasterHolds == nil {
+		cfg.MasterHolds = func() bool { return false }
 	}
 	w := &Worker{cfg: cfg, log: cfg.Log.With(logging.Task("Enrolment"))}
 	w.confirms = newConfirms(w.askTestudo)
@@ -128,7 +124,7 @@ func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registrati
 // asked again.
 func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registration, error) {
 	message := r.Addition()
-	message.Arguments.Held = w.cfg.PeerHas(Feature)
+	message.Arguments.Held = w.cfg.MasterHolds()
 	asked := time.Now()
 	data, err := w.ask(ctx, message)
 	if err != nil {
@@ -184,7 +180,7 @@ var errNoFeature = errors.New("the master knows no held registrations, or is awa
 
 // askTestudo asks what a 4.7.5 master must not be asked.
 func (w *Worker) askTestudo(ctx context.Context, m enrolment.Message) ([]byte, error) {
-	if !w.cfg.PeerHas(Feature) {
+	if !w.cfg.MasterHolds() {
 		return nil, errNoFeature
 	}
 	return w.ask(ctx, m)

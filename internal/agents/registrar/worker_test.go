@@ -27,7 +27,7 @@ func TestWorker_CutAfterTheDecision(t *testing.T) {
 				}
 				return answer, err
 			},
-			PeerHas: func(string) bool { return true },
+			MasterHolds: func() bool { return true },
 		})
 		reg, err := worker.Register(t.Context(), request(t, line("web-01")), "")
 		if err != nil {
@@ -58,7 +58,7 @@ func TestWorker_LateAnswer(t *testing.T) {
 						}
 						return answer, err
 					},
-					PeerHas: func(string) bool { return true }, Attempts: 2,
+					MasterHolds: func() bool { return true }, Attempts: 2,
 				})
 				defer running(worker)()
 				reg, err := worker.Register(t.Context(), request(t, line("web-01")), "")
@@ -96,7 +96,7 @@ func TestWorker_AlwaysLate(t *testing.T) {
 				time.Sleep(lateTime + time.Second)
 				return answer, err
 			},
-			PeerHas: func(string) bool { return true }, Attempts: 5,
+			MasterHolds: func() bool { return true }, Attempts: 5,
 		})
 		_, err := worker.Register(t.Context(), request(t, line("web-01")), "")
 		if refusal, is := errors.AsType[*enrolment.Refusal](err); !is || refusal.Text != enrolment.NoMaster().Text || asked != 6 {
@@ -125,7 +125,7 @@ func TestWorker_Confirms(t *testing.T) {
 				}
 				return w.ask(ctx, client, question)
 			},
-			PeerHas: func(string) bool {
+			MasterHolds: func() bool {
 				mu.Lock()
 				defer mu.Unlock()
 				return testudo

@@ -263,7 +263,7 @@ func (s *site) answer(message []byte) (answer []byte, err error) {
 func (s *site) newWorker() *workerLife {
 	life, end := context.WithCancel(s.t.Context())
 	w := &workerLife{end: end}
-	w.Worker = registrar.NewWorker(registrar.WorkerConfig{Ask: s.ask, PeerHas: func(string) bool { return true }})
+	w.Worker = registrar.NewWorker(registrar.WorkerConfig{Ask: s.ask, MasterHolds: func() bool { return true }})
 	w.runs.Go(func() { s.check(w.Run(life)) })
 	return w
 }
