@@ -82,7 +82,7 @@ func (c *enrollCmd) Run(e *env) error {
 		return withAdvice(err, c.PasswordFile != "")
 	}
 	if c.Out == "-" {
-		_, err = fmt.Fprintln(e.out, keyLine(key))
+		_, err = fmt.Fprintln(e.out, key.Line())
 		return err
 	}
 	if c.Out != "" {
@@ -170,10 +170,6 @@ func presentHash(path string) (string, error) {
 	return hash, nil
 }
 
-func keyLine(k agent.Key) string {
-	return k.Text + " " + k.Name + " " + k.Address + " " + k.Secret.Reveal()
-}
-
 // canKeep finds out whether a key can be put into a file, before there is one that
 // would be lost.
 func canKeep(path string) error {
@@ -194,7 +190,7 @@ func writeKeyFile(path string, key agent.Key) error {
 		return err
 	}
 	defer root.Close()
-	return atomicfile.Write(root, filepath.Base(path), []byte(keyLine(key)+"\n"), atomicfile.Options{
+	return atomicfile.Write(root, filepath.Base(path), []byte(key.Line()+"\n"), atomicfile.Options{
 		Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
 	})
 }

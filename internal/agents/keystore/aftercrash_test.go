@@ -31,7 +31,7 @@ func (s *Store) dies() {
 // end. The line is theirs: when we are killed later, it is not what was being
 // written.
 func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	s, err := Open(root, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 // The same with a line that was there before us, and a first addition for which
 // there is no room.
 func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	disk(t, dir, 64)
 	write(t, dir, keysPath, "# "+strings.Repeat("x", 3000)+"\n007 by-hand any bb")
 	if err := os.WriteFile(filepath.Join(dir, "etc/ballast"), make([]byte, 64<<10), 0o640); !errors.Is(err, unix.ENOSPC) {
@@ -83,7 +83,7 @@ func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 
 // We are killed, and then somebody takes the latest agents out of the file.
 func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	s, err := Open(root, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestUnclean_AfterAChangeBetween(t *testing.T) {
 			}
 		},
 	} {
-		root, dir := home(t)
+		root, dir := newHome(t)
 		write(t, dir, keysPath, "001 a any aa\n")
 		crashed := time.Now().Add(-time.Hour).Truncate(time.Second)
 		if err := os.Chtimes(filepath.Join(dir, keysPath), crashed, crashed); err != nil {

@@ -40,7 +40,7 @@ func fill(b testing.TB, dir string, count int) {
 func BenchmarkOpen(b *testing.B) {
 	for _, count := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint(count), func(b *testing.B) {
-			root, dir := home(b)
+			root, dir := newHome(b)
 			fill(b, dir, count)
 			b.ReportAllocs()
 			for b.Loop() {
@@ -58,7 +58,7 @@ func BenchmarkAdd(b *testing.B) {
 	for _, count := range []int{0, 100_000} {
 		for _, callers := range []int{1, 64} {
 			b.Run(fmt.Sprintf("present=%d/callers=%d", count, callers), func(b *testing.B) {
-				root, dir := home(b)
+				root, dir := newHome(b)
 				fill(b, dir, count)
 				s, _ := start(b, root, Options{})
 				if _, err := s.Add(b.Context(), newcomer("first", "any")); err != nil { // with the mark
@@ -90,7 +90,7 @@ func BenchmarkAdd(b *testing.B) {
 }
 
 func BenchmarkReplace(b *testing.B) {
-	root, dir := home(b)
+	root, dir := newHome(b)
 	fill(b, dir, 100_000)
 	s, _ := start(b, root, Options{})
 	old, _ := s.ByID("500")

@@ -24,7 +24,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 	const batch = "002 b any bb\n003 c any cc\n"
 	for cut := range len(batch) + 1 {
 		for _, crashed := range []bool{false, true} {
-			root, dir := home(t)
+			root, dir := newHome(t)
 			write(t, dir, keysPath, before+batch[:cut])
 			if crashed {
 				died(t, dir, 1)
@@ -67,7 +67,7 @@ func disk(t *testing.T, dir string, kib int) {
 // A full disk costs nothing that was answered: additions fail and leave no half
 // line, and all is well when there is space again.
 func TestAdd_FullDisk(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	disk(t, dir, 64)
 	write(t, dir, "etc/ballast", strings.Repeat("x", 40<<10))
 	s, stop := start(t, root, Options{})
@@ -131,7 +131,7 @@ func stampsOf(s *Store) string {
 // In a batch whose removals find no room for the file again, those that only add
 // are done.
 func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	disk(t, dir, 64)
 	write(t, dir, keysPath, lines(400))
 	s, err := Open(root, Options{})
@@ -161,7 +161,7 @@ func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 // Another file that takes the place of the one written to does not take the line
 // with it.
 func TestAppend_FileMovedAway(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a any aa\n")
 	s, err := Open(root, Options{})
 	if err != nil {
@@ -194,7 +194,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 }
 
 func TestSubmit_Bound(t *testing.T) {
-	root, _ := home(t)
+	root, _ := newHome(t)
 	s, err := Open(root, Options{Waiting: 3, Look: -1})
 	if err != nil {
 		t.Fatal(err)

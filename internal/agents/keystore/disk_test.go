@@ -52,7 +52,7 @@ func died(t *testing.T, dir string, highest int) {
 }
 
 func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	head := "# keys of the site\n007 web-01 any aa\n003 !old any bb\n\n broken line that goes\nbroken\n008 db-01 10.0.0.0/24 cc\n"
 	write(t, dir, keysPath, head)
 	if err := os.Chmod(filepath.Join(dir, keysPath), 0o664); err != nil {
@@ -88,7 +88,7 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 }
 
 func TestRemove_PurgeConfigured(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a any aa\n002 !b any bb\n003 c any cc\n")
 	s, _ := start(t, root, Options{Purge: true})
 	if e := mustAdd(t, s, newcomer("d", "any")); e.ID != "004" {
@@ -101,7 +101,7 @@ func TestRemove_PurgeConfigured(t *testing.T) {
 }
 
 func TestAdd_Ids(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "007 a any aa\n900000000 nine any bb\n012 !gone any cc\n")
 	s, _ := start(t, root, Options{})
 	for _, tc := range []struct{ asked, want string }{
@@ -119,7 +119,7 @@ func TestAdd_Ids(t *testing.T) {
 }
 
 func TestAdd_Conflicts(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a 10.0.0.7 aa\n002 b 10.1.0.0/16 bb\n003 !gone 10.0.0.9 cc\n")
 	s, _ := start(t, root, Options{})
 	for _, tc := range []struct {
@@ -150,7 +150,7 @@ func TestAdd_Conflicts(t *testing.T) {
 }
 
 func TestAdd_Replace(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a 10.0.0.7 aa\n002 b any bb\n003 c any cc\n")
 	s, _ := start(t, root, Options{})
 	one, _ := s.ByID("001")
@@ -188,7 +188,7 @@ func TestAdd_Replace(t *testing.T) {
 }
 
 func TestAdd_WhatWouldSpoilTheFile(t *testing.T) {
-	root, _ := home(t)
+	root, _ := newHome(t)
 	s, _ := start(t, root, Options{})
 	good := newcomer("name", "any").Entry
 	for _, change := range []func(*Entry){
@@ -210,7 +210,7 @@ func TestAdd_WhatWouldSpoilTheFile(t *testing.T) {
 }
 
 func TestOutsideEdits(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a any aa\n")
 	s, _ := start(t, root, Options{})
 	mustAdd(t, s, newcomer("b", "any"))
@@ -258,7 +258,7 @@ func TestOutsideEdits(t *testing.T) {
 // Every store of a home sees what the others write; the mark stays until the last
 // is closed.
 func TestTwoStoresOfAHome(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	node, stopNode := start(t, root, Options{})
 	mustAdd(t, node, newcomer("a", "any"))
 	tool, stopTool := start(t, root, Options{})
@@ -286,7 +286,7 @@ func TestTwoStoresOfAHome(t *testing.T) {
 }
 
 func TestTimestamps(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a any aa\n002 b any bb\n003 c any cc\n")
 	write(t, dir, timestampsPath, "001 a any 2020-01-01 00:00:00\n001 a any 2021-01-01 00:00:00\n002 other any 2021-01-01 00:00:00\nrubbish\n003 c any 2021-01-01 00:00:0x")
 	s, _ := start(t, root, Options{Now: func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6, time.Local) }})
@@ -307,7 +307,7 @@ func TestTimestamps(t *testing.T) {
 
 // Where only root may make files, the times go into the file that is there.
 func TestOverwrite_LongerAndShorter(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, timestampsPath, "007 a any 2026-11-22 12:00:00\n")
 	for _, want := range []string{"008 longer-name any 2026-11-22 12:00:00\n009 b any 2026-11-22 12:00:00\n", ""} {
 		if err := overwrite(root, timestampsPath, strings.NewReader(want)); err != nil {

@@ -12,7 +12,7 @@ import (
 func TestStore_CleansAnEditorsFile(t *testing.T) {
 	for _, saved := range []string{"\ufeff001 a any aa\r\n002 b any bb\r\n", "001\ta any aa \r002 b any bb\r"} {
 		synctest.Test(t, func(t *testing.T) {
-			root, dir := home(t)
+			root, dir := newHome(t)
 			write(t, dir, keysPath, saved)
 			died(t, dir, 2)
 			s, stop := start(t, root, Options{Look: time.Second})
@@ -29,7 +29,7 @@ func TestStore_CleansAnEditorsFile(t *testing.T) {
 
 func TestStore_LeavesAnUnreadableFileAlone(t *testing.T) {
 	const wide = "\xff\xfe0\x000\x001\x00\n\x00"
-	root, dir := home(t)
+	root, dir := newHome(t)
 	s, stop := start(t, root, Options{})
 	first := mustAdd(t, s, newcomer("a", "any"))
 	write(t, dir, keysPath, wide)

@@ -83,7 +83,7 @@ func Bare(address string) string {
 const (
 	maxID       = 99_999_999 // eight digits
 	maxIDDigits = 8
-	maxLine     = 4096 // bytes of a line that counts
+	maxLine     = agent.MaxKeyLine
 )
 
 // number is the number of an id, 0 when it has more than eight digits.

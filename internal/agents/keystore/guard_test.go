@@ -80,7 +80,7 @@ func TestLock_OwnerOfWhatIsMade(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")
 	}
-	root, dir := home(t)
+	root, dir := newHome(t)
 	if err := os.Chown(filepath.Join(dir, "etc"), 1234, 2345); err != nil {
 		t.Fatal(err)
 	}

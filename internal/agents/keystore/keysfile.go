@@ -2,7 +2,6 @@ package keystore
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -10,23 +9,21 @@ import (
 	"syscall"
 
 	"testudo/internal/files/filetree"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	keysPath = "etc/client.keys"
-	// maxFile bounds client.keys: ten million lines of usual length.
-	maxFile = 1 << 30
-	newMode = 0o640 // of files that we make
+	keysPath = home.KeysPath
+	maxFile  = home.MaxKeysSize
+	newMode  = 0o640 // of files that we make
 )
 
 var (
 	// errMoved is returned when another file has taken the place of the one written
 	// to: what was written is not in force.
 	errMoved = errors.New("another file took the place of client.keys")
-
-	errTooLarge = fmt.Errorf("client.keys has more than %d bytes", maxFile)
 )
 
 // keysFile is client.keys on the disk. It is used under the lock of the keys.
@@ -69,7 +66,7 @@ func unchanged(a, b fs.FileInfo) bool {
 // read gives all of the file; "" when it is not there.
 func (k *keysFile) read() (string, error) {
 	k.forget()
-	f, err := k.root.OpenFile(keysPath, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	f, info, err := home.OpenKeys(k.root)
 	if errors.Is(err, fs.ErrNotExist) {
 		k.missing = true
 		return "", nil
@@ -78,16 +75,6 @@ func (k *keysFile) read() (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return "", err
-	}
-	if !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%s is no file", keysPath)
-	}
-	if info.Size() > maxFile {
-		return "", errTooLarge
-	}
 	var b strings.Builder
 	b.Grow(int(info.Size()))
 	// What comes behind the size is of a change that the next look finds.
@@ -137,7 +124,7 @@ func (k *keysFile) append(lines []byte) error {
 	}
 	before := k.seen.Size()
 	if before+int64(len(lines)) > maxFile {
-		return errTooLarge
+		return home.ErrKeysTooLarge
 	}
 	if err := k.openEnd(); err != nil {
 		k.forget()

@@ -63,7 +63,7 @@ func TestStore_Killed(t *testing.T) {
 		}
 		return
 	}
-	root, dir := home(t)
+	root, dir := newHome(t)
 	added, leaving, gone := map[string]string{}, map[string]bool{}, map[string]bool{}
 	for round := range 8 {
 		killed(t, dir, 60+round*17, func(words []string, said string) {

@@ -106,10 +106,10 @@ func (s *Store) parse(text string) *table {
 const maxBadLines = 20
 
 // logBad names the lines that are none, once for as long as they are the same.
-func (s *Store) logBad(bad []badLine) {
+func (s *Store) logBad(bad []int) {
 	numbers := make([]string, 0, maxBadLines)
-	for _, b := range bad[:min(len(bad), maxBadLines)] {
-		numbers = append(numbers, strconv.Itoa(b.number))
+	for _, number := range bad[:min(len(bad), maxBadLines)] {
+		numbers = append(numbers, strconv.Itoa(number))
 	}
 	text := strings.Join(numbers, ", ")
 	if text != s.badLines && text != "" {

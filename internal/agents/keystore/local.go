@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -164,7 +163,7 @@ func (l *Local) putBackLocked() error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", keysPath, err)
 	}
-	newest := l.arrivedLocked(agent.CleanKeys(text), file.seen)
+	newest := l.arrivedLocked(text, file.seen)
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
 		if number(id) < newest {
@@ -186,14 +185,18 @@ func (l *Local) putBackLocked() error {
 // has a lower one was there before. A line that may be our own shows nothing.
 func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
 	ours := l.ours != nil && info != nil && os.SameFile(l.ours, info)
-	for line := range strings.Lines(text) {
-		id, _, _ := strings.Cut(line, " ")
-		if _, learnt := l.learned[id]; !learnt || !ours {
+	var arrived []string
+	for line := range agent.KeyLines(text) {
+		id := line.Key.Text // empty for a line without a key
+		_, learnt := l.learned[id]
+		if learnt {
+			arrived = append(arrived, id)
+		}
+		if !learnt || !ours {
 			newest = max(newest, number(id))
 		}
 	}
-	for line := range strings.Lines(text) {
-		id, _, _ := strings.Cut(line, " ")
+	for _, id := range arrived {
 		delete(l.learned, id)
 	}
 	return newest

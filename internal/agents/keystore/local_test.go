@@ -57,7 +57,7 @@ const old = "001 a any aa\n"
 // local is a Local over a home with that file, which looks when it is told to.
 func local(t *testing.T) (dir string, l *Local, looked func()) {
 	t.Helper()
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, old)
 	l = OpenLocal(root)
 	return dir, l, l.look
@@ -141,7 +141,7 @@ func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 }
 
 func TestLocal_Forget(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	write(t, dir, keysPath, "")
 	l := OpenLocal(root)
 	looked := runLocal(t, l)
@@ -155,7 +155,7 @@ func TestLocal_Forget(t *testing.T) {
 
 // A worker that has never had the file keeps the key until it comes.
 func TestLocal_NoFileYet(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	l := OpenLocal(root)
 	looked := runLocal(t, l)
 	two := learn(t, l, "002", "b")
@@ -182,7 +182,7 @@ func TestLocal_ManyAtOnce(t *testing.T) {
 }
 
 func TestLocal_Bound(t *testing.T) {
-	root, _ := home(t) // without a file: nothing is written
+	root, _ := newHome(t) // without a file: nothing is written
 	l := OpenLocal(root)
 	for n := range maxLearned + 10 {
 		learn(t, l, fmt.Sprint(n+1), "name")

@@ -13,7 +13,7 @@ import (
 // While another program holds the lock nothing is read or written; when the store
 // ends meanwhile, nothing was done.
 func TestAdd_WaitsForTheLock(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	s, err := Open(root, Options{Look: -1})
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func TestOwnerOfWhatIsMade(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")
 	}
-	root, dir := home(t)
+	root, dir := newHome(t)
 	s, stop := start(t, root, Options{UID: 1234, GID: 2345})
 	e := mustAdd(t, s, newcomer("a", "any"))
 	if _, err := s.Remove(t.Context(), e.ID, false); err != nil {

@@ -180,7 +180,7 @@ func TestStore_AsTheModel(t *testing.T) {
 // Many at once: every answer is in the file, no id comes twice, of those who want
 // one name one gets it.
 func TestStore_ManyAtOnce(t *testing.T) {
-	root, dir := home(t)
+	root, dir := newHome(t)
 	s, stop := start(t, root, Options{})
 	var mu sync.Mutex
 	want, names := map[string]string{}, map[string]int{}

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// home makes a home without keys.
-func home(t testing.TB) (*os.Root, string) {
+// newHome makes a home without keys.
+func newHome(t testing.TB) (*os.Root, string) {
 	t.Helper()
 	return homeAt(t, t.TempDir())
 }
@@ -21,7 +21,7 @@ func homeInMemory(t testing.TB) (*os.Root, string) {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "keystore")
 	if err != nil {
-		return home(t)
+		return newHome(t)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	return homeAt(t, dir)
@@ -78,7 +78,7 @@ func newcomer(name, address string) Addition {
 }
 
 func TestStore_AddFindRemove(t *testing.T) {
-	root, _ := home(t)
+	root, _ := newHome(t)
 	s, _ := start(t, root, Options{})
 	ctx := t.Context()
 	e, err := s.Add(ctx, newcomer("web-01", "any"))
@@ -110,7 +110,7 @@ func TestStore_AddFindRemove(t *testing.T) {
 }
 
 func TestStore_SaysWhoRemovedTheLastAgent(t *testing.T) {
-	root, _ := home(t)
+	root, _ := newHome(t)
 	s, _ := start(t, root, Options{Purge: true})
 	for _, step := range []struct {
 		name string

@@ -30,33 +30,24 @@ type line struct {
 // Format shows nothing of a line: it has a key.
 func (line) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
-// parseLine reads a line; what is none is kept as a comment, with the error.
-// keep is false for a line with nothing in it.
-func parseLine(text string) (l line, keep bool, err error) {
-	text = strings.TrimRight(text, "\r")
-	if text == "" || text[0] == ' ' {
-		return line{}, false, nil
+// lineOf converts a parsed line. A line without a key is kept as a comment.
+func lineOf(parsed agent.KeyLine) line {
+	if !parsed.HasKey {
+		return line{text: parsed.Clean, kind: comment}
 	}
-	if len(text) > maxLine {
-		return line{text: text, kind: comment}, true, agent.ErrKeyLineLong
-	}
-	key, counts, err := agent.ParseKey(text)
-	if err != nil || !counts {
-		return line{text: text, kind: comment}, true, err
-	}
-	l = line{text: text, kind: live}
+	l, key := line{text: parsed.Clean, kind: live}, parsed.Key
 	end := len(key.Text) + 1 + len(key.Name)
 	if key.Removed {
 		l.kind = removed
 		end++
 	}
 	l.idEnd, l.nameEnd = uint16(len(key.Text)), uint16(end)
-	if end += 1 + len(key.Address); text[l.nameEnd+1] == '!' {
+	if end += 1 + len(key.Address); l.text[l.nameEnd+1] == '!' {
 		end++
 	}
 	l.addressEnd = uint16(end)
 	l.secretEnd = uint16(end + 1 + len(key.Secret.Reveal()))
-	return l, true, nil
+	return l
 }
 
 // newLine is the line of an entry, or of one that is removed.
@@ -146,25 +137,18 @@ func (t *table) add(l line) {
 	}
 }
 
-// badLine is a line that is none.
-type badLine struct {
-	number int // from 1
-	err    error
-}
-
-// parseTable reads a whole client.keys, of which it keeps the text.
-func parseTable(text string) (t *table, bad []badLine) {
+// parseTable parses a whole client.keys and returns the numbers of its bad lines. The
+// table shares the memory of text. Empty and indented lines are dropped.
+func parseTable(text string) (t *table, bad []int) {
 	t = newTable(strings.Count(text, "\n") + 1)
-	for number := 1; text != ""; number++ {
-		var one string
-		one, text, _ = strings.Cut(text, "\n")
-		l, keep, err := parseLine(one)
-		if err != nil {
-			bad = append(bad, badLine{number, err})
+	for l := range agent.KeyLines(text) {
+		if l.Clean == "" || l.Clean[0] == ' ' {
+			continue
 		}
-		if keep {
-			t.add(l)
+		if l.Err != nil {
+			bad = append(bad, l.Number)
 		}
+		t.add(lineOf(l))
 	}
 	return t, bad
 }

@@ -14,12 +14,13 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/steady"
 )
 
-const keysPath = "etc/client.keys"
+const keysPath = home.KeysPath
 
 // keyTable is client.keys in memory. Whoever enrols agents, this node or another
 // program, writes the file before the agent gets its key. So the table looks at the
@@ -45,8 +46,8 @@ type keyTable struct {
 	reloads   uint64
 }
 
-func newKeyTable(home confine.Dir, log *slog.Logger) *keyTable {
-	return &keyTable{home: home, log: log, agents: map[string]*agentState{}, addresses: map[netip.Addr]*agentState{}}
+func newKeyTable(root confine.Dir, log *slog.Logger) *keyTable {
+	return &keyTable{home: root, log: log, agents: map[string]*agentState{}, addresses: map[netip.Addr]*agentState{}}
 }
 
 // byID returns the agent with an id, compared as text; nil if there is none.
@@ -116,7 +117,7 @@ func (t *keyTable) refresh() {
 	t.loading.Lock()
 	defer t.loading.Unlock()
 	t.looked.Store(time.Now())
-	f, err := t.home.Open(keysPath)
+	f, info, err := home.OpenKeys(t.home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // between two versions, or before the first
 	}
@@ -125,11 +126,6 @@ func (t *keyTable) refresh() {
 		return
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		t.fail(err)
-		return
-	}
 	changed := t.seen == nil || !os.SameFile(t.seen, info) || t.seen.Size() != info.Size() || !t.seen.ModTime().Equal(info.ModTime())
 	if !changed && (!t.grown || time.Now().Before(t.reload)) {
 		return

@@ -19,11 +19,7 @@ var ErrText = errors.New("neither \"ID NAME ADDRESS KEY\" nor the base64 of it")
 // Text is the form in which a key travels from the manager to its agent by hand:
 // the base64 of "ID NAME ADDRESS KEY" (docs/enrolment.md §7).
 func Text(k agent.Key) string {
-	return base64.StdEncoding.EncodeToString([]byte(line(k)))
-}
-
-func line(k agent.Key) string {
-	return k.Text + " " + k.Name + " " + k.Address + " " + k.Secret.Reveal()
+	return base64.StdEncoding.EncodeToString([]byte(k.Line()))
 }
 
 // importLine bounds a line of what is imported: the base64 of the longest line

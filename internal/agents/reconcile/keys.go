@@ -9,18 +9,16 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	keysPath = "etc/client.keys"
-	// maxKeys bounds the file: 4 million lines of usual length.
-	maxKeys = 1 << 30
+	keysPath = home.KeysPath
 	// mostBad is how many lines that are none are counted.
 	mostBad = 100
 )
@@ -84,7 +82,7 @@ func same(a, b fs.FileInfo) bool {
 // has. A file that is not there has no keys.
 func (r *Reconciler) readKeys(known rows) (ring *keyring, info fs.FileInfo, err error) {
 	ring = &keyring{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, doubt: absent}
-	f, err := r.cfg.Home.OpenFile(keysPath, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	f, info, err := home.OpenKeys(r.cfg.Home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ring, nil, nil
 	}
@@ -92,12 +90,6 @@ func (r *Reconciler) readKeys(known rows) (ring *keyring, info fs.FileInfo, err 
 		return nil, nil, err
 	}
 	defer f.Close()
-	if info, err = f.Stat(); err != nil {
-		return nil, nil, err
-	}
-	if !info.Mode().IsRegular() || info.Size() > maxKeys {
-		return nil, nil, fmt.Errorf("%s is no file of at most %d bytes", keysPath, maxKeys)
-	}
 	var last lastByte
 	ring.badLines, err = agent.ReadKeys(io.TeeReader(f, &last), agent.KeyLimits{Bad: mostBad}, func(k agent.Key) {
 		if !k.Removed && k.ID != agent.Manager && ring.take(known, k) {
@@ -175,12 +167,12 @@ const maxTimestamps = 256 << 20
 // lines "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time. Only enrolment
 // writes the file: a worker mostly has none, and lines that are none are passed
 // over.
-func readTimestamps(home confine.Dir) map[identity]int64 {
-	info, err := home.Stat(timestampsPath)
+func readTimestamps(root confine.Dir) map[identity]int64 {
+	info, err := root.Stat(timestampsPath)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTimestamps {
 		return nil
 	}
-	data, err := home.ReadFile(timestampsPath)
+	data, err := root.ReadFile(timestampsPath)
 	if err != nil {
 		return nil
 	}

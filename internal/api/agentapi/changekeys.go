@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -32,23 +33,16 @@ type keyFile struct {
 func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	info, err := root.Stat(home.KeysPath)
+	file, info, err := home.OpenKeys(root)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return map[agent.ID]struct{}{agent.Manager: {}}, nil
 	case err != nil:
 		return nil, fmt.Errorf("read the agents' keys: %w", err)
 	}
+	defer file.Close()
 	if k.of != nil && os.SameFile(k.of, info) && k.of.Size() == info.Size() && k.of.ModTime().Equal(info.ModTime()) {
 		return k.have, nil
-	}
-	file, err := root.Open(home.KeysPath)
-	if err != nil {
-		return nil, fmt.Errorf("read the agents' keys: %w", err)
-	}
-	defer file.Close()
-	if info, err = file.Stat(); err != nil {
-		return nil, fmt.Errorf("read the agents' keys: %w", err)
 	}
 	have := map[agent.ID]struct{}{agent.Manager: {}}
 	if _, err := agent.ReadKeys(file, agent.KeyLimits{}, func(key agent.Key) {
@@ -71,11 +65,7 @@ func (x *Changes) allAgents() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	ids := make([]agent.ID, 0, len(have))
-	for id := range have {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
+	ids := slices.Sorted(maps.Keys(have))
 	names := make([]string, len(ids))
 	for i, id := range ids {
 		names[i] = id.String()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"strings"
 )
@@ -66,10 +67,17 @@ type Key struct {
 	Removed bool // the line is kept, the agent is gone
 }
 
+// Line returns the line of an agent that is not removed, without a line end. It holds
+// the secret in the clear.
+func (k Key) Line() string { return k.Text + " " + k.Name + " " + k.Address + " " + k.Secret.Reveal() }
+
+// MaxKeyLine is the length in bytes of the longest valid line, without its end.
+const MaxKeyLine = 4096
+
 // KeyLimits bounds what ReadKeys takes in. A zero value means the default.
 type KeyLimits struct {
 	Keys int // lines that count, at most; 4,000,000 unless set
-	Line int // bytes of one line, at most; 4096 unless set
+	Line int // bytes of one line, at most; MaxKeyLine unless set
 	Bad  int // reports of bad lines, at most; 100 unless set. Further bad lines are skipped silently
 }
 
@@ -78,7 +86,7 @@ func (l KeyLimits) withDefaults() KeyLimits {
 		l.Keys = 4_000_000
 	}
 	if l.Line <= 0 {
-		l.Line = 4096
+		l.Line = MaxKeyLine
 	}
 	if l.Bad <= 0 {
 		l.Bad = 100
@@ -127,23 +135,19 @@ func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, e
 		return nil, err
 	}
 	for number, keys := 1, 0; ; number++ {
-		line, tooLong, readErr := readLine(b)
+		text, readErr := readLine(b)
 		last := errors.Is(readErr, io.EOF)
 		if readErr != nil && !last {
 			return bad, readErr
 		}
-		key, counts, wrong := Key{}, false, ErrKeyLineLong
-		if !tooLong {
-			key, counts, wrong = ParseKey(cleanKeyLine(line))
-		}
-		switch {
-		case wrong != nil && len(bad) < limits.Bad:
-			bad = append(bad, LineError{Line: number, Err: wrong})
-		case wrong == nil && counts && keys >= limits.Keys:
+		switch line := parseKeyLine(text, limits.Line); {
+		case line.Err != nil && len(bad) < limits.Bad:
+			bad = append(bad, LineError{Line: number, Err: line.Err})
+		case line.HasKey && keys >= limits.Keys:
 			return bad, fmt.Errorf("%w: more than %d", ErrTooManyKeys, limits.Keys)
-		case wrong == nil && counts:
+		case line.HasKey:
 			keys++
-			take(key)
+			take(line.Key)
 		}
 		if last && keys == 0 && len(bad) > 0 {
 			return nil, LineError{bad[0].Line, fmt.Errorf("%w: %w", ErrKeysUnreadable, bad[0].Err)}
@@ -154,16 +158,61 @@ func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, e
 	}
 }
 
-// readLine returns a line without its end. The rest of a line that does not fit
-// the buffer is read and dropped.
-func readLine(b *bufio.Reader) (line string, tooLong bool, err error) {
+// readLine returns a line without its end, cut to the size of the buffer.
+func readLine(b *bufio.Reader) (string, error) {
 	data, err := b.ReadSlice('\n')
-	line = strings.TrimSuffix(string(data), "\n")
+	line := strings.TrimSuffix(string(data), "\n")
 	for errors.Is(err, bufio.ErrBufferFull) {
-		tooLong = true
 		_, err = b.ReadSlice('\n')
 	}
-	return line, tooLong, err
+	return line, err
+}
+
+// KeyLine is any line of client.keys: a key, a comment, an empty line or a bad one.
+type KeyLine struct {
+	Number int    // from 1
+	Raw    string // as in the file, with its line end
+	Clean  string // as CleanKeys writes it, without a line end
+	Key    Key    // valid if HasKey
+	HasKey bool
+	Err    error // why the line is bad, without any of its text
+}
+
+// Format hides the line, which may hold a secret.
+func (KeyLine) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, hidden) }
+
+// KeyLines yields every line of the text of client.keys, parsed as by ReadKeys. It is
+// for callers that write the file again and must keep the lines without a key. It
+// doesn't check the encoding or the number of keys.
+func KeyLines(text string) iter.Seq[KeyLine] {
+	return func(yield func(KeyLine) bool) {
+		number := 0
+		for rest := range strings.Lines(text) {
+			for rest != "" { // more than once only if a CR alone ends a line
+				end := strings.IndexByte(rest, '\r') + 1
+				if end == 0 || rest[end:] == "\n" {
+					end = len(rest)
+				}
+				line := parseKeyLine(strings.TrimRight(rest[:end], "\r\n"), MaxKeyLine)
+				number++
+				line.Number, line.Raw, rest = number, rest[:end], rest[end:]
+				if !yield(line) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// parseKeyLine parses a line without its end. A line longer than limit bytes is bad.
+func parseKeyLine(text string, limit int) (line KeyLine) {
+	line.Clean = cleanKeyLine(text)
+	if len(text) > limit {
+		line.Err = ErrKeyLineLong
+		return line
+	}
+	line.Key, line.HasKey, line.Err = ParseKey(line.Clean)
+	return line
 }
 
 // ParseKey reads one line of client.keys, without its end. counts is false for a

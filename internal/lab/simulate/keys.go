@@ -56,18 +56,13 @@ func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Gua
 // openKeys reads client.keys of a home; one that is not there is empty.
 func openKeys(root confine.Dir) (*keyFile, error) {
 	data, err := root.ReadFile(keysPath)
-	var highest agent.ID // as nodes read the file, whichever way an editor has saved it
-	if err == nil {
-		_, err = agent.ReadKeys(bytes.NewReader(data), agent.KeyLimits{}, func(k agent.Key) { highest = max(highest, k.ID) })
+	if err == nil { // refuse a file that the nodes can't read
+		_, err = agent.ReadKeys(bytes.NewReader(data), agent.KeyLimits{}, func(agent.Key) {})
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read client.keys: %w", err)
 	}
-	k, err := readKeys(bytes.NewReader(data))
-	if err == nil {
-		k.highest = max(k.highest, highest)
-	}
-	return k, err
+	return parseKeys(string(data)), nil
 }
 
 // writeKeys writes client.keys: the lines of others as they were, then ours.

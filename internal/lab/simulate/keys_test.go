@@ -40,20 +40,11 @@ func TestOurs(t *testing.T) {
 		"":                                      {0, false},
 		"99999999999999999999 sim-1 any " + key: {0, false},
 	} {
-		if id, mine := ours([]byte(line)); id != want.id || mine != want.mine {
+		parsed := slices.Collect(agent.KeyLines(line + "\n"))[0]
+		if id, mine := parsed.Key.ID, isOurs(parsed); id != want.id || mine != want.mine {
 			t.Errorf("%.30q: %d, %t", line, id, mine)
 		}
 	}
-}
-
-// keysOf reads a client.keys from a text.
-func keysOf(t *testing.T, text string) *keyFile {
-	t.Helper()
-	k, err := readKeys(strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return k
 }
 
 // emptyHome is a home with its etc alone.
@@ -157,7 +148,7 @@ func TestKeys_OthersStay(t *testing.T) {
 // A file that would be empty keeps a removed agent, which later goes.
 func TestKeys_NeverEmpty(t *testing.T) {
 	root := emptyHome(t)
-	k := keysOf(t, "100001 sim-100001 any "+newKey().Reveal()+"\n")
+	k := parseKeys("100001 sim-100001 any " + newKey().Reveal() + "\n")
 	clear(k.ours)
 	if err := writeKeys(root, guardOf(t, root), k); err != nil {
 		t.Fatal(err)
@@ -176,7 +167,7 @@ func TestKeys_NeverEmpty(t *testing.T) {
 }
 
 func TestKeys_NoIDsLeft(t *testing.T) {
-	k := keysOf(t, "99999999 last any ab\n")
+	k := parseKeys("99999999 last any ab\n")
 	if _, err := k.extend(1, 0); err == nil {
 		t.Error("an id of nine digits was given")
 	}
@@ -186,10 +177,7 @@ func TestKeys_NoIDsLeft(t *testing.T) {
 func TestKeys_Random(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(rapid.RuneFrom([]rune("01 a!#sim-\n\r"))).Draw(t, "keys")
-		k, err := readKeys(strings.NewReader(text))
-		if err != nil {
-			t.Fatal(err)
-		}
+		k := parseKeys(text)
 		if len(k.ours) == 0 && string(k.others) != text {
 			t.Errorf("%q became %q", text, k.others)
 		}
@@ -297,17 +285,14 @@ func FuzzReadKeys(f *testing.F) {
 	f.Add([]byte("007 web-01 any 0f1e\n100001 sim-100001 any " + keyMark + strings.Repeat("0", 42) + "\n"))
 	f.Add([]byte("# x\n\n 1 2\r\n!"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		k, err := readKeys(bytes.NewReader(text))
-		if err != nil {
-			return
-		}
+		k := parseKeys(string(text))
 		for id, key := range k.ours {
 			if !bytes.Contains(text, []byte(Name(id))) || !bytes.Contains(text, []byte(key.Reveal())) {
 				t.Errorf("agent %s was made up", id)
 			}
 		}
-		if again, err := readKeys(bytes.NewReader(k.others)); err != nil || len(again.ours) > 0 || !bytes.Equal(again.others, k.others) {
-			t.Errorf("the lines of others are read differently again: %v", err)
+		if again := parseKeys(string(k.others)); len(again.ours) > 0 || !bytes.Equal(again.others, k.others) {
+			t.Error("the lines of others are read differently again")
 		}
 	})
 }

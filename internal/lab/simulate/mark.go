@@ -1,8 +1,6 @@
 package simulate
 
 import (
-	"bufio"
-	"bytes"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -44,19 +42,12 @@ func newKey() agent.Secret {
 	return agent.NewSecret(keyMark + hex.EncodeToString(random))
 }
 
-// ours says whether a line of client.keys is of a simulated agent, living or
-// removed, and whose line it is at all; 0 for none.
-func ours(line []byte) (id agent.ID, mine bool) {
-	fields := strings.Fields(string(line))
-	if len(fields) < 2 || line[0] == '#' || line[0] == ' ' {
-		return 0, false
-	}
-	id, err := agent.ParseID(fields[0])
-	if err != nil {
-		return 0, false
-	}
-	mine = len(fields) == 4 && strings.TrimPrefix(fields[1], "!") == Name(id) && len(fields[3]) == keyDigits && strings.HasPrefix(fields[3], keyMark)
-	return id, mine
+// isOurs reports whether a line of client.keys belongs to a simulated agent, which may
+// have been removed.
+func isOurs(line agent.KeyLine) bool {
+	secret := line.Key.Secret.Reveal()
+	return line.Key.Name == Name(line.Key.ID) && len(secret) == keyDigits && strings.HasPrefix(secret, keyMark) &&
+		strings.HasSuffix(line.Clean, secret)
 }
 
 // keyFile is what matters of a client.keys.
@@ -69,29 +60,16 @@ type keyFile struct {
 // Format shows nothing of the file: most of it is keys.
 func (keyFile) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
-// maxKeyLine bounds a line of client.keys.
-const maxKeyLine = 64 << 10
-
-func readKeys(r io.Reader) (*keyFile, error) {
+func parseKeys(text string) *keyFile {
 	k := &keyFile{ours: map[agent.ID]agent.Secret{}}
-	in := bufio.NewReaderSize(r, maxKeyLine)
-	for {
-		line, err := in.ReadSlice('\n')
-		if len(line) > 0 {
-			id, mine := ours(bytes.TrimRight(line, "\r\n"))
-			k.highest = max(k.highest, id)
-			switch fields := strings.Fields(string(line)); {
-			case !mine:
-				k.others = append(k.others, line...)
-			case fields[1] == Name(id):
-				k.ours[id] = agent.NewSecret(fields[3])
-			}
-		}
-		if err == io.EOF {
-			return k, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read client.keys: %w", err)
+	for line := range agent.KeyLines(text) {
+		k.highest = max(k.highest, line.Key.ID)
+		switch {
+		case !isOurs(line):
+			k.others = append(k.others, line.Raw...)
+		case !line.Key.Removed:
+			k.ours[line.Key.ID] = line.Key.Secret
 		}
 	}
+	return k
 }
