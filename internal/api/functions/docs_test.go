@@ -14,9 +14,9 @@ import (
 	"testudo/internal/api/rulesetapi"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/functions.md")
+var update = flag.Bool("update", false, "write the tables of docs/protocol/functions.md")
 
-const page = "../../../docs/functions.md"
+const page = "../../../docs/protocol/functions.md"
 
 // original lists the functions that the API of 4.7.5 asks for.
 var original = map[string]string{
@@ -124,7 +124,7 @@ func absentTable(list []dapi.Function) string {
 	return b.String()
 }
 
-// docs/functions.md shows the functions that there are, and those that are not.
+// docs/protocol/functions.md shows the functions that there are, and those that are not.
 func TestDocs(t *testing.T) {
 	list := everyFunction(t).Functions()
 	text, err := os.ReadFile(page)
@@ -144,7 +144,7 @@ func TestDocs(t *testing.T) {
 		return
 	}
 	if !*update {
-		t.Fatal("docs/functions.md does not show the functions as they are: go test ./internal/functions -run TestDocs -update")
+		t.Fatal("docs/protocol/functions.md does not show the functions as they are: go test ./internal/api/functions -run TestDocs -update")
 	}
 	if err := os.WriteFile(page, []byte(now), 0o600); err != nil {
 		t.Fatal(err)
