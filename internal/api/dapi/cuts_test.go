@@ -33,20 +33,14 @@ func aside(ask func() ([]byte, error)) <-chan asked {
 func (e *engine) owesNothing(t *testing.T) {
 	t.Helper()
 	synctest.Wait()
-	e.gate.mu.Lock()
-	defer e.gate.mu.Unlock()
-	if e.gate.total != (open{}) || len(e.gate.askers) > 0 {
-		t.Errorf("%s: still open: %+v", e.cfg.Node, e.gate.total)
+	if open := e.gate.Total(); open.Requests != 0 || open.Bytes != 0 {
+		t.Errorf("%s: still open: %+v", e.cfg.Node, open)
 	}
-	e.slots.mu.Lock()
-	defer e.slots.mu.Unlock()
-	if e.slots.running != 0 || e.slots.waiting != 0 || len(e.slots.lanes)+len(e.slots.functions)+len(e.slots.circle) > 0 {
-		t.Errorf("%s: %d run, %d wait", e.cfg.Node, e.slots.running, e.slots.waiting)
+	if running, waiting := e.slots.Load(); running != 0 || waiting != 0 {
+		t.Errorf("%s: %d run, %d wait", e.cfg.Node, running, waiting)
 	}
-	e.answers.mu.Lock()
-	defer e.answers.mu.Unlock()
-	if e.answers.held != 0 || len(e.answers.by) > 0 {
-		t.Errorf("%s: %d bytes of answers are held", e.cfg.Node, e.answers.held)
+	if held := e.answers.Total(); held.Requests != 0 || held.Bytes != 0 {
+		t.Errorf("%s: answers are held: %+v", e.cfg.Node, held)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/runners"
@@ -57,7 +58,7 @@ type engine struct {
 	registry *Registry
 	ready    readiness
 	gate     gate
-	slots    slots
+	slots    *admit.Slots[string]
 	answers  answers
 	recent   ring
 	again    again
@@ -80,7 +81,7 @@ func newEngine(cfg Config, master bool, r *Registry) *engine {
 		cfg: cfg, master: master, registry: r,
 		ready:   readiness{Readiness: cfg.Ready},
 		gate:    gate{cfg: cfg.Queue},
-		slots:   slots{cfg: cfg.Queue, metrics: cfg.Metrics},
+		slots:   newSlots(cfg.Queue, cfg.Metrics),
 		answers: answers{most: cfg.AnswerBytes},
 	}
 	e.life, e.end = context.WithCancel(context.Background())

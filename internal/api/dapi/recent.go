@@ -127,14 +127,7 @@ type Status struct {
 // Status tells how busy this end is.
 func (e *engine) Status() Status {
 	s := Status{Last: e.recent.last()}
-	e.slots.mu.Lock()
-	s.Running, s.Waiting = e.slots.running, e.slots.waiting
-	e.slots.mu.Unlock()
-	e.gate.mu.Lock()
-	s.Open = e.gate.total.requests
-	e.gate.mu.Unlock()
-	e.answers.mu.Lock()
-	s.AnswerBytes = e.answers.held
-	e.answers.mu.Unlock()
+	s.Running, s.Waiting = e.slots.Load()
+	s.Open, s.AnswerBytes = e.gate.Total().Requests, e.answers.Total().Bytes
 	return s
 }

@@ -28,7 +28,7 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	if f != nil {
 		key = f.Key()
 	}
-	release, err := e.slots.acquire(ctx, j.asker, key)
+	release, err := e.slots.Acquire(ctx, j.asker, key)
 	if err != nil {
 		return e.failed(j.Request, err)
 	}

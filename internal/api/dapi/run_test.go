@@ -91,11 +91,9 @@ func TestRun_DeafFunctionKeepsItsPlace(t *testing.T) {
 			go func() { _, _ = w.Ask(t.Context(), "7", request) }()
 		}
 		time.Sleep(30 * time.Second)
-		w.slots.mu.Lock()
-		if w.slots.running != 1 || w.slots.waiting != 1 {
-			t.Errorf("%d run, %d wait", w.slots.running, w.slots.waiting)
+		if running, waiting := w.slots.Load(); running != 1 || waiting != 1 {
+			t.Errorf("%d run, %d wait", running, waiting)
 		}
-		w.slots.mu.Unlock()
 		time.Sleep(3 * time.Minute)
 		w.owesNothing(t)
 	})
