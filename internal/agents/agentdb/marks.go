@@ -70,7 +70,7 @@ func (l *lateMarks) stop() {
 // someMarks is an operation that writes the next rows that lag.
 func (s *Store) someMarks(l *lateMarks) *op {
 	l.due, l.next = nil, marksPause
-	return &op{lazy: true, done: make(chan error, 1), fn: func(t *tx) error {
+	return &op{lazy: true, fn: func(t *tx) error {
 		if err := t.writeMarks(s.roster.lags(piece)); err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (s *Store) someMarks(l *lateMarks) *op {
 
 // afterMarks leaves the file alone for a while when it has not taken the part.
 func (s *Store) afterMarks(l *lateMarks, part *op) {
-	err := <-part.done
+	err := part.err
 	if err == nil {
 		l.failing.Recovered(s.log, "What the rows of agents lacked is written again.")
 		return

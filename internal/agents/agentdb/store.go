@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/commit"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/sqlitedb"
@@ -73,10 +74,7 @@ type Store struct {
 	db   atomic.Pointer[sqlitedb.DB] // replaced by reopen
 	seed maphash.Seed
 
-	ops     chan *op
-	running atomic.Bool
-	ended   chan struct{} // closed when the writer has ended
-	closing chan struct{} // closed by Close
+	ops     *commit.Queue[*op]
 	close   func() error
 	release func() error // gives the file up for other processes
 
@@ -117,7 +115,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s := &Store{
 		o: o, log: o.Log, seed: maphash.MakeSeed(),
-		ops: make(chan *op, queueLength), ended: make(chan struct{}), closing: make(chan struct{}),
+		ops:    commit.New[*op](queueLength, ErrClosed, nil),
 		roster: newRoster(), journal: newJournal(), foreseen: make(foreseen), infoHint: newHint(), groupsHint: newHint(), replacedHint: newHint(),
 	}
 	s.tx, s.trouble.calm = newTx(s), calmAfter
@@ -211,11 +209,7 @@ func (s *Store) reopen(ctx context.Context, replace func() error) error {
 func (s *Store) Close() error { return s.close() }
 
 func (s *Store) shutDown() error {
-	close(s.closing)
-	if s.running.CompareAndSwap(false, true) {
-		close(s.ended) // Run was never called and is not going to be
-	}
-	<-s.ended
+	s.ops.Close()
 	return errors.Join(s.db.Load().Close(), s.release())
 }
 

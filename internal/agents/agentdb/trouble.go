@@ -64,7 +64,7 @@ func (b *trouble) stop() {
 // again: perhaps nobody else has anything to write.
 func (s *Store) probe() *op {
 	s.trouble.due = nil
-	return &op{done: make(chan error, 1), fresh: true, fn: func(t *tx) error {
+	return &op{fresh: true, fn: func(t *tx) error {
 		return t.exec("UPDATE metadata SET value = value WHERE key = 'db_version'")
 	}}
 }
@@ -72,7 +72,7 @@ func (s *Store) probe() *op {
 // afterProbe ends the trouble when a write has succeeded and none has failed for
 // long enough.
 func (s *Store) afterProbe(probe *op) {
-	if err := <-probe.done; err != nil || time.Since(s.trouble.last) < s.trouble.calm {
+	if probe.err != nil || time.Since(s.trouble.last) < s.trouble.calm {
 		s.trouble.arm()
 		return
 	}

@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"runtime/debug"
-	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/commit"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -25,6 +24,7 @@ const (
 
 // op is one operation on its way through the writer.
 type op struct {
+	commit.Ticket
 	fn func(*tx) error
 	// instead of fn: runs between transactions, on nothing but the store.
 	between func(ctx context.Context) error
@@ -33,21 +33,7 @@ type op struct {
 	fresh   bool // nothing uncommitted may precede it
 	lazy    bool // it settles what it has to, see tx.touch
 
-	state atomic.Int32 // opWaiting and so on
-	err   error
-	done  chan error
-}
-
-const (
-	opWaiting   int32 = iota // nobody has begun it
-	opStarted                // the writer has
-	opAbandoned              // its caller gave up before
-)
-
-// start claims the operation for the writer; false when its caller gave up. It
-// may be asked again when a transaction is repeated.
-func (o *op) start() bool {
-	return o.state.CompareAndSwap(opWaiting, opStarted) || o.state.Load() == opStarted
+	err error // the result
 }
 
 // write hands fn to the writer and returns when the transaction in which it ran
@@ -84,53 +70,20 @@ func (s *Store) between(ctx context.Context, fn func(ctx context.Context) error)
 }
 
 func (s *Store) submit(ctx context.Context, o *op) error {
-	o.done = make(chan error, 1)
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	select {
-	case s.ops <- o:
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-s.ended:
-		return ErrClosed
-	}
-	select {
-	case err := <-o.done:
+	if err := s.ops.Submit(ctx, o); err != nil {
 		return err
-	case <-ctx.Done():
-		if o.state.CompareAndSwap(opWaiting, opAbandoned) {
-			return context.Cause(ctx)
-		}
-	case <-s.ended:
 	}
-	// It has begun, or the writer has ended and answers what it left.
-	select {
-	case err := <-o.done:
-		return err
-	case <-s.ended:
-	}
-	select {
-	case err := <-o.done:
-		return err
-	default:
-		return ErrClosed // put in the queue behind the writer's back
-	}
+	return o.err
 }
 
 // Run is the writer. It ends with ctx, when what it has begun is committed;
 // operations that still wait then get ErrClosed, as do all later ones. It is
 // called once.
 func (s *Store) Run(ctx context.Context) error {
-	if !s.running.CompareAndSwap(false, true) {
-		select {
-		case <-s.closing:
-			return nil
-		default:
-			return errors.New("agent database: Run is called twice")
-		}
-	}
-	defer close(s.ended)
+	return s.ops.Run(func() error { return s.writeLoop(ctx) })
+}
+
+func (s *Store) writeLoop(ctx context.Context) error {
 	var batch []*op
 	var late lateMarks
 	defer late.stop()
@@ -140,12 +93,10 @@ func (s *Store) Run(ctx context.Context) error {
 		var probe, part *op
 		select {
 		case <-ctx.Done():
-			s.refuse()
 			return s.lastMarks()
-		case <-s.closing:
-			s.refuse()
+		case <-s.ops.Closing():
 			return s.lastMarks()
-		case o := <-s.ops:
+		case o := <-s.ops.Ops():
 			batch = append(batch, o)
 		case <-late.due:
 			part = s.someMarks(&late)
@@ -154,7 +105,7 @@ func (s *Store) Run(ctx context.Context) error {
 			probe = s.probe()
 			batch = append(batch, probe)
 		}
-		batch = s.gatherMore(batch)
+		batch = s.ops.Fill(batch)
 		for rest := batch; len(rest) > 0; {
 			rest = s.commit(ctx, rest)
 		}
@@ -169,44 +120,13 @@ func (s *Store) Run(ctx context.Context) error {
 	}
 }
 
-// gatherMore is gather, after those that are about to add something had a turn: the
-// fewer transactions, the less each operation costs.
-func (s *Store) gatherMore(batch []*op) []*op {
-	for {
-		before := len(batch)
-		runtime.Gosched()
-		if batch = s.gather(batch); len(batch) == before || len(batch) >= queueLength {
-			return batch
-		}
-	}
-}
-
-// gather takes what waits.
-func (s *Store) gather(batch []*op) []*op {
-	for len(batch) < queueLength {
-		select {
-		case o := <-s.ops:
-			batch = append(batch, o)
-		default:
-			return batch
-		}
-	}
-	return batch
-}
-
-// refuse answers what waits.
-func (s *Store) refuse() {
-	for _, o := range s.gather(nil) {
-		o.done <- ErrClosed
-	}
-}
-
 // commit runs the first operations of the batch in one transaction, answers
 // them, and returns the others.
 func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	if o := batch[0]; o.between != nil {
-		if o.start() {
-			o.done <- s.runBetween(ctx, o)
+		if o.Start() {
+			o.err = s.runBetween(ctx, o)
+			o.Finish()
 		}
 		return batch[1:]
 	}
@@ -235,7 +155,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	case errors.As(err, &broke):
 		// The transaction is rolled back. Without the culprit it may be repeated.
 		s.log.Error("An operation on the agent database broke off.", slog.Any("panic", broke.value), slog.String("stack", string(broke.stack)))
-		batch[ran].done <- fmt.Errorf("operation broke off: %v", broke.value)
+		batch[ran].err = fmt.Errorf("operation broke off: %v", broke.value)
+		batch[ran].Finish()
 		return append(batch[:ran:ran], batch[ran+1:]...)
 	case err != nil:
 		if ran == 0 {
@@ -244,10 +165,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 		for _, o := range batch[:ran] {
 			o.err = asQuery(err)
 		}
-		answer(batch[:ran], func(o *op) error { return o.err })
-		return batch[ran:]
 	}
-	answer(batch[:ran], func(o *op) error { return o.err })
+	answer(batch[:ran])
 	return batch[ran:]
 }
 
@@ -260,14 +179,14 @@ func (s *Store) count(ran []*op, waiting int, took time.Duration) {
 		}
 	}
 	s.o.Metrics.AgentDBCommit(len(ran)-failed, failed, took.Seconds())
-	s.o.Metrics.AgentDBQueue(waiting + len(s.ops))
+	s.o.Metrics.AgentDBQueue(waiting + s.ops.Len())
 }
 
 // answer tells those callers that still wait.
-func answer(batch []*op, result func(*op) error) {
+func answer(batch []*op) {
 	for _, o := range batch {
-		if o.start() {
-			o.done <- result(o)
+		if o.Start() {
+			o.Finish()
 		}
 	}
 }
@@ -294,7 +213,7 @@ func (t *tx) runBatch(batch []*op) (ran int, err error) {
 		if i > 0 && (o.fresh || o.between != nil || time.Since(started) > batchTime) {
 			return i, nil
 		}
-		if !o.start() {
+		if !o.Start() {
 			continue
 		}
 		if !o.lazy {

@@ -28,9 +28,9 @@ func together(t *testing.T, s *Store, ops ...func() error) []error {
 	results := make([]chan error, len(ops))
 	for i, fn := range ops {
 		results[i] = make(chan error, 1)
-		waiting := len(s.ops)
+		waiting := s.ops.Len()
 		go func() { results[i] <- fn() }()
-		for len(s.ops) == waiting { // until it is queued
+		for s.ops.Len() == waiting { // until it is queued
 			select {
 			case err := <-results[i]: // refused before it came to that
 				results[i] <- err

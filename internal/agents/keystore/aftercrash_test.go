@@ -16,7 +16,7 @@ import (
 // adds has a store that is not run add something.
 func (s *Store) adds(t *testing.T, a Addition) error {
 	t.Helper()
-	o := &op{add: &a, done: make(chan struct{})}
+	o := &op{add: &a}
 	s.commit(t.Context(), []*op{o})
 	return o.err
 }

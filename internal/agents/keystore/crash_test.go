@@ -143,9 +143,6 @@ func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	old, _ := s.ByID("002")
 	replacing.Replace = []Entry{old}
 	batch := []*op{{add: &add}, {remove: "001"}, {add: &replacing}}
-	for _, o := range batch {
-		o.done = make(chan struct{})
-	}
 	s.commit(t.Context(), batch)
 	if batch[0].err != nil || !errors.Is(batch[1].err, unix.ENOSPC) || !errors.Is(batch[2].err, unix.ENOSPC) {
 		t.Error(batch[0].err, batch[1].err, batch[2].err)
@@ -179,7 +176,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 		t.Fatal(err)
 	}
 	add := newcomer("c", "any")
-	o := &op{add: &add, done: make(chan struct{})}
+	o := &op{add: &add}
 	s.commit(t.Context(), []*op{o})
 	if o.err != nil || o.result.ID != "003" {
 		t.Error(o.result, o.err)
@@ -207,7 +204,7 @@ func TestSubmit_Bound(t *testing.T) {
 			outcome <- err
 		}()
 	}
-	for len(s.ops) < 3 {
+	for s.ops.Len() < 3 {
 		runtime.Gosched()
 	}
 	if _, err := s.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, ErrBusy) {

@@ -34,7 +34,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 			_, err := s.submit(t.Context(), o)
 			outcome <- err
 		}()
-		for o.state.Load() != opStarted {
+		for !o.IsStarted() {
 			runtime.Gosched()
 		}
 	}

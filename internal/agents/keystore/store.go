@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/commit"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -45,14 +46,11 @@ func (o Options) withDefaults() Options {
 type Store struct {
 	o         Options
 	root      confine.Dir
-	ops       chan *op
+	ops       *commit.Queue[*op]
 	changed   chan struct{}
-	running   atomic.Bool
-	closing   chan struct{}
 	closeOnce sync.Once
 	closeErr  error
-	ended     chan struct{} // Run is over
-	emptied   atomic.Bool   // the last agent was removed by us
+	emptied   atomic.Bool // the last agent was removed by us
 	unclean   bool
 	modified  time.Time // of the file, when the store was opened
 
@@ -81,8 +79,7 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
 	s := &Store{
 		o: o, root: root, file: keysFile{root: root, o: o},
-		ops: make(chan *op, o.Waiting), changed: make(chan struct{}, 1),
-		closing: make(chan struct{}), ended: make(chan struct{}),
+		ops: commit.New[*op](o.Waiting, ErrClosed, ErrBusy), changed: make(chan struct{}, 1),
 	}
 	release, err := o.lock(context.Background(), root)
 	if err != nil {
@@ -105,13 +102,7 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 // mark says that all is well.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
-		close(s.closing)
-		if s.running.Swap(true) {
-			<-s.ended
-		} else {
-			close(s.ended)
-			s.refuse()
-		}
+		s.ops.Close()
 		s.closeErr = errors.Join(s.unmark(), s.presence.f.Close())
 		s.file.forget()
 	})

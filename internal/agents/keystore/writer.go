@@ -17,16 +17,13 @@ const maxTries = 5
 // Run is the writer. It ends with ctx or Close; operations that still wait then
 // get ErrClosed, as do all later ones. It is called once.
 func (s *Store) Run(ctx context.Context) error {
-	if s.running.Swap(true) {
-		select {
-		case <-s.closing:
-			return nil
-		default:
-			return errors.New("key store: Run is called twice")
-		}
-	}
-	defer s.refuse()
-	defer close(s.ended)
+	return s.ops.Run(func() error {
+		s.writeLoop(ctx)
+		return nil
+	})
+}
+
+func (s *Store) writeLoop(ctx context.Context) {
 	var looks <-chan time.Time
 	if s.o.Look > 0 {
 		ticker := time.NewTicker(s.o.Look)
@@ -36,13 +33,13 @@ func (s *Store) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return nil
-		case <-s.closing:
-			return nil
+			return
+		case <-s.ops.Closing():
+			return
 		case <-looks:
 			s.refresh(ctx)
-		case o := <-s.ops:
-			s.commit(ctx, s.gatherMore([]*op{o}))
+		case o := <-s.ops.Ops():
+			s.commit(ctx, s.ops.Fill([]*op{o}))
 		}
 	}
 }
