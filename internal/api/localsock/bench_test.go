@@ -1,6 +1,7 @@
 package localsock
 
 import (
+	"context"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,9 +22,12 @@ func cpu(b *testing.B) time.Duration {
 func BenchmarkAsk(b *testing.B) {
 	nodes := `{"items": [{"name": "master", "type": "master", "version": "4.7.5", "ip": "127.0.0.1"}], "totalItems": 1}`
 	health := `{"n_connected_nodes": 1, "nodes": {` + strings.Repeat(" ", 1100) + `}}`
-	_, path := serve(b, Commands{Nodes: constant(nodes), Health: constant(health)})
+	api := func(_ context.Context, _ string, _ []byte, take func(...[]byte) error) error {
+		return take([]byte(nodes))
+	}
+	_, path := serve(b, Commands{Nodes: constant(nodes), Health: constant(health), DAPI: api})
 	filter := []byte(`{"filter_node": null, "offset": 0, "limit": 500, "sort": null, "search": null, "select": null, "filter_type": "all", "distinct": false}`)
-	for name, payload := range map[string][]byte{cmdNodes: filter, cmdHealth: []byte("null")} {
+	for name, payload := range map[string][]byte{cmdNodes: filter, cmdHealth: []byte("null"), cmdDAPI: filter} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			b.SetParallelism(5)
