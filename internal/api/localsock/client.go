@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -41,9 +40,9 @@ type Client struct {
 	link
 	o      ClientOptions
 	bounds limits
-	turn   turn
-	wait   wait        // of whose turn it is
-	gone   atomic.Bool // closed
+	turn   chan struct{} // holds a value while a call uses the connection
+	wait   wait          // of whose turn it is
+	gone   atomic.Bool   // closed
 }
 
 // Ask is Dial, Call and Close: one connection for each request, as the
@@ -75,7 +74,7 @@ func Dial(ctx context.Context, path string, o ClientOptions) (*Client, error) {
 
 func newClient(conn net.Conn, o ClientOptions) *Client {
 	o = o.withDefaults()
-	c := &Client{o: o, bounds: limits{
+	c := &Client{o: o, turn: make(chan struct{}, 1), bounds: limits{
 		wire:    wire.Limits{FrameBytes: wire.Chunk, DividedMessages: 2, DividedBytes: o.ResultBytes, DividedAge: o.ResultTime},
 		strings: session.Limits{Strings: 4, StringBytes: o.ResultBytes, StringAge: o.ResultTime},
 		frame:   o.FrameTime, reply: o.ReplyTime,
@@ -112,8 +111,10 @@ func (c *Client) Close() error {
 		return nil
 	}
 	err := c.conn.Close()
-	if c.turn.try() { // else the call under way does it
+	select {
+	case c.turn <- struct{}{}:
 		c.rest()
+	default: // the running call releases the buffers
 	}
 	return err
 }
@@ -123,14 +124,16 @@ func (c *Client) rest() {
 	if c.gone.Load() {
 		c.give()
 	}
-	c.turn.end()
+	<-c.turn
 }
 
 // Call sends a request and returns its result, however it comes
 // (docs/local.md §4). An error of the node is a *session.RemoteError; fault 3020
 // says that the result did not come in time, 3009 that the connection ended.
 func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]byte, error) {
-	if !c.turn.begin(ctx) {
+	select {
+	case c.turn <- struct{}{}:
+	case <-ctx.Done():
 		return nil, ended(ctx, command)
 	}
 	defer c.rest()
@@ -164,51 +167,4 @@ func ended(ctx context.Context, command string) error {
 		return fmt.Errorf("%s: %w", command, cause)
 	}
 	return fault.Wrap(fault.RequestTimeout, command, ctx.Err())
-}
-
-// turn lets one caller after the other have it. Waiting costs more than having
-// it at once.
-type turn struct {
-	mu   sync.Mutex
-	held bool
-	next chan struct{} // closed when the turn ends; nil while nobody waits
-}
-
-func (t *turn) try() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	was := t.held
-	t.held = true
-	return !was
-}
-
-// begin waits for the turn; it says whether that came before the end of ctx.
-func (t *turn) begin(ctx context.Context) bool {
-	for !t.try() {
-		t.mu.Lock()
-		if t.next == nil {
-			t.next = make(chan struct{})
-		}
-		next, held := t.next, t.held
-		t.mu.Unlock()
-		if !held {
-			continue
-		}
-		select {
-		case <-next:
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return true
-}
-
-func (t *turn) end() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.held = false
-	if t.next != nil {
-		close(t.next)
-		t.next = nil
-	}
 }

@@ -235,17 +235,6 @@ func (c *conn) deliverAPI(ctx context.Context) func(answer ...[]byte) error {
 	}
 }
 
-func (c *conn) sendResult(ctx context.Context, answer session.Pieces) error {
-	if answer.Len() <= inOneWrite {
-		return c.deliverShort(ctx, answer)
-	}
-	id, err := c.sendString(ctx, answer)
-	if err == nil {
-		_, err = c.request(ctx, cmdAPIResult, []byte(id))
-	}
-	return err
-}
-
 // apiError tells the client that there is no answer, and why.
 func (c *conn) apiError(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errUndelivered) {
