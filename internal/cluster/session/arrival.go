@@ -6,13 +6,12 @@ import (
 	"io"
 )
 
-// ErrGivenUp is returned when a file that is read while it arrives does not
-// become whole.
+// ErrGivenUp is returned when an upload ends before the file is complete.
 var ErrGivenUp = errors.New("the upload was given up")
 
-// Arrival reads a file while it arrives, so that there is little left to do
-// when it is whole. What it gives may still turn out to be wrong: only the
-// delivery's own Wait says that the file is the announced one, and whole.
+// Arrival reads an upload while it is still arriving, so that little work remains at
+// its end. The bytes are unverified: only Delivery.Wait confirms that the file is
+// complete and is the announced one.
 type Arrival struct {
 	ctx   context.Context //nolint:containedctx // Read has none
 	store *uploadStore
@@ -20,10 +19,10 @@ type Arrival struct {
 	at    int64
 }
 
-// Follow returns the first file that the peer begins after the delivery was
-// announced, which is its package as a rule: compare Path with that of the
-// Upload. It returns an error when ctx ends or the delivery is settled before
-// there is one. Reading must have ended when the Upload is closed.
+// Follow returns a reader of the first upload that the peer starts after announcing the
+// delivery. This is normally the delivery's package; to be sure, compare the paths of
+// the Arrival and the Upload. Follow fails if ctx ends or the delivery settles before
+// an upload starts. Stop reading before you close the Upload.
 func (d *Delivery) Follow(ctx context.Context) (*Arrival, error) {
 	st := &d.session.uploads
 	for {
@@ -43,11 +42,11 @@ func (d *Delivery) Follow(ctx context.Context) (*Arrival, error) {
 	}
 }
 
-// Path is the file's path, relative to the home.
+// Path returns the file's path, relative to the home.
 func (a *Arrival) Path() string { return a.u.path }
 
-// Read waits for bytes to come. The end is io.EOF when the file is whole and
-// has its digest.
+// Read blocks until more bytes arrive. It returns io.EOF when the file is complete and
+// its digest matches.
 func (a *Arrival) Read(p []byte) (int, error) {
 	for {
 		a.store.mu.Lock()
@@ -72,7 +71,8 @@ func (a *Arrival) Read(p []byte) (int, error) {
 	}
 }
 
-// afterLocked is the oldest open file that was begun after so many others.
+// afterLocked returns the oldest open upload whose number is greater than begun, or
+// nil.
 func (st *uploadStore) afterLocked(begun uint64) *Upload {
 	var first *Upload
 	for _, u := range st.files {
@@ -83,7 +83,7 @@ func (st *uploadStore) afterLocked(begun uint64) *Upload {
 	return first
 }
 
-// newsLocked is closed at the next change of any upload.
+// newsLocked returns a channel that is closed at the next change of any upload.
 func (st *uploadStore) newsLocked() <-chan struct{} {
 	if st.news == nil {
 		st.news = make(chan struct{})
@@ -91,7 +91,7 @@ func (st *uploadStore) newsLocked() <-chan struct{} {
 	return st.news
 }
 
-// changedLocked wakes those who follow an upload.
+// changedLocked wakes all readers that wait for an upload to change.
 func (st *uploadStore) changedLocked() {
 	if st.news != nil {
 		close(st.news)

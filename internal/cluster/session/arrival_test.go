@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// following registers a delivery whose task reads its package while it arrives.
-// found is closed when the first has begun.
+// following registers a delivery handler that reads its package while it arrives. It
+// closes found when the first upload starts.
 func following(got chan<- received, release <-chan struct{}, found chan<- struct{}) func(*Mux) {
 	return func(m *Mux) {
 		m.HandleDelivery("syn_i_w_m", func(ctx context.Context, d *Delivery) {
@@ -42,7 +42,7 @@ func TestFollow_ReadsWhatArrives(t *testing.T) {
 	got, found := make(chan received, 1), make(chan struct{})
 	tab := newTable(t, Config{}).run(following(got, open(), found))
 	before := "/queue/cluster/w1/before.zip"
-	tab.p.OK("new_file", before) // begun before the announcement: not the package
+	tab.p.OK("new_file", before) // started before the announcement, so not the package
 	task := tab.p.OK("syn_i_w_m", "")
 	path := "/queue/cluster/w1/a.zip"
 	tab.p.OK("new_file", path)

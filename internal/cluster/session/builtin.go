@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// addBuiltins registers the commands every session knows (docs/wire.md §9.1).
+// addBuiltins registers the commands that every session handles (docs/wire.md §9.1).
 func (s *Session) addBuiltins(m *Mux) {
 	m.HandleControl("echo", func(_ context.Context, _ *Session, payload []byte) (Reply, error) {
 		return Reply{replyOK, payload}, nil
@@ -32,40 +32,40 @@ func (s *Session) addBuiltins(m *Mux) {
 	m.HandleControl(introduce, handleIntroduce)
 }
 
-// introduce is the request by which a Testudo worker finds out whether its
-// master is one too; a 4.7.5 node answers it with "unknown command".
+// introduce is the command with which a Testudo worker asks whether its master is also
+// a Testudo node. A 4.7.5 node answers "unknown command".
 const introduce = "testudo"
 
-// Capabilities are what a Testudo peer can do beyond the 4.7.5 protocol
+// Capabilities lists a Testudo peer's extensions of the 4.7.5 protocol
 // (docs/extensions.md).
 type Capabilities struct {
 	Features []string `json:"features"`
-	Seed     string   `json:"seed,omitempty"` // hexadecimal, this end's part of the keys of sealed frames
+	Seed     string   `json:"seed,omitempty"` // this end's random input to the keys of sealed frames, in hex
 }
 
 func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Features, feature) }
 
-// Features of this version.
+// Features that every Testudo node offers.
 const (
-	FeaturePush   = "push"   // the master announces a change by t_changed
-	FeatureDigest = "digest" // a worker may ask t_in_step instead of sending its metadata
+	FeaturePush   = "push"   // the master announces a change with t_changed
+	FeatureDigest = "digest" // a worker may send t_in_step instead of its manifest
 	FeatureLarge  = "large"  // packages have no size limit
-	FeatureAgents = "agents" // a second string of agents' data may follow while the first is worked on; results name theirs
-	FeatureSealed = "sealed" // the bytes of files travel in sealed frames
+	FeatureAgents = "agents" // a second batch of agent data may be sent before the first is stored; each result names its batch
+	FeatureSealed = "sealed" // file contents travel in sealed (AES-GCM) frames
 )
 
-// PeerHas says whether the peer is a Testudo node with a feature.
+// PeerHas reports whether the peer is a Testudo node that offers the feature.
 func (s *Session) PeerHas(feature string) bool {
 	c := s.peer.Load()
 	return c != nil && c.has(feature)
 }
 
-// PeerIsTestudo says whether the peer has introduced itself as a Testudo node.
+// PeerIsTestudo reports whether the peer has introduced itself as a Testudo node.
 func (s *Session) PeerIsTestudo() bool { return s.peer.Load() != nil }
 
-// Introduce asks the peer whether it is a Testudo node. A peer that does not
-// know the question, or gives no sensible answer in time, is taken for a 4.7.5
-// node, which is no error. It returns ErrClosed when the session ended.
+// Introduce exchanges capabilities with the peer. A peer that rejects the command,
+// times out or sends an invalid answer is treated as a 4.7.5 node; that is not an
+// error. Introduce returns ErrClosed if the session has ended.
 func (s *Session) Introduce(ctx context.Context) error {
 	payload, err := json.Marshal(s.ours())
 	if err != nil {
@@ -85,8 +85,8 @@ func (s *Session) Introduce(ctx context.Context) error {
 	return nil
 }
 
-// setPeer takes the peer's introduction; weAsked says that it is the answer to
-// ours.
+// setPeer parses and stores the peer's capabilities. weAsked is true if payload is the
+// reply to our own introduction.
 func (s *Session) setPeer(payload []byte, weAsked bool) error {
 	const most = 4096
 	if len(payload) > most {
@@ -104,7 +104,7 @@ func (s *Session) setPeer(payload []byte, weAsked bool) error {
 }
 
 func handleIntroduce(_ context.Context, s *Session, payload []byte) (Reply, error) {
-	if s.peer.Load() == nil { // a second question changes nothing
+	if s.peer.Load() == nil { // ignore a second introduction
 		if err := s.setPeer(payload, false); err != nil {
 			return Reply{}, err
 		}
@@ -113,7 +113,8 @@ func handleIntroduce(_ context.Context, s *Session, payload []byte) (Reply, erro
 	return Reply{replyOK, answer}, err
 }
 
-// handleCancel stops a transfer of ours: "TASK-or-None error".
+// handleCancel cancels one of our outgoing transfers. The payload is a task id or
+// "None", a space, and the error as JSON.
 func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) {
 	task, text, ok := bytes.Cut(payload, []byte{' '})
 	if !ok || !json.Valid(text) {
@@ -128,7 +129,8 @@ func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) 
 	return OK("Request received correctly"), nil
 }
 
-// expire removes what a peer started and left.
+// expire periodically drops abandoned strings, uploads and unanswered requests, until
+// ctx ends.
 func (s *Session) expire(ctx context.Context) {
 	every := min(s.cfg.Limits.StringAge, s.cfg.Limits.UploadAge, s.cfg.Limits.FrameTimeout) / 4
 	tick := time.NewTicker(max(every, time.Millisecond))
@@ -145,8 +147,8 @@ func (s *Session) expire(ctx context.Context) {
 	}
 }
 
-// logRefusal writes down why a request was refused. All unknown commands share
-// one line, since a peer could think of any number of them.
+// logRefusal logs why a request was refused. All unknown commands share one log
+// message, because a peer can invent any number of them.
 func (s *Session) logRefusal(command string, r route, err error) {
 	if r.unknown {
 		s.refusals.Log(s.log, slog.LevelDebug, "Unknown command", slog.String("command", logging.Cut(command)))
@@ -156,5 +158,5 @@ func (s *Session) logRefusal(command string, r route, err error) {
 		fmt.Sprintf("Unhandled error processing request 'b'%s'': %s", quoteCommand(command), logging.Quote(err.Error())))
 }
 
-// quoteCommand makes a peer's command name fit for a log line.
+// quoteCommand escapes a peer's command name for a log line.
 func quoteCommand(name string) string { return logging.Quote(name) }

@@ -34,7 +34,7 @@ func TestIntroduce(t *testing.T) {
 	}
 }
 
-// A master that is busy is no reason to part.
+// The session survives a master that is too busy to answer.
 func TestIntroduce_NotAnswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()

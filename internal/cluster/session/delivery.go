@@ -16,39 +16,38 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// ErrSuperseded is the end of a delivery whose peer started another of the
-// same kind.
+// ErrSuperseded is returned by Delivery.Wait when the peer has announced a newer
+// package of the same kind.
 var ErrSuperseded = errors.New("superseded by a newer transfer")
 
-// Delivery is a package that the peer has announced under a task
-// (docs/wire.md §10.3). Of each kind a session has at most one that is being
-// worked on and one that comes after it: a newer announcement ends those that
-// still wait for their package.
+// Delivery is an incoming package that the peer has announced (docs/wire.md §10.3). For
+// each kind of package, a session has at most one active and one queued delivery. A new
+// announcement supersedes deliveries whose package has not arrived yet.
 type Delivery struct {
 	session *Session
 	kind    string
 	task    string
-	begun   uint64        // uploads before the announcement
-	settled chan struct{} // closed when upload and err are what they will be
+	begun   uint64        // number of uploads started before the announcement
+	settled chan struct{} // closed when upload and err are final
 
 	// guarded by deliveries.mu
 	upload *Upload
 	err    error
 }
 
-// deliveries are the open ones, by kind.
+// deliveries holds a session's open deliveries by kind.
 type deliveries struct {
-	mu   sync.Mutex // taken before that of the uploads
+	mu   sync.Mutex // lock before uploadStore.mu
 	open map[string]*turns
 }
 
-// turns are the deliveries of one kind: one goroutine takes them in turn.
+// deliveryQueue holds the active and the queued delivery of one kind. One goroutine
+// processes them in order.
 type turns struct{ now, next *Delivery }
 
-// HandleDelivery registers the three commands of a package transfer, kind,
-// kind_e and kind_r. Each announcement runs receive as a task of the session,
-// after that of the announcement before; an announcement that is superseded
-// before its turn runs none.
+// HandleDelivery registers the three commands of a package transfer: kind, kind_e and
+// kind_r. It calls receive once for each announcement, in order, in a task of the
+// session. It skips a queued delivery that a newer one has superseded.
 func (m *Mux) HandleDelivery(kind string, receive func(ctx context.Context, d *Delivery)) {
 	m.Handle(kind, func(_ context.Context, s *Session, _ []byte) (Reply, error) {
 		d, first := s.inbound.announce(s, kind)
@@ -65,14 +64,14 @@ func (m *Mux) HandleDelivery(kind string, receive func(ctx context.Context, d *D
 	})
 }
 
-// Session is the session the package comes on.
+// Session returns the session on which the package arrives.
 func (d *Delivery) Session() *Session { return d.session }
 
-// Wait returns the package once it is whole; it is then the caller's to close.
-// After limit without progress the peer is told to stop and the error is
-// fault.ReceiveTimeout; the peer's own report of a failure comes back as a
-// *RemoteError, and ErrSuperseded says that the peer has begun anew. It is
-// called once.
+// Wait returns the complete package, which the caller must close. Call it only once.
+//
+// If no upload makes progress for limit, Wait cancels the transfer and returns
+// fault.ReceiveTimeout. It returns a *RemoteError if the peer reports a failure, and
+// ErrSuperseded if the peer announces a newer package.
 func (d *Delivery) Wait(ctx context.Context, limit time.Duration) (*Upload, error) {
 	last := time.Now()
 	timer := time.NewTimer(limit)
@@ -94,13 +93,13 @@ func (d *Delivery) Wait(ctx context.Context, limit time.Duration) (*Upload, erro
 	}
 }
 
-// giveUp ends a delivery that made no progress and tells the peer, whose later
-// announcement that the package is whole then finds no task.
+// giveUp ends a stalled delivery and sends cancel_task to the peer. If the peer later
+// reports the package as complete, it gets an "unknown task" error.
 func (d *Delivery) giveUp(ctx context.Context) (*Upload, error) {
 	late := fault.New(fault.ReceiveTimeout, nil)
 	u, err := d.claim(late)
 	if !errors.Is(err, late) {
-		return u, err // it came in the last moment
+		return u, err // the delivery settled just before the timeout
 	}
 	payload := append([]byte(d.task+" "), late.JSON()...)
 	if _, err := d.session.RequestControl(ctx, "cancel_task", payload); err != nil {
@@ -109,8 +108,8 @@ func (d *Delivery) giveUp(ctx context.Context) (*Upload, error) {
 	return nil, late
 }
 
-// claim takes what the delivery has come to; when that is nothing yet, it
-// comes to otherwise.
+// claim returns the result of the delivery. If there is none yet, the delivery fails
+// with the given error.
 func (d *Delivery) claim(otherwise error) (*Upload, error) {
 	t := &d.session.inbound
 	t.mu.Lock()
@@ -121,8 +120,7 @@ func (d *Delivery) claim(otherwise error) (*Upload, error) {
 	return u, d.err
 }
 
-// settleLocked decides what the delivery has come to; the first decision
-// counts.
+// settleLocked sets the result of the delivery. Only the first call has an effect.
 func (d *Delivery) settleLocked(u *Upload, err error) {
 	select {
 	case <-d.settled:
@@ -132,17 +130,17 @@ func (d *Delivery) settleLocked(u *Upload, err error) {
 	}
 }
 
-// dropLocked ends a delivery and removes a package that nobody has claimed.
+// dropLocked ends a delivery and deletes its package if that is unclaimed.
 func (d *Delivery) dropLocked(err error) {
 	d.settleLocked(nil, err)
 	if d.upload != nil {
-		_ = d.upload.Close() // what stays is removed at the next start
+		_ = d.upload.Close() // the next start deletes leftovers
 		d.upload = nil
 	}
 }
 
-// announce enters a delivery. It says whether it is the first of its kind, for
-// which a goroutine is to be started.
+// announce registers a new delivery. first is true if no other delivery of this kind is
+// open; the caller must then start process.
 func (t *deliveries) announce(s *Session, kind string) (d *Delivery, first bool) {
 	d = &Delivery{session: s, kind: kind, task: uuid.NewString(), begun: s.uploads.count(), settled: make(chan struct{})}
 	t.mu.Lock()
@@ -163,7 +161,7 @@ func (t *deliveries) announce(s *Session, kind string) (d *Delivery, first bool)
 	return d, false
 }
 
-// takeTurns works on one delivery after the other.
+// process calls receive for d, and then for each delivery queued behind it.
 func (t *deliveries) takeTurns(ctx context.Context, d *Delivery, receive func(context.Context, *Delivery)) {
 	for d != nil {
 		receive(ctx, d)
@@ -171,7 +169,7 @@ func (t *deliveries) takeTurns(ctx context.Context, d *Delivery, receive func(co
 	}
 }
 
-// after ends a delivery and returns the one whose turn it is, or nil.
+// advance ends d and returns the next delivery of its kind, or nil.
 func (t *deliveries) after(d *Delivery) *Delivery {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -184,7 +182,7 @@ func (t *deliveries) after(d *Delivery) *Delivery {
 	return k.now
 }
 
-// waitingLocked gives the deliveries of a kind that wait for their package.
+// waitingLocked returns the deliveries of a kind whose package has not arrived yet.
 func (t *deliveries) waitingLocked(kind string) (waiting []*Delivery) {
 	k := t.open[kind]
 	if k == nil {
@@ -203,7 +201,7 @@ func (t *deliveries) waitingLocked(kind string) (waiting []*Delivery) {
 	return waiting
 }
 
-// arrive answers kind_e: "TASK path".
+// arrive handles kind_e, which marks a package as complete. The payload is "TASK PATH".
 func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, error) {
 	task, path, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -227,8 +225,9 @@ func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, err
 	return Reply{}, fault.New(fault.UnknownTask, string(task[:min(len(task), maxTask)]))
 }
 
-// fail answers kind_r: "TASK-or-None error". Whatever the task, the peer has
-// given up, so what waits for a package of this kind is freed.
+// fail handles kind_r, the peer's report of a failed transfer. The payload is a task id
+// or "None", a space, and the error as JSON. All waiting deliveries of this kind fail,
+// whichever task is named.
 func (t *deliveries) fail(s *Session, kind string, payload []byte) (Reply, error) {
 	_, text, ok := bytes.Cut(payload, []byte{' '})
 	remote := &RemoteError{Command: kind, Fault: fault.Parse(text)}

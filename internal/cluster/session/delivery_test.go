@@ -13,14 +13,14 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// received is what a delivery's task got from Wait.
+// received is the result of Delivery.Wait.
 type received struct {
 	text string
 	err  error
 }
 
-// taking registers a delivery of kind "syn_i_w_m" whose task waits with a
-// limit, then for release, and reports what it got.
+// waitForPackage registers a handler for "syn_i_w_m" deliveries. The handler calls
+// Wait, blocks on release, and then sends the result to got.
 func taking(limit time.Duration, got chan<- received, release <-chan struct{}) func(*Mux) {
 	return func(m *Mux) {
 		m.HandleDelivery("syn_i_w_m", func(ctx context.Context, d *Delivery) {
@@ -45,7 +45,7 @@ func open() <-chan struct{} {
 	return c
 }
 
-// uploaded sends a whole file and gives its path as X_e names it.
+// uploaded uploads a file and returns its path in the form that kind_e uses.
 func uploaded(p *peertest.Peer, name, text string) string {
 	p.T.Helper()
 	path := "/queue/cluster/w1/" + name
@@ -97,7 +97,7 @@ func TestDelivery_PeerReportsFailure(t *testing.T) {
 		} else if answer := tab.p.OK("syn_i_w_m_r", payload); answer != "Error received" {
 			t.Errorf("%s: answer %q", c.name, answer)
 		}
-		// In every case what waits is freed.
+		// In every case the waiting delivery fails.
 		var remote *RemoteError
 		if r := <-got; !errors.As(r.err, &remote) {
 			t.Errorf("%s: %v", c.name, r.err)
@@ -119,7 +119,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 		tab := newTable(t, Config{}).run(taking(2*time.Minute, got, open()))
 		began := time.Now()
 		task := tab.p.OK("syn_i_w_m", "")
-		// Progress on the upload counts, silence does not.
+		// Each chunk restarts the timeout.
 		path := "/queue/cluster/w1/slow.zip"
 		tab.p.OK("new_file", path)
 		for range 3 {
@@ -134,7 +134,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 		if took := time.Since(began); took != 390*time.Second {
 			t.Errorf("cancelled after %v", took)
 		}
-		// The sender ends as it must: our side has no such task any more.
+		// The sender finishes the upload, but the task is already gone.
 		tab.p.OK("file_end", path+" "+digest("xxx"))
 		tab.p.Refused("syn_i_w_m_e", task+" "+path[1:], `"code": 3027`)
 		tab.p.Send(f.Counter, "ok", "Request received correctly")
@@ -147,7 +147,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 	})
 }
 
-// A package that comes while its task looks elsewhere is removed with it.
+// A package that the handler never claims is deleted.
 func TestDelivery_NobodyWaits(t *testing.T) {
 	arrived := make(chan struct{})
 	tab := newTable(t, Config{}).run(func(m *Mux) {
@@ -176,7 +176,7 @@ func TestDelivery_WrongPath(t *testing.T) {
 	tab.p.Refused("syn_i_w_m_e", "no-space", `"code": 1000`)
 }
 
-// A newer announcement ends one that waits for its package.
+// A new announcement supersedes a delivery whose package has not arrived.
 func TestDelivery_Superseded(t *testing.T) {
 	got := make(chan received, 2)
 	tab := newTable(t, Config{}).run(taking(time.Minute, got, open()))
@@ -192,8 +192,8 @@ func TestDelivery_Superseded(t *testing.T) {
 	}
 }
 
-// While one is worked on, one waits its turn, with its package when it has
-// come; those between run no task.
+// While one delivery is processed, only the newest one stays queued. Those in between
+// never reach the handler.
 func TestDelivery_OneAfterTheOther(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		got, release := make(chan received, 10), make(chan struct{}, 10)
@@ -204,7 +204,7 @@ func TestDelivery_OneAfterTheOther(t *testing.T) {
 		for range 100 {
 			task := tab.p.OK("syn_i_w_m", "")
 			tab.p.OK("syn_i_w_m_e", task+" "+uploaded(tab.p, "between.zip", "between"))
-			tab.p.OK("syn_i_w_m", "") // and its package is gone
+			tab.p.OK("syn_i_w_m", "") // deletes the previous package
 		}
 		last := tab.p.OK("syn_i_w_m", "")
 		tab.p.OK("syn_i_w_m_e", last+" "+uploaded(tab.p, "last.zip", "last"))

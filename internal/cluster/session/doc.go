@@ -1,9 +1,8 @@
-// Package session runs one connection between two nodes: requests and their
-// replies, dispatch by command, long strings, files and packages, and the
-// limits that keep a hostile or broken peer from hurting us (docs/wire.md).
+// Package session runs one connection between two nodes. It matches requests with
+// replies, dispatches commands, transfers long strings and packages of files, and
+// enforces limits against hostile or broken peers (docs/wire.md).
 //
-// A session is the life of everything on it. Uploads, strings, tasks and
-// waiting requests belong to the session's context: when it ends they end,
-// their temporary files are removed and their goroutines have returned before
-// Run does.
+// A session owns its uploads, strings, tasks and pending requests. When the session
+// ends, they end too. Run returns only after their temporary files are deleted and
+// their goroutines have returned.
 package session

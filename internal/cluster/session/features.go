@@ -1,13 +1,13 @@
 package session
 
-// FeatureCalls says that requests of the distributed API travel with their
-// deadline, can be called off, and are answered in one frame where that is long
-// enough.
+// FeatureCalls means that distributed API requests carry their deadline and can be
+// cancelled, and that short answers arrive in a single frame.
 const FeatureCalls = "calls"
 
-// Features of which only those ends speak that have them (docs/extensions.md).
+// Features that a node offers only in some roles or configurations
+// (docs/extensions.md).
 const (
-	FeatureReplies = "replies" // requests of the distributed API may be answered by their reply
-	FeatureEnrol   = "enrol"   // a master's: it enrols agents itself, and understands held registrations
-	FeatureAnswers = "answers" // a worker's: it takes answers of the master's daemons in one frame
+	FeatureReplies = "replies" // the reply to a distributed API request may carry the result
+	FeatureEnrol   = "enrol"   // the master enrols agents itself and supports unconfirmed registrations
+	FeatureAnswers = "answers" // the worker accepts answers from the master's daemons in a single frame
 )

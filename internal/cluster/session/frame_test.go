@@ -33,7 +33,7 @@ func TestRun_FrameTimeout(t *testing.T) {
 	}
 }
 
-// The time is that of the whole frame, however often something arrives.
+// The timeout covers the whole frame, even if bytes keep trickling in.
 func TestRun_FrameTimeoutOfASlowPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -46,7 +46,7 @@ func TestRun_FrameTimeoutOfASlowPeer(t *testing.T) {
 	})
 }
 
-// A slow frame that is finished in time leaves no deadline behind.
+// The deadline is cleared once a slow frame is complete.
 func TestRun_FrameInTime(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -62,7 +62,7 @@ func TestRun_FrameInTime(t *testing.T) {
 	})
 }
 
-// pieceOf makes the first frame of a divided message.
+// pieceOf returns the first frame of a divided message.
 func pieceOf(p *peertest.Peer, counter uint32, command, text string) []byte {
 	b, _ := wire.AppendFrame(nil, nil, wire.Frame{Counter: counter, Command: command, Payload: []byte(text)})
 	b[wire.HeaderSize-1] = 'd'
@@ -100,8 +100,8 @@ func TestRun_DividedAge(t *testing.T) {
 	}
 }
 
-// A divided message does not grow old by traffic of others, and when it is
-// whole no deadline stays.
+// Other frames may come between the pieces of a divided message. Its deadline is
+// cleared once it is complete.
 func TestRun_DividedInTime(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -129,7 +129,7 @@ func TestRun_AnySegmentation(t *testing.T) {
 	}
 }
 
-// countedWrites counts the writes of a connection.
+// countedWrites reports the size of each write to a connection.
 type countedWrites struct {
 	*memnet.Conn
 	sizes chan int
@@ -140,8 +140,8 @@ func (c *countedWrites) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// A 4.7.5 node is lost when a read of its ends after a header: each frame
-// leaves with one write, and a divided message whole.
+// A 4.7.5 node fails if a read ends right after a header, so each message must be sent
+// with one write.
 func TestWrite_OneWriteAFrame(t *testing.T) {
 	near, far := memnet.Pipe()
 	sizes := make(chan int, 16)
@@ -223,7 +223,7 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 	tab.p.WantClosed()
 }
 
-// Run waits for the tasks, and they hear of the end.
+// Run cancels its tasks and waits for them.
 func TestRun_WaitsForItsTasks(t *testing.T) {
 	tab := newTable(t, Config{})
 	release, heard := make(chan struct{}), make(chan struct{})
@@ -244,7 +244,7 @@ func TestRun_WaitsForItsTasks(t *testing.T) {
 	_ = tab.end()
 }
 
-// Cuts at each place of an exchange end the session, with nothing left over.
+// A connection that breaks at any byte ends the session without leaks.
 func TestRun_CutAnywhere(t *testing.T) {
 	for at := int64(0); at < 400; at += 23 {
 		for name, fault := range map[string]faultnet.Fault{
@@ -270,7 +270,7 @@ func TestRun_CutAnywhere(t *testing.T) {
 	}
 }
 
-// A corrupted byte is never taken for data.
+// A corrupted byte ends the session and never reaches a handler.
 func TestRun_CorruptedByte(t *testing.T) {
 	for at := int64(wire.HeaderSize); at < 120; at += 9 {
 		near, far := memnet.Pipe()

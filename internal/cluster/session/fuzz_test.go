@@ -12,8 +12,8 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// Whatever a peer sends as the argument of a command is answered, leaves no
-// file outside its directory and nothing behind.
+// FuzzCommandArguments checks that every payload gets a reply, and that no file remains
+// after the session.
 func FuzzCommandArguments(f *testing.F) {
 	commands := []string{
 		"echo", "new_str", "str_upd", "err_str", "new_file", "file_upd", "file_end", "cancel_task",
@@ -63,7 +63,8 @@ func FuzzCommandArguments(f *testing.F) {
 	})
 }
 
-// Only plain files of the peer's own directory are ever opened.
+// FuzzUploadPath checks that only plain file names in the peer's own directory are
+// accepted.
 func FuzzUploadPath(f *testing.F) {
 	for _, p := range []string{
 		upload, upload[1:], "/queue/cluster/w1/", "//queue/cluster/w1/a", "/queue/cluster/w1/..", "/queue/cluster/w1/.a",

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Hello is a worker's introduction (docs/wire.md §6).
+// Hello is the first message of a worker, which identifies it (docs/wire.md §6).
 type Hello struct {
 	Name    string
 	Cluster string
@@ -22,7 +22,7 @@ type Hello struct {
 
 const cmdHello = "hello"
 
-// FieldsError is returned when a hello has not exactly four fields.
+// FieldsError is the number of fields in a hello that does not have exactly four.
 type FieldsError int
 
 func (e FieldsError) Error() string {
@@ -32,10 +32,10 @@ func (e FieldsError) Error() string {
 	return fmt.Sprintf("not enough values to unpack (expected 4, got %d)", int(e))
 }
 
-// AcceptHello reads the first frame of a connection, which must be a hello of
-// at most Limits.HelloBytes within Limits.HelloTimeout. Anything else is
-// ErrNoHello or the frame's own error, and the caller closes the connection. A
-// FieldsError is a hello that can be refused with a reply.
+// AcceptHello reads the first frame of a connection. It must be a hello of at most
+// Limits.HelloBytes and arrive within Limits.HelloTimeout. Otherwise AcceptHello
+// returns ErrNoHello or the decoder's error, and the caller must close the connection.
+// After a FieldsError the caller can still reply with Refuse.
 func (s *Session) AcceptHello(ctx context.Context) (Hello, error) {
 	stop := context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })
 	defer stop()
@@ -72,7 +72,7 @@ func (s *Session) Refuse(h Hello, why error) {
 	s.Close(why)
 }
 
-// Welcome answers a hello. Establish has been called, Run follows.
+// Welcome accepts a hello. Call it after Establish and before Run.
 func (s *Session) Welcome(h Hello) error {
 	return s.answerHello(h, OK("Client "+h.Name+" added"))
 }
@@ -89,11 +89,11 @@ func (s *Session) answerHello(h Hello, reply Reply) error {
 	return err
 }
 
-// lingerTime is how long a refused peer may take to close.
+// lingerTime is how long we wait for a refused peer to close the connection.
 const lingerTime = 2 * time.Second
 
-// linger lets the refused peer read its answer and close first, so that the
-// answer is not lost to a reset.
+// linger waits for a refused peer to close first, so that a TCP reset does not destroy
+// our reply.
 func (s *Session) linger() {
 	_ = s.conn.SetReadDeadline(time.Now().Add(lingerTime))
 	var rest [512]byte
@@ -104,16 +104,15 @@ func (s *Session) linger() {
 	}
 }
 
-// SayHello sends a worker's hello. The session runs already, since the reply
-// is read there. A refusal is a *RemoteError.
+// SayHello sends a worker's hello. Run must already be running, because it reads the
+// reply. A refusal is returned as a *RemoteError.
 func (s *Session) SayHello(ctx context.Context, h Hello) error {
 	text := strings.Join([]string{h.Name, h.Cluster, h.Type, h.Version}, " ")
 	_, err := s.Request(ctx, cmdHello, []byte(text))
 	return err
 }
 
-// IsHelloFields says whether an error is a hello with a wrong number of
-// fields.
+// IsHelloFields reports whether err is a FieldsError.
 func IsHelloFields(err error) bool {
 	var f FieldsError
 	return errors.As(err, &f)

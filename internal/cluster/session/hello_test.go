@@ -64,7 +64,7 @@ func TestAcceptHello_NothingComes(t *testing.T) {
 	}
 }
 
-// A byte now and then does not win time.
+// Trickling bytes does not extend the hello timeout.
 func TestAcceptHello_SlowPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{})
@@ -132,7 +132,7 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 		if f := tab.p.Next(); f.Counter != 7 || f.Command != "err" || !fault.Has(fault.Parse(f.Payload), fault.WrongVersion) {
 			t.Errorf("answer %d %s %s", f.Counter, f.Command, f.Payload)
 		}
-		// The peer does not close; it may send what it likes.
+		// The peer keeps sending and does not close.
 		tab.p.Raw(make([]byte, 700))
 		tab.p.WantClosed()
 		if took := time.Since(began); took != lingerTime {
@@ -141,8 +141,8 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 	})
 }
 
-// Our numbers begin far from the peer's: a 4.7.5 node takes a request whose
-// number it is waiting for as the answer.
+// Our counters start far from the peer's, because a 4.7.5 node mistakes a request for a
+// reply if their counters are equal.
 func TestWelcome_NumbersKeepClear(t *testing.T) {
 	tab := newTable(t, Config{})
 	got := acceptHello(tab)
@@ -167,7 +167,7 @@ func TestWelcome_NumbersKeepClear(t *testing.T) {
 func TestSayHello(t *testing.T) {
 	for _, c := range []struct {
 		name, answer, text string
-		want               fault.Code // 0 = welcome
+		want               fault.Code // 0 if accepted
 	}{
 		{"welcome", "ok", "Client w1 added", 0},
 		{"another text", "ok", "whatever", 0},

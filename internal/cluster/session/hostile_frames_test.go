@@ -1,7 +1,7 @@
 package session
 
-// What a hostile or broken peer can do with frames, numbers and tokens: the
-// rows of docs/wire.md §11 by their number.
+// These tests play a hostile or broken peer with frames, counters and tokens. Their
+// names give the row in docs/wire.md §11.
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ import (
 	"testudo/internal/testkit/memnet"
 )
 
-// header is a frame's header alone.
+// header returns a frame header without a payload.
 func header(counter, length uint32, field string) []byte {
 	b := make([]byte, wire.HeaderSize)
 	binary.BigEndian.PutUint32(b, counter)
@@ -36,7 +36,7 @@ func wantRefused(t *testing.T, err error, reason string) {
 	}
 }
 
-// allocated is how many bytes f allocates.
+// allocated returns how many bytes f allocates.
 func allocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -51,7 +51,7 @@ func TestHostile_Row01_AnnouncedLengthIsNotAllocated(t *testing.T) {
 		tab.p.Raw(header(1, length, "echo -------"))
 		wantRefused(t, tab.end(), wire.ReasonTooLarge)
 	}
-	// The largest lawful length costs what arrives, not what is announced.
+	// Even for the largest valid length, memory is allocated only for received bytes.
 	tab := newTable(t, Config{}).run()
 	tab.p.OK("echo", "")
 	got := allocated(func() {
@@ -151,7 +151,7 @@ func TestHostile_Row06_OneHello(t *testing.T) {
 
 func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		// Off by default: clocks need not agree, and the wire cannot tell.
+		// Replay detection is off by default, because it needs synchronised clocks.
 		tab := newTable(t, Config{}).run()
 		recording := tab.p.Frame(1, "echo", "recorded")
 		time.Sleep(365 * 24 * time.Hour)
@@ -183,7 +183,7 @@ func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 	}
 }
 
-// A recording of one connection is refused on the next as well.
+// A frame recorded on one connection is refused on another one too.
 func TestHostile_Row21_PlayedBackOnAnotherConnection(t *testing.T) {
 	tokens := wire.NewTokenPolicy(time.Minute)
 	tab := newTable(t, Config{Tokens: tokens})
@@ -203,7 +203,7 @@ func TestHostile_Row22_RequestsAreToldByName(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	waiting := ask(tab, "syn_m_c", "")
 	ours := tab.p.Expect("syn_m_c")
-	for i := range 10 { // requests with the number of our own do not vanish, nor answer it
+	for i := range 10 { // a request with the counter of our pending request is not its reply
 		tab.p.Send(ours.Counter, "echo", fmt.Sprint(i))
 		if f := tab.p.Next(); f.Command != "ok" || string(f.Payload) != fmt.Sprint(i) {
 			t.Errorf("%s %q", f.Command, f.Payload)
@@ -242,7 +242,7 @@ func TestHostile_Row24_ExpiredNumbersAreForgotten(t *testing.T) {
 		if n := tab.waiting(); n != 0 {
 			t.Errorf("%d numbers kept", n)
 		}
-		// A request of the peer with such a number is answered as any other.
+		// The peer may use an expired counter for a request.
 		tab.p.Send(late[0], "echo", "x")
 		if f := tab.p.Next(); f.Counter != late[0] || string(f.Payload) != "x" {
 			t.Errorf("%d %q", f.Counter, f.Payload)
@@ -250,7 +250,7 @@ func TestHostile_Row24_ExpiredNumbersAreForgotten(t *testing.T) {
 	})
 }
 
-// What is no frame at all ends the connection and costs nothing.
+// Bytes of another protocol are refused.
 func TestHostile_Noise(t *testing.T) {
 	for _, noise := range [][]byte{
 		[]byte("GET / HTTP/1.1\r\nHost: master\r\n\r\n"),
@@ -268,7 +268,7 @@ func TestHostile_Noise(t *testing.T) {
 	}
 }
 
-// A peer that takes nothing is not waited for, and holds no goroutine.
+// A peer that stops reading is disconnected, and no goroutine leaks.
 func TestHostile_Row27_SlowPeerIsDisconnected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -288,8 +288,8 @@ func TestHostile_Row27_SlowPeerIsDisconnected(t *testing.T) {
 	})
 }
 
-// The other direction of row 17: an answer's JSON is data, of bounded depth
-// and size, whatever class or callable it names.
+// Error JSON from a peer is only data, of bounded depth and size. A class or function
+// named in it is never looked up.
 func TestHostile_Row17_ErrorJSONIsData(t *testing.T) {
 	evil := `{"__callable__": {"__name__": "system", "__module__": "os", "__qualname__": "system"}}`
 	for _, payload := range []string{
@@ -333,7 +333,7 @@ func TestHostile_Row20_DeepAndLargeJSON(t *testing.T) {
 	}
 }
 
-// A connection that is only opened, or half open, holds nothing but itself.
+// A request on a half-open connection times out.
 func TestHostile_Row03_HalfOpenConnection(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		near, far := memnet.Pipe()

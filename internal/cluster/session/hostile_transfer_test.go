@@ -1,7 +1,7 @@
 package session
 
-// What a hostile or broken peer can do with strings, files and packages: the
-// rows of docs/wire.md §11 by their number.
+// These tests play a hostile or broken peer with strings, files and packages. Their
+// names give the row in docs/wire.md §11.
 
 import (
 	"errors"
@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// plant puts a file below the home, which nobody may touch.
+// plant creates a file in the home that the session must leave alone.
 func (tab *table) plant(name, text string) {
 	tab.t.Helper()
 	path := filepath.Join(tab.home, name)
@@ -36,7 +36,7 @@ func (tab *table) wantFile(name, text string) {
 	}
 }
 
-// outside are paths that are not a plain file of the peer's own directory.
+// outside lists paths that are not plain file names in the peer's own directory.
 var outside = []string{
 	"/etc/client.keys", "etc/client.keys", "/../../../../tmp/x", "/queue/cluster/w1/../../../etc/client.keys",
 	"/queue/cluster/w2/a.zip", "/queue/cluster/a.zip", "/queue/cluster/w1", "/queue/cluster/w1/", "/queue/cluster/w1/.", "/queue/cluster/w1/..",
@@ -72,7 +72,7 @@ func TestHostile_Row08_ExistingFilesAndLinksStay(t *testing.T) {
 	tab.wantFile("queue/cluster/w1/old.zip", "old")
 }
 
-// A directory that has been replaced by a link out of the home is not followed.
+// An upload directory that is a symbolic link out of the home is not followed.
 func TestHostile_Row08_LinkedDirectory(t *testing.T) {
 	tab := newTable(t, Config{})
 	elsewhere := t.TempDir()
@@ -125,7 +125,7 @@ func TestHostile_Row10_OpenUploadsAreBounded(t *testing.T) {
 			tab.p.OK("new_file", fmt.Sprintf("/queue/cluster/w1/%d.zip", i))
 		}
 		tab.p.Refused("new_file", "/queue/cluster/w1/more.zip", ErrTooMuch.Error())
-		// One that is whole and that nobody asked for makes room.
+		// A complete but unclaimed upload is evicted.
 		tab.p.OK("file_end", "/queue/cluster/w1/1.zip "+digest(""))
 		tab.p.OK("new_file", "/queue/cluster/w1/more.zip")
 		if n := len(tab.files()); n != 3 {
@@ -179,7 +179,7 @@ func TestHostile_Row11_StringsAreBounded(t *testing.T) {
 		if got := allocated(func() { tab.p.OK("new_str", "268435456") }); got > 1<<20 {
 			t.Errorf("%d bytes allocated for an announcement", got)
 		}
-		tab.p.Refused("new_str", "1", ErrTooMuch.Error()) // all together
+		tab.p.Refused("new_str", "1", ErrTooMuch.Error()) // the limit applies to the total
 	})
 	t.Run("number", func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -273,8 +273,7 @@ func TestHostile_Row32_PeerTextInTheLogIsQuoted(t *testing.T) {
 		if !strings.HasPrefix(record, "time=") || strings.ContainsAny(record, "\x00\x1b\r") {
 			t.Errorf("record %q", record)
 		}
-		// The handler of these tests escapes, too; what it was given must have
-		// been harmless before.
+		// The test's log handler escapes too, so a quoted text appears escaped twice.
 		if strings.Contains(record, `\n2026`) && !strings.Contains(record, `\\n2026`) {
 			t.Errorf("the line was given raw: %q", record)
 		}

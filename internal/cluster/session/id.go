@@ -2,6 +2,6 @@ package session
 
 import "github.com/google/uuid"
 
-// NewID makes an id for a task or a request: the text of a random UUID, as
-// 4.7.5 nodes make them.
+// NewID returns a random UUID, the form in which 4.7.5 nodes identify tasks and
+// requests.
 func NewID() string { return uuid.NewString() }

@@ -11,13 +11,13 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// input is the connection as the decoder reads it. It sets the deadline of
-// each read by what is being waited for: the rest of a frame, the next piece
-// of a divided message, or just anything, which has no limit.
+// input wraps the connection for the decoder and sets the deadline of each read. The
+// rest of a frame and the next piece of a divided message have deadlines; the wait for
+// a new message has none.
 type input struct {
 	s   *Session
-	due time.Time // of the frame that has begun; zero between frames
-	set time.Time // what the connection has been told
+	due time.Time // deadline of the frame being read; zero between frames
+	set time.Time // deadline last set on the connection
 }
 
 // Read implements io.Reader.
@@ -25,11 +25,11 @@ func (in *input) Read(p []byte) (int, error) {
 	due := in.due
 	if due.IsZero() {
 		if due = in.s.dec.DividedDeadline(); !due.IsZero() {
-			due = due.Add(time.Millisecond) // by then it is too old, not just old
+			due = due.Add(time.Millisecond) // so that the message is past its age limit when the read times out
 		}
 	}
 	if !due.Equal(in.set) {
-		_ = in.s.conn.SetReadDeadline(due) // a closed connection says so below
+		_ = in.s.conn.SetReadDeadline(due) // if the connection is closed, Read fails
 		in.set = due
 	}
 	n, err := in.s.conn.Read(p)
@@ -37,17 +37,17 @@ func (in *input) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// begun and ended enclose a frame that did not arrive at once.
+// begun and ended start and clear the deadline of a partly received frame.
 func (in *input) begun() { in.due = time.Now().Add(in.s.cfg.Limits.FrameTimeout) }
 func (in *input) ended() { in.due = time.Time{} }
 
-// request is one that has been read and waits for its handler.
+// request is a received request that waits for its handler.
 type request struct {
 	frame wire.Frame
 	route route
 }
 
-// read takes frames off the connection until it breaks.
+// read reads and dispatches frames until the connection fails.
 func (s *Session) read() error {
 	s.dec.OnProgress(s.input.begun, s.input.ended)
 	s.input.ended()
@@ -59,7 +59,7 @@ func (s *Session) read() error {
 		s.heard()
 		s.cfg.Metrics.FrameReceived()
 		if frame.Sealed {
-			s.sealing.ready.Store(true) // the peer is prepared for them: it sends them
+			s.sealing.ready.Store(true) // the peer sends sealed frames, so it can also open them
 		}
 		if IsReply(frame.Command) {
 			s.window.leave(frame.Counter)
@@ -95,7 +95,7 @@ func (s *Session) dispatch(frame wire.Frame) error {
 	if s.log.Enabled(s.ctx, slog.LevelDebug) {
 		s.log.Debug("Command received: b'" + quoteCommand(frame.Command) + "'")
 	}
-	if r.control && len(frame.Payload) <= controlBytes { // the reply to a large echo may have to wait
+	if r.control && len(frame.Payload) <= controlBytes { // a large reply could block the reader
 		s.answer(frame, r)
 		return nil
 	}
@@ -110,7 +110,7 @@ func (s *Session) dispatch(frame wire.Frame) error {
 	}
 }
 
-// serve runs the handlers, in the order in which their requests came.
+// serve runs the handlers of queued requests, in order of arrival.
 func (s *Session) serve(ctx context.Context) {
 	for {
 		select {
@@ -124,8 +124,8 @@ func (s *Session) serve(ctx context.Context) {
 	}
 }
 
-// controlBytes is the longest payload that may overtake waiting bulk frames:
-// what overtakes is outside the budget of unsent bytes.
+// controlBytes is the largest payload of a control frame. Control frames overtake
+// queued frames and do not count against Limits.QueueBytes.
 const controlBytes = 16 << 10
 
 func (s *Session) answer(frame wire.Frame, r route) {

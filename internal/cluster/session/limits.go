@@ -7,12 +7,12 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Limits bounds what one peer can make this node keep. Zero values are
-// replaced by those of DefaultLimits.
+// Limits bounds the memory, disk space and time that one peer can use. Zero fields get
+// the values of DefaultLimits.
 type Limits struct {
 	HelloTimeout time.Duration // from accept to a complete hello
 	HelloBytes   int           // size of the hello frame's payload on the wire
-	FrameTimeout time.Duration // from a frame's first byte to its last; also the time one frame may take to be written
+	FrameTimeout time.Duration // for reading or writing one whole frame
 
 	FrameBytes      int           // payload of one frame on the wire
 	DividedMessages int           // divided messages open at once
@@ -24,17 +24,17 @@ type Limits struct {
 	UploadAge   time.Duration // time an upload may stay without progress
 
 	Strings     int           // long strings open or waiting to be taken
-	StringBytes int64         // announced bytes of all of them
+	StringBytes int64         // total announced size of these strings
 	StringAge   time.Duration // time a string may stay without progress
 
-	QueueBytes int64 // bytes each of unsent requests, unsent replies and received requests waiting for their handler
-	Requests   int   // received requests waiting for their handler; we leave half as many unanswered
+	QueueBytes int64 // for each of three queues: unsent requests, unsent replies, received requests
+	Requests   int   // queued received requests; we keep at most half as many of our own unanswered
 
-	TokenAge time.Duration // how far a token's time may be from now, and how long none may come twice; 0 takes all
+	TokenAge time.Duration // largest clock difference in a token, and the window of replay detection; 0 disables both
 }
 
-// DefaultLimits returns bounds that the largest clusters of the original stay
-// well below.
+// DefaultLimits returns limits that are far above the needs of the largest Wazuh
+// clusters.
 func DefaultLimits() Limits {
 	return Limits{
 		HelloTimeout:    30 * time.Second,

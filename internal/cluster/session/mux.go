@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Reply names (docs/wire.md §5). A frame with one of these names is never
-// answered: two peers that answered each other's errors would do so for ever.
+// Command names of replies (docs/wire.md §5). Such a frame is never answered, or two
+// peers could answer each other's errors for ever.
 const (
 	replyOK     = "ok"
 	replyErr    = "err"
@@ -14,7 +14,7 @@ const (
 	replyWorker = "ok-c"
 )
 
-// IsReply says whether a command is the name of a reply.
+// IsReply reports whether command is the name of a reply.
 func IsReply(command string) bool {
 	switch command {
 	case replyOK, replyErr, replyMaster, replyWorker:
@@ -23,76 +23,73 @@ func IsReply(command string) bool {
 	return false
 }
 
-// Reply is what a handler answers.
+// Reply is a handler's response to a request.
 type Reply struct {
 	Command string
 	Payload []byte
 }
 
-// OK is the reply "ok" with a payload.
+// OK returns an "ok" reply with the payload.
 func OK[T string | []byte](payload T) Reply { return Reply{replyOK, []byte(payload)} }
 
-// Handler answers one request. An error becomes an "err" reply: as plain text
-// when it is a PlainError, in the error JSON of docs/wire.md §5.1 otherwise.
+// Handler answers one request. An error becomes an "err" reply: plain text for a
+// PlainError, and error JSON (docs/wire.md §5.1) otherwise.
 //
-// The payload belongs to the session again when the handler returns. ctx ends
-// with the session. A handler that needs the peer's answer to a request of its
-// own starts a task with Session.Go: requests of one peer are handled in
-// order, so waiting for the peer here would wait for itself.
+// The handler must not keep the payload after it returns. ctx ends with the session.
+// Handlers run one at a time, so waiting for the peer in a handler can deadlock; start
+// a task with Session.Go instead.
 type Handler func(ctx context.Context, s *Session, payload []byte) (Reply, error)
 
-// LateHandler answers one request by calling respond, exactly once, whenever it
-// can: also after it has returned, from a task of the session. Its payload is that
-// of a Handler.
+// LateHandler is a Handler that may reply after it has returned, from a task of the
+// session. It must call respond exactly once, and must not keep the payload.
 type LateHandler func(ctx context.Context, s *Session, payload []byte, respond func(Reply, error))
 
-// PlainError is an error whose text goes to the peer as it is.
+// PlainError is an error that is sent to the peer as plain text, not as JSON.
 type PlainError string
 
 func (e PlainError) Error() string { return string(e) }
 
-// UnknownCommand is the answer to a command that has no handler.
+// UnknownCommand returns the error for a command without a handler.
 func UnknownCommand(name string) PlainError {
 	return PlainError(fmt.Sprintf("unknown command 'b'%s''", name))
 }
 
 type route struct {
 	handle  Handler
-	late    LateHandler // in the place of handle
+	late    LateHandler // used instead of handle, if set
 	control bool
 	unknown bool
-	sealed  bool // taken in sealed frames only
+	sealed  bool // accepted only in sealed frames
 }
 
-// Mux finds the handler of a command, as http.ServeMux does for paths. It is
-// filled before its session runs and not changed afterwards; each session has
-// its own.
+// Mux maps commands to handlers, as http.ServeMux does for paths. Each session has its
+// own Mux, which must not change once the session runs.
 type Mux struct {
 	routes   map[string]route
 	features []string
 }
 
-// NewMux returns a mux that knows no command.
+// NewMux returns an empty Mux.
 func NewMux() *Mux { return &Mux{routes: make(map[string]route)} }
 
-// Offer tells a Testudo peer of a feature that only some nodes have.
+// Offer adds an optional feature to the capabilities sent to a Testudo peer.
 func (m *Mux) Offer(feature string) { m.features = append(m.features, feature) }
 
-// Handle registers the handler of a command. It panics when the command has
-// one already, since that is a mistake in the program.
+// Handle registers the handler of a command. It panics if the command already has a
+// handler.
 func (m *Mux) Handle(command string, h Handler) { m.add(command, route{handle: h}) }
 
-// HandleControl registers a handler that runs ahead of all waiting requests,
-// on the goroutine that reads the connection: it must not block. A request of
-// more than 16 KiB waits for its turn like any other.
+// HandleControl registers a handler that overtakes all queued requests. It runs on the
+// goroutine that reads the connection, so it must not block. A request larger than 16
+// KiB is queued like any other.
 func (m *Mux) HandleControl(command string, h Handler) {
 	m.add(command, route{handle: h, control: true})
 }
 
-// HandleLate registers a handler whose reply comes when it is ready.
+// HandleLate registers a handler that replies asynchronously.
 func (m *Mux) HandleLate(command string, h LateHandler) { m.add(command, route{late: h}) }
 
-// handleSealed registers a handler of what must come sealed.
+// handleSealed registers a handler for a command that must arrive in a sealed frame.
 func (m *Mux) handleSealed(command string, h Handler) { m.add(command, route{handle: h, sealed: true}) }
 
 func (m *Mux) add(command string, r route) {

@@ -9,7 +9,7 @@ import (
 // lane is one queue of unsent frames.
 type lane struct {
 	frames chan []byte
-	budget *semaphore.Weighted // of bytes; nil for control frames, which are small
+	budget *semaphore.Weighted // in bytes; nil for control frames, which are small
 }
 
 // outbox holds the unsent frames of a session. Control frames leave first. Replies
@@ -20,7 +20,7 @@ type outbox struct {
 
 	// Only the writer uses these.
 	request      []byte // the next request, taken from its lane
-	repliesAhead int    // replies that leave before it
+	repliesAhead int    // number of replies to send before request
 }
 
 func newOutbox(l Limits) outbox {
@@ -50,7 +50,7 @@ func (o *outbox) poll() ([]byte, *lane) {
 	return nil, nil
 }
 
-// next is poll that waits for a frame. It returns nil when ctx ends.
+// next is like poll, but waits for a frame. It returns nil when ctx ends.
 func (o *outbox) next(ctx context.Context) ([]byte, *lane) {
 	if buf, from := o.poll(); buf != nil {
 		return buf, from
@@ -68,5 +68,5 @@ func (o *outbox) next(ctx context.Context) ([]byte, *lane) {
 	}
 }
 
-// hold puts a request behind the replies that wait at this moment.
+// hold schedules a request behind the replies that are queued at this moment.
 func (o *outbox) hold(request []byte) { o.request, o.repliesAhead = request, len(o.replies.frames) }

@@ -17,34 +17,31 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// A file leaves in chunks of this size, so many of them on the way at once to
-// a Testudo peer: enough to fill a fast link, little enough to keep fifty
-// transfers small. A 4.7.5 peer gets one at a time: frames that follow one
-// another closely can end a read of its exactly after a header, which it does
-// not survive (docs/wire.md §2.1).
+// Files are sent in chunks of chunkBytes. A Testudo peer may have chunkWindow chunks in
+// flight: enough to fill a fast link, and few enough for fifty transfers at once. A
+// 4.7.5 peer gets one chunk at a time, because back-to-back frames can make one of its
+// reads end right after a header, which breaks its parser (docs/wire.md §2.1).
 const (
 	chunkBytes  = 256 << 10
 	chunkWindow = 4
 
-	// mostSilent is how many chunks in a row may stay without an answer. A
-	// single late one is no failure, but a peer that answers none would hold
-	// the transfer for hours.
+	// maxUnanswered is how many chunks in a row may time out. One late reply is
+	// harmless, but a peer that never replies would block the transfer for hours.
 	mostSilent = 6
 
-	maxTask = 64 // bytes of a task's id; it is a UUID
+	maxTask = 64 // longest task id in bytes; normally a UUID
 )
 
-// ErrTask is returned when a peer answers an announcement with something that
-// cannot be a task's id.
+// ErrTask is returned when a peer answers an announcement with an invalid task id.
 var ErrTask = errors.New("the peer's task id makes no sense")
 
-// Sent says how a transfer went. Bytes and Took are those of the file alone.
+// Sent holds the size and the duration of a file transfer, without its announcement.
 type Sent struct {
 	Bytes int64
 	Took  time.Duration
 }
 
-// CancelledError is the end of a transfer that the receiver called off.
+// CancelledError is returned when the receiver cancels a transfer.
 type CancelledError struct{ Remote *RemoteError }
 
 func (e *CancelledError) Error() string { return "cancelled by the receiver: " + e.Remote.Error() }
@@ -52,7 +49,7 @@ func (e *CancelledError) Error() string { return "cancelled by the receiver: " +
 // Unwrap returns the receiver's reason.
 func (e *CancelledError) Unwrap() error { return e.Remote }
 
-// sendings are the transfers under way, by task.
+// outgoingTransfers maps the task id of each running transfer to its cancel function.
 type sendings struct {
 	mu   sync.Mutex
 	open map[string]context.CancelCauseFunc
@@ -83,10 +80,9 @@ func (t *sendings) cancel(task string, why *RemoteError) bool {
 	return ok
 }
 
-// SendPackage sends what write produces as a package of a kind: announcement,
-// file, end (docs/wire.md §10.3). The bytes are sent as they are written; none
-// are kept. When the receiver calls the transfer off the error is a
-// *CancelledError and Sent tells how much had gone.
+// SendPackage streams the output of write to the peer as a package of the given kind:
+// announcement, file, end (docs/wire.md §10.3). If the receiver cancels the transfer,
+// the error is a *CancelledError and Sent holds the number of bytes already sent.
 func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Writer) error) (Sent, error) {
 	answer, err := s.Request(ctx, kind, nil)
 	if err != nil {
@@ -123,8 +119,8 @@ func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Wr
 	return Sent{f.bytes, took}, err
 }
 
-// abandon makes the peer close and remove what it has of a file. A 4.7.5 node
-// does so only when the end is announced for a task it no longer has.
+// abandon makes the peer close and delete a partly sent file. A 4.7.5 node does that
+// only when it receives kind_e for a task that it has already dropped.
 func (s *Session) abandon(ctx context.Context, kind, task string, f *outgoing) {
 	if !f.created || f.announced || s.ctx.Err() != nil || ctx.Err() != nil {
 		return
@@ -142,8 +138,8 @@ func (s *Session) announceEnd(ctx context.Context, kind, task string, f *outgoin
 	return err
 }
 
-// ReportFailure tells the peer by kind_r that a transfer of ours, or our work
-// on its package, has failed.
+// ReportFailure sends kind_r. It tells the peer that sending our package, or processing
+// the peer's package, has failed.
 func (s *Session) ReportFailure(ctx context.Context, kind string, err error) {
 	s.reportFailure(ctx, kind, "None", err)
 }
@@ -162,24 +158,24 @@ func (s *Session) reportFailure(ctx context.Context, kind, task string, err erro
 	}
 }
 
-// outgoing is a file on its way to the peer.
+// outgoing is a file that is being sent to the peer.
 type outgoing struct {
 	s       *Session
 	ctx     context.Context
-	path    string // on the wire, with its leading slash
+	path    string // as sent, with a leading slash
 	prefix  int
-	buf     []byte // path, space, chunk
+	buf     []byte // payload being built: path, space, chunk
 	window  []*call
-	ahead   int // chunks that may be unanswered when the next one leaves
-	silent  int // chunks in a row without an answer
+	ahead   int // chunks that may be in flight when the next one is sent
+	silent  int // chunks in a row that timed out
 	digest  hash.Hash
-	sealed  bool // the peer takes sealed frames
+	sealed  bool // the peer accepts sealed frames
 	bytes   int64
 	started time.Time
 
-	created   bool // the peer has been asked to open the file, and has not refused
-	ended     bool // the peer has been told the digest
-	announced bool // the peer has been told that the package is whole
+	created   bool // new_file was sent and not refused
+	ended     bool // file_end was sent
+	announced bool // kind_e was sent
 }
 
 func (s *Session) newOutgoing(ctx context.Context) *outgoing {
@@ -236,7 +232,7 @@ func (f *outgoing) flush() error {
 	if err := f.settle(f.ctx, f.ahead); err != nil {
 		return err
 	}
-	if err := f.ctx.Err(); err != nil { // an answer and a cancel may come together
+	if err := f.ctx.Err(); err != nil { // a reply and a cancellation may arrive together
 		return err
 	}
 	c, err := f.s.startFrame(f.ctx, f.frame("file_upd", cmdSealedUpdate, f.buf), false)
@@ -250,8 +246,8 @@ func (f *outgoing) flush() error {
 	return nil
 }
 
-// settle waits until at most n chunks are unanswered. An answer that is late
-// is no failure: the connection keeps what it was given (docs/wire.md §10.2).
+// settle waits until at most n chunks are unanswered. A timeout is tolerated, because
+// TCP still delivers the chunk (docs/wire.md §10.2).
 func (f *outgoing) settle(ctx context.Context, n int) error {
 	for len(f.window) > n {
 		c := f.window[0]
@@ -294,8 +290,8 @@ func (f *outgoing) finish(ctx context.Context) error {
 	return nil
 }
 
-// frame is one of the file's frames: sealed, under its own name, for a peer
-// that takes it.
+// frame builds a frame of this file. It uses the sealed command if the peer supports
+// it.
 func (f *outgoing) frame(command, sealed string, payload []byte) wire.Frame {
 	if f.sealed {
 		return wire.Frame{Command: sealed, Payload: payload, Sealed: true}

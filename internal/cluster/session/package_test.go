@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// sending begins a package with a text.
+// sending starts SendPackage with text as the content.
 func sending(tab *table, text string) <-chan outcome[Sent] {
 	return begin(func() (Sent, error) {
 		return tab.SendPackage(context.Background(), "syn_m_c", func(w io.Writer) error {
@@ -24,7 +24,7 @@ func sending(tab *table, text string) <-chan outcome[Sent] {
 	})
 }
 
-// takeFile receives a file as a peer does, and gives its path and content.
+// takeFile receives a file as the peer, and returns its path and content.
 func takeFile(p *peertest.Peer) (path, content string) {
 	p.T.Helper()
 	path = string(p.Reply("new_file", "ok", "Ready to receive new file").Payload)
@@ -98,7 +98,7 @@ func TestSendPackage_ChunksAhead(t *testing.T) {
 	}
 }
 
-// Answers that do not come, or say no, change nothing for a while.
+// A few unanswered requests do not fail a transfer.
 func TestSendPackage_LateAnswersAreNoFailure(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -114,7 +114,7 @@ func TestSendPackage_LateAnswersAreNoFailure(t *testing.T) {
 	})
 }
 
-// A peer that answers no chunk at all does not hold a transfer for hours.
+// A transfer fails if the peer answers no chunk at all.
 func TestSendPackage_SilentPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()
@@ -172,8 +172,8 @@ func TestSendPackage_AnnouncementFails(t *testing.T) {
 	}
 }
 
-// The receiver calls a transfer off: we stop, end the file with what was sent
-// and announce the end, which makes a 4.7.5 receiver remove it.
+// When the receiver cancels a transfer, the sender stops and sends file_end and kind_e.
+// That makes a 4.7.5 receiver delete the partial file.
 func TestSendPackage_Cancelled(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	sent := sending(tab, strings.Repeat("x", 10*chunkBytes))
@@ -214,7 +214,8 @@ func TestSendPackage_Cancelled(t *testing.T) {
 	}
 }
 
-// Our own failure is reported, and the peer removes what it has.
+// If the content can't be produced, the sender reports the error and makes the peer
+// delete the partial file.
 func TestSendPackage_ContentFails(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	vanished := errors.New("file vanished")
@@ -241,7 +242,8 @@ func TestSendPackage_ContentFails(t *testing.T) {
 	}
 }
 
-// A receiver that lost the task says so; nothing more is sent.
+// If the receiver has lost the task, the sender returns that error and sends nothing
+// more.
 func TestSendPackage_EndIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()

@@ -12,19 +12,19 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// table is a session that runs and the hand-made peer it talks to.
+// fixture is a session under test, and a scripted peer at the other end.
 type table struct {
 	*Session
 	p     *peertest.Peer
 	t     *testing.T
 	lines *peertest.Lines
 	home  string
-	ended chan error // what Run returned
+	ended chan error // receives the result of Run
 }
 
 var worker = Hello{Name: "w1", Cluster: "wazuh", Type: "worker", Version: "4.7.5"}
 
-// newTable makes a session with a peer; it does not run yet.
+// newFixture returns a session and its peer. The session is not running yet.
 func newTable(t *testing.T, cfg Config) *table {
 	t.Helper()
 	near, far := memnet.Pipe()
@@ -49,7 +49,7 @@ func newTableOver(t *testing.T, ours, theirs net.Conn, cfg Config) *table {
 	return tab
 }
 
-// run establishes the session with a mux and runs it until the test's end.
+// run establishes the session and runs it until the test ends.
 func (tab *table) run(register ...func(*Mux)) *table {
 	mux := NewMux()
 	for _, r := range register {
@@ -64,14 +64,14 @@ func (tab *table) run(register ...func(*Mux)) *table {
 	return tab
 }
 
-// end waits for the session's end and gives its cause.
+// end waits for the session to end and returns the cause.
 func (tab *table) end() error {
 	err := <-tab.ended
 	tab.ended <- err // for the cleanup
 	return err
 }
 
-// files lists what lies below the home, without directories.
+// files lists all files below the home.
 func (tab *table) files() (names []string) {
 	_ = filepath.WalkDir(tab.home, func(name string, e os.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
@@ -83,19 +83,19 @@ func (tab *table) files() (names []string) {
 	return names
 }
 
-// inBubble runs a test with its own time.
+// inBubble runs a test in virtual time.
 func inBubble(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	synctest.Test(t, test)
 }
 
-// outcome is what a call of ours gave.
+// outcome is the result of an asynchronous call.
 type outcome[T any] struct {
 	value T
 	err   error
 }
 
-// begin calls f on a goroutine.
+// begin calls f in a goroutine and returns a channel for its result.
 func begin[T any](f func() (T, error)) <-chan outcome[T] {
 	done := make(chan outcome[T], 1)
 	go func() {

@@ -2,11 +2,11 @@ package session
 
 import "slices"
 
-// Pieces is a text that stands in several pieces of memory, in their order: a
-// long answer is sent without having been in one piece.
+// Pieces is a text stored as a list of slices, so that a long answer can be sent
+// without copying it into one buffer.
 type Pieces [][]byte
 
-// Len is the length of the text.
+// Len returns the total length in bytes.
 func (p Pieces) Len() (n int) {
 	for _, piece := range p {
 		n += len(piece)
@@ -14,7 +14,7 @@ func (p Pieces) Len() (n int) {
 	return n
 }
 
-// Join gives the text in one piece, nil for an empty one.
+// Join returns the text as one slice, or nil if it is empty.
 func (p Pieces) Join() []byte {
 	if len(p) == 1 {
 		return p[0] //nolint:gosec // there is one
@@ -22,16 +22,16 @@ func (p Pieces) Join() []byte {
 	return slices.Concat(p...)
 }
 
-// Reader reads the text from its beginning.
+// Reader returns a reader at the start of the text.
 func (p Pieces) Reader() *PiecesReader { return &PiecesReader{left: p} }
 
-// PiecesReader is a place in a text. It does not change the pieces.
+// PiecesReader reads a Pieces text in order, without changing it.
 type PiecesReader struct {
 	left Pieces
-	at   int // in the first of left
+	at   int // offset in left[0]
 }
 
-// Fill appends to dst what comes next, as much as dst has room for.
+// Fill appends the next bytes of the text to dst, up to its capacity.
 func (r *PiecesReader) Fill(dst []byte) []byte {
 	for len(r.left) > 0 && len(dst) < cap(dst) {
 		piece := r.left[0][r.at:]

@@ -33,7 +33,7 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// A string takes the memory of its bytes once, in whatever chunks it comes.
+// A string uses exactly as much memory as its length, whatever the chunk size.
 func TestStrings_Memory(t *testing.T) {
 	const size = 4<<20 + 3
 	text := bytes.Repeat([]byte("abc"), size/3+1)[:size]

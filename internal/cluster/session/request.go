@@ -14,7 +14,7 @@ import (
 
 // RemoteError is the peer's "err" reply to a request.
 type RemoteError struct {
-	Command string // the request
+	Command string // the command that was refused
 	Fault   *fault.Error
 }
 
@@ -23,9 +23,9 @@ func (e *RemoteError) Error() string { return e.Fault.Error() }
 // Unwrap returns the numbered error.
 func (e *RemoteError) Unwrap() error { return e.Fault }
 
-// Request sends a request and waits for its reply's payload. It returns a
-// *RemoteError when the peer answered "err", fault.RequestTimeout when no
-// reply came in time, and ErrClosed when the session ended.
+// Request sends a request and returns the payload of its reply. It returns a
+// *RemoteError for an "err" reply, fault.RequestTimeout if no reply arrives in time,
+// and ErrClosed if the session has ended.
 func (s *Session) Request(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	c, err := s.start(ctx, command, payload, false)
 	if err != nil {
@@ -34,7 +34,7 @@ func (s *Session) Request(ctx context.Context, command string, payload []byte) (
 	return c.wait(ctx)
 }
 
-// RequestControl is Request ahead of all waiting bulk frames.
+// RequestControl is like Request, but its frame overtakes all queued frames.
 func (s *Session) RequestControl(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	c, err := s.start(ctx, command, payload, true)
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *Session) RequestControl(ctx context.Context, command string, payload []
 	return c.wait(ctx)
 }
 
-// call is a request under way.
+// call is a request that waits for its reply.
 type call struct {
 	s       *Session
 	counter uint32
@@ -85,8 +85,8 @@ func (s *Session) sendRequest(ctx context.Context, f wire.Frame, control bool) e
 	return s.send(ctx, f, &s.outbox.requests)
 }
 
-// wait returns the reply. A reply that has come counts, whatever else has
-// happened meanwhile: a peer may answer and close at once.
+// wait returns the reply. A received reply wins over a timeout or the end of the
+// session, because a peer may reply and close at once.
 func (c *call) wait(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.s.cfg.RequestTimeout, fault.New(fault.RequestTimeout, c.command))
 	defer cancel()
@@ -104,7 +104,7 @@ func (c *call) wait(ctx context.Context) ([]byte, error) {
 	}
 	err := c.s.endOr(context.Cause(ctx))
 	if isTimeout(err) {
-		return nil, err // it names the command, in the original's words
+		return nil, err // Wazuh's error text already names the command
 	}
 	return nil, fmt.Errorf("%s: %w", c.command, err)
 }
@@ -116,9 +116,8 @@ func (c *call) result(a answer) ([]byte, error) {
 	return a.payload, nil
 }
 
-// calls is the table of requests that wait for their reply. A request that
-// timed out leaves the table at once; its late reply finds nothing and is
-// dropped (docs/wire.md §11, row 24).
+// calls holds the requests that wait for a reply. A request that times out is removed
+// at once, and its late reply is dropped (docs/wire.md §11, row 24).
 type calls struct {
 	mu     sync.Mutex
 	next   uint32
@@ -133,9 +132,9 @@ func (t *calls) init() {
 	t.open = make(map[uint32]*call)
 }
 
-// keepClear starts our counters half the number space away from the peer's:
-// a 4.7.5 node takes a request whose counter it is itself waiting for as the
-// reply (docs/wire.md §5).
+// startOpposite starts our request counter 2^31 away from the peer's. A 4.7.5 node
+// mistakes a request for a reply if it is waiting for a reply with the same counter
+// (docs/wire.md §5).
 func (t *calls) keepClear(peer uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -148,7 +147,7 @@ func (t *calls) add(s *Session, command string) (*call, error) {
 	if t.closed {
 		return nil, ErrClosed
 	}
-	for t.next++; t.open[t.next] != nil; t.next++ { // after 2^32 requests
+	for t.next++; t.open[t.next] != nil; t.next++ { // skip counters that are still in use after a wrap-around
 	}
 	c := &call{s: s, counter: t.next, command: command, reply: make(chan answer, 1)}
 	t.open[c.counter] = c
@@ -178,7 +177,7 @@ func (t *calls) close() {
 	clear(t.open)
 }
 
-// ErrorReply is the "err" frame for a handler's error.
+// ErrorReply converts a handler's error into an "err" reply.
 func ErrorReply(err error) Reply {
 	var plain PlainError
 	if errors.As(err, &plain) {

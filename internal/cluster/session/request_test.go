@@ -20,7 +20,7 @@ func ask(tab *table, command, payload string) <-chan outcome[[]byte] {
 	return begin(func() ([]byte, error) { return tab.Request(context.Background(), command, []byte(payload)) })
 }
 
-// waiting is how many requests of ours are in the table.
+// waiting returns the number of our pending requests.
 func (tab *table) waiting() int {
 	tab.calls.mu.Lock()
 	defer tab.calls.mu.Unlock()
@@ -89,7 +89,7 @@ func TestRequest_TimeoutAndLateReply(t *testing.T) {
 	})
 }
 
-// A context that ends earlier than the time-out is the caller's own affair.
+// A request returns the cause of its context if that ends before the timeout.
 func TestRequest_EndsWithItsContext(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -105,7 +105,7 @@ func TestRequest_EndsWithItsContext(t *testing.T) {
 	}
 }
 
-// A peer that answers and closes at once has answered.
+// A reply is delivered even if the peer closes right after it.
 func TestRequest_ReplyJustBeforeTheEnd(t *testing.T) {
 	for i := range 200 {
 		tab := newTable(t, Config{}).run()
@@ -120,7 +120,7 @@ func TestRequest_ReplyJustBeforeTheEnd(t *testing.T) {
 	}
 }
 
-// The reply counts as well when we were about to send more.
+// A reply is delivered even if our next write fails first.
 func TestRequest_ReplyAndEndWhileSending(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		near, far := memnet.Pipe()
@@ -166,7 +166,7 @@ func TestRequest_CommandTooLong(t *testing.T) {
 	tab.p.OK("echo", "nothing was sent")
 }
 
-// Requests of both sides with the same number do not touch one another.
+// Requests in opposite directions may use the same counter.
 func TestRequest_SameNumberInBothDirections(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	got := ask(tab, "syn_m_c_ok", "")
@@ -209,7 +209,7 @@ func TestRequest_ManyAtOnceInAnyOrder(t *testing.T) {
 	}
 }
 
-// After 2^32 requests the numbers come round, past those still open.
+// The counter wraps around after 2^32 requests, and skips values still in use.
 func TestCalls_NumbersComeRound(t *testing.T) {
 	var c calls
 	c.init()
@@ -227,7 +227,7 @@ func TestCalls_NumbersComeRound(t *testing.T) {
 	}
 }
 
-// handled registers a handler that answers with its payload when told to.
+// handled registers a handler that blocks on release and then echoes its payload.
 func handled(command string, release <-chan struct{}) func(*Mux) {
 	return func(m *Mux) {
 		m.Handle(command, func(_ context.Context, _ *Session, payload []byte) (Reply, error) {
@@ -280,7 +280,7 @@ func TestRequest_HandlerErrors(t *testing.T) {
 	}
 }
 
-// The mux is a program's own: to register a command twice is a mistake in it.
+// Registering a command twice is a programming error, and panics.
 func TestMux_TwoHandlers(t *testing.T) {
 	defer func() {
 		if recover() == nil {
@@ -292,7 +292,7 @@ func TestMux_TwoHandlers(t *testing.T) {
 	m.HandleControl("x", nil)
 }
 
-// A peer that answers nothing keeps no request of ours for ever.
+// Requests to a peer that never answers time out and are forgotten.
 func TestRequest_HalfOpenPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{RequestTimeout: 20 * time.Second}).run()
@@ -312,7 +312,7 @@ func TestRequest_HalfOpenPeer(t *testing.T) {
 	})
 }
 
-// A handler may reply when it is ready, after those of later requests.
+// A late handler may reply out of order.
 func TestHandleLate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var waiting []func(Reply, error)

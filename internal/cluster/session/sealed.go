@@ -13,25 +13,25 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Files and long strings travel sealed between two Testudo nodes, all else as
-// tokens (docs/extensions.md).
+// Between two Testudo nodes, files and long strings travel in sealed (AES-GCM) frames.
+// All other frames carry Fernet tokens (docs/extensions.md).
 const (
 	cmdSealedUpdate = "t_file_upd"
 	cmdSealedEnd    = "t_file_end"
 	cmdSealedString = "t_str_upd"
-	cmdStringUpdate = "str_upd" // the same as a token
+	cmdStringUpdate = "str_upd" // the unsealed form of cmdSealedString
 )
 
-// sealing is what a session has agreed on with its peer about sealed frames.
+// sealing holds a session's key material for sealed frames.
 type sealing struct {
-	seed   [wire.SeedSize]byte // ours; new for each session
+	seed   [wire.SeedSize]byte // our random seed, new for each session
 	stream atomic.Pointer[wire.Stream]
-	ready  atomic.Bool // stream may be used
+	ready  atomic.Bool // the peer can open our sealed frames
 }
 
 func (s *sealing) init() { _, _ = rand.Read(s.seed[:]) } // never fails
 
-// ours is what this node can do, for a peer that asks or is asked.
+// capabilities returns the features that this node offers to its peer.
 func (s *Session) ours() Capabilities {
 	c := Capabilities{Features: []string{FeaturePush, FeatureDigest, FeatureLarge, FeatureAgents, FeatureCalls}}
 	if s.mux != nil {
@@ -44,9 +44,9 @@ func (s *Session) ours() Capabilities {
 	return c
 }
 
-// agree takes the peer's part of the keys. Who has asked may seal at once, as
-// the answer says that the other end is prepared. Who has answered does not
-// know when the answer is read, and waits for the first sealed frame.
+// agree derives the keys of sealed frames from both seeds. The end that asked may seal
+// at once, because the reply proves that the peer has the keys. The end that replied
+// waits until it receives a sealed frame.
 func (s *Session) agree(peer Capabilities, weAsked bool) error {
 	if s.cfg.Key == nil || !peer.has(FeatureSealed) {
 		return nil
@@ -80,8 +80,8 @@ func handleSealedEnd(_ context.Context, s *Session, payload []byte) (Reply, erro
 	return endFile(s, payload, true)
 }
 
-// comes notes how a file's bytes come, which does not change. An empty file's
-// end says it.
+// setSealed records whether the upload arrives in sealed frames, and returns errMixed
+// if that changes midway. For an empty file, the final frame decides.
 func (u *Upload) comes(sealed bool) error {
 	switch {
 	case sealed == u.sealed:
@@ -93,10 +93,9 @@ func (u *Upload) comes(sealed bool) error {
 	return nil
 }
 
-// errMixed is returned when a file's bytes come partly sealed.
+// errMixed is returned when an upload mixes sealed and unsealed frames.
 var errMixed = errors.New("some bytes of the file came sealed and some not")
 
-// newChecksum is what a file that travels sealed ends with, in the place of a
-// SHA-256: frames that cannot be altered or moved leave nothing but our own
-// mistakes to be found.
+// newChecksum returns the CRC-32C that replaces SHA-256 for a sealed file. Sealed
+// frames can't be altered or reordered, so the checksum only has to catch our own bugs.
 func newChecksum() hash.Hash { return crc32.New(crc32.MakeTable(crc32.Castagnoli)) }

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// tap keeps what is written to a connection.
+// tap records the bytes written to a connection.
 type tap struct {
 	net.Conn
 	mu      sync.Mutex
@@ -36,8 +36,8 @@ func (c *tap) holds(text string) bool {
 	return bytes.Contains(c.written.Bytes(), []byte(text))
 }
 
-// couple runs two sessions with each other, which take packages of the kind
-// "parcel" and give their contents to arrived.
+// couple runs two connected sessions. Both accept packages of the kind "parcel" and
+// send their content to arrived.
 func couple(t *testing.T) (w, m *Session, wire [2]*tap, arrived chan string) {
 	t.Helper()
 	near, far := memnet.Pipe()
@@ -88,7 +88,7 @@ func TestSealed_FilesBothWays(t *testing.T) {
 	if err := w.Introduce(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	// The master does not know yet that its answer has been read.
+	// The master does not seal until it has received a sealed frame.
 	sendText(t, m, "one")
 	if got := <-arrived; got != "one with a digest" || wires[1].holds(cmdSealedUpdate) {
 		t.Errorf("%q, sealed before the worker was known to be prepared", got)
@@ -112,7 +112,8 @@ func TestSealed_FilesBothWays(t *testing.T) {
 	}
 }
 
-// sealedPeer makes a peer of bare frames that has agreed on sealed ones.
+// sealedPeer negotiates sealed frames as the scripted peer, and returns its sending
+// stream.
 func sealedPeer(t *testing.T, tab *table) *wire.Stream {
 	t.Helper()
 	seals, opens, err := peertest.NewKey(t, peertest.Key).Streams([wire.SeedSize]byte{}, tab.sealing.seed)
@@ -141,7 +142,7 @@ func sealed(p *peertest.Peer, s *wire.Stream, command, payload string) (name, te
 }
 
 func TestSealed_Refused(t *testing.T) {
-	const checksum = "\x1c\x31\xcc\x29" // of nothing like it
+	const checksum = "\x1c\x31\xcc\x29" // matches no content in these tests
 	for name, test := range map[string]func(t *testing.T, p *peertest.Peer, s *wire.Stream) (reply, text string){
 		"its commands in tokens": func(_ *testing.T, p *peertest.Peer, _ *wire.Stream) (string, string) {
 			return p.Ask(cmdSealedUpdate, upload+" x")
@@ -174,8 +175,7 @@ func TestSealed_Refused(t *testing.T) {
 	}
 }
 
-// A seed that is none leaves the peer one that sends tokens, and a second
-// question changes no key.
+// An invalid seed is refused, and a second introduction does not change the keys.
 func TestSealed_Agreement(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	tab.p.Refused(introduce, `{"features": ["sealed"], "seed": "00"}`, "seed")
@@ -212,7 +212,7 @@ func TestSealed_LongStrings(t *testing.T) {
 	}
 }
 
-// Strings of a 4.7.5 node are tokens, and so is what it gets.
+// Without an introduction, strings travel as tokens and sealed commands are refused.
 func TestSealed_NotBeforeItIsAgreed(t *testing.T) {
 	w, m, wires, _ := couple(t)
 	id, err := w.SendString(t.Context(), []byte("text"))

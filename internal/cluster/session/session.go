@@ -22,36 +22,35 @@ import (
 var (
 	// ErrClosed is returned by every call on a session that has ended.
 	ErrClosed = errors.New("session closed")
-	// ErrNoHello is returned when the first frame of a connection is not a
-	// hello, or none came in time.
+	// ErrNoHello is returned when the first frame of a connection is not a hello, or
+	// does not arrive in time.
 	ErrNoHello = errors.New("no hello")
-	// ErrSlowPeer is the cause of a session whose peer stopped taking data.
+	// ErrSlowPeer ends a session whose peer has stopped reading.
 	ErrSlowPeer = errors.New("peer does not take data")
-	// ErrLate is the cause of a session whose peer began a frame and did not
-	// finish it in time.
+	// ErrLate ends a session whose peer started a frame and did not finish it in time.
 	ErrLate = errors.New("frame not finished in time")
 )
 
-// Config is what a session needs from its owner.
+// Config configures a Session.
 type Config struct {
 	Key            *wire.Key
-	Tokens         *wire.TokenPolicy // shared by the connections of a node; nil makes one for each when Limits.TokenAge is set
+	Tokens         *wire.TokenPolicy // shared by all connections of a node; if nil, each session makes one from Limits.TokenAge
 	Limits         Limits
-	RequestTimeout time.Duration // of one request; docs/wire.md §5
-	Home           confine.Dir   // the node's home; uploads go below queue/cluster. Without one no file is taken
+	RequestTimeout time.Duration // default 20 s (docs/wire.md §5)
+	Home           confine.Dir   // uploads are stored below its queue/cluster; if nil, uploads are refused
 	Log            *slog.Logger
 	Metrics        *metrics.Set
 }
 
-// Session is one connection to a peer. It is made with New and used after
-// Establish; Run reads the connection until it ends.
+// Session is one connection to a peer. Create it with New, call Establish, and then
+// call Run, which reads the connection until it ends.
 type Session struct {
 	cfg   Config
 	conn  net.Conn
 	input *input
 	dec   *wire.Decoder
 
-	hello Hello // the worker's, on both sides
+	hello Hello // identifies the worker, at both ends
 	mux   *Mux
 	log   *slog.Logger
 
@@ -74,7 +73,7 @@ type Session struct {
 	sealing     sealing
 
 	opened    time.Time
-	lastHeard steady.Time // of the last whole frame
+	lastHeard steady.Time // when the last complete frame arrived
 	peer      atomic.Pointer[Capabilities]
 }
 
@@ -110,9 +109,9 @@ func New(conn net.Conn, cfg Config) *Session {
 	return s
 }
 
-// Establish gives the session its worker (its name is the same on both sides),
-// its commands and its full limits. It is called once, before Run; mux belongs
-// to this session alone.
+// Establish sets the worker's identity and the command handlers, and raises the limits
+// that applied before the hello. Call it once, before Run. mux must not be shared with
+// another session.
 func (s *Session) Establish(h Hello, mux *Mux, log *slog.Logger) {
 	s.hello, s.mux = h, mux
 	if log != nil {
@@ -134,19 +133,19 @@ func (s *Session) makeQueues() {
 	})
 }
 
-// Name is the worker's name.
+// Name returns the worker's name.
 func (s *Session) Name() string { return s.hello.Name }
 
-// Worker is how the worker introduced itself.
+// Worker returns the worker's hello.
 func (s *Session) Worker() Hello { return s.hello }
 
-// Log is the session's logger: its lines carry the worker's tag.
+// Log returns the session's logger, which tags its lines with the worker's name.
 func (s *Session) Log() *slog.Logger { return s.log }
 
-// RemoteAddr is the peer's address.
+// RemoteAddr returns the peer's address.
 func (s *Session) RemoteAddr() net.Addr { return s.conn.RemoteAddr() }
 
-// LocalAddr is the host part of our end's address.
+// LocalAddr returns the host part of our own address.
 func (s *Session) LocalAddr() string {
 	host, _, err := net.SplitHostPort(s.conn.LocalAddr().String())
 	if err != nil {
@@ -155,10 +154,10 @@ func (s *Session) LocalAddr() string {
 	return host
 }
 
-// Opened is when the connection was made.
+// Opened returns when the connection was made.
 func (s *Session) Opened() time.Time { return s.opened }
 
-// LastHeard is when the last whole frame of the peer was read.
+// LastHeard returns when the last complete frame arrived.
 func (s *Session) LastHeard() time.Time { return s.lastHeard.Load() }
 
 func (s *Session) heard() { s.lastHeard.Store(time.Now()) }
@@ -167,14 +166,13 @@ func (s *Session) heard() { s.lastHeard.Store(time.Now()) }
 // frame; 0 if that frame had none.
 func (s *Session) TokenLead() time.Duration { return s.dec.TokenLead() }
 
-// Done is closed when the session has ended or is about to.
+// Done returns a channel that is closed when the session starts to shut down.
 func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }
 
-// Cause is why the session ended; nil while it lives.
+// Cause returns why the session ended, or nil if it is still open.
 func (s *Session) Cause() error { return context.Cause(s.ctx) }
 
-// Close ends the session with a cause. Run returns soon after. The first cause
-// counts.
+// Close ends the session, and Run returns soon after. Only the first cause is kept.
 func (s *Session) Close(cause error) {
 	if cause == nil {
 		cause = ErrClosed
@@ -188,17 +186,17 @@ func (s *Session) Close(cause error) {
 	_ = s.conn.Close()
 }
 
-// Go runs a task that belongs to the session: its context ends with the
-// session, and Run waits for it. It says whether the task was started, which
-// it is not once Run is over.
+// Go runs task in a goroutine that the session owns: its context ends with the session,
+// and Run waits for it. Go returns false, without running task, once the session has
+// shut down.
 func (s *Session) Go(task func(ctx context.Context)) bool {
 	return s.tasks.begin(func() { task(s.ctx) })
 }
 
-// mostIdle is how many goroutines wait for another task of a session.
+// maxIdle is how many idle goroutines a session keeps for later tasks.
 const mostIdle = 16
 
-// tasks run on a session, until it is over.
+// tasks tracks the goroutines of a session.
 type tasks struct {
 	mu      sync.Mutex
 	over    bool
@@ -214,8 +212,8 @@ func (t *tasks) begin(task func()) bool {
 	return !t.over
 }
 
-// wait lets no task begin any more and waits for those that have. The session's
-// context has ended.
+// wait refuses new tasks and waits for the running ones. The session's context must
+// have ended.
 func (t *tasks) wait() {
 	t.mu.Lock()
 	t.over = true
@@ -223,10 +221,9 @@ func (t *tasks) wait() {
 	t.running.Wait()
 }
 
-// Run serves the connection until it ends, by either side, by a broken frame
-// or because ctx ended, and returns the cause: io.EOF when the peer closed in
-// an orderly way. When it returns, every task, upload and string of the
-// session is gone.
+// Run serves the connection until either end closes it, a frame is invalid or ctx ends.
+// It returns the cause, which is io.EOF if the peer closed cleanly. By then all tasks
+// have returned and all uploads are deleted.
 func (s *Session) Run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })
 	defer stop()

@@ -15,41 +15,40 @@ import (
 )
 
 var (
-	// ErrUnknownString is returned when a string id names no string of this
-	// session.
+	// ErrUnknownString is returned for a string id that this session does not have.
 	ErrUnknownString = errors.New("unknown string id")
-	// ErrIncomplete is returned when a string or file is named before all of
-	// it has arrived.
+	// ErrIncomplete is returned when a command refers to a string or file that has not
+	// fully arrived.
 	ErrIncomplete = errors.New("not complete")
-	// ErrTooMuch is returned when a peer asks for more than Limits allow.
+	// ErrTooMuch is returned when a peer exceeds one of the Limits.
 	ErrTooMuch = errors.New("limit reached")
 )
 
-// Strings holds the long strings a peer is sending (docs/wire.md §10.1). It is
-// safe for concurrent use.
+// Strings collects the long strings that a peer sends in chunks (docs/wire.md §10.1).
+// It is safe for concurrent use.
 type Strings struct {
 	limits Limits
 
 	mu        sync.Mutex
 	open      map[uint32]*longString
-	announced int64 // bytes, of all open strings
+	announced int64 // total announced bytes of all open strings
 }
 
-// NewStrings returns a store within Limits.Strings, StringBytes and StringAge.
+// NewStrings returns a store bounded by Limits.Strings, StringBytes and StringAge.
 func NewStrings(limits Limits) *Strings { return &Strings{limits: limits.withDefaults()} }
 
 type longString struct {
-	size    int64 // announced
+	size    int64 // as announced by the peer
 	got     int64
 	pieces  Pieces // all but the last are full
 	touched time.Time
 }
 
-// leastPiece is the least memory that a piece of a string takes, so that a peer
-// that sends a byte at a time makes no long list of them.
+// minPiece is the smallest allocation for a piece of a string. It keeps the list of
+// pieces short when a peer sends one byte at a time.
 const leastPiece = 64 << 10
 
-// append keeps a chunk, as far as it has been announced.
+// append stores a chunk, and drops bytes beyond the announced size.
 func (str *longString) append(chunk []byte) {
 	left := str.size - str.got
 	chunk = chunk[:min(left, int64(len(chunk)))]
@@ -66,8 +65,8 @@ func (str *longString) append(chunk []byte) {
 	}
 }
 
-// add makes room for a string. Memory is taken as bytes arrive, not for what
-// is announced.
+// add registers a string of the announced size and returns its id. Memory is allocated
+// only as bytes arrive.
 func (st *Strings) add(size int64) (uint32, error) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -109,7 +108,8 @@ func (st *Strings) append(id uint32, chunk []byte) error {
 	return nil
 }
 
-// abandon removes the first untouched string of a size, as err_str asks.
+// abandon removes one string of the given size that has no bytes yet, and returns its
+// id.
 func (st *Strings) abandon(size int64) (uint32, bool) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -152,16 +152,16 @@ func (st *Strings) dropLocked(id uint32) {
 	delete(st.open, id)
 }
 
-// TakeString hands over a string the peer has sent, by the id text of the
-// command that names it. It returns ErrUnknownString or ErrIncomplete.
+// TakeString removes and returns the string with the given decimal id. It fails with
+// ErrUnknownString or ErrIncomplete.
 func (s *Session) TakeString(id string) ([]byte, error) { return s.strings.Take(id) }
 
-// TakePieces is TakeString for one that is only handed on: it stays in the pieces
-// in which it came.
+// TakePieces is like TakeString, but does not join the pieces. Use it to forward a
+// string.
 func (s *Session) TakePieces(id string) (Pieces, error) { return s.strings.takeText(id) }
 
-// Take hands over a whole string, by the id text of the command that names it.
-// It returns ErrUnknownString or ErrIncomplete.
+// Take removes and returns the string with the given decimal id. It fails with
+// ErrUnknownString or ErrIncomplete.
 func (st *Strings) Take(id string) ([]byte, error) {
 	pieces, err := st.takeText(id)
 	return pieces.Join(), err
@@ -175,8 +175,8 @@ func (st *Strings) takeText(id string) (Pieces, error) {
 	return st.take(uint32(n))
 }
 
-// SendString sends a long string, which may stand in several pieces, and returns
-// the id the peer gave it.
+// SendString sends the pieces as one long string, and returns the id that the peer
+// assigned to it.
 func (s *Session) SendString(ctx context.Context, pieces ...[]byte) (string, error) {
 	length := Pieces(pieces).Len()
 	size := strconv.AppendInt(nil, int64(length), 10)
@@ -196,8 +196,8 @@ func (s *Session) SendString(ctx context.Context, pieces ...[]byte) (string, err
 	return string(id), nil
 }
 
-// sendChunks sends a string's bytes, to a Testudo peer sealed, where that is
-// agreed, and with more than one chunk on the way.
+// sendChunks sends the bytes of a string. A Testudo peer gets several chunks in flight,
+// sealed if both ends support that.
 func (s *Session) sendChunks(ctx context.Context, id string, data Pieces) error {
 	left := data.Len()
 	from := data.Reader()
@@ -213,7 +213,7 @@ func (s *Session) sendChunks(ctx context.Context, id string, data Pieces) error 
 	}
 	var window []*call
 	defer func() {
-		for _, c := range window { // after a failure: nobody waits for them
+		for _, c := range window { // after a failure, forget the pending requests
 			s.calls.drop(c.counter)
 		}
 	}()
@@ -250,7 +250,7 @@ func handleStringError(_ context.Context, s *Session, payload []byte) (Reply, er
 	return s.strings.Abandon(payload)
 }
 
-// New answers new_str: the length of a string to come.
+// New handles new_str. The payload is the length of the string to come.
 func (st *Strings) New(payload []byte) (Reply, error) {
 	size, err := parseSize(payload)
 	if err != nil {
@@ -263,7 +263,7 @@ func (st *Strings) New(payload []byte) (Reply, error) {
 	return OK(strconv.FormatUint(uint64(id), 10)), nil
 }
 
-// Update answers str_upd: "ID bytes".
+// Update handles str_upd. The payload is "ID BYTES".
 func (st *Strings) Update(payload []byte) (Reply, error) {
 	id, chunk, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -279,7 +279,8 @@ func (st *Strings) Update(payload []byte) (Reply, error) {
 	return OK("String updated"), nil
 }
 
-// Abandon answers err_str: the length of a string that does not come.
+// Abandon handles err_str. The payload is the length of a string that the peer won't
+// send after all.
 func (st *Strings) Abandon(payload []byte) (Reply, error) {
 	size, err := parseSize(payload)
 	if err != nil {

@@ -63,7 +63,7 @@ func TestStrings_Refused(t *testing.T) {
 	}
 }
 
-// err_str removes a string that the peer does not know the id of.
+// err_str removes a string by its size, because the peer never learned its id.
 func TestStrings_Abandoned(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	begun, other := tab.p.OK("new_str", "5"), tab.p.OK("new_str", "6")
@@ -156,7 +156,6 @@ func TestSendString_SeveralChunksOnTheWay(t *testing.T) {
 	}
 }
 
-// Two of our own understand one another.
 func TestSendString_ToASession(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	id := tab.p.OK("new_str", "4")

@@ -19,16 +19,15 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// errChecksum is the reply to a file_end whose digest is not that of the
-// bytes received (docs/wire.md §5.1).
+// errChecksum is the reply to a file_end whose digest does not match the received bytes
+// (docs/wire.md §5.1).
 const errChecksum = PlainError("File wasn't correctly received. Checksums aren't equal.")
 
 var (
 	// ErrUploadPath is returned when a peer names a file outside its own
 	// directory of queue/cluster.
 	ErrUploadPath = errors.New("file is not in the peer's own upload directory")
-	// ErrUnknownUpload is returned when a path names no file that was uploaded
-	// on this session.
+	// ErrUnknownUpload is returned for a path that was not uploaded in this session.
 	ErrUnknownUpload = errors.New("no such upload")
 )
 
@@ -36,33 +35,33 @@ func uploadDir(name string) string { return path.Join("queue/cluster", name) }
 
 var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,240}$`)
 
-// Upload is a file that a peer has sent, whole and with the digest it
-// announced. Whoever took it closes it, which removes the file.
+// Upload is a complete file from the peer, with a verified digest. Its owner must call
+// Close, which deletes the file.
 type Upload struct {
 	file     *os.File
 	home     confine.Dir
 	path     string // relative to the home
 	size     int64
 	digest   hash.Hash
-	sealed   bool // its bytes come in sealed frames
+	sealed   bool // the bytes arrive in sealed frames
 	sum      [sha256.Size]byte
-	number   uint64 // counts the session's uploads
+	number   uint64 // sequence number within the session
 	complete bool
-	dropped  bool // nobody will get it
+	dropped  bool // the upload failed or was discarded
 	touched  time.Time
 }
 
-// Reader reads the file from its start.
+// Reader returns a reader at the start of the file.
 func (u *Upload) Reader() io.Reader { return io.NewSectionReader(u.file, 0, u.size) }
 
-// Size is the file's length in bytes.
+// Size returns the file's length in bytes.
 func (u *Upload) Size() int64 { return u.size }
 
-// Sum is the SHA-256 of the file's bytes; zero when they came sealed, for then
-// nobody computes it.
+// Sum returns the SHA-256 of the file. It is zero for a file that arrived sealed, which
+// is not hashed.
 func (u *Upload) Sum() [sha256.Size]byte { return u.sum }
 
-// Path is the file's path, relative to the home.
+// Path returns the file's path, relative to the home.
 func (u *Upload) Path() string { return u.path }
 
 // Close closes and removes the file.
@@ -70,8 +69,7 @@ func (u *Upload) Close() error {
 	return errors.Join(u.file.Close(), u.home.Remove(u.path))
 }
 
-// uploadStore holds the files a peer is sending or has sent and nobody has
-// claimed (docs/wire.md §10.2).
+// uploadStore holds a peer's incomplete and unclaimed uploads (docs/wire.md §10.2).
 type uploadStore struct {
 	limits Limits
 	home   confine.Dir
@@ -79,15 +77,14 @@ type uploadStore struct {
 
 	mu       sync.Mutex
 	files    map[string]*Upload
-	progress time.Time     // when the last byte of any upload came
-	begun    uint64        // uploads so far
-	news     chan struct{} // closed at the next change; nil while nobody waits
+	progress time.Time     // when any upload last received bytes
+	begun    uint64        // number of uploads started
+	news     chan struct{} // closed at the next change; nil if there is no waiter
 	closed   bool
 }
 
-// local turns a path of the wire, with or without its leading slash, into
-// one relative to the home, and refuses all but plain files of the peer's own
-// directory.
+// local converts a path from the peer, with or without a leading slash, into a path
+// relative to the home. It accepts only a plain file name in the peer's own directory.
 func (st *uploadStore) local(wirePath string) (string, error) {
 	p := strings.TrimPrefix(wirePath, "/")
 	dir, name := path.Split(p)
@@ -97,8 +94,8 @@ func (st *uploadStore) local(wirePath string) (string, error) {
 	return p, nil
 }
 
-// prepare makes the peer's directory and queue/cluster, with their mode whatever
-// the umask.
+// prepare creates queue/cluster and the peer's directory in it, with mode 0770
+// regardless of the umask.
 func (st *uploadStore) prepare() error {
 	if st.home == nil {
 		return nil
@@ -130,7 +127,7 @@ func (st *uploadStore) create(wirePath string) error {
 	if len(st.files) >= st.limits.Uploads && !st.evictLocked() {
 		return fmt.Errorf("%d uploads open: %w", len(st.files), ErrTooMuch)
 	}
-	if err := st.prepare(); err != nil { // somebody may have removed the directory
+	if err := st.prepare(); err != nil { // the directory may have been deleted
 		return st.failed("begin upload", err)
 	}
 	f, err := st.home.OpenFile(p, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o640)
@@ -148,8 +145,8 @@ func (st *uploadStore) create(wirePath string) error {
 	return nil
 }
 
-// failed says why a file could not be written. It leaves the file's name out, which
-// no two uploads share: who logs the error must see that it is the same again.
+// failed wraps a file error without the file's name. Each upload has a new name, which
+// would keep the log from recognising a repeated error.
 func (st *uploadStore) failed(doing string, err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = p.Err
@@ -157,8 +154,8 @@ func (st *uploadStore) failed(doing string, err error) error {
 	return fmt.Errorf("%s in %s: %w", doing, st.dir, err)
 }
 
-// evictLocked removes the oldest finished upload that nobody claimed: a 4.7.5
-// node whose transfer was refused uploads the file all the same
+// evictLocked deletes the oldest complete but unclaimed upload, and reports whether
+// there was one. A 4.7.5 node uploads its file even if the transfer was refused
 // (docs/wire.md §10.3).
 func (st *uploadStore) evictLocked() bool {
 	var oldest *Upload
@@ -177,7 +174,7 @@ func (st *uploadStore) dropLocked(u *Upload) {
 	delete(st.files, u.path)
 	u.dropped = true
 	st.changedLocked()
-	_ = u.Close() // what stays is removed at the next start
+	_ = u.Close() // the next start deletes leftovers
 }
 
 func (st *uploadStore) find(wirePath string) (*Upload, error) {
@@ -248,7 +245,7 @@ func (st *uploadStore) finish(wirePath string, sum []byte, sealed bool) error {
 	return nil
 }
 
-// take hands a finished upload over.
+// take removes a complete upload from the store and returns it.
 func (st *uploadStore) take(wirePath string) (*Upload, error) {
 	st.mu.Lock()
 	defer st.mu.Unlock()

@@ -34,7 +34,7 @@ func TestUpload_WholeFile(t *testing.T) {
 	if got := tab.p.OK("file_end", upload+" "+digest(text)); got != "File received correctly" {
 		t.Errorf("file_end: %q", got)
 	}
-	u, err := tab.uploads.take(upload[1:]) // as X_e names it
+	u, err := tab.uploads.take(upload[1:]) // kind_e omits the leading slash
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestUpload_WholeFile(t *testing.T) {
 	}
 }
 
-// A disk that is full is the same failure for each upload, whatever its name.
+// A full disk gives the same error text for every upload.
 func TestUpload_FailuresAreAlike(t *testing.T) {
 	st := uploadStore{dir: "queue/cluster/w1"}
 	seen := map[string]bool{}
@@ -131,7 +131,7 @@ func TestUpload_Expires(t *testing.T) {
 	})
 }
 
-// Nothing survives its session.
+// Uploads are deleted when their session ends.
 func TestUpload_EndsWithTheSession(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	tab.p.OK("new_file", upload)
@@ -148,7 +148,7 @@ func TestUpload_EndsWithTheSession(t *testing.T) {
 	}
 }
 
-// A node without a home takes no files.
+// A session without a home refuses uploads.
 func TestUpload_WithoutAHome(t *testing.T) {
 	tab := newTable(t, Config{})
 	tab.uploads.home = nil
@@ -156,7 +156,7 @@ func TestUpload_WithoutAHome(t *testing.T) {
 	tab.p.Refused("new_file", upload, ErrClosed.Error())
 }
 
-// A full disk is the peer's to know and ours to survive.
+// If an upload can't be created, the peer gets an error and the session goes on.
 func TestUpload_CannotBegin(t *testing.T) {
 	tab := newTable(t, Config{}).run()
 	tab.p.OK("echo", "")
@@ -173,7 +173,7 @@ func TestUpload_CannotBegin(t *testing.T) {
 func TestUpload_DirectoryVanishes(t *testing.T) {
 	for _, dir := range []string{"queue/cluster/w1", "queue/cluster", "queue"} {
 		tab := newTable(t, Config{}).run()
-		tab.p.OK("echo", "") // the session has made its directory
+		tab.p.OK("echo", "") // ensures that the session has created its directory
 		if err := os.RemoveAll(filepath.Join(tab.home, dir)); err != nil {
 			t.Fatal(err)
 		}

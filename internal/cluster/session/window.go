@@ -21,7 +21,7 @@ const maxWindowBytes = 8 << 20
 // A request stays in the window when its caller gives up: the peer still holds it.
 type window struct {
 	size      int64 // bytes
-	minWeight int64 // of one request; it bounds their number
+	minWeight int64 // least weight of a request; bounds their number
 	room      *semaphore.Weighted
 
 	mu   sync.Mutex
@@ -60,7 +60,7 @@ func (s *Session) enterWindow(ctx context.Context, f wire.Frame) error {
 	return nil
 }
 
-// leave frees the room of a request that was answered or never sent.
+// leave releases the share of a request that was answered or never sent.
 func (w *window) leave(counter uint32) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,8 +70,8 @@ func (w *window) leave(counter uint32) {
 	}
 }
 
-// expire frees the room of requests from before a time, since a peer may never
-// answer them.
+// expire releases the shares of requests sent before the given time, because a peer may
+// never answer them.
 func (w *window) expire(before time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

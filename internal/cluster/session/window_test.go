@@ -13,7 +13,8 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// runPair runs two joined sessions with the command "work" until the test's end.
+// runPair runs two connected sessions, which handle the command "work", until the test
+// ends.
 func runPair(t *testing.T, limits Limits, work Handler) []*Session {
 	t.Helper()
 	cfg := Config{Key: peertest.NewKey(t, peertest.Key), Limits: limits}
@@ -77,7 +78,7 @@ func TestSession_BothEndsFlood(t *testing.T) {
 	}
 }
 
-// Requests that the peer never answers close the window, but not for good.
+// Unanswered requests fill the window only until they expire.
 func TestWindow_Unanswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{Limits: Limits{Requests: 2}}).run()

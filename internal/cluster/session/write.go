@@ -15,8 +15,7 @@ import (
 	"testudo/internal/platform/metrics"
 )
 
-// frames are built in pooled buffers; one that grew beyond keepFrame is left
-// to the collector.
+// keepFrame is the capacity of the largest frame buffer that goes back into the pool.
 const keepFrame = 1 << 20
 
 var framePool = sync.Pool{New: func() any { return new([]byte) }}
@@ -29,9 +28,9 @@ func giveBuffer(b []byte) {
 	}
 }
 
-// send encrypts a frame and queues it; one that is to be sealed is so when its
-// turn to leave has come. It waits for room in the lane, and returns
-// ErrClosed when the session ended.
+// send encodes a frame and queues it in a lane, waiting for space if necessary. Tokens
+// are encrypted here; sealed frames are encrypted later, by the writer. send returns
+// ErrClosed if the session has ended.
 func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 	var buf []byte
 	var err error
@@ -62,7 +61,7 @@ func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 	return s.endOr(err)
 }
 
-// acquire waits for room in a budget.
+// acquire takes weight from budget, waiting until it is available.
 func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weight int64) error {
 	if s.ctx.Err() != nil {
 		return ErrClosed
@@ -70,7 +69,8 @@ func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weigh
 	if budget.TryAcquire(weight) {
 		return nil
 	}
-	// The caller's context may outlive the session, whose end frees nothing.
+	// The caller's context may outlive the session, and a closed session releases no
+	// budget.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.ctx, func() { cancel(ErrClosed) })()
@@ -80,7 +80,7 @@ func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weigh
 	return nil
 }
 
-// sent takes a frame, which has been written or given up, off the books.
+// release returns the budget and the buffer of a frame that was written or dropped.
 func (s *Session) sent(buf []byte, from *lane) {
 	if from.budget != nil {
 		from.budget.Release(s.weight(buf))
@@ -89,8 +89,8 @@ func (s *Session) sent(buf []byte, from *lane) {
 	giveBuffer(buf)
 }
 
-// weight is what a frame counts against a budget of Limits.QueueBytes: a
-// single one larger than all of it passes alone.
+// weight returns how much of Limits.QueueBytes a frame uses. A frame larger than the
+// limit uses all of it, and so passes alone.
 func (s *Session) weight(buf []byte) int64 {
 	return min(int64(len(buf)), s.cfg.Limits.QueueBytes)
 }
@@ -105,9 +105,9 @@ func (s *Session) endOr(err error) error {
 	return err
 }
 
-// write empties the outbox, each frame with one system call so that a
-// 4.7.5 node never reads a header alone (docs/wire.md §2.1). To a Testudo node
-// small frames that wait leave together.
+// write sends the frames in the outbox. It never splits a frame across system calls, so
+// that a 4.7.5 node never reads a header alone (docs/wire.md §2.1). For a Testudo peer
+// it combines small frames into one write.
 func (s *Session) write(ctx context.Context) {
 	var b batch
 	for {
@@ -133,7 +133,7 @@ func (s *Session) write(ctx context.Context) {
 	}
 }
 
-// batch is small frames that leave with one system call. It is a copy of them.
+// batch holds copies of small frames, to send them with one system call.
 type batch struct {
 	buf    []byte
 	frames int
@@ -153,14 +153,15 @@ func (b *batch) add(frame []byte) {
 	b.frames++
 }
 
-// take gives what is in the batch, until something is added.
+// take empties the batch and returns its content, which is valid until the next add.
 func (b *batch) take() (buf []byte, frames int) {
 	buf, frames = b.buf, b.frames
 	b.buf, b.frames = buf[:0], 0
 	return buf, frames
 }
 
-// sealedFrame seals a frame that awaits it: when its turn to leave has come.
+// sealedFrame encrypts buf in place if it is a sealed frame. Call it in the order of
+// sending.
 func (s *Session) sealedFrame(buf []byte) []byte {
 	if wire.AwaitsSeal(buf) {
 		s.sealing.stream.Load().Seal(buf)
@@ -178,7 +179,8 @@ func (s *Session) writeFrames(buf []byte, frames int) {
 			s.cfg.Metrics.FrameSent()
 		}
 	case errors.Is(err, syscall.EPIPE):
-		// The peer has closed. Who reads finds what it said before, and the end.
+		// The peer has closed. The reader still gets its last frames, and then ends the
+		// session.
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		s.Close(fmt.Errorf("%w for %v", ErrSlowPeer, s.cfg.Limits.FrameTimeout))
 	default:
@@ -186,9 +188,9 @@ func (s *Session) writeFrames(buf []byte, frames int) {
 	}
 }
 
-// gauge publishes how many frames wait in a session's queue.
+// gauge publishes the number of a session's unsent frames as a metric.
 type gauge struct {
-	mu      sync.Mutex // also orders what is published
+	mu      sync.Mutex // also keeps the metric's updates in order
 	metrics *metrics.Set
 	queue   string // empty while not published
 	n       int
@@ -209,7 +211,7 @@ func (g *gauge) add(n int) {
 	}
 }
 
-// close removes the series.
+// close removes the metric series.
 func (g *gauge) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

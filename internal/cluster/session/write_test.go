@@ -16,7 +16,7 @@ import (
 	"testudo/internal/testkit/memnet"
 )
 
-// published is the value of a queue's depth.
+// published returns the value of a queue's depth metric.
 func published(m *metrics.Set, queue string) string {
 	w := httptest.NewRecorder()
 	m.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
@@ -28,13 +28,13 @@ func published(m *metrics.Set, queue string) string {
 	return value
 }
 
-// A peer that does not read fills the queue up to its budget; who sends more
-// waits. The depth is published, until the session ends.
+// If the peer stops reading, the queue fills up to its budget and further senders
+// block. The depth metric exists until the session ends.
 func TestSend_QueueIsBounded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		set := metrics.New("m", "master")
 		tab := newTable(t, Config{Metrics: set, Limits: Limits{QueueBytes: 1 << 20}, RequestTimeout: time.Hour}).run()
-		const size = 200 << 10 // sealed 273 KiB: the first is in the write, three are in the queue
+		const size = 200 << 10 // 273 KiB as a token: one frame is being written, three are queued
 		var got []<-chan outcome[[]byte]
 		for range 10 {
 			got = append(got, ask(tab, "x", string(make([]byte, size))))
@@ -46,7 +46,7 @@ func TestSend_QueueIsBounded(t *testing.T) {
 		if depth := published(set, "unsent w1"); depth != "10" {
 			t.Errorf("depth %s, want 10", depth)
 		}
-		// The slow peer is not waited for; nobody stays behind.
+		// The slow peer is disconnected, and all blocked senders return.
 		if err := tab.end(); !errors.Is(err, ErrSlowPeer) {
 			t.Errorf("session: %v", err)
 		}
@@ -61,7 +61,7 @@ func TestSend_QueueIsBounded(t *testing.T) {
 	})
 }
 
-// A keep-alive overtakes what waits, even when the queue is full.
+// A keep-alive overtakes queued frames, even when the queue is full.
 func TestSend_ControlOvertakes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
@@ -100,7 +100,7 @@ func TestSend_LargerThanTheBudget(t *testing.T) {
 	}
 }
 
-// A caller whose context outlives the session is not left waiting for room.
+// A blocked sender returns when the session ends, even if its own context goes on.
 func TestSend_RoomWhenTheSessionEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1000}}).run()
@@ -117,7 +117,7 @@ func TestSend_RoomWhenTheSessionEnds(t *testing.T) {
 	})
 }
 
-// A caller that no longer wants to send gives its room back.
+// A cancelled sender releases its share of the budget.
 func TestSend_RoomWhenTheCallerGivesUp(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
@@ -143,8 +143,8 @@ func TestSend_RoomWhenTheCallerGivesUp(t *testing.T) {
 	})
 }
 
-// Received requests that wait for a slow handler are bounded in number and in
-// bytes; the connection then simply is not read.
+// Requests that wait for a slow handler are bounded in number and size. At the limit,
+// the session stops reading.
 func TestInbox_IsBounded(t *testing.T) {
 	for name, c := range map[string]struct {
 		size, most int
@@ -178,7 +178,7 @@ func TestInbox_IsBounded(t *testing.T) {
 	}
 }
 
-// Large answers do not overtake: what overtakes is outside the budget.
+// Large replies don't use the control lane, which has no byte budget.
 func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
@@ -202,8 +202,7 @@ func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 	})
 }
 
-// Small frames that wait for a slow reader leave together and arrive whole, in
-// their order; large ones between them stay apart.
+// Batching small frames keeps all frames intact and in order.
 func TestSend_Together(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		tab := newTable(t, Config{}).run()

@@ -70,7 +70,7 @@ func BenchmarkDecode(b *testing.B) {
 	})
 }
 
-// endless gives the same frame again and again, in reads as a socket gives.
+// endless repeats one frame for ever, at most 256 KiB a read like a socket.
 type endless struct {
 	frame []byte
 	at    int

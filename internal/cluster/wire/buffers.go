@@ -2,24 +2,23 @@ package wire
 
 import "sync"
 
-// Buffers are kept for reuse in a few sizes, each four times its predecessor
-// (see grown); the largest two hold the tokens of 256 KiB and of 1 MiB. What is
-// larger is left to the garbage collector, so that a peer's rare huge message
-// costs memory only while it lasts.
+// Pooled buffers come in a few sizes, each four times the previous one. The two largest
+// hold the tokens of 256 KiB and 1 MiB. Larger buffers are not pooled, so a rare huge
+// message costs memory only while it is in use.
 const (
 	smallest  = 384
 	growth    = 4
-	numSizes  = 7    // the last is 1.5 MiB
-	firstRead = 6144 // bytes set aside for a frame before its payload comes
+	numSizes  = 7    // the largest is 1.5 MiB
+	firstRead = 6144 // most bytes allocated for a frame before its payload arrives
 )
 
-// Buffers keeps payload buffers for reuse. The zero value is ready; it is safe
-// for concurrent use, and one may serve any number of decoders and senders.
+// Buffers is a pool of payload buffers. The zero value is ready to use. Any number of
+// decoders and senders may share it concurrently.
 type Buffers struct {
 	pools [numSizes]sync.Pool // of *[]byte, pools[i] of size smallest*growth^i
 }
 
-// Get gives an empty buffer with room for at least n bytes.
+// Get returns an empty buffer with a capacity of at least n bytes.
 func (b *Buffers) Get(n int) []byte {
 	size := smallest
 	for i := range b.pools {
@@ -34,9 +33,8 @@ func (b *Buffers) Get(n int) []byte {
 	return make([]byte, 0, n)
 }
 
-// Put gives a buffer back. It must not be used afterwards by anybody, nor any
-// slice of it. Buffers of sizes that are not kept are dropped, so anything may
-// be put, once.
+// Put returns a buffer to the pool; do not use it or any slice of it afterwards.
+// Buffers of other sizes are ignored, so any slice may be put, but only once.
 func (b *Buffers) Put(buf []byte) {
 	size := smallest
 	for i := range b.pools {
@@ -49,16 +47,16 @@ func (b *Buffers) Put(buf []byte) {
 	}
 }
 
-// grown gives buf with room for at least one more byte and at most for n more.
-// It follows what has arrived, never what was announced: at most four times
-// the bytes held, or firstRead.
+// grown returns buf with spare capacity, for a payload of which n bytes are missing. It
+// grows by the bytes received, not by the announced length: to at most firstRead or
+// four times len(buf).
 func (b *Buffers) grown(buf []byte, n int) []byte {
 	if cap(buf) > len(buf) {
 		return buf
 	}
 	want := min(len(buf)+n, max(firstRead, growth*len(buf)))
 	if len(buf) > MaxFrame {
-		// Pieces of a divided message: not one new buffer for each of them.
+		// Avoid a new allocation for each piece of a divided message.
 		want = max(want, len(buf)+len(buf)/2)
 	}
 	bigger := append(b.Get(want), buf...)

@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// readAhead is the size of a decoder's read buffer: several small frames come
-// with one read, and large ones are read past it into their own place.
+// readAhead is the size of a decoder's read buffer. One read can fetch several small
+// frames; large payloads bypass the buffer.
 const readAhead = 16 << 10
 
-// A Decoder reads whole messages from a connection. Its methods belong to one
-// goroutine, except SetLimits, OpenSealed, TokenLead and Recycle, which any may call.
+// A Decoder reads complete messages from a connection. Only SetLimits, OpenSealed,
+// TokenLead and Recycle are safe for concurrent use.
 type Decoder struct {
 	r       *bufio.Reader
 	key     *Key
@@ -32,8 +32,8 @@ type Decoder struct {
 	err     error
 }
 
-// NewDecoder reads from r, in any segmentation. Payloads are opened with k, or
-// taken as they are when k is nil.
+// NewDecoder returns a decoder that reads from r. It decrypts payloads with k, or
+// returns them unchanged if k is nil.
 func NewDecoder(r io.Reader, k *Key, l Limits) *Decoder {
 	d := &Decoder{
 		r:       bufio.NewReaderSize(r, readAhead),
@@ -46,14 +46,14 @@ func NewDecoder(r io.Reader, k *Key, l Limits) *Decoder {
 	return d
 }
 
-// SetLimits replaces the limits from the next header on: few bytes before a
-// peer has said hello, more afterwards.
+// SetLimits replaces the limits, starting with the next header. A session uses it to
+// raise them after the hello.
 func (d *Decoder) SetLimits(l Limits) {
 	if l.FrameBytes <= 0 || l.FrameBytes > MaxFrame {
 		l.FrameBytes = MaxFrame
 	}
 	if now := d.limits.Load(); now == nil || *now != l {
-		stored := l // l itself stays off the heap: most often nothing changes
+		stored := l // the copy keeps l off the heap when nothing changes
 		d.limits.Store(&stored)
 	}
 }
@@ -62,24 +62,23 @@ func (d *Decoder) SetLimits(l Limits) {
 // decoders may share. Call it before the first Next.
 func (d *Decoder) UseBuffers(b *Buffers) { d.buffers = b }
 
-// Reset makes the decoder read r from its start, as a new one with the same key,
-// limits and buffers does: for connections that come and go in great number.
-// Nothing of the reader before is kept, and what OnProgress was told stays.
+// Reset makes the decoder read from r, so that it can be reused for many short
+// connections. It keeps the key, limits, buffers and OnProgress callbacks, and discards
+// all other state.
 func (d *Decoder) Reset(r io.Reader) {
 	d.r.Reset(r)
 	d.sealed.Store(nil)
 	d.begun, d.open, d.err = false, divided{}, nil
 }
 
-// OnProgress tells the owner when to limit the time of reads. busy is called
-// when a frame has begun to arrive and the rest has to be waited for, at most
-// once a frame; idle when that frame is whole. Both run inside Next; neither is
-// called for a frame that arrived at once. Call it before the first Next.
+// OnProgress sets callbacks for managing read deadlines. Next calls busy once when it
+// must wait for the rest of a frame, and idle when that frame is complete. Neither is
+// called for a frame that arrives in one read. Call OnProgress before the first Next.
 func (d *Decoder) OnProgress(busy, idle func()) { d.busy, d.idle = busy, idle }
 
-// DividedDeadline is when the oldest open divided message gets too old, for
-// the deadline of reads while idle. It is the zero time when none is open or
-// their age has no limit.
+// DividedDeadline returns when the oldest incomplete divided message expires, for use
+// as a read deadline. It returns the zero time if there is none or Limits.DividedAge is
+// 0.
 func (d *Decoder) DividedDeadline() time.Time {
 	age := d.limits.Load().DividedAge
 	if since, ok := d.open.oldest(); ok && age > 0 {
@@ -88,25 +87,22 @@ func (d *Decoder) DividedDeadline() time.Time {
 	return time.Time{}
 }
 
-// Recycle gives back the payload of a frame that nobody uses any more, for the
-// frames to come. It is optional; a payload not given back is garbage as any
-// other. After it, no slice of that payload may be used.
+// Recycle returns a frame's payload to the buffer pool. Calling it is optional. Do not
+// use any slice of the payload afterwards.
 func (d *Decoder) Recycle(payload []byte) { d.buffers.Put(payload) }
 
-// Next reads the next whole message. Its payload belongs to the caller: the
-// decoder never touches it again, and it may be handed to another goroutine
-// and kept. Recycle takes it back.
+// Next reads the next complete message. The caller owns its payload, and may keep it or
+// pass it to Recycle.
 //
-// Errors: io.EOF when the connection ended between messages,
-// io.ErrUnexpectedEOF inside of one, *RefusedError when the peer broke a rule
-// or a limit, and whatever the connection's reading gave. All are final except
-// a deadline that passed between frames: Next may be called again after that.
+// Next returns io.EOF if the connection ends between messages, io.ErrUnexpectedEOF if
+// it ends inside one, a *RefusedError if the peer breaks a rule or a limit, or the
+// reader's error. All errors are final, except a deadline that passes between frames.
 func (d *Decoder) Next() (Frame, error) {
 	if d.err != nil {
 		return Frame{}, d.err
 	}
 	for {
-		// Here nothing of a frame has been read yet.
+		// Peek first, to tell an error between frames from an error inside one.
 		if _, err := d.r.Peek(1); err != nil {
 			return Frame{}, d.endBetween(err)
 		}
@@ -124,8 +120,7 @@ func (d *Decoder) Next() (Frame, error) {
 	}
 }
 
-// Ready tells whether a whole frame has been read ahead: Next then waits for
-// nothing.
+// Ready reports whether a complete frame is already buffered.
 func (d *Decoder) Ready() bool {
 	ahead := d.r.Buffered()
 	if ahead < HeaderSize {
@@ -135,7 +130,7 @@ func (d *Decoder) Ready() bool {
 	return err == nil && int64(ahead) >= HeaderSize+int64(parseHeader(head).length)
 }
 
-// endBetween turns an error of reading between two frames into that of Next.
+// endBetween converts a read error between two frames into the error that Next returns.
 func (d *Decoder) endBetween(err error) error {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -151,14 +146,14 @@ func (d *Decoder) endBetween(err error) error {
 	return d.end(fmt.Errorf("reading a frame: %w", err))
 }
 
-// end makes err final.
+// end makes all later calls of Next return err.
 func (d *Decoder) end(err error) error {
 	d.err = err
 	d.open = divided{}
 	return err
 }
 
-// frame reads one frame. It gives a message when that frame completes one.
+// frame reads one frame. If it completes a message, whole is true and f is the message.
 func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	d.await(HeaderSize)
 	if _, err := io.ReadFull(d.r, d.head[:]); err != nil {
@@ -186,7 +181,7 @@ func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	}
 	size, reason := int64(len(buf)), ReasonToken
 	stream := d.sealed.Load()
-	sealed := h.sealed && stream != nil // the flag means nothing to other peers
+	sealed := h.sealed && stream != nil // ignore the flag unless sealing was negotiated
 	switch {
 	case sealed:
 		d.lead.Store(0)
@@ -200,7 +195,7 @@ func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	return Frame{Counter: h.counter, Command: h.command, Payload: buf, Sealed: sealed}, true, nil
 }
 
-// await tells the owner when the next n bytes are not all here yet.
+// await calls the busy callback, once per frame, if fewer than n bytes are buffered.
 func (d *Decoder) await(n int) {
 	if !d.begun && d.r.Buffered() < n {
 		d.begun = true
@@ -208,7 +203,7 @@ func (d *Decoder) await(n int) {
 	}
 }
 
-// read appends n bytes to buf, which grows as they come.
+// read appends n bytes to buf, growing it as they arrive.
 func (d *Decoder) read(buf []byte, n int) ([]byte, error) {
 	for n > 0 {
 		buf = d.buffers.grown(buf, n)
@@ -223,7 +218,7 @@ func (d *Decoder) read(buf []byte, n int) ([]byte, error) {
 	return buf, nil
 }
 
-// inside is an error of reading inside a frame.
+// truncated wraps a read error that occurred inside a frame.
 func inside(part string, err error) error {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
@@ -231,7 +226,7 @@ func inside(part string, err error) error {
 	return fmt.Errorf("reading a frame's %s: %w", part, err)
 }
 
-// refused is the error of refusing a frame with this header.
+// refused returns a RefusedError for the frame with this header.
 func (h header) refused(reason string, length int64, err error) *RefusedError {
 	return &RefusedError{Reason: reason, Counter: h.counter, Command: h.command, Length: length, Err: err}
 }

@@ -18,14 +18,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// raw is one frame as it travels.
+// raw returns one encoded plaintext frame.
 func raw(counter uint32, name, payload string, more bool) string {
 	b := make([]byte, HeaderSize)
 	putHeader(b, Frame{Counter: counter, Command: name}, len(payload), more)
 	return string(b) + payload
 }
 
-// all reads messages until an error.
+// all reads messages until the first error.
 func all(d *Decoder) (frames []Frame, err error) {
 	for {
 		f, err := d.Next()
@@ -64,7 +64,7 @@ func TestDecoder_AnySegmentation(t *testing.T) {
 
 var emptyIsNil = cmp.Transformer("text", func(b []byte) string { return string(b) })
 
-// cutReader gives a random number of bytes at a time.
+// cutReader returns a random number of bytes at a time.
 type cutReader struct {
 	rest []byte
 	rnd  *rand.Rand
@@ -95,7 +95,7 @@ func TestDecoder_OneByteAtATime(t *testing.T) {
 	}
 }
 
-// What docs/wire.md §4 says a receiver tolerates.
+// The decoder accepts the unusual divisions listed in docs/wire.md §4.
 func TestDecoder_Divided(t *testing.T) {
 	k := newKey(t, exampleKey)
 	token := string(k.Seal(nil, []byte("whole")))
@@ -235,8 +235,8 @@ func TestDecoder_CutConnection(t *testing.T) {
 	}
 }
 
-// Row 1 of docs/wire.md §11: a header may announce megabytes, memory follows
-// what comes.
+// Memory grows with the received bytes, not with the announced length
+// (docs/wire.md §11, row 1).
 func TestDecoder_AllocatesWhatArrives(t *testing.T) {
 	for _, arrived := range []int{0, 100, 5000, 100_000, 2_000_000} {
 		d := NewDecoder(nil, nil, DefaultLimits())
@@ -294,7 +294,8 @@ func TestBuffers_KeepOnlyTheirSizes(t *testing.T) {
 	}
 }
 
-// Hooks: silent for frames that come whole, one pair for frames that do not.
+// The callbacks run once each for a frame that arrives in parts, and not for other
+// frames.
 func TestDecoder_OnProgress(t *testing.T) {
 	first := raw(1, "one", "abc", false) + raw(2, "two", "", false)
 	third := raw(3, "three", strings.Repeat("x", 30_000), false)
@@ -384,7 +385,7 @@ func TestDecoder_DividedAge(t *testing.T) {
 	})
 }
 
-// Silence: the owner's read deadline finds the message too old.
+// If the peer goes silent, the read deadline expires the divided message.
 func TestDecoder_DividedAgeWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, w := net.Pipe()

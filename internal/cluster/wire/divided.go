@@ -2,11 +2,11 @@ package wire
 
 import "time"
 
-// divided holds the divided messages of which the last piece has not come, by
-// counter. The zero value holds none.
+// divided holds the incomplete multi-frame messages, by counter. The zero value is
+// empty.
 type divided struct {
 	parts map[uint32]*part
-	bytes int64 // of all of them
+	bytes int64 // total size of all parts
 }
 
 type part struct {
@@ -17,9 +17,9 @@ type part struct {
 
 func (d *divided) count() int { return len(d.parts) }
 
-// take gives the buffer that the payload of a frame with header h belongs to:
-// what came before of its message, or none. It checks the limits as though the
-// payload had arrived.
+// take returns the buffer to which the payload of the frame with header h must be
+// appended: the earlier pieces of its message, or nil. It checks the limits as if the
+// payload had already arrived.
 func (d *divided) take(h header, l Limits, now time.Time) (buf []byte, joining bool, err error) {
 	if len(d.parts) == 0 && !h.more {
 		return nil, false, nil
@@ -47,20 +47,20 @@ func (d *divided) take(h header, l Limits, now time.Time) (buf []byte, joining b
 	return p.buf, true, nil
 }
 
-// keep stores what has come so far of the message that take gave.
+// keep stores the buffer from take, with the new piece appended.
 func (d *divided) keep(counter uint32, buf []byte) {
 	p := d.parts[counter]
 	d.bytes += int64(len(buf) - len(p.buf))
 	p.buf = buf
 }
 
-// drop forgets a message, whose last piece has come.
+// drop forgets a message once its last piece has arrived.
 func (d *divided) drop(counter uint32) {
 	d.bytes -= int64(len(d.parts[counter].buf))
 	delete(d.parts, counter)
 }
 
-// tooOld refuses when the oldest message is over its age.
+// tooOld returns a RefusedError if any message is older than Limits.DividedAge.
 func (d *divided) tooOld(l Limits, now time.Time) error {
 	if l.DividedAge <= 0 {
 		return nil
@@ -74,7 +74,7 @@ func (d *divided) tooOld(l Limits, now time.Time) error {
 	return nil
 }
 
-// oldest is when the first piece of the oldest message came.
+// oldest returns when the first piece of the oldest message arrived.
 func (d *divided) oldest() (since time.Time, ok bool) {
 	for _, p := range d.parts {
 		if !ok || p.since.Before(since) {

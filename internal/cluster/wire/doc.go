@@ -1,8 +1,8 @@
-// Package wire is the codec of the cluster's connection: frames, messages
-// divided into several frames, and the encryption of their payloads. It knows
-// bytes only; who sends what and when is the business of package session.
+// Package wire encodes and decodes the cluster protocol: frames, messages divided into
+// several frames, and payload encryption. Package session decides which messages are
+// sent and when.
 //
-// A frame (docs/wire.md §2), numbers big-endian:
+// A frame has this layout, with big-endian numbers (docs/wire.md §2):
 //
 //	0               4               8                              20
 //	+---------------+---------------+------------------------------+-------------
@@ -10,9 +10,8 @@
 //	+---------------+---------------+------------------------------+-------------
 //	                                  name(1..11) 0x20 '-'... flag
 //
-// The payload is a Fernet token in its text form (docs/wire.md §3) when the
-// connection has a [Key], and the clear bytes when it has none, as on the
-// local socket. A message whose clear payload is longer than [Chunk] is sealed
-// whole and the text cut into several frames of one counter, all but the last
-// with flag 'd' (docs/wire.md §4).
+// With a [Key], the payload is a base64 Fernet token (docs/wire.md §3). Without one, as
+// on the local socket, it is plaintext. A plaintext longer than [Chunk] is encrypted as
+// a whole and then cut into several frames with the same counter. All but the last have
+// the flag 'd' (docs/wire.md §4).
 package wire

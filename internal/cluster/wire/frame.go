@@ -10,13 +10,12 @@ import (
 const (
 	// HeaderSize is the length of a frame's header in bytes.
 	HeaderSize = 20
-	// Chunk is the length in bytes of the longest clear payload that travels
-	// in one frame, and of the longest frame of a divided message.
+	// Chunk is the size in bytes of the longest plaintext that fits into one frame. It
+	// is also the size of the longest frame of a divided message.
 	Chunk = 5242880
 	// MaxName is the length of the longest command name in bytes.
 	MaxName = 11
-	// MaxFrame is the length of the longest payload a frame can have: the
-	// token of Chunk bytes.
+	// MaxFrame is the size of the longest frame payload: the token of Chunk bytes.
 	MaxFrame = 6990604
 
 	piece      = Chunk - HeaderSize // payload of one piece of a divided message
@@ -26,27 +25,24 @@ const (
 	flagAt     = HeaderSize - 1
 )
 
-// ErrCommandTooLong is returned when a command's name has more than MaxName
-// bytes; nothing is sent then.
+// ErrCommandTooLong is returned for a command name longer than MaxName bytes.
 var ErrCommandTooLong = errors.New("command name longer than 11 bytes")
 
-// A Frame is one whole message: what was divided is joined, what was sealed is
-// clear.
+// A Frame is one complete message, reassembled and decrypted.
 type Frame struct {
 	Counter uint32
-	Command string // as it came, any bytes: quote it before it meets a log
-	// Payload belongs to whoever holds the frame; see [Decoder.Next].
+	Command string // arbitrary bytes from the peer; quote it before logging
+	// Payload is owned by the holder of the frame; see [Decoder.Next].
 	Payload []byte
-	// Sealed says that the frame came sealed (see Stream).
+	// Sealed is true for a frame that travels AES-GCM encrypted; see [Stream].
 	Sealed bool
 }
 
-// AppendFrame appends f as it travels to dst: header and sealed payload, or
-// the clear payload when k is nil. A message longer than Chunk becomes several
-// frames, back to back. Send what is appended with one call: a receiver of the
-// original kind is lost when a header arrives by itself.
+// AppendFrame appends the encoding of f to dst. It encrypts the payload with k, unless
+// k is nil. A message longer than Chunk becomes several frames. Send the result with
+// one write, because a 4.7.5 node fails if a header arrives alone.
 //
-// dst grows at most once; its free space must not overlap f.Payload. The error
+// dst grows at most once; its spare capacity must not overlap f.Payload. The only error
 // is ErrCommandTooLong.
 func AppendFrame(dst []byte, k *Key, f Frame) ([]byte, error) {
 	if k == nil {
@@ -55,9 +51,9 @@ func AppendFrame(dst []byte, k *Key, f Frame) ([]byte, error) {
 	return appendFrame(dst, f, k.Seal, SealedSize(len(f.Payload)))
 }
 
-// AppendHeader appends the header of an undivided frame with a clear payload of
-// length bytes, which whoever calls puts behind it: a long one is then copied
-// once. f.Payload does not count. The error is ErrCommandTooLong.
+// AppendHeader appends the header of an undivided plaintext frame of length bytes, and
+// ignores f.Payload. The caller appends the payload itself, which saves a copy. The
+// only error is ErrCommandTooLong.
 func AppendHeader(dst []byte, f Frame, length int) ([]byte, error) {
 	if len(f.Command) > MaxName {
 		return dst, ErrCommandTooLong
@@ -68,8 +64,8 @@ func AppendHeader(dst []byte, f Frame, length int) ([]byte, error) {
 	return dst, nil
 }
 
-// FrameSize is how many bytes AppendFrame appends for a payload of n clear
-// bytes, sealed or not.
+// FrameSize returns how many bytes AppendFrame appends for a plaintext of n bytes, with
+// or without encryption.
 func FrameSize(n int, sealed bool) int {
 	size := n
 	if sealed {
@@ -78,8 +74,8 @@ func FrameSize(n int, sealed bool) int {
 	return size + pieces(n, size)*HeaderSize
 }
 
-// pieces is the number of frames of a message of n clear bytes that takes size
-// bytes on the wire.
+// pieces returns the number of frames for a plaintext of n bytes whose encoding has
+// size bytes.
 func pieces(n, size int) int {
 	if n <= Chunk {
 		return 1
@@ -87,7 +83,7 @@ func pieces(n, size int) int {
 	return (size + piece - 1) / piece
 }
 
-// appendFrame appends f with its payload sealed to size bytes by seal.
+// appendFrame appends f. seal, if not nil, encrypts the payload into size bytes.
 func appendFrame(dst []byte, f Frame, seal func(dst, clear []byte) []byte, size int) ([]byte, error) {
 	if len(f.Command) > MaxName {
 		return dst, ErrCommandTooLong
@@ -95,8 +91,8 @@ func appendFrame(dst []byte, f Frame, seal func(dst, clear []byte) []byte, size 
 	count := pieces(len(f.Payload), size)
 	at := len(dst)
 	dst = slices.Grow(dst, size+count*HeaderSize)
-	// The payload goes in whole, behind room for all headers; the pieces then
-	// move forward to theirs.
+	// Write the whole payload after space for all headers. Then move each piece down,
+	// behind its own header.
 	body := dst[:at+count*HeaderSize]
 	if seal == nil {
 		body = append(body, f.Payload...)
@@ -138,10 +134,10 @@ type header struct {
 	length  uint32
 	command string
 	more    bool // flag 'd': further pieces of this message follow
-	sealed  bool // flag 's': sealed, no token
+	sealed  bool // flag 's': the payload is AES-GCM, not a Fernet token
 }
 
-// parseHeader reads the first HeaderSize bytes of b.
+// parseHeader parses the first HeaderSize bytes of b.
 func parseHeader(b []byte) header {
 	name := b[nameAt:flagAt]
 	if end := bytes.IndexByte(name, ' '); end >= 0 {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The table of docs/wire.md §2.
+// The cases are the table in docs/wire.md §2.
 func TestHeader_CommandField(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -63,7 +63,6 @@ func TestAppendFrame_RefusesLongNames(t *testing.T) {
 	}
 }
 
-// The table of docs/wire.md §4, and the divided tokens' joining.
 func TestAppendHeader(t *testing.T) {
 	f := Frame{Counter: 7, Command: "str_upd", Payload: []byte("1 abc")}
 	want, err := AppendFrame([]byte("before"), nil, f)

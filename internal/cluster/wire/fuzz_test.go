@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// FuzzDecoder feeds any bytes in two segmentations: both must agree, keep to
-// the limits, and whatever is decoded must come back when encoded.
+// FuzzDecoder checks that the result does not depend on how the input is split into
+// reads, and that each decoded frame survives a round trip.
 func FuzzDecoder(f *testing.F) {
 	f.Add([]byte(raw(1, "hello", "w1", false) + raw(2, "syn_i_w_m_p", "", false)))
 	f.Add([]byte(raw(1, "a", "x", true) + raw(2, "b", "", false) + raw(1, "c", "y", false)))
@@ -44,7 +44,8 @@ func FuzzDecoder(f *testing.F) {
 	})
 }
 
-// FuzzOpen: nothing but what Seal makes opens, and an error changes nothing.
+// FuzzOpen checks that Open accepts only the output of Seal, and leaves a refused token
+// unchanged.
 func FuzzOpen(f *testing.F) {
 	k := newKey(f, exampleKey)
 	for _, e := range examples {
@@ -78,9 +79,9 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// FuzzText holds the fast base64 to the standard one: with the checks of
-// rawSize it takes exactly what the strict standard decoder takes without new
-// lines, and gives the same bytes.
+// FuzzText compares the fast base64 library with encoding/base64. Apart from the
+// characters that rawSize refuses, both must accept the same input and return the same
+// bytes.
 func FuzzText(f *testing.F) {
 	k := newKey(f, exampleKey)
 	f.Add([]byte("ab-_"), 30)

@@ -24,37 +24,37 @@ const (
 	KeySize = 32
 
 	version   = 0x80
-	ivAt      = 9                    // after version and time
-	cipherAt  = ivAt + aes.BlockSize // where the encrypted bytes begin
+	ivAt      = 9                    // offset of the IV, after version and timestamp
+	cipherAt  = ivAt + aes.BlockSize // offset of the ciphertext
 	overhead  = cipherAt + sha256.Size
-	minToken  = 100 // the token of an empty payload
-	tokenUnit = 4   // text is canonical: whole groups of four, padded
+	minToken  = 100 // token length for an empty payload
+	tokenUnit = 4   // base64 text comes in padded groups of four
 
-	// Tokens are worked on in steps that stay in the processor's first cache.
-	// A step is a multiple of 3 (a group of base64) and of 16 (a block); so is
-	// firstStep less the bytes before the encrypted part. Hence neither groups
-	// nor blocks ever straddle two steps.
+	// Tokens are processed in steps that fit into the L1 cache. step is a multiple of 3
+	// (a base64 group) and of 16 (an AES block). firstStep is a multiple of 3, and of
+	// 16 after subtracting cipherAt. So no group or block spans two steps.
 	step      = 48 * 256
 	firstStep = 9 + 48*255
 )
 
 var (
-	// ErrKey is returned when a key has not exactly KeySize bytes.
+	// ErrKey is returned for a key that is not KeySize bytes long.
 	ErrKey = errors.New("the key must have exactly 32 bytes")
-	// ErrToken is returned when a payload is not a token made with this key:
-	// not canonical text, too short, another version, or a wrong signature.
+	// ErrToken is returned for a payload that is not a valid token for this key: bad
+	// base64, too short, a wrong version or a wrong signature.
 	ErrToken = errors.New("payload is not a token of this key")
 )
 
-// A Key seals and opens payloads. It is safe for concurrent use; make one for
-// a node and share it among its connections. It never prints its bytes.
+// A Key encrypts and decrypts Fernet tokens. It is safe for concurrent use, so all
+// connections of a node share one. Printing or logging it never shows the secret.
 type Key struct {
 	text   *base64.Encoding
-	secret [KeySize]byte // what other keys are derived from
+	secret [KeySize]byte // input for deriving the keys of sealed frames
 	states sync.Pool     // of *state
 }
 
-// state is what one sealing or opening needs; it is costly to make.
+// state holds the ciphers and scratch space for one token. It is pooled because it is
+// expensive to create.
 type state struct {
 	mac hash.Hash
 	enc cipher.BlockMode
@@ -66,8 +66,8 @@ type state struct {
 	raw [step]byte
 }
 
-// NewKey makes the key of a configured text, whose bytes are used as they are:
-// the first half signs, the second encrypts. The error is ErrKey.
+// NewKey returns the Key for the configured text. The first half of its bytes signs,
+// and the second half encrypts. The only error is ErrKey.
 func NewKey(text string) (*Key, error) {
 	if len(text) != KeySize {
 		return nil, ErrKey
@@ -87,20 +87,20 @@ func NewKey(text string) (*Key, error) {
 	return k, nil
 }
 
-// Format prints three stars whatever the verb.
+// Format prints "***" for every verb.
 func (k *Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
 // LogValue hides the key from logs.
 func (k *Key) LogValue() slog.Value { return slog.StringValue("***") }
 
-// SealedSize is the length of the token of n clear bytes.
+// SealedSize returns the token length for a plaintext of n bytes.
 func SealedSize(n int) int {
 	raw := overhead + aes.BlockSize*(n/aes.BlockSize+1)
 	return (raw + 2) / 3 * tokenUnit
 }
 
-// Seal appends the token of clear, made now with a random start, to dst, which
-// grows at most once. dst's free space and clear must not overlap.
+// Seal encrypts clear with the current time and a random IV, and appends the token to
+// dst. dst grows at most once; its spare capacity must not overlap clear.
 func (k *Key) Seal(dst, clear []byte) []byte {
 	s := k.take()
 	defer k.states.Put(s)
@@ -109,7 +109,7 @@ func (k *Key) Seal(dst, clear []byte) []byte {
 	return k.seal(s, dst, clear, time.Now())
 }
 
-// SealAt is Seal with a given time, counted in whole seconds, and start.
+// SealAt is like Seal with the given IV and time, truncated to seconds.
 func (k *Key) SealAt(dst, clear []byte, t time.Time, iv [aes.BlockSize]byte) []byte {
 	s := k.take()
 	defer k.states.Put(s)
@@ -117,7 +117,7 @@ func (k *Key) SealAt(dst, clear []byte, t time.Time, iv [aes.BlockSize]byte) []b
 	return k.seal(s, dst, clear, t)
 }
 
-// seal seals with the start in s.iv.
+// seal appends a token that uses the IV in s.iv.
 func (k *Key) seal(s *state, dst, clear []byte, t time.Time) []byte {
 	dst = slices.Grow(dst, SealedSize(len(clear)))
 	s.enc.(ivSetter).SetIV(s.iv[:])
@@ -139,8 +139,8 @@ func (k *Key) seal(s *state, dst, clear []byte, t time.Time) []byte {
 	return k.sealEnd(dst, clear, raw, s)
 }
 
-// sealEnd seals the last, partly filled step: the rest of the clear bytes,
-// their padding and the signature.
+// sealEnd encodes the last step: the remaining plaintext, its padding and the
+// signature.
 func (k *Key) sealEnd(dst, clear, raw []byte, s *state) []byte {
 	at := len(raw)
 	whole := len(clear) / aes.BlockSize * aes.BlockSize
@@ -155,8 +155,8 @@ func (k *Key) sealEnd(dst, clear, raw []byte, s *state) []byte {
 	s.mac.Write(raw[at:])
 	s.mac.Write(s.end[:])
 
-	// The tail is copied beside the step because a nearly full one has no
-	// room for it; a step is a whole number of groups less what is here.
+	// Build the tail in a separate array, because a nearly full step has no space for
+	// it. The tail starts with the bytes that don't fill a base64 group.
 	var tail [2 + aes.BlockSize + sha256.Size]byte
 	cut := len(raw) / 3 * 3
 	end := append(tail[:0], raw[cut:]...)
@@ -165,7 +165,7 @@ func (k *Key) sealEnd(dst, clear, raw []byte, s *state) []byte {
 	return k.appendText(k.appendText(dst, raw[:cut]), end)
 }
 
-// appendText appends the base64 text of raw to dst, which has room for it.
+// appendText appends raw as base64 to dst, which must have the capacity.
 func (k *Key) appendText(dst, raw []byte) []byte {
 	n := len(dst)
 	dst = dst[:n+k.text.EncodedLen(len(raw))]
@@ -175,7 +175,7 @@ func (k *Key) appendText(dst, raw []byte) []byte {
 
 type ivSetter interface{ SetIV(iv []byte) }
 
-// take gets a state with its signature begun afresh.
+// take returns a pooled state with its MAC reset.
 func (k *Key) take() *state {
 	s := k.states.Get().(*state)
 	s.mac.Reset()

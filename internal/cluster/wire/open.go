@@ -8,15 +8,14 @@ import (
 	"slices"
 )
 
-// Open appends the clear payload of token to dst. The signature is checked
-// before anything is decrypted: on an error, which is ErrToken, neither dst's
-// space nor token has been touched.
+// Open decrypts token and appends the plaintext to dst. It verifies the signature
+// first, so a forged token leaves dst and token unchanged. The only error is ErrToken.
 //
-// dst is either apart from token or token[:0]: a token may be opened in its
-// own place, and the payload then begins where the token began.
+// dst must not overlap token, unless it is token[:0], which decrypts in place.
 //
-// Tokens of any age are taken, as clocks need not agree. Only canonical text
-// is: the URL-safe alphabet, padded, no new lines, unused bits zero.
+// Open accepts tokens of any age, because the nodes' clocks may differ. It accepts only
+// canonical base64: the URL-safe alphabet, padded, without newlines, and with unused
+// bits zero.
 func (k *Key) Open(dst, token []byte) ([]byte, error) {
 	size, ok := rawSize(token)
 	if !ok {
@@ -37,13 +36,13 @@ func (k *Key) Open(dst, token []byte) ([]byte, error) {
 	return dst[:at+n], nil
 }
 
-// rawSize is the length of the bytes that token, by its form, stands for.
+// rawSize returns the decoded length of token, and whether its form is valid.
 func rawSize(token []byte) (int, bool) {
 	if len(token) < minToken || len(token)%tokenUnit != 0 {
 		return 0, false
 	}
-	// The fast decoder takes '/' for '_', and the standard one skips new
-	// lines; neither is canonical.
+	// The fast decoder accepts '/' for '_', and the standard one skips newlines.
+	// Neither is canonical.
 	for _, odd := range []byte{'/', '\n', '\r'} {
 		if bytes.IndexByte(token, odd) >= 0 {
 			return 0, false
@@ -56,8 +55,8 @@ func rawSize(token []byte) (int, bool) {
 	return size, size >= overhead+aes.BlockSize && (size-overhead)%aes.BlockSize == 0
 }
 
-// verify checks text, version and signature, and leaves the token's start in
-// s.iv.
+// verify checks the base64 text, the version and the signature, and stores the token's
+// IV in s.iv.
 func (k *Key) verify(s *state, token []byte, size int) bool {
 	signed, done := size-sha256.Size, 0
 	for len(token) > 0 {
@@ -80,7 +79,7 @@ func (k *Key) verify(s *state, token []byte, size int) bool {
 	return done == size && hmac.Equal(s.tag[:], s.mac.Sum(s.sum[:0]))
 }
 
-// decrypt decrypts a verified token into clear, padding and all.
+// decrypt decrypts a verified token into clear, including the padding.
 func (k *Key) decrypt(s *state, clear, token []byte) {
 	s.dec.(ivSetter).SetIV(s.iv[:])
 	from := cipherAt
@@ -104,12 +103,13 @@ func (k *Key) readStep(s *state, token *[]byte, first bool) (n int, ok bool) {
 	*token = (*token)[len(text):]
 	n, err := k.text.Decode(s.raw[:], text)
 	if err != nil || len(*token) > 0 && n != width {
-		return 0, false // padding in the middle, or a character that is none
+		return 0, false // padding in the middle, or an invalid character
 	}
 	return n, true
 }
 
-// unpadded is how many bytes clear has without its padding.
+// unpadded returns the length of clear without its PKCS#7 padding, and whether the
+// padding is valid.
 func unpadded(clear []byte) (int, bool) {
 	pad := int(clear[len(clear)-1])
 	if pad < 1 || pad > aes.BlockSize {

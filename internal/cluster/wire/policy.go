@@ -11,36 +11,36 @@ import (
 const (
 	// ReasonTokenAge is a token whose time is too far from now.
 	ReasonTokenAge = "token_age"
-	// ReasonTokenAgain is a token that has been seen before.
+	// ReasonTokenAgain is a replayed token.
 	ReasonTokenAgain = "token_again"
 )
 
-// ErrTokenPolicy is returned when a genuine token is refused for its time, or
-// because it has come before.
+// ErrTokenPolicy is returned for an authentic token that is too old, too new or
+// replayed.
 var ErrTokenPolicy = errors.New("token is too old, too new or a repetition")
 
 // rememberedTokens bounds each of the two sets of a TokenPolicy.
 const rememberedTokens = 1 << 17
 
-// TokenPolicy refuses genuine tokens that come at the wrong time or twice
-// (docs/wire.md §11, row 21). The wire has no protection against somebody who
-// can read and alter the connection; this narrows what can be done with a
-// recording to the age, and needs clocks that agree that well.
+// TokenPolicy refuses authentic tokens that are too old, too new or replayed
+// (docs/wire.md §11, row 21). The protocol does not protect against a man in the
+// middle; the policy only limits how long a recording is useful. The nodes' clocks must
+// agree within the age.
 //
-// One policy serves all connections of a node, since a recording may be played
-// back on another one. It is safe for concurrent use.
+// All connections of a node share one policy, because a recording can be replayed on
+// another connection. It is safe for concurrent use.
 type TokenPolicy struct {
 	age time.Duration
 
 	mu    sync.Mutex
-	since time.Time // when fresh was begun
+	since time.Time // when fresh was created
 	fresh map[[aes.BlockSize]byte]struct{}
 	stale map[[aes.BlockSize]byte]struct{}
 }
 
-// NewTokenPolicy refuses tokens whose time is further than age from now, and
-// those seen before within that window. It remembers at least the last 131072
-// tokens. An age of 0 or less gives nil, the policy that refuses nothing.
+// NewTokenPolicy returns a policy that refuses tokens whose time differs from ours by
+// more than age, and replays within that window. It remembers at least the last 131072
+// tokens. If age <= 0 it returns nil, which accepts all tokens.
 func NewTokenPolicy(age time.Duration) *TokenPolicy {
 	if age <= 0 {
 		return nil
@@ -48,26 +48,26 @@ func NewTokenPolicy(age time.Duration) *TokenPolicy {
 	return &TokenPolicy{age: age, since: time.Now(), fresh: make(map[[aes.BlockSize]byte]struct{})}
 }
 
-// SetTokenPolicy makes the decoder apply p to each token it opens; nil ends
-// that. Call it before the first Next.
+// SetTokenPolicy makes the decoder check each token against p, unless p is nil. Call it
+// before the first Next.
 func (d *Decoder) SetTokenPolicy(p *TokenPolicy) { d.policy = p }
 
 // TokenLead returns how far the time in the last message's token was ahead of our clock;
 // 0 if the message had no token.
 func (d *Decoder) TokenLead() time.Duration { return time.Duration(d.lead.Load()) }
 
-// openToken opens buf in its own place and applies the policy, of which reason
-// is what it found wrong.
+// openToken decrypts buf in place and applies the policy. On an error, reason is one of
+// the Reason constants.
 func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error) {
 	stamp, ok := d.key.stampOf(buf)
 	if !ok {
 		return buf, ReasonToken, ErrToken
 	}
-	// The signature is checked first: what is not genuine fills no memory.
+	// Verify the signature first, so that forged tokens can't fill the replay cache.
 	if clear, err = d.key.Open(buf[:0], buf); err != nil {
 		return clear, ReasonToken, err
 	}
-	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // its fraction was cut off
+	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // the timestamp is truncated to seconds
 	if d.policy == nil {
 		return clear, "", nil
 	}
@@ -77,13 +77,13 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 	return clear, "", nil
 }
 
-// stamp is what tells a token from all others.
+// stamp identifies a token by its timestamp and IV.
 type stamp struct {
 	at    time.Time
 	start [aes.BlockSize]byte
 }
 
-// stampOf reads a token's time and start, not yet verified.
+// stampOf returns a token's timestamp and IV without verifying them.
 func (k *Key) stampOf(token []byte) (s stamp, ok bool) {
 	var head [cipherAt + 2]byte
 	const text = (cipherAt + 2) / 3 * tokenUnit
@@ -98,9 +98,10 @@ func (k *Key) stampOf(token []byte) (s stamp, ok bool) {
 	return s, true
 }
 
-// refuses gives the reason to refuse a token, or none and remembers it.
+// refuses returns the reason to refuse a token. If there is none, it remembers the
+// token and returns "".
 func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
-	// A token's time is cut to whole seconds.
+	// Token timestamps are truncated to seconds.
 	if off := now.Truncate(time.Second).Sub(s.at); off > p.age || off < -p.age {
 		return ReasonTokenAge
 	}
@@ -111,8 +112,8 @@ func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
 	if fresh || stale {
 		return ReasonTokenAgain
 	}
-	// A token can come again until its time is age ago; it may have come first
-	// when its time was still age ahead.
+	// A token is acceptable from age before its timestamp until age after it, so
+	// remember it for twice the age.
 	if now.Sub(p.since) > 2*p.age || len(p.fresh) >= rememberedTokens {
 		p.stale, p.fresh, p.since = p.fresh, make(map[[aes.BlockSize]byte]struct{}), now
 	}

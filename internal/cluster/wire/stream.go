@@ -11,18 +11,18 @@ import (
 	"slices"
 )
 
-// Between two Testudo nodes the frames of a file travel sealed, not as tokens
-// (docs/extensions.md): AES-128-GCM over the payload, with the header beside
-// it, under a key of this connection and direction alone. A frame's nonce is
-// its number among the sealed ones of its direction, so that none can be
-// repeated, left out or moved. It costs a tenth of a token and is as long as
-// its payload.
+// Between two Testudo nodes, file data travels in sealed frames instead of tokens
+// (docs/extensions.md). A sealed frame uses AES-128-GCM with the header as additional
+// data, and a separate key for each connection and direction. The nonce is the frame's
+// sequence number, so no frame can be replayed, dropped or reordered. Sealing takes a
+// tenth of the CPU time of a token and needs no base64.
 //
-// Frames are numbered as they leave; whoever writes the connection seals.
+// The goroutine that writes the connection must seal, so that frames are numbered in
+// the order of sending.
 
 const (
-	// SeedSize is the length in bytes of what each end of a connection throws
-	// in, by chance, for the keys of its sealed frames.
+	// SeedSize is the length in bytes of the random seed that each end contributes to
+	// the keys of sealed frames.
 	SeedSize = 32
 
 	flagSealed = 's'
@@ -31,24 +31,22 @@ const (
 )
 
 var (
-	// ErrSealed is returned when a sealed frame is not the next one of its
-	// connection.
+	// ErrSealed is returned when a sealed frame is forged, replayed or out of order.
 	ErrSealed = errors.New("sealed frame is not the next of this connection")
 	// ErrTooLong is returned when a payload is too long to be sealed.
 	ErrTooLong = errors.New("payload too long for a sealed frame")
 )
 
-// A Stream seals or opens the sealed frames of one direction of a connection.
-// It belongs to one goroutine.
+// A Stream encrypts or decrypts the sealed frames of one direction of a connection. It
+// is not safe for concurrent use.
 type Stream struct {
 	aead  cipher.AEAD
 	next  uint64
-	nonce [12]byte // room for the next one
+	nonce [12]byte // scratch space
 }
 
-// Streams makes the two directions of a connection from what both ends have
-// thrown in. Neither end can make the keys of an earlier connection return,
-// whatever the other does, as long as its own seed is new.
+// Streams derives the streams for both directions of a connection from the two seeds.
+// As long as our seed is new, the peer can't force the reuse of earlier keys.
 func (k *Key) Streams(worker, master [SeedSize]byte) (fromWorker, fromMaster *Stream, err error) {
 	salt := slices.Concat(worker[:], master[:])
 	if fromWorker, err = k.stream(salt, "testudo sealed frames from worker"); err != nil {
@@ -74,15 +72,16 @@ func (k *Key) stream(salt []byte, direction string) (*Stream, error) {
 	return &Stream{aead: aead}, nil
 }
 
-// number puts the next frame's number into the nonce.
+// nextNonce returns the nonce of the next frame.
 func (s *Stream) number() []byte {
 	binary.BigEndian.PutUint64(s.nonce[len(s.nonce)-8:], s.next)
 	s.next++
 	return s.nonce[:]
 }
 
-// AppendClear appends a frame that is to be sealed to dst, with room for its
-// seal and its payload still clear. Errors: ErrCommandTooLong, ErrTooLong.
+// AppendClear appends a sealed frame to dst, with a plaintext payload and space for the
+// tag. Stream.Seal must encrypt it before it is sent. The errors are ErrCommandTooLong
+// and ErrTooLong.
 func AppendClear(dst []byte, f Frame) ([]byte, error) {
 	if len(f.Payload) > Chunk {
 		return dst, ErrTooLong
@@ -98,17 +97,17 @@ func AppendClear(dst []byte, f Frame) ([]byte, error) {
 	return dst[:len(dst)+tagSize], nil
 }
 
-// AwaitsSeal says whether a frame is one of AppendClear's.
+// AwaitsSeal reports whether frame was made by AppendClear.
 func AwaitsSeal(frame []byte) bool { return frame[flagAt] == flagSealed }
 
-// Seal seals, in its own place, a frame that AppendClear has made. Frames must
-// leave in the order in which they are sealed.
+// Seal encrypts a frame from AppendClear in place. Frames must be sent in the order in
+// which they are sealed.
 func (s *Stream) Seal(frame []byte) {
 	clear := frame[HeaderSize : len(frame)-tagSize]
 	s.aead.Seal(clear[:0], s.number(), clear, frame[:HeaderSize])
 }
 
-// open opens a sealed payload in its own place.
+// open decrypts a sealed payload in place.
 func (s *Stream) open(head, payload []byte) ([]byte, error) {
 	clear, err := s.aead.Open(payload[:0], s.number(), payload, head)
 	if err != nil {
@@ -117,6 +116,6 @@ func (s *Stream) open(head, payload []byte) ([]byte, error) {
 	return clear, nil
 }
 
-// OpenSealed makes the decoder open sealed frames, from the next one on. Any
-// goroutine may call it, once.
+// OpenSealed makes the decoder decrypt all later sealed frames with s. Call it once,
+// from any goroutine.
 func (d *Decoder) OpenSealed(s *Stream) { d.sealed.Store(s) }
