@@ -67,7 +67,7 @@ func (s *Session) PeerIsTestudo() bool { return s.peer.Load() != nil }
 // times out or sends an invalid answer is treated as a 4.7.5 node; that is not an
 // error. Introduce returns ErrClosed if the session has ended.
 func (s *Session) Introduce(ctx context.Context) error {
-	payload, err := json.Marshal(s.ours())
+	payload, err := json.Marshal(s.capabilities())
 	if err != nil {
 		return err
 	}
@@ -88,8 +88,8 @@ func (s *Session) Introduce(ctx context.Context) error {
 // setPeer parses and stores the peer's capabilities. weAsked is true if payload is the
 // reply to our own introduction.
 func (s *Session) setPeer(payload []byte, weAsked bool) error {
-	const most = 4096
-	if len(payload) > most {
+	const maxBytes = 4096
+	if len(payload) > maxBytes {
 		return fmt.Errorf("capabilities of %d bytes: %w", len(payload), ErrTooMuch)
 	}
 	var c Capabilities
@@ -109,7 +109,7 @@ func handleIntroduce(_ context.Context, s *Session, payload []byte) (Reply, erro
 			return Reply{}, err
 		}
 	}
-	answer, err := json.Marshal(s.ours())
+	answer, err := json.Marshal(s.capabilities())
 	return Reply{replyOK, answer}, err
 }
 
@@ -122,7 +122,7 @@ func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) 
 	}
 	remote := &RemoteError{Command: "cancel_task", Fault: fault.Parse(text)}
 	line := "The task was requested to be canceled but no task_id was received: "
-	if s.sendings.cancel(string(task), remote) {
+	if s.transfers.cancel(string(task), remote) {
 		line = "The task was canceled due to the following error on the remote node: "
 	}
 	s.refusals.Log(s.log, slog.LevelError, line+logging.Quote(remote.Error()))

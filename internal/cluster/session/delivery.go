@@ -38,12 +38,12 @@ type Delivery struct {
 // deliveries holds a session's open deliveries by kind.
 type deliveries struct {
 	mu   sync.Mutex // lock before uploadStore.mu
-	open map[string]*turns
+	open map[string]*deliveryQueue
 }
 
 // deliveryQueue holds the active and the queued delivery of one kind. One goroutine
 // processes them in order.
-type turns struct{ now, next *Delivery }
+type deliveryQueue struct{ active, next *Delivery }
 
 // HandleDelivery registers the three commands of a package transfer: kind, kind_e and
 // kind_r. It calls receive once for each announcement, in order, in a task of the
@@ -51,7 +51,7 @@ type turns struct{ now, next *Delivery }
 func (m *Mux) HandleDelivery(kind string, receive func(ctx context.Context, d *Delivery)) {
 	m.Handle(kind, func(_ context.Context, s *Session, _ []byte) (Reply, error) {
 		d, first := s.inbound.announce(s, kind)
-		if first && !s.Go(func(ctx context.Context) { s.inbound.takeTurns(ctx, d, receive) }) {
+		if first && !s.Go(func(ctx context.Context) { s.inbound.process(ctx, d, receive) }) {
 			return Reply{}, ErrClosed
 		}
 		return OK(d.task), nil
@@ -81,7 +81,7 @@ func (d *Delivery) Wait(ctx context.Context, limit time.Duration) (*Upload, erro
 		case <-d.settled:
 			return d.claim(nil)
 		case <-ctx.Done():
-			return d.claim(d.session.endOr(ctx.Err()))
+			return d.claim(d.session.closedOr(ctx.Err()))
 		case <-timer.C:
 		}
 		progress := d.session.uploads.lastProgress()
@@ -146,14 +146,14 @@ func (t *deliveries) announce(s *Session, kind string) (d *Delivery, first bool)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.open == nil {
-		t.open = make(map[string]*turns)
+		t.open = make(map[string]*deliveryQueue)
 	}
 	k := t.open[kind]
 	if k == nil {
-		t.open[kind] = &turns{now: d}
+		t.open[kind] = &deliveryQueue{active: d}
 		return d, true
 	}
-	k.now.settleLocked(nil, ErrSuperseded)
+	k.active.settleLocked(nil, ErrSuperseded)
 	if k.next != nil {
 		k.next.dropLocked(ErrSuperseded)
 	}
@@ -162,24 +162,24 @@ func (t *deliveries) announce(s *Session, kind string) (d *Delivery, first bool)
 }
 
 // process calls receive for d, and then for each delivery queued behind it.
-func (t *deliveries) takeTurns(ctx context.Context, d *Delivery, receive func(context.Context, *Delivery)) {
+func (t *deliveries) process(ctx context.Context, d *Delivery, receive func(context.Context, *Delivery)) {
 	for d != nil {
 		receive(ctx, d)
-		d = t.after(d)
+		d = t.advance(d)
 	}
 }
 
 // advance ends d and returns the next delivery of its kind, or nil.
-func (t *deliveries) after(d *Delivery) *Delivery {
+func (t *deliveries) advance(d *Delivery) *Delivery {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	d.dropLocked(ErrClosed)
 	k := t.open[d.kind]
-	k.now, k.next = k.next, nil
-	if k.now == nil {
+	k.active, k.next = k.next, nil
+	if k.active == nil {
 		delete(t.open, d.kind)
 	}
-	return k.now
+	return k.active
 }
 
 // waitingLocked returns the deliveries of a kind whose package has not arrived yet.
@@ -188,7 +188,7 @@ func (t *deliveries) waitingLocked(kind string) (waiting []*Delivery) {
 	if k == nil {
 		return nil
 	}
-	for _, d := range []*Delivery{k.now, k.next} {
+	for _, d := range []*Delivery{k.active, k.next} {
 		if d == nil {
 			continue
 		}

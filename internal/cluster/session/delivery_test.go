@@ -21,7 +21,7 @@ type received struct {
 
 // waitForPackage registers a handler for "syn_i_w_m" deliveries. The handler calls
 // Wait, blocks on release, and then sends the result to got.
-func taking(limit time.Duration, got chan<- received, release <-chan struct{}) func(*Mux) {
+func waitForPackage(limit time.Duration, got chan<- received, release <-chan struct{}) func(*Mux) {
 	return func(m *Mux) {
 		m.HandleDelivery("syn_i_w_m", func(ctx context.Context, d *Delivery) {
 			u, err := d.Wait(ctx, limit)
@@ -57,20 +57,20 @@ func uploaded(p *peertest.Peer, name, text string) string {
 
 func TestDelivery_Arrives(t *testing.T) {
 	got := make(chan received, 1)
-	tab := newTable(t, Config{}).run(taking(time.Minute, got, open()))
-	task := tab.p.OK("syn_i_w_m", "")
+	fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, got, open()))
+	task := fx.p.OK("syn_i_w_m", "")
 	if len(task) != 36 {
 		t.Errorf("task %q is no UUID", task)
 	}
-	path := uploaded(tab.p, "a.zip", "content")
-	if answer := tab.p.OK("syn_i_w_m_e", task+" "+path); answer != "File correctly received" {
+	path := uploaded(fx.p, "a.zip", "content")
+	if answer := fx.p.OK("syn_i_w_m_e", task+" "+path); answer != "File correctly received" {
 		t.Errorf("answer %q", answer)
 	}
 	if r := <-got; r.err != nil || r.text != "content" {
 		t.Errorf("%q, %v", r.text, r.err)
 	}
-	tab.p.Refused("syn_i_w_m_e", task+" "+path, `"code": 3027`)
-	if left := tab.files(); len(left) != 0 {
+	fx.p.Refused("syn_i_w_m_e", task+" "+path, `"code": 3027`)
+	if left := fx.files(); len(left) != 0 {
 		t.Errorf("left on disk: %v", left)
 	}
 }
@@ -89,12 +89,12 @@ func TestDelivery_PeerReportsFailure(t *testing.T) {
 		{"empty", "", true},
 	} {
 		got := make(chan received, 1)
-		tab := newTable(t, Config{}).run(taking(time.Minute, got, open()))
-		task := tab.p.OK("syn_i_w_m", "")
+		fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, got, open()))
+		task := fx.p.OK("syn_i_w_m", "")
 		payload := strings.Replace(c.payload, "TASK", task, 1)
 		if c.refused {
-			tab.p.Refused("syn_i_w_m_r", payload, `"code": 1000`)
-		} else if answer := tab.p.OK("syn_i_w_m_r", payload); answer != "Error received" {
+			fx.p.Refused("syn_i_w_m_r", payload, `"code": 1000`)
+		} else if answer := fx.p.OK("syn_i_w_m_r", payload); answer != "Error received" {
 			t.Errorf("%s: answer %q", c.name, answer)
 		}
 		// In every case the waiting delivery fails.
@@ -106,9 +106,9 @@ func TestDelivery_PeerReportsFailure(t *testing.T) {
 }
 
 func TestDelivery_FailureWithoutADelivery(t *testing.T) {
-	tab := newTable(t, Config{}).run(taking(time.Minute, make(chan received, 1), open()))
-	tab.p.OK("syn_i_w_m_r", "None "+string(fault.New(fault.Unspecified, "no\nspace").JSON()))
-	if log := tab.lines.String(); !strings.Contains(log, "Error in synchronization process: Error 1000") || strings.Contains(log, "no\nspace") {
+	fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, make(chan received, 1), open()))
+	fx.p.OK("syn_i_w_m_r", "None "+string(fault.New(fault.Unspecified, "no\nspace").JSON()))
+	if log := fx.lines.String(); !strings.Contains(log, "Error in synchronization process: Error 1000") || strings.Contains(log, "no\nspace") {
 		t.Errorf("log: %s", log)
 	}
 }
@@ -116,17 +116,17 @@ func TestDelivery_FailureWithoutADelivery(t *testing.T) {
 func TestDelivery_TimesOut(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		got := make(chan received, 1)
-		tab := newTable(t, Config{}).run(taking(2*time.Minute, got, open()))
+		fx := newFixture(t, Config{}).run(waitForPackage(2*time.Minute, got, open()))
 		began := time.Now()
-		task := tab.p.OK("syn_i_w_m", "")
+		task := fx.p.OK("syn_i_w_m", "")
 		// Each chunk restarts the timeout.
 		path := "/queue/cluster/w1/slow.zip"
-		tab.p.OK("new_file", path)
+		fx.p.OK("new_file", path)
 		for range 3 {
 			time.Sleep(90 * time.Second)
-			tab.p.OK("file_upd", path+" x")
+			fx.p.OK("file_upd", path+" x")
 		}
-		f := tab.p.Expect("cancel_task")
+		f := fx.p.Expect("cancel_task")
 		id, text, _ := strings.Cut(string(f.Payload), " ")
 		if e := fault.Parse([]byte(text)); id != task || e.Code != fault.ReceiveTimeout || e.Class != fault.ClassCluster {
 			t.Errorf("cancel_task %q", f.Payload)
@@ -135,13 +135,13 @@ func TestDelivery_TimesOut(t *testing.T) {
 			t.Errorf("cancelled after %v", took)
 		}
 		// The sender finishes the upload, but the task is already gone.
-		tab.p.OK("file_end", path+" "+digest("xxx"))
-		tab.p.Refused("syn_i_w_m_e", task+" "+path[1:], `"code": 3027`)
-		tab.p.Send(f.Counter, "ok", "Request received correctly")
+		fx.p.OK("file_end", path+" "+digest("xxx"))
+		fx.p.Refused("syn_i_w_m_e", task+" "+path[1:], `"code": 3027`)
+		fx.p.Send(f.Counter, "ok", "Request received correctly")
 		if r := <-got; !fault.Has(r.err, fault.ReceiveTimeout) {
 			t.Errorf("%v, want 3039", r.err)
 		}
-		if left := tab.files(); len(left) != 0 {
+		if left := fx.files(); len(left) != 0 {
 			t.Errorf("left on disk: %v", left)
 		}
 	})
@@ -150,15 +150,15 @@ func TestDelivery_TimesOut(t *testing.T) {
 // A package that the handler never claims is deleted.
 func TestDelivery_NobodyWaits(t *testing.T) {
 	arrived := make(chan struct{})
-	tab := newTable(t, Config{}).run(func(m *Mux) {
+	fx := newFixture(t, Config{}).run(func(m *Mux) {
 		m.HandleDelivery("syn_i_w_m", func(context.Context, *Delivery) { <-arrived })
 	})
-	task := tab.p.OK("syn_i_w_m", "")
-	tab.p.OK("syn_i_w_m_e", task+" "+uploaded(tab.p, "a.zip", "x"))
+	task := fx.p.OK("syn_i_w_m", "")
+	fx.p.OK("syn_i_w_m_e", task+" "+uploaded(fx.p, "a.zip", "x"))
 	close(arrived)
-	tab.p.Close()
-	_ = tab.end()
-	if left := tab.files(); len(left) != 0 {
+	fx.p.Close()
+	_ = fx.end()
+	if left := fx.files(); len(left) != 0 {
 		t.Errorf("left on disk: %v", left)
 	}
 }
@@ -166,27 +166,27 @@ func TestDelivery_NobodyWaits(t *testing.T) {
 func TestDelivery_WrongPath(t *testing.T) {
 	for _, path := range []string{"queue/cluster/w1/none.zip", "etc/client.keys", "/etc/passwd", ""} {
 		got := make(chan received, 1)
-		tab := newTable(t, Config{}).run(taking(time.Minute, got, open()))
-		tab.p.Refused("syn_i_w_m_e", tab.p.OK("syn_i_w_m", "")+" "+path, `"code": 1000`)
+		fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, got, open()))
+		fx.p.Refused("syn_i_w_m_e", fx.p.OK("syn_i_w_m", "")+" "+path, `"code": 1000`)
 		if r := <-got; !errors.Is(r.err, ErrUnknownUpload) && !errors.Is(r.err, ErrUploadPath) {
 			t.Errorf("%q: %v", path, r.err)
 		}
 	}
-	tab := newTable(t, Config{}).run(taking(time.Minute, make(chan received, 1), open()))
-	tab.p.Refused("syn_i_w_m_e", "no-space", `"code": 1000`)
+	fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, make(chan received, 1), open()))
+	fx.p.Refused("syn_i_w_m_e", "no-space", `"code": 1000`)
 }
 
 // A new announcement supersedes a delivery whose package has not arrived.
 func TestDelivery_Superseded(t *testing.T) {
 	got := make(chan received, 2)
-	tab := newTable(t, Config{}).run(taking(time.Minute, got, open()))
-	first, second := tab.p.OK("syn_i_w_m", ""), tab.p.OK("syn_i_w_m", "")
+	fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, got, open()))
+	first, second := fx.p.OK("syn_i_w_m", ""), fx.p.OK("syn_i_w_m", "")
 	if r := <-got; !errors.Is(r.err, ErrSuperseded) {
 		t.Errorf("the first: %v, want %v", r.err, ErrSuperseded)
 	}
-	path := uploaded(tab.p, "a.zip", "x")
-	tab.p.Refused("syn_i_w_m_e", first+" "+path, `"code": 3027`)
-	tab.p.OK("syn_i_w_m_e", second+" "+uploaded(tab.p, "b.zip", "y"))
+	path := uploaded(fx.p, "a.zip", "x")
+	fx.p.Refused("syn_i_w_m_e", first+" "+path, `"code": 3027`)
+	fx.p.OK("syn_i_w_m_e", second+" "+uploaded(fx.p, "b.zip", "y"))
 	if r := <-got; r.err != nil || r.text != "y" {
 		t.Errorf("the second: %q, %v", r.text, r.err)
 	}
@@ -197,18 +197,18 @@ func TestDelivery_Superseded(t *testing.T) {
 func TestDelivery_OneAfterTheOther(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		got, release := make(chan received, 10), make(chan struct{}, 10)
-		tab := newTable(t, Config{}).run(taking(time.Minute, got, release))
-		first := tab.p.OK("syn_i_w_m", "")
-		tab.p.OK("syn_i_w_m_e", first+" "+uploaded(tab.p, "first.zip", "first"))
+		fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, got, release))
+		first := fx.p.OK("syn_i_w_m", "")
+		fx.p.OK("syn_i_w_m_e", first+" "+uploaded(fx.p, "first.zip", "first"))
 		synctest.Wait()
 		for range 100 {
-			task := tab.p.OK("syn_i_w_m", "")
-			tab.p.OK("syn_i_w_m_e", task+" "+uploaded(tab.p, "between.zip", "between"))
-			tab.p.OK("syn_i_w_m", "") // deletes the previous package
+			task := fx.p.OK("syn_i_w_m", "")
+			fx.p.OK("syn_i_w_m_e", task+" "+uploaded(fx.p, "between.zip", "between"))
+			fx.p.OK("syn_i_w_m", "") // deletes the previous package
 		}
-		last := tab.p.OK("syn_i_w_m", "")
-		tab.p.OK("syn_i_w_m_e", last+" "+uploaded(tab.p, "last.zip", "last"))
-		if left := tab.files(); len(left) != 2 {
+		last := fx.p.OK("syn_i_w_m", "")
+		fx.p.OK("syn_i_w_m_e", last+" "+uploaded(fx.p, "last.zip", "last"))
+		if left := fx.files(); len(left) != 2 {
 			t.Errorf("on disk: %v", left)
 		}
 		release <- struct{}{}
@@ -219,8 +219,8 @@ func TestDelivery_OneAfterTheOther(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		if len(got) != 0 || len(tab.inbound.open) != 0 {
-			t.Errorf("%d tasks more, %d deliveries open", len(got), len(tab.inbound.open))
+		if len(got) != 0 || len(fx.inbound.open) != 0 {
+			t.Errorf("%d tasks more, %d deliveries open", len(got), len(fx.inbound.open))
 		}
 	})
 }
@@ -228,10 +228,10 @@ func TestDelivery_OneAfterTheOther(t *testing.T) {
 // Wait ends with the session.
 func TestDelivery_SessionEnds(t *testing.T) {
 	got := make(chan received, 1)
-	tab := newTable(t, Config{}).run(taking(time.Hour, got, open()))
-	tab.p.OK("syn_i_w_m", "")
-	tab.p.Close()
-	_ = tab.end()
+	fx := newFixture(t, Config{}).run(waitForPackage(time.Hour, got, open()))
+	fx.p.OK("syn_i_w_m", "")
+	fx.p.Close()
+	_ = fx.end()
 	if r := <-got; !errors.Is(r.err, ErrClosed) {
 		t.Errorf("%v, want %v", r.err, ErrClosed)
 	}

@@ -20,13 +20,13 @@ import (
 func TestRun_FrameTimeout(t *testing.T) {
 	for name, cut := range map[string]int{"inside the header": 5, "after the header": wire.HeaderSize, "inside the payload": 70} {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{}).run()
-			tab.p.OK("echo", "first")
+			fx := newFixture(t, Config{}).run()
+			fx.p.OK("echo", "first")
 			time.Sleep(time.Hour) // silence between frames has no limit
-			tab.p.OK("echo", "second")
+			fx.p.OK("echo", "second")
 			began := time.Now()
-			tab.p.Raw(tab.p.Frame(5, "echo", "third")[:cut])
-			if err := tab.end(); !errors.Is(err, ErrLate) || time.Since(began) != time.Minute {
+			fx.p.Raw(fx.p.Frame(5, "echo", "third")[:cut])
+			if err := fx.end(); !errors.Is(err, ErrLate) || time.Since(began) != time.Minute {
 				t.Errorf("%s: %v after %v, want %v after a minute", name, err, time.Since(began), ErrLate)
 			}
 		})
@@ -36,10 +36,10 @@ func TestRun_FrameTimeout(t *testing.T) {
 // The timeout covers the whole frame, even if bytes keep trickling in.
 func TestRun_FrameTimeoutOfASlowPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
+		fx := newFixture(t, Config{}).run()
 		began := time.Now()
-		stopped := tab.p.Trickle(tab.p.Frame(5, "echo", strings.Repeat("x", 200)), time.Second)
-		if err := tab.end(); !errors.Is(err, ErrLate) || time.Since(began) != time.Minute {
+		stopped := fx.p.Trickle(fx.p.Frame(5, "echo", strings.Repeat("x", 200)), time.Second)
+		if err := fx.end(); !errors.Is(err, ErrLate) || time.Since(began) != time.Minute {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 		<-stopped
@@ -49,16 +49,16 @@ func TestRun_FrameTimeoutOfASlowPeer(t *testing.T) {
 // The deadline is cleared once a slow frame is complete.
 func TestRun_FrameInTime(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
-		b := tab.p.Frame(5, "echo", "slow")
-		tab.p.Raw(b[:30])
+		fx := newFixture(t, Config{}).run()
+		b := fx.p.Frame(5, "echo", "slow")
+		fx.p.Raw(b[:30])
 		time.Sleep(59 * time.Second)
-		tab.p.Raw(b[30:])
-		if f := tab.p.Next(); string(f.Payload) != "slow" {
+		fx.p.Raw(b[30:])
+		if f := fx.p.Next(); string(f.Payload) != "slow" {
 			t.Errorf("answer %q", f.Payload)
 		}
 		time.Sleep(time.Hour)
-		tab.p.OK("echo", "still there")
+		fx.p.OK("echo", "still there")
 	})
 }
 
@@ -85,10 +85,10 @@ func TestRun_DividedAge(t *testing.T) {
 		}},
 	} {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{}).run()
+			fx := newFixture(t, Config{}).run()
 			began := time.Now()
-			c.sent(tab.p)
-			err := tab.end()
+			c.sent(fx.p)
+			err := fx.end()
 			var refused *wire.RefusedError
 			if !errors.As(err, &refused) || refused.Reason != wire.ReasonDividedAge {
 				t.Errorf("%s: %v, want %s", name, err, wire.ReasonDividedAge)
@@ -104,27 +104,27 @@ func TestRun_DividedAge(t *testing.T) {
 // cleared once it is complete.
 func TestRun_DividedInTime(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
+		fx := newFixture(t, Config{}).run()
 		token := string(peertest.NewKey(t, peertest.Key).Seal(nil, []byte("whole")))
-		tab.p.Raw(pieceOf(tab.p, 9, "echo", token[:40]))
+		fx.p.Raw(pieceOf(fx.p, 9, "echo", token[:40]))
 		time.Sleep(50 * time.Second)
-		tab.p.OK("echo", "between")
+		fx.p.OK("echo", "between")
 		rest, _ := wire.AppendFrame(nil, nil, wire.Frame{Counter: 9, Command: "echo", Payload: []byte(token[40:])})
-		tab.p.Raw(rest)
-		if f := tab.p.Next(); f.Counter != 9 || string(f.Payload) != "whole" {
+		fx.p.Raw(rest)
+		if f := fx.p.Next(); f.Counter != 9 || string(f.Payload) != "whole" {
 			t.Errorf("answer %d %q", f.Counter, f.Payload)
 		}
 		time.Sleep(time.Hour)
-		tab.p.OK("echo", "after")
+		fx.p.OK("echo", "after")
 	})
 }
 
 func TestRun_AnySegmentation(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	for _, b := range tab.p.Frame(5, "echo", "byte by byte") {
-		tab.p.Raw([]byte{b})
+	fx := newFixture(t, Config{}).run()
+	for _, b := range fx.p.Frame(5, "echo", "byte by byte") {
+		fx.p.Raw([]byte{b})
 	}
-	if f := tab.p.Next(); string(f.Payload) != "byte by byte" {
+	if f := fx.p.Next(); string(f.Payload) != "byte by byte" {
 		t.Errorf("answer %q", f.Payload)
 	}
 }
@@ -143,11 +143,11 @@ func (c *countedWrites) Write(p []byte) (int, error) {
 // A 4.7.5 node fails if a read ends right after a header, so each message must be sent
 // with one write.
 func TestWrite_OneWriteAFrame(t *testing.T) {
-	near, far := memnet.Pipe()
+	ours, theirs := memnet.Pipe()
 	sizes := make(chan int, 16)
-	tab := newTableOver(t, &countedWrites{near, sizes}, far, Config{}).run()
+	fx := newFixtureOver(t, &countedWrites{ours, sizes}, theirs, Config{}).run()
 	for _, size := range []int{0, 100, 70000, wire.Chunk + 1} {
-		if got := tab.p.OK("echo", strings.Repeat("x", size)); len(got) != size {
+		if got := fx.p.OK("echo", strings.Repeat("x", size)); len(got) != size {
 			t.Fatalf("echo of %d bytes has %d", size, len(got))
 		}
 		if got, want := <-sizes, wire.FrameSize(size, true); got != want {
@@ -161,17 +161,17 @@ func TestWrite_OneWriteAFrame(t *testing.T) {
 
 func TestRun_PeerDoesNotRead(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
+		fx := newFixture(t, Config{}).run()
 		began := time.Now()
 		waiting := make(chan error)
 		go func() {
-			_, err := tab.Request(t.Context(), "big", make([]byte, 2*memnet.BufferSize))
+			_, err := fx.Request(t.Context(), "big", make([]byte, 2*memnet.BufferSize))
 			waiting <- err
 		}()
 		if err := <-waiting; !errors.Is(err, context.DeadlineExceeded) && !isTimeout(err) {
 			t.Errorf("request: %v", err)
 		}
-		if err := tab.end(); !errors.Is(err, ErrSlowPeer) || time.Since(began) != time.Minute {
+		if err := fx.end(); !errors.Is(err, ErrSlowPeer) || time.Since(began) != time.Minute {
 			t.Errorf("session: %v after %v", err, time.Since(began))
 		}
 	})
@@ -179,69 +179,69 @@ func TestRun_PeerDoesNotRead(t *testing.T) {
 
 func TestRun_Ends(t *testing.T) {
 	for name, c := range map[string]struct {
-		end  func(tab *table)
+		end  func(fx *fixture)
 		want error
 	}{
-		"peer closes":                   {func(tab *table) { tab.p.Close() }, io.EOF},
-		"peer closes inside a frame":    {func(tab *table) { tab.p.Raw(make([]byte, 7)); tab.p.Close() }, io.ErrUnexpectedEOF},
-		"peer resets":                   {func(tab *table) { tab.p.Conn.(*memnet.Conn).SetLinger(0); tab.p.Close() }, syscall.ECONNRESET},
-		"we close":                      {func(tab *table) { tab.Close(nil) }, ErrClosed},
-		"we close with a cause":         {func(tab *table) { tab.Close(syscall.EPERM) }, syscall.EPERM},
-		"we close twice, first counts":  {func(tab *table) { tab.Close(syscall.EPERM); tab.Close(nil) }, syscall.EPERM},
-		"peer sends no token":           {func(tab *table) { tab.p.Raw(make([]byte, wire.HeaderSize)) }, wire.ErrToken},
-		"peer leaves a message divided": {func(tab *table) { tab.p.Raw(pieceOf(tab.p, 1, "x", "y")); tab.p.Close() }, io.ErrUnexpectedEOF},
+		"peer closes":                   {func(fx *fixture) { fx.p.Close() }, io.EOF},
+		"peer closes inside a frame":    {func(fx *fixture) { fx.p.Raw(make([]byte, 7)); fx.p.Close() }, io.ErrUnexpectedEOF},
+		"peer resets":                   {func(fx *fixture) { fx.p.Conn.(*memnet.Conn).SetLinger(0); fx.p.Close() }, syscall.ECONNRESET},
+		"we close":                      {func(fx *fixture) { fx.Close(nil) }, ErrClosed},
+		"we close with a cause":         {func(fx *fixture) { fx.Close(syscall.EPERM) }, syscall.EPERM},
+		"we close twice, first counts":  {func(fx *fixture) { fx.Close(syscall.EPERM); fx.Close(nil) }, syscall.EPERM},
+		"peer sends no token":           {func(fx *fixture) { fx.p.Raw(make([]byte, wire.HeaderSize)) }, wire.ErrToken},
+		"peer leaves a message divided": {func(fx *fixture) { fx.p.Raw(pieceOf(fx.p, 1, "x", "y")); fx.p.Close() }, io.ErrUnexpectedEOF},
 	} {
-		tab := newTable(t, Config{}).run()
-		tab.p.OK("echo", "x")
-		c.end(tab)
-		if err := tab.end(); !errors.Is(err, c.want) {
+		fx := newFixture(t, Config{}).run()
+		fx.p.OK("echo", "x")
+		c.end(fx)
+		if err := fx.end(); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 		select {
-		case <-tab.Done():
+		case <-fx.Done():
 		default:
 			t.Errorf("%s: not done", name)
 		}
-		if _, err := tab.Request(t.Context(), "echo", nil); !errors.Is(err, ErrClosed) {
+		if _, err := fx.Request(t.Context(), "echo", nil); !errors.Is(err, ErrClosed) {
 			t.Errorf("%s: a request afterwards: %v", name, err)
 		}
-		if tab.Go(func(context.Context) { t.Error("a task ran on an ended session") }) {
+		if fx.Go(func(context.Context) { t.Error("a task ran on an ended session") }) {
 			t.Errorf("%s: a task was started", name)
 		}
 	}
 }
 
 func TestRun_EndsWithItsContext(t *testing.T) {
-	tab := newTable(t, Config{})
-	tab.Establish(worker, NewMux(), nil)
+	fx := newFixture(t, Config{})
+	fx.Establish(worker, NewMux(), nil)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	stopping := errors.New("stopping")
 	cancel(stopping)
-	if err := tab.Run(ctx); !errors.Is(err, stopping) {
+	if err := fx.Run(ctx); !errors.Is(err, stopping) {
 		t.Errorf("%v, want %v", err, stopping)
 	}
-	tab.p.WantClosed()
+	fx.p.WantClosed()
 }
 
 // Run cancels its tasks and waits for them.
 func TestRun_WaitsForItsTasks(t *testing.T) {
-	tab := newTable(t, Config{})
+	fx := newFixture(t, Config{})
 	release, heard := make(chan struct{}), make(chan struct{})
-	tab.run()
-	tab.Go(func(ctx context.Context) {
+	fx.run()
+	fx.Go(func(ctx context.Context) {
 		<-ctx.Done()
 		close(heard)
 		<-release
 	})
-	tab.p.Close()
+	fx.p.Close()
 	<-heard
 	select {
-	case <-tab.ended:
+	case <-fx.ended:
 		t.Error("Run returned before its task")
 	default:
 	}
 	close(release)
-	_ = tab.end()
+	_ = fx.end()
 }
 
 // A connection that breaks at any byte ends the session without leaks.
@@ -250,19 +250,19 @@ func TestRun_CutAnywhere(t *testing.T) {
 		for name, fault := range map[string]faultnet.Fault{
 			"cut": faultnet.Cut(faultnet.Read, at), "reset": faultnet.Reset(faultnet.Write, at),
 		} {
-			near, far := memnet.Pipe()
+			ours, theirs := memnet.Pipe()
 			faults := faultnet.New()
 			faults.Script(func(int) []faultnet.Fault { return []faultnet.Fault{fault} })
-			tab := newTableOver(t, faults.Conn(near), far, Config{}).run()
+			fx := newFixtureOver(t, faults.Conn(ours), theirs, Config{}).run()
 			go func() {
 				for i := range uint32(5) {
-					b, _ := wire.AppendFrame(nil, tab.p.Key, wire.Frame{Counter: i, Command: "echo", Payload: bytes.Repeat([]byte("x"), 20)})
-					if _, err := far.Write(b); err != nil {
+					b, _ := wire.AppendFrame(nil, fx.p.Key, wire.Frame{Counter: i, Command: "echo", Payload: bytes.Repeat([]byte("x"), 20)})
+					if _, err := theirs.Write(b); err != nil {
 						return
 					}
 				}
 			}()
-			if err := tab.end(); err == nil || errors.Is(err, ErrLate) {
+			if err := fx.end(); err == nil || errors.Is(err, ErrLate) {
 				t.Errorf("%s at %d: %v", name, at, err)
 			}
 			faults.Close()
@@ -273,12 +273,12 @@ func TestRun_CutAnywhere(t *testing.T) {
 // A corrupted byte ends the session and never reaches a handler.
 func TestRun_CorruptedByte(t *testing.T) {
 	for at := int64(wire.HeaderSize); at < 120; at += 9 {
-		near, far := memnet.Pipe()
+		ours, theirs := memnet.Pipe()
 		faults := faultnet.New()
 		faults.Script(func(int) []faultnet.Fault { return []faultnet.Fault{faultnet.Corrupt(faultnet.Read, at, 1)} })
-		tab := newTableOver(t, faults.Conn(near), far, Config{}).run()
-		tab.p.Send(1, "echo", "")
-		if err := tab.end(); !errors.Is(err, wire.ErrToken) {
+		fx := newFixtureOver(t, faults.Conn(ours), theirs, Config{}).run()
+		fx.p.Send(1, "echo", "")
+		if err := fx.end(); !errors.Is(err, wire.ErrToken) {
 			t.Errorf("byte %d: %v, want %v", at, err, wire.ErrToken)
 		}
 		faults.Close()

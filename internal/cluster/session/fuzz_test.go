@@ -35,8 +35,8 @@ func FuzzCommandArguments(f *testing.F) {
 	}
 	f.Cleanup(func() { _ = root.Close() })
 	f.Fuzz(func(t *testing.T, first uint8, one string, second uint8, two string) {
-		near, far := memnet.Pipe()
-		s := New(near, Config{Key: peertest.NewKey(t, peertest.Key), Home: root})
+		ours, theirs := memnet.Pipe()
+		s := New(ours, Config{Key: peertest.NewKey(t, peertest.Key), Home: root})
 		mux := NewMux()
 		mux.HandleDelivery("syn_i_w_m", func(ctx context.Context, d *Delivery) {
 			if u, err := d.Wait(ctx, time.Hour); err == nil {
@@ -47,7 +47,7 @@ func FuzzCommandArguments(f *testing.F) {
 		s.Establish(worker, mux, nil)
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(context.Background()) }()
-		p := peertest.New(t, far)
+		p := peertest.New(t, theirs)
 		for _, c := range []struct {
 			command uint8
 			arg     string
@@ -56,8 +56,8 @@ func FuzzCommandArguments(f *testing.F) {
 		}
 		p.Close()
 		<-ended
-		tab := table{home: home}
-		for _, left := range tab.files() {
+		fx := fixture{home: home}
+		for _, left := range fx.files() {
 			t.Errorf("left on disk: %q", left)
 		}
 	})

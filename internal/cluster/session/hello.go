@@ -47,13 +47,13 @@ func (s *Session) AcceptHello(ctx context.Context) (Hello, error) {
 		}
 		return Hello{}, err
 	}
-	s.heard()
+	s.markHeard()
 	s.cfg.Metrics.FrameReceived()
 	if frame.Command != cmdHello {
 		s.cfg.Metrics.FrameRefused("no_hello")
 		return Hello{}, fmt.Errorf("first command is '%s': %w", frame.Command, ErrNoHello)
 	}
-	s.calls.keepClear(frame.Counter)
+	s.calls.startOpposite(frame.Counter)
 	h := Hello{counter: frame.Counter}
 	fields := strings.Split(string(frame.Payload), " ")
 	if len(fields) != 4 {
@@ -78,11 +78,11 @@ func (s *Session) Welcome(h Hello) error {
 }
 
 func (s *Session) answerHello(h Hello, reply Reply) error {
-	buf, err := wire.AppendFrame(takeBuffer(), s.cfg.Key, wire.Frame{Counter: h.counter, Command: reply.Command, Payload: reply.Payload})
+	buf, err := wire.AppendFrame(getBuffer(), s.cfg.Key, wire.Frame{Counter: h.counter, Command: reply.Command, Payload: reply.Payload})
 	if err != nil {
 		return err
 	}
-	defer giveBuffer(buf)
+	defer putBuffer(buf)
 	_ = s.conn.SetWriteDeadline(time.Now().Add(s.cfg.Limits.HelloTimeout))
 	n, err := s.conn.Write(buf)
 	s.cfg.Metrics.Sent(int64(n))

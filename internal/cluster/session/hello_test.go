@@ -13,8 +13,8 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-func acceptHello(tab *table) <-chan outcome[Hello] {
-	return begin(func() (Hello, error) { return tab.AcceptHello(context.Background()) })
+func acceptHello(fx *fixture) <-chan outcome[Hello] {
+	return begin(func() (Hello, error) { return fx.AcceptHello(context.Background()) })
 }
 
 func TestAcceptHello(t *testing.T) {
@@ -32,9 +32,9 @@ func TestAcceptHello(t *testing.T) {
 		{"w1 wazuh worker 4.7.5 ", Hello{}, "too many values to unpack (expected 4)"},
 		{"a b c d e f", Hello{}, "too many values to unpack (expected 4)"},
 	} {
-		tab := newTable(t, Config{})
-		got := acceptHello(tab)
-		tab.p.Send(7, "hello", c.payload)
+		fx := newFixture(t, Config{})
+		got := acceptHello(fx)
+		fx.p.Send(7, "hello", c.payload)
 		o := <-got
 		o.value.counter = 0
 		if o.value != c.want {
@@ -53,10 +53,10 @@ func TestAcceptHello_NothingComes(t *testing.T) {
 		"part of a payload": func(p *peertest.Peer) { p.Raw(p.Frame(1, "hello", "w1 wazuh worker 4.7.5")[:60]) },
 	} {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{Limits: Limits{HelloTimeout: 10 * time.Second}})
+			fx := newFixture(t, Config{Limits: Limits{HelloTimeout: 10 * time.Second}})
 			began := time.Now()
-			before(tab.p)
-			_, err := tab.AcceptHello(t.Context())
+			before(fx.p)
+			_, err := fx.AcceptHello(t.Context())
 			if !errors.Is(err, ErrNoHello) || time.Since(began) != 10*time.Second {
 				t.Errorf("%s: %v after %v, want %v after 10s", name, err, time.Since(began), ErrNoHello)
 			}
@@ -67,22 +67,22 @@ func TestAcceptHello_NothingComes(t *testing.T) {
 // Trickling bytes does not extend the hello timeout.
 func TestAcceptHello_SlowPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{})
+		fx := newFixture(t, Config{})
 		began := time.Now()
-		stopped := tab.p.Trickle(tab.p.Frame(1, "hello", "w1 wazuh worker 4.7.5"), time.Second)
-		_, err := tab.AcceptHello(t.Context())
+		stopped := fx.p.Trickle(fx.p.Frame(1, "hello", "w1 wazuh worker 4.7.5"), time.Second)
+		_, err := fx.AcceptHello(t.Context())
 		if !errors.Is(err, ErrNoHello) || time.Since(began) != 30*time.Second {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
-		tab.Close(err)
+		fx.Close(err)
 		<-stopped
 	})
 }
 
 func TestAcceptHello_EndsWithItsContext(t *testing.T) {
-	tab := newTable(t, Config{})
+	fx := newFixture(t, Config{})
 	ctx, cancel := context.WithCancelCause(t.Context())
-	got := begin(func() (Hello, error) { return tab.AcceptHello(ctx) })
+	got := begin(func() (Hello, error) { return fx.AcceptHello(ctx) })
 	stopping := errors.New("stopping")
 	cancel(stopping)
 	if o := <-got; !errors.Is(o.err, stopping) {
@@ -110,9 +110,9 @@ func TestAcceptHello_Refuses(t *testing.T) {
 		{"too long", sealed(nil, wire.Frame{Counter: 1, Command: "hello", Payload: make([]byte, 4097)}), wire.ReasonTooLarge},
 		{"divided", []byte("\x00\x00\x00\x01\x00\x00\x00\x0ahello -----d"), wire.ReasonDividedCount},
 	} {
-		tab := newTable(t, Config{})
-		got := acceptHello(tab)
-		tab.p.Raw(c.sent)
+		fx := newFixture(t, Config{})
+		got := acceptHello(fx)
+		fx.p.Raw(c.sent)
 		o := <-got
 		var refused *wire.RefusedError
 		if !errors.As(o.err, &refused) || refused.Reason != c.want {
@@ -123,18 +123,18 @@ func TestAcceptHello_Refuses(t *testing.T) {
 
 func TestRefuse_AnswersAndCloses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{})
-		got := acceptHello(tab)
-		tab.p.Send(7, "hello", "w1 wazuh worker 4.7.4")
+		fx := newFixture(t, Config{})
+		got := acceptHello(fx)
+		fx.p.Send(7, "hello", "w1 wazuh worker 4.7.4")
 		h := (<-got).value
 		began := time.Now()
-		go tab.Refuse(h, fault.New(fault.WrongVersion, nil))
-		if f := tab.p.Next(); f.Counter != 7 || f.Command != "err" || !fault.Has(fault.Parse(f.Payload), fault.WrongVersion) {
+		go fx.Refuse(h, fault.New(fault.WrongVersion, nil))
+		if f := fx.p.Next(); f.Counter != 7 || f.Command != "err" || !fault.Has(fault.Parse(f.Payload), fault.WrongVersion) {
 			t.Errorf("answer %d %s %s", f.Counter, f.Command, f.Payload)
 		}
 		// The peer keeps sending and does not close.
-		tab.p.Raw(make([]byte, 700))
-		tab.p.WantClosed()
+		fx.p.Raw(make([]byte, 700))
+		fx.p.WantClosed()
 		if took := time.Since(began); took != lingerTime {
 			t.Errorf("closed after %v, want %v", took, lingerTime)
 		}
@@ -143,20 +143,20 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 
 // Our counters start far from the peer's, because a 4.7.5 node mistakes a request for a
 // reply if their counters are equal.
-func TestWelcome_NumbersKeepClear(t *testing.T) {
-	tab := newTable(t, Config{})
-	got := acceptHello(tab)
-	tab.p.Send(0xfffffff0, "hello", "w1 wazuh worker 4.7.5")
+func TestWelcome_CountersStartApart(t *testing.T) {
+	fx := newFixture(t, Config{})
+	got := acceptHello(fx)
+	fx.p.Send(0xfffffff0, "hello", "w1 wazuh worker 4.7.5")
 	h := (<-got).value
-	tab.run()
-	if err := tab.Welcome(h); err != nil {
+	fx.run()
+	if err := fx.Welcome(h); err != nil {
 		t.Fatal(err)
 	}
-	if f := tab.p.Next(); f.Counter != 0xfffffff0 || f.Command != "ok" || string(f.Payload) != "Client w1 added" {
+	if f := fx.p.Next(); f.Counter != 0xfffffff0 || f.Command != "ok" || string(f.Payload) != "Client w1 added" {
 		t.Errorf("welcome %d %s %q", f.Counter, f.Command, f.Payload)
 	}
-	answer := begin(func() ([]byte, error) { return tab.Request(t.Context(), "syn_m_c_ok", nil) })
-	if f := tab.p.Reply("syn_m_c_ok", "ok", "Thanks"); f.Counter != 0x7ffffff1 {
+	answer := begin(func() ([]byte, error) { return fx.Request(t.Context(), "syn_m_c_ok", nil) })
+	if f := fx.p.Reply("syn_m_c_ok", "ok", "Thanks"); f.Counter != 0x7ffffff1 {
 		t.Errorf("first number %#x", f.Counter)
 	}
 	if o := <-answer; o.err != nil || string(o.value) != "Thanks" {
@@ -175,9 +175,9 @@ func TestSayHello(t *testing.T) {
 		{"refused", "err", string(fault.New(fault.WrongCluster, nil).JSON()), fault.WrongCluster},
 		{"plain text", "err", "no", fault.RemoteText},
 	} {
-		tab := newTable(t, Config{}).run()
-		said := begin(func() (struct{}, error) { return struct{}{}, tab.SayHello(t.Context(), worker) })
-		if f := tab.p.Reply("hello", c.answer, c.text); string(f.Payload) != "w1 wazuh worker 4.7.5" {
+		fx := newFixture(t, Config{}).run()
+		said := begin(func() (struct{}, error) { return struct{}{}, fx.SayHello(t.Context(), worker) })
+		if f := fx.p.Reply("hello", c.answer, c.text); string(f.Payload) != "w1 wazuh worker 4.7.5" {
 			t.Errorf("hello %q", f.Payload)
 		}
 		o := <-said
@@ -188,9 +188,9 @@ func TestSayHello(t *testing.T) {
 }
 
 func TestAcceptHello_PeerCloses(t *testing.T) {
-	tab := newTable(t, Config{})
-	got := acceptHello(tab)
-	tab.p.Close()
+	fx := newFixture(t, Config{})
+	got := acceptHello(fx)
+	fx.p.Close()
 	if o := <-got; !errors.Is(o.err, io.EOF) {
 		t.Errorf("%v, want EOF", o.err)
 	}

@@ -47,18 +47,18 @@ func allocated(f func()) uint64 {
 
 func TestHostile_Row01_AnnouncedLengthIsNotAllocated(t *testing.T) {
 	for _, length := range []uint32{wire.MaxFrame + 1, 1 << 31, 1<<32 - 1} {
-		tab := newTable(t, Config{}).run()
-		tab.p.Raw(header(1, length, "echo -------"))
-		wantRefused(t, tab.end(), wire.ReasonTooLarge)
+		fx := newFixture(t, Config{}).run()
+		fx.p.Raw(header(1, length, "echo -------"))
+		wantRefused(t, fx.end(), wire.ReasonTooLarge)
 	}
 	// Even for the largest valid length, memory is allocated only for received bytes.
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("echo", "")
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("echo", "")
 	got := allocated(func() {
-		tab.p.Raw(header(1, wire.MaxFrame, "echo -------"))
-		tab.p.Raw([]byte("a few bytes"))
-		tab.p.Close()
-		_ = tab.end()
+		fx.p.Raw(header(1, wire.MaxFrame, "echo -------"))
+		fx.p.Raw([]byte("a few bytes"))
+		fx.p.Close()
+		_ = fx.end()
 	})
 	if got > 1<<20 {
 		t.Errorf("%d bytes allocated for a header", got)
@@ -66,52 +66,52 @@ func TestHostile_Row01_AnnouncedLengthIsNotAllocated(t *testing.T) {
 }
 
 func TestHostile_Row01_NothingLargeBeforeHello(t *testing.T) {
-	tab := newTable(t, Config{})
-	got := acceptHello(tab)
-	tab.p.Raw(header(1, 4097, "hello ------"))
+	fx := newFixture(t, Config{})
+	got := acceptHello(fx)
+	fx.p.Raw(header(1, 4097, "hello ------"))
 	wantRefused(t, (<-got).err, wire.ReasonTooLarge)
 }
 
 func TestHostile_Row02_DividedMessagesAreBounded(t *testing.T) {
 	t.Run("number", func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{DividedMessages: 3}}).run()
+		fx := newFixture(t, Config{Limits: Limits{DividedMessages: 3}}).run()
 		for i := range uint32(4) {
-			tab.p.Raw(pieceOf(tab.p, i, "dapi", "x"))
+			fx.p.Raw(pieceOf(fx.p, i, "dapi", "x"))
 		}
-		wantRefused(t, tab.end(), wire.ReasonDividedCount)
+		wantRefused(t, fx.end(), wire.ReasonDividedCount)
 	})
 	t.Run("bytes", func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{DividedBytes: 1000}}).run()
+		fx := newFixture(t, Config{Limits: Limits{DividedBytes: 1000}}).run()
 		go func() { // the session stops reading
 			for {
-				if _, err := tab.p.Conn.Write(pieceOf(tab.p, 1, "dapi", strings.Repeat("x", 300))); err != nil {
+				if _, err := fx.p.Conn.Write(pieceOf(fx.p, 1, "dapi", strings.Repeat("x", 300))); err != nil {
 					return
 				}
 			}
 		}()
-		wantRefused(t, tab.end(), wire.ReasonDividedBytes)
+		wantRefused(t, fx.end(), wire.ReasonDividedBytes)
 	})
 	t.Run("age", func(t *testing.T) {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{Limits: Limits{DividedAge: 10 * time.Second}}).run()
-			tab.p.Raw(pieceOf(tab.p, 1, "dapi", "x"))
-			wantRefused(t, tab.end(), wire.ReasonDividedAge)
+			fx := newFixture(t, Config{Limits: Limits{DividedAge: 10 * time.Second}}).run()
+			fx.p.Raw(pieceOf(fx.p, 1, "dapi", "x"))
+			wantRefused(t, fx.end(), wire.ReasonDividedAge)
 		})
 	})
 	t.Run("none before hello", func(t *testing.T) {
-		tab := newTable(t, Config{})
-		got := acceptHello(tab)
-		tab.p.Raw(pieceOf(tab.p, 1, "hello", "x"))
+		fx := newFixture(t, Config{})
+		got := acceptHello(fx)
+		fx.p.Raw(pieceOf(fx.p, 1, "hello", "x"))
 		wantRefused(t, (<-got).err, wire.ReasonDividedCount)
 	})
 }
 
 func TestHostile_Row03_StartedFrameHasADeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{FrameTimeout: 5 * time.Second}}).run()
+		fx := newFixture(t, Config{Limits: Limits{FrameTimeout: 5 * time.Second}}).run()
 		began := time.Now()
-		tab.p.Raw(header(1, 100, "echo -------"))
-		if err := tab.end(); !errors.Is(err, ErrLate) || time.Since(began) != 5*time.Second {
+		fx.p.Raw(header(1, 100, "echo -------"))
+		if err := fx.end(); !errors.Is(err, ErrLate) || time.Since(began) != 5*time.Second {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})
@@ -119,8 +119,8 @@ func TestHostile_Row03_StartedFrameHasADeadline(t *testing.T) {
 
 func TestHostile_Row03_HelloHasADeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{})
-		if _, err := tab.AcceptHello(t.Context()); !errors.Is(err, ErrNoHello) {
+		fx := newFixture(t, Config{})
+		if _, err := fx.AcceptHello(t.Context()); !errors.Is(err, ErrNoHello) {
 			t.Errorf("%v, want %v", err, ErrNoHello)
 		}
 	})
@@ -128,57 +128,57 @@ func TestHostile_Row03_HelloHasADeadline(t *testing.T) {
 
 func TestHostile_Row04_OnlyHelloFirst(t *testing.T) {
 	for _, command := range []string{"echo", "echo-c", "new_file", "new_str", "dapi", "ok", "err", "nosuch", ""} {
-		tab := newTable(t, Config{})
-		got := acceptHello(tab)
-		tab.p.Send(1, command, "w1 wazuh worker 4.7.5")
+		fx := newFixture(t, Config{})
+		got := acceptHello(fx)
+		fx.p.Send(1, command, "w1 wazuh worker 4.7.5")
 		if o := <-got; !errors.Is(o.err, ErrNoHello) {
 			t.Errorf("%s: %v, want %v", command, o.err, ErrNoHello)
 		}
-		tab.Close(nil)
-		tab.p.WantClosed()
+		fx.Close(nil)
+		fx.p.WantClosed()
 	}
 }
 
 func TestHostile_Row06_OneHello(t *testing.T) {
-	tab := newTable(t, Config{}).run()
+	fx := newFixture(t, Config{}).run()
 	for _, again := range []string{"w1 wazuh worker 4.7.5", "w2 wazuh worker 4.7.5"} {
-		tab.p.Refused("hello", again, "unknown command 'b'hello''")
+		fx.p.Refused("hello", again, "unknown command 'b'hello''")
 	}
-	if tab.Name() != "w1" {
-		t.Errorf("the name is %q now", tab.Name())
+	if fx.Name() != "w1" {
+		t.Errorf("the name is %q now", fx.Name())
 	}
 }
 
 func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		// Replay detection is off by default, because it needs synchronised clocks.
-		tab := newTable(t, Config{}).run()
-		recording := tab.p.Frame(1, "echo", "recorded")
+		fx := newFixture(t, Config{}).run()
+		recording := fx.p.Frame(1, "echo", "recorded")
 		time.Sleep(365 * 24 * time.Hour)
 		for range 2 {
-			tab.p.Raw(recording)
-			if f := tab.p.Next(); string(f.Payload) != "recorded" {
+			fx.p.Raw(recording)
+			if f := fx.p.Next(); string(f.Payload) != "recorded" {
 				t.Errorf("answer %q", f.Payload)
 			}
 		}
 	})
-	for name, play := range map[string]func(tab *table, recording []byte){
-		wire.ReasonTokenAge: func(tab *table, recording []byte) {
+	for name, play := range map[string]func(fx *fixture, recording []byte){
+		wire.ReasonTokenAge: func(fx *fixture, recording []byte) {
 			time.Sleep(62 * time.Second)
-			tab.p.Raw(recording)
+			fx.p.Raw(recording)
 		},
-		wire.ReasonTokenAgain: func(tab *table, recording []byte) {
+		wire.ReasonTokenAgain: func(fx *fixture, recording []byte) {
 			copy(recording[8:], "cancel_task ") // header fields are not signed
-			tab.p.Raw(recording)
+			fx.p.Raw(recording)
 		},
 	} {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{Limits: Limits{TokenAge: time.Minute}}).run()
-			recording := tab.p.Frame(1, "echo", "None {}")
-			tab.p.Raw(recording)
-			tab.p.Next()
-			play(tab, recording)
-			wantRefused(t, tab.end(), name)
+			fx := newFixture(t, Config{Limits: Limits{TokenAge: time.Minute}}).run()
+			recording := fx.p.Frame(1, "echo", "None {}")
+			fx.p.Raw(recording)
+			fx.p.Next()
+			play(fx, recording)
+			wantRefused(t, fx.end(), name)
 		})
 	}
 }
@@ -186,32 +186,32 @@ func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 // A frame recorded on one connection is refused on another one too.
 func TestHostile_Row21_PlayedBackOnAnotherConnection(t *testing.T) {
 	tokens := wire.NewTokenPolicy(time.Minute)
-	tab := newTable(t, Config{Tokens: tokens})
-	got := acceptHello(tab)
-	recording := tab.p.Frame(1, "hello", "w1 wazuh worker 4.7.5")
-	tab.p.Raw(recording)
+	fx := newFixture(t, Config{Tokens: tokens})
+	got := acceptHello(fx)
+	recording := fx.p.Frame(1, "hello", "w1 wazuh worker 4.7.5")
+	fx.p.Raw(recording)
 	if o := <-got; o.err != nil {
 		t.Fatal(o.err)
 	}
-	tab = newTable(t, Config{Tokens: tokens})
-	got = acceptHello(tab)
-	tab.p.Raw(recording)
+	fx = newFixture(t, Config{Tokens: tokens})
+	got = acceptHello(fx)
+	fx.p.Raw(recording)
 	wantRefused(t, (<-got).err, wire.ReasonTokenAgain)
 }
 
-func TestHostile_Row22_RequestsAreToldByName(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	waiting := ask(tab, "syn_m_c", "")
-	ours := tab.p.Expect("syn_m_c")
+func TestHostile_Row22_RequestIsNotTakenForAReply(t *testing.T) {
+	fx := newFixture(t, Config{}).run()
+	waiting := ask(fx, "syn_m_c", "")
+	ours := fx.p.Expect("syn_m_c")
 	for i := range 10 { // a request with the counter of our pending request is not its reply
-		tab.p.Send(ours.Counter, "echo", fmt.Sprint(i))
-		if f := tab.p.Next(); f.Command != "ok" || string(f.Payload) != fmt.Sprint(i) {
+		fx.p.Send(ours.Counter, "echo", fmt.Sprint(i))
+		if f := fx.p.Next(); f.Command != "ok" || string(f.Payload) != fmt.Sprint(i) {
 			t.Errorf("%s %q", f.Command, f.Payload)
 		}
 	}
-	tab.p.Send(ours.Counter+1, "ok", "another's")
-	tab.p.Send(ours.Counter, "ok", "task")
-	tab.p.Send(ours.Counter, "ok", "twice")
+	fx.p.Send(ours.Counter+1, "ok", "another's")
+	fx.p.Send(ours.Counter, "ok", "task")
+	fx.p.Send(ours.Counter, "ok", "twice")
 	if o := <-waiting; string(o.value) != "task" {
 		t.Errorf("%q, %v", o.value, o.err)
 	}
@@ -219,32 +219,32 @@ func TestHostile_Row22_RequestsAreToldByName(t *testing.T) {
 
 func TestHostile_Row23_ReplyNamesAreNeverAnswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
+		fx := newFixture(t, Config{}).run()
 		for i, name := range []string{"ok", "err", "ok-m", "ok-c", "ok ", "ok-m "} {
-			tab.p.Send(uint32(i), name, "unasked")
+			fx.p.Send(uint32(i), name, "unasked")
 		}
-		tab.p.Quiet(time.Minute)
-		tab.p.OK("echo", "still there")
+		fx.p.Quiet(time.Minute)
+		fx.p.OK("echo", "still there")
 	})
 }
 
 func TestHostile_Row24_ExpiredNumbersAreForgotten(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{RequestTimeout: time.Second}).run()
+		fx := newFixture(t, Config{RequestTimeout: time.Second}).run()
 		var late []uint32
 		for range 100 {
-			waiting := ask(tab, "x", "")
-			late = append(late, tab.p.Expect("x").Counter)
+			waiting := ask(fx, "x", "")
+			late = append(late, fx.p.Expect("x").Counter)
 			if o := <-waiting; !isTimeout(o.err) {
 				t.Fatal(o.err)
 			}
 		}
-		if n := tab.waiting(); n != 0 {
+		if n := fx.waiting(); n != 0 {
 			t.Errorf("%d numbers kept", n)
 		}
 		// The peer may use an expired counter for a request.
-		tab.p.Send(late[0], "echo", "x")
-		if f := tab.p.Next(); f.Counter != late[0] || string(f.Payload) != "x" {
+		fx.p.Send(late[0], "echo", "x")
+		if f := fx.p.Next(); f.Counter != late[0] || string(f.Payload) != "x" {
 			t.Errorf("%d %q", f.Counter, f.Payload)
 		}
 	})
@@ -258,9 +258,9 @@ func TestHostile_Noise(t *testing.T) {
 		bytes.Repeat([]byte{0xff}, 64),
 		bytes.Repeat([]byte{0}, 64),
 	} {
-		tab := newTable(t, Config{})
-		got := acceptHello(tab)
-		tab.p.Raw(noise)
+		fx := newFixture(t, Config{})
+		got := acceptHello(fx)
+		fx.p.Raw(noise)
 		var refused *wire.RefusedError
 		if o := <-got; !errors.As(o.err, &refused) {
 			t.Errorf("%.8q: %v", noise, o.err)
@@ -271,18 +271,18 @@ func TestHostile_Noise(t *testing.T) {
 // A peer that stops reading is disconnected, and no goroutine leaks.
 func TestHostile_Row27_SlowPeerIsDisconnected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
+		fx := newFixture(t, Config{}).run()
 		go func() {
 			for {
-				if _, err := tab.p.Conn.Write(tab.p.Frame(1, "nosuch", "")); err != nil {
+				if _, err := fx.p.Conn.Write(fx.p.Frame(1, "nosuch", "")); err != nil {
 					return
 				}
 			}
 		}()
-		if err := tab.end(); !errors.Is(err, ErrSlowPeer) {
+		if err := fx.end(); !errors.Is(err, ErrSlowPeer) {
 			t.Errorf("%v, want %v", err, ErrSlowPeer)
 		}
-		if n := len(tab.outbox.control.frames); n > DefaultLimits().Requests {
+		if n := len(fx.outbox.control.frames); n > DefaultLimits().Requests {
 			t.Errorf("%d answers wait", n)
 		}
 	})
@@ -299,36 +299,36 @@ func TestHostile_Row17_ErrorJSONIsData(t *testing.T) {
 		evil,
 		strings.Repeat(`{"a":`, 100000) + "1" + strings.Repeat("}", 100000),
 	} {
-		tab := newTable(t, Config{}).run()
-		waiting := ask(tab, "dapi", "")
-		tab.p.Reply("dapi", "err", payload)
+		fx := newFixture(t, Config{}).run()
+		waiting := ask(fx, "dapi", "")
+		fx.p.Reply("dapi", "err", payload)
 		var remote *RemoteError
 		if o := <-waiting; !errors.As(o.err, &remote) {
 			t.Errorf("%.80s: %v", payload, o.err)
 		}
-		tab.p.OK("cancel_task", "None "+`{"__unhandled_exc__": {"__class__": "exit", "__args__": []}}`)
-		tab.p.OK("echo", "still there")
+		fx.p.OK("cancel_task", "None "+`{"__unhandled_exc__": {"__class__": "exit", "__args__": []}}`)
+		fx.p.OK("echo", "still there")
 	}
 }
 
 func TestHostile_Row20_DeepAndLargeJSON(t *testing.T) {
 	deep := strings.Repeat("[", 1<<20)
 	number := `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": ` + strings.Repeat("9", 1<<20) + `}}}`
-	tab := newTable(t, Config{}).run(taking(time.Hour, make(chan received, 3), open()))
+	fx := newFixture(t, Config{}).run(waitForPackage(time.Hour, make(chan received, 3), open()))
 	began := time.Now()
 	for _, payload := range []string{deep, deep + strings.Repeat("]", 1<<20), number} {
 		for _, command := range []string{"cancel_task", "syn_i_w_m_r"} {
-			name, _ := tab.p.Ask(command, "None "+payload)
+			name, _ := fx.p.Ask(command, "None "+payload)
 			if name != "ok" && name != "err" {
 				t.Errorf("%s: %s", command, name)
 			}
 		}
-		tab.p.Refused(introduce, payload, `"code": 1000`)
+		fx.p.Refused(introduce, payload, `"code": 1000`)
 	}
 	if took := time.Since(began); took > 20*time.Second {
 		t.Errorf("took %v", took)
 	}
-	if log := tab.lines.String(); len(log) > 64<<10 {
+	if log := fx.lines.String(); len(log) > 64<<10 {
 		t.Errorf("%d bytes of log", len(log))
 	}
 }
@@ -336,9 +336,9 @@ func TestHostile_Row20_DeepAndLargeJSON(t *testing.T) {
 // A request on a half-open connection times out.
 func TestHostile_Row03_HalfOpenConnection(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		near, far := memnet.Pipe()
-		tab := newTableOver(t, near, far, Config{RequestTimeout: 20 * time.Second}).run()
-		waiting := ask(tab, "echo-m", "")
+		ours, theirs := memnet.Pipe()
+		fx := newFixtureOver(t, ours, theirs, Config{RequestTimeout: 20 * time.Second}).run()
+		waiting := ask(fx, "echo-m", "")
 		synctest.Wait()
 		if o := <-waiting; !fault.Has(o.err, fault.RequestTimeout) {
 			t.Errorf("%v, want 3020", o.err)

@@ -56,7 +56,7 @@ func (s *Session) read() error {
 		if err != nil {
 			return s.readError(err)
 		}
-		s.heard()
+		s.markHeard()
 		s.cfg.Metrics.FrameReceived()
 		if frame.Sealed {
 			s.sealing.ready.Store(true) // the peer sends sealed frames, so it can also open them

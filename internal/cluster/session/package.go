@@ -27,7 +27,7 @@ const (
 
 	// maxUnanswered is how many chunks in a row may time out. One late reply is
 	// harmless, but a peer that never replies would block the transfer for hours.
-	mostSilent = 6
+	maxUnanswered = 6
 
 	maxTask = 64 // longest task id in bytes; normally a UUID
 )
@@ -50,12 +50,12 @@ func (e *CancelledError) Error() string { return "cancelled by the receiver: " +
 func (e *CancelledError) Unwrap() error { return e.Remote }
 
 // outgoingTransfers maps the task id of each running transfer to its cancel function.
-type sendings struct {
+type outgoingTransfers struct {
 	mu   sync.Mutex
 	open map[string]context.CancelCauseFunc
 }
 
-func (t *sendings) add(task string, cancel context.CancelCauseFunc) {
+func (t *outgoingTransfers) add(task string, cancel context.CancelCauseFunc) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.open == nil {
@@ -64,13 +64,13 @@ func (t *sendings) add(task string, cancel context.CancelCauseFunc) {
 	t.open[task] = cancel
 }
 
-func (t *sendings) remove(task string) {
+func (t *outgoingTransfers) remove(task string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.open, task)
 }
 
-func (t *sendings) cancel(task string, why *RemoteError) bool {
+func (t *outgoingTransfers) cancel(task string, why *RemoteError) bool {
 	t.mu.Lock()
 	cancel, ok := t.open[task]
 	t.mu.Unlock()
@@ -98,8 +98,8 @@ func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Wr
 	}
 	sending, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	s.sendings.add(task, cancel)
-	defer s.sendings.remove(task)
+	s.transfers.add(task, cancel)
+	defer s.transfers.remove(task)
 
 	f := s.newOutgoing(sending)
 	err = f.send(write)
@@ -160,18 +160,18 @@ func (s *Session) reportFailure(ctx context.Context, kind, task string, err erro
 
 // outgoing is a file that is being sent to the peer.
 type outgoing struct {
-	s       *Session
-	ctx     context.Context
-	path    string // as sent, with a leading slash
-	prefix  int
-	buf     []byte // payload being built: path, space, chunk
-	window  []*call
-	ahead   int // chunks that may be in flight when the next one is sent
-	silent  int // chunks in a row that timed out
-	digest  hash.Hash
-	sealed  bool // the peer accepts sealed frames
-	bytes   int64
-	started time.Time
+	s        *Session
+	ctx      context.Context
+	path     string // as sent, with a leading slash
+	prefix   int
+	buf      []byte // payload being built: path, space, chunk
+	window   []*call
+	ahead    int // chunks that may be in flight when the next one is sent
+	timeouts int // chunks in a row that timed out
+	digest   hash.Hash
+	sealed   bool // the peer accepts sealed frames
+	bytes    int64
+	started  time.Time
 
 	created   bool // new_file was sent and not refused
 	ended     bool // file_end was sent
@@ -255,12 +255,12 @@ func (f *outgoing) settle(ctx context.Context, n int) error {
 		_, err := c.wait(ctx)
 		switch {
 		case err == nil:
-			f.silent = 0
+			f.timeouts = 0
 		case !isTimeout(err):
 			return err
 		default:
-			if f.silent++; f.silent >= mostSilent {
-				return fmt.Errorf("%d chunks without an answer: %w", f.silent, err)
+			if f.timeouts++; f.timeouts >= maxUnanswered {
+				return fmt.Errorf("%d chunks without an answer: %w", f.timeouts, err)
 			}
 		}
 	}

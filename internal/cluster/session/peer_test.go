@@ -13,7 +13,7 @@ import (
 )
 
 // fixture is a session under test, and a scripted peer at the other end.
-type table struct {
+type fixture struct {
 	*Session
 	p     *peertest.Peer
 	t     *testing.T
@@ -25,57 +25,57 @@ type table struct {
 var worker = Hello{Name: "w1", Cluster: "wazuh", Type: "worker", Version: "4.7.5"}
 
 // newFixture returns a session and its peer. The session is not running yet.
-func newTable(t *testing.T, cfg Config) *table {
+func newFixture(t *testing.T, cfg Config) *fixture {
 	t.Helper()
-	near, far := memnet.Pipe()
-	return newTableOver(t, near, far, cfg)
+	ours, theirs := memnet.Pipe()
+	return newFixtureOver(t, ours, theirs, cfg)
 }
 
-func newTableOver(t *testing.T, ours, theirs net.Conn, cfg Config) *table {
+func newFixtureOver(t *testing.T, ours, theirs net.Conn, cfg Config) *fixture {
 	t.Helper()
-	tab := &table{t: t, lines: peertest.NewLines(), home: t.TempDir(), ended: make(chan error, 1)}
-	root, err := os.OpenRoot(tab.home)
+	fx := &fixture{t: t, lines: peertest.NewLines(), home: t.TempDir(), ended: make(chan error, 1)}
+	root, err := os.OpenRoot(fx.home)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = root.Close() })
 	cfg.Key, cfg.Home = peertest.NewKey(t, peertest.Key), root
 	if cfg.Log == nil {
-		cfg.Log = tab.lines.Logger()
+		cfg.Log = fx.lines.Logger()
 	}
-	tab.Session = New(ours, cfg)
-	tab.p = peertest.New(t, theirs)
-	t.Cleanup(func() { tab.p.Close(); tab.Close(nil) })
-	return tab
+	fx.Session = New(ours, cfg)
+	fx.p = peertest.New(t, theirs)
+	t.Cleanup(func() { fx.p.Close(); fx.Close(nil) })
+	return fx
 }
 
 // run establishes the session and runs it until the test ends.
-func (tab *table) run(register ...func(*Mux)) *table {
+func (fx *fixture) run(register ...func(*Mux)) *fixture {
 	mux := NewMux()
 	for _, r := range register {
 		r(mux)
 	}
-	tab.Establish(worker, mux, tab.lines.Logger())
-	go func() { tab.ended <- tab.Run(context.Background()) }()
-	tab.t.Cleanup(func() {
-		tab.Close(nil)
-		<-tab.ended
+	fx.Establish(worker, mux, fx.lines.Logger())
+	go func() { fx.ended <- fx.Run(context.Background()) }()
+	fx.t.Cleanup(func() {
+		fx.Close(nil)
+		<-fx.ended
 	})
-	return tab
+	return fx
 }
 
 // end waits for the session to end and returns the cause.
-func (tab *table) end() error {
-	err := <-tab.ended
-	tab.ended <- err // for the cleanup
+func (fx *fixture) end() error {
+	err := <-fx.ended
+	fx.ended <- err // for the cleanup
 	return err
 }
 
 // files lists all files below the home.
-func (tab *table) files() (names []string) {
-	_ = filepath.WalkDir(tab.home, func(name string, e os.DirEntry, err error) error {
+func (fx *fixture) files() (names []string) {
+	_ = filepath.WalkDir(fx.home, func(name string, e os.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
-			rel, _ := filepath.Rel(tab.home, name)
+			rel, _ := filepath.Rel(fx.home, name)
 			names = append(names, rel)
 		}
 		return err

@@ -37,7 +37,7 @@ func TestPieces(t *testing.T) {
 func TestStrings_Memory(t *testing.T) {
 	const size = 4<<20 + 3
 	text := bytes.Repeat([]byte("abc"), size/3+1)[:size]
-	for _, chunk := range []int{1000, leastPiece, 256 << 10, 1<<20 - 9, size} {
+	for _, chunk := range []int{1000, minPiece, 256 << 10, 1<<20 - 9, size} {
 		t.Run(fmt.Sprint("chunks of ", chunk), func(t *testing.T) {
 			st := NewStrings(Limits{})
 			reply, err := st.New([]byte(strconv.Itoa(size)))
@@ -59,7 +59,7 @@ func TestStrings_Memory(t *testing.T) {
 			for _, p := range pieces {
 				held += cap(p)
 			}
-			if held != size || len(pieces) > size/leastPiece+2 {
+			if held != size || len(pieces) > size/minPiece+2 {
 				t.Errorf("%d pieces with room for %d bytes", len(pieces), held)
 			}
 			if !bytes.Equal(pieces.Join(), text) {

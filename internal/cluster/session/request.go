@@ -63,7 +63,7 @@ func (s *Session) start(ctx context.Context, command string, payload []byte, con
 func (s *Session) startFrame(ctx context.Context, f wire.Frame, control bool) (*call, error) {
 	c, err := s.calls.add(s, f.Command)
 	if err != nil {
-		return nil, s.endOr(err)
+		return nil, s.closedOr(err)
 	}
 	f.Counter = c.counter
 	if err := s.sendRequest(ctx, f, control); err != nil {
@@ -102,7 +102,7 @@ func (c *call) wait(ctx context.Context) ([]byte, error) {
 		return c.result(a)
 	default:
 	}
-	err := c.s.endOr(context.Cause(ctx))
+	err := c.s.closedOr(context.Cause(ctx))
 	if isTimeout(err) {
 		return nil, err // Wazuh's error text already names the command
 	}
@@ -135,7 +135,7 @@ func (t *calls) init() {
 // startOpposite starts our request counter 2^31 away from the peer's. A 4.7.5 node
 // mistakes a request for a reply if it is waiting for a reply with the same counter
 // (docs/wire.md §5).
-func (t *calls) keepClear(peer uint32) {
+func (t *calls) startOpposite(peer uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.next = peer + 1<<31

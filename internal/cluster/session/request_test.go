@@ -16,22 +16,22 @@ import (
 	"testudo/internal/testkit/memnet"
 )
 
-func ask(tab *table, command, payload string) <-chan outcome[[]byte] {
-	return begin(func() ([]byte, error) { return tab.Request(context.Background(), command, []byte(payload)) })
+func ask(fx *fixture, command, payload string) <-chan outcome[[]byte] {
+	return begin(func() ([]byte, error) { return fx.Request(context.Background(), command, []byte(payload)) })
 }
 
 // waiting returns the number of our pending requests.
-func (tab *table) waiting() int {
-	tab.calls.mu.Lock()
-	defer tab.calls.mu.Unlock()
-	return len(tab.calls.open)
+func (fx *fixture) waiting() int {
+	fx.calls.mu.Lock()
+	defer fx.calls.mu.Unlock()
+	return len(fx.calls.open)
 }
 
 func TestRequest_Replies(t *testing.T) {
-	tab := newTable(t, Config{}).run()
+	fx := newFixture(t, Config{}).run()
 	for _, name := range []string{"ok", "ok-m", "ok-c", "ok ", "ok-m "} {
-		got := ask(tab, "syn_i_w_m_p", "x")
-		if f := tab.p.Reply("syn_i_w_m_p", name, "True"); string(f.Payload) != "x" {
+		got := ask(fx, "syn_i_w_m_p", "x")
+		if f := fx.p.Reply("syn_i_w_m_p", name, "True"); string(f.Payload) != "x" {
 			t.Errorf("request %q", f.Payload)
 		}
 		if o := <-got; o.err != nil || string(o.value) != "True" {
@@ -41,7 +41,7 @@ func TestRequest_Replies(t *testing.T) {
 }
 
 func TestRequest_ErrorReplies(t *testing.T) {
-	tab := newTable(t, Config{}).run()
+	fx := newFixture(t, Config{}).run()
 	for _, c := range []struct {
 		payload string
 		want    fault.Code
@@ -53,8 +53,8 @@ func TestRequest_ErrorReplies(t *testing.T) {
 		{`{"__wazuh_exception__": {"__class__": "Odd", "__object__": {"code": 1}}}`, fault.RemoteText, "Odd"},
 		{strings.Repeat("[", 100000), fault.RemoteText, "[["},
 	} {
-		got := ask(tab, "x", "")
-		tab.p.Reply("x", "err", c.payload)
+		got := ask(fx, "x", "")
+		fx.p.Reply("x", "err", c.payload)
 		var remote *RemoteError
 		if o := <-got; !errors.As(o.err, &remote) || remote.Fault.Code != c.want || !strings.Contains(remote.Error(), c.text) {
 			t.Errorf("err %.80q: %v, want code %d with %q", c.payload, o.err, c.want, c.text)
@@ -64,10 +64,10 @@ func TestRequest_ErrorReplies(t *testing.T) {
 
 func TestRequest_TimeoutAndLateReply(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{RequestTimeout: 20 * time.Second}).run()
+		fx := newFixture(t, Config{RequestTimeout: 20 * time.Second}).run()
 		began := time.Now()
-		got := ask(tab, "syn_i_w_m", "")
-		late := tab.p.Expect("syn_i_w_m")
+		got := ask(fx, "syn_i_w_m", "")
+		late := fx.p.Expect("syn_i_w_m")
 		o := <-got
 		if !fault.Has(o.err, fault.RequestTimeout) || time.Since(began) != 20*time.Second {
 			t.Errorf("%v after %v, want 3020 after 20s", o.err, time.Since(began))
@@ -75,14 +75,14 @@ func TestRequest_TimeoutAndLateReply(t *testing.T) {
 		if !strings.Contains(o.err.Error(), "syn_i_w_m") {
 			t.Errorf("%v does not name the command", o.err)
 		}
-		if n := tab.waiting(); n != 0 {
+		if n := fx.waiting(); n != 0 {
 			t.Errorf("%d requests still in the table", n)
 		}
 		// The late reply is dropped without an answer and harms nothing.
-		tab.p.Send(late.Counter, "ok", "late")
-		tab.p.Quiet(time.Minute)
-		got = ask(tab, "syn_i_w_m", "")
-		tab.p.Reply("syn_i_w_m", "ok", "in time")
+		fx.p.Send(late.Counter, "ok", "late")
+		fx.p.Quiet(time.Minute)
+		got = ask(fx, "syn_i_w_m", "")
+		fx.p.Reply("syn_i_w_m", "ok", "in time")
 		if o := <-got; string(o.value) != "in time" {
 			t.Errorf("%q, %v", o.value, o.err)
 		}
@@ -91,16 +91,16 @@ func TestRequest_TimeoutAndLateReply(t *testing.T) {
 
 // A request returns the cause of its context if that ends before the timeout.
 func TestRequest_EndsWithItsContext(t *testing.T) {
-	tab := newTable(t, Config{}).run()
+	fx := newFixture(t, Config{}).run()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	changed := errors.New("changed my mind")
-	got := begin(func() ([]byte, error) { return tab.Request(ctx, "x", nil) })
-	tab.p.Expect("x")
+	got := begin(func() ([]byte, error) { return fx.Request(ctx, "x", nil) })
+	fx.p.Expect("x")
 	cancel(changed)
 	if o := <-got; !errors.Is(o.err, changed) {
 		t.Errorf("%v, want %v", o.err, changed)
 	}
-	if n := tab.waiting(); n != 0 {
+	if n := fx.waiting(); n != 0 {
 		t.Errorf("%d requests still in the table", n)
 	}
 }
@@ -108,11 +108,11 @@ func TestRequest_EndsWithItsContext(t *testing.T) {
 // A reply is delivered even if the peer closes right after it.
 func TestRequest_ReplyJustBeforeTheEnd(t *testing.T) {
 	for i := range 200 {
-		tab := newTable(t, Config{}).run()
-		got := ask(tab, "hello", "x")
-		f := tab.p.Expect("hello")
-		tab.p.Send(f.Counter, "err", "no such cluster")
-		tab.p.Close()
+		fx := newFixture(t, Config{}).run()
+		got := ask(fx, "hello", "x")
+		f := fx.p.Expect("hello")
+		fx.p.Send(f.Counter, "err", "no such cluster")
+		fx.p.Close()
 		var remote *RemoteError
 		if o := <-got; !errors.As(o.err, &remote) {
 			t.Fatalf("try %d: %v, want the reply", i, o.err)
@@ -123,15 +123,15 @@ func TestRequest_ReplyJustBeforeTheEnd(t *testing.T) {
 // A reply is delivered even if our next write fails first.
 func TestRequest_ReplyAndEndWhileSending(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		near, far := memnet.Pipe()
-		slow := faultnet.New().Conn(near)
-		tab := newTableOver(t, slow, far, Config{}).run()
-		got := ask(tab, "hello", "x")
-		f := tab.p.Expect("hello")
+		ours, theirs := memnet.Pipe()
+		slow := faultnet.New().Conn(ours)
+		fx := newFixtureOver(t, slow, theirs, Config{}).run()
+		got := ask(fx, "hello", "x")
+		f := fx.p.Expect("hello")
 		slow.Inject(faultnet.Delay(faultnet.Read, 0, time.Second))
-		tab.p.Send(f.Counter, "err", "no such cluster")
-		tab.p.Close()
-		more := ask(tab, "more", "")
+		fx.p.Send(f.Counter, "err", "no such cluster")
+		fx.p.Close()
+		more := ask(fx, "more", "")
 		var remote *RemoteError
 		if o := <-got; !errors.As(o.err, &remote) {
 			t.Errorf("%v, want the reply", o.err)
@@ -139,59 +139,59 @@ func TestRequest_ReplyAndEndWhileSending(t *testing.T) {
 		if o := <-more; !errors.Is(o.err, ErrClosed) {
 			t.Errorf("%v, want %v", o.err, ErrClosed)
 		}
-		if err := tab.end(); !errors.Is(err, io.EOF) {
+		if err := fx.end(); !errors.Is(err, io.EOF) {
 			t.Errorf("the cause is %v, want the end of the connection", err)
 		}
 	})
 }
 
 func TestRequest_PeerCloses(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	got := ask(tab, "x", "")
-	tab.p.Expect("x")
-	tab.p.Close()
+	fx := newFixture(t, Config{}).run()
+	got := ask(fx, "x", "")
+	fx.p.Expect("x")
+	fx.p.Close()
 	if o := <-got; !errors.Is(o.err, ErrClosed) || !errors.Is(o.err, io.EOF) {
 		t.Errorf("%v, want %v with its cause", o.err, ErrClosed)
 	}
 }
 
 func TestRequest_CommandTooLong(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	if _, err := tab.Request(t.Context(), "sendsync_err", nil); !errors.Is(err, wire.ErrCommandTooLong) {
+	fx := newFixture(t, Config{}).run()
+	if _, err := fx.Request(t.Context(), "sendsync_err", nil); !errors.Is(err, wire.ErrCommandTooLong) {
 		t.Errorf("%v, want %v", err, wire.ErrCommandTooLong)
 	}
-	if n := tab.waiting(); n != 0 {
+	if n := fx.waiting(); n != 0 {
 		t.Errorf("%d requests in the table", n)
 	}
-	tab.p.OK("echo", "nothing was sent")
+	fx.p.OK("echo", "nothing was sent")
 }
 
 // Requests in opposite directions may use the same counter.
 func TestRequest_SameNumberInBothDirections(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	got := ask(tab, "syn_m_c_ok", "")
-	ours := tab.p.Expect("syn_m_c_ok")
-	tab.p.Send(ours.Counter, "echo", "theirs")
-	if f := tab.p.Next(); f.Command != "ok" || f.Counter != ours.Counter || string(f.Payload) != "theirs" {
+	fx := newFixture(t, Config{}).run()
+	got := ask(fx, "syn_m_c_ok", "")
+	ours := fx.p.Expect("syn_m_c_ok")
+	fx.p.Send(ours.Counter, "echo", "theirs")
+	if f := fx.p.Next(); f.Command != "ok" || f.Counter != ours.Counter || string(f.Payload) != "theirs" {
 		t.Errorf("their request: %d %s %q", f.Counter, f.Command, f.Payload)
 	}
-	tab.p.Send(ours.Counter, "ok", "Thanks")
+	fx.p.Send(ours.Counter, "ok", "Thanks")
 	if o := <-got; string(o.value) != "Thanks" {
 		t.Errorf("our request: %q, %v", o.value, o.err)
 	}
 }
 
 func TestRequest_ManyAtOnceInAnyOrder(t *testing.T) {
-	tab := newTable(t, Config{}).run()
+	fx := newFixture(t, Config{}).run()
 	const n = 50
 	var got [n]<-chan outcome[[]byte]
 	for i := range got {
-		got[i] = ask(tab, "x", fmt.Sprint(i))
+		got[i] = ask(fx, "x", fmt.Sprint(i))
 	}
 	var frames []wire.Frame
 	seen := make(map[uint32]bool)
 	for range n {
-		f := tab.p.Expect("x")
+		f := fx.p.Expect("x")
 		if seen[f.Counter] {
 			t.Errorf("number %d twice", f.Counter)
 		}
@@ -200,7 +200,7 @@ func TestRequest_ManyAtOnceInAnyOrder(t *testing.T) {
 	}
 	for i := range frames {
 		f := frames[n-1-i]
-		tab.p.Send(f.Counter, "ok", "re "+string(f.Payload))
+		fx.p.Send(f.Counter, "ok", "re "+string(f.Payload))
 	}
 	for i := range got {
 		if o := <-got[i]; string(o.value) != "re "+fmt.Sprint(i) {
@@ -210,7 +210,7 @@ func TestRequest_ManyAtOnceInAnyOrder(t *testing.T) {
 }
 
 // The counter wraps around after 2^32 requests, and skips values still in use.
-func TestCalls_NumbersComeRound(t *testing.T) {
+func TestCalls_CounterWrapsAround(t *testing.T) {
 	var c calls
 	c.init()
 	c.next = 0xfffffffd
@@ -239,26 +239,26 @@ func handled(command string, release <-chan struct{}) func(*Mux) {
 
 func TestRequest_HandledInOrderWhileControlOvertakes(t *testing.T) {
 	release := make(chan struct{})
-	tab := newTable(t, Config{}).run(handled("slow", release), func(m *Mux) {
+	fx := newFixture(t, Config{}).run(handled("slow", release), func(m *Mux) {
 		m.HandleControl("quick", func(context.Context, *Session, []byte) (Reply, error) { return OK("now"), nil })
 	})
 	for i := range uint32(5) {
-		tab.p.Send(100+i, "slow", fmt.Sprint(i))
+		fx.p.Send(100+i, "slow", fmt.Sprint(i))
 	}
-	tab.p.Send(200, "quick", "")
-	if f := tab.p.Next(); f.Counter != 200 {
+	fx.p.Send(200, "quick", "")
+	if f := fx.p.Next(); f.Counter != 200 {
 		t.Errorf("first answer is that of %d", f.Counter)
 	}
 	close(release)
 	for i := range uint32(5) {
-		if f := tab.p.Next(); f.Counter != 100+i || string(f.Payload) != fmt.Sprint(i) {
+		if f := fx.p.Next(); f.Counter != 100+i || string(f.Payload) != fmt.Sprint(i) {
 			t.Errorf("answer %d is that of %d", i, f.Counter)
 		}
 	}
 }
 
 func TestRequest_HandlerErrors(t *testing.T) {
-	tab := newTable(t, Config{}).run(func(m *Mux) {
+	fx := newFixture(t, Config{}).run(func(m *Mux) {
 		for command, err := range map[string]error{
 			"coded":   fmt.Errorf("look up task: %w", fault.New(fault.UnknownTask, "t1")),
 			"plain":   fmt.Errorf("check: %w", PlainError("File wasn't received")),
@@ -273,9 +273,9 @@ func TestRequest_HandlerErrors(t *testing.T) {
 		{"unknown", `"title": "Wazuh Internal Error", "code": 1000, "extra_message": "disk full\nreally"`},
 		{"nosuch", "unknown command 'b'nosuch''"},
 	} {
-		tab.p.Refused(c.command, "", c.want)
+		fx.p.Refused(c.command, "", c.want)
 	}
-	if log := tab.lines.String(); strings.Contains(log, "full\nreally") || !strings.Contains(log, "Unhandled error processing request 'b'coded''") {
+	if log := fx.lines.String(); strings.Contains(log, "full\nreally") || !strings.Contains(log, "Unhandled error processing request 'b'coded''") {
 		t.Errorf("log: %s", log)
 	}
 }
@@ -295,10 +295,10 @@ func TestMux_TwoHandlers(t *testing.T) {
 // Requests to a peer that never answers time out and are forgotten.
 func TestRequest_HalfOpenPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{RequestTimeout: 20 * time.Second}).run()
+		fx := newFixture(t, Config{RequestTimeout: 20 * time.Second}).run()
 		var got []<-chan outcome[[]byte]
 		for range 10 {
-			got = append(got, ask(tab, "x", ""))
+			got = append(got, ask(fx, "x", ""))
 		}
 		synctest.Wait()
 		for _, g := range got {
@@ -306,7 +306,7 @@ func TestRequest_HalfOpenPeer(t *testing.T) {
 				t.Errorf("%v, want 3020", o.err)
 			}
 		}
-		if n := tab.waiting(); n != 0 {
+		if n := fx.waiting(); n != 0 {
 			t.Errorf("%d requests still in the table", n)
 		}
 	})
@@ -316,7 +316,7 @@ func TestRequest_HalfOpenPeer(t *testing.T) {
 func TestHandleLate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var waiting []func(Reply, error)
-		tab := newTable(t, Config{}).run(func(m *Mux) {
+		fx := newFixture(t, Config{}).run(func(m *Mux) {
 			m.HandleLate("late", func(_ context.Context, _ *Session, payload []byte, respond func(Reply, error)) {
 				if string(payload) == "now" {
 					respond(OK("here"), nil)
@@ -325,18 +325,18 @@ func TestHandleLate(t *testing.T) {
 				waiting = append(waiting, respond)
 			})
 		})
-		tab.p.Send(1, "late", "a")
-		tab.p.Send(2, "late", "b")
-		tab.p.Send(3, "late", "now")
-		if f := tab.p.Next(); f.Counter != 3 || string(f.Payload) != "here" {
+		fx.p.Send(1, "late", "a")
+		fx.p.Send(2, "late", "b")
+		fx.p.Send(3, "late", "now")
+		if f := fx.p.Next(); f.Counter != 3 || string(f.Payload) != "here" {
 			t.Errorf("%d %s %q", f.Counter, f.Command, f.Payload)
 		}
 		waiting[1](OK("later"), nil)
-		if f := tab.p.Next(); f.Counter != 2 || string(f.Payload) != "later" {
+		if f := fx.p.Next(); f.Counter != 2 || string(f.Payload) != "later" {
 			t.Errorf("%d %s %q", f.Counter, f.Command, f.Payload)
 		}
 		waiting[0](Reply{}, errors.New("no"))
-		if f := tab.p.Next(); f.Counter != 1 || f.Command != "err" {
+		if f := fx.p.Next(); f.Counter != 1 || f.Command != "err" {
 			t.Errorf("%d %s %q", f.Counter, f.Command, f.Payload)
 		}
 	})

@@ -32,7 +32,7 @@ type sealing struct {
 func (s *sealing) init() { _, _ = rand.Read(s.seed[:]) } // never fails
 
 // capabilities returns the features that this node offers to its peer.
-func (s *Session) ours() Capabilities {
+func (s *Session) capabilities() Capabilities {
 	c := Capabilities{Features: []string{FeaturePush, FeatureDigest, FeatureLarge, FeatureAgents, FeatureCalls}}
 	if s.mux != nil {
 		c.Features = append(c.Features, s.mux.features...)
@@ -82,7 +82,7 @@ func handleSealedEnd(_ context.Context, s *Session, payload []byte) (Reply, erro
 
 // setSealed records whether the upload arrives in sealed frames, and returns errMixed
 // if that changes midway. For an empty file, the final frame decides.
-func (u *Upload) comes(sealed bool) error {
+func (u *Upload) setSealed(sealed bool) error {
 	switch {
 	case sealed == u.sealed:
 		return nil

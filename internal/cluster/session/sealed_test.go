@@ -40,8 +40,8 @@ func (c *tap) holds(text string) bool {
 // send their content to arrived.
 func couple(t *testing.T) (w, m *Session, wire [2]*tap, arrived chan string) {
 	t.Helper()
-	near, far := memnet.Pipe()
-	wire = [2]*tap{{Conn: near}, {Conn: far}}
+	ours, theirs := memnet.Pipe()
+	wire = [2]*tap{{Conn: ours}, {Conn: theirs}}
 	arrived = make(chan string, 1)
 	both := [2]*Session{}
 	for i := range both {
@@ -114,14 +114,14 @@ func TestSealed_FilesBothWays(t *testing.T) {
 
 // sealedPeer negotiates sealed frames as the scripted peer, and returns its sending
 // stream.
-func sealedPeer(t *testing.T, tab *table) *wire.Stream {
+func sealedPeer(t *testing.T, fx *fixture) *wire.Stream {
 	t.Helper()
-	seals, opens, err := peertest.NewKey(t, peertest.Key).Streams([wire.SeedSize]byte{}, tab.sealing.seed)
+	seals, opens, err := peertest.NewKey(t, peertest.Key).Streams([wire.SeedSize]byte{}, fx.sealing.seed)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tab.p.Dec.OpenSealed(opens)
-	answer := tab.p.OK(introduce, `{"features": ["sealed"], "seed": "`+strings.Repeat("00", wire.SeedSize)+`"}`)
+	fx.p.Dec.OpenSealed(opens)
+	answer := fx.p.OK(introduce, `{"features": ["sealed"], "seed": "`+strings.Repeat("00", wire.SeedSize)+`"}`)
 	if !strings.Contains(answer, FeatureSealed) {
 		t.Fatal(answer)
 	}
@@ -165,10 +165,10 @@ func TestSealed_Refused(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tab := newTable(t, Config{}).run()
-			s := sealedPeer(t, tab)
-			tab.p.OK("new_file", upload)
-			if reply, text := test(t, tab.p, s); reply != replyErr {
+			fx := newFixture(t, Config{}).run()
+			s := sealedPeer(t, fx)
+			fx.p.OK("new_file", upload)
+			if reply, text := test(t, fx.p, s); reply != replyErr {
 				t.Errorf("%s %q", reply, text)
 			}
 		})
@@ -177,12 +177,12 @@ func TestSealed_Refused(t *testing.T) {
 
 // An invalid seed is refused, and a second introduction does not change the keys.
 func TestSealed_Agreement(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.Refused(introduce, `{"features": ["sealed"], "seed": "00"}`, "seed")
-	s := sealedPeer(t, tab)
-	tab.p.OK(introduce, `{"features": ["sealed"], "seed": "`+strings.Repeat("11", wire.SeedSize)+`"}`)
-	tab.p.OK("new_file", upload)
-	if reply, text := sealed(tab.p, s, cmdSealedUpdate, upload+" x"); reply != replyOK {
+	fx := newFixture(t, Config{}).run()
+	fx.p.Refused(introduce, `{"features": ["sealed"], "seed": "00"}`, "seed")
+	s := sealedPeer(t, fx)
+	fx.p.OK(introduce, `{"features": ["sealed"], "seed": "`+strings.Repeat("11", wire.SeedSize)+`"}`)
+	fx.p.OK("new_file", upload)
+	if reply, text := sealed(fx.p, s, cmdSealedUpdate, upload+" x"); reply != replyOK {
 		t.Errorf("%s %q", reply, text)
 	}
 }

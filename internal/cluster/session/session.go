@@ -68,7 +68,7 @@ type Session struct {
 	strings     *Strings
 	uploads     uploadStore
 	inbound     deliveries
-	sendings    sendings
+	transfers   outgoingTransfers
 	refusals    logging.Refusals
 	sealing     sealing
 
@@ -97,7 +97,7 @@ func New(conn net.Conn, cfg Config) *Session {
 		inboxBudget: semaphore.NewWeighted(cfg.Limits.QueueBytes),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
-	s.tasks.running = runners.New(s.ctx, mostIdle)
+	s.tasks.running = runners.New(s.ctx, maxIdle)
 	s.input = &input{s: s}
 	s.dec = wire.NewDecoder(s.input, cfg.Key, cfg.Limits.hello())
 	s.dec.SetTokenPolicy(cfg.Tokens)
@@ -105,7 +105,7 @@ func New(conn net.Conn, cfg Config) *Session {
 	s.sealing.init()
 	s.strings = NewStrings(cfg.Limits)
 	s.uploads.limits, s.uploads.home = cfg.Limits, cfg.Home
-	s.heard()
+	s.markHeard()
 	return s
 }
 
@@ -160,7 +160,7 @@ func (s *Session) Opened() time.Time { return s.opened }
 // LastHeard returns when the last complete frame arrived.
 func (s *Session) LastHeard() time.Time { return s.lastHeard.Load() }
 
-func (s *Session) heard() { s.lastHeard.Store(time.Now()) }
+func (s *Session) markHeard() { s.lastHeard.Store(time.Now()) }
 
 // TokenLead returns how far the peer's clock is ahead of ours, by the token of its last
 // frame; 0 if that frame had none.
@@ -194,7 +194,7 @@ func (s *Session) Go(task func(ctx context.Context)) bool {
 }
 
 // maxIdle is how many idle goroutines a session keeps for later tasks.
-const mostIdle = 16
+const maxIdle = 16
 
 // tasks tracks the goroutines of a session.
 type tasks struct {

@@ -46,7 +46,7 @@ type longString struct {
 
 // minPiece is the smallest allocation for a piece of a string. It keeps the list of
 // pieces short when a peer sends one byte at a time.
-const leastPiece = 64 << 10
+const minPiece = 64 << 10
 
 // append stores a chunk, and drops bytes beyond the announced size.
 func (str *longString) append(chunk []byte) {
@@ -60,7 +60,7 @@ func (str *longString) append(chunk []byte) {
 		chunk, left = chunk[fits:], left-int64(fits)
 	}
 	if len(chunk) > 0 {
-		room := min(left, max(int64(len(chunk)), leastPiece))
+		room := min(left, max(int64(len(chunk)), minPiece))
 		str.pieces = append(str.pieces, append(make([]byte, 0, room), chunk...))
 	}
 }

@@ -13,31 +13,31 @@ import (
 )
 
 func TestStrings_WholeString(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	id := tab.p.OK("new_str", "11")
+	fx := newFixture(t, Config{}).run()
+	id := fx.p.OK("new_str", "11")
 	for _, chunk := range []string{"hello ", "", "wor", "ld and more than was announced"} {
-		if got := tab.p.OK("str_upd", id+" "+chunk); got != "String updated" {
+		if got := fx.p.OK("str_upd", id+" "+chunk); got != "String updated" {
 			t.Errorf("answer %q", got)
 		}
 	}
-	if got, err := tab.TakeString(id); err != nil || string(got) != "hello world" {
+	if got, err := fx.TakeString(id); err != nil || string(got) != "hello world" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if _, err := tab.TakeString(id); !errors.Is(err, ErrUnknownString) {
+	if _, err := fx.TakeString(id); !errors.Is(err, ErrUnknownString) {
 		t.Errorf("a second time: %v", err)
 	}
 }
 
 func TestStrings_EmptyString(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	if got, err := tab.TakeString(tab.p.OK("new_str", "0")); err != nil || len(got) != 0 {
+	fx := newFixture(t, Config{}).run()
+	if got, err := fx.TakeString(fx.p.OK("new_str", "0")); err != nil || len(got) != 0 {
 		t.Errorf("%q, %v", got, err)
 	}
 }
 
 func TestStrings_Refused(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	id := tab.p.OK("new_str", "3")
+	fx := newFixture(t, Config{}).run()
+	id := fx.p.OK("new_str", "3")
 	for _, c := range []struct{ command, payload, want string }{
 		{"new_str", "", "length expected"},
 		{"new_str", "-1", "length expected"},
@@ -50,14 +50,14 @@ func TestStrings_Refused(t *testing.T) {
 		{"str_upd", "-1 x", "unknown string id"},
 		{"err_str", "x", "length expected"},
 	} {
-		name, text := tab.p.Ask(c.command, c.payload)
+		name, text := fx.p.Ask(c.command, c.payload)
 		e := fault.Parse([]byte(text))
 		if name != "err" || e.Code != fault.Unspecified || e.Class != fault.ClassInternal || !strings.Contains(text, c.want) {
 			t.Errorf("%s %q: %s %s", c.command, c.payload, name, text)
 		}
 	}
 	for _, id := range []string{"", "x", "-1", "4294967296", "1 2"} {
-		if _, err := tab.TakeString(id); !errors.Is(err, ErrUnknownString) {
+		if _, err := fx.TakeString(id); !errors.Is(err, ErrUnknownString) {
 			t.Errorf("take %q: %v", id, err)
 		}
 	}
@@ -65,48 +65,48 @@ func TestStrings_Refused(t *testing.T) {
 
 // err_str removes a string by its size, because the peer never learned its id.
 func TestStrings_Abandoned(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	begun, other := tab.p.OK("new_str", "5"), tab.p.OK("new_str", "6")
-	tab.p.OK("str_upd", begun+" x")
-	untouched := tab.p.OK("new_str", "5")
-	if got := tab.p.OK("err_str", "5"); got != untouched {
+	fx := newFixture(t, Config{}).run()
+	begun, other := fx.p.OK("new_str", "5"), fx.p.OK("new_str", "6")
+	fx.p.OK("str_upd", begun+" x")
+	untouched := fx.p.OK("new_str", "5")
+	if got := fx.p.OK("err_str", "5"); got != untouched {
 		t.Errorf("removed %s, want %s", got, untouched)
 	}
-	if got := tab.p.OK("err_str", "5"); got != "None" {
+	if got := fx.p.OK("err_str", "5"); got != "None" {
 		t.Errorf("removed %s, want None", got)
 	}
-	tab.p.OK("str_upd", other+" y")
-	tab.p.Refused("str_upd", untouched+" z", "unknown string id")
+	fx.p.OK("str_upd", other+" y")
+	fx.p.Refused("str_upd", untouched+" z", "unknown string id")
 }
 
 func TestStrings_Expire(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{StringAge: 10 * time.Minute}}).run()
-		left, fed := tab.p.OK("new_str", "10"), tab.p.OK("new_str", "10")
+		fx := newFixture(t, Config{Limits: Limits{StringAge: 10 * time.Minute}}).run()
+		left, fed := fx.p.OK("new_str", "10"), fx.p.OK("new_str", "10")
 		for range 4 {
 			time.Sleep(4 * time.Minute)
-			tab.p.OK("str_upd", fed+" x")
+			fx.p.OK("str_upd", fed+" x")
 		}
-		tab.p.Refused("str_upd", left+" x", "unknown string id")
-		tab.strings.mu.Lock()
-		defer tab.strings.mu.Unlock()
-		if tab.strings.announced != 10 || len(tab.strings.open) != 1 {
-			t.Errorf("%d bytes announced in %d strings", tab.strings.announced, len(tab.strings.open))
+		fx.p.Refused("str_upd", left+" x", "unknown string id")
+		fx.strings.mu.Lock()
+		defer fx.strings.mu.Unlock()
+		if fx.strings.announced != 10 || len(fx.strings.open) != 1 {
+			t.Errorf("%d bytes announced in %d strings", fx.strings.announced, len(fx.strings.open))
 		}
 	})
 }
 
 func TestSendString(t *testing.T) {
 	for _, size := range []int{0, 1, 1000, chunkBytes, 3*chunkBytes + 1} {
-		tab := newTable(t, Config{}).run()
+		fx := newFixture(t, Config{}).run()
 		text := bytes.Repeat([]byte("0123456789"), size/10+1)[:size]
-		sent := begin(func() (string, error) { return tab.SendString(context.Background(), text) })
-		if f := tab.p.Reply("new_str", "ok", "2233545809"); string(f.Payload) != fmt.Sprint(size) {
+		sent := begin(func() (string, error) { return fx.SendString(context.Background(), text) })
+		if f := fx.p.Reply("new_str", "ok", "2233545809"); string(f.Payload) != fmt.Sprint(size) {
 			t.Errorf("announced %q", f.Payload)
 		}
 		var got []byte
 		for len(got) < size {
-			f := tab.p.Reply("str_upd", "ok", "String updated")
+			f := fx.p.Reply("str_upd", "ok", "String updated")
 			id, chunk, ok := bytes.Cut(f.Payload, []byte{' '})
 			if !ok || string(id) != "2233545809" {
 				t.Fatalf("chunk %.40q", f.Payload)
@@ -121,46 +121,46 @@ func TestSendString(t *testing.T) {
 
 // A Testudo peer gets the next chunks before it has answered the first.
 func TestSendString_SeveralChunksOnTheWay(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK(introduce, `{"features": []}`)
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK(introduce, `{"features": []}`)
 	text := bytes.Repeat([]byte("0123456789"), chunkBytes)[:6*chunkBytes]
-	sent := begin(func() (string, error) { return tab.SendString(context.Background(), text) })
-	tab.p.Reply("new_str", "ok", "7")
+	sent := begin(func() (string, error) { return fx.SendString(context.Background(), text) })
+	fx.p.Reply("new_str", "ok", "7")
 	var got []byte
 	for len(got) < len(text) {
 		var counters []uint32
 		for range min(chunkWindow, (len(text)-len(got)+chunkBytes-3)/(chunkBytes-2)) {
-			f := tab.p.Expect("str_upd")
+			f := fx.p.Expect("str_upd")
 			_, chunk, _ := bytes.Cut(f.Payload, []byte{' '})
 			got = append(got, chunk...)
 			counters = append(counters, f.Counter)
 		}
 		for _, c := range counters {
-			tab.p.Send(c, "ok", "String updated")
+			fx.p.Send(c, "ok", "String updated")
 		}
 	}
 	if o := <-sent; o.err != nil || o.value != "7" || !bytes.Equal(got, text) {
 		t.Errorf("id %q, %v, arrived %d", o.value, o.err, len(got))
 	}
-	sent = begin(func() (string, error) { return tab.SendString(context.Background(), text) })
-	tab.p.Reply("new_str", "ok", "8")
-	tab.p.Reply("str_upd", "err", "no room")
+	sent = begin(func() (string, error) { return fx.SendString(context.Background(), text) })
+	fx.p.Reply("new_str", "ok", "8")
+	fx.p.Reply("str_upd", "err", "no room")
 	var remote *RemoteError
 	if o := <-sent; !errors.As(o.err, &remote) {
 		t.Errorf("%v, want the refusal", o.err)
 	}
-	tab.calls.mu.Lock()
-	defer tab.calls.mu.Unlock()
-	if len(tab.calls.open) > 0 {
-		t.Errorf("%d requests are still waited for", len(tab.calls.open))
+	fx.calls.mu.Lock()
+	defer fx.calls.mu.Unlock()
+	if len(fx.calls.open) > 0 {
+		t.Errorf("%d requests are still waited for", len(fx.calls.open))
 	}
 }
 
 func TestSendString_ToASession(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	id := tab.p.OK("new_str", "4")
-	tab.p.OK("str_upd", id+" text")
-	if got, err := tab.TakeString(id); string(got) != "text" {
+	fx := newFixture(t, Config{}).run()
+	id := fx.p.OK("new_str", "4")
+	fx.p.OK("str_upd", id+" text")
+	if got, err := fx.TakeString(id); string(got) != "text" {
 		t.Error(err)
 	}
 }
@@ -168,10 +168,10 @@ func TestSendString_ToASession(t *testing.T) {
 func TestSendString_Failures(t *testing.T) {
 	t.Run("not answered", func(t *testing.T) {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{}).run()
-			sent := begin(func() (string, error) { return tab.SendString(context.Background(), make([]byte, 233)) })
-			tab.p.Expect("new_str")
-			if f := tab.p.Reply("err_str", "ok", "None"); string(f.Payload) != "233" {
+			fx := newFixture(t, Config{}).run()
+			sent := begin(func() (string, error) { return fx.SendString(context.Background(), make([]byte, 233)) })
+			fx.p.Expect("new_str")
+			if f := fx.p.Reply("err_str", "ok", "None"); string(f.Payload) != "233" {
 				t.Errorf("err_str %q", f.Payload)
 			}
 			if o := <-sent; !isTimeout(o.err) {
@@ -181,20 +181,20 @@ func TestSendString_Failures(t *testing.T) {
 	})
 	t.Run("refused", func(t *testing.T) {
 		inBubble(t, func(t *testing.T) {
-			tab := newTable(t, Config{}).run()
-			sent := begin(func() (string, error) { return tab.SendString(context.Background(), make([]byte, 233)) })
-			tab.p.Reply("new_str", "err", "no room")
+			fx := newFixture(t, Config{}).run()
+			sent := begin(func() (string, error) { return fx.SendString(context.Background(), make([]byte, 233)) })
+			fx.p.Reply("new_str", "err", "no room")
 			var remote *RemoteError
 			if o := <-sent; !errors.As(o.err, &remote) {
 				t.Errorf("%v, want the refusal", o.err)
 			}
-			tab.p.Quiet(time.Minute)
+			fx.p.Quiet(time.Minute)
 		})
 	})
 	for _, id := range []string{"", "x", "12 34", strings.Repeat("9", 6<<20)} {
-		tab := newTable(t, Config{}).run()
-		sent := begin(func() (string, error) { return tab.SendString(context.Background(), make([]byte, 233)) })
-		tab.p.Reply("new_str", "ok", id)
+		fx := newFixture(t, Config{}).run()
+		sent := begin(func() (string, error) { return fx.SendString(context.Background(), make([]byte, 233)) })
+		fx.p.Reply("new_str", "ok", id)
 		if o := <-sent; !errors.Is(o.err, ErrUnknownString) {
 			t.Errorf("id %.40q: %v, want %v", id, o.err, ErrUnknownString)
 		}

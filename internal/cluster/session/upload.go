@@ -199,7 +199,7 @@ func (st *uploadStore) append(wirePath string, chunk []byte, sealed bool) error 
 	if u.complete {
 		return fmt.Errorf("upload is finished: %w", ErrUnknownUpload)
 	}
-	if err := u.comes(sealed); err != nil {
+	if err := u.setSealed(sealed); err != nil {
 		st.dropLocked(u)
 		return err
 	}
@@ -227,7 +227,7 @@ func (st *uploadStore) finish(wirePath string, sum []byte, sealed bool) error {
 	if err != nil {
 		return err
 	}
-	if err := u.comes(sealed); err != nil {
+	if err := u.setSealed(sealed); err != nil {
 		st.dropLocked(u)
 		return err
 	}

@@ -21,20 +21,20 @@ func digest(text string) string {
 }
 
 func TestUpload_WholeFile(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	if got := tab.p.OK("new_file", upload); got != "Ready to receive new file" {
+	fx := newFixture(t, Config{}).run()
+	if got := fx.p.OK("new_file", upload); got != "Ready to receive new file" {
 		t.Errorf("new_file: %q", got)
 	}
 	for _, chunk := range []string{"PK", "", " with spaces\x00 "} {
-		if got := tab.p.OK("file_upd", upload+" "+chunk); got != "File updated" {
+		if got := fx.p.OK("file_upd", upload+" "+chunk); got != "File updated" {
 			t.Errorf("file_upd: %q", got)
 		}
 	}
 	text := "PK with spaces\x00 "
-	if got := tab.p.OK("file_end", upload+" "+digest(text)); got != "File received correctly" {
+	if got := fx.p.OK("file_end", upload+" "+digest(text)); got != "File received correctly" {
 		t.Errorf("file_end: %q", got)
 	}
-	u, err := tab.uploads.take(upload[1:]) // kind_e omits the leading slash
+	u, err := fx.uploads.take(upload[1:]) // kind_e omits the leading slash
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestUpload_WholeFile(t *testing.T) {
 	if err := u.Close(); err != nil {
 		t.Error(err)
 	}
-	if left := tab.files(); len(left) != 0 {
+	if left := fx.files(); len(left) != 0 {
 		t.Errorf("left on disk: %v", left)
 	}
 }
@@ -64,24 +64,24 @@ func TestUpload_FailuresAreAlike(t *testing.T) {
 	if want := "store upload in queue/cluster/w1: no space left on device"; len(seen) != 1 || !seen[want] {
 		t.Errorf("%v, want %q only", seen, want)
 	}
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("new_file", upload)
-	tab.p.Refused("new_file", upload, "begin upload in queue/cluster/w1: file exists")
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("new_file", upload)
+	fx.p.Refused("new_file", upload, "begin upload in queue/cluster/w1: file exists")
 }
 
 func TestUpload_Directory(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("echo", "")
-	info, err := os.Stat(filepath.Join(tab.home, "queue/cluster/w1"))
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("echo", "")
+	info, err := os.Stat(filepath.Join(fx.home, "queue/cluster/w1"))
 	if err != nil || info.Mode() != os.ModeDir|0o770 {
 		t.Errorf("%v, %v", info.Mode(), err)
 	}
 }
 
 func TestUpload_Refused(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("new_file", upload)
-	tab.p.OK("file_upd", upload+" whole")
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("new_file", upload)
+	fx.p.OK("file_upd", upload+" whole")
 	for _, c := range []struct{ command, payload, want string }{
 		{"new_file", upload, "file exists"},
 		{"file_upd", upload, "expected"},
@@ -92,40 +92,40 @@ func TestUpload_Refused(t *testing.T) {
 		{"file_end", upload + " " + strings.Repeat("0", 64), "File wasn't correctly received. Checksums aren't equal."},
 		{"file_upd", upload + " x", ErrUnknownUpload.Error()}, // the wrong digest removed it
 	} {
-		tab.p.Refused(c.command, c.payload, c.want)
+		fx.p.Refused(c.command, c.payload, c.want)
 	}
-	if left := tab.files(); len(left) != 0 {
+	if left := fx.files(); len(left) != 0 {
 		t.Errorf("left on disk: %v", left)
 	}
 }
 
 func TestUpload_Empty(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("new_file", upload)
-	tab.p.OK("file_end", upload+" "+digest(""))
-	tab.p.Refused("file_upd", upload+" more", "finished")
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("new_file", upload)
+	fx.p.OK("file_end", upload+" "+digest(""))
+	fx.p.Refused("file_upd", upload+" more", "finished")
 }
 
 func TestUpload_TakenBeforeItsEnd(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("new_file", upload)
-	if _, err := tab.uploads.take(upload); !errors.Is(err, ErrIncomplete) {
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("new_file", upload)
+	if _, err := fx.uploads.take(upload); !errors.Is(err, ErrIncomplete) {
 		t.Errorf("%v, want %v", err, ErrIncomplete)
 	}
 }
 
 func TestUpload_Expires(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{UploadAge: 10 * time.Minute}}).run()
+		fx := newFixture(t, Config{Limits: Limits{UploadAge: 10 * time.Minute}}).run()
 		fed := "/queue/cluster/w1/fed.zip"
-		tab.p.OK("new_file", upload)
-		tab.p.OK("new_file", fed)
+		fx.p.OK("new_file", upload)
+		fx.p.OK("new_file", fed)
 		for range 4 {
 			time.Sleep(4 * time.Minute)
-			tab.p.OK("file_upd", fed+" x")
+			fx.p.OK("file_upd", fed+" x")
 		}
-		tab.p.Refused("file_upd", upload+" x", ErrUnknownUpload.Error())
-		if left := tab.files(); len(left) != 1 || left[0] != fed[1:] {
+		fx.p.Refused("file_upd", upload+" x", ErrUnknownUpload.Error())
+		if left := fx.files(); len(left) != 1 || left[0] != fed[1:] {
 			t.Errorf("on disk: %v", left)
 		}
 	})
@@ -133,52 +133,52 @@ func TestUpload_Expires(t *testing.T) {
 
 // Uploads are deleted when their session ends.
 func TestUpload_EndsWithTheSession(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("new_file", upload)
-	tab.p.OK("file_upd", upload+" x")
-	tab.p.OK("new_file", upload+"2")
-	tab.p.OK("file_end", upload+"2 "+digest(""))
-	tab.p.Close()
-	_ = tab.end()
-	if left := tab.files(); len(left) != 0 {
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("new_file", upload)
+	fx.p.OK("file_upd", upload+" x")
+	fx.p.OK("new_file", upload+"2")
+	fx.p.OK("file_end", upload+"2 "+digest(""))
+	fx.p.Close()
+	_ = fx.end()
+	if left := fx.files(); len(left) != 0 {
 		t.Errorf("left on disk: %v", left)
 	}
-	if err := tab.uploads.create(upload); !errors.Is(err, ErrClosed) {
+	if err := fx.uploads.create(upload); !errors.Is(err, ErrClosed) {
 		t.Errorf("a file afterwards: %v", err)
 	}
 }
 
 // A session without a home refuses uploads.
 func TestUpload_WithoutAHome(t *testing.T) {
-	tab := newTable(t, Config{})
-	tab.uploads.home = nil
-	tab.run()
-	tab.p.Refused("new_file", upload, ErrClosed.Error())
+	fx := newFixture(t, Config{})
+	fx.uploads.home = nil
+	fx.run()
+	fx.p.Refused("new_file", upload, ErrClosed.Error())
 }
 
 // If an upload can't be created, the peer gets an error and the session goes on.
 func TestUpload_CannotBegin(t *testing.T) {
-	tab := newTable(t, Config{}).run()
-	tab.p.OK("echo", "")
-	if err := os.RemoveAll(filepath.Join(tab.home, "queue")); err != nil {
+	fx := newFixture(t, Config{}).run()
+	fx.p.OK("echo", "")
+	if err := os.RemoveAll(filepath.Join(fx.home, "queue")); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(tab.home, "queue"), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(fx.home, "queue"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tab.p.Refused("new_file", upload, "begin upload in queue/cluster/w1")
-	tab.p.OK("echo", "still there")
+	fx.p.Refused("new_file", upload, "begin upload in queue/cluster/w1")
+	fx.p.OK("echo", "still there")
 }
 
 func TestUpload_DirectoryVanishes(t *testing.T) {
 	for _, dir := range []string{"queue/cluster/w1", "queue/cluster", "queue"} {
-		tab := newTable(t, Config{}).run()
-		tab.p.OK("echo", "") // ensures that the session has created its directory
-		if err := os.RemoveAll(filepath.Join(tab.home, dir)); err != nil {
+		fx := newFixture(t, Config{}).run()
+		fx.p.OK("echo", "") // ensures that the session has created its directory
+		if err := os.RemoveAll(filepath.Join(fx.home, dir)); err != nil {
 			t.Fatal(err)
 		}
-		tab.p.OK("new_file", upload)
-		if files := tab.files(); len(files) != 1 {
+		fx.p.OK("new_file", upload)
+		if files := fx.files(); len(files) != 1 {
 			t.Errorf("without %s: %v", dir, files)
 		}
 	}

@@ -51,7 +51,7 @@ func (s *Session) enterWindow(ctx context.Context, f wire.Frame) error {
 		ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.RequestTimeout, fault.New(fault.RequestTimeout, f.Command))
 		defer cancel()
 		if err := s.acquire(ctx, w.room, weight); err != nil {
-			return s.endOr(err)
+			return s.closedOr(err)
 		}
 	}
 	w.mu.Lock()

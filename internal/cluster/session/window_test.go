@@ -18,8 +18,8 @@ import (
 func runPair(t *testing.T, limits Limits, work Handler) []*Session {
 	t.Helper()
 	cfg := Config{Key: peertest.NewKey(t, peertest.Key), Limits: limits}
-	near, far := memnet.Pipe()
-	pair := []*Session{New(near, cfg), New(far, cfg)}
+	ours, theirs := memnet.Pipe()
+	pair := []*Session{New(ours, cfg), New(theirs, cfg)}
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	for _, s := range pair {
@@ -81,16 +81,16 @@ func TestSession_BothEndsFlood(t *testing.T) {
 // Unanswered requests fill the window only until they expire.
 func TestWindow_Unanswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{Requests: 2}}).run()
+		fx := newFixture(t, Config{Limits: Limits{Requests: 2}}).run()
 		for _, command := range []string{"ignored", "held"} {
-			if _, err := tab.Request(t.Context(), command, nil); !isTimeout(err) {
+			if _, err := fx.Request(t.Context(), command, nil); !isTimeout(err) {
 				t.Errorf("%s: %v", command, err)
 			}
 		}
-		tab.p.Next()
+		fx.p.Next()
 		time.Sleep(time.Minute)
-		got := ask(tab, "later", "")
-		tab.p.Reply("later", "ok", "")
+		got := ask(fx, "later", "")
+		fx.p.Reply("later", "ok", "")
 		if o := <-got; o.err != nil {
 			t.Error(o.err)
 		}
@@ -100,10 +100,10 @@ func TestWindow_Unanswered(t *testing.T) {
 // A master probes a worker as soon as a second connection claims its name.
 func TestRequest_BeforeEstablish(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{})
-		got := ask(tab, "early", "")
+		fx := newFixture(t, Config{})
+		got := ask(fx, "early", "")
 		synctest.Wait()
-		tab.run().p.Reply("early", "ok", "")
+		fx.run().p.Reply("early", "ok", "")
 		if o := <-got; o.err != nil {
 			t.Error(o.err)
 		}

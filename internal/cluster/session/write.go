@@ -20,9 +20,9 @@ const keepFrame = 1 << 20
 
 var framePool = sync.Pool{New: func() any { return new([]byte) }}
 
-func takeBuffer() []byte { return (*framePool.Get().(*[]byte))[:0] }
+func getBuffer() []byte { return (*framePool.Get().(*[]byte))[:0] }
 
-func giveBuffer(b []byte) {
+func putBuffer(b []byte) {
 	if cap(b) <= keepFrame {
 		framePool.Put(&b)
 	}
@@ -35,9 +35,9 @@ func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 	var buf []byte
 	var err error
 	if f.Sealed {
-		buf, err = wire.AppendClear(takeBuffer(), f)
+		buf, err = wire.AppendClear(getBuffer(), f)
 	} else {
-		buf, err = wire.AppendFrame(takeBuffer(), s.cfg.Key, f)
+		buf, err = wire.AppendFrame(getBuffer(), s.cfg.Key, f)
 	}
 	if err != nil {
 		return err
@@ -46,8 +46,8 @@ func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 		s.unsent.add(1)
 		if err := s.acquire(ctx, to.budget, s.weight(buf)); err != nil {
 			s.unsent.add(-1)
-			giveBuffer(buf)
-			return s.endOr(err)
+			putBuffer(buf)
+			return s.closedOr(err)
 		}
 	}
 	select {
@@ -57,8 +57,8 @@ func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 		err = context.Cause(ctx)
 	case <-s.ctx.Done():
 	}
-	s.sent(buf, to)
-	return s.endOr(err)
+	s.release(buf, to)
+	return s.closedOr(err)
 }
 
 // acquire takes weight from budget, waiting until it is available.
@@ -81,12 +81,12 @@ func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weigh
 }
 
 // release returns the budget and the buffer of a frame that was written or dropped.
-func (s *Session) sent(buf []byte, from *lane) {
+func (s *Session) release(buf []byte, from *lane) {
 	if from.budget != nil {
 		from.budget.Release(s.weight(buf))
 		s.unsent.add(-1)
 	}
-	giveBuffer(buf)
+	putBuffer(buf)
 }
 
 // weight returns how much of Limits.QueueBytes a frame uses. A frame larger than the
@@ -95,7 +95,7 @@ func (s *Session) weight(buf []byte) int64 {
 	return min(int64(len(buf)), s.cfg.Limits.QueueBytes)
 }
 
-func (s *Session) endOr(err error) error {
+func (s *Session) closedOr(err error) error {
 	if cause := s.Cause(); cause != nil {
 		if errors.Is(cause, ErrClosed) {
 			return cause
@@ -117,18 +117,18 @@ func (s *Session) write(ctx context.Context) {
 		}
 		if !s.PeerIsTestudo() || !b.fits(buf) {
 			s.writeFrames(s.sealedFrame(buf), 1)
-			s.sent(buf, from)
+			s.release(buf, from)
 			continue
 		}
 		for buf != nil && b.fits(buf) {
 			b.add(s.sealedFrame(buf))
-			s.sent(buf, from)
+			s.release(buf, from)
 			buf, from = s.outbox.poll()
 		}
 		s.writeFrames(b.take())
 		if buf != nil {
 			s.writeFrames(s.sealedFrame(buf), 1)
-			s.sent(buf, from)
+			s.release(buf, from)
 		}
 	}
 }

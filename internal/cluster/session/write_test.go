@@ -33,21 +33,21 @@ func published(m *metrics.Set, queue string) string {
 func TestSend_QueueIsBounded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		set := metrics.New("m", "master")
-		tab := newTable(t, Config{Metrics: set, Limits: Limits{QueueBytes: 1 << 20}, RequestTimeout: time.Hour}).run()
+		fx := newFixture(t, Config{Metrics: set, Limits: Limits{QueueBytes: 1 << 20}, RequestTimeout: time.Hour}).run()
 		const size = 200 << 10 // 273 KiB as a token: one frame is being written, three are queued
 		var got []<-chan outcome[[]byte]
 		for range 10 {
-			got = append(got, ask(tab, "x", string(make([]byte, size))))
+			got = append(got, ask(fx, "x", string(make([]byte, size))))
 		}
 		synctest.Wait()
-		if n := len(tab.outbox.requests.frames); n > 3 {
+		if n := len(fx.outbox.requests.frames); n > 3 {
 			t.Errorf("%d frames of %d bytes in a queue of %d", n, wire.FrameSize(size, true), 1<<20)
 		}
 		if depth := published(set, "unsent w1"); depth != "10" {
 			t.Errorf("depth %s, want 10", depth)
 		}
 		// The slow peer is disconnected, and all blocked senders return.
-		if err := tab.end(); !errors.Is(err, ErrSlowPeer) {
+		if err := fx.end(); !errors.Is(err, ErrSlowPeer) {
 			t.Errorf("session: %v", err)
 		}
 		for _, g := range got {
@@ -64,22 +64,22 @@ func TestSend_QueueIsBounded(t *testing.T) {
 // A keep-alive overtakes queued frames, even when the queue is full.
 func TestSend_ControlOvertakes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
+		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
 		for range 10 {
-			ask(tab, "bulk", string(make([]byte, memnet.BufferSize)))
+			ask(fx, "bulk", string(make([]byte, memnet.BufferSize)))
 		}
 		synctest.Wait()
-		alive := begin(func() ([]byte, error) { return tab.RequestControl(t.Context(), "echo-m", []byte("keepalive")) })
+		alive := begin(func() ([]byte, error) { return fx.RequestControl(t.Context(), "echo-m", []byte("keepalive")) })
 		synctest.Wait()
 		for before := 0; ; before++ {
-			f := tab.p.Next()
+			f := fx.p.Next()
 			if f.Command == "bulk" {
 				continue
 			}
 			if f.Command != "echo-m" || before > 1 {
 				t.Errorf("%s after %d bulk frames", f.Command, before)
 			}
-			tab.p.Send(f.Counter, "ok-c", "keepalive")
+			fx.p.Send(f.Counter, "ok-c", "keepalive")
 			break
 		}
 		if o := <-alive; o.err != nil {
@@ -90,9 +90,9 @@ func TestSend_ControlOvertakes(t *testing.T) {
 
 // A single frame larger than the budget passes alone.
 func TestSend_LargerThanTheBudget(t *testing.T) {
-	tab := newTable(t, Config{Limits: Limits{QueueBytes: 1000}}).run()
-	got := ask(tab, "x", strings.Repeat("y", 100000))
-	if f := tab.p.Reply("x", "ok", "z"); len(f.Payload) != 100000 {
+	fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1000}}).run()
+	got := ask(fx, "x", strings.Repeat("y", 100000))
+	if f := fx.p.Reply("x", "ok", "z"); len(f.Payload) != 100000 {
 		t.Errorf("%d bytes", len(f.Payload))
 	}
 	if o := <-got; o.err != nil {
@@ -103,12 +103,12 @@ func TestSend_LargerThanTheBudget(t *testing.T) {
 // A blocked sender returns when the session ends, even if its own context goes on.
 func TestSend_RoomWhenTheSessionEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1000}}).run()
-		first := ask(tab, "x", string(make([]byte, 2*memnet.BufferSize)))
+		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1000}}).run()
+		first := ask(fx, "x", string(make([]byte, 2*memnet.BufferSize)))
 		synctest.Wait()
-		second := ask(tab, "x", string(make([]byte, 1000)))
+		second := ask(fx, "x", string(make([]byte, 1000)))
 		synctest.Wait()
-		tab.Close(nil)
+		fx.Close(nil)
 		for _, got := range []<-chan outcome[[]byte]{first, second} {
 			if o := <-got; !errors.Is(o.err, ErrClosed) {
 				t.Errorf("%v, want %v", o.err, ErrClosed)
@@ -120,25 +120,25 @@ func TestSend_RoomWhenTheSessionEnds(t *testing.T) {
 // A cancelled sender releases its share of the budget.
 func TestSend_RoomWhenTheCallerGivesUp(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
-		ask(tab, "x", string(make([]byte, 3*memnet.BufferSize)))
+		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
+		ask(fx, "x", string(make([]byte, 3*memnet.BufferSize)))
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := tab.Request(ctx, "x", make([]byte, 1<<20)); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := fx.Request(ctx, "x", make([]byte, 1<<20)); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%v", err)
 		}
-		tab.p.Reply("x", "ok", "")
-		got := ask(tab, "x", string(make([]byte, 1000)))
-		tab.p.Reply("x", "ok", "")
+		fx.p.Reply("x", "ok", "")
+		got := ask(fx, "x", string(make([]byte, 1000)))
+		fx.p.Reply("x", "ok", "")
 		if o := <-got; o.err != nil {
 			t.Error(o.err)
 		}
 		synctest.Wait()
-		tab.unsent.mu.Lock()
-		defer tab.unsent.mu.Unlock()
-		if tab.unsent.n != 0 {
-			t.Errorf("%d frames counted as unsent", tab.unsent.n)
+		fx.unsent.mu.Lock()
+		defer fx.unsent.mu.Unlock()
+		if fx.unsent.n != 0 {
+			t.Errorf("%d frames counted as unsent", fx.unsent.n)
 		}
 	})
 }
@@ -152,24 +152,24 @@ func TestInbox_IsBounded(t *testing.T) {
 	}{"small requests": {10, 513, 700}, "large requests": {300 << 10, 4, 12}} {
 		inBubble(t, func(t *testing.T) {
 			release := make(chan struct{})
-			tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run(handled("slow", release))
+			fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run(handled("slow", release))
 			sent := make(chan struct{})
 			go func() {
 				defer close(sent)
 				for i := range c.sent {
-					b := tab.p.Frame(i, "slow", string(bytes.Repeat([]byte{'x'}, c.size)))
-					if _, err := tab.p.Conn.Write(b); err != nil {
+					b := fx.p.Frame(i, "slow", string(bytes.Repeat([]byte{'x'}, c.size)))
+					if _, err := fx.p.Conn.Write(b); err != nil {
 						return
 					}
 				}
 			}()
 			synctest.Wait()
-			if n := len(tab.inbox) + 1; n > c.most {
+			if n := len(fx.inbox) + 1; n > c.most {
 				t.Errorf("%s: %d requests held, want at most %d", name, n, c.most)
 			}
 			close(release)
 			for i := range c.sent {
-				if f := tab.p.Next(); f.Counter != i {
+				if f := fx.p.Next(); f.Counter != i {
 					t.Fatalf("%s: answer %d is that of %d", name, i, f.Counter)
 				}
 			}
@@ -181,22 +181,22 @@ func TestInbox_IsBounded(t *testing.T) {
 // Large replies don't use the control lane, which has no byte budget.
 func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
+		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
 		go func() {
 			for i := range uint32(100) {
-				if _, err := tab.p.Conn.Write(tab.p.Frame(i, "echo", string(make([]byte, memnet.BufferSize)))); err != nil {
+				if _, err := fx.p.Conn.Write(fx.p.Frame(i, "echo", string(make([]byte, memnet.BufferSize)))); err != nil {
 					return
 				}
 			}
 		}()
 		synctest.Wait()
-		if n := len(tab.outbox.control.frames); n != 0 {
+		if n := len(fx.outbox.control.frames); n != 0 {
 			t.Errorf("%d large answers overtake", n)
 		}
-		if n := len(tab.outbox.replies.frames); n > 3 {
+		if n := len(fx.outbox.replies.frames); n > 3 {
 			t.Errorf("%d large answers wait", n)
 		}
-		if err := tab.end(); !errors.Is(err, ErrSlowPeer) {
+		if err := fx.end(); !errors.Is(err, ErrSlowPeer) {
 			t.Errorf("session: %v", err)
 		}
 	})
@@ -205,8 +205,8 @@ func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 // Batching small frames keeps all frames intact and in order.
 func TestSend_Together(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		tab := newTable(t, Config{}).run()
-		tab.peer.Store(&Capabilities{})
+		fx := newFixture(t, Config{}).run()
+		fx.peer.Store(&Capabilities{})
 		var want []string
 		for i := range 200 {
 			text := strings.Repeat("x", i)
@@ -217,15 +217,15 @@ func TestSend_Together(t *testing.T) {
 				text = string(make([]byte, smallFrame))
 			}
 			want = append(want, text)
-			ask(tab, "x", text)
+			ask(fx, "x", text)
 			synctest.Wait()
 		}
 		for i, text := range want {
-			f := tab.p.Next()
+			f := fx.p.Next()
 			if string(f.Payload) != text {
 				t.Fatalf("frame %d has %d bytes, want %d", i, len(f.Payload), len(text))
 			}
-			tab.p.Send(f.Counter, "ok", "")
+			fx.p.Send(f.Counter, "ok", "")
 		}
 	})
 }

@@ -157,7 +157,7 @@ func (d *Decoder) end(err error) error {
 func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	d.await(HeaderSize)
 	if _, err := io.ReadFull(d.r, d.head[:]); err != nil {
-		return f, false, inside("header", err)
+		return f, false, truncated("header", err)
 	}
 	h := parseHeader(d.head[:])
 	limits := *d.limits.Load()
@@ -170,7 +170,7 @@ func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	}
 	d.await(int(h.length))
 	if buf, err = d.read(buf, int(h.length)); err != nil {
-		return f, false, inside("payload", err)
+		return f, false, truncated("payload", err)
 	}
 	if h.more {
 		d.open.keep(h.counter, buf)
@@ -219,7 +219,7 @@ func (d *Decoder) read(buf []byte, n int) ([]byte, error) {
 }
 
 // truncated wraps a read error that occurred inside a frame.
-func inside(part string, err error) error {
+func truncated(part string, err error) error {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}

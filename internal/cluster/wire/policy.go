@@ -79,8 +79,8 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 
 // stamp identifies a token by its timestamp and IV.
 type stamp struct {
-	at    time.Time
-	start [aes.BlockSize]byte
+	at time.Time
+	iv [aes.BlockSize]byte
 }
 
 // stampOf returns a token's timestamp and IV without verifying them.
@@ -94,7 +94,7 @@ func (k *Key) stampOf(token []byte) (s stamp, ok bool) {
 		return s, false
 	}
 	s.at = time.Unix(int64(binary.BigEndian.Uint64(head[1:ivAt])), 0)
-	copy(s.start[:], head[ivAt:cipherAt])
+	copy(s.iv[:], head[ivAt:cipherAt])
 	return s, true
 }
 
@@ -107,8 +107,8 @@ func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_, fresh := p.fresh[s.start]
-	_, stale := p.stale[s.start]
+	_, fresh := p.fresh[s.iv]
+	_, stale := p.stale[s.iv]
 	if fresh || stale {
 		return ReasonTokenAgain
 	}
@@ -117,6 +117,6 @@ func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
 	if now.Sub(p.since) > 2*p.age || len(p.fresh) >= rememberedTokens {
 		p.stale, p.fresh, p.since = p.fresh, make(map[[aes.BlockSize]byte]struct{}), now
 	}
-	p.fresh[s.start] = struct{}{}
+	p.fresh[s.iv] = struct{}{}
 	return ""
 }

@@ -115,7 +115,7 @@ func TestTokenPolicy_IsBounded(t *testing.T) {
 	var last stamp
 	for i := range uint32(3 * rememberedTokens) {
 		last.at = now
-		binary.BigEndian.PutUint32(last.start[:], i)
+		binary.BigEndian.PutUint32(last.iv[:], i)
 		if got := p.refuses(last, now); got != "" {
 			t.Fatalf("token %d: %s", i, got)
 		}

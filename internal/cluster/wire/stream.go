@@ -73,7 +73,7 @@ func (k *Key) stream(salt []byte, direction string) (*Stream, error) {
 }
 
 // nextNonce returns the nonce of the next frame.
-func (s *Stream) number() []byte {
+func (s *Stream) nextNonce() []byte {
 	binary.BigEndian.PutUint64(s.nonce[len(s.nonce)-8:], s.next)
 	s.next++
 	return s.nonce[:]
@@ -104,12 +104,12 @@ func AwaitsSeal(frame []byte) bool { return frame[flagAt] == flagSealed }
 // which they are sealed.
 func (s *Stream) Seal(frame []byte) {
 	clear := frame[HeaderSize : len(frame)-tagSize]
-	s.aead.Seal(clear[:0], s.number(), clear, frame[:HeaderSize])
+	s.aead.Seal(clear[:0], s.nextNonce(), clear, frame[:HeaderSize])
 }
 
 // open decrypts a sealed payload in place.
 func (s *Stream) open(head, payload []byte) ([]byte, error) {
-	clear, err := s.aead.Open(payload[:0], s.number(), payload, head)
+	clear, err := s.aead.Open(payload[:0], s.nextNonce(), payload, head)
 	if err != nil {
 		return payload, ErrSealed
 	}
