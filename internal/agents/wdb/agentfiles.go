@@ -62,7 +62,7 @@ func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
 	if s.inv == nil {
 		return noDatabase(id)
 	}
-	release, err := s.agentQueries.take(ctx, 0)
+	release, err := s.agentQueries.take(ctx)
 	if err != nil {
 		return s.orText(err, text)
 	}

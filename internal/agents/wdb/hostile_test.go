@@ -139,12 +139,19 @@ func TestServer_AgentQueriesKeepUpOnlyThemselves(t *testing.T) {
 	w := newWorld(t, Options{QueryTime: time.Second, AgentQueries: 2})
 	const statement, record = "agent 0 sql select count(*) as n from sys_hotfixes", `agent 0 dbsync hotfixes INSERTED {"hotfix":"KB1","checksum":"x"}`
 	w.want(statement, `ok [{"n":0}]`)
-	w.server.agentQueries.all <- struct{}{}
+	occupy := func() (release func()) {
+		release, err := w.server.agentQueries.take(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return release
+	}
+	release := occupy()
 	w.want(statement, `ok [{"n":0}]`)
-	w.server.agentQueries.all <- struct{}{}
+	occupy()
 	w.want(statement, "err Cannot execute SQL query")
 	w.want(record, "ok ")
-	<-w.server.agentQueries.all
+	release()
 	w.want(statement, `ok [{"n":1}]`)
 }
 

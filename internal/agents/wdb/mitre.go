@@ -20,7 +20,7 @@ func (s *Server) ofMitre(ctx context.Context, rest string) reply {
 
 func (s *Server) mitreSQL(ctx context.Context, statement string) reply {
 	const text = "Cannot execute Mitre database query; "
-	release, err := s.queries.take(ctx, 0)
+	release, err := s.queries.take(ctx)
 	if err != nil {
 		return fail(text + err.Error())
 	}

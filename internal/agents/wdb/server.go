@@ -86,7 +86,7 @@ func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	o = o.withDefaults()
 	s := &Server{
 		o: o, store: store, inv: inv, started: time.Now(),
-		requests: newTurns(o.Requests), queries: newTurns(o.Queries), agentQueries: newTurns(o.AgentQueries),
+		requests: newTurns(o.Requests, o.QueryTime), queries: newTurns(o.Queries, 0), agentQueries: newTurns(o.AgentQueries, 0),
 	}
 	s.socket = unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{
 		Message: o.MessageBytes, Reply: replyBytes, Connections: o.Connections,
@@ -152,7 +152,7 @@ func (s *Server) Query(ctx context.Context, request string) (answer string, err 
 
 // attend waits for a turn and answers.
 func (s *Server) attend(ctx context.Context, text string) (r reply, who string) {
-	release, err := s.requests.take(ctx, s.o.QueryTime)
+	release, err := s.requests.take(ctx)
 	if err != nil {
 		return fail("Too many requests are under way"), "none"
 	}

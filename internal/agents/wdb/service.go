@@ -12,7 +12,7 @@ import (
 )
 
 func (s *Server) sql(ctx context.Context, args string) reply {
-	release, err := s.queries.take(ctx, 0)
+	release, err := s.queries.take(ctx)
 	if err != nil {
 		return s.broken(err)
 	}

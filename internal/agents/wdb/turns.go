@@ -2,35 +2,27 @@ package wdb
 
 import (
 	"context"
-	"sync"
+	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/admit"
 	"testudo/internal/platform/unixsock"
 )
 
-// turns bounds how many requests of a kind are under way at a time: in all, and of
-// one process, so that one that asks for endless work leaves room for the others.
+// turns limits the running requests of one kind, in total and per client process. A
+// process that keeps sending slow requests thus leaves slots for other processes.
 type turns struct {
-	all   chan struct{} // a token for each request
-	share int
-	peer  func(context.Context) int32 // the process that asks; 0 is not known and has no bound of its own
-
-	mu    sync.Mutex
-	peers map[int32]*share
+	slots   *admit.Slots[int64]         // by process id
+	peer    func(context.Context) int32 // returns the id of the client process; 0 if unknown
+	unknown atomic.Int64                // counts down, to give requests of unknown processes ids of their own
 }
 
-// share is what one process has of the turns.
-type share struct {
-	held  chan struct{} // a token for each request
-	users int           // that hold a token or wait for one
-}
-
-// newTurns leaves a quarter of the turns, and one at least, to others than the
-// process that has most.
-func newTurns(most int) *turns {
-	return &turns{
-		all: make(chan struct{}, most), share: max(most-max(most/4, 1), 1), peer: process, peers: make(map[int32]*share),
-	}
+// newTurns allows total requests at once. One process can't take the last quarter of the
+// slots, or the last slot unless it is the only one. A request waits for at most maxWait;
+// 0 means until its context ends.
+func newTurns(total int, maxWait time.Duration) *turns {
+	cfg := admit.SlotsConfig{Total: total, PerClient: max(total-max(total/4, 1), 1), MaxWait: maxWait}
+	return &turns{slots: admit.NewSlots[int64](cfg), peer: process}
 }
 
 func process(ctx context.Context) int32 {
@@ -42,68 +34,12 @@ func process(ctx context.Context) int32 {
 	return 0
 }
 
-// take waits for a turn, which release ends; where within is not 0, no longer than
-// that in each of two queues. The error is why none came.
-func (t *turns) take(ctx context.Context, within time.Duration) (release func(), err error) {
-	own := func() {}
-	if pid := t.peer(ctx); pid != 0 {
-		if own, err = t.takeOwn(ctx, pid, within); err != nil {
-			return nil, err
-		}
+// take waits for a slot and holds it until release is called. Only the total limit applies
+// to a request of an unknown process.
+func (t *turns) take(ctx context.Context) (release func(), err error) {
+	client := int64(t.peer(ctx))
+	if client == 0 {
+		client = t.unknown.Add(-1)
 	}
-	if err := wait(ctx, t.all, within); err != nil {
-		own()
-		return nil, err
-	}
-	return func() {
-		<-t.all
-		own()
-	}, nil
-}
-
-// takeOwn waits for a turn among those of the same process.
-func (t *turns) takeOwn(ctx context.Context, pid int32, within time.Duration) (release func(), err error) {
-	t.mu.Lock()
-	p := t.peers[pid]
-	if p == nil {
-		p = &share{held: make(chan struct{}, t.share)}
-		t.peers[pid] = p
-	}
-	p.users++
-	t.mu.Unlock()
-	leave := func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if p.users--; p.users == 0 {
-			delete(t.peers, pid)
-		}
-	}
-	if err := wait(ctx, p.held, within); err != nil {
-		leave()
-		return nil, err
-	}
-	return func() {
-		<-p.held
-		leave()
-	}, nil
-}
-
-// wait waits until there is room for a token.
-func wait(ctx context.Context, tokens chan<- struct{}, within time.Duration) error {
-	select {
-	case tokens <- struct{}{}:
-		return nil
-	default:
-	}
-	if within > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, within)
-		defer cancel()
-	}
-	select {
-	case tokens <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return t.slots.Acquire(ctx, client, "")
 }

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/admit"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -49,8 +50,8 @@ func parse(request []byte) (daemon string, message []byte, err error) {
 // daemon is one that can be asked: behind a socket, or in this process.
 type daemon struct {
 	path    string
-	turns   chan struct{} // a token for each question that it has
-	waiting int           // questions of one worker that are under way
+	slots   *admit.Slots[*asking] // for the questions that it has
+	waiting int                   // questions of one worker that are under way
 	limit   unixsock.Limits
 	within  Embedded // in this process; nil: behind the socket
 }

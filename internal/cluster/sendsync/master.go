@@ -9,11 +9,11 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
@@ -73,9 +73,9 @@ func NewMaster(cfg MasterConfig) *Master {
 	m := &Master{cfg: cfg, log: cfg.Log.With(logging.Task("SendSync")), daemons: make(map[string]*daemon)}
 	limit := unixsock.Limits{Message: cfg.MessageBytes, Reply: cfg.MessageBytes, Read: cfg.AnswerTime, Write: cfg.AnswerTime}
 	for name, path := range daemons() {
-		d := &daemon{path: filepath.Join(cfg.Home, path), turns: make(chan struct{}, cfg.Parallel), waiting: cfg.Waiting, limit: limit}
+		d := &daemon{path: filepath.Join(cfg.Home, path), slots: newSlots(cfg.Parallel), waiting: cfg.Waiting, limit: limit}
 		if within := cfg.Embedded[name]; within != nil {
-			d.within, d.turns, d.waiting = within, make(chan struct{}, embeddedParallel), embeddedWaiting
+			d.within, d.slots, d.waiting = within, newSlots(embeddedParallel), embeddedWaiting
 			d.limit.Message = min(limit.Message, embeddedBytes)
 		}
 		m.daemons[name] = d
@@ -83,25 +83,23 @@ func NewMaster(cfg MasterConfig) *Master {
 	return m
 }
 
+// newSlots returns a daemon's slots. One worker can take half of them.
+func newSlots(parallel int) *admit.Slots[*asking] {
+	return admit.NewSlots[*asking](admit.SlotsConfig{Total: parallel, PerClient: max(1, parallel/2)})
+}
+
 // asking is the conversation with one worker.
 type asking struct {
 	m *Master
 	s *session.Session
 
-	mu      sync.Mutex
-	queues  map[*daemon]*queue
-	failing int // errors under way
-}
-
-// queue is a worker's questions to one daemon.
-type queue struct {
-	open  int           // guarded by asking.mu
-	turns chan struct{} // a token for each that the daemon has or is about to get
+	open    admit.Quota[*daemon]  // questions under way, by daemon
+	failing admit.Quota[struct{}] // errors under way
 }
 
 // Offer implements cluster.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &asking{m: m, s: s, queues: make(map[*daemon]*queue)}
+	c := &asking{m: m, s: s}
 	mux.Handle(cmdAsk, c.take)
 	for _, feature := range m.cfg.Features {
 		mux.Offer(feature)
@@ -126,24 +124,24 @@ func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (se
 	case len(message) > d.limit.Message:
 		err = fault.New(fault.SocketTalk, d.name()+": message longer than the limit")
 	}
-	var q *queue
+	var leave func()
 	if err == nil {
-		q, err = c.enter(d)
+		leave, err = c.enter(d)
 	}
 	if err != nil {
 		return c.failLater(client, daemon, err)
 	}
 	if !s.Go(func(ctx context.Context) {
-		defer c.leave(q)
+		defer leave()
 		c.m.log.Debug("Receiving SendSync request (" + daemon + ") from " + s.Name() + " (" + logging.Quote(client) + ")")
-		answer, err := c.ask(ctx, d, q, message)
+		answer, err := c.ask(ctx, d, message)
 		if err != nil {
 			c.fail(ctx, client, daemon, err)
 			return
 		}
 		c.answer(ctx, client, answer)
 	}) {
-		c.leave(q)
+		leave()
 	}
 	return session.OK(textQueued), nil
 }
@@ -151,58 +149,43 @@ func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (se
 // failLater reports an error to the worker, unless there are too many that it has
 // not taken: then the request itself has failed.
 func (c *asking) failLater(client, daemon string, why error) (session.Reply, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.failing >= c.m.cfg.Failing {
-		return session.Reply{}, fault.New(fault.Busy, nil)
+	leave, err := c.failing.Take(struct{}{}, 0, func(own, _ admit.Usage) error {
+		if own.Requests >= c.m.cfg.Failing {
+			return fault.New(fault.Busy, nil)
+		}
+		return nil
+	})
+	if err != nil {
+		return session.Reply{}, err
 	}
-	c.failing++
 	if !c.s.Go(func(ctx context.Context) {
+		defer leave()
 		c.fail(ctx, client, daemon, why)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.failing--
 	}) {
-		c.failing--
+		leave()
 	}
 	return session.OK(textQueued), nil
 }
 
 // enter counts a question, unless there are too many.
-func (c *asking) enter(d *daemon) (*queue, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	q := c.queues[d]
-	if q == nil {
-		// Half of the daemon's turns leave the rest to other workers.
-		q = &queue{turns: make(chan struct{}, max(1, cap(d.turns)/2))}
-		c.queues[d] = q
-	}
-	if q.open >= d.waiting {
-		return nil, fault.New(fault.Busy, d.name())
-	}
-	q.open++
-	return q, nil
-}
-
-func (c *asking) leave(q *queue) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	q.open--
+func (c *asking) enter(d *daemon) (leave func(), err error) {
+	return c.open.Take(d, 0, func(own, _ admit.Usage) error {
+		if own.Requests >= d.waiting {
+			return fault.New(fault.Busy, d.name())
+		}
+		return nil
+	})
 }
 
 // ask waits for the question's turn and asks.
-func (c *asking) ask(ctx context.Context, d *daemon, q *queue, message []byte) ([]byte, error) {
+func (c *asking) ask(ctx context.Context, d *daemon, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.AnswerTime)
 	defer cancel()
-	for _, turns := range []chan struct{}{q.turns, d.turns} {
-		select {
-		case turns <- struct{}{}:
-			defer func() { <-turns }()
-		case <-ctx.Done():
-			return nil, d.busy(ctx)
-		}
+	release, err := d.slots.Acquire(ctx, c, "")
+	if err != nil {
+		return nil, d.busy(ctx)
 	}
+	defer release()
 	return d.ask(ctx, c.s.Name(), message)
 }
 
