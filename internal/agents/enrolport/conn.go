@@ -1,7 +1,6 @@
 package enrolport
 
 import (
-	"container/list"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -35,9 +34,8 @@ var errCut = errors.New("the connection was closed for another or for the end")
 
 // conn is one connection.
 type conn struct {
-	net   *net.TCPConn
-	peer  netip.AddrPort
-	place *list.Element // the room's
+	net  *net.TCPConn
+	peer netip.AddrPort
 
 	answered time.Time // when the answer left; zero before
 
@@ -102,7 +100,7 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 		if r := recover(); r != nil {
 			s.report.brokeOff(r, debug.Stack())
 		}
-		s.room.leave(c)
+		s.room.Remove(c)
 		c.net.Close()
 	}()
 	accepted := time.Now()

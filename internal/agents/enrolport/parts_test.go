@@ -266,7 +266,7 @@ func TestRoom_Watches(t *testing.T) {
 		p.ask(t, fmt.Sprintf("OSSEC A:'web-%d'\n", i))
 	}
 	p.stop()
-	if p.room.size() != 0 || p.room.waiting.Len() != 0 {
-		t.Errorf("%d open, %d waiting", p.room.size(), p.room.waiting.Len())
+	if _, idle := p.room.Evict(nil); p.room.Len() != 0 || idle {
+		t.Errorf("%d open, any idle: %t", p.room.Len(), idle)
 	}
 }

@@ -1,121 +1,62 @@
 package enrolport
 
 import (
-	"container/list"
 	"sync"
+	"sync/atomic"
+
+	"testudo/internal/platform/admit"
 )
 
-// room is the connections that are open. While a connection waits for its peer it
-// may be closed to make room for another: first the one that has been silent for
-// longest.
+// room holds the open connections. A connection is idle while it waits for its peer, and
+// may then be evicted for a new one.
 type room struct {
-	limit int
-	watch func(open int)
-
-	mu       sync.Mutex
-	open     map[*conn]struct{}
-	waiting  *list.List // of *conn: the most silent one first
-	stopping bool
+	admit.Conns[*conn]
+	limit    int
+	entering sync.Mutex // keeps another listener from taking the place that enter has freed
+	stopping atomic.Bool
 }
 
-func newRoom(limit int, watch func(open int)) *room {
-	return &room{limit: limit, watch: watch, open: make(map[*conn]struct{}), waiting: list.New()}
-}
-
-func (r *room) size() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.open)
-}
-
-// enter takes c in, as one that waits for its peer. Without room and without
-// anybody who could go, ok is false.
+// enter adds c as an idle connection. At the limit it evicts the connection that has been
+// idle longest; ok is false if none is idle.
 func (r *room) enter(c *conn) (evicted, ok bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.stopping {
-		return false, false
+	r.entering.Lock()
+	defer r.entering.Unlock()
+	if r.Add(c, r.limit) {
+		return false, true
 	}
-	if len(r.open) >= r.limit {
-		oldest := r.waiting.Front()
-		if oldest == nil {
-			return false, false
-		}
-		gone := oldest.Value.(*conn)
-		r.forgetLocked(gone)
-		gone.cut()
-		evicted = true
+	idlest, evicted := r.Evict(nil)
+	if evicted {
+		r.Remove(idlest)
+		idlest.cut()
 	}
-	r.open[c] = struct{}{}
-	c.place = r.waiting.PushBack(c)
-	r.watch(len(r.open))
-	return evicted, true
+	return evicted, r.Add(c, r.limit)
 }
 
-// heard notes that something came from c's peer, or that it waits for it again.
+// heard restarts the idle time of c, because data has arrived or because the server waits
+// for the peer again. During shutdown it interrupts c.
 func (r *room) heard(c *conn) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, here := r.open[c]; !here {
-		return
-	}
-	if c.place != nil {
-		r.waiting.MoveToBack(c.place)
-		return
-	}
-	c.place = r.waiting.PushBack(c)
-	if r.stopping {
+	r.MarkIdle(c)
+	if r.stopping.Load() {
 		c.cut()
 	}
 }
 
-// busy notes that it is not c's peer who is waited for. It is false when c has
-// been cut off.
-func (r *room) busy(c *conn) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, here := r.open[c]; !here || r.stopping {
-		return false
-	}
-	r.waiting.Remove(c.place)
-	c.place = nil
-	return true
-}
+// busy protects c from eviction while the server works on its request. It returns false
+// if c has been evicted or the server is shutting down.
+func (r *room) busy(c *conn) bool { return !r.stopping.Load() && r.MarkBusy(c) }
 
-// leave forgets c.
-func (r *room) leave(c *conn) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.forgetLocked(c)
-}
-
-func (r *room) forgetLocked(c *conn) {
-	if _, here := r.open[c]; !here {
-		return
-	}
-	delete(r.open, c)
-	if c.place != nil {
-		r.waiting.Remove(c.place)
-		c.place = nil
-	}
-	r.watch(len(r.open))
-}
-
-// stop closes all connections that wait for their peers, those to come as well.
+// stop interrupts the idle connections, and the busy ones when they become idle. It is
+// called after the last enter.
 func (r *room) stop() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.stopping = true
-	for e := r.waiting.Front(); e != nil; e = e.Next() {
-		e.Value.(*conn).cut()
+	r.stopping.Store(true)
+	for c, ok := r.Evict(nil); ok; c, ok = r.Evict(nil) {
+		c.cut()
 	}
 }
 
-// cut closes all connections.
+// cut interrupts all connections.
 func (r *room) cut() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for c := range r.open {
+	for _, c := range r.All() {
 		c.cut()
 	}
 }

@@ -21,7 +21,7 @@ type Server struct {
 	looking   sync.Mutex // held during a look at the files
 	listeners []*net.TCPListener
 	rates     *rates
-	room      *room
+	room      room
 	report    *reporter
 	stats     counters
 }
@@ -51,7 +51,7 @@ type counters struct {
 // Stats returns the counts of this moment.
 func (s *Server) Stats() Stats {
 	return Stats{
-		Addresses: s.Addresses(), Certificate: s.shown.Load().info.Fingerprint, Open: int64(s.room.size()),
+		Addresses: s.Addresses(), Certificate: s.shown.Load().info.Fingerprint, Open: int64(s.room.Len()),
 		Registering: s.stats.registering.Load(), Accepted: s.stats.accepted.Load(), TooOften: s.stats.tooOften.Load(),
 		Evicted: s.stats.evicted.Load(), Silent: s.stats.silent.Load(), NoTLS: s.stats.noTLS.Load(),
 		Requests: s.stats.requests.Load(), Refused: s.stats.refused.Load(), Keys: s.stats.keys.Load(),
@@ -81,7 +81,7 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("enrolment port: %w", err)
 	}
 	s.shown.Store(first)
-	s.room = newRoom(cfg.Connections, func(open int) { cfg.Metrics.EnrolConnections(open) })
+	s.room.limit, s.room.OnLen = cfg.Connections, cfg.Metrics.EnrolConnections
 	s.rates = newRates(cfg.Rate, cfg.Burst)
 	if err := s.listen(ctx); err != nil {
 		s.Close()

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"testudo/internal/agents/eventqueue"
+	"testudo/internal/platform/admit"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 )
@@ -70,9 +71,8 @@ type Port struct {
 	life    context.Context // ends when messages can't wait for the analysis any more
 	kill    context.CancelFunc
 	tasks   sync.WaitGroup
-	mu      sync.Mutex
-	conns   map[net.Conn]struct{}
-	silent  []net.Conn // of conns, those that have sent nothing yet; the oldest first
+	conns   admit.Conns[net.Conn] // idle until their first byte
+	mu      sync.Mutex            // guards stopped, and is held while a connection is added
 	stopped bool
 
 	waiting *eventqueue.Queue // of UDP
@@ -104,7 +104,7 @@ func New(c Config) (*Port, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &Port{c: c, conns: map[net.Conn]struct{}{}, waiting: eventqueue.NewQueue(c.QueueSize, maxWaitingBytes), refused: rate.NewLimiter(1, 10)}
+	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, maxWaitingBytes), refused: rate.NewLimiter(1, 10)}
 	if err := p.listen(); err != nil {
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
 	}

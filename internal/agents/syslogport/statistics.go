@@ -40,9 +40,7 @@ func (p *Port) Statistics() Statistics {
 	if p.udp != nil {
 		s.Drops = udpsock.Drops(p.udp)
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s.Connections = len(p.conns)
+	s.Connections = p.conns.Len()
 	return s
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"slices"
 	"time"
 )
 
@@ -47,33 +46,25 @@ func (p *Port) enter(conn net.Conn) bool {
 	if p.stopped {
 		return false
 	}
-	if len(p.conns) >= p.c.Connections {
-		p.tooMany.Add(1)
-		if len(p.silent) == 0 || len(p.conns) >= 2*p.c.Connections { // drained connections take a moment to end
-			p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; further ones are closed", slog.Int("limit", p.c.Connections))
-			return false
-		}
-		p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; closed the oldest silent one", slog.Int("limit", p.c.Connections))
-		p.drain(p.silent[0]) // its first line may just have arrived
-		p.silent = slices.Delete(p.silent, 0, 1)
+	if p.conns.Add(conn, p.c.Connections) {
+		return true
 	}
-	p.conns[conn] = struct{}{}
-	p.silent = append(p.silent, conn)
-	return true
-}
-
-// protect keeps a connection from being closed for a newer one.
-func (p *Port) protect(conn net.Conn) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.silent = slices.DeleteFunc(p.silent, func(c net.Conn) bool { return c == conn })
+	p.tooMany.Add(1)
+	limit := 2 * p.c.Connections // drained connections take a moment to end
+	if p.conns.Len() < limit {
+		if silent, ok := p.conns.Evict(nil); ok {
+			p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; closed the oldest silent one", slog.Int("limit", p.c.Connections))
+			p.drain(silent) // its first line may just have arrived
+			return p.conns.Add(conn, limit)
+		}
+	}
+	p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; further ones are closed", slog.Int("limit", p.c.Connections))
+	return false
 }
 
 func (p *Port) leave(conn net.Conn) {
 	_ = conn.Close()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.conns, conn)
+	p.conns.Remove(conn)
 }
 
 // closeConns stops accepting and ends all connections.
@@ -82,7 +73,7 @@ func (p *Port) closeConns() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stopped = true
-	for conn := range p.conns {
+	for _, conn := range p.conns.All() {
 		p.drain(conn)
 	}
 }
@@ -99,7 +90,7 @@ func (p *Port) drain(conn net.Conn) {
 func (p *Port) lines(conn net.Conn, origin string) {
 	r := bufio.NewReaderSize(conn, maxLine)
 	_, _ = r.Peek(1) // the next read fails, too
-	p.protect(conn)
+	p.conns.MarkBusy(conn)
 	var out []byte
 	for {
 		line, err := r.ReadSlice('\n')

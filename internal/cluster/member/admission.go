@@ -2,8 +2,10 @@ package member
 
 import (
 	"net"
-	"slices"
 	"sync"
+	"time"
+
+	"testudo/internal/platform/admit"
 )
 
 // AdmissionLimits bound how many connections a master keeps. Strangers are
@@ -21,11 +23,10 @@ const limitConnections = "connections"
 // admission counts connections by address.
 type admission struct {
 	limits AdmissionLimits
+	conns  admit.Conns[*visitor] // idle until their hello
 
 	mu        sync.Mutex
-	total     int
 	byAddress map[string]*addressCount
-	silent    []*visitor // connections without a hello, the oldest first
 }
 
 type addressCount struct{ all, strangers int }
@@ -43,20 +44,18 @@ func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 	if c == nil {
 		c = new(addressCount)
 	}
+	v := &visitor{admission: a, key: key, count: c, stranger: true, hangUp: hangUp, gone: make(chan struct{})}
 	switch {
 	case c.all >= a.limits.PerAddress:
 		return nil, "connections_per_address"
 	case c.strangers >= a.limits.StrangersPerAddress:
 		return nil, "strangers_per_address"
-	case a.total >= a.limits.Connections:
+	case !a.conns.Add(v, a.limits.Connections):
 		return nil, limitConnections
 	}
 	a.byAddress[key] = c
-	a.total++
 	c.all++
 	c.strangers++
-	v := &visitor{admission: a, key: key, count: c, stranger: true, hangUp: hangUp, gone: make(chan struct{})}
-	a.silent = append(a.silent, v)
 	return v, ""
 }
 
@@ -65,15 +64,10 @@ func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 // if none is silent.
 func (a *admission) evict(addr net.Addr, limit string) *visitor {
 	key := hostOf(addr)
-	a.mu.Lock()
-	i := slices.IndexFunc(a.silent, func(v *visitor) bool { return limit == limitConnections || v.key == key })
-	if i < 0 {
-		a.mu.Unlock()
+	oldest, ok := a.conns.Evict(func(v *visitor, _ time.Time) bool { return limit == limitConnections || v.key == key })
+	if !ok {
 		return nil
 	}
-	oldest := a.silent[i]
-	a.silent = slices.Delete(a.silent, i, i+1)
-	a.mu.Unlock()
 	oldest.hangUp()
 	<-oldest.gone
 	return oldest
@@ -90,16 +84,7 @@ type visitor struct {
 }
 
 // protect exempts the connection from eviction. It returns false if that is too late.
-func (v *visitor) protect() bool {
-	a := v.admission
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	i := slices.Index(a.silent, v)
-	if i >= 0 {
-		a.silent = slices.Delete(a.silent, i, i+1)
-	}
-	return i >= 0
-}
+func (v *visitor) protect() bool { return v.admission.conns.MarkBusy(v) }
 
 // known marks the connection as one whose hello was accepted.
 func (v *visitor) known() {
@@ -118,7 +103,7 @@ func (v *visitor) leave() {
 	a := v.admission
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.total--
+	a.conns.Remove(v)
 	v.count.all--
 	if v.count.all == 0 {
 		delete(a.byAddress, v.key)

@@ -75,8 +75,8 @@ func TestAdmission_CountsWhoIsThere(t *testing.T) {
 				}
 				counts[v.key] = c
 			}
-			if a.total != len(there) || len(counts) != len(a.byAddress) {
-				t.Fatalf("%d in all, %d addresses; want %d and %d", a.total, len(a.byAddress), len(there), len(counts))
+			if a.conns.Len() != len(there) || len(counts) != len(a.byAddress) {
+				t.Fatalf("%d in all, %d addresses; want %d and %d", a.conns.Len(), len(a.byAddress), len(there), len(counts))
 			}
 			for host, want := range counts {
 				if got := *a.byAddress[host]; got != want || got.all > 5 || got.strangers > 3 {

@@ -74,7 +74,7 @@ func newWorld(t *testing.T, change func(*MasterConfig), exchanges ...Exchange) *
 		if left := w.Members(); len(left) > 0 {
 			t.Errorf("still in the registry: %v", left)
 		}
-		if n := w.admission.total + len(w.admission.byAddress); n > 0 {
+		if n := w.admission.conns.Len() + len(w.admission.byAddress); n > 0 {
 			t.Errorf("%d connections are still counted", n)
 		}
 	})

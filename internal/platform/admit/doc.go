@@ -5,4 +5,5 @@
 //     clients are served round-robin.
 //   - [Quota] counts the requests and bytes that each client holds. It never waits:
 //     a request either fits or is refused.
+//   - [Conns] limits open connections and picks the idlest one for eviction.
 package admit

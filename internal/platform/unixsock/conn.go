@@ -19,33 +19,14 @@ type Conn struct {
 	peer func() (Credentials, error)
 
 	mu       sync.Mutex
-	stopping bool      // no message is read any more
-	limited  bool      // what is read next has a time
-	silent   time.Time // since when nothing has come and nothing is under way; else zero
+	stopping bool // no message is read any more
+	limited  bool // what is read next has a time
 }
 
 func newConn(nc *net.UnixConn, number uint64) *Conn {
-	c := &Conn{net: nc, number: number, gone: make(chan struct{}), silent: time.Now()}
+	c := &Conn{net: nc, number: number, gone: make(chan struct{})}
 	c.peer = sync.OnceValues(c.askPeer) // it stays who has connected
 	return c
-}
-
-// setSilent notes that a message is waited for from now on, or that one is here.
-func (c *Conn) setSilent(yes bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.silent = time.Time{}
-	if yes {
-		c.silent = time.Now()
-	}
-}
-
-// silentSince is the time since when nothing has come; ok is false while a
-// message comes or is answered, and for a connection that ends.
-func (c *Conn) silentSince() (since time.Time, ok bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.silent, !c.silent.IsZero() && !c.stopping
 }
 
 type connKey struct{}

@@ -13,7 +13,7 @@ const leaveTime = 100 * time.Millisecond
 // holds all connections and says nothing shuts nobody out. It tells whether there
 // is room now.
 func (s *Server) makeRoom(socket string) bool {
-	c := s.mostSilent(time.Now())
+	c := s.evictSilent(time.Now())
 	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", s.limits.Connections)}
 	if c == nil {
 		s.stats.refused.Add(1)
@@ -34,14 +34,9 @@ func (s *Server) makeRoom(socket string) bool {
 	}
 }
 
-// mostSilent is the connection that has been silent longest, at least for
-// Limits.Silent; nil when there is none.
-func (s *Server) mostSilent(now time.Time) (found *Conn) {
-	longest := now.Add(-s.limits.Silent)
-	s.each(func(c *Conn) {
-		if since, ok := c.silentSince(); ok && !since.After(longest) {
-			found, longest = c, since
-		}
-	})
-	return found
+// evictSilent picks the connection that has been silent longest, at least for
+// Limits.Silent. It returns nil if there is none.
+func (s *Server) evictSilent(now time.Time) *Conn {
+	c, _ := s.conns.Evict(func(_ *Conn, since time.Time) bool { return now.Sub(since) >= s.limits.Silent })
+	return c
 }

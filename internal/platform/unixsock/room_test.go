@@ -18,10 +18,9 @@ func (r *running) awaitSilent(t *testing.T, want int) {
 	limit := time.After(20 * time.Second)
 	for {
 		have := 0
-		r.each(func(c *Conn) {
-			if _, ok := c.silentSince(); ok {
-				have++
-			}
+		r.conns.Evict(func(*Conn, time.Time) bool { // visits all idle connections and evicts none
+			have++
+			return false
 		})
 		if have == want {
 			return
@@ -80,10 +79,10 @@ func TestServer_WhoHasJustSpokenStays(t *testing.T) {
 	s.awaitSilent(t, 2)
 	// Silent for less than the limit, and for as long as it.
 	now := time.Now()
-	if c := s.mostSilent(now.Add(9 * time.Second)); c != nil {
+	if c := s.evictSilent(now.Add(9 * time.Second)); c != nil {
 		t.Errorf("connection %d may be closed too soon", c.Number())
 	}
-	if c := s.mostSilent(now.Add(10 * time.Second)); c == nil || c.Number() != 1 {
+	if c := s.evictSilent(now.Add(10 * time.Second)); c == nil || c.Number() != 1 {
 		t.Errorf("connection %+v is the one silent longest", c)
 	}
 }

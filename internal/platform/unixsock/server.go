@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
 )
 
@@ -27,11 +28,8 @@ type Server struct {
 	limits  Limits
 	log     *slog.Logger
 	stats   counters
-	watch   func(open int)
 	full    logging.Recurring
-
-	mu    sync.Mutex
-	conns map[*Conn]struct{}
+	conns   admit.Conns[*Conn] // idle between two messages
 }
 
 // Stats counts what a server has met since it was made.
@@ -48,7 +46,7 @@ type Stats struct {
 }
 
 type counters struct {
-	open, accepted, refused, requests, tooLong, cut, slow, idle, evicted atomic.Int64
+	accepted, refused, requests, tooLong, cut, slow, idle, evicted atomic.Int64
 }
 
 // NewServer makes a server; log may be nil.
@@ -56,20 +54,17 @@ func NewServer(framing Framing, limits Limits, log *slog.Logger) *Server {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &Server{
-		framing: framing, limits: limits.withDefaults(), log: log,
-		conns: make(map[*Conn]struct{}), watch: func(int) {},
-	}
+	return &Server{framing: framing, limits: limits.withDefaults(), log: log}
 }
 
 // Watch has f told how many connections are open whenever that changes. It must
 // be called before Serve.
-func (s *Server) Watch(f func(open int)) { s.watch = f }
+func (s *Server) Watch(f func(open int)) { s.conns.OnLen = f }
 
 // Stats returns the counts of this moment.
 func (s *Server) Stats() Stats {
 	return Stats{
-		Open: s.stats.open.Load(), Accepted: s.stats.accepted.Load(), Refused: s.stats.refused.Load(),
+		Open: int64(s.conns.Len()), Accepted: s.stats.accepted.Load(), Refused: s.stats.refused.Load(),
 		Requests: s.stats.requests.Load(), TooLong: s.stats.tooLong.Load(), Cut: s.stats.cut.Load(),
 		Slow: s.stats.slow.Load(), Idle: s.stats.idle.Load(), Evicted: s.stats.evicted.Load(),
 	}
@@ -91,44 +86,38 @@ func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error
 		err = nil // the listener ended because it should
 	}
 	closed := ln.Close()
-	s.each((*Conn).stop)
+	for _, c := range s.conns.All() {
+		c.stop()
+	}
 	// Whoever is not done in time is cut off.
 	grace := time.AfterFunc(s.limits.Grace, func() {
 		cancel()
-		s.each(func(c *Conn) { c.net.Close() })
+		for _, c := range s.conns.All() {
+			c.net.Close()
+		}
 	})
 	clients.Wait()
 	grace.Stop()
 	return errors.Join(err, closed)
 }
 
-func (s *Server) each(do func(*Conn)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for c := range s.conns {
-		do(c)
-	}
-}
-
 // accept hands on connections, as many as there may be, until ctx ends or ln
 // fails.
 func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) error {
 	var number uint64
+	limit := s.limits.Connections
 	return ln.Each(ctx, s.log, func(nc *net.UnixConn) {
-		if s.stats.open.Load() >= int64(s.limits.Connections) && !s.makeRoom(ln.Path()) {
+		c := newConn(nc, number+1)
+		added := s.conns.Add(c, limit) || s.makeRoom(ln.Path()) && s.conns.Add(c, limit)
+		if !added {
 			nc.Close()
 			return
 		}
-		if s.stats.open.Load() < int64(s.limits.Connections)/2 { // not at each connection around the limit
+		if s.conns.Len() <= limit/2 { // not at each connection around the limit
 			s.full.Recovered(s.log, "Connections are taken again.", slog.String("socket", ln.Path()))
 		}
 		number++
 		s.stats.accepted.Add(1)
-		s.watch(int(s.stats.open.Add(1)))
-		c := newConn(nc, number)
-		s.mu.Lock()
-		s.conns[c] = struct{}{}
-		s.mu.Unlock()
 		each(c)
 	})
 }
@@ -136,11 +125,8 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 // serve is the life of one client.
 func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 	defer func() {
-		s.mu.Lock()
-		delete(s.conns, c)
-		s.mu.Unlock()
 		c.net.Close()
-		s.watch(int(s.stats.open.Add(-1)))
+		s.conns.Remove(c)
 		close(c.gone)
 	}()
 	ctx = context.WithValue(ctx, connKey{}, c)
@@ -173,14 +159,14 @@ var errIdle = errors.New("nothing came for too long")
 
 func (s *Server) receive(c *Conn, r *reader) ([]byte, error) {
 	began := false
-	c.setSilent(true)
-	defer c.setSilent(false)
+	s.conns.MarkIdle(c)
+	defer s.conns.MarkBusy(c)
 	if err := c.readWithin(s.limits.Idle); err != nil {
 		return nil, err
 	}
 	request, err := r.next(func() {
 		began = true
-		c.setSilent(false)
+		s.conns.MarkBusy(c)
 		_ = c.readWithin(s.limits.Read) // the read that follows has the error
 	})
 	if err != nil && !began && errors.Is(err, os.ErrDeadlineExceeded) {
