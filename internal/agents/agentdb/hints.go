@@ -1,17 +1,14 @@
 package agentdb
 
+import "testudo/internal/platform/wakeup"
+
 // hint tells one listener that something has changed; one value may stand for
 // many changes.
 type hint chan struct{}
 
 func newHint() hint { return make(hint, 1) }
 
-func (h hint) give() {
-	select {
-	case h <- struct{}{}:
-	default:
-	}
-}
+func (h hint) give() { wakeup.Notify(h) }
 
 // InfoChanged gets a value soon after agents have changed that are to be
 // reported. It is for one listener.

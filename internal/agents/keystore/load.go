@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/wakeup"
 )
 
 // load reads the file when the store is opened. alone says that nobody else has
@@ -166,10 +167,7 @@ func (s *Store) look() error {
 		s.emptied.Store(false)
 		s.robbed = t.live == 0
 		s.o.Log.Info("client.keys was changed by somebody else and is read again.", slog.Int("agents", t.live), slog.Int("before", known.live))
-		select {
-		case s.changed <- struct{}{}:
-		default:
-		}
+		wakeup.Notify(s.changed)
 	}
 	return nil
 }

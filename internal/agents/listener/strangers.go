@@ -5,6 +5,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // strangerGrace is how long a connection is left alone although others wait for its
@@ -91,10 +93,7 @@ func (s *strangers) leave(c *conn) {
 	}
 	s.list.Remove(c.place)
 	c.place = nil
-	select {
-	case s.freed <- struct{}{}:
-	default:
-	}
+	wakeup.Notify(s.freed)
 }
 
 // cutSilent closes the connections that were opened before a time and have sent nothing

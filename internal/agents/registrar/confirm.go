@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -43,10 +44,7 @@ func (c *confirms) later(id string) {
 	c.waiting = append(c.waiting, id)
 	c.boundLocked()
 	c.mu.Unlock()
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Notify(c.wake)
 }
 
 func (c *confirms) boundLocked() {

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -132,10 +133,7 @@ func (r *rows) postpone(changes []change) {
 	var n int
 	r.journal.add(changes, func() { n = r.enqueue(changes) }, r.left)
 	r.metrics.QueueDepth(queueName, n)
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Notify(r.wake)
 }
 
 // enqueue has changes wait and tells how many do then.

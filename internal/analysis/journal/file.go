@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -173,7 +175,7 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
 	if missing != "" { // waits like a record: the disk may still be full
 		f.append(missing)
-		signal(j.wake)
+		wakeup.Notify(j.wake)
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/wakeup"
 )
 
 // Options configure a Journal.
@@ -68,9 +69,9 @@ type Journal struct {
 
 	io sync.Mutex // guards the open files; taken before mu
 
-	mu       sync.Mutex    // guards what waits for the files, and position
-	position int64         // of the last alert
-	room     chan struct{} // closed when a full folder has room
+	mu       sync.Mutex       // guards what waits for the files, and position
+	position int64            // of the last alert
+	room     wakeup.Broadcast // notified when a full folder has room
 
 	wake    chan struct{} // something waits
 	hurry   chan struct{} // much waits
@@ -106,7 +107,6 @@ func Open(o Options, now time.Time) (*Journal, error) {
 	}
 	j := &Journal{
 		o:     o,
-		room:  make(chan struct{}),
 		wake:  make(chan struct{}, 1),
 		hurry: make(chan struct{}, 1),
 		stop:  make(chan struct{}),
@@ -155,9 +155,9 @@ func (j *Journal) Append(b *Batch) {
 		j.reportLoss(folder)
 	}
 	b.reset()
-	signal(j.wake)
+	wakeup.Notify(j.wake)
 	if much {
-		signal(j.hurry)
+		wakeup.Notify(j.hurry)
 	}
 }
 
@@ -176,13 +176,6 @@ func (j *Journal) reportLoss(f *folder) {
 
 // errStuck is the cause if a write neither succeeds nor fails.
 var errStuck = errors.New("the disk doesn't answer")
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
 
 // take appends a record to what waits for its files, apart from the full ones.
 func (j *Journal) take(text []byte, start int, r record, full Files) {
@@ -227,7 +220,7 @@ func (j *Journal) waitForRoom(files Files) (full Files) {
 		if wait <= 0 {
 			return full
 		}
-		room := j.room
+		room := j.room.Next()
 		j.mu.Unlock()
 		j.sleep(wait, room)
 		j.mu.Lock()

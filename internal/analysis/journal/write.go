@@ -91,8 +91,7 @@ func (j *Journal) account(f *file, n int, err error) (report func()) {
 	if n > 0 {
 		folder.progress = time.Now()
 		if folder.full(j.o.Buffer) {
-			close(j.room)
-			j.room = make(chan struct{})
+			j.room.Notify()
 		}
 		folder.waiting -= n
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/wakeup"
 )
 
 // ErrStopped is returned by Submit when the service is stopping.
@@ -38,7 +39,7 @@ type inbox struct {
 	idle    bool               // the worker waits for arrived
 	arrived chan struct{}      // capacity 1
 	full    chan struct{}      // capacity 1: somebody waits for room
-	room    chan struct{}      // closed when the worker takes a batch; nil if nobody waits for that
+	room    wakeup.Broadcast   // notified when the worker takes a batch
 	blocked *metrics.Stopwatch // of senders that wait for room
 }
 
@@ -55,7 +56,7 @@ func (in *inbox) open(limit int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.limit = limit
-	in.release()
+	in.room.Notify()
 }
 
 // add copies a message into the inbox and wakes the worker.
@@ -101,19 +102,13 @@ func (in *inbox) isFull(more int) bool {
 
 // waitForRoom unlocks the inbox until the worker has taken a batch.
 func (in *inbox) waitForRoom(ctx context.Context) error {
-	if in.room == nil {
-		in.room = make(chan struct{})
-	}
-	room := in.room
+	room := in.room.Next()
 	in.mu.Unlock()
 	defer in.mu.Lock()
 	in.wake()
 	in.blocked.Start()
 	defer in.blocked.Stop()
-	select {
-	case in.full <- struct{}{}:
-	default:
-	}
+	wakeup.Notify(in.full)
 	select {
 	case <-room:
 		return nil
@@ -153,7 +148,7 @@ func (in *inbox) take(b *batch) bool {
 		return false
 	}
 	*b, in.filling = in.filling, *b
-	in.release()
+	in.room.Notify()
 	return true
 }
 
@@ -161,16 +156,9 @@ func (in *inbox) take(b *batch) bool {
 func (in *inbox) close() {
 	in.mu.Lock()
 	in.closed = true
-	in.release()
+	in.room.Notify()
 	in.mu.Unlock()
 	in.wake()
-}
-
-func (in *inbox) release() {
-	if in.room != nil {
-		close(in.room)
-		in.room = nil
-	}
 }
 
 // waiting returns the number of messages that the worker has not taken, and how many

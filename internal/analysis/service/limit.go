@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/wakeup"
 )
 
 // limiter is the limit of <limits><eps>: in any window of so many seconds, events
@@ -14,7 +15,7 @@ type limiter struct {
 	mu      sync.Mutex
 	credits int
 	used    []int             // credits taken in each second of the window; the current one is last
-	more    chan struct{}     // closed when credits come back
+	more    wakeup.Broadcast  // notified when credits come back
 	held    metrics.Stopwatch // of workers that wait for credits
 }
 
@@ -23,7 +24,7 @@ func newLimiter(maximum, timeframe int) *limiter {
 	if maximum == 0 {
 		return nil
 	}
-	return &limiter{credits: maximum * timeframe, used: make([]int, timeframe), more: make(chan struct{})}
+	return &limiter{credits: maximum * timeframe, used: make([]int, timeframe)}
 }
 
 // take takes up to n credits and returns how many it got. It waits for the first
@@ -37,7 +38,7 @@ func (l *limiter) take(ctx context.Context, n int, idle func()) int {
 		got := min(n, l.credits)
 		l.credits -= got
 		l.used[len(l.used)-1] += got
-		more := l.more
+		more := l.more.Next()
 		l.mu.Unlock()
 		if got > 0 {
 			return got
@@ -86,7 +87,6 @@ func (l *limiter) advance() {
 	l.used[len(l.used)-1] = 0
 	if back > 0 {
 		l.credits += back
-		close(l.more)
-		l.more = make(chan struct{})
+		l.more.Notify()
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 // MasterConfig is what the master's end needs.
@@ -153,7 +154,7 @@ func (m *Master) left(c *sending) {
 	if len(m.away) < mostAway {
 		m.away[c.s.Name()] = c.newest()
 	}
-	poke(m.progress)
+	wakeup.Notify(m.progress)
 }
 
 // settledAfter says whether a later message has been confirmed.
@@ -356,11 +357,4 @@ func (m *Master) reachedLocked(u unconfirmed) bool {
 		reached = reached || has
 	}
 	return reached
-}
-
-func poke(wake chan<- struct{}) {
-	select {
-	case wake <- struct{}{}:
-	default:
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 // sending is the conversation with one worker. It gets one message at a time;
@@ -102,7 +103,7 @@ func (c *sending) offer(msg *message) {
 	c.mu.Lock()
 	c.next = msg
 	c.mu.Unlock()
-	poke(c.wake)
+	wakeup.Notify(c.wake)
 }
 
 // asked is the worker's request for everything.
@@ -110,7 +111,7 @@ func (c *sending) asked(context.Context, *session.Session, []byte) (session.Repl
 	c.mu.Lock()
 	c.wanted = true
 	c.mu.Unlock()
-	poke(c.wake)
+	wakeup.Notify(c.wake)
 	return session.OK("All agent-groups follow"), nil
 }
 
@@ -145,7 +146,7 @@ func (c *sending) done() {
 	c.mu.Lock()
 	c.busy = false
 	c.mu.Unlock()
-	poke(c.m.progress)
+	wakeup.Notify(c.m.progress)
 }
 
 // take gives what is to be sent next, or how long to wait. Everything is sent

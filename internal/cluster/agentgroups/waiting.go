@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -82,7 +83,7 @@ func (r *waitingRoom) store(ctx context.Context, list []byte) error {
 		r.dropLocked(e.ID)
 		r.waiting[e.ID] = waiter{e, time.Now()}
 		r.bytes += e.size()
-		poke(r.wake)
+		wakeup.Notify(r.wake)
 	}
 	return nil
 }
@@ -180,7 +181,7 @@ func (r *waitingRoom) run(ctx context.Context, log *slog.Logger) {
 
 func (r *waitingRoom) retry(ctx context.Context) error {
 	if !r.mu.TryLock() {
-		poke(r.wake) // a message is being stored
+		wakeup.Notify(r.wake) // a message is being stored
 		return nil
 	}
 	defer r.mu.Unlock()
@@ -193,7 +194,7 @@ func (r *waitingRoom) retry(ctx context.Context) error {
 		}
 	}
 	if len(all) > 0 {
-		poke(r.wake)
+		wakeup.Notify(r.wake)
 	}
 	byID := func(a, b entry) int { return cmp.Compare(a.ID, b.ID) }
 	slices.SortFunc(all, byID)

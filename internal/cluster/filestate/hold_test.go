@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // held opens a store for which three rows are many.
@@ -25,7 +27,7 @@ func many(state State) []Row {
 // afterTurn does something and waits until the writer has tried to write it.
 func afterTurn(s *Store, do func()) {
 	s.mu.Lock()
-	turn := s.turn
+	turn := s.turn.Next()
 	s.mu.Unlock()
 	do()
 	<-turn
@@ -42,7 +44,7 @@ func TestSet_LargePictureIsHeldBack(t *testing.T) {
 		s.waiting["w2"] = &order{rows: picture(many(Pending)[:2]...), since: time.Now()}
 		s.asked += 2
 		s.mu.Unlock()
-		signal(s.kick)
+		wakeup.Notify(s.kick)
 	})
 	if rows := mustQuery(t, path, Filter{}); len(rows) != 2 || rows[0].Node != "w2" {
 		t.Errorf("%d rows written: %v", len(rows), rows)
@@ -71,7 +73,7 @@ func TestSet_HeldPictureIsWrittenInTime(t *testing.T) {
 	s.Set("w1", picture(many(Pending)...))
 	for {
 		s.mu.Lock()
-		turn := s.turn
+		turn := s.turn.Next()
 		s.mu.Unlock()
 		if len(mustQuery(t, path, Filter{Node: "w1"})) == 4 {
 			return

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/wakeup"
 )
 
 // damagedKept is how many files that were moved aside are kept.
@@ -72,7 +73,7 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, register, error)
 // fill it again.
 func (s *Store) refill(ctx context.Context, path string) error {
 	s.overwritten.Store(true)
-	signal(s.kick)
+	wakeup.Notify(s.kick)
 	db, err := sqlitedb.Open(ctx, options(path))
 	if err != nil {
 		return os.RemoveAll(path)

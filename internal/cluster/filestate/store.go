@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -73,7 +74,7 @@ type Store struct {
 	asked   uint64            // changes handed over so far
 	tried   uint64            // changes that an attempt to write has dealt with
 	lastErr error             // of the last attempt
-	turn    chan struct{}     // closed and replaced at the end of each attempt
+	turn    wakeup.Broadcast  // notified at the end of each attempt
 	refused int               // changes dropped because limit was reached
 
 	nodes register // used by the writing goroutine alone
@@ -116,7 +117,6 @@ func Open(ctx context.Context, path string, log *slog.Logger, opts ...Option) (*
 		kick:    make(chan struct{}, 1),
 		hurry:   make(chan struct{}, 1),
 		waiting: make(map[string]*order),
-		turn:    make(chan struct{}),
 
 		pageRows: pageRows,
 		holdBack: holdBack,
@@ -206,7 +206,7 @@ func (s *Store) order(node string, change func(*order)) {
 	}
 	change(o)
 	s.asked++
-	signal(s.kick)
+	wakeup.Notify(s.kick)
 }
 
 // Waiting is how many nodes have something that is not written yet.
@@ -222,9 +222,9 @@ func (s *Store) Flush(ctx context.Context) error {
 	s.mu.Lock()
 	want := s.asked
 	for s.tried < want {
-		turn := s.turn
+		turn := s.turn.Next()
 		s.mu.Unlock()
-		signal(s.hurry)
+		wakeup.Notify(s.hurry)
 		select {
 		case <-turn:
 		case <-s.ended:
@@ -248,12 +248,4 @@ func (s *Store) database() *sqlitedb.DB {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
 	return s.db
-}
-
-// signal wakes the goroutine that waits on a channel of one slot.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -140,8 +140,7 @@ func (s *Store) attempt(ctx context.Context, all bool) error {
 		s.tried = upTo
 	}
 	s.lastErr = errors.Join(bad, err)
-	close(s.turn)
-	s.turn = make(chan struct{})
+	s.turn.Notify()
 	return err
 }
 

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/platform/steady"
+	"testudo/internal/platform/wakeup"
 )
 
 // Commands of the exchange. Those that begin with t_ are spoken between
@@ -124,17 +125,9 @@ func follow(ctx context.Context, tree Tree, rest *rest, wake chan<- struct{}) er
 			quiet.Reset(max(0, rest.left(), min(settle, restless-time.Since(first))))
 		case <-quiet.C:
 			first = time.Time{}
-			poke(wake)
+			wakeup.Notify(wake)
 		case err := <-done:
 			return err
 		}
-	}
-}
-
-// poke leaves a note in a channel of capacity one.
-func poke(wake chan<- struct{}) {
-	select {
-	case wake <- struct{}{}:
-	default:
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // restlessTree changes every few milliseconds, for a while.
@@ -19,7 +21,7 @@ func (r restlessTree) Watch(ctx context.Context, changed chan<- struct{}) error 
 	for end := time.Now().Add(r.span); time.Now().Before(end); {
 		select {
 		case <-tick.C:
-			poke(changed)
+			wakeup.Notify(changed)
 		case <-ctx.Done():
 			return nil
 		}

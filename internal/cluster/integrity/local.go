@@ -19,6 +19,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 // generation is one state of the master's tree, as workers are compared with.
@@ -160,7 +161,7 @@ func (l *local) accept(next *generation, noticed time.Time) {
 	l.cfg.Metrics.ManifestFiles(next.manifest.Len())
 	l.away.show(next)
 	for wake := range l.waiting {
-		poke(wake)
+		wakeup.Notify(wake)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/wakeup"
 )
 
 // WorkerConfig is what the worker's end needs. Durations are those of
@@ -112,7 +113,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Handle(cmdInStep, c.inStep)
 	mux.HandleDelivery(cmdSync, c.receive)
 	mux.Handle(cmdChanged, func(context.Context, *session.Session, []byte) (session.Reply, error) {
-		poke(w.wake)
+		wakeup.Notify(w.wake)
 		return session.OK("Thanks"), nil
 	})
 	return c.run
@@ -303,7 +304,7 @@ func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
 	defer func() {
 		c.addApplying(-1)
 		if progress {
-			poke(c.w.wake)
+			wakeup.Notify(c.w.wake)
 		}
 	}()
 	c.mu.Lock()

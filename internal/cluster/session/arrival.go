@@ -27,7 +27,7 @@ func (d *Delivery) Follow(ctx context.Context) (*Arrival, error) {
 	st := &d.session.uploads
 	for {
 		st.mu.Lock()
-		u, news := st.afterLocked(d.begun), st.newsLocked()
+		u, news := st.afterLocked(d.begun), st.news.Next()
 		st.mu.Unlock()
 		if u != nil {
 			return &Arrival{ctx: ctx, store: st, u: u}, nil
@@ -50,7 +50,7 @@ func (a *Arrival) Path() string { return a.u.path }
 func (a *Arrival) Read(p []byte) (int, error) {
 	for {
 		a.store.mu.Lock()
-		size, complete, dropped, news := a.u.size, a.u.complete, a.u.dropped, a.store.newsLocked()
+		size, complete, dropped, news := a.u.size, a.u.complete, a.u.dropped, a.store.news.Next()
 		a.store.mu.Unlock()
 		switch {
 		case dropped:
@@ -81,22 +81,6 @@ func (st *uploadStore) afterLocked(begun uint64) *Upload {
 		}
 	}
 	return first
-}
-
-// newsLocked returns a channel that is closed at the next change of any upload.
-func (st *uploadStore) newsLocked() <-chan struct{} {
-	if st.news == nil {
-		st.news = make(chan struct{})
-	}
-	return st.news
-}
-
-// changedLocked wakes all readers that wait for an upload to change.
-func (st *uploadStore) changedLocked() {
-	if st.news != nil {
-		close(st.news)
-		st.news = nil
-	}
 }
 
 func (st *uploadStore) count() uint64 {

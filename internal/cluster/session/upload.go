@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/wakeup"
 )
 
 // errChecksum is the reply to a file_end whose digest does not match the received bytes
@@ -77,9 +78,9 @@ type uploadStore struct {
 
 	mu       sync.Mutex
 	files    map[string]*Upload
-	progress time.Time     // when any upload last received bytes
-	begun    uint64        // number of uploads started
-	news     chan struct{} // closed at the next change; nil if there is no waiter
+	progress time.Time        // when any upload last received bytes
+	begun    uint64           // number of uploads started
+	news     wakeup.Broadcast // notified when any upload changes
 	closed   bool
 }
 
@@ -140,7 +141,7 @@ func (st *uploadStore) create(wirePath string) error {
 	now := time.Now()
 	st.begun++
 	st.files[p] = &Upload{file: f, home: st.home, path: p, number: st.begun, digest: sha256.New(), touched: now}
-	st.changedLocked()
+	st.news.Notify()
 	st.progress = now
 	return nil
 }
@@ -173,7 +174,7 @@ func (st *uploadStore) evictLocked() bool {
 func (st *uploadStore) dropLocked(u *Upload) {
 	delete(st.files, u.path)
 	u.dropped = true
-	st.changedLocked()
+	st.news.Notify()
 	_ = u.Close() // the next start deletes leftovers
 }
 
@@ -213,7 +214,7 @@ func (st *uploadStore) append(wirePath string, chunk []byte, sealed bool) error 
 		st.dropLocked(u)
 		return st.failed("store upload", err)
 	}
-	st.changedLocked()
+	st.news.Notify()
 	u.digest.Write(chunk)
 	u.touched = time.Now()
 	st.progress = u.touched
@@ -241,7 +242,7 @@ func (st *uploadStore) finish(wirePath string, sum []byte, sealed bool) error {
 		st.dropLocked(u)
 		return errChecksum
 	}
-	st.changedLocked()
+	st.news.Notify()
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -66,10 +67,7 @@ func (w *Worker) Send(record []byte) {
 				"Bring the master back, or let fewer events count over the cluster.")
 		}
 	}
-	select {
-	case w.arrived <- struct{}{}:
-	default:
-	}
+	wakeup.Notify(w.arrived)
 }
 
 // Counts returns how many records the master has confirmed, and how many were dropped.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/fsnotify/fsnotify"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // gather is how long events are gathered before they are told: a change comes
@@ -28,12 +30,12 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	w, err := t.newWatch()
 	if err != nil {
 		t.warnOnce("Synchronised directories not watched, changes are found by the periodic scan.", "error", err)
-		tell(changed)
+		wakeup.Notify(changed)
 		<-ctx.Done()
 		return nil
 	}
 	w.addRoots()
-	tell(changed) // a file may have changed since the caller first looked
+	wakeup.Notify(changed) // a file may have changed since the caller first looked
 	w.run(ctx, changed)
 	t.watched.Store(false)
 	return w.notify.Close()
@@ -56,13 +58,6 @@ func (t *Tree) Quiet(since time.Time) bool {
 
 // hear takes down that something has changed just now.
 func (t *Tree) hear() { t.heard.Store(time.Now()) }
-
-func tell(changed chan<- struct{}) {
-	select {
-	case changed <- struct{}{}:
-	default:
-	}
-}
 
 // watch is one running Watch. It belongs to one goroutine.
 type watch struct {
@@ -125,7 +120,7 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 			if w.moved {
 				w.renew()
 			}
-			tell(changed)
+			wakeup.Notify(changed)
 		}
 	}
 }

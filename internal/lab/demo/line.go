@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/agentline"
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/platform/wakeup"
 )
 
 // retryEvery is the pause between two attempts of the agent to connect; agents of real
@@ -23,9 +24,9 @@ type guest struct {
 	task  sync.WaitGroup
 
 	mu      sync.Mutex
-	starts  int           // connections that were made
-	stops   int           // connections that ended
-	changed chan struct{} // closed and replaced with each change
+	starts  int              // connections that were made
+	stops   int              // connections that ended
+	changed wakeup.Broadcast // notified when a count changes
 }
 
 // Connected counts a connection.
@@ -38,15 +39,14 @@ func (g *guest) count(what *int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	*what++
-	close(g.changed)
-	g.changed = make(chan struct{})
+	g.changed.Notify()
 }
 
 // await waits until the agent has made, and ended, so many connections.
 func (g *guest) await(ctx context.Context, starts, stops int) error {
 	for {
 		g.mu.Lock()
-		done, changed := g.starts >= starts && g.stops >= stops, g.changed
+		done, changed := g.starts >= starts && g.stops >= stops, g.changed.Next()
 		g.mu.Unlock()
 		if done {
 			return nil
@@ -83,7 +83,7 @@ func (s *show) connect(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
 	s.out.Linef("The agent connects to %s, as a load balancer might have it.", node.Name)
-	g := &guest{changed: make(chan struct{})}
+	g := new(guest)
 	var err error
 	if g.agent, err = agentline.New(agentline.Config{
 		Key: s.key, Servers: s.servers(), NotifyTime: time.Second, RetryInterval: retryEvery, Retries: 1, Watcher: g,

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -66,10 +67,7 @@ func (p *probe) add(id agent.ID, since time.Time, arrived func(seen) bool) {
 		return
 	}
 	p.awaited[id] = sample{since, arrived}
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Notify(p.wake)
 }
 
 // open is how many writes are looked for.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -84,10 +85,7 @@ func (l *Log) rotateLocked(now time.Time) {
 		l.boundary = now.Add(retryRotation)
 		return
 	}
-	select {
-	case l.wake <- struct{}{}:
-	default: // Run has been told already
-	}
+	wakeup.Notify(l.wake)
 }
 
 func (l *Log) moveAsideLocked() error {

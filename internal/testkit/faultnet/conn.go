@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // Conn is a connection with faults.
@@ -24,7 +26,7 @@ type Conn struct {
 	dead      bool   // it is half-open
 	finished  bool   // Close was called
 	deadlines [2]time.Time
-	moved     chan struct{} // closed, and made anew, when a deadline or dead changes
+	moved     wakeup.Broadcast // notified when a deadline or dead changes
 }
 
 // way is the state of one direction.
@@ -37,7 +39,7 @@ type way struct {
 func newConn(control *Control, inner net.Conn) *Conn {
 	return &Conn{
 		control: control, inner: inner,
-		writing: make(chan struct{}, 1), closed: make(chan struct{}), moved: make(chan struct{}),
+		writing: make(chan struct{}, 1), closed: make(chan struct{}),
 	}
 }
 
@@ -77,7 +79,7 @@ func (c *Conn) happenLocked(f Fault) {
 		c.dead = true
 		// Who waits in the connection below must come back to be told nothing.
 		_ = c.inner.SetDeadline(time.Unix(1, 0))
-		c.moveLocked()
+		c.moved.Notify()
 	case f.kind == cut:
 		c.cut = true
 		_ = c.inner.Close()
@@ -85,11 +87,6 @@ func (c *Conn) happenLocked(f Fault) {
 		c.cut = true
 		abort(c.inner)
 	}
-}
-
-func (c *Conn) moveLocked() {
-	close(c.moved)
-	c.moved = make(chan struct{})
 }
 
 // corruptLocked corrupts what is to be corrupted in p, which comes next.
@@ -223,7 +220,7 @@ func (c *Conn) swallow(p []byte) (int, error) {
 func (c *Conn) silence(d Direction) error {
 	for {
 		c.mu.Lock()
-		at, moved := c.deadlines[d], c.moved
+		at, moved := c.deadlines[d], c.moved.Next()
 		c.mu.Unlock()
 		if err, over := c.silent(at, moved); over {
 			return err
@@ -339,7 +336,7 @@ func (c *Conn) setDeadline(d Direction, t time.Time, below func(time.Time) error
 		return c.wrap("set", net.ErrClosed)
 	}
 	c.deadlines[d] = t
-	c.moveLocked()
+	c.moved.Notify()
 	if c.dead || c.cut {
 		return nil
 	}

@@ -1,0 +1,38 @@
+// Package wakeup tells goroutines that some state has changed. A wake-up carries no
+// data, so the receiver reads the state again. Waking never blocks, and receivers wait
+// on a channel, so they can select on a context or a timer as well.
+package wakeup
+
+// Notify wakes the one receiver of c, which must have a capacity of 1. If the receiver is
+// busy, it finds the wake-up later. Several pending wake-ups merge into one.
+func Notify(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// Broadcast wakes any number of goroutines, like a [sync.Cond]. The zero value is ready
+// to use.
+//
+// Broadcast has no lock of its own. Call its methods while holding the lock that guards
+// the state: then no change can fall between a check of the state and the call of Next.
+type Broadcast struct {
+	next chan struct{} // nil while no goroutine waits
+}
+
+// Next returns a channel that the next Notify closes. Unlock before receiving from it.
+func (b *Broadcast) Next() <-chan struct{} {
+	if b.next == nil {
+		b.next = make(chan struct{})
+	}
+	return b.next
+}
+
+// Notify closes the channels that Next has returned so far.
+func (b *Broadcast) Notify() {
+	if b.next != nil {
+		close(b.next)
+		b.next = nil
+	}
+}
