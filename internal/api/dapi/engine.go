@@ -61,7 +61,6 @@ type engine struct {
 	slots    *admit.Slots[string]
 	answers  answers
 	recent   ring
-	again    again
 	refusals logging.Refusals
 
 	// spread answers a request of type distributed_master; nil on a worker.
@@ -118,7 +117,7 @@ var errAskerGone = errors.New("the asker has gone")
 // which a function's error is not. release gives back the room of the answer
 // once it has been handed on.
 func (e *engine) answer(ctx context.Context, id, asker string, from origin, request []byte) (data session.Pieces, release func(), err error) {
-	r, err := e.again.decode(request, e.cfg.RequestBytes)
+	r, err := DecodeRequest(request, e.cfg.RequestBytes)
 	if err != nil {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
 		return nil, nil, err
