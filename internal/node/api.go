@@ -62,13 +62,12 @@ func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Memb
 	if err != nil {
 		return nil, err
 	}
-	requests := dapi.NewMaster(dapi.MasterConfig{
-		Config: n.requestsConfig(), Nodes: dapi.NodesFunc(func() []string { return names(cfg.Cluster.NodeName, members()) }),
-	}, registry, agentNodes{n.eachNode()})
+	nodes := func() []string { return names(cfg.Cluster.NodeName, members()) }
+	requests := dapi.NewMaster(n.requestsConfig(), registry, agentNodes{n.eachNode()}, nodes)
 	n.api.requests = requests
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,
-		DAPI: requests.AskTo, Forward: requests.AskNodeTo,
+		DAPI: requests.Handle, Forward: requests.Forward,
 		Known: func(node string) bool {
 			return slices.ContainsFunc(members(), func(m member.Member) bool { return m.Name == node })
 		},
@@ -101,7 +100,7 @@ func (n *Node) workerOfAPI(connected func() bool) ([]member.Exchange, error) {
 	n.api.requests, n.api.daemons, n.api.keys = requests, daemons, daemons.NewWatch()
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,
-		DAPI: requests.AskTo, Sync: daemons.Ask, Relayed: true,
+		DAPI: requests.Handle, Sync: daemons.Ask, Relayed: true,
 		Connected: func() error {
 			if connected() {
 				return nil

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"testudo/internal/api/result"
@@ -17,25 +17,22 @@ import (
 	"testudo/internal/platform/runners"
 )
 
-// Config is what both ends need.
+// Config configures a Master or a Worker.
 type Config struct {
-	Node     string    // our name
-	Ready    Readiness // which daemons a function may rely on
-	Fallback Fallback  // for functions that the registry does not have; nil for none
-	Single   bool      // distributed_api.enabled is false: each node runs what it is asked
+	Node     string    // name of this node
+	Ready    Readiness // state of the daemons that functions depend on
+	Fallback Fallback  // runs functions that aren't in the registry; may be nil
+	Single   bool      // distributed_api.enabled is false: run every request on this node
 
 	Queue        QueueConfig
-	Timeout      time.Duration // until an asker gives up (timeout_dapi_request); 0 means 200 s
-	RequestBytes int           // of one request; 0 means 32 MiB
-	AnswerBytes  int64         // of all answers held at once; 0 means 100 MiB
-	Owed         int           // requests that one other node has not answered yet; 0 means 1,024
+	Timeout      time.Duration // how long an asker waits (timeout_dapi_request); 0 means 200 s
+	RequestBytes int           // maximum size of a request; 0 means 32 MiB
+	AnswerBytes  int64         // maximum total size of the answers in memory; 0 means 100 MiB
+	Owed         int           // maximum of unanswered requests per peer node; 0 means 1,024
 
 	Log     *slog.Logger
 	Metrics *metrics.Set
 }
-
-// owedBytes bounds the requests that one other node has not answered yet.
-const owedBytes = 64 << 20
 
 func (c Config) withDefaults() Config {
 	c.Queue = c.Queue.withDefaults()
@@ -46,135 +43,117 @@ func (c Config) withDefaults() Config {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	c.Log = c.Log.With(logging.Task(task))
+	c.Log = c.Log.With(logging.Task("D API"))
 	return c
 }
 
-// engine is what the two ends have in common: it answers requests within
-// bounds.
+// Master is the master's end of the distributed API.
+type Master struct{ *engine }
+
+// NewMaster returns a Master that runs the functions of r. The function nodes must
+// return the names of the connected nodes: the master first, then the workers in the
+// order in which they connected.
+func NewMaster(cfg Config, r *Registry, agents Agents, nodes func() []string) *Master {
+	e := newEngine(cfg, r)
+	e.master, e.planner = true, planner{own: cfg.Node, agents: agents, nodes: nodes}
+	return &Master{e}
+}
+
+// Worker is a worker's end of the distributed API.
+type Worker struct{ *engine }
+
+// NewWorker returns a Worker that runs the functions of r.
+func NewWorker(cfg Config, r *Registry) *Worker { return &Worker{newEngine(cfg, r)} }
+
+// Special names of askers.
+const (
+	local      = ""       // all programs on this node
+	masterName = "master" // the master as a worker sees it, whatever its node name
+)
+
+// engine holds the state of a Master or a Worker.
 type engine struct {
 	cfg      Config
 	master   bool
+	planner  planner // only on the master
 	registry *Registry
 	ready    readiness
-	gate     gate
-	slots    *admit.Slots[string]
-	answers  answers
+
+	gate    gate
+	slots   *admit.Slots[string]
+	answers answers
+
 	recent   ring
 	refusals logging.Refusals
 
-	// spread answers a request of type distributed_master; nil on a worker.
-	spread func(context.Context, *job) reply
-
-	life    context.Context // of functions that outlive their asker
+	life    context.Context // cancelled by Close
 	end     context.CancelFunc
-	running *runners.Runners
+	running *runners.Runners // functions, including those that outlive their deadline
+
+	mu    sync.Mutex
+	links map[string]*link // by name of the peer; a worker has only masterName
 }
 
 // mostIdle is how many goroutines wait for another function.
 const mostIdle = 16
 
-func newEngine(cfg Config, master bool, r *Registry) *engine {
+func newEngine(cfg Config, r *Registry) *engine {
 	cfg = cfg.withDefaults()
 	e := &engine{
-		cfg: cfg, master: master, registry: r,
+		cfg: cfg, registry: r,
 		ready:   readiness{Readiness: cfg.Ready},
 		gate:    gate{cfg: cfg.Queue},
 		slots:   newSlots(cfg.Queue, cfg.Metrics),
 		answers: answers{most: cfg.AnswerBytes},
+		links:   make(map[string]*link),
 	}
 	e.life, e.end = context.WithCancel(context.Background())
 	e.running = runners.New(e.life, mostIdle)
 	return e
 }
 
-// Close ends all functions that run and waits for them. It is called when
-// nobody asks any more.
+// Close fails the requests that wait for a running function, and waits for these
+// functions to return. Call it after the last request has been accepted.
 func (e *engine) Close() {
 	e.end()
 	e.running.Wait()
 }
 
-// refuse logs what another node or process answered that cannot be used.
-func (e *engine) refuse(j *job, what string, err error) {
-	e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in distributed API: "+what+": "+logging.Quote(err.Error()),
-		slog.String("function", logging.Cut(j.Function.Key())))
-}
-
-// job is a request that this node answers.
-type job struct {
-	*Request
-	id    string // as its asker calls it
-	asker string // node's name, or local
-	from  origin
-	seen  *Record
-}
-
-// errAskerGone is the end of work for which nobody waits any more.
-var errAskerGone = errors.New("the asker has gone")
-
-// answer answers a request. The error is that of one that could not be run,
-// which a function's error is not. release gives back the room of the answer
-// once it has been handed on.
-func (e *engine) answer(ctx context.Context, id, asker string, from origin, request []byte) (data session.Pieces, release func(), err error) {
-	r, err := DecodeRequest(request, e.cfg.RequestBytes)
-	if err != nil {
-		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
-		return nil, nil, err
+// Offer implements member.Exchange. The peer can be asked while the returned function
+// runs.
+func (e *engine) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	l := newLink(e, s, mux)
+	return func(ctx context.Context) {
+		name := l.peer()
+		e.mu.Lock()
+		e.links[name] = l
+		e.mu.Unlock()
+		<-ctx.Done()
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if e.links[name] == l { // else the peer has reconnected already
+			delete(e.links, name)
+		}
 	}
-	j := &job{Request: r, id: id, asker: asker, from: from}
-	j.seen = &Record{ID: id, From: cmp.Or(asker, e.cfg.Node), Function: r.Function.Key(), Began: time.Now()}
-	defer e.recent.add(j.seen)
-	e.logReceived(j)
-	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
-	defer cancel()
-	given := e.reply(ctx, j)
-	j.seen.Gone = ctx.Err() != nil && !fault.Has(context.Cause(ctx), fault.APITimeout)
-	if given.raw == nil {
-		given = e.written(j, given)
-	}
-	e.finished(j, given)
-	return given.raw, given.done, nil
 }
 
-// written writes an outcome.
-func (e *engine) written(j *job, r reply) reply {
-	data := session.Pieces(r.outcome.Pieces())
-	r.done() // what it holds is what data holds
-	release, err := e.answers.hold(j.asker, data.Len())
-	if err != nil {
-		r.outcome = e.failed(j.Request, err)
-		return reply{outcome: r.outcome, raw: r.outcome.Pieces()}
-	}
-	return reply{outcome: r.outcome, raw: data, release: release}
+// link returns the link to a connected node, or nil.
+func (e *engine) link(node string) *link {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.links[node]
 }
 
-func (e *engine) logReceived(j *job) {
-	id := logging.Quote(j.id)
-	if j.asker != local {
-		id = logging.Quote(j.asker) + " (" + id + ")"
-	}
-	e.cfg.Log.Info("Receiving request: " + logging.Quote(j.Function.Name) + " from " + id)
-}
+// limits returns the limits for decoding an answer.
+func (e *engine) limits() result.Limits { return result.Limits{Bytes: int(e.cfg.AnswerBytes)} }
 
-// reply runs a request where it is to be run.
-func (e *engine) reply(ctx context.Context, j *job) reply {
-	switch route(e.master, j.from, j.Type, j.FromCluster, e.cfg.Single) {
-	case runHere:
-		return reply{outcome: e.run(ctx, j)}
-	case fanOut:
-		return e.spread(ctx, j)
-	}
-	return reply{outcome: e.failed(j.Request, fmt.Errorf("a request of type %.64q that this node cannot send on", j.Type))}
-}
-
-// origin is this node as an error's source.
+// origin identifies this node in errors, and records whether the user may see its name.
 func (e *engine) origin(r *Request) result.Origin {
 	return result.Origin{Node: e.cfg.Node, Readable: r.Permissions.Allows("cluster:read", "node:id:"+e.cfg.Node)}
 }
 
-// failed is the outcome of an error on this node. One without a number is
-// logged: the answer does not tell it.
+// failed returns the outcome for an error on this node. It logs an error that has no
+// Wazuh error number, because the answer hides the text of such an error.
 func (e *engine) failed(r *Request, err error) result.Outcome {
 	var numbered *fault.Error
 	if !errors.As(err, &numbered) && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {
@@ -184,27 +163,8 @@ func (e *engine) failed(r *Request, err error) result.Outcome {
 	return result.Outcome{Err: e.origin(r).Blame(err)}
 }
 
-// finished writes down how a request went.
-func (e *engine) finished(j *job, r reply) {
-	j.seen.Took, j.seen.Bytes = time.Since(j.seen.Began), r.raw.Len()
-	name, how := "other", "ok"
-	if e.registry.find(j.Function) != nil {
-		name = j.Function.Key()
-	}
-	if err := r.outcome.Err; err != nil {
-		j.seen.Code, how = int(err.Code), "error"
-		if err.Code == fault.Busy {
-			how = "busy"
-		}
-	}
-	e.cfg.Metrics.DAPIRequest(name, how, j.seen.Took.Seconds())
-	if !e.cfg.Log.Enabled(e.life, slog.LevelDebug) {
-		return
-	}
-	for _, hop := range j.seen.Hops {
-		e.cfg.Log.Debug("Answer of a node", "node", logging.Cut(hop.Node), "id", logging.Cut(j.id), "there", hop.ID,
-			"took", hop.Took, "code", hop.Code)
-	}
-	e.cfg.Log.Debug("Answered request", "function", logging.Cut(j.Function.Key()), "id", logging.Cut(j.id),
-		"took", j.seen.Took, "bytes", j.seen.Bytes, "code", j.seen.Code)
+// logBadAnswer logs an unusable answer of another node or of the fallback process.
+func (e *engine) logBadAnswer(j *job, what string, err error) {
+	e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in distributed API: "+what+": "+logging.Quote(err.Error()),
+		slog.String("function", logging.Cut(j.Function.Key())))
 }

@@ -12,6 +12,21 @@ import (
 	"testudo/internal/platform/logging"
 )
 
+// Commands of the exchange.
+const (
+	cmdRequest = "dapi"     // ID and request
+	cmdResult  = "dapi_res" // ID and the string that holds the answer
+	cmdError   = "dapi_err" // ID and why the request could not be run
+
+	// Between Testudo nodes (docs/extensions.md).
+	cmdTimed  = "t_dapi"     // ID, milliseconds and request
+	cmdAnswer = "t_dapi_res" // ID and answer
+	cmdEnd    = "t_dapi_end" // ID of a request whose asker has gone
+)
+
+// owedBytes limits the total size of the unanswered requests to one node.
+const owedBytes = 64 << 20
+
 // errGone is the end of a request whose node is not connected (any more).
 var errGone = errors.New("the node is not connected")
 
@@ -41,9 +56,8 @@ type question struct {
 
 // ending is an answer, or why there is none.
 type ending struct {
-	data    session.Pieces
-	release func() // gives back the room of data
-	err     error
+	reply
+	err error
 }
 
 func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
@@ -73,37 +87,45 @@ func (l *link) peer() string {
 // ask has the other node answer a request, whose id is told in id. release
 // gives back the room of the answer. The error is errGone, the other node's
 // own, or why there is no answer.
-func (l *link) ask(ctx context.Context, asker string, request []byte, id *string) (data session.Pieces, release func(), err error) {
+func (l *link) ask(ctx context.Context, asker string, request []byte, id *string) (reply, error) {
 	q, err := l.open(asker, len(request))
 	if err != nil {
-		return nil, nil, err
+		return reply{}, err
 	}
 	*id = q.id
 	defer l.forget(q)
-	reply, err := l.send(ctx, q.id, request)
+	first, err := l.send(ctx, q.id, request)
 	if err != nil {
 		if ctx.Err() != nil {
 			l.callOff(q.id)
 		}
-		return nil, nil, l.reason(ctx, err)
+		return reply{}, l.reason(ctx, err)
 	}
-	if answer, ok := bytes.CutPrefix(reply, []byte(answerMark)); ok {
-		release, err = l.e.answers.hold(q.asker, len(answer))
-		return session.Pieces{answer}, release, err
+	if answer, ok := bytes.CutPrefix(first, []byte(answerMark)); ok {
+		return l.hold(q, session.Pieces{answer})
 	}
 	select {
 	case end := <-q.ends:
-		return end.data, end.release, end.err
+		return end.reply, end.err
 	case <-l.s.Done():
 	case <-ctx.Done():
 		l.callOff(q.id)
 	}
 	select {
 	case end := <-q.ends:
-		return end.data, end.release, end.err
+		return end.reply, end.err
 	default:
-		return nil, nil, l.reason(ctx, session.ErrClosed)
+		return reply{}, l.reason(ctx, session.ErrClosed)
 	}
+}
+
+// hold counts a received answer against the answers quota and returns it as a reply.
+func (l *link) hold(q *question, data session.Pieces) (reply, error) {
+	release, err := l.e.answers.hold(q.asker, data.Len())
+	if err != nil {
+		return reply{}, err
+	}
+	return reply{raw: data, release: release}, nil
 }
 
 // reason is why a request was not answered.
@@ -142,9 +164,7 @@ func (l *link) forget(q *question) {
 	l.settle(q)
 	select {
 	case end := <-q.ends: // it came too late
-		if end.release != nil {
-			end.release()
-		}
+		end.done()
 	default:
 	}
 }
@@ -173,7 +193,7 @@ func (l *link) deliver(id string, end func(q *question) ending) bool {
 
 // send sends a request, to a Testudo node with the time that is left, and gives
 // the reply.
-func (l *link) send(ctx context.Context, id string, request []byte) (reply []byte, err error) {
+func (l *link) send(ctx context.Context, id string, request []byte) ([]byte, error) {
 	command, head := cmdRequest, id+" "
 	if l.s.PeerHas(session.FeatureCalls) {
 		command, head = cmdTimed, id+" "+strconv.FormatInt(millisLeft(ctx), 10)+" "
@@ -241,11 +261,8 @@ func (l *link) answered(id string, data session.Pieces, err error) (session.Repl
 		if err != nil {
 			return ending{err: err}
 		}
-		release, err := l.e.answers.hold(q.asker, data.Len())
-		if err != nil {
-			return ending{err: err}
-		}
-		return ending{data: data, release: release}
+		answer, err := l.hold(q, data)
+		return ending{answer, err}
 	})
 	if !waited {
 		return l.unknown(id)

@@ -1,13 +1,16 @@
 package dapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 
+	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
 )
 
 // Arguments that say which nodes a request concerns.
@@ -25,6 +28,19 @@ func isNoNode(name string, connected []string) bool {
 	return name == "" || name == noNode && !slices.Contains(connected, name)
 }
 
+// AgentNode says to which node an agent reports.
+type AgentNode struct {
+	ID   agent.ID
+	Node string // "" and "unknown" for none
+}
+
+// Agents is the master's knowledge of who reports where.
+type Agents interface {
+	// NodesOf lists agents in the order of their ids: those of ids that exist,
+	// or all for nil.
+	NodesOf(ctx context.Context, ids []agent.ID) ([]AgentNode, error)
+}
+
 // share is the part of a request that one node gets.
 type share struct {
 	node   string
@@ -33,16 +49,21 @@ type share struct {
 
 // plan says which nodes get a request (docs/dapi.md §7).
 type plan struct {
+	here   bool // run on this node without a fan-out; the other fields are empty
 	shares []share
 	named  int              // how many nodes were named: the answers of more than one are merged
 	failed []result.Failure // nodes that do not get it
 }
 
+// passThrough reports whether a single node's answer is the whole answer. Such an answer
+// is relayed without being decoded.
+func (p plan) passThrough() bool { return len(p.shares) == 1 && len(p.failed) == 0 }
+
 // planner plans the requests of type distributed_master.
 type planner struct {
 	own    string
 	agents Agents
-	nodes  Nodes
+	nodes  func() []string // see NewMaster
 }
 
 // plan finds the nodes of a request. The error is that of the whole request.
@@ -228,22 +249,14 @@ func (p planner) reporting(ctx context.Context) (shares []share, err error) {
 	for _, s := range group(found) {
 		shares = append(shares, share{node: s.node})
 	}
-	slices.SortFunc(shares, func(a, b share) int {
-		switch {
-		case a.node > b.node:
-			return -1
-		case a.node < b.node:
-			return 1
-		}
-		return 0
-	})
+	slices.SortFunc(shares, func(a, b share) int { return cmp.Compare(b.node, a.node) })
 	return shares, nil
 }
 
 // collect gives the master the shares of no node.
 func (p planner) collect(shares []share) []share {
 	var out []share
-	connected := p.nodes.Connected()
+	connected := p.nodes()
 	for _, s := range shares {
 		if isNoNode(s.node, connected) {
 			s.node = p.own
@@ -251,4 +264,103 @@ func (p planner) collect(shares []share) []share {
 		out = add(out, s.node, s.agents)
 	}
 	return out
+}
+
+// admit keeps the nodes that the user may read and that are there. Nodes that
+// nobody named are left out without a word.
+func (p planner) admit(r *Request, out *plan, named bool) error {
+	connected := p.nodes()
+	var names []string
+	if named {
+		names = []string{}
+		for _, s := range out.shares {
+			if !isNoNode(s.node, connected) {
+				names = append(names, s.node)
+			}
+		}
+	}
+	known := r.Nodes
+	if len(known) == 0 { // nobody has told
+		known = connected
+	}
+	verdict, err := r.Permissions.Filter(rbac.Ask{
+		Action: "cluster:read", Type: "node:id", Named: names,
+		All: func() ([]string, error) { return known, nil },
+	})
+	if err != nil {
+		return err
+	}
+	denied := rbac.Denied("node:id", verdict.Denied...)
+	if verdict.Refused() && !r.Broadcasting {
+		return denied
+	}
+	if err := out.keep(verdict.Allowed, known, connected, named); err != nil {
+		return err
+	}
+	if len(verdict.Denied) > 0 && !r.RemoveDenied && !r.Broadcasting {
+		out.failed = append(out.failed, result.Failure{Err: denied, IDs: fault.TextIDs(verdict.Denied...)})
+	}
+	return nil
+}
+
+// keep leaves the shares of nodes that are allowed, known to the asker and
+// connected. One that has gone is an error of the whole request.
+func (p *plan) keep(allowed, known, connected []string, named bool) error {
+	var kept []share
+	var absent []string
+	if !named {
+		p.shares = nil
+		for _, name := range connected {
+			if slices.Contains(allowed, name) {
+				p.shares = append(p.shares, share{node: name})
+			}
+		}
+		for _, name := range allowed {
+			if !slices.Contains(connected, name) {
+				return fault.New(fault.NodeAbsent, nil)
+			}
+		}
+		return nil
+	}
+	for _, s := range p.shares {
+		switch {
+		case isNoNode(s.node, connected):
+			kept = append(kept, s)
+		case !slices.Contains(allowed, s.node):
+		case !slices.Contains(known, s.node):
+			absent = append(absent, s.node)
+		case !slices.Contains(connected, s.node):
+			return fault.New(fault.NodeAbsent, nil)
+		default:
+			kept = append(kept, s)
+		}
+	}
+	p.shares = kept
+	if len(absent) > 0 {
+		p.failed = append(p.failed, result.Failure{Err: fault.New(fault.NodeAbsent, nil), IDs: fault.TextIDs(absent...)})
+	}
+	return nil
+}
+
+// partOf is the request as one node gets it: routed, with that node's agents
+// in the place of all.
+func partOf(r *Request, s share) *Request {
+	part := *r
+	part.FromCluster = true
+	// A null target is absent, as it was for the plan.
+	part.Args = slices.DeleteFunc(slices.Clone(r.Args), func(m result.Member) bool {
+		return string(m.Value) == "null" && slices.Contains([]string{argAgent, argAgents, argNode, argNodes}, m.Name)
+	})
+	if part.Args.Has(argNode) {
+		remove(&part.Args, argNode)
+	} else {
+		remove(&part.Args, argNodes)
+	}
+	for _, name := range []string{argAgents, argAgent} {
+		if part.Args.Has(name) {
+			_ = part.Args.Set(name, append([]string{}, s.agents...)) // texts can be encoded
+			break
+		}
+	}
+	return &part
 }

@@ -62,7 +62,7 @@ func TestReplay_WhichNodesGetWhat(t *testing.T) {
 	for _, file := range []string{"agents-distributed.jsonl", "cluster.jsonl", "manager.jsonl", "rbac.jsonl"} {
 		for i, s := range spreads(t, file) {
 			t.Run(fmt.Sprintf("%s %d %s", file, i, s.Function), func(t *testing.T) {
-				p := planner{own: "m3", agents: whoReports, nodes: NodesFunc(func() []string { return []string{"m3", "w3", "w4"} })}
+				p := planner{own: "m3", agents: whoReports, nodes: func() []string { return []string{"m3", "w3", "w4"} }}
 				r := s.request(t)
 				got, err := p.plan(context.Background(), r)
 				sent := 0
@@ -112,7 +112,7 @@ func compareAnswer(t *testing.T, s spread, got plan, err error) {
 		return
 	}
 	if len(got.shares) == 0 {
-		if d := same(t, result.Outcome{Result: nobody(got.failed)}.JSON(), s.Reply); d != "" {
+		if d := same(t, result.Outcome{Result: emptyResult(got.failed)}.JSON(), s.Reply); d != "" {
 			t.Errorf("(-recorded +ours)\n%s", d)
 		}
 		return
@@ -131,7 +131,7 @@ func compareAnswer(t *testing.T, s spread, got plan, err error) {
 
 func TestPlan(t *testing.T) {
 	p := planner{own: "m3", agents: append(roster{}, append(whoReports, AgentNode{13, ""})...),
-		nodes: NodesFunc(func() []string { return []string{"m3", "w3", "w4"} })}
+		nodes: func() []string { return []string{"m3", "w3", "w4"} }}
 	const nodes = `"nodes": ["m3", "w3", "w4"]`
 	white := func(names ...string) string {
 		entries := make([]string, len(names))
@@ -202,7 +202,7 @@ func describe(p plan, err error) (text string) {
 }
 
 func TestPlan_OfADatabaseThatFails(t *testing.T) {
-	p := planner{own: "m3", agents: failing{}, nodes: NodesFunc(func() []string { return []string{"m3"} })}
+	p := planner{own: "m3", agents: failing{}, nodes: func() []string { return []string{"m3"} }}
 	r := &Request{Permissions: rbac.All(), Args: result.Object{{Name: "agent_list", Value: json.RawMessage(`["001"]`)}}}
 	if _, err := p.plan(t.Context(), r); !fault.Has(err, fault.DatabaseUnreachable) {
 		t.Errorf("got %v", err)

@@ -25,6 +25,12 @@ var usual = []string{"wazuh-modulesd", "wazuh-analysisd", "wazuh-execd", "wazuh-
 // statusFunction tells how the daemons are, so it needs none of them.
 const statusFunction = "wazuh.manager.get_status"
 
+// Daemons tells how the daemons of this node are.
+type Daemons interface {
+	// State is "running", "stopped", "failed" or "restarting".
+	State(name string) string
+}
+
 // Readiness says which daemons a function may rely on.
 type Readiness struct {
 	Daemons   Daemons                  // nil: all run

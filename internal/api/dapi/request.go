@@ -25,6 +25,16 @@ const (
 // smaller one: the original's intervals.request_timeout.
 const leastTimeout = 10 * time.Second
 
+// RequestType says which node a request is for.
+type RequestType string
+
+// Types of requests.
+const (
+	LocalAny          RequestType = "local_any"          // the node that was asked
+	LocalMaster       RequestType = "local_master"       // the master
+	DistributedMaster RequestType = "distributed_master" // the nodes concerned, by way of the master
+)
+
 // Request is a decoded request (docs/dapi.md §1).
 type Request struct {
 	Function     result.Callable

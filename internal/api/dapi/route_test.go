@@ -9,48 +9,43 @@ import (
 
 func TestRoute(t *testing.T) {
 	const worker, master = false, true
+	const runHere, fanOut, refuse = "run here", "fan out", "refuse"
 	for _, c := range []struct {
 		master      bool
-		from        origin
 		requestType RequestType
 		fromCluster bool
-		want        action
+		want        string
 	}{
-		{master, onSocket, LocalAny, false, runHere},
-		{master, onSocket, LocalMaster, false, runHere},
-		{master, onSocket, DistributedMaster, false, fanOut},
-		{master, onSocket, DistributedMaster, true, runHere},
-		{master, onSocket, "nonsense", false, refuse},
+		{master, LocalAny, false, runHere},
+		{master, LocalMaster, false, runHere},
+		{master, LocalMaster, true, runHere},
+		{master, DistributedMaster, false, fanOut},
+		{master, DistributedMaster, true, runHere},
+		{master, "nonsense", false, refuse},
 
-		{master, onCluster, LocalAny, false, runHere},
-		{master, onCluster, LocalMaster, false, runHere},
-		{master, onCluster, LocalMaster, true, runHere},
-		{master, onCluster, DistributedMaster, false, fanOut},
-		{master, onCluster, DistributedMaster, true, runHere},
-		{master, onCluster, "nonsense", false, refuse},
-
-		{worker, onSocket, LocalAny, false, askOwner},
-		{worker, onSocket, LocalMaster, false, askOwner},
-		{worker, onSocket, DistributedMaster, false, askOwner},
-		{worker, onSocket, DistributedMaster, true, askOwner},
-		{worker, onSocket, "nonsense", false, askOwner},
-
-		{worker, onCluster, LocalAny, false, runHere},
-		{worker, onCluster, LocalMaster, false, refuse},
-		{worker, onCluster, LocalMaster, true, refuse},
-		{worker, onCluster, DistributedMaster, false, refuse},
-		{worker, onCluster, DistributedMaster, true, runHere},
-		{worker, onCluster, "nonsense", false, refuse},
+		{worker, LocalAny, false, runHere},
+		{worker, LocalMaster, false, refuse},
+		{worker, LocalMaster, true, refuse},
+		{worker, DistributedMaster, false, refuse},
+		{worker, DistributedMaster, true, runHere},
+		{worker, "nonsense", false, refuse},
 	} {
-		if got := route(c.master, c.from, c.requestType, c.fromCluster, false); got != c.want {
+		route := func(single bool) string {
+			e := &engine{cfg: Config{Single: single}, master: c.master}
+			e.planner = planner{own: "m3", agents: whoReports, nodes: func() []string { return []string{"m3"} }}
+			switch p, err := e.route(t.Context(), &Request{Type: c.requestType, FromCluster: c.fromCluster}); {
+			case err != nil:
+				return refuse
+			case p.here:
+				return runHere
+			}
+			return fanOut
+		}
+		if got := route(false); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
-		want := runHere // without distribution every node runs what it is asked
-		if c.want == askOwner {
-			want = askOwner
-		}
-		if got := route(c.master, c.from, c.requestType, c.fromCluster, true); got != want {
-			t.Errorf("alone, %+v: got %v, want %v", c, got, want)
+		if got := route(true); got != runHere {
+			t.Errorf("with distribution disabled, %+v: got %v", c, got)
 		}
 	}
 }

@@ -11,6 +11,12 @@ import (
 	"testudo/internal/platform/logging"
 )
 
+// Fallback runs functions that the registry does not have, in another process.
+type Fallback interface {
+	// Run takes a request and gives its answer, both as on the wire.
+	Run(ctx context.Context, request []byte) ([]byte, error)
+}
+
 // run runs a request's function on this node (docs/dapi.md §6).
 func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	dropStar(j.Request)
@@ -137,7 +143,7 @@ func (e *engine) fallBack(ctx context.Context, j *job) result.Outcome {
 	}
 	o, err := result.Decode(data, e.limits())
 	if err != nil {
-		e.refuse(j, "the answer of another process", err)
+		e.logBadAnswer(j, "the answer of another process", err)
 		return e.failed(j.Request, err)
 	}
 	if o.Err != nil {
@@ -145,6 +151,3 @@ func (e *engine) fallBack(ctx context.Context, j *job) result.Outcome {
 	}
 	return o
 }
-
-// limits bound an answer that is decoded.
-func (e *engine) limits() result.Limits { return result.Limits{Bytes: int(e.cfg.AnswerBytes)} }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/api/result"
@@ -28,6 +29,9 @@ const (
 	stringTries = 6
 	stringPause = 100 * time.Millisecond
 )
+
+// errAskerGone cancels a request whose asker no longer waits for it.
+var errAskerGone = errors.New("the asker has gone")
 
 // served is a request of the other node's that it can call off.
 type served struct{ cancel context.CancelCauseFunc }
@@ -87,9 +91,8 @@ func (l *link) handleEnd(_ context.Context, _ *session.Session, payload []byte) 
 // accept begins to answer a request of the other node's, or says that there are
 // too many. payload belongs to the session; first is nil for a 4.7.5 node's.
 func (l *link) accept(id string, payload []byte, left time.Duration, first *firstReply) error {
-	leave, err := l.e.gate.enter(l.peer(), len(payload))
+	leave, err := l.e.admit(l.peer(), len(payload))
 	if err != nil {
-		l.e.cfg.Metrics.DAPIRequest("other", "busy", 0)
 		return err
 	}
 	request := bytes.Clone(payload)
@@ -127,18 +130,16 @@ func (l *link) serve(ctx context.Context, id string, request []byte, left time.D
 			}
 		}()
 	}
-	data, release, err := l.e.answer(work, id, l.peer(), onCluster, request)
-	if err == nil {
-		defer release()
-	}
+	answer, err := l.e.answer(work, id, l.peer(), request)
+	defer answer.done()
 	if errors.Is(context.Cause(work), errAskerGone) || ctx.Err() != nil {
 		return
 	}
-	if err == nil && first.answer(data) {
+	if err == nil && first.answer(answer.raw) {
 		return
 	}
 	first.queued()
-	l.reply(ctx, id, data, err)
+	l.reply(ctx, id, answer.raw, err)
 }
 
 // reply sends an answer, or why there is none. A 4.7.5 master that waits for a
@@ -209,5 +210,76 @@ func (l *link) sendString(ctx context.Context, data session.Pieces) (string, err
 		case <-ctx.Done():
 			return "", context.Cause(ctx)
 		}
+	}
+}
+
+const (
+	// textQueued is the reply to a request whose answer comes later.
+	textQueued = "Added request to API requests queue"
+	// answerMark begins a reply that is the answer (docs/extensions.md).
+	answerMark = "="
+	// promptly is how long the reply waits for the answer.
+	promptly = 100 * time.Millisecond
+)
+
+// firstReply is the reply to a request of a Testudo node: the answer itself when
+// that is short and comes at once, else that it comes later. A nil one has been
+// given.
+type firstReply struct {
+	respond func(session.Reply, error)
+	given   atomic.Bool
+	waiting *time.Timer // for the answer; nil for a node that understands none here
+}
+
+func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstReply {
+	r := &firstReply{respond: respond}
+	if mayAnswer {
+		r.waiting = time.AfterFunc(promptly, func() { r.give(session.OK(textQueued), nil) })
+	}
+	return r
+}
+
+// accepted is called when the request was, or was not.
+func (r *firstReply) accepted(err error) {
+	switch {
+	case err != nil:
+		r.stop()
+		r.give(session.Reply{}, err)
+	case r.waiting == nil:
+		r.queued()
+	}
+}
+
+// give gives the reply, unless another one was given. It says whether it did.
+func (r *firstReply) give(reply session.Reply, err error) bool {
+	first := !r.given.Swap(true)
+	if first {
+		r.respond(reply, err)
+	}
+	return first
+}
+
+// queued replies that the answer comes later.
+func (r *firstReply) queued() {
+	if r != nil && !r.given.Load() {
+		r.stop()
+		r.give(session.OK(textQueued), nil)
+	}
+}
+
+// answer replies with the answer, or says that it must take the other way.
+func (r *firstReply) answer(data session.Pieces) bool {
+	size := data.Len()
+	if r == nil || r.waiting == nil || size > inline || r.given.Load() {
+		return false
+	}
+	r.stop()
+	payload := append(make([]byte, 0, len(answerMark)+size), answerMark...)
+	return r.give(session.OK(data.Reader().Fill(payload)), nil)
+}
+
+func (r *firstReply) stop() {
+	if r.waiting != nil {
+		r.waiting.Stop()
 	}
 }

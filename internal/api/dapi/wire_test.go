@@ -35,7 +35,7 @@ func bare(t *testing.T, offer pairtest.Offer) *peertest.Peer {
 // of either: the same replies, and the answer in the same steps.
 func TestReplay_FrameByFrame(t *testing.T) {
 	recorded := pairtest.Recording(t)
-	master := NewMaster(MasterConfig{Config: Config{Node: "master"}, Nodes: NodesFunc(func() []string { return nil })}, functions(t), whoReports)
+	master := NewMaster(Config{Node: "master"}, functions(t), whoReports, func() []string { return nil })
 	worker := NewWorker(Config{Node: "w1"}, functions(t))
 	t.Cleanup(master.Close)
 	t.Cleanup(worker.Close)

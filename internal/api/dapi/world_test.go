@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/api/result"
+	"testudo/internal/cluster/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/pairtest"
@@ -66,12 +67,11 @@ func (w *world) node(name string, change func(*Config)) Config {
 func newWorld(t *testing.T, change func(*Config)) *world {
 	t.Helper()
 	w := &world{t: t, log: peertest.NewLines(), workers: make(map[string]*member)}
-	cfg := MasterConfig{Config: w.node("m3", change), Nodes: NodesFunc(func() []string {
+	w.Master = NewMaster(w.node("m3", change), functions(t), whoReports, func() []string {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		return append([]string{"m3"}, w.names...)
-	})}
-	w.Master = NewMaster(cfg, functions(t), whoReports)
+	})
 	t.Cleanup(w.Close)
 	return w
 }
@@ -176,4 +176,30 @@ func mustAsk(t *testing.T, answer []byte, err error) []byte {
 		t.Fatal(err)
 	}
 	return answer
+}
+
+// Ask calls Handle and returns the answer.
+func (m *Master) Ask(ctx context.Context, client string, request []byte) (answer []byte, err error) {
+	err = m.Handle(ctx, client, request, into(&answer))
+	return answer, err
+}
+
+// AskNode calls Forward and returns the answer.
+func (m *Master) AskNode(ctx context.Context, client, node string, request []byte) (answer []byte, err error) {
+	err = m.Forward(ctx, client, node, request, into(&answer))
+	return answer, err
+}
+
+// Ask calls Handle and returns the answer.
+func (w *Worker) Ask(ctx context.Context, client string, request []byte) (answer []byte, err error) {
+	err = w.Handle(ctx, client, request, into(&answer))
+	return answer, err
+}
+
+// into returns a send function that stores the answer in *answer.
+func into(answer *[]byte) func(...[]byte) error {
+	return func(pieces ...[]byte) error {
+		*answer = session.Pieces(pieces).Join()
+		return nil
+	}
 }

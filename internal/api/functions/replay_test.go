@@ -82,7 +82,11 @@ func (w *world) answer(e *exchange) []byte {
 	} else if e.Type != "local_any" || e.Asked == "" {
 		node = "m3"
 	}
-	answer, err := w.nodes[node].Ask(w.t.Context(), "7", e.request(w.t))
+	var answer []byte
+	err := w.nodes[node].Handle(w.t.Context(), "7", e.request(w.t), func(pieces ...[]byte) error {
+		answer = bytes.Join(pieces, nil)
+		return nil
+	})
 	if err != nil {
 		w.t.Fatal(err)
 	}

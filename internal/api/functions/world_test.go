@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -107,10 +106,7 @@ func newWorldOver(t *testing.T, external bool) *world {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.nodes[node] = dapi.NewMaster(dapi.MasterConfig{
-			Config: dapi.Config{Node: node, Log: slog.New(slog.DiscardHandler)},
-			Nodes:  dapi.NodesFunc(func() []string { return []string{"m3", "w3", "w4"} }),
-		}, registry, nil)
+		w.nodes[node] = dapi.NewMaster(dapi.Config{Node: node}, registry, nil, func() []string { return []string{"m3", "w3", "w4"} })
 		t.Cleanup(w.nodes[node].Close)
 	}
 	return w

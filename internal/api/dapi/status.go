@@ -1,10 +1,16 @@
 package dapi
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
 )
 
 // Record is what a node remembers of a request that it answered or sent on. It
@@ -130,4 +136,59 @@ func (e *engine) Status() Status {
 	s.Running, s.Waiting = e.slots.Load()
 	s.Open, s.AnswerBytes = e.gate.Total().Requests, e.answers.Total().Bytes
 	return s
+}
+
+// recordReceived logs a request and starts its record.
+func (e *engine) recordReceived(id, asker string, r *Request) *Record {
+	from := logging.Quote(id)
+	if asker != local {
+		from = logging.Quote(asker) + " (" + from + ")"
+	}
+	e.cfg.Log.Info("Receiving request: " + logging.Quote(r.Function.Name) + " from " + from)
+	return &Record{ID: id, From: cmp.Or(asker, e.cfg.Node), Function: r.Function.Key(), Began: time.Now()}
+}
+
+// recordAnswered completes the record of a request that this node answered.
+func (e *engine) recordAnswered(ctx context.Context, j *job, answer reply) {
+	r := j.record
+	r.Took, r.Bytes = time.Since(r.Began), answer.raw.Len()
+	r.Gone = ctx.Err() != nil && !fault.Has(context.Cause(ctx), fault.APITimeout)
+	label := "other" // a peer must not be able to create metric labels
+	if e.registry.find(j.Function) != nil {
+		label = r.Function
+	}
+	e.publish(r, label, answer.outcome.Err)
+	if !e.cfg.Log.Enabled(ctx, slog.LevelDebug) {
+		return
+	}
+	for _, hop := range r.Hops {
+		e.cfg.Log.Debug("Answer of a node", "node", logging.Cut(hop.Node), "id", logging.Cut(r.ID), "there", hop.ID,
+			"took", hop.Took, "code", hop.Code)
+	}
+	e.cfg.Log.Debug("Answered request", "function", logging.Cut(r.Function), "id", logging.Cut(r.ID),
+		"took", r.Took, "bytes", r.Bytes, "code", r.Code)
+}
+
+// recordRelayed completes the record of a request that this node passed on.
+func (e *engine) recordRelayed(r *Record, answer reply, err error) {
+	r.Took, r.Bytes = time.Since(r.Began), answer.raw.Len()
+	r.Hops[0].Took = r.Took
+	var failure *fault.Error
+	if err != nil {
+		failure = fault.From(err)
+	}
+	e.publish(r, "relayed", failure)
+}
+
+// publish adds a finished request to Status.Last and to the metrics.
+func (e *engine) publish(r *Record, label string, failure *fault.Error) {
+	outcome := "ok"
+	if failure != nil {
+		r.Code, outcome = int(failure.Code), "error"
+		if failure.Code == fault.Busy {
+			outcome = "busy"
+		}
+	}
+	e.recent.add(r)
+	e.cfg.Metrics.DAPIRequest(label, outcome, r.Took.Seconds())
 }

@@ -1,0 +1,278 @@
+package dapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"testudo/internal/api/rbac"
+	"testudo/internal/api/result"
+	"testudo/internal/cluster/session"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+)
+
+// This file is the path of one call, from top to bottom. A request of a local program
+// enters at Handle or Forward. A request of another node enters at link.serve.
+
+// Handle answers a request of a local program (`dapi`, docs/dapi.md §5). It passes the
+// answer to send, in one or more pieces; the answer counts against
+// Config.AnswerBytes until send returns. The error is that of send, the context's
+// cause, or a *fault.Error if the request is malformed or the node is busy.
+func (m *Master) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
+	leave, err := m.admit(local, len(request))
+	if err != nil {
+		return err
+	}
+	defer leave()
+	answer, err := m.answer(ctx, client, local, request)
+	if err != nil {
+		return err
+	}
+	defer answer.done()
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return send(answer.raw...)
+}
+
+// Forward is like Handle, but has the named worker answer (`dapi_fwd`). It returns
+// error 3022 if that worker isn't connected or disconnects before it answers.
+func (m *Master) Forward(ctx context.Context, client, node string, request []byte, send func(answer ...[]byte) error) error {
+	err := m.relay(ctx, client, node, request, send)
+	if errors.Is(err, errGone) {
+		return fault.New(fault.UnknownNode, nil)
+	}
+	return err
+}
+
+// Handle is like Master.Handle, but passes every request to the master. It returns
+// error 3023 if the master isn't connected or disconnects before it answers.
+func (w *Worker) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
+	err := w.relay(ctx, client, masterName, request, send)
+	if errors.Is(err, errGone) {
+		return fault.New(fault.NotConnected, nil)
+	}
+	return err
+}
+
+// relay passes a request to another node and that node's answer to send. It decodes
+// neither.
+func (e *engine) relay(ctx context.Context, client, node string, request []byte, send func(...[]byte) error) error {
+	l := e.link(node)
+	if l == nil {
+		return errGone
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
+	defer cancel()
+	record := &Record{ID: client, From: e.cfg.Node, Began: time.Now(), Hops: []Hop{{Node: node}}}
+	answer, err := l.ask(ctx, local, request, &record.Hops[0].ID)
+	e.recordRelayed(record, answer, err)
+	if err != nil {
+		return err
+	}
+	defer answer.done()
+	return send(answer.raw...)
+}
+
+// job is a decoded request that this node is answering.
+type job struct {
+	*Request
+	asker  string  // name of the node that sent it, or local
+	record *Record // its entry in Status.Last
+}
+
+// reply is the answer of one node: decoded in outcome, encoded in raw, or both.
+type reply struct {
+	outcome result.Outcome
+	raw     session.Pieces
+	release func() // returns its bytes to the answers quota; may be nil
+}
+
+// done releases the reply's bytes. Every reply needs this call.
+func (r reply) done() {
+	if r.release != nil {
+		r.release()
+	}
+}
+
+// answer decodes a request, routes it, runs it and merges the results. It returns an
+// error only for a malformed request; every later failure is part of the reply.
+func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (reply, error) {
+	// Decode.
+	r, err := DecodeRequest(request, e.cfg.RequestBytes)
+	if err != nil {
+		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
+		return reply{}, err
+	}
+	j := &job{Request: r, asker: asker, record: e.recordReceived(id, asker, r)}
+	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
+	defer cancel()
+
+	// Route.
+	p, err := e.route(ctx, r)
+
+	// Run, and merge if other nodes take part.
+	var answer reply
+	switch {
+	case err != nil:
+		answer.outcome = e.failed(r, err)
+	case p.here:
+		answer.outcome = e.run(ctx, j)
+	default:
+		answer = e.merge(j, p, e.fanOut(ctx, j, p))
+	}
+
+	answer = e.encode(j, answer)
+	e.recordAnswered(ctx, j, answer)
+	return answer, nil
+}
+
+// route decides which nodes run a request (docs/dapi.md §5).
+func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
+	switch {
+	case e.cfg.Single,
+		r.Type == LocalAny,
+		r.Type == LocalMaster && e.master,
+		r.Type == DistributedMaster && r.FromCluster:
+		return plan{here: true}, nil
+	case r.Type == DistributedMaster && e.master:
+		return e.planner.plan(ctx, r)
+	}
+	return plan{}, fmt.Errorf("a request of type %.64q that this node cannot send on", r.Type)
+}
+
+// fanOut runs a request on all nodes of the plan concurrently, each with its own agents
+// (docs/dapi.md §7). It returns their replies in the order of the plan.
+func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
+	replies := make([]reply, len(p.shares))
+	j.record.Hops = make([]Hop, len(p.shares))
+	var wg sync.WaitGroup
+	for i, s := range p.shares {
+		part := &job{Request: partOf(j.Request, s), asker: j.asker}
+		hop := &j.record.Hops[i]
+		hop.Node = s.node
+		wg.Go(func() {
+			began := time.Now()
+			var err error
+			if s.node == e.cfg.Node {
+				replies[i].outcome = e.run(ctx, part)
+			} else if replies[i], err = e.askNode(ctx, part, hop, p.passThrough()); err != nil {
+				replies[i].outcome = e.nodeFailed(part.Request, hop, err, len(p.shares) > 1)
+			}
+			hop.Took = time.Since(began)
+		})
+	}
+	wg.Wait()
+	return replies
+}
+
+// askNode has the node of hop run its part of a request. It decodes the answer unless
+// keepRaw is set.
+func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool) (reply, error) {
+	l := e.link(hop.Node)
+	if l == nil {
+		return reply{}, errGone
+	}
+	answer, err := l.ask(ctx, part.asker, part.JSON(), &hop.ID)
+	if err != nil || keepRaw {
+		return answer, err
+	}
+	o, err := result.Decode(answer.raw.Join(), e.limits())
+	if err != nil {
+		answer.done()
+		e.logBadAnswer(part, "the answer of a node", err)
+		return reply{}, err
+	}
+	if o.Err != nil {
+		hop.Code = int(o.Err.Code)
+	}
+	return reply{outcome: o, release: answer.release}, nil
+}
+
+// nodeFailed returns the outcome for a node that gave no usable answer. If the node has
+// disconnected, or is one of many, the error carries the node's name as its ID. Merging
+// turns such an error into a failed item and keeps the results of the other nodes.
+func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.Outcome {
+	var f *fault.Error
+	switch {
+	case errors.Is(err, errGone) && !r.Broadcasting && !r.Permissions.Allows("cluster:read", "node:id:"+hop.Node):
+		f = rbac.Denied("node:id", hop.Node)
+	case errors.Is(err, errGone):
+		f = fault.New(fault.UnknownNode, hop.Node)
+	case !errors.As(err, &f):
+		return e.failed(r, err)
+	case !many:
+		hop.Code = int(f.Code)
+		return e.failed(r, err)
+	}
+	hop.Code = int(f.Code)
+	item := *f
+	item.Title, item.Class = f.Class.Title(), fault.ClassBadRequest
+	item.IDs = fault.TextIDs(hop.Node)
+	return result.Outcome{Err: &item}
+}
+
+// merge combines the replies of the nodes, in the order of the plan
+// (docs/dapi.md §3.2). It adds the nodes that the plan rejected as failed items.
+func (e *engine) merge(j *job, p plan, replies []reply) reply {
+	if p.passThrough() {
+		return replies[0]
+	}
+	if len(replies) == 0 {
+		return reply{outcome: result.Outcome{Result: emptyResult(p.failed)}}
+	}
+	merged, rest := replies[0].outcome, replies[1:]
+	if p.named <= 1 { // like Wazuh, return only the first answer to an unaddressed broadcast
+		rest = nil
+	}
+	for _, next := range rest {
+		bothOK := merged.Err == nil && next.outcome.Err == nil
+		if merged = result.Merge(merged, next.outcome); bothOK && merged.Err != nil {
+			e.logBadAnswer(j, "answers cannot be merged", merged.Err)
+			// Not wrapped: the asker gets the generic error 1000, without the details.
+			merged = e.failed(j.Request, errors.New("merge answers: "+merged.Err.Error()))
+			break
+		}
+	}
+	if a, ok := merged.Result.(*result.Affected); ok {
+		for _, f := range p.failed {
+			a.Fail(f.Err, f.IDs...)
+		}
+	}
+	return reply{outcome: merged, release: func() {
+		for _, r := range replies {
+			r.done()
+		}
+	}}
+}
+
+// emptyResult returns the answer to a request that no node is left to run. Like Wazuh, it
+// uses the messages of the node list.
+func emptyResult(failed []result.Failure) *result.Affected {
+	return &result.Affected{
+		Failed:  failed,
+		AllMsg:  "All selected nodes information was returned",
+		SomeMsg: "Some nodes information was not returned",
+		NoneMsg: "No information was returned",
+	}
+}
+
+// encode fills in r.raw unless another node has encoded the reply already. If the bytes
+// exceed the answers quota, the reply becomes a "busy" error.
+func (e *engine) encode(j *job, r reply) reply {
+	if r.raw != nil {
+		return r
+	}
+	raw := session.Pieces(r.outcome.Pieces())
+	r.done() // raw shares its bytes with the nodes' answers; don't count them twice
+	release, err := e.answers.hold(j.asker, raw.Len())
+	if err != nil {
+		busy := e.failed(j.Request, err)
+		return reply{outcome: busy, raw: busy.Pieces()}
+	}
+	return reply{outcome: r.outcome, raw: raw, release: release}
+}
