@@ -94,8 +94,9 @@ type engine struct {
 	links map[string]*link // by name of the peer; a worker has only masterName
 }
 
-// mostIdle is how many goroutines wait for another function.
-const mostIdle = 16
+// maxIdle is the number of goroutines kept for running functions. A new goroutine has to
+// grow its stack first, which makes BenchmarkMaster_Ask a tenth slower.
+const maxIdle = 16
 
 func newEngine(cfg Config, r *Registry) *engine {
 	cfg = cfg.withDefaults()
@@ -108,7 +109,7 @@ func newEngine(cfg Config, r *Registry) *engine {
 		links:   make(map[string]*link),
 	}
 	e.life, e.end = context.WithCancel(context.Background())
-	e.running = runners.New(e.life, mostIdle)
+	e.running = runners.New(e.life, maxIdle)
 	return e
 }
 

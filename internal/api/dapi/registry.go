@@ -21,7 +21,6 @@ type Call struct {
 	User         string
 	Nodes        []string // of the cluster, as the asker knew them
 	Broadcasting bool     // the request concerns all nodes
-	FromCluster  bool     // another node has routed it here
 }
 
 // Function is one function that requests can name.
@@ -32,11 +31,8 @@ type Function struct {
 	Client       string      // name of the argument that the original fills with a local client; "" for none
 	Params       []Param
 	Needs        []Permission
-	Run          func(ctx context.Context, c *Call, args json.RawMessage) (result.Result, error)
 
-	// run is Run for arguments that were split already; nil where Typed has not
-	// made it.
-	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error)
+	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // set by Typed
 }
 
 // Param is an argument of a function.
@@ -51,6 +47,15 @@ type Permission struct{ Action, Resource string }
 
 // Key is the name by which the function is found.
 func (f Function) Key() string { return f.Module + "." + f.Name }
+
+// Run calls the function directly, without a node. args must be a JSON object.
+func (f Function) Run(ctx context.Context, c *Call, args json.RawMessage) (result.Result, error) {
+	object, err := result.ReadObject(args, result.Limits{Bytes: len(args), Depth: maxDepth})
+	if err != nil {
+		return nil, &ArgumentError{f.Key(), err.Error()}
+	}
+	return f.run(ctx, c, object)
+}
 
 // ArgumentError says that the arguments of a request are not those of the
 // function.
@@ -79,13 +84,6 @@ func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (re
 			return nil, &ArgumentError{key, err.Error()}
 		}
 		return run(ctx, c, into)
-	}
-	f.Run = func(ctx context.Context, c *Call, args json.RawMessage) (result.Result, error) {
-		object, err := result.ReadObject(args, result.Limits{Bytes: len(args), Depth: maxDepth})
-		if err != nil {
-			return nil, &ArgumentError{key, err.Error()}
-		}
-		return f.run(ctx, c, object)
 	}
 	return f
 }
@@ -134,20 +132,12 @@ func readParams(into reflect.Value, params []param, args result.Object) error {
 	return nil
 }
 
-// readArgument reads a value that is known to be JSON. The usual types need no
-// look at the whole of it.
+// readArgument decodes a value that is known to be valid JSON. A json.RawMessage shares
+// the bytes of the request, which may be large.
 func readArgument(value json.RawMessage, into any) error {
-	switch into := into.(type) {
-	case *json.RawMessage:
-		*into = value
+	if raw, ok := into.(*json.RawMessage); ok {
+		*raw = value
 		return nil
-	case *bool:
-		return readBool(value, into)
-	case *string:
-		if plain, rest, ok := plainText(value); ok && len(rest) == 0 {
-			*into = plain
-			return nil
-		}
 	}
 	return json.Unmarshal(value, into)
 }
@@ -164,7 +154,7 @@ func NewRegistry(list ...Function) (*Registry, error) {
 	for _, f := range list {
 		key := f.Key()
 		switch {
-		case f.Module == "" || f.Name == "" || f.Run == nil:
+		case f.Module == "" || f.Name == "" || f.run == nil:
 			return nil, fmt.Errorf("function %q: a module, a name and something to run expected", key)
 		case r.functions[key] != nil:
 			return nil, fmt.Errorf("function %s: there twice", key)

@@ -231,11 +231,11 @@ func TestClose_EndsWhatRuns(t *testing.T) {
 }
 
 func TestRegistry(t *testing.T) {
-	run := func(context.Context, *Call, json.RawMessage) (result.Result, error) { return nil, nil }
+	run := func(context.Context, *Call, result.Object) (result.Result, error) { return nil, nil }
 	for name, list := range map[string][]Function{
-		"twice":     {{Module: "a", Name: "b", Run: run}, {Module: "a", Name: "b", Run: run}},
-		"no name":   {{Module: "a", Run: run}},
-		"no module": {{Name: "b", Run: run}},
+		"twice":     {{Module: "a", Name: "b", run: run}, {Module: "a", Name: "b", run: run}},
+		"no name":   {{Module: "a", run: run}},
+		"no module": {{Name: "b", run: run}},
 		"no Run":    {{Module: "a", Name: "b"}},
 	} {
 		if _, err := NewRegistry(list...); err == nil {
@@ -253,7 +253,7 @@ func TestRegistry(t *testing.T) {
 	}) (result.Result, error) {
 		return result.NewPlain(map[string]any{"offset": a.Offset, "name": a.Name, "list": a.List})
 	})
-	r, err := NewRegistry(f, Function{Module: "a", Name: "z", Run: run})
+	r, err := NewRegistry(f, Function{Module: "a", Name: "z", run: run})
 	if err != nil {
 		t.Fatal(err)
 	}
