@@ -28,11 +28,11 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/sdnotify"
+	"testudo/internal/platform/status"
 )
 
 // Files below the home that are ours alone.
@@ -59,7 +59,7 @@ type Node struct {
 	cfg     *config.Config
 	log     *slog.Logger
 	metrics *metrics.Set
-	board   *health.Board
+	board   *status.Board
 	home    confine.Dir
 	tree    *filetree.Tree
 	states  *filestate.Store
@@ -86,7 +86,7 @@ type Node struct {
 // gives back what New opened.
 func New(ctx context.Context, o Options) (n *Node, err error) {
 	cfg := o.Config
-	n = &Node{cfg: cfg, board: health.New(), metrics: o.Metrics}
+	n = &Node{cfg: cfg, board: status.NewBoard(), metrics: o.Metrics}
 	tag := "Master"
 	if cfg.Cluster.Role == config.Worker {
 		tag = "Worker " + cfg.Cluster.NodeName

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/why"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/opshttp"
+	"testudo/internal/platform/status"
 )
 
 // Status is what /status shows.
@@ -31,7 +31,7 @@ type Status struct {
 	Enrolment  *EnrolmentStatus   `json:"enrolment,omitempty"`
 	Listener   *ListenerStatus    `json:"listener"`
 	Analysis   *AnalysisStatus    `json:"analysis"`
-	Conditions []health.Condition `json:"conditions"`
+	Conditions []status.Condition `json:"conditions"`
 }
 
 // WorkerStatus is one worker, as its master sees it.
@@ -140,7 +140,7 @@ func (n *Node) addOps(ctx context.Context) {
 		listener, err = server.Listen(ctx)
 	}
 	if err != nil {
-		n.board.Raise("metrics-unserved", health.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")
+		n.board.Raise("metrics-unserved", status.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")
 		n.log.Error("Metrics are not served: " + err.Error())
 		return
 	}

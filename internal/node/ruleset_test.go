@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // A rule and a list that are uploaded by way of a worker are written by the
@@ -116,7 +116,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	})
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Mended"))
 	eventually(t, "the mended rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Mended") })
-	if !strings.Contains(alerts(), "Saved once") || figures(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.board.All(), func(c health.Condition) bool { return c.Name == "ruleset-broken" }) {
+	if !strings.Contains(alerts(), "Saved once") || figures(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.board.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
 		t.Errorf("conditions after the repair: %+v", worker.board.All())
 	}
 }

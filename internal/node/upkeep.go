@@ -7,7 +7,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/upkeep"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -60,7 +60,7 @@ func (n *Node) stepAside(taken []*upkeep.TakenError) {
 		*settings[t.Daemon] = config.External
 		detail := fmt.Sprintf("This node has left the work of %s to others, because %v.", t.Daemon, t)
 		remedy := fmt.Sprintf("Set %s to external in %s, or end that process. Then restart the node.", t.Service, config.SettingsPath)
-		n.board.Raise("stepped-aside-"+t.Daemon, health.Warning, detail, remedy)
+		n.board.Raise("stepped-aside-"+t.Daemon, status.Warning, detail, remedy)
 		n.log.Warn(detail + " " + remedy)
 	}
 }

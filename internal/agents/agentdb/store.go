@@ -14,9 +14,9 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/commit"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -63,7 +63,7 @@ type Options struct {
 	Metrics *metrics.Set
 
 	// Health gets that the file cannot be written; nil for nobody.
-	Health *health.Board
+	Health *status.Board
 }
 
 // Store is an open agent database. Its methods may be called by many goroutines

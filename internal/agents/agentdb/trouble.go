@@ -4,9 +4,9 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -41,7 +41,7 @@ func (s *Store) noticeTrouble(ran []*op, err error) {
 	text := sqlitedb.Text(err)
 	s.trouble.failing.Fail(s.log, slog.LevelError, "The agent database cannot be written.",
 		slog.String("path", s.o.Path), slog.String("error", text))
-	s.o.Health.Raise(condUnwritable, health.Critical, "The agent database cannot be written: "+text+".",
+	s.o.Health.Raise(condUnwritable, status.Critical, "The agent database cannot be written: "+text+".",
 		"Make room on the disk of queue/db; the node goes on by itself.")
 	s.trouble.arm()
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // lines hands on the messages of a log.
@@ -24,7 +24,7 @@ func (l lines) WithGroup(string) slog.Handler      { return l }
 
 // A full disk is told once, and its end by itself, when nobody writes.
 func TestWriter_SaysThatThereIsNoRoom(t *testing.T) {
-	said, board := make(lines, 100), health.New()
+	said, board := make(lines, 100), status.NewBoard()
 	s := start(t, func(o *Options) { o.Log, o.Health = slog.New(said), board })
 	limitPages(t, s, 0)
 	long := strings.Repeat("n", 9000)

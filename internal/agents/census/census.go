@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // Source is the database of agents.
@@ -54,7 +54,7 @@ type Config struct {
 	Disconnected func(ids []agent.ID)
 	Log          *slog.Logger
 	Metrics      *metrics.Set
-	Health       *health.Board
+	Health       *status.Board
 }
 
 // Census is the task.
@@ -130,7 +130,7 @@ func (c *Census) look(ctx context.Context) {
 	}
 	if present := before.present(); n >= manySilent && n > present/2 {
 		c.present = present
-		c.cfg.Health.Raise(condition, health.Warning,
+		c.cfg.Health.Raise(condition, status.Warning,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
 			"Look whether their nodes, or the network or load balancer before them, are up.")
 	}

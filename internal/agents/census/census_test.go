@@ -19,8 +19,8 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -166,7 +166,7 @@ func TestRun_ShortSilence(t *testing.T) {
 
 func TestRun_ManyFallSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, board := newTable(20, "w1"), health.New()
+		db, board := newTable(20, "w1"), status.NewBoard()
 		c := running(t, Config{Source: db, Silence: time.Minute, Health: board})
 		ids := slices.Collect(maps.Keys(db.state))
 		after(70 * time.Second)
@@ -186,7 +186,7 @@ func TestRun_ManyFallSilent(t *testing.T) {
 
 func TestRun_TheSilentThatAreRemovedAreNotWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, board := newTable(20, "w1"), health.New()
+		db, board := newTable(20, "w1"), status.NewBoard()
 		running(t, Config{Source: db, Silence: time.Minute, Health: board})
 		ids := slices.Sorted(maps.Keys(db.state))
 		after(70 * time.Second)

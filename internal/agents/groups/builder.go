@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -50,7 +50,7 @@ type Config struct {
 	Owner   Owner
 	Log     *slog.Logger
 	Metrics *metrics.Set
-	Health  *health.Board
+	Health  *status.Board
 
 	// CheckConf returns why agents would refuse an agent.conf; nil: all are merged.
 	CheckConf func(content []byte) error
@@ -158,7 +158,7 @@ func (b *Builder) round(ctx context.Context) (again bool) {
 	}
 	if err != nil {
 		b.failing.Fail(b.log, slog.LevelError, "Group files not merged.", slog.Any("error", err))
-		b.cfg.Health.Raise(condition, health.Warning,
+		b.cfg.Health.Raise(condition, status.Warning,
 			fmt.Sprintf("The files of some groups cannot be merged, their agents keep the old ones: %.300s.", err),
 			"Look at the files that the log names; the next look comes by itself.")
 		return result.waiting

@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -30,13 +30,13 @@ type world struct {
 	dir    string
 	root   *os.Root
 	source *combinationSource
-	board  *health.Board
+	board  *status.Board
 	*Builder
 }
 
 func newWorld(t testing.TB) *world {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), source: &combinationSource{}, board: health.New()}
+	w := &world{t: t, dir: t.TempDir(), source: &combinationSource{}, board: status.NewBoard()}
 	for _, dir := range []string{sharedDir + "/default", "var"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -27,7 +27,7 @@ type Options struct {
 	MaxOpen  int           // files open at once, and requests that run at once; 0 means 64
 	Timeout  time.Duration // of one request; 0 means 30 s
 	Log      *slog.Logger  // nil: nothing is logged
-	Health   *health.Board // gets files that vanish and can't be rebuilt; may be nil
+	Health   *status.Board // gets files that vanish and can't be rebuilt; may be nil
 	Backups  string        // directory for copies made before an upgrade; Dir unless set
 }
 

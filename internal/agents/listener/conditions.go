@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Conditions that the listener puts up for operators.
@@ -34,7 +34,7 @@ type examined struct {
 // watch looks at the counters until stop is closed.
 func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
 	var last examined
-	losses := health.Losses{Board: l.c.Health, Name: eventsLost}
+	losses := status.Losses{Board: l.c.Health, Name: eventsLost}
 	for {
 		select {
 		case <-stop:
@@ -55,7 +55,7 @@ func (l *Listener) examine(last examined, s *Statistics) examined {
 	}
 	switch refused := next.refused - last.refused; {
 	case refused >= manyRefusals:
-		l.c.Health.Raise(manyRefused, health.Warning,
+		l.c.Health.Raise(manyRefused, status.Warning,
 			fmt.Sprintf("%d messages of agents without a valid key were refused within a minute. The last: %s", refused, logging.Cut(*l.keyRefusal.Load())),
 			"Enrol these agents again. If this is a worker, see in 'testudo ctl why' whether it has the master's client.keys.")
 	case refused < fewRefusals:
@@ -82,5 +82,5 @@ func (l *Listener) acceptFailed(err error) {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		remedy = "Raise the limit of open files: LimitNOFILE of the service, or 'ulimit -n' before the start. Each agent takes one."
 	}
-	l.c.Health.Raise(cannotAccept, health.Critical, fmt.Sprintf("Agents can't connect: %v.", err), remedy)
+	l.c.Health.Raise(cannotAccept, status.Critical, fmt.Sprintf("Agents can't connect: %v.", err), remedy)
 }

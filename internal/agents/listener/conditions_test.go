@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
-func conditions(b *health.Board) string {
+func conditions(b *status.Board) string {
 	var names []string
 	for _, c := range b.All() {
 		names = append(names, c.Name)
@@ -20,7 +20,7 @@ func conditions(b *health.Board) string {
 // TestWatch_Refused has agents with a wrong key try again and again.
 func TestWatch_Refused(t *testing.T) {
 	t.Parallel()
-	board := health.New()
+	board := status.NewBoard()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.Health = board })
 	wrong := strings.Replace(line(threeKeys, 1), "0f1e2d3c", "00000000", 1)
 	refuse := func(count uint64) {
@@ -57,7 +57,7 @@ func TestWatch_Refused(t *testing.T) {
 
 func TestWatch_CannotAccept(t *testing.T) {
 	t.Parallel()
-	l := &Listener{c: Config{Health: health.New()}}
+	l := &Listener{c: Config{Health: status.NewBoard()}}
 	l.count.acceptFailures.Add(1)
 	l.acceptFailed(syscall.EMFILE)
 	if all := l.c.Health.All(); len(all) != 1 || !strings.Contains(all[0].Remedy, "limit of open files") {

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 var (
@@ -99,7 +99,7 @@ type Config struct {
 	// "ip:192.0.2.1". It must return at once.
 	UnknownKey func(query string)
 
-	Health *health.Board // may be nil
+	Health *status.Board // may be nil
 	Log    *slog.Logger
 }
 

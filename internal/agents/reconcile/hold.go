@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -89,10 +89,10 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 	}
 	// At first it may be that the file is just being mended, or that somebody who
 	// removes many agents has got as far as their keys.
-	severity, level, line := health.Warning, slog.LevelWarn, "Agents without a key are kept for the time being."
+	severity, level, line := status.Warning, slog.LevelWarn, "Agents without a key are kept for the time being."
 	// After the removal of all agents, a critical condition would fail all workers' health checks.
 	if longest >= lasting && (r.cfg.Master || d != empty) {
-		severity, level, line = health.Critical, slog.LevelError, "Agents without a key not removed."
+		severity, level, line = status.Critical, slog.LevelError, "Agents without a key not removed."
 	}
 	r.cfg.Health.Raise(condAgents, severity,
 		fmt.Sprintf("%s %s; %d of %d agents are kept in the database without a key.", keysPath, d, held, known), remedy)
@@ -119,9 +119,9 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 		r.holdingGroups.Recovered(r.log, "Groups are removed again.")
 		return false
 	}
-	severity, level, line := health.Warning, slog.LevelWarn, "Groups without a directory are kept for the time being."
+	severity, level, line := status.Warning, slog.LevelWarn, "Groups without a directory are kept for the time being."
 	if stable >= lasting {
-		severity, level, line = health.Critical, slog.LevelError, "Groups without a directory not removed."
+		severity, level, line = status.Critical, slog.LevelError, "Groups without a directory not removed."
 	}
 	r.cfg.Health.Raise(condGroups, severity,
 		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", sharedPath, why, len(remove), known),

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // That agents are kept without a key is an error when it lasts, not while
@@ -17,7 +17,7 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		mends func(w *world) // after a moment
-		worst health.Severity
+		worst status.Severity
 		said  []string
 	}{
 		{"their rows go, too", func(w *world) {
@@ -30,7 +30,7 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 		{"the file is back", func(w *world) { w.put(keysPath, keyLines(1, 40)) },
 			0, []string{"WARN kept for the time being", "INFO removed again"}},
 		{"nothing happens", func(*world) {},
-			health.Critical, []string{"WARN kept for the time being", "ERROR not removed"}},
+			status.Critical, []string{"WARN kept for the time being", "ERROR not removed"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				lines.Reset()
 				w.put(keysPath, keyLines(41, 1))
 				w.round()
-				if w.board.Worst() != health.Warning {
+				if w.board.Worst() != status.Warning {
 					t.Errorf("at once: %v", w.board.All())
 				}
 				tc.mends(w)

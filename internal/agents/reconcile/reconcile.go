@@ -11,9 +11,9 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // Agents are the agents' rows.
@@ -83,7 +83,7 @@ type Config struct {
 	Expected func() map[agent.ID]bool
 	Log      *slog.Logger
 	Metrics  *metrics.Set
-	Health   *health.Board
+	Health   *status.Board
 }
 
 // Reconciler is the task.

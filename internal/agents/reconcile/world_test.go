@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -139,7 +139,7 @@ type world struct {
 	t     testing.TB
 	dir   string
 	db    *store
-	board *health.Board
+	board *status.Board
 	gone  []agent.ID
 	mu    sync.Mutex
 	*Reconciler
@@ -147,7 +147,7 @@ type world struct {
 
 func newWorld(t testing.TB, master bool) *world {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), db: newStore(), board: health.New()}
+	w := &world{t: t, dir: t.TempDir(), db: newStore(), board: status.NewBoard()}
 	for _, dir := range []string{"etc/shared/default", "queue/rids", "queue/diff"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // Answer answers a message of the local socket (docs/enrolment.md §9). It may hold
@@ -231,6 +231,6 @@ func (m *Master) keysWritten(err error) {
 		if errors.Is(err, keystore.ErrNoID) {
 			remedy = "An agent has been given an id so high that none follows, and agents cannot enrol. Remove it with purge, stop the node, and remove queue/db/testudo-keys."
 		}
-		m.cfg.Health.Raise(name, health.Critical, "A change of etc/client.keys could not be made: "+err.Error()+".", remedy)
+		m.cfg.Health.Raise(name, status.Critical, "A change of etc/client.keys could not be made: "+err.Error()+".", remedy)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // A master that is stopped and started again holds what it held.
@@ -131,7 +131,7 @@ func TestMaster_KeysCannotBeWritten(t *testing.T) {
 		t.Error(got)
 	}
 	all := w.health.All()
-	if len(all) != 1 || all[0].Severity != health.Critical || !strings.Contains(all[0].Detail, "no space left") {
+	if len(all) != 1 || all[0].Severity != status.Critical || !strings.Contains(all[0].Detail, "no space left") {
 		t.Error(all)
 	}
 	if got := w.rows.places(); got != 0 {

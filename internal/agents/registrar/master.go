@@ -10,9 +10,9 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // settleTime is how long it may take from a decision until the agent has its key
@@ -44,7 +44,7 @@ type MasterConfig struct {
 	Waiting   int                // changes of the database that wait while it is away; 10,000
 	Log       *slog.Logger
 	Metrics   *metrics.Set
-	Health    *health.Board
+	Health    *status.Board
 }
 
 // Master decides who may have a key. It is safe for use by many goroutines.

@@ -11,9 +11,9 @@ import (
 
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -59,7 +59,7 @@ type rows struct {
 	limit   int // changes that wait or are under way, at most
 	log     *slog.Logger
 	metrics *metrics.Set
-	health  *health.Board
+	health  *status.Board
 	failing logging.Recurring
 	wake    chan struct{}
 	turns   locks // by id: of an agent's changes one is made at a time
@@ -221,7 +221,7 @@ const maxIDDigits = 8
 func (r *rows) report(err error) {
 	r.failing.Fail(r.log, slog.LevelError, "The agent database does not take the changes of enrolment. They wait; keys are given out all the same.",
 		slog.Any("err", err))
-	r.health.Raise(conditionRows, health.Warning,
+	r.health.Raise(conditionRows, status.Warning,
 		"The agent database does not take new and removed agents, which wait to be written: "+err.Error()+".",
 		"Look at the agent database (queue/db/wdb): whether it runs, and whether its disk is full. Nothing is lost while this node runs.")
 }

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -129,7 +129,7 @@ type world struct {
 	keys   *keystore.Store
 	db     *database
 	log    *locked
-	health *health.Board
+	health *status.Board
 	stop   func() // ends its tasks and its keys
 }
 
@@ -165,7 +165,7 @@ func openWorld(t testing.TB, dir string, db *database, tweaks ...tweak) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{dir: dir, root: root, db: db, log: &locked{}, health: health.New()}
+	w := &world{dir: dir, root: root, db: db, log: &locked{}, health: status.NewBoard()}
 	cfg := MasterConfig{
 		Agents: db, Home: root, HostName: hostName, Settings: enrolment.DefaultSettings(),
 		Log: slog.New(slog.NewTextHandler(w.log, nil)), Metrics: metrics.New("m", "master"), Health: w.health,

@@ -20,8 +20,8 @@ import (
 
 	"testudo/internal/agents/eventqueue"
 	"testudo/internal/platform/admit"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // ErrNobodyAllowed is returned if no address may send syslog.
@@ -46,7 +46,7 @@ type Config struct {
 	QueueSize   int           // messages received by UDP that wait for the analysis; 131,072 unless set
 	StopTimeout time.Duration // how long Run waits at its end for the analysis; 5 s unless set
 
-	Health *health.Board // may be nil
+	Health *status.Board // may be nil
 	Log    *slog.Logger
 }
 
@@ -76,7 +76,7 @@ type Port struct {
 	stopped bool
 
 	waiting *eventqueue.Queue // of UDP
-	losses  health.Losses
+	losses  status.Losses
 	refused *rate.Limiter
 	failing logging.Recurring
 
@@ -108,7 +108,7 @@ func New(c Config) (*Port, error) {
 	if err := p.listen(); err != nil {
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
 	}
-	p.losses = health.Losses{Board: c.Health, Name: "syslog-lost-" + p.Addr().String()}
+	p.losses = status.Losses{Board: c.Health, Name: "syslog-lost-" + p.Addr().String()}
 	p.life, p.kill = context.WithCancel(context.Background())
 	for _, a := range c.Allowed {
 		c.Log.Info(fmt.Sprintf("Remote syslog allowed from: '%s'", a))

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // analysisBehind is the condition of a node that can't keep up.
@@ -61,7 +61,7 @@ func (s *Service) examine(looks int, waited, limited time.Duration) int {
 			text = fmt.Sprintf("More events come than the limit of %d a second allows", s.c.Settings.EPS.Maximum)
 			remedy = "Raise <maximum> in <limits><eps> of etc/ossec.conf, or have agents send less."
 		}
-		s.c.Health.Raise(analysisBehind, health.Warning,
+		s.c.Health.Raise(analysisBehind, status.Warning,
 			fmt.Sprintf("%s: agents and programs had to wait %d s of the last minute. Nothing is lost while they have room for their events.", text, int(waited.Seconds())), remedy)
 	}
 	return looks

@@ -8,14 +8,14 @@ import (
 
 	"testudo/internal/analysis/journal"
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // A node that can't keep up says so after two minutes, and takes it back after two good
 // ones.
 func TestWatch_AnalysisBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Service{c: Config{Settings: &config.Analysis{}, Health: health.New()}}
+		s := &Service{c: Config{Settings: &config.Analysis{}, Health: status.NewBoard()}}
 		go func() { _ = s.watch(t.Context()) }() // always nil
 		for minute, step := range []struct {
 			waited time.Duration
@@ -38,7 +38,7 @@ func TestWatch_AnalysisBehind(t *testing.T) {
 }
 
 func TestExamine_NamesTheLimit(t *testing.T) {
-	s := &Service{c: Config{Settings: &config.Analysis{EPS: config.EPSLimit{Maximum: 500}}, Health: health.New()}}
+	s := &Service{c: Config{Settings: &config.Analysis{EPS: config.EPSLimit{Maximum: 500}}, Health: status.NewBoard()}}
 	for _, c := range []struct {
 		limited time.Duration
 		want    string

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/ruleset"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // version returns files that work only with each other: the decoder names the field
@@ -113,17 +113,17 @@ func TestLoader_StartsWithLastGoodRuleset(t *testing.T) {
 		name     string
 		damage   func(home string) error
 		rules    int
-		severity health.Severity
+		severity status.Severity
 	}{
 		{"broken file", func(home string) error {
 			return os.WriteFile(filepath.Join(home, extra), []byte(broken), 0o640)
-		}, 6, health.Warning},
+		}, 6, status.Warning},
 		{"unreadable file", func(home string) error {
 			return errors.Join(os.Remove(filepath.Join(home, extra)), os.Mkdir(filepath.Join(home, extra), 0o750))
-		}, 6, health.Warning},
+		}, 6, status.Warning},
 		{"the saved ruleset is damaged too", func(home string) error {
 			return errors.Join(os.WriteFile(filepath.Join(home, extra), []byte(broken), 0o640), os.Truncate(filepath.Join(home, ruleset.SavedFile), 500))
-		}, 0, health.Critical},
+		}, 0, status.Critical},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -134,7 +134,7 @@ func TestLoader_StartsWithLastGoodRuleset(t *testing.T) {
 			if err := test.damage(c.Home); err != nil {
 				t.Fatal(err)
 			}
-			c.Health = health.New()
+			c.Health = status.NewBoard()
 			rules, all := newLoader(&c, slog.New(slog.DiscardHandler)).settle(), c.Health.All()
 			if rules != test.rules || len(all) != 1 || all[0].Severity != test.severity || !strings.Contains(all[0].Detail, extra) {
 				t.Errorf("%d rules, conditions %+v", rules, all)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // countingRules are testRules with a rule that counts the events of one user over the
@@ -71,7 +71,7 @@ func FuzzCountSightings(f *testing.F) {
 
 func TestService_FullMemoryIsReported(t *testing.T) {
 	c := newCountingConfig(t)
-	c.Health, c.MemoryBytes, c.Settings.MemorySize = health.New(), 64<<10, 0
+	c.Health, c.MemoryBytes, c.Settings.MemorySize = status.NewBoard(), 64<<10, 0
 	s, _ := start(t, c)
 	for user := range 1000 {
 		if err := s.Submit(t.Context(), fmt.Append(nil, userEvent, user)); err != nil {

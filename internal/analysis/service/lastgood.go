@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/ruleset"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // brokenRuleset is the condition of a node whose ruleset can't be loaded.
@@ -74,10 +74,10 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 	state := *l.state.Load()
 	// A warning leaves /healthz at 200: a load balancer must not give up a node that
 	// analyses events.
-	severity, effect := health.Warning, "The last good ruleset stays in use, the changed one is broken: "
+	severity, effect := status.Warning, "The last good ruleset stays in use, the changed one is broken: "
 	remedy := "Correct the file, on the master if this is a worker. The node then loads it by itself."
 	if state.Rules == 0 {
-		severity, effect = health.Critical, "No events are analysed: "
+		severity, effect = status.Critical, "No events are analysed: "
 		remedy += " Events wait until then."
 	}
 	reasons := make([]string, len(faults))

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // memoryFull is the condition of a node whose frequency rules forget events too early.
@@ -47,7 +47,7 @@ func (s *Service) watchMemory(ctx context.Context) error {
 			text := fmt.Sprintf("The memory of frequency rules is full at %v. Rule %d takes the most room; it forgets its idle keys early and can miss slow attacks.",
 				config.ByteSize(u.Limit), u.EvictedFrom)
 			const remedy = "Shorten the rule's timeframe, or raise correlation.memory_bytes in etc/testudo.yaml."
-			s.c.Health.Raise(memoryFull, health.Warning, text, remedy)
+			s.c.Health.Raise(memoryFull, status.Warning, text, remedy)
 			failures.Fail(s.log, slog.LevelWarn, "The memory of frequency rules is full, so a rule can miss slow attacks. "+remedy, slog.Int("rule", u.EvictedFrom))
 		}
 	}

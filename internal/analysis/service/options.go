@@ -11,7 +11,7 @@ import (
 	"testudo/internal/analysis/logtest"
 	"testudo/internal/analysis/output"
 	"testudo/internal/analysis/statistics"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // engineOptions returns the settings that the engine shares with test sessions.
@@ -57,7 +57,7 @@ func (s *Service) reportFolder(folder string, err error) {
 		s.c.Health.Clear(name)
 		return
 	}
-	s.c.Health.Raise(name, health.Critical, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err),
+	s.c.Health.Raise(name, status.Critical, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err),
 		"Make room on the disk or give the directory back to the node's account. Events wait for half a minute; after that, these files lack them.")
 }
 

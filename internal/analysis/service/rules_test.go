@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 const testRuleFile = "ruleset/rules/0001-test.xml"
@@ -38,7 +38,7 @@ func writeFile(t testing.TB, home, name, text string) {
 func TestService_BrokenRuleset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newConfig(t.TempDir())
-		c.Health = health.New()
+		c.Health = status.NewBoard()
 		writeFile(t, c.Home, "ruleset/decoders/0001-test.xml", testDecoders)
 		writeFile(t, c.Home, testRuleFile, broken)
 		s, err := New(c)
@@ -49,7 +49,7 @@ func TestService_BrokenRuleset(t *testing.T) {
 		go func() { loaded <- s.loader.next(t.Context()) != nil }()
 		synctest.Wait()
 		conditions := c.Health.All()
-		if len(conditions) != 1 || conditions[0].Severity != health.Critical || !strings.Contains(conditions[0].Detail, "0001-test.xml:2") {
+		if len(conditions) != 1 || conditions[0].Severity != status.Critical || !strings.Contains(conditions[0].Detail, "0001-test.xml:2") {
 			t.Errorf("%+v", conditions)
 		}
 		writeFile(t, c.Home, testRuleFile, testRules)
@@ -70,7 +70,7 @@ type follower struct {
 
 func newFollower(t *testing.T) (f *follower, stop func()) {
 	f = &follower{t: t, c: newConfig(newHome(t)), hint: make(chan struct{})}
-	f.c.Health, f.c.Log = health.New(), slog.New(slog.NewTextHandler(&f.log, nil))
+	f.c.Health, f.c.Log = status.NewBoard(), slog.New(slog.NewTextHandler(&f.log, nil))
 	f.c.Watch = func(ctx context.Context, changed chan<- struct{}) error {
 		for {
 			select {
@@ -127,7 +127,7 @@ func TestService_ChangedRules(t *testing.T) {
 	f.write(counting)
 	send("b", "c")
 	f.write(broken)
-	if conditions := f.c.Health.All(); len(conditions) != 1 || conditions[0].Name != brokenRuleset || conditions[0].Severity != health.Warning ||
+	if conditions := f.c.Health.All(); len(conditions) != 1 || conditions[0].Name != brokenRuleset || conditions[0].Severity != status.Warning ||
 		!strings.Contains(conditions[0].Detail, "0001-test.xml:2") {
 		t.Errorf("conditions of a broken file: %+v", conditions)
 	}
@@ -196,7 +196,7 @@ func TestLoader_WaitsForWholeRuleset(t *testing.T) {
 // root can't read either.
 func TestLoader_KeepsUnreadableFiles(t *testing.T) {
 	c := newConfig(newHome(t))
-	c.Health = health.New()
+	c.Health = status.NewBoard()
 	l := newLoaderOf(t, &c)
 	path := filepath.Join(c.Home, testRuleFile)
 	if err := errors.Join(os.Remove(path), os.Mkdir(path, 0o750)); err != nil {
@@ -233,7 +233,7 @@ func (l *loader) settle() (rules int) {
 // in a rule.
 func TestLoader_FollowsSettings(t *testing.T) {
 	c := newConfig(newHome(t))
-	c.Health, c.ConfFile = health.New(), filepath.Join(c.Home, config.ConfPath)
+	c.Health, c.ConfFile = status.NewBoard(), filepath.Join(c.Home, config.ConfPath)
 	settings, failure := *c.Settings, error(nil)
 	c.Reload = func() (*config.Analysis, error) { return &settings, failure }
 	l := newLoaderOf(t, &c)

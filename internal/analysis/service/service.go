@@ -27,9 +27,9 @@ import (
 	"testudo/internal/analysis/output"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -45,7 +45,7 @@ type Config struct {
 	Labels     output.Labels    // nil: no agent has labels
 	Techniques alert.Techniques // nil: alerts show MITRE ids without names
 	Modules    Modules          // nil: only log lines are decoded
-	Health     *health.Board    // may be nil
+	Health     *status.Board    // may be nil
 	Metrics    *metrics.Set     // may be nil
 	Log        *slog.Logger     // nil discards
 

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -166,7 +166,7 @@ func TestService_NothingIsLost(t *testing.T) {
 // Log files that can't be opened don't end the node: the analysis begins when they can.
 func TestService_FilesAtStart(t *testing.T) {
 	c := newConfig(newHome(t))
-	c.Health = health.New()
+	c.Health = status.NewBoard()
 	alerts := filepath.Join(c.Home, "logs/alerts")
 	if err := errors.Join(os.Remove(alerts), os.WriteFile(alerts, nil, 0o640)); err != nil {
 		t.Fatal(err)

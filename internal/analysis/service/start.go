@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/ruleset"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // notStarted is the condition of a node whose analysis can't open its files or sockets.
@@ -29,7 +29,7 @@ func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool
 			return true
 		}
 		s.startFailures.Fail(s.log, slog.LevelError, "No events are analysed, since a file or socket can't be opened; trying again", slog.Any("err", err))
-		s.c.Health.Raise(notStarted, health.Critical, "No events are analysed: "+err.Error(),
+		s.c.Health.Raise(notStarted, status.Critical, "No events are analysed: "+err.Error(),
 			"Make room on the disk, give the file back to the node's account, or end the other program. The analysis then starts by itself; events wait until then.")
 		select {
 		case <-retry.C:

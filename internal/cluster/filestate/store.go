@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -64,7 +64,7 @@ type Store struct {
 
 	epoch       atomic.Uint64
 	overwritten atomic.Bool // by another program; rewriteNodes is due
-	health      *health.Board
+	health      *status.Board
 
 	dbMu sync.RWMutex
 	db   *sqlitedb.DB // replaced when the file turns out to be damaged
@@ -97,7 +97,7 @@ type Option func(*Store)
 func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
 
 // WithHealth sets the board that gets a file that vanishes and can't be rebuilt.
-func WithHealth(b *health.Board) Option { return func(s *Store) { s.health = b } }
+func WithHealth(b *status.Board) Option { return func(s *Store) { s.health = b } }
 
 // Open opens the database at path, making it with mode 0640 when it is absent,
 // and starts the goroutine that writes. A file that is no database or a damaged

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 const condApply = "files-not-applied"
@@ -167,7 +167,7 @@ func (c *comparing) complain(ctx context.Context, log *slog.Logger, problems []f
 	text := fmt.Sprintf("Found errors: %d overwriting, %d creating and %d removing", count["shared"], count["missing"], count["extra"])
 	c.w.failed.Fail(log, slog.LevelError, fmt.Sprintf("{'%s': [\"Error processing %s file '%s': %s\"]} %s",
 		first.Class, first.Class, logging.Quote(first.Path), logging.Quote(first.Err.Error()), text))
-	c.w.cfg.Health.Raise(condApply, health.Warning, text, "see 'testudo files --state failed'")
+	c.w.cfg.Health.Raise(condApply, status.Warning, text, "see 'testudo files --state failed'")
 	c.tell(ctx, log, problems)
 }
 

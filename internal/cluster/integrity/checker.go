@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // Checker judges the content of files. One goroutine at a time calls it.
@@ -64,11 +64,11 @@ func describe(reasons map[string]string) (paths, texts []string) {
 // brokenCondition is a kind of condition that is raised for each broken file, as NAME:PATH.
 type brokenCondition struct {
 	name, detail, remedy string
-	ofKeys               health.Severity // for client.keys; other files are warnings
+	ofKeys               status.Severity // for client.keys; other files are warnings
 }
 
 // update changes the board from one set of broken files to the next.
-func (c brokenCondition) update(board *health.Board, before, now map[string]string) {
+func (c brokenCondition) update(board *status.Board, before, now map[string]string) {
 	paths, texts := describe(now)
 	for path := range before {
 		if !slices.Contains(paths, path) {
@@ -76,7 +76,7 @@ func (c brokenCondition) update(board *health.Board, before, now map[string]stri
 		}
 	}
 	for i, path := range paths {
-		severity := health.Warning
+		severity := status.Warning
 		if path == keysFile {
 			severity = c.ofKeys
 		}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/installation/removal"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/clustertest"
 )
 
@@ -137,7 +137,7 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		settles(t, worker, map[string]string{ruleA: ""})
 
 		boss.Remove(ruleB)
-		if settles(t, worker, nil); boss.Board.Worst() != health.Warning {
+		if settles(t, worker, nil); boss.Board.Worst() != status.Warning {
 			t.Errorf("conditions: %v", boss.Board.All())
 		}
 		boss.Write(ruleA, "later")

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"testudo/internal/cluster/filestate"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 	remedyBroken = "repair the file, or run 'testudo files --accept-shrink' to send it as it is"
 )
 
-var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, health.Critical}
+var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, status.Critical}
 
 // holdReport tells the operator what the gate holds back, and takes the operator's decision.
 type holdReport struct {
@@ -67,9 +67,9 @@ func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, bro
 	why := summary(lost, broken)
 	if len(lost) > 0 {
 		r.lost.Fail(r.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedyShrink+".")
-		severity := health.Critical
+		severity := status.Critical
 		if lostFiles == 1 && lost[keysFile] == "" { // probably meant, so the health check mustn't fail
-			severity = health.Warning
+			severity = status.Warning
 		}
 		r.cfg.Health.Raise(condShrink, severity, why, remedyShrink)
 	} else {

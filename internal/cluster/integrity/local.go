@@ -17,8 +17,8 @@ import (
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -139,7 +139,7 @@ func (l *local) report(scan *filetree.Scan) {
 		text += fmt.Sprintf(" (and %d more)", more)
 	}
 	l.unreadable.Fail(l.log, slog.LevelError, text)
-	l.cfg.Health.Raise(condUnreadable, health.Warning, text, "make the file readable for the node's user, or take it out of the synchronised directories")
+	l.cfg.Health.Raise(condUnreadable, status.Warning, text, "make the file readable for the node's user, or take it out of the synchronised directories")
 }
 
 func (l *local) accept(next *generation, noticed time.Time) {

@@ -18,9 +18,9 @@ import (
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // MasterConfig is what the master's end needs. Durations and sizes are those
@@ -49,7 +49,7 @@ type MasterConfig struct {
 
 	Home    confine.Dir
 	States  States
-	Health  *health.Board
+	Health  *status.Board
 	Metrics *metrics.Set
 	Log     *slog.Logger
 }

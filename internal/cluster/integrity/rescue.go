@@ -11,7 +11,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -84,7 +84,7 @@ func (w *Worker) reportLoss(ctx context.Context, log *slog.Logger, archive, text
 	}
 	log.Warn(text + ". " + remedyLost)
 	w.lossArchive.Store(&archive)
-	w.cfg.Health.Raise(condLost, health.Warning, text+".", remedyLost)
+	w.cfg.Health.Raise(condLost, status.Warning, text+".", remedyLost)
 }
 
 // forgetLoss clears the warning once the operator has deleted its archive.

@@ -5,11 +5,11 @@ import (
 	"log/slog"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // condBrokenReceived is never critical: a load balancer would give up all workers at once.
-var condBrokenReceived = brokenCondition{"broken-file-received", "the master has sent a broken file: ", "repair it on the master", health.Warning}
+var condBrokenReceived = brokenCondition{"broken-file-received", "the master has sent a broken file: ", "repair it on the master", status.Warning}
 
 // review is a worker's verdict on the files of a 4.7.5 master, which sends broken files too.
 type review struct {

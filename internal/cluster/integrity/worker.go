@@ -16,9 +16,9 @@ import (
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -42,7 +42,7 @@ type WorkerConfig struct {
 	BackupAgents func(context.Context) (path string, err error) // saves the agent database; may be nil
 
 	States  States
-	Health  *health.Board
+	Health  *status.Board
 	Metrics *metrics.Set
 	Log     *slog.Logger
 }
@@ -328,7 +328,7 @@ func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
 	}
 	c.w.cfg.Metrics.Round("failed", time.Since(began).Seconds())
 	c.w.failed.Fail(log, slog.LevelError, "Error synchronizing files: "+logging.Quote(err.Error()))
-	c.w.cfg.Health.Raise(condApply, health.Warning, err.Error(), "see logs/cluster.log and 'testudo files --state failed'")
+	c.w.cfg.Health.Raise(condApply, status.Warning, err.Error(), "see logs/cluster.log and 'testudo files --state failed'")
 	if !isReceiveTimeout(err) {
 		c.s.ReportFailure(ctx, cmdCheck, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -20,7 +20,7 @@ type pair struct {
 	t      *testing.T
 	master *Master
 	worker *Worker
-	board  *health.Board
+	board  *status.Board
 
 	mu      sync.Mutex
 	counted []string
@@ -30,7 +30,7 @@ type pair struct {
 // newPair returns ends that aren't connected. The master calls before, if set, before
 // it counts a batch.
 func newPair(t *testing.T, before func() error) *pair {
-	p := &pair{t: t, board: health.New()}
+	p := &pair{t: t, board: status.NewBoard()}
 	p.worker = NewWorker(p.board, slog.New(slog.DiscardHandler))
 	p.master = NewMaster(func(records [][]byte, skew time.Duration) error {
 		if before != nil {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/cluster/session"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -29,7 +29,7 @@ const (
 
 // Worker is the worker's end.
 type Worker struct {
-	board    *health.Board
+	board    *status.Board
 	log      *slog.Logger
 	failures logging.Recurring
 	arrived  chan struct{} // capacity 1
@@ -45,7 +45,7 @@ type Worker struct {
 }
 
 // NewWorker returns the worker's end.
-func NewWorker(board *health.Board, log *slog.Logger) *Worker {
+func NewWorker(board *status.Board, log *slog.Logger) *Worker {
 	return &Worker{board: board, log: log, arrived: make(chan struct{}, 1)}
 }
 
@@ -155,7 +155,7 @@ func (w *Worker) fail(reason, remedy string) {
 func (w *Worker) report(reason, remedy string) {
 	text := "Events of this node don't count over the cluster, only here: " + reason + "."
 	w.reported = true
-	w.board.Raise(notCounted, health.Warning, text, remedy)
+	w.board.Raise(notCounted, status.Warning, text, remedy)
 	w.failures.Fail(w.log, slog.LevelWarn, text+" "+remedy)
 }
 

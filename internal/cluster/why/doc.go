@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Command is what Testudo nodes and their own clients ask by. The argument is
@@ -120,10 +120,10 @@ func (r *Report) add(f Finding) {
 }
 
 // conditions adds what is up on a board.
-func (r *Report) conditions(board *health.Board, of string) {
+func (r *Report) conditions(board *status.Board, of string) {
 	for _, c := range board.All() {
 		severity := Warning
-		if c.Severity == health.Critical {
+		if c.Severity == status.Critical {
 			severity = Critical
 		}
 		r.add(Finding{Severity: severity, Text: of + ": " + strings.TrimSuffix(logging.Quote(c.Detail), ".") + ".", Since: when(c.Since), Remedy: sentence(c.Remedy)})

@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/cluster/member"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 func TestMaster_LostNodesComeFirst(t *testing.T) {
@@ -32,7 +32,7 @@ func TestMaster_LostNodesComeFirst(t *testing.T) {
 		if r := w.master().Report("m"); r.State != Behind {
 			t.Errorf("%s: the master is %s", name, r.State)
 		}
-		w.board.Raise("x", health.Critical, "disk full", "make room")
+		w.board.Raise("x", status.Critical, "disk full", "make room")
 		if f := w.master().Report("m").Findings[0]; f.Kind != c.kind || !strings.Contains(f.Text, c.text) || f.Remedy == "" {
 			t.Errorf("%s: first finding %+v", name, f)
 		}

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Registry is member.Master: who is connected and who is not.
@@ -43,7 +43,7 @@ type MasterConfig struct {
 	Files    Files
 	Agents   Transfers // states of agents, from the worker
 	Groups   Transfers // groups of agents, to the worker
-	Board    *health.Board
+	Board    *status.Board
 	Silence  time.Duration // after which a silent worker is closed
 	Started  time.Time
 	Services Services // may be nil

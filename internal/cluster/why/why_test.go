@@ -15,7 +15,7 @@ import (
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -32,7 +32,7 @@ type world struct {
 	status        integrity.Status
 	noFiles       bool
 	transfers     chunks.Trouble
-	board         *health.Board
+	board         *status.Board
 }
 
 func (w *world) Members() []member.Member         { return w.members }
@@ -58,7 +58,7 @@ var began = time.Now().Add(-time.Hour)
 func good() *world {
 	return &world{
 		members: []member.Member{{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2", Connected: began, LastKeepAlive: time.Now()}},
-		files:   integrity.Trouble{Ready: true, InStepSince: began}, board: health.New(),
+		files:   integrity.Trouble{Ready: true, InStepSince: began}, board: status.NewBoard(),
 	}
 }
 
@@ -109,10 +109,10 @@ var reports = []struct {
 		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files are the master's", 0, "", ""},
 	}},
 	{"the master", "m", func(*world) {}, Well, "is the master and runs.", nil},
-	{"the master with a condition", "m", func(w *world) { w.board.Raise("x", health.Critical, "disk full", "make room") }, Behind, "something is wrong", []finding{
+	{"the master with a condition", "m", func(w *world) { w.board.Raise("x", status.Critical, "disk full", "make room") }, Behind, "something is wrong", []finding{
 		{Critical, "On this node: disk full.", 0, "", "Make room."},
 	}},
-	{"a worker of such a master", "w1", func(w *world) { w.board.Raise("shrink-held", health.Critical, "x", "y") }, Well, "in step", []finding{
+	{"a worker of such a master", "w1", func(w *world) { w.board.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in step", []finding{
 		{Note, "shrink-held", 0, "", "'testudo ctl why m'"},
 	}},
 	{"silent", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Now().Add(-100 * time.Second) }, Behind, "not all of it", []finding{

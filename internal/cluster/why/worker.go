@@ -12,8 +12,8 @@ import (
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Link is member.Worker: the way to the master.
@@ -28,7 +28,7 @@ type WorkerConfig struct {
 	Link    func() Link                                        // asked only while the node runs
 	InStep  func() bool                                        // the files have been the master's since the start
 	Health  func(ctx context.Context) (nodeinfo.Health, error) // of all nodes, by the master
-	Board   *health.Board
+	Board   *status.Board
 	Started time.Time
 	// Enrolment is nil where agents do not ask this node for keys.
 	Enrolment Enrolment

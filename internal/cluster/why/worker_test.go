@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -25,7 +25,7 @@ type link struct {
 func (l link) Connected() time.Time            { return l.connected }
 func (l link) Trouble() (member.Trouble, bool) { return l.trouble, l.trouble.Times > 0 }
 
-func worker(l link, inStep bool, board *health.Board) *Worker {
+func worker(l link, inStep bool, board *status.Board) *Worker {
 	return NewWorker(WorkerConfig{
 		Name: "w1", Link: func() Link { return l }, InStep: func() bool { return inStep }, Board: board, Started: began,
 		Health: func(context.Context) (nodeinfo.Health, error) {
@@ -85,8 +85,8 @@ func TestWorker_Report(t *testing.T) {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
-	board := health.New()
-	board.Raise("files-not-applied", health.Warning, "disk full", "make room")
+	board := status.NewBoard()
+	board.Raise("files-not-applied", status.Warning, "disk full", "make room")
 	if r := worker(link{connected: began}, true, board).Report(); r.State != Behind || !(finding{Warning, "disk full", 0, "", "Make room."}).in(r) {
 		t.Errorf("%+v", r)
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -87,7 +87,7 @@ func (k *Keeper) reportRival(taken *TakenError, now time.Time) {
 	if taken.Service != "" {
 		remedy += fmt.Sprintf(" To leave the work to it, set %s to external in %s.", taken.Service, config.SettingsPath)
 	}
-	k.cfg.Health.Raise(rivalCondition(taken.Daemon), health.Warning, detail, remedy)
+	k.cfg.Health.Raise(rivalCondition(taken.Daemon), status.Warning, detail, remedy)
 	r.logged.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
 }
 

@@ -16,8 +16,8 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // interval is the time between two rounds.
@@ -31,7 +31,7 @@ type Config struct {
 	Sockets   func() []Socket
 	StepAside bool // end with a *TakenError instead of taking a service's socket back
 	Log       *slog.Logger
-	Health    *health.Board
+	Health    *status.Board
 }
 
 // Keeper keeps the files of one node.
@@ -127,6 +127,6 @@ func (k *Keeper) report(err error) {
 	}
 	detail := fmt.Sprintf("The node can't restore its files: %v.", err)
 	const remedy = "Remove the cause. If a directory is missing, run 'testudo init --force' as root."
-	k.cfg.Health.Raise(condition, health.Critical, detail, remedy)
+	k.cfg.Health.Raise(condition, status.Critical, detail, remedy)
 	k.failing.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
 }

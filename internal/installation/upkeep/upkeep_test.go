@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )
@@ -41,7 +41,7 @@ func newSite(t *testing.T) *site {
 	s.Keeper = New(Config{
 		Home: root, Lock: lock, Daemons: []string{home.Daemon, home.DatabaseDaemon},
 		Sockets: func() []Socket { return []Socket{{s.socket, home.DatabaseDaemon, "services.agentdb"}} },
-		Log:     slog.New(slog.NewTextHandler(&s.log, nil)), Health: health.New(),
+		Log:     slog.New(slog.NewTextHandler(&s.log, nil)), Health: status.NewBoard(),
 	})
 	s.must(s.round(time.Now()))
 	return s

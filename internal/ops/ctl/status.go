@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/why"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // Status is what a running node says about itself.
@@ -16,7 +16,7 @@ type Status struct {
 	Node       string             `json:"node"`
 	Role       string             `json:"role"`
 	Ready      *bool              `json:"ready"` // nil if the node's version doesn't tell
-	Conditions []health.Condition `json:"conditions"`
+	Conditions []status.Condition `json:"conditions"`
 }
 
 // Status asks the node about itself. A node without the command t_status, such as
@@ -38,7 +38,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 }
 
 // ConditionsText writes the conditions of a node in the layout of WhyText.
-func ConditionsText(conditions []health.Condition, now time.Time) string {
+func ConditionsText(conditions []status.Condition, now time.Time) string {
 	var b strings.Builder
 	for _, c := range conditions {
 		writeFinding(&b, why.Finding{Severity: why.Severity(c.Severity.String()), Text: c.Detail, Since: &c.Since, Remedy: c.Remedy}, now)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // LostNodes counts the nodes that should be connected to a master, or try to be, and
@@ -29,14 +29,14 @@ func (s *Set) ReadLostNodes(read func() LostNodes) {
 }
 
 // ReadConditions publishes the conditions on a board. Call it once.
-func (s *Set) ReadConditions(board *health.Board) {
+func (s *Set) ReadConditions(board *status.Board) {
 	if s == nil {
 		return
 	}
-	s.Registry.MustRegister(readings[[]health.Condition]{read: board.All, series: []reading[[]health.Condition]{{
+	s.Registry.MustRegister(readings[[]status.Condition]{read: board.All, series: []reading[[]status.Condition]{{
 		desc: describe("condition", "1 for each condition that is up.", "name", "severity"),
 		kind: prometheus.GaugeValue,
-		collect: func(conditions *[]health.Condition, emit emitter) {
+		collect: func(conditions *[]status.Condition, emit emitter) {
 			for _, c := range *conditions {
 				emit(1, strings.ToValidUTF8(c.Name, "\uFFFD"), c.Severity.String())
 			}

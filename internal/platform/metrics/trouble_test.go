@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 func TestSet_LostNodesAndConditions(t *testing.T) {
-	s, board := New("m", "master"), health.New()
+	s, board := New("m", "master"), status.NewBoard()
 	s.ReadLostNodes(func() LostNodes { return LostNodes{Absent: 2, Undecryptable: 1} })
 	s.ReadConditions(board)
-	board.Raise("shrink-held", health.Critical, "", "")
+	board.Raise("shrink-held", status.Critical, "", "")
 	page := httptest.NewRecorder()
 	s.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	for _, line := range []string{

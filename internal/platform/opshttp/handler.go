@@ -6,14 +6,14 @@ import (
 	"net"
 	"net/http"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // Report is the JSON of /healthz and /readyz.
 type Report struct {
 	Status     string             `json:"status"` // "ok", or the worst severity
 	Ready      bool               `json:"ready"`
-	Conditions []health.Condition `json:"conditions"`
+	Conditions []status.Condition `json:"conditions"`
 }
 
 const index = `/metrics  figures for Prometheus
@@ -30,7 +30,7 @@ func (s *Server) handler() http.Handler {
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
-		s.answer(w, r, r.Status != health.Critical.String())
+		s.answer(w, r, r.Status != status.Critical.String())
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
@@ -76,7 +76,7 @@ func hostOf(header string) string {
 func (s *Server) report() Report {
 	r := Report{Status: "ok", Ready: true, Conditions: s.deps.Health.All()}
 	if r.Conditions == nil {
-		r.Conditions = []health.Condition{}
+		r.Conditions = []status.Condition{}
 	}
 	if len(r.Conditions) > 0 {
 		r.Status = r.Conditions[0].Severity.String() // the worst comes first

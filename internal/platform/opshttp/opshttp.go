@@ -15,7 +15,7 @@ import (
 	"net/netip"
 	"time"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 // ErrNotLoopback is returned when the address is not one of this machine's
@@ -32,7 +32,7 @@ const (
 // Deps are the parts of a node that the server shows. Each may be missing.
 type Deps struct {
 	Metrics http.Handler  // answers /metrics
-	Health  *health.Board // the conditions in /healthz and /readyz
+	Health  *status.Board // the conditions in /healthz and /readyz
 	Ready   func() bool   // whether the node is ready; nil for always
 	Status  func() any    // what /status gives as JSON
 	Log     *slog.Logger

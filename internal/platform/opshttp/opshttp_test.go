@@ -16,8 +16,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -71,7 +71,7 @@ func TestNew_OnlyLoopbackUnlessAllowed(t *testing.T) {
 }
 
 func TestServer_HealthAndReadiness(t *testing.T) {
-	board := health.New()
+	board := status.NewBoard()
 	ready := false
 	s := newServer(t, Deps{Health: board, Ready: func() bool { return ready }})
 	expect := func(path string, code int, status string, conditions int) {
@@ -85,10 +85,10 @@ func TestServer_HealthAndReadiness(t *testing.T) {
 	expect("/healthz", 200, "ok", 0)
 	expect("/readyz", 503, "ok", 0)
 	ready = true
-	board.Raise("watch", health.Warning, "The watch is off.", "Raise the limit.")
+	board.Raise("watch", status.Warning, "The watch is off.", "Raise the limit.")
 	expect("/healthz", 200, "warning", 1)
 	expect("/readyz", 200, "warning", 1)
-	board.Raise("held-back", health.Critical, "Half of the files are gone.", "Bring them back.")
+	board.Raise("held-back", status.Critical, "Half of the files are gone.", "Bring them back.")
 	expect("/healthz", 503, "critical", 2)
 	expect("/readyz", 200, "critical", 2)
 	board.Clear("held-back")

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/platform/health"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // checkInterval is how often the files of an idle database are checked, and the
@@ -23,7 +23,7 @@ const checkInterval = 250 * time.Millisecond
 // Protection configures [DB.Protect].
 type Protection struct {
 	Log    *slog.Logger
-	Health *health.Board // gets a rebuild that fails; may be nil
+	Health *status.Board // gets a rebuild that fails; may be nil
 
 	// Refill is called if content may be lost, because a file was overwritten in
 	// place. It completes the new database at path before that is used. path is a
@@ -187,7 +187,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries by itself."
 		p.failure, p.failedAt, p.lossy = fmt.Errorf("%w: %w", ErrVanished, err), time.Now(), r.lossy
 		p.failing.Fail(p.Log, slog.LevelError, event+" and can't be rebuilt. "+remedy, slog.Any("error", err))
-		p.Health.Raise(db.condition(), health.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)
+		p.Health.Raise(db.condition(), status.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)
 		return c, p.failure
 	}
 	files.close()

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 )
 
 func must(t *testing.T, err error) {
@@ -32,7 +32,7 @@ func (l logLines) Write(p []byte) (int, error) {
 }
 
 // protected opens a database with one pet in the main file and one in the log.
-func protected(t *testing.T, board *health.Board) (*DB, logLines) {
+func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 	t.Helper()
 	o := testOptions(t)
 	o.Path, o.Rollback, o.LogPages = filepath.Join(t.TempDir(), "queue", "db", "pets.db"), true, 20
@@ -220,11 +220,11 @@ func TestProtect_DeletedUnderLoad(t *testing.T) {
 
 func TestProtect_RefusesWritesUntilRebuilt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		board := health.New()
+		board := status.NewBoard()
 		db, log := protected(t, board)
 		dir := filepath.Dir(db.Path())
 		must(t, errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
-		if err := db.Write(t.Context(), AnySchema); !errors.Is(err, ErrVanished) || board.Worst() != health.Critical {
+		if err := db.Write(t.Context(), AnySchema); !errors.Is(err, ErrVanished) || board.Worst() != status.Critical {
 			t.Errorf("%v, %v", err, board.All())
 		}
 		<-log

@@ -25,7 +25,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/health"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 )
@@ -75,7 +75,7 @@ type Node struct {
 	Worker *integrity.Worker // of a worker
 	Tree   *filetree.Tree
 	Store  *States
-	Board  *health.Board
+	Board  *status.Board
 	Log    *Lines
 
 	cluster *Cluster
@@ -172,7 +172,7 @@ func (c *Cluster) session(root confine.Dir, n *Node) session.Config {
 func (n *Node) begin() (confine.Dir, *filetree.Tree, context.Context) {
 	t := n.cluster.T
 	t.Helper()
-	n.Board = health.New()
+	n.Board = status.NewBoard()
 	root, err := confine.Open(n.Home)
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,6 @@
-// Package health is the board on which the parts of a node put up what is
+// Package status is the board on which the parts of a node put up what is
 // wrong with it, in words an operator can act on, until it is right again.
-package health
+package status
 
 import (
 	"cmp"
@@ -69,8 +69,8 @@ type Board struct {
 	conditions map[string]Condition
 }
 
-// New makes an empty board.
-func New() *Board {
+// NewBoard makes an empty board.
+func NewBoard() *Board {
 	return &Board{conditions: make(map[string]Condition)}
 }
 

@@ -1,4 +1,4 @@
-package health
+package status
 
 import (
 	"encoding/json"
@@ -20,7 +20,7 @@ func names(list []Condition) (names []string) {
 
 func TestBoard_WorstAndOldestFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := New()
+		b := NewBoard()
 		if b.Worst() != 0 || len(b.All()) != 0 {
 			t.Error("a new board is not empty")
 		}
@@ -55,7 +55,7 @@ func TestBoard_WorstAndOldestFirst(t *testing.T) {
 
 func TestBoard_IsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := New()
+		b := NewBoard()
 		for i := range 2 * maxConditions {
 			b.Raise(fmt.Sprint("warning ", i), Warning, "", "")
 			time.Sleep(time.Millisecond)
@@ -86,7 +86,7 @@ func TestBoard_Nil(t *testing.T) {
 }
 
 func TestBoard_ManyAtOnce(t *testing.T) {
-	b := New()
+	b := NewBoard()
 	var wg sync.WaitGroup
 	for w := range 8 {
 		wg.Go(func() {

@@ -1,4 +1,4 @@
-package health
+package status
 
 import (
 	"testing"
@@ -6,7 +6,7 @@ import (
 )
 
 func TestLosses(t *testing.T) {
-	b := New()
+	b := NewBoard()
 	l := Losses{Board: b, Name: "lost"}
 	now := time.Unix(0, 0)
 	for _, step := range []struct {
