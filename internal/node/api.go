@@ -36,6 +36,7 @@ type api struct {
 	listener *unixsock.Listener // nil before addAPI
 	server   *localsock.Server  // nil before addAPI
 	requests requests           // nil before its end is made
+	nodes    *nodeinfo.Master   // of a master
 	daemons  *sendsync.Worker   // of a worker: asks daemons of the master
 	keys     *sendsync.Watch    // of a worker: asks the master for agents' keys
 
@@ -64,7 +65,7 @@ func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Memb
 	}
 	nodes := func() []string { return names(cfg.Cluster.NodeName, members()) }
 	requests := dapi.NewMaster(n.requestsConfig(), registry, agentNodes{n.eachNode()}, nodes)
-	n.api.requests = requests
+	n.api.nodes, n.api.requests = info, requests
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,
 		DAPI: requests.Handle, Forward: requests.Forward,

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/why"
 	"testudo/internal/platform/opshttp"
 	"testudo/internal/platform/status"
@@ -64,15 +65,19 @@ func agentSync(started, ended time.Time, chunks int) *AgentSync {
 	return &AgentSync{Started: started, Ended: set(ended), Chunks: chunks}
 }
 
-// addAgentSyncs fills in how the exchanges about agents stand with the worker.
-func (w *WorkerStatus) addAgentSyncs(a *agents) {
-	if info, ok := a.reports.Status(w.Name); ok {
-		w.AgentInfoFree, w.LastAgentInfo = &info.Free, agentSync(info.Started, info.Ended, info.Chunks)
+func workerStatus(s nodeinfo.Snapshot) WorkerStatus {
+	changes, full := s.Groups.Changes, s.Groups.Full
+	w := WorkerStatus{
+		Name: s.Name, Version: s.Version, Address: s.Address, Testudo: s.Testudo,
+		Connected: s.Connected, LastKeepAlive: set(s.LastKeepAlive),
+		LastAgentInfo:  agentSync(s.Info.Started, s.Info.Ended, s.Info.Chunks),
+		LastAgentGroup: agentSync(changes.Started, changes.Ended, changes.Chunks),
+		LastFullGroups: agentSync(full.Started, full.Ended, full.Chunks),
 	}
-	if changes, full, ok := a.groupsOut.Status(w.Name); ok {
-		w.LastAgentGroup = agentSync(changes.Started, changes.Ended, changes.Chunks)
-		w.LastFullGroups = agentSync(full.Started, full.Ended, full.Chunks)
+	if s.HasInfo {
+		w.AgentInfoFree = &s.Info.Free
 	}
+	return w
 }
 
 func statusOfMaster(n *Node, m *member.Master, files *integrity.Master) Status {
@@ -80,12 +85,7 @@ func statusOfMaster(n *Node, m *member.Master, files *integrity.Master) Status {
 	s.Files = files.Files()
 	s.Lost, _ = why.LostNodes(m)
 	for _, w := range m.Members() {
-		worker := WorkerStatus{
-			Name: w.Name, Version: w.Version, Address: w.Address, Testudo: w.Testudo,
-			Connected: w.Connected, LastKeepAlive: set(w.LastKeepAlive),
-		}
-		worker.addAgentSyncs(&n.agents)
-		s.Workers = append(s.Workers, worker)
+		s.Workers = append(s.Workers, workerStatus(n.api.nodes.Snapshot(w)))
 	}
 	return s
 }

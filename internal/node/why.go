@@ -17,7 +17,7 @@ import (
 // masterOfAPI.
 func (n *Node) whyOfMaster(files *integrity.Master, master func() *member.Master) member.Exchange {
 	m := why.NewMaster(why.MasterConfig{
-		Name: n.cfg.Cluster.NodeName, Files: files, Agents: n.agents.reports, Groups: n.agents.groupsOut,
+		Name: n.cfg.Cluster.NodeName, Snapshot: n.api.nodes.Snapshot, LeftOut: files.LeftOut,
 		Board: n.board, Silence: n.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Services: n.services, Registry: func() why.Registry { return master() },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {

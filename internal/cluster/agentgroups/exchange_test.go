@@ -76,7 +76,8 @@ func TestExchange_ChangesReachTheWorkers(t *testing.T) {
 				if n := worker.Log.Count("The checksum of both databases match. "); n != 4-read || a.sets != 3 || src.full != read {
 					t.Errorf("%d checksums compared, %d lists stored, everything read %d times", n, a.sets, src.full)
 				}
-				changes, full, ok := m.Status("w1")
+				st, ok := m.Status("w1")
+				changes, full := st.Changes, st.Full
 				if !ok || changes.Chunks != 1 || changes.Ended.IsZero() || full.Started.IsZero() != plain {
 					t.Errorf("status %+v, %+v, %v", changes, full, ok)
 				}
@@ -224,8 +225,8 @@ func TestExchange_MismatchAndEverything(t *testing.T) {
 		if dst.recalc != 1 || src.full != 1 {
 			t.Errorf("recalculated %d times, everything read %d times", dst.recalc, src.full)
 		}
-		if _, full, _ := m.Status("w1"); full.Chunks != 2 || full.Ended.IsZero() {
-			t.Errorf("status %+v", full)
+		if st, _ := m.Status("w1"); st.Full.Chunks != 2 || st.Full.Ended.IsZero() {
+			t.Errorf("status %+v", st.Full)
 		}
 		dst.set(2)
 		pairtest.Quiet(10 * time.Second)

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -99,24 +100,22 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// Status is how the two sendings to a connected worker stand: of changes, and
-// of everything.
-func (m *Master) Status(worker string) (changes, full Status, ok bool) {
-	c := m.find(worker)
-	if c == nil {
-		return changes, full, false
-	}
-	changes, full = c.status()
-	return changes, full, true
+// WorkerStatus is the state of the exchange with one worker, as the master sees it.
+type WorkerStatus struct {
+	Changes Status         // the last message with changed groups
+	Full    Status         // the last message with all groups
+	Problem status.Problem // messages that the worker didn't store completely
 }
 
-// Trouble says what has gone wrong with what was sent to a connected worker
-// since it stored all of a message; ok is false when nothing has.
-func (m *Master) Trouble(worker string) (t chunks.Trouble, ok bool) {
-	if c := m.find(worker); c != nil {
-		return c.trouble.Now()
+// Status returns the state of the exchange with a worker, or false if it isn't connected.
+func (m *Master) Status(worker string) (WorkerStatus, bool) {
+	c := m.find(worker)
+	if c == nil {
+		return WorkerStatus{}, false
 	}
-	return t, false
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return WorkerStatus{Changes: c.last, Full: c.full, Problem: c.problem.Problem()}, true
 }
 
 func (m *Master) find(worker string) *sending {

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -25,7 +26,7 @@ type sending struct {
 	wake       chan struct{}
 	failed     logging.Recurring
 	partial    logging.Recurring
-	trouble    chunks.Troubles
+	problem    status.Tracker
 
 	mu       sync.Mutex
 	busy     bool // something is on its way
@@ -49,12 +50,6 @@ func newSending(m *Master, s *session.Session) *sending {
 }
 
 func (c *sending) isTestudo() bool { return c.s.PeerHas(session.FeatureAgents) }
-
-func (c *sending) status() (changes, full Status) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.last, c.full
-}
 
 // confirmed says whether the worker has stored a message, and whether it fails
 // so often that nobody waits for it.
@@ -213,7 +208,7 @@ func (c *sending) hand(ctx context.Context, log *slog.Logger, box *chunks.Outbox
 		r, err = sent.Wait(ctx, c.m.cfg.Patience)
 	}
 	if ctx.Err() == nil {
-		c.trouble.Note(r, err, n)
+		c.problem.Record(chunks.Failure(r, err, n))
 	}
 	var peer *chunks.PeerError
 	switch {

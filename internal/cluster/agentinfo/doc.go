@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/status"
 )
 
 // Commands of the exchange.
@@ -41,6 +42,8 @@ type Status struct {
 	Started time.Time // of the last finished exchange; zero when there was none
 	Ended   time.Time
 	Chunks  int // stored then
+
+	Problem status.Problem // on a master: failures to store the worker's strings
 }
 
 // Source is the worker's database.

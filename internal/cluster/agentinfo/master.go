@@ -10,6 +10,7 @@ import (
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/status"
 )
 
 // MasterConfig is what the master's end needs.
@@ -62,7 +63,7 @@ func (m *Master) Status(worker string) (Status, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.last
-	last.Free = open == 0
+	last.Free, last.Problem = open == 0, c.problem.Problem()
 	return last, true
 }
 
@@ -83,7 +84,7 @@ type receiving struct {
 	s     *session.Session
 	inbox chunks.Inbox
 
-	trouble chunks.Troubles
+	problem status.Tracker
 
 	mu    sync.Mutex
 	last  Status
@@ -172,20 +173,8 @@ func (c *receiving) storeWith(ctx context.Context, log *slog.Logger, list [][]by
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
 	defer cancel()
 	r, err := chunks.Store(ctx, log, what, list, put)
-	c.trouble.Note(r, err, len(list))
+	c.problem.Record(chunks.Failure(r, err, len(list)))
 	return r, err
-}
-
-// Trouble says what has gone wrong with the agents of a connected worker since
-// all of a string was stored; ok is false when nothing has.
-func (m *Master) Trouble(worker string) (t chunks.Trouble, ok bool) {
-	m.mu.Lock()
-	c := m.workers[worker]
-	m.mu.Unlock()
-	if c == nil {
-		return chunks.Trouble{}, false
-	}
-	return c.trouble.Now()
 }
 
 func (c *receiving) finished(_ context.Context, _ *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {

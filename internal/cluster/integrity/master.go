@@ -108,9 +108,9 @@ type checking struct {
 
 	mu     sync.Mutex
 	status Status
-	wrong  wrong     // what went wrong since the worker was last in step
-	behind time.Time // since when it is known not to be
-	busy   time.Time // since when a check is under way; zero when none is
+	faults status.Tracker // failures since the worker was last in step
+	behind time.Time      // since when it is known not to be
+	busy   time.Time      // since when a check is under way; zero when none is
 	last   lastCheck
 	has    *manifest.Manifest // what the worker is in step with, nil when it is not
 	node   filestate.NodeState
@@ -253,7 +253,7 @@ func (c *checking) checkFailed(ctx context.Context, log *slog.Logger, err error)
 	if g := c.m.local.now(); g != nil && !c.had(g) {
 		c.differs(g)
 	}
-	c.wentWrong(err)
+	c.faults.Record(err)
 	c.failing.Fail(log, slog.LevelError, "Error in synchronization process: "+logging.Quote(err.Error()))
 }
 
@@ -367,7 +367,7 @@ func (c *checking) sync(ctx context.Context, g *generation, diff manifest.Differ
 func (c *checking) syncFailed(ctx context.Context, log *slog.Logger, err error) {
 	err = refusal(err)
 	if ctx.Err() == nil {
-		c.wentWrong(err)
+		c.faults.Record(err)
 		c.unsent.Fail(log, slog.LevelError, "Error sending zip file: "+logging.Quote(err.Error()))
 	}
 }

@@ -49,7 +49,7 @@ func TestMaster_WorkerThatCannotBeCheckedIsBehind(t *testing.T) {
 		boss.Write("queue/cluster/1", "in the way")
 		boss.Write("etc/rules/a.xml", "b")
 		time.Sleep(inStep)
-		if trouble, _ := boss.Master.Trouble("1"); trouble.Err == nil || !trouble.InStepSince.IsZero() {
+		if trouble, _ := boss.Master.Status("1"); !trouble.Problem.Exists() || !trouble.InStepSince.IsZero() {
 			t.Errorf("trouble: %+v", trouble)
 		}
 		if n := boss.Store.NodeState("1"); !n.Connected || !n.InStepSince.IsZero() {

@@ -50,7 +50,8 @@ func (c *checking) inStep(g *generation, check lastCheck) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last, c.has = check, g.manifest
-	c.failed, c.open, c.behind, c.wrong = nil, nil, time.Time{}, wrong{}
+	c.failed, c.open, c.behind = nil, nil, time.Time{}
+	c.faults.Clear()
 	n := &c.node
 	n.LastCheck, n.Files, n.ManifestSum = now, g.manifest.Len(), g.manifest.Sum()
 	if shows := (picture{g.number, c.m.cfg.States.Epoch()}); c.shown != shows {

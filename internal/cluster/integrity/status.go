@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/status"
 )
 
 // Status is how the exchange with a worker stands, for overviews
@@ -17,6 +18,14 @@ type Status struct {
 
 	Synced                 bool // a synchronisation has begun; what was to be done in the last one:
 	Missing, Extra, Shared int  // files to create, to delete and to update
+
+	Ready       bool      // the master has read its own files
+	InStepSince time.Time // since when the worker's files are the master's; zero when they are not known to be
+	BehindSince time.Time // since when they are known not to be; zero when they are not
+	Compared    bool      // Missing, Extra and Shared are current; they may not be when the worker is behind
+	Busy        time.Time // since when a check is under way; zero when none is
+
+	Problem status.Problem // failed checks and synchronisations since the worker was last in step
 }
 
 // Status is how the exchange with a connected worker stands.
@@ -25,9 +34,12 @@ func (m *Master) Status(worker string) (Status, bool) {
 	if c == nil {
 		return Status{}, false
 	}
+	ready := m.Ready()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.status
+	s.Ready, s.InStepSince, s.BehindSince, s.Busy = ready, c.node.InStepSince, c.behind, c.busy
+	s.Compared, s.Problem = c.open != nil, c.faults.Problem()
 	s.Free = c.busy.IsZero() || time.Since(c.busy) > m.cfg.MaxLocked
 	return s, true
 }
@@ -78,67 +90,29 @@ func (c *checking) synced(began time.Time) {
 	c.m.cfg.States.SetNode(c.node)
 }
 
-// mostLeft bounds the files that a Trouble names.
+// mostLeft bounds the files that Master.LeftOut returns.
 const mostLeft = 10
-
-// Trouble is what keeps a connected worker's files from being the master's.
-type Trouble struct {
-	Ready       bool      // the master has read its own files
-	InStepSince time.Time // since when the worker's files are the master's; zero when they are not known to be
-	BehindSince time.Time // since when they are known not to be; zero when they are not
-	Compared    bool      // what it lacks is known, as Status tells it; it may not be when it is behind
-	Busy        time.Time // since when a check is under way; zero when none is
-	Left        []LeftOut // some of the files that do not go, by path
-	LeftCount   int       // how many there are
-
-	Err      error // what went wrong last since the worker was in step; nil when nothing did
-	ErrAt    time.Time
-	Failures int
-}
 
 // LeftOut is a file that does not reach a worker.
 type LeftOut struct{ Path, Reason string }
 
-// wrong is what went wrong last.
-type wrong struct {
-	err   error
-	at    time.Time
-	times int
-}
-
-// wentWrong takes down why a check or a synchronisation failed.
-func (c *checking) wentWrong(err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.wrong = wrong{err, time.Now(), c.wrong.times + 1}
-}
-
-// Trouble says what keeps a connected worker's files from being the master's.
-func (m *Master) Trouble(worker string) (Trouble, bool) {
+// LeftOut returns the first ten files, by path, that don't reach a connected worker, and the
+// number of all such files. They aren't part of Status because listing them needs a sort.
+func (m *Master) LeftOut(worker string) (files []LeftOut, total int) {
 	c := m.worker(worker)
 	if c == nil {
-		return Trouble{}, false
+		return nil, 0
 	}
-	ready := m.Ready()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t := Trouble{
-		Ready: ready, InStepSince: c.node.InStepSince, BehindSince: c.behind, Busy: c.busy,
-		Err: c.wrong.err, ErrAt: c.wrong.at, Failures: c.wrong.times,
+	if c.open == nil {
+		return nil, 0
 	}
-	if t.Compared = c.open != nil; t.Compared {
-		reasons := maps.Clone(c.failed)
-		if reasons == nil {
-			reasons = make(map[string]string, len(c.open.left))
-		}
-		maps.Copy(reasons, c.open.left)
-		t.LeftCount = len(reasons)
-		for _, path := range slices.Sorted(maps.Keys(reasons)) {
-			if len(t.Left) == mostLeft {
-				break
-			}
-			t.Left = append(t.Left, LeftOut{path, reasons[path]})
-		}
+	reasons := make(map[string]string, len(c.failed)+len(c.open.left))
+	maps.Copy(reasons, c.failed)
+	maps.Copy(reasons, c.open.left)
+	for _, path := range slices.Sorted(maps.Keys(reasons))[:min(len(reasons), mostLeft)] {
+		files = append(files, LeftOut{path, reasons[path]})
 	}
-	return t, true
+	return files, len(reasons)
 }

@@ -71,31 +71,35 @@ func TestReader_ReadsWhatChanged(t *testing.T) {
 }
 
 // A worker that does not take a file stays behind, and the master can say why.
-func TestMaster_Trouble(t *testing.T) {
+func TestMaster_StatusWhileBehind(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
 		boss.Write("etc/rules/a.xml", "a")
 		c.StartMaster()
-		if _, known := boss.Master.Trouble("1"); known {
+		leftOut := func() int {
+			_, total := boss.Master.LeftOut("1")
+			return total
+		}
+		if _, known := boss.Master.Status("1"); known {
 			t.Error("trouble of a worker that was never here")
 		}
 		c.Package.MemberBytes = 1000
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
-		trouble, known := boss.Master.Trouble("1")
-		if !known || !trouble.Ready || trouble.InStepSince.IsZero() || !trouble.BehindSince.IsZero() || trouble.Err != nil || trouble.LeftCount > 0 {
+		trouble, known := boss.Master.Status("1")
+		if !known || !trouble.Ready || trouble.InStepSince.IsZero() || !trouble.BehindSince.IsZero() || trouble.Problem.Exists() || leftOut() > 0 {
 			t.Errorf("in step: %+v, %v", trouble, known)
 		}
 		boss.Write("etc/rules/big.xml", incompressible(2000))
 		changed := time.Now()
 		time.Sleep(time.Minute)
-		trouble, _ = boss.Master.Trouble("1")
+		trouble, _ = boss.Master.Status("1")
 		if !trouble.InStepSince.IsZero() || trouble.BehindSince.Before(changed) || trouble.BehindSince.After(changed.Add(inStep)) {
 			t.Errorf("behind: %+v", trouble)
 		}
 		boss.Remove("etc/rules/big.xml")
 		time.Sleep(inStep) // the trees are equal at once, but the master has to find out
-		if trouble, _ := boss.Master.Trouble("1"); !trouble.BehindSince.IsZero() || trouble.Err != nil || trouble.LeftCount > 0 {
+		if trouble, _ := boss.Master.Status("1"); !trouble.BehindSince.IsZero() || trouble.Problem.Exists() || leftOut() > 0 {
 			t.Errorf("in step again: %+v", trouble)
 		}
 		worker.Stop()
@@ -104,7 +108,7 @@ func TestMaster_Trouble(t *testing.T) {
 }
 
 // The files that are named are few, whatever their number.
-func TestMaster_TroubleNamesFewFiles(t *testing.T) {
+func TestMaster_LeftOutIsBounded(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
 		boss.Write("etc/rules/a.xml", "a")
@@ -117,9 +121,9 @@ func TestMaster_TroubleNamesFewFiles(t *testing.T) {
 		c.StartMaster()
 		c.StartWorker("1")
 		time.Sleep(time.Minute)
-		trouble, _ := boss.Master.Trouble("1")
-		if len(trouble.Left) != 10 || trouble.LeftCount != 15 || trouble.Left[0].Path != "etc/lists/big" || !strings.Contains(trouble.Left[0].Reason, "too large") {
-			t.Errorf("%+v", trouble)
+		left, total := boss.Master.LeftOut("1")
+		if len(left) != 10 || total != 15 || left[0].Path != "etc/lists/big" || !strings.Contains(left[0].Reason, "too large") {
+			t.Errorf("%+v of %d", left, total)
 		}
 	})
 }

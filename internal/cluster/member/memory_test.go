@@ -123,25 +123,25 @@ func TestMemory_Bound(t *testing.T) {
 	})
 }
 
-func TestWorker_Trouble(t *testing.T) {
+func TestWorker_Problem(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		worker := w.settle("w1", nil)
 		synctest.Wait()
-		if trouble, ok := worker.Trouble(); ok {
-			t.Errorf("%+v", trouble)
+		if problem := worker.Problem(); problem.Exists() {
+			t.Errorf("%+v", problem)
 		}
 		w.stop()
 		began := time.Now()
 		time.Sleep(time.Minute)
-		trouble, ok := worker.Trouble()
-		if !ok || trouble.Master != masterAddress || trouble.Text != "nobody listens there" || trouble.Times < 3 || trouble.Since.Before(began) || trouble.Since.After(began.Add(time.Second)) || trouble.Hint == "" {
-			t.Errorf("%+v, %v", trouble, ok)
+		problem := worker.Problem()
+		if worker.MasterAddress() != masterAddress || problem.Text != "nobody listens there" || problem.Failures < 3 || problem.Since.Before(began) || problem.Since.After(began.Add(time.Second)) || problem.Remedy == "" {
+			t.Errorf("%+v", problem)
 		}
 	})
 }
 
-func TestWorker_TroubleHasItsNumber(t *testing.T) {
+func TestWorker_ProblemHasItsNumber(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*WorkerConfig)
 		code   fault.Code
@@ -154,12 +154,12 @@ func TestWorker_TroubleHasItsNumber(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				worker := newWorld(t, nil).settle("w1", c.change)
 				time.Sleep(3 * time.Second)
-				trouble, ok := worker.Trouble()
-				if !ok || !strings.Contains(trouble.Text, c.text) || trouble.Hint == "" {
-					t.Errorf("%+v, %v", trouble, ok)
+				problem := worker.Problem()
+				if !strings.Contains(problem.Text, c.text) || problem.Remedy == "" {
+					t.Errorf("%+v", problem)
 				}
-				if c.code != 0 && (trouble.Fault == nil || trouble.Fault.Code != c.code) {
-					t.Errorf("%v", trouble.Fault)
+				if c.code != 0 && !fault.Has(problem.Err, c.code) {
+					t.Errorf("%v", problem.Err)
 				}
 			})
 		})

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // WorkerConfig is what a worker needs to find its master.
@@ -44,7 +44,7 @@ type Worker struct {
 	cfg       WorkerConfig
 	exchanges []Exchange
 	trouble   logging.Recurring
-	troubles  troubles
+	problem   status.Tracker
 	connected atomic.Int64 // unix nanoseconds since when, 0 when not
 
 	masterLeft time.Time // when the master last closed a session; belongs to Run
@@ -109,11 +109,11 @@ type attempt struct {
 // the master had accepted us.
 func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	log := w.cfg.Log
-	address := net.JoinHostPort(w.cfg.Master, strconv.Itoa(w.cfg.Port))
+	address := w.MasterAddress()
 	conn, err := w.cfg.Dial(ctx, address)
 	if err != nil {
 		if ctx.Err() == nil {
-			w.undialled(address, err)
+			w.undialled(err)
 			w.unreachable(dialLine(err, w.cfg.Retry), slog.String("master", address))
 		}
 		return false
@@ -146,7 +146,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	err = s.Run(ctx)
 	w.connected.Store(0)
 	if ctx.Err() == nil {
-		w.ended(address, err, try)
+		w.ended(err, try)
 		w.explain(err, try)
 	}
 	return try.welcome
@@ -162,7 +162,7 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 	}
 	try.welcome = true
 	w.connected.Store(time.Now().UnixNano())
-	w.troubles.over()
+	w.problem.Clear()
 	w.trouble.Recovered(w.cfg.Log, "Connected to the master again.")
 	w.cfg.Log.Info("Successfully connected to master.")
 	if w.cfg.Plain {

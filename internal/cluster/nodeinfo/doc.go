@@ -92,7 +92,7 @@ type (
 	}
 	// GroupSync is agentgroups.Master.
 	GroupSync interface {
-		Status(worker string) (changes, full agentgroups.Status, ok bool)
+		Status(worker string) (s agentgroups.WorkerStatus, ok bool)
 	}
 	// Agents says from memory how many agents of a node are active.
 	Agents interface {

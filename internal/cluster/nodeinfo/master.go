@@ -102,7 +102,8 @@ func (m *Master) Health(f HealthFilter) Health {
 	members := m.cfg.Members()
 	for i := range members {
 		if f.worker(members[i].Name) {
-			h.Nodes = append(h.Nodes, m.worker(&members[i]))
+			s := m.Snapshot(members[i])
+			h.Nodes = append(h.Nodes, NodeHealth{Node: nodeOf(&members[i]), ActiveAgents: m.activeAgents(s.Name), Status: s.health()})
 		}
 	}
 	h.Workers = len(h.Nodes)
@@ -139,33 +140,4 @@ func (m *Master) activeAgents(node string) int {
 		return 0
 	}
 	return m.cfg.Agents.ActiveAgents(node)
-}
-
-// worker puts together what the parts know of a worker.
-func (m *Master) worker(w *member.Member) NodeHealth {
-	s := &Status{IntegrityFree: true, AgentInfoFree: true, LastKeepAlive: w.LastKeepAlive}
-	if s.LastKeepAlive.IsZero() { // as in the original: hello counts
-		s.LastKeepAlive = w.Connected
-	}
-	if m.cfg.Files != nil {
-		if files, ok := m.cfg.Files.Status(w.Name); ok {
-			s.IntegrityFree = files.Free
-			s.Check = Span{files.CheckStarted, files.CheckEnded}
-			s.Sync = Span{files.SyncStarted, files.SyncEnded}
-			s.Files = Files{files.Synced, files.Missing, files.Extra, files.Shared}
-		}
-	}
-	if m.cfg.Info != nil {
-		if info, ok := m.cfg.Info.Status(w.Name); ok {
-			s.AgentInfoFree = info.Free
-			s.AgentInfo = Transfer{Span{info.Started, info.Ended}, info.Chunks}
-		}
-	}
-	if m.cfg.Groups != nil {
-		if changes, full, ok := m.cfg.Groups.Status(w.Name); ok {
-			s.Groups = Transfer{Span{changes.Started, changes.Ended}, changes.Chunks}
-			s.FullGroups = Transfer{Span{full.Started, full.Ended}, full.Chunks}
-		}
-	}
-	return NodeHealth{Node: nodeOf(w), ActiveAgents: m.activeAgents(w.Name), Status: s}
 }

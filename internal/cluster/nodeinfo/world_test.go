@@ -55,12 +55,12 @@ func (i infoOf) Status(name string) (agentinfo.Status, bool) {
 	return agentinfo.Status{Free: s.AgentInfoFree, Started: s.AgentInfo.Started, Ended: s.AgentInfo.Ended, Chunks: s.AgentInfo.Chunks}, true
 }
 
-func (g groupsOf) Status(name string) (changes, full agentgroups.Status, ok bool) {
+func (g groupsOf) Status(name string) (agentgroups.WorkerStatus, bool) {
 	s, ok := g.w.status[name]
 	if !ok {
-		return changes, full, false
+		return agentgroups.WorkerStatus{}, false
 	}
-	return groupStatus(s.Groups), groupStatus(s.FullGroups), true
+	return agentgroups.WorkerStatus{Changes: groupStatus(s.Groups), Full: groupStatus(s.FullGroups)}, true
 }
 
 func groupStatus(t Transfer) agentgroups.Status {

@@ -29,9 +29,9 @@ func TestWatch_RemembersUntilAnAnswer(t *testing.T) {
 		if _, got := w.Ask(c.ctx, "enrolment", nil); !errors.Is(got, c.err) {
 			t.Errorf("got %v, want %v", got, c.err)
 		}
-		trouble, ok := w.Trouble()
-		if trouble.Failures != c.failures || ok != (c.failures > 0) || ok && trouble.Failures == 2 && trouble.Text != "still no authd" {
-			t.Errorf("after %v: %+v, %v", c.err, trouble, ok)
+		problem := w.Problem()
+		if problem.Failures != c.failures || problem.Failures == 2 && problem.Text != "still no authd" {
+			t.Errorf("after %v: %+v", c.err, problem)
 		}
 	}
 }

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/cluster/chunks"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Enrolment is how a worker's questions for agents' keys go: sendsync.Watch.
 type Enrolment interface {
-	Trouble() (chunks.Trouble, bool)
+	Problem() status.Problem
 }
 
 // NoKeys says in words why agents that ask a worker for a key get none, since when,
@@ -18,12 +18,11 @@ type Enrolment interface {
 func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string) {
 	connected := link.Connected()
 	if connected.IsZero() {
-		t, _ := link.Trouble()
-		return "Agents that ask this node for a key get none: only the master gives out keys, and this worker has no master.", t.Since,
+		return "Agents that ask this node for a key get none: only the master gives out keys, and this worker has no master.", link.Problem().Since,
 			"Bring the way to the master back; meanwhile agents can enrol at the master itself, and at workers that have it."
 	}
-	t, failed := e.Trouble()
-	if !failed || t.Last.Before(connected) { // what a master did before it was started again says nothing of it now
+	t := e.Problem()
+	if !t.Exists() || t.Last.Before(connected) { // what a master did before it was started again says nothing of it now
 		return "", time.Time{}, ""
 	}
 	return fmt.Sprintf("Agents that ask this node for a key get none: the master's enrolment did not answer %s, last at %s: %s.",

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
@@ -25,24 +25,12 @@ type Registry interface {
 	Undecryptable() []member.Stranger
 }
 
-// Files is integrity.Master.
-type Files interface {
-	Status(worker string) (integrity.Status, bool)
-	Trouble(worker string) (integrity.Trouble, bool)
-}
-
-// Transfers is agentinfo.Master and agentgroups.Master.
-type Transfers interface {
-	Trouble(worker string) (chunks.Trouble, bool)
-}
-
 // MasterConfig is what a master's end needs.
 type MasterConfig struct {
 	Name     string
 	Registry func() Registry // asked only while the node runs
-	Files    Files
-	Agents   Transfers // states of agents, from the worker
-	Groups   Transfers // groups of agents, to the worker
+	Snapshot func(member.Member) nodeinfo.Snapshot
+	LeftOut  func(worker string) (files []integrity.LeftOut, total int) // see integrity.Master.LeftOut
 	Board    *status.Board
 	Silence  time.Duration // after which a silent worker is closed
 	Started  time.Time
@@ -252,10 +240,11 @@ func (m *Master) unknown(registry Registry, name string) Report {
 func (m *Master) connected(registry Registry, w member.Member) Report {
 	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: when(w.Connected)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: when(w.Connected)})
-	m.silence(&r, w)
-	m.files(&r, w.Name)
-	m.transfers(&r, w.Name, m.cfg.Agents, "The states of its agents do not all reach this master's database")
-	m.transfers(&r, w.Name, m.cfg.Groups, "The groups of agents do not all reach its database")
+	s := m.cfg.Snapshot(w)
+	m.silence(&r, &s)
+	m.files(&r, w.Name, &s.Files)
+	r.transfers(s.Info.Problem, "The states of its agents do not all reach this master's database")
+	r.transfers(s.Groups.Problem, "The groups of agents do not all reach its database")
 	m.refusals(&r, registry, w.Name)
 	conditions := m.cfg.Board.All()
 	wrong := make([]string, len(conditions))
@@ -276,11 +265,8 @@ func (m *Master) connected(registry Registry, w member.Member) Report {
 }
 
 // silence adds that nothing is heard of a worker.
-func (m *Master) silence(r *Report, w member.Member) {
-	last := w.LastKeepAlive
-	if last.IsZero() {
-		last = w.Connected
-	}
+func (m *Master) silence(r *Report, w *nodeinfo.Snapshot) {
+	last := w.LastHeard()
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
 		r.add(Finding{
 			Severity: Warning, Since: when(last), Code: fault.RequestTimeout,
@@ -292,19 +278,17 @@ func (m *Master) silence(r *Report, w member.Member) {
 }
 
 // files adds how a worker's files are.
-func (m *Master) files(r *Report, worker string) {
-	t, ok := m.cfg.Files.Trouble(worker)
-	status, _ := m.cfg.Files.Status(worker)
+func (m *Master) files(r *Report, worker string, t *integrity.Status) {
 	switch {
-	case !ok, !t.Ready:
+	case !t.Ready:
 		r.add(Finding{Severity: Warning, Text: "Its files have not been compared: this master has not read its own yet.", Waits: "the first reading of the master's files"})
 		return
-	case t.InStepSince.IsZero() && t.BehindSince.IsZero() && t.Err == nil:
+	case t.InStepSince.IsZero() && t.BehindSince.IsZero() && !t.Problem.Exists():
 		r.add(Finding{Severity: Warning, Text: "Its files have not been compared since it connected.", Waits: "its next check, which the worker begins (sync_integrity)"})
 	case !t.BehindSince.IsZero():
 		f := Finding{
 			Severity: Warning, Since: when(t.BehindSince),
-			Text:  fmt.Sprintf("Its files are not the master's: it was to create %d, to update %d and to delete %d.", status.Missing, status.Shared, status.Extra),
+			Text:  fmt.Sprintf("Its files are not the master's: it was to create %d, to update %d and to delete %d.", t.Missing, t.Shared, t.Extra),
 			Waits: "its next check, which will tell whether it has them",
 		}
 		if !t.Compared {
@@ -317,18 +301,18 @@ func (m *Master) files(r *Report, worker string) {
 	case !t.InStepSince.IsZero():
 		r.add(Finding{Severity: Note, Since: when(t.InStepSince), Text: "Its files are the master's."})
 	}
-	if t.LeftCount > 0 {
+	if left, total := m.cfg.LeftOut(worker); total > 0 {
 		r.add(Finding{
 			Severity: Warning,
-			Text:     fmt.Sprintf("%d of the files do not reach it: %s.", t.LeftCount, leftOut(t.Left)),
+			Text:     fmt.Sprintf("%d of the files do not reach it: %s.", total, leftOut(left)),
 			Remedy:   fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or make room on the worker.", worker),
 		})
 	}
-	if t.Err != nil {
-		code, advice := coded(numbered(t.Err))
+	if p := t.Problem; p.Exists() {
+		code, advice := coded(numbered(p.Err))
 		r.add(Finding{
-			Severity: Warning, Since: when(t.ErrAt), Code: code, Remedy: advice, Waits: "the next check, which tries again",
-			Text: fmt.Sprintf("Synchronising its files failed %s: %s.", times(t.Failures), logging.Quote(t.Err.Error())),
+			Severity: Warning, Since: when(p.Last), Code: code, Remedy: advice, Waits: "the next check, which tries again",
+			Text: fmt.Sprintf("Synchronising its files failed %s: %s.", times(p.Failures), logging.Quote(p.Text)),
 		})
 	}
 }
@@ -350,14 +334,11 @@ func leftOut(files []integrity.LeftOut) string {
 }
 
 // transfers adds that agents' data do not arrive.
-func (m *Master) transfers(r *Report, worker string, from Transfers, what string) {
-	if from == nil {
-		return
-	}
-	if t, ok := from.Trouble(worker); ok {
+func (r *Report) transfers(p status.Problem, what string) {
+	if p.Exists() {
 		r.add(Finding{
-			Severity: Warning, Since: when(t.Since), Waits: "the next turn, which sends them again",
-			Text:   fmt.Sprintf("%s: failed %s, last with %s.", what, times(t.Failures), logging.Quote(t.Text)),
+			Severity: Warning, Since: when(p.Since), Waits: "the next turn, which sends them again",
+			Text:   fmt.Sprintf("%s: failed %s, last with %s.", what, times(p.Failures), logging.Quote(p.Text)),
 			Remedy: "See the log of the node whose database it is, and 'testudo doctor' there.",
 		})
 	}

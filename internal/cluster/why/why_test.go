@@ -10,9 +10,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/status"
@@ -28,10 +28,10 @@ type world struct {
 	refusals      []member.Refusal
 	strangers     []member.Stranger
 	undecryptable []member.Stranger
-	files         integrity.Trouble
-	status        integrity.Status
-	noFiles       bool
-	transfers     chunks.Trouble
+	files         integrity.Status
+	left          []integrity.LeftOut
+	leftTotal     int
+	transfers     status.Problem
 	board         *status.Board
 }
 
@@ -41,15 +41,12 @@ func (w *world) Refusals() []member.Refusal       { return w.refusals }
 func (w *world) Strangers() []member.Stranger     { return w.strangers }
 func (w *world) Undecryptable() []member.Stranger { return w.undecryptable }
 
-type filesOf struct{ *world }
+func (w *world) leftOut(string) ([]integrity.LeftOut, int) { return w.left, w.leftTotal }
 
-func (f filesOf) Status(string) (integrity.Status, bool)   { return f.status, !f.noFiles }
-func (f filesOf) Trouble(string) (integrity.Trouble, bool) { return f.files, !f.noFiles }
-
-type transfersOf struct{ *world }
-
-func (f transfersOf) Trouble(string) (chunks.Trouble, bool) {
-	return f.transfers, f.transfers.Failures > 0
+func (w *world) snapshot(m member.Member) nodeinfo.Snapshot {
+	s := nodeinfo.Snapshot{Member: m, Files: w.files}
+	s.Info.Problem, s.Groups.Problem = w.transfers, w.transfers
+	return s
 }
 
 var began = time.Now().Add(-time.Hour)
@@ -58,13 +55,13 @@ var began = time.Now().Add(-time.Hour)
 func good() *world {
 	return &world{
 		members: []member.Member{{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2", Connected: began, LastKeepAlive: time.Now()}},
-		files:   integrity.Trouble{Ready: true, InStepSince: began}, board: status.NewBoard(),
+		files:   integrity.Status{Ready: true, InStepSince: began}, board: status.NewBoard(),
 	}
 }
 
 func (w *world) master() *Master {
 	return NewMaster(MasterConfig{
-		Name: "m", Registry: func() Registry { return w }, Files: filesOf{w}, Agents: transfersOf{w}, Groups: transfersOf{w},
+		Name: "m", Registry: func() Registry { return w }, Snapshot: w.snapshot, LeftOut: w.leftOut,
 		Board: w.board, Silence: 2 * time.Minute, Started: began,
 	})
 }
@@ -121,25 +118,26 @@ var reports = []struct {
 	{"never a keep-alive", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Time{} }, Behind, "not all of it", []finding{
 		{Warning, "no keep-alive", fault.RequestTimeout, "", ""},
 	}},
-	{"master not ready", "w1", func(w *world) { w.files = integrity.Trouble{} }, Behind, "", []finding{{Warning, "not read its own yet", 0, "first reading", ""}}},
-	{"not compared", "w1", func(w *world) { w.files = integrity.Trouble{Ready: true} }, Behind, "", []finding{{Warning, "not been compared since it connected", 0, "next check", ""}}},
+	{"master not ready", "w1", func(w *world) { w.files = integrity.Status{} }, Behind, "", []finding{{Warning, "not read its own yet", 0, "first reading", ""}}},
+	{"not compared", "w1", func(w *world) { w.files = integrity.Status{Ready: true} }, Behind, "", []finding{{Warning, "not been compared since it connected", 0, "next check", ""}}},
 	{"behind", "w1", func(w *world) {
-		w.files = integrity.Trouble{Ready: true, Compared: true, BehindSince: began, LeftCount: 5, Left: []integrity.LeftOut{{Path: "a", Reason: "too large"}, {Path: "b"}, {Path: "c"}, {Path: "d"}}}
-		w.status = integrity.Status{Missing: 1, Shared: 2, Extra: 3}
+		w.files = integrity.Status{Ready: true, Compared: true, BehindSince: began, Missing: 1, Shared: 2, Extra: 3}
+		w.leftTotal, w.left = 5, []integrity.LeftOut{{Path: "a", Reason: "too large"}, {Path: "b"}, {Path: "c"}, {Path: "d"}}
 	}, Behind, "not all of it", []finding{
 		{Warning, "to create 1, to update 2 and to delete 3", 0, "next check", ""},
 		{Warning, "5 of the files do not reach it: a (too large); b (); c (); and others.", 0, "", "testudo files --node w1"},
 	}},
-	{"behind, nobody knows how", "w1", func(w *world) { w.files = integrity.Trouble{Ready: true, BehindSince: began} }, Behind, "", []finding{
+	{"behind, nobody knows how", "w1", func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: began} }, Behind, "", []finding{
 		{Warning, "what it lacks is not known yet", 0, "next check", ""},
 	}},
-	{"behind and busy", "w1", func(w *world) { w.files = integrity.Trouble{Ready: true, BehindSince: began, Busy: began} }, Behind, "", []finding{
+	{"behind and busy", "w1", func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: began, Busy: began} }, Behind, "", []finding{
 		{Warning, "Its files are not the master's", 0, "under way since", ""},
 	}},
 	{"failing", "w1", func(w *world) {
-		w.files.Err, w.files.Failures = fmt.Errorf("receive metadata: %w", fault.New(fault.ReceiveTimeout, nil)), 2
+		err := fmt.Errorf("receive metadata: %w", fault.New(fault.ReceiveTimeout, nil))
+		w.files.Problem = status.Problem{Failures: 2, Text: err.Error(), Err: err}
 	}, Behind, "", []finding{{Warning, "failed twice: receive metadata: Error 3039", fault.ReceiveTimeout, "next check", "network"}}},
-	{"agents", "w1", func(w *world) { w.transfers = chunks.Trouble{Failures: 1, Text: "disk I/O error"} }, Behind, "", []finding{
+	{"agents", "w1", func(w *world) { w.transfers = status.Problem{Failures: 1, Text: "disk I/O error"} }, Behind, "", []finding{
 		{Warning, "states of its agents do not all reach this master's database: failed once, last with disk I/O error", 0, "", ""},
 		{Warning, "groups of agents do not all reach its database", 0, "", ""},
 	}},

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
@@ -19,7 +18,8 @@ import (
 // Link is member.Worker: the way to the master.
 type Link interface {
 	Connected() time.Time
-	Trouble() (member.Trouble, bool)
+	MasterAddress() string
+	Problem() status.Problem
 }
 
 // WorkerConfig is what a worker's end needs.
@@ -149,19 +149,19 @@ func (w *Worker) link(r *Report) {
 		r.add(Finding{Severity: Note, Since: when(since), Text: "It is connected to its master."})
 		return
 	}
-	t, failed := link.Trouble()
+	t := link.Problem()
 	if r.State == Well {
 		r.State, r.Since = Gone, when(t.Since)
 	}
-	if !failed {
+	if !t.Exists() {
 		r.add(Finding{Severity: Warning, Since: when(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first try to connect"})
 		return
 	}
-	code, advice := coded(t.Fault)
+	code, advice := coded(numbered(t.Err))
 	f := Finding{
-		Severity: Critical, Since: when(t.Since), Code: code, Remedy: t.Hint, Waits: "the next try, which comes by itself within some seconds",
+		Severity: Critical, Since: when(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next try, which comes by itself within some seconds",
 		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
-			t.Master, times(t.Times), stamp(t.Last), logging.Quote(t.Text)),
+			link.MasterAddress(), times(t.Failures), stamp(t.Last), logging.Quote(t.Text)),
 	}
 	if f.Remedy == "" {
 		f.Remedy = advice

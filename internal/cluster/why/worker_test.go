@@ -8,8 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/cluster/chunks"
-	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/status"
@@ -19,11 +17,12 @@ import (
 // link is a worker's way to its master.
 type link struct {
 	connected time.Time
-	trouble   member.Trouble
+	problem   status.Problem
 }
 
-func (l link) Connected() time.Time            { return l.connected }
-func (l link) Trouble() (member.Trouble, bool) { return l.trouble, l.trouble.Times > 0 }
+func (l link) Connected() time.Time    { return l.connected }
+func (l link) MasterAddress() string   { return "192.0.2.1:1516" }
+func (l link) Problem() status.Problem { return l.problem }
 
 func worker(l link, inStep bool, board *status.Board) *Worker {
 	return NewWorker(WorkerConfig{
@@ -35,13 +34,13 @@ func worker(l link, inStep bool, board *status.Board) *Worker {
 }
 
 // enrolment is how a worker's questions for keys go.
-type enrolment chunks.Trouble
+type enrolment status.Problem
 
-func (e enrolment) Trouble() (chunks.Trouble, bool) { return chunks.Trouble(e), e.Failures > 0 }
+func (e enrolment) Problem() status.Problem { return status.Problem(e) }
 
 // A worker says when agents that ask it for a key get none.
 func TestWorker_Enrolment(t *testing.T) {
-	cut := link{trouble: member.Trouble{Master: "192.0.2.1:1516", Since: began, Last: began, Times: 2, Text: "no answer in time"}}
+	cut := link{problem: status.Problem{Since: began, Last: began, Failures: 2, Text: "no answer in time"}}
 	failing := enrolment{Since: began, Last: began, Failures: 3, Text: "nobody answers at queue/sockets/auth"}
 	for name, c := range map[string]struct {
 		link  link
@@ -67,9 +66,9 @@ func TestWorker_Enrolment(t *testing.T) {
 }
 
 func TestWorker_Report(t *testing.T) {
-	trouble := member.Trouble{Master: "192.0.2.1:1516", Since: began, Last: began, Times: 2, Text: "the master refuses this worker", Hint: "Do this.", Fault: fault.New(fault.WrongVersion, nil)}
-	without := trouble
-	without.Hint = ""
+	problem := status.Problem{Since: began, Last: began, Failures: 2, Text: "the master refuses this worker", Remedy: "Do this.", Err: fault.New(fault.WrongVersion, nil)}
+	without := problem
+	without.Remedy = ""
 	for name, c := range map[string]struct {
 		w     *Worker
 		state State
@@ -77,8 +76,8 @@ func TestWorker_Report(t *testing.T) {
 	}{
 		"well":            {worker(link{connected: began}, true, nil), Well, finding{Note, "connected to its master", 0, "", ""}},
 		"not yet in step": {worker(link{connected: began}, false, nil), Behind, finding{Warning, "not been the master's", 0, "", ""}},
-		"refused":         {worker(link{trouble: trouble}, true, nil), Gone, finding{Critical, "at 192.0.2.1:1516, tried twice", fault.WrongVersion, "next try", "Do this."}},
-		"without a hint":  {worker(link{trouble: without}, true, nil), Gone, finding{Critical, "refuses", fault.WrongVersion, "", "same version"}},
+		"refused":         {worker(link{problem: problem}, true, nil), Gone, finding{Critical, "at 192.0.2.1:1516, tried twice", fault.WrongVersion, "next try", "Do this."}},
+		"without a hint":  {worker(link{problem: without}, true, nil), Gone, finding{Critical, "refuses", fault.WrongVersion, "", "same version"}},
 		"just started":    {worker(link{}, false, nil), Gone, finding{Warning, "not reached its master yet", 0, "first try", ""}},
 	} {
 		if r := c.w.Report(); r.State != c.state || !c.want.in(r) {

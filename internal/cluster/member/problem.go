@@ -1,0 +1,62 @@
+package member
+
+import (
+	"errors"
+	"io"
+	"net"
+	"strconv"
+	"syscall"
+
+	"testudo/internal/cluster/session"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/status"
+)
+
+// Problem returns why the worker has no master. It is the zero value while the worker is
+// connected and before its first attempt. Its Err is a *fault.Error or nil.
+func (w *Worker) Problem() status.Problem { return w.problem.Problem() }
+
+// MasterAddress returns the host and port that the worker connects to.
+func (w *Worker) MasterAddress() string {
+	return net.JoinHostPort(w.cfg.Master, strconv.Itoa(w.cfg.Port))
+}
+
+// fail records a failed connection. f may be nil.
+func (w *Worker) fail(text, remedy string, f *fault.Error) {
+	var err error
+	if f != nil {
+		err = f
+	}
+	w.problem.Fail(text, remedy, err)
+}
+
+// undialled takes down a failed try to connect.
+func (w *Worker) undialled(err error) {
+	text := dialText(err)
+	hint := "See whether the address and the port are right and nothing between the nodes refuses them."
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		text = "nobody listens there"
+		hint = "See whether the master runs, and whether <nodes> and <port> of this worker name it."
+	}
+	w.fail(text, hint, nil)
+}
+
+// ended takes down why a session is over.
+func (w *Worker) ended(err error, try *attempt) {
+	var remote *session.RemoteError
+	switch {
+	case errors.As(try.refused, &remote):
+		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
+	case try.refused != nil:
+		w.fail("it takes connections but does not answer", "See whether it is a cluster master that listens there, and how busy it is.", fault.From(try.refused))
+	case !try.welcome && isClosed(err):
+		w.fail("the master closes the connection without a word, probably because the cluster keys differ",
+			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. If the keys are equal, see the master's log: its limit of connections may be reached.", nil)
+	case errors.Is(err, io.EOF):
+		w.fail("the master closed the connection", "It has probably stopped or is starting again.", nil)
+	case errors.Is(err, errSilent):
+		w.fail("the master did not answer keep-alives", fault.RequestTimeout.Advice(), fault.New(fault.RequestTimeout, nil))
+	default:
+		w.fail(connectionText(err), "", numbered(err))
+	}
+}

@@ -1,0 +1,62 @@
+package nodeinfo
+
+import (
+	"time"
+
+	"testudo/internal/cluster/agentgroups"
+	"testudo/internal/cluster/agentinfo"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/member"
+)
+
+// Snapshot is the state of one connected worker and its exchanges. get_health, /status and
+// `ctl why` are all rendered from it.
+type Snapshot struct {
+	member.Member
+	Files  integrity.Status
+	Info   agentinfo.Status
+	Groups agentgroups.WorkerStatus
+
+	HasInfo bool // the agent-info exchange knows the worker
+}
+
+// Snapshot returns the state of a connected worker. An exchange that doesn't know the
+// worker yet is reported as idle.
+func (m *Master) Snapshot(w member.Member) Snapshot {
+	s := Snapshot{Member: w}
+	var hasFiles bool
+	if m.cfg.Files != nil {
+		s.Files, hasFiles = m.cfg.Files.Status(w.Name)
+	}
+	if m.cfg.Info != nil {
+		s.Info, s.HasInfo = m.cfg.Info.Status(w.Name)
+	}
+	if m.cfg.Groups != nil {
+		s.Groups, _ = m.cfg.Groups.Status(w.Name)
+	}
+	s.Files.Free = s.Files.Free || !hasFiles
+	s.Info.Free = s.Info.Free || !s.HasInfo
+	return s
+}
+
+// LastHeard returns the time of the worker's last keep-alive. As in Wazuh, the hello counts
+// as the first one.
+func (s *Snapshot) LastHeard() time.Time {
+	if s.LastKeepAlive.IsZero() {
+		return s.Connected
+	}
+	return s.LastKeepAlive
+}
+
+// health returns the part of the snapshot that get_health shows.
+func (s *Snapshot) health() *Status {
+	f, changes, full := &s.Files, &s.Groups.Changes, &s.Groups.Full
+	return &Status{
+		IntegrityFree: f.Free, Check: Span{f.CheckStarted, f.CheckEnded}, Sync: Span{f.SyncStarted, f.SyncEnded},
+		Files:         Files{f.Synced, f.Missing, f.Extra, f.Shared},
+		AgentInfoFree: s.Info.Free, AgentInfo: Transfer{Span{s.Info.Started, s.Info.Ended}, s.Info.Chunks},
+		Groups:        Transfer{Span{changes.Started, changes.Ended}, changes.Chunks},
+		FullGroups:    Transfer{Span{full.Started, full.Ended}, full.Chunks},
+		LastKeepAlive: s.LastHeard(),
+	}
+}
