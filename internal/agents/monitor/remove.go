@@ -2,17 +2,15 @@ package monitor
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
-	"path/filepath"
 	"time"
 
+	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/listener"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
-	"testudo/internal/platform/unixsock"
 )
 
 // noteStep records that the clock was set forward: agents that were disconnected before
@@ -55,32 +53,19 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// enrolSocket is where enrolment takes orders, below the home.
-const enrolSocket = "queue/sockets/auth"
+// removeTimeout bounds one removal, which rewrites client.keys.
+const removeTimeout = time.Minute
 
 // RemoveThrough returns a Config.Remove that has the enrolment daemon of a home remove
 // agents, whether that is a part of this node or another program.
 func RemoveThrough(home string) func(ctx context.Context, id agent.ID) error {
-	return func(ctx context.Context, id agent.ID) (err error) {
-		client, err := unixsock.Dial(ctx, filepath.Join(home, enrolSocket), unixsock.LengthPrefix(), unixsock.DefaultLimits())
-		if err != nil {
-			return err
+	return func(ctx context.Context, id agent.ID) error {
+		answer, err := registrar.Ask(ctx, home, removeTimeout, enrolment.Message{
+			Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String()},
+		})
+		if r := answer.Refusal; r != nil {
+			return fmt.Errorf("the enrolment daemon refuses: error %d, %s", r.Code, r.Text)
 		}
-		defer func() { err = errors.Join(err, client.Close()) }()
-		answer, err := client.Call(ctx, fmt.Appendf(nil, `{"arguments":{"id":"%v","purge":false},"function":"remove"}`, id))
-		if err != nil {
-			return err
-		}
-		var result struct {
-			Error   int
-			Message string
-		}
-		if err := json.Unmarshal(answer, &result); err != nil {
-			return fmt.Errorf("answer of the enrolment daemon: %w", err)
-		}
-		if result.Error != 0 {
-			return fmt.Errorf("the enrolment daemon refuses: error %d, %s", result.Error, result.Message)
-		}
-		return nil
+		return err
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -49,7 +50,7 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 		k.lock, err = nil, nil
 	}
 	if errors.Is(err, home.ErrInUse) {
-		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, SocketPath, ErrNobody)
+		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, registrar.SocketPath, ErrNobody)
 	}
 	if err != nil {
 		return k, err

@@ -69,7 +69,7 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
 		return nil, ErrWorker
 	}
-	s := served{path: socketOf(dir)}
+	s := served{dir}
 	err := s.look(ctx)
 	if err == nil {
 		return &Keys{dir, Served, s}, nil

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/unixsock"
@@ -35,17 +36,17 @@ func masterHome(t *testing.T, role, keys string) string {
 	return dir
 }
 
-// registrar answers at a home's socket, and remembers what it was asked.
-type registrar struct {
+// fakeRegistrar answers at a home's socket, and remembers what it was asked.
+type fakeRegistrar struct {
 	answer func(request string) string
 
 	mu    sync.Mutex
 	asked []string
 }
 
-func (r *registrar) serve(t *testing.T, dir string) {
+func (r *fakeRegistrar) serve(t *testing.T, dir string) {
 	t.Helper()
-	ln, err := unixsock.Listen(filepath.Join(dir, nodekeys.SocketPath), 0o660, -1, -1)
+	ln, err := unixsock.Listen(filepath.Join(dir, registrar.SocketPath), 0o660, -1, -1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +90,7 @@ func open(t *testing.T, dir string, want nodekeys.Origin) *nodekeys.Keys {
 
 func TestServed_AsksInTheWordsOfTheSocket(t *testing.T) {
 	dir := masterHome(t, "master", "")
-	r := &registrar{answer: func(request string) string {
+	r := &fakeRegistrar{answer: func(request string) string {
 		if strings.Contains(request, `"function":"add"`) {
 			return `{"error":0,"data":{"id":"007","name":"web-01","ip":"10.0.0.0/255.0.0.0","key":"` + key64 + `"}}`
 		}
@@ -135,7 +136,7 @@ func equalJSON(t *testing.T, a, b string) bool {
 func TestServed_Refusals(t *testing.T) {
 	dir := masterHome(t, "master", "")
 	text := ""
-	r := &registrar{answer: func(string) string { return text }}
+	r := &fakeRegistrar{answer: func(string) string { return text }}
 	r.serve(t, dir)
 	keys := open(t, dir, nodekeys.Served)
 	text = `{"error":9008,"message":"Duplicate name"}`

@@ -4,63 +4,48 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/unixsock"
 )
 
-// SocketPath is where agents are registered, relative to a home.
-const SocketPath = "queue/sockets/auth"
-
 // socketTime bounds one question.
 const socketTime = time.Minute
 
-func socketOf(dir string) string { return filepath.Join(dir, SocketPath) }
-
 // served asks whoever registers agents. Each connection carries one question.
-type served struct{ path string }
-
-func (s served) call(ctx context.Context, request []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, socketTime)
-	defer cancel()
-	client, err := unixsock.Dial(ctx, s.path, unixsock.LengthPrefix(), unixsock.Limits{
-		Message: enrolment.MaxMessage, Reply: enrolment.MaxMessage, Read: socketTime, Write: socketTime,
-	})
-	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOTDIR):
-		return nil, fmt.Errorf("%s: %w", s.path, ErrNobody)
-	case err != nil:
-		return nil, err
-	}
-	defer client.Close()
-	reply, err := client.Call(ctx, request)
-	if err != nil {
-		return nil, fmt.Errorf("ask who registers agents at %s: %w", s.path, err)
-	}
-	return reply, nil
-}
+type served struct{ home string }
 
 // look finds out whether anybody answers.
 func (s served) look(ctx context.Context) error {
-	_, err := s.call(ctx, []byte("getconfig auth"))
-	return err
+	ctx, cancel := context.WithTimeout(ctx, socketTime)
+	defer cancel()
+	_, err := unixsock.Ask(ctx, s.path(), unixsock.Limits{}, []byte("getconfig auth"))
+	return s.explain(err)
 }
 
+func (s served) path() string { return filepath.Join(s.home, registrar.SocketPath) }
+
 func (s served) ask(ctx context.Context, m enrolment.Message) (enrolment.Answer, error) {
-	reply, err := s.call(ctx, m.JSON())
-	if err != nil {
-		return enrolment.Answer{}, err
+	answer, err := registrar.Ask(ctx, s.home, socketTime, m)
+	if answer.Refusal != nil {
+		return answer, refusal(answer.Refusal)
 	}
-	answer, err := enrolment.ParseAnswer(reply)
-	if err == nil && answer.Refusal != nil {
-		err = refusal(answer.Refusal)
+	return answer, s.explain(err)
+}
+
+// explain adds the socket's path to an error that lacks it.
+func (s served) explain(err error) error {
+	switch {
+	case unixsock.IsUnserved(err):
+		return fmt.Errorf("%s: %w", s.path(), ErrNobody)
+	case err == nil, unixsock.IsDialError(err):
+		return err
 	}
-	return answer, err
+	return fmt.Errorf("ask who registers agents at %s: %w", s.path(), err)
 }
 
 func (s served) add(ctx context.Context, a Addition) (agent.Key, error) {

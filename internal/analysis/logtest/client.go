@@ -29,22 +29,13 @@ func (s *Server) Client() *Client {
 // Dial returns a client of a node's or the original's test socket. It fails if
 // nothing listens there.
 func Dial(ctx context.Context, path string) (*Client, error) {
-	limits := unixsock.DefaultLimits()
-	limits.Read, limits.Message, limits.Reply = answerTime, maxReply, maxReply
-	probe, err := unixsock.Dial(ctx, path, unixsock.LengthPrefix(), limits)
-	if err != nil {
+	if err := unixsock.Probe(ctx, path); err != nil {
 		return nil, err
 	}
-	defer probe.Close()
 	return &Client{call: func(ctx context.Context, request []byte) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(ctx, answerTime)
 		defer cancel()
-		conn, err := unixsock.Dial(ctx, path, unixsock.LengthPrefix(), limits) // one request a connection
-		if err != nil {
-			return nil, err
-		}
-		defer conn.Close()
-		return conn.Call(ctx, request)
+		return unixsock.Ask(ctx, path, unixsock.Limits{Read: answerTime, Message: maxReply, Reply: maxReply}, request)
 	}}, nil
 }
 

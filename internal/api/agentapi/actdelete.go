@@ -66,11 +66,10 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 func (x *Changes) enrolmentThere(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, x.cfg.Talk)
 	defer cancel()
-	client, err := unixsock.Dial(ctx, filepath.Join(x.cfg.Dir, enrolSocket), unixsock.LengthPrefix(), unixsock.Limits{})
-	if err != nil {
+	if err := unixsock.Probe(ctx, filepath.Join(x.cfg.Dir, enrolSocket)); err != nil {
 		return fault.Wrap(fault.RegistrarAbsent, nil, err)
 	}
-	return client.Close()
+	return nil
 }
 
 // deletesAtOnce is how many agents the enrolment daemon is asked to remove at a

@@ -6,11 +6,11 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"strings"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
@@ -21,7 +21,7 @@ import (
 
 // enrolSocket is where the master's enrolment daemon takes requests
 // (docs/agentfunctions.md §4).
-const enrolSocket = "queue/sockets/auth"
+const enrolSocket = registrar.SocketPath
 
 const (
 	maxAgentName = 128
@@ -38,19 +38,10 @@ var enrolKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 // enrolment asks the daemon one thing, on a connection of its own. Without a
 // daemon it is error 1726; refusal makes an error of what the daemon does not do.
 func (x *Changes) enrolment(ctx context.Context, request enrolment.Message, refusal func(*enrolment.Refusal) error) (enrolment.Answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, x.cfg.Talk)
-	defer cancel()
-	client, err := unixsock.Dial(ctx, filepath.Join(x.cfg.Dir, enrolSocket), unixsock.LengthPrefix(), unixsock.Limits{})
-	if err != nil {
-		return enrolment.Answer{}, fault.Wrap(fault.RegistrarAbsent, nil, err)
-	}
-	defer client.Close()
-	reply, err := client.Call(ctx, request.JSON())
-	if err != nil {
-		return enrolment.Answer{}, fault.Wrap(fault.SocketTalk, enrolSocket, err)
-	}
-	answer, err := enrolment.ParseAnswer(reply)
+	answer, err := registrar.Ask(ctx, x.cfg.Dir, x.cfg.Talk, request)
 	switch {
+	case unixsock.IsDialError(err):
+		return enrolment.Answer{}, fault.Wrap(fault.RegistrarAbsent, nil, err)
 	case err != nil:
 		return enrolment.Answer{}, fault.Wrap(fault.SocketTalk, enrolSocket, err)
 	case answer.Refusal != nil:

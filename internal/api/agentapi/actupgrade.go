@@ -166,12 +166,10 @@ func (x *Changes) module(ctx context.Context, command string, p upgradeParameter
 		return nil, err
 	}
 	limits := unixsock.Limits{Message: 1 << 20, Reply: 1 << 20}
-	client, err := unixsock.Dial(ctx, filepath.Join(x.cfg.Dir, upgradeSocket), unixsock.LengthPrefix(), limits)
-	if err != nil {
+	reply, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, upgradeSocket), limits, body)
+	if unixsock.IsDialError(err) {
 		return nil, fault.Wrap(fault.SocketMissing, upgradeSocket, err)
 	}
-	defer client.Close()
-	reply, err := client.Call(ctx, body)
 	if err != nil {
 		return nil, fault.Wrap(fault.SocketTalk, upgradeSocket, err)
 	}

@@ -38,27 +38,20 @@ var errNoSocket = errors.New("no such socket")
 func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.Talk, fault.New(fault.RequestTimeout, path.Base(socket)))
 	defer cancel()
-	limits := unixsock.DefaultLimits()
-	limits.Message, limits.Reply, limits.Read, limits.Write = mostAnswer, mostAnswer, a.cfg.Talk, a.cfg.Talk
-	client, err := unixsock.Dial(ctx, a.path(socket), unixsock.LengthPrefix(), limits)
+	limits := unixsock.Limits{Message: mostAnswer, Reply: mostAnswer, Read: a.cfg.Talk, Write: a.cfg.Talk}
+	answer, err := unixsock.Ask(ctx, a.path(socket), limits, message)
 	switch {
 	case err == nil:
+		return answer, nil
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, errNoSocket
-	default:
+	case unixsock.IsDialError(err):
 		return nil, refusedBy(ctx, socket, err)
 	}
-	answer, err := client.Call(ctx, message)
-	if closing := client.Close(); err == nil && closing != nil && !errors.Is(closing, net.ErrClosed) {
-		err = closing
+	if stop := stopped(ctx); stop != nil {
+		return nil, stop
 	}
-	if err != nil {
-		if stop := stopped(ctx); stop != nil {
-			return nil, stop
-		}
-		return nil, &fault.Error{Code: fault.SocketTalk, Class: fault.ClassException, Extra: "the conversation broke off", Err: err}
-	}
-	return answer, nil
+	return nil, &fault.Error{Code: fault.SocketTalk, Class: fault.ClassException, Extra: "the conversation broke off", Err: err}
 }
 
 func refusedBy(ctx context.Context, socket string, err error) error {

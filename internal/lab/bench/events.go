@@ -131,7 +131,7 @@ const loadTime = 30 * time.Second
 // waitForRules waits until a node has loaded its ruleset and analyses events.
 func waitForRules(ctx context.Context, home string) error {
 	for begun := time.Now(); ; {
-		_, err := os.Stat(filepath.Join(home, "queue/sockets/analysis"))
+		_, err := os.Stat(filepath.Join(home, analysisSocket))
 		if err == nil {
 			return nil
 		}

@@ -19,19 +19,17 @@ type eventTarget struct {
 	socket int // connected to the input socket
 }
 
+// analysisSocket is where the analysis reports its counters, relative to a home.
+const analysisSocket = "queue/sockets/analysis"
+
 // sendTime is how long a send may wait before we look whether to stop.
 const sendTime = time.Second
 
 func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 	t := &eventTarget{home: home}
-	client, err := t.dial(ctx)
+	peer, err := unixsock.PeerAt(ctx, filepath.Join(home, analysisSocket))
 	if err != nil {
 		return nil, fmt.Errorf("is the analysis of %s running? %w", home, err)
-	}
-	defer client.Close()
-	peer, err := client.Peer()
-	if err != nil {
-		return nil, err
 	}
 	t.pid = int(peer.PID)
 	// A plain blocking socket: waiting in the system call costs us less than the
@@ -51,10 +49,6 @@ func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 }
 
 func (t *eventTarget) close() error { return syscall.Close(t.socket) }
-
-func (t *eventTarget) dial(ctx context.Context) (*unixsock.Client, error) {
-	return unixsock.Dial(ctx, filepath.Join(t.home, "queue/sockets/analysis"), unixsock.LengthPrefix(), unixsock.DefaultLimits())
-}
 
 // send sends a message. It waits while the analysis is behind.
 func (t *eventTarget) send(ctx context.Context, message []byte) error {
@@ -77,16 +71,11 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 type eventCounts struct{ processed, alerts int }
 
 func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
-	client, err := t.dial(ctx)
+	answer, err := unixsock.Ask(ctx, filepath.Join(t.home, analysisSocket), unixsock.Limits{}, []byte(`{"command":"getstats"}`))
 	if err != nil {
 		return c, err
 	}
-	defer client.Close()
-	answer, err := client.Call(ctx, []byte(`{"command":"getstats"}`))
-	if err != nil {
-		return c, err
-	}
-	var stats struct {
+	var reply struct {
 		Data struct {
 			Metrics struct {
 				Events struct {
@@ -96,10 +85,10 @@ func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 			}
 		}
 	}
-	if err := json.Unmarshal(answer, &stats); err != nil {
+	if err := json.Unmarshal(answer, &reply); err != nil {
 		return c, fmt.Errorf("answer to getstats: %w", err)
 	}
-	e := &stats.Data.Metrics.Events
+	e := &reply.Data.Metrics.Events
 	return eventCounts{e.Processed, e.Written.Alerts}, nil
 }
 

@@ -7,22 +7,23 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net"
 	"path/filepath"
 	"slices"
 	"syscall"
 
 	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/unixsock"
 )
 
 const (
 	keysPath   = "etc/client.keys"
 	sharedPath = "etc/shared"
-	authSocket = "queue/sockets/auth"
+	authSocket = registrar.SocketPath
 )
 
 // ErrEnrolment is returned when another enrolment daemon than that of a Testudo
@@ -41,14 +42,9 @@ func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Gua
 	if err != nil {
 		return nil, err
 	}
-	if guard.Open {
+	if served := !guard.Open && unixsock.Probe(ctx, filepath.Join(home, authSocket)) == nil; !served {
 		return guard, nil
 	}
-	conn, err := net.Dial("unix", filepath.Join(home, authSocket))
-	if err != nil {
-		return guard, nil //nolint:nilerr // nobody answers: that is what we want
-	}
-	conn.Close()
 	guard.Release()
 	return nil, fmt.Errorf("%s: %w", home, ErrEnrolment)
 }

@@ -26,15 +26,13 @@ func FindProcess(ctx context.Context, dir string) (pid int, running bool, err er
 	if pid, err = lockHolder(filepath.Join(dir, home.LockPath)); err != nil || pid > 0 && !home.WasReserved(dir) {
 		return pid, pid > 0, err
 	}
-	conn, err := unixsock.Dial(ctx, filepath.Join(dir, socket), unixsock.LengthPrefix(), unixsock.Limits{}) // nothing is sent
+	peer, err := unixsock.PeerAt(ctx, filepath.Join(dir, socket))
 	switch {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EAGAIN):
 		return 0, false, err
-	case err != nil:
+	case unixsock.IsDialError(err):
 		return 0, false, ctx.Err()
 	}
-	defer conn.Close()
-	peer, err := conn.Peer()
 	return int(peer.PID), true, err
 }
 
