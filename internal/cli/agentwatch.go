@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/platform/screen"
 )
 
@@ -114,7 +115,7 @@ func (a *again) with(ask func(*nodedb.Reader) error) error {
 		a.reader = reader
 	}
 	err := ask(a.reader)
-	if err != nil && !errors.As(err, new(*nodedb.RefusedError)) {
+	if err != nil && !errors.As(err, new(*wdb.RefusedError)) {
 		a.close()
 	}
 	return err

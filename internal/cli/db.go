@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/platform/screen"
 )
 
@@ -66,8 +66,8 @@ func (c *dbBackupCmd) Run(e *env) error {
 
 // makeBackup has whoever serves the database save it, else does it itself.
 func makeBackup(ctx context.Context, dir string) (path string, err error) {
-	conn, err := nodedb.DialHome(ctx, dir)
-	if errors.Is(err, nodedb.ErrNobody) {
+	conn, err := wdb.ConnectHome(ctx, dir)
+	if errors.Is(err, wdb.ErrNobody) {
 		return backupFile(ctx, dir)
 	}
 	if err != nil {
@@ -158,8 +158,8 @@ func (c *dbRestoreCmd) choose(dir string) (string, error) {
 // restoreBackup has whoever serves the database put the backup in its place, else
 // does it itself. What the report says of Saved is what is asked for.
 func restoreBackup(ctx context.Context, dir string, report *restoreReport) error {
-	conn, err := nodedb.DialHome(ctx, dir)
-	if errors.Is(err, nodedb.ErrNobody) {
+	conn, err := wdb.ConnectHome(ctx, dir)
+	if errors.Is(err, wdb.ErrNobody) {
 		report.Damaged, err = restoreFile(ctx, dir, report.Restored, report.Saved)
 		report.Saved = report.Saved && report.Damaged == ""
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -96,7 +97,7 @@ func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
 		return nil, err
 	}
 	report.Bytes = info.Size()
-	if conn, err := nodedb.DialHome(ctx, dir); err == nil {
+	if conn, err := wdb.ConnectHome(ctx, dir); err == nil {
 		report.Served = true
 		conn.Close()
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -21,12 +22,12 @@ const startPage = 256
 var errCut = errors.New("the reply is cut")
 
 // Query asks for rows by SQL and decodes them into a slice of structs.
-func Query[R any](ctx context.Context, c *Conn, statement string) (rows []R, err error) {
+func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R, err error) {
 	payload, _, err := c.Call(ctx, "global sql "+statement)
 	if err != nil {
 		return nil, err
 	}
-	if len(payload)+len("ok ") >= replyBytes {
+	if len(payload)+len("ok ") >= wdb.MaxReply {
 		return nil, errCut
 	}
 	if err := json.Unmarshal(payload, &rows); err != nil {
@@ -37,7 +38,7 @@ func Query[R any](ctx context.Context, c *Conn, statement string) (rows []R, err
 
 // Walk asks for rows page by page. page writes the statement for the rows after
 // an id; each is told of every row and gives its id.
-func Walk[R any](ctx context.Context, c *Conn, page func(after int64, limit int) string, after int64, limit int, each func(R) (id int64, err error)) error {
+func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit int) string, after int64, limit int, each func(R) (id int64, err error)) error {
 	size := startPage
 	for given := 0; limit == 0 || given < limit; {
 		want := size
@@ -65,7 +66,7 @@ func Walk[R any](ctx context.Context, c *Conn, page func(after int64, limit int)
 }
 
 // queries asks a database service by SQL.
-type queries struct{ conn *Conn }
+type queries struct{ conn *wdb.Conn }
 
 func (q queries) list(ctx context.Context, f Filter, each func(Agent) error) (int, error) {
 	totals, err := Query[countRow](ctx, q.conn, f.count())
@@ -93,7 +94,7 @@ func (q queries) counts(ctx context.Context) (c Counts, err error) {
 
 func (q queries) close() error { return q.conn.Close() }
 
-// ErrNoFile is returned, together with ErrNobody, for a home without a database.
+// ErrNoFile is returned, together with wdb.ErrNobody, for a home without a database.
 var ErrNoFile = errors.New("the node has not run")
 
 // fileBackend reads the file itself.

@@ -8,7 +8,12 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"testudo/internal/agents/wdb"
 )
+
+// FilePath is the agent database, relative to a home.
+const FilePath = "queue/db/global.db"
 
 // Origin says where a Reader has its answers from.
 type Origin string
@@ -32,22 +37,22 @@ type backend interface {
 
 // Reader reads the agents of one node. It is safe for concurrent use.
 type Reader struct {
-	conn  *Conn   // nil without a socket
-	local backend // a file or a list; nil for a socket
+	conn  *wdb.Conn // nil without a socket
+	local backend   // a file or a list; nil for a socket
 
 	mu     sync.Mutex
 	origin Origin // until the first answer of a socket, Served
 }
 
 // Open prepares to read the database of the node that lives in a directory:
-// through its socket, else from its file. The error is ErrNobody when there is
+// through its socket, else from its file. The error is wdb.ErrNobody when there is
 // neither.
 func Open(ctx context.Context, home string) (*Reader, error) {
-	conn, err := DialHome(ctx, home)
+	conn, err := wdb.ConnectHome(ctx, home)
 	if err == nil {
 		return &Reader{conn: conn, origin: Served}, nil
 	}
-	if !errors.Is(err, ErrNobody) {
+	if !errors.Is(err, wdb.ErrNobody) {
 		return nil, err
 	}
 	file, fileErr := openFile(ctx, filepath.Join(home, FilePath))
@@ -59,7 +64,7 @@ func Open(ctx context.Context, home string) (*Reader, error) {
 
 // OpenSocket is Open for a socket alone.
 func OpenSocket(ctx context.Context, path string) (*Reader, error) {
-	conn, err := Dial(ctx, path)
+	conn, err := wdb.Connect(ctx, path)
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +131,12 @@ func (r *Reader) ask(question func(backend) error) error {
 
 // unknownVerb says whether a service does not know a verb of ours.
 func unknownVerb(err error) bool {
-	refused, ok := errors.AsType[*RefusedError](err)
+	refused, ok := errors.AsType[*wdb.RefusedError](err)
 	return ok && strings.HasPrefix(refused.Text, "Invalid DB query syntax")
 }
 
 // verbs asks a Testudo node (docs/extensions.md).
-type verbs struct{ conn *Conn }
+type verbs struct{ conn *wdb.Conn }
 
 // listRequest is the argument of list-agents.
 type listRequest struct {

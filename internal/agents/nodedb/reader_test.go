@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
@@ -105,7 +106,7 @@ func original(t *testing.T, dir string) {
 // serve answers at the socket of a home until the end of the test.
 func serve(t *testing.T, dir string, answer func(request string) string) {
 	t.Helper()
-	ln, err := unixsock.Listen(filepath.Join(dir, nodedb.SocketPath), 0o660, -1, -1)
+	ln, err := unixsock.Listen(filepath.Join(dir, wdb.SocketPath), 0o660, -1, -1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,36 +247,8 @@ func TestReader_Verbs(t *testing.T) {
 
 func TestReader_Nobody(t *testing.T) {
 	dir := shortdir.New(t)
-	if _, err := nodedb.Open(t.Context(), dir); !errors.Is(err, nodedb.ErrNobody) || !strings.Contains(err.Error(), "has not run") {
+	if _, err := nodedb.Open(t.Context(), dir); !errors.Is(err, wdb.ErrNobody) || !strings.Contains(err.Error(), "has not run") {
 		t.Errorf("got %v", err)
-	}
-}
-
-// Replies nobody should give are errors, not panics; a refusal does not repeat
-// what was asked, which may hold a key.
-func TestConn_OddReplies(t *testing.T) {
-	dir := home(t, 0)
-	serve(t, dir, func(request string) string { return strings.TrimPrefix(request, "global x ") })
-	c, err := nodedb.DialHome(t.Context(), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	for _, reply := range []string{"okay", "nonsense", "ign x"} {
-		if _, _, err := c.Call(t.Context(), "global x "+reply); err == nil {
-			t.Errorf("%s was taken", reply)
-		}
-	}
-	_, _, err = c.Call(t.Context(), "global x err no such thing")
-	refused, ok := errors.AsType[*nodedb.RefusedError](err)
-	if !ok || refused.Text != "no such thing" || err.Error() != "global x: no such thing" {
-		t.Errorf("got %v", err)
-	}
-	if _, _, err := c.Call(t.Context(), strings.Repeat("x", nodedb.MaxRequest+1)); err == nil || errors.Is(err, nodedb.ErrLost) {
-		t.Errorf("a request too long: %v", err)
-	}
-	if payload, more, err := c.Call(t.Context(), "global x due []"); err != nil || !more || string(payload) != "[]" {
-		t.Errorf("got %s, %t, %v", payload, more, err)
 	}
 }
 

@@ -1,7 +1,6 @@
 package wdb
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,17 +9,6 @@ import (
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/unixsock"
-)
-
-// Status is the first word of a reply (docs/agentdb.md §4).
-type Status string
-
-// The words of replies.
-const (
-	StatusOK      Status = "ok"
-	StatusMore    Status = "due"
-	StatusError   Status = "err"
-	StatusIgnored Status = "ign"
 )
 
 // ErrRequestTooLong is returned when a request is longer than any server takes.
@@ -38,8 +26,7 @@ type ClientOptions struct {
 type Client struct {
 	path    string
 	timeout time.Duration
-	slots   chan *unixsock.Client // one a connection; nil is not connected
-	limits  unixsock.Limits
+	slots   chan *Conn // one a connection; nil is not connected
 	closed  chan struct{}
 	closing sync.Once
 }
@@ -54,8 +41,7 @@ func Dial(path string, o ClientOptions) *Client {
 		o.Timeout = 30 * time.Second
 	}
 	c := &Client{
-		path: path, timeout: o.Timeout, slots: make(chan *unixsock.Client, o.Connections),
-		limits: unixsock.Limits{Message: replyBytes, Reply: requestBytes},
+		path: path, timeout: o.Timeout, slots: make(chan *Conn, o.Connections),
 		closed: make(chan struct{}),
 	}
 	for range o.Connections {
@@ -95,11 +81,7 @@ func (c *Client) Call(ctx context.Context, request string) (Status, []byte, erro
 	if len(text) >= replyBytes {
 		return "", nil, fault.New(fault.DatabaseTooLarge, nil)
 	}
-	if len(text) > 0 && text[0] == '{' {
-		return StatusOK, text, nil // of a JSON command
-	}
-	word, payload, _ := bytes.Cut(text, []byte{' '})
-	status := Status(word)
+	status, payload := parseReply(text)
 	switch status {
 	case StatusError:
 		return status, payload, fault.New(fault.DatabaseRefused, string(payload))
@@ -120,7 +102,7 @@ func (c *Client) Query(ctx context.Context, request string) (answer string, err 
 }
 
 func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
-	var conn *unixsock.Client
+	var conn *Conn
 	select {
 	case <-c.closed:
 		return nil, unixsock.ErrClosed
@@ -135,16 +117,16 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 	}
 	defer func() { c.slots <- conn }()
 	for {
-		kept := conn != nil && conn.Usable()
+		kept := conn != nil && conn.client.Usable()
 		if !kept {
-			fresh, err := unixsock.Dial(ctx, c.path, unixsock.LengthPrefix(), c.limits)
+			fresh, err := connect(ctx, c.path)
 			if err != nil {
 				conn = nil
 				return nil, fault.Wrap(fault.DatabaseUnreachable, c.path, err)
 			}
 			conn = fresh
 		}
-		text, err := conn.Call(ctx, []byte(request))
+		text, err := conn.client.Call(ctx, []byte(request))
 		if err == nil {
 			return text, nil
 		}

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
 )
 
@@ -87,7 +87,7 @@ func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
 // writeKeepalives is one connection's share of the rate, until ctx ends. One
 // that falls behind goes on as fast as it is answered.
 func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number int, took *latencies) (count int, err error) {
-	conn, err := nodedb.DialHome(ctx, n.Home)
+	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return 0, err
 	}
@@ -126,7 +126,7 @@ func rest(ctx context.Context, d time.Duration) bool {
 
 // readBeside reads single agents and pages until ctx ends.
 func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, took *latencies) error {
-	conn, err := nodedb.DialHome(ctx, n.Home)
+	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (b *agentBench) queries(ctx context.Context, f *fleet.Fleet) (err error) {
 	}
 	n := f.Master()
 	report := &QueryReport{Agents: b.o.Many, Start: time.Since(began).Seconds()}
-	conn, err := nodedb.DialHome(ctx, n.Home)
+	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
 )
 
@@ -245,7 +246,7 @@ func (s *exchangeSamples) report(f *fleet.Fleet, firstMaster, firstWorker int64)
 
 // command sends one command to a node's database.
 func (b *agentBench) command(ctx context.Context, n *fleet.Node, command string) error {
-	conn, err := nodedb.DialHome(ctx, n.Home)
+	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
 	}
@@ -270,7 +271,7 @@ const exchangeTime = 5 * time.Minute
 func (b *agentBench) awaitCount(ctx context.Context, n *fleet.Node, statement string, want int, every time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
 	defer cancel()
-	conn, err := nodedb.DialHome(ctx, n.Home)
+	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/platform/screen"
@@ -132,7 +133,7 @@ func (s *show) assign(ctx context.Context) error {
 }
 
 func (s *show) eachAgent(ctx context.Context, n *fleet.Node, each func(nodedb.Agent)) error {
-	reader, err := nodedb.OpenSocket(ctx, filepath.Join(n.Home, nodedb.SocketPath))
+	reader, err := nodedb.OpenSocket(ctx, filepath.Join(n.Home, wdb.SocketPath))
 	if err != nil {
 		return err
 	}
@@ -184,7 +185,7 @@ func (s *show) settleAgents(ctx context.Context) error {
 
 // counts asks the master.
 func (s *show) counts(ctx context.Context) (nodedb.Counts, error) {
-	reader, err := nodedb.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, nodedb.SocketPath))
+	reader, err := nodedb.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, wdb.SocketPath))
 	if err != nil {
 		return nodedb.Counts{}, err
 	}

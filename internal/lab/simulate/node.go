@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/config"
 )
 
@@ -85,7 +86,7 @@ func resolveOne(ctx context.Context, text string) (node, error) {
 		}
 	}
 	return node{
-		name: cfg.Cluster.NodeName, home: path, socket: filepath.Join(path, nodedb.SocketPath),
+		name: cfg.Cluster.NodeName, home: path, socket: filepath.Join(path, wdb.SocketPath),
 		master: cfg.Cluster.Role == config.Master,
 	}, nil
 }
@@ -94,7 +95,7 @@ func resolveOne(ctx context.Context, text string) (node, error) {
 // keeps in the row of agent 0. The configuration of a home around it is the next
 // best.
 func resolveSocket(ctx context.Context, path string) (node, error) {
-	conn, err := nodedb.Dial(ctx, path)
+	conn, err := wdb.Connect(ctx, path)
 	if err != nil {
 		return node{}, err
 	}
@@ -108,7 +109,7 @@ func resolveSocket(ctx context.Context, path string) (node, error) {
 	n := node{name: path, socket: path}
 	if len(rows) > 0 && rows[0].Name != "" && rows[0].Name != "unknown" {
 		n.name = rows[0].Name
-	} else if home, ok := strings.CutSuffix(path, "/"+nodedb.SocketPath); ok {
+	} else if home, ok := strings.CutSuffix(path, "/"+wdb.SocketPath); ok {
 		if cfg, _ := config.Load(config.LoadOptions{Home: home}); cfg.Cluster.Present {
 			n.name = cfg.Cluster.NodeName
 		}
@@ -120,12 +121,12 @@ func resolveSocket(ctx context.Context, path string) (node, error) {
 // lost, as when the node is started anew. It is for one goroutine.
 type client struct {
 	node  *node
-	conn  *nodedb.Conn
+	conn  *wdb.Conn
 	again int // connections after the first
 }
 
 func dial(ctx context.Context, n *node) (*client, error) {
-	conn, err := nodedb.Dial(ctx, n.socket)
+	conn, err := wdb.Connect(ctx, n.socket)
 	if err != nil {
 		return nil, fmt.Errorf("database of %s: %w", n.name, err)
 	}
@@ -145,11 +146,11 @@ const (
 
 // with lets work use the connection, and another one each time it is lost, until
 // ctx ends: what a simulation asks for may be asked for twice.
-func (c *client) with(ctx context.Context, work func(*nodedb.Conn) error) error {
+func (c *client) with(ctx context.Context, work func(*wdb.Conn) error) error {
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		err := c.reconnect(ctx)
 		if err == nil {
-			if err = work(c.conn); !errors.Is(err, nodedb.ErrLost) {
+			if err = work(c.conn); !errors.Is(err, wdb.ErrLost) {
 				return err
 			}
 		}
@@ -171,7 +172,7 @@ func (c *client) reconnect(ctx context.Context) error {
 	if c.conn != nil {
 		return nil
 	}
-	conn, err := nodedb.Dial(ctx, c.node.socket)
+	conn, err := wdb.Connect(ctx, c.node.socket)
 	if err != nil {
 		return err
 	}
@@ -182,12 +183,12 @@ func (c *client) reconnect(ctx context.Context) error {
 
 // do sends a command.
 func (c *client) do(ctx context.Context, command string) error {
-	return c.with(ctx, func(conn *nodedb.Conn) error { return conn.Do(ctx, command) })
+	return c.with(ctx, func(conn *wdb.Conn) error { return conn.Do(ctx, command) })
 }
 
 // query asks for rows by SQL.
 func query[R any](ctx context.Context, c *client, statement string) (rows []R, err error) {
-	err = c.with(ctx, func(conn *nodedb.Conn) error {
+	err = c.with(ctx, func(conn *wdb.Conn) error {
 		rows, err = nodedb.Query[R](ctx, conn, statement)
 		return err
 	})

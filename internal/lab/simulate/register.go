@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 )
@@ -124,7 +125,7 @@ func walk[R any](ctx context.Context, c *client, columns string, each func(R) (i
 		return fmt.Sprintf("SELECT %s FROM agent WHERE %s AND id > %d ORDER BY id LIMIT %d", columns, ourRows, after, limit)
 	}
 	last := int64(0)
-	return c.with(ctx, func(conn *nodedb.Conn) error {
+	return c.with(ctx, func(conn *wdb.Conn) error {
 		return nodedb.Walk(ctx, conn, page, last, 0, func(r R) (int64, error) {
 			last = each(r)
 			return last, nil
@@ -154,7 +155,7 @@ func (s *Simulation) insertAgents(ctx context.Context, n *node, ids []agent.ID, 
 			return err
 		}
 		err = c.do(ctx, "global insert-agent "+string(text))
-		if refused, ok := errors.AsType[*nodedb.RefusedError](err); ok && strings.Contains(refused.Text, "UNIQUE") {
+		if refused, ok := errors.AsType[*wdb.RefusedError](err); ok && strings.Contains(refused.Text, "UNIQUE") {
 			return nil // the node read it from client.keys meanwhile
 		}
 		return err
@@ -265,7 +266,7 @@ func insertGroups(ctx context.Context, n *node, names []string) error {
 			continue
 		}
 		err = c.do(ctx, "global insert-agent-group "+name)
-		if _, ok := errors.AsType[*nodedb.RefusedError](err); err != nil && !ok {
+		if _, ok := errors.AsType[*wdb.RefusedError](err); err != nil && !ok {
 			return err
 		} // refused: the node found the directory meanwhile; whether it did is awaited
 	}

@@ -39,7 +39,7 @@ func serve(t *testing.T, name string, master bool) base {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := base{name: name, socket: filepath.Join(dir, nodedb.SocketPath), store: store}
+	b := base{name: name, socket: filepath.Join(dir, wdb.SocketPath), store: store}
 	server := wdb.NewServer(b.store, nil, wdb.Options{Path: b.socket, UID: -1, GID: -1, SQLWrites: true})
 	ln, err := server.Listen()
 	if err != nil {
@@ -54,7 +54,7 @@ func serve(t *testing.T, name string, master bool) base {
 		tasks.Wait()
 		b.store.Close()
 	})
-	conn, err := nodedb.Dial(t.Context(), b.socket)
+	conn, err := wdb.Connect(t.Context(), b.socket)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,7 +188,7 @@ func TestCleanup(t *testing.T) {
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)
 	for _, b := range []base{master, w1} {
-		conn, err := nodedb.Dial(t.Context(), b.socket)
+		conn, err := wdb.Connect(t.Context(), b.socket)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
 )
 
@@ -68,7 +68,7 @@ func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 	for o := range ops {
 		began := time.Now()
 		err := s.carryOut(ctx, c, o, began)
-		if _, ok := errors.AsType[*nodedb.RefusedError](err); ok {
+		if _, ok := errors.AsType[*wdb.RefusedError](err); ok {
 			s.tally.refuse(err)
 			err = nil
 		}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
@@ -132,7 +133,7 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 		id, command, after := r.next()
 		r.touched[id] = true
 		switch err := conn.Do(ctx, command); {
-		case errors.Is(err, nodedb.ErrLost):
+		case errors.Is(err, wdb.ErrLost):
 			r.inDoubt, r.doubt = id, &after
 			return ctx.Err()
 		case err != nil:
@@ -154,12 +155,12 @@ func (r *reporter) check(id int, row written) string {
 }
 
 // dialDatabase waits for a node's database and connects to it.
-func dialDatabase(ctx context.Context, home string) (*nodedb.Conn, error) {
+func dialDatabase(ctx context.Context, home string) (*wdb.Conn, error) {
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		conn, err := nodedb.DialHome(ctx, home)
-		if !errors.Is(err, nodedb.ErrNobody) {
+		conn, err := wdb.ConnectHome(ctx, home)
+		if !errors.Is(err, wdb.ErrNobody) {
 			return conn, err
 		}
 		select {
@@ -200,7 +201,7 @@ func groupsMissing(t *testing.T, n *fleet.Node) string {
 }
 
 // asked returns rows of agents as the node answers.
-func asked(t *testing.T, conn *nodedb.Conn, ids []int) map[int]written {
+func asked(t *testing.T, conn *wdb.Conn, ids []int) map[int]written {
 	t.Helper()
 	rows, err := ask(t.Context(), conn, ids)
 	if err != nil {
@@ -209,7 +210,7 @@ func asked(t *testing.T, conn *nodedb.Conn, ids []int) map[int]written {
 	return rows
 }
 
-func ask(ctx context.Context, conn *nodedb.Conn, ids []int) (map[int]written, error) {
+func ask(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]written, error) {
 	rows := make(map[int]written, len(ids))
 	for some := range slices.Chunk(ids, askedAt) {
 		list := strings.Join(strings.Fields(strings.Trim(fmt.Sprint(some), "[]")), ",")

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/keyhistory"
 )
@@ -26,7 +26,7 @@ func final(ctx context.Context, n *fleet.Node) (keyhistory.Final, error) {
 }
 
 func agentRows(ctx context.Context, n *fleet.Node) ([]keyhistory.Entry, error) {
-	conn, err := nodedb.DialHome(ctx, n.Home)
+	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
 )
 
@@ -63,7 +63,7 @@ func (r *reporter) press(ctx context.Context, home string, answers, refusals int
 		id, command, after := r.next()
 		r.touched[id] = true
 		err := conn.Do(ctx, command)
-		refused := new(nodedb.RefusedError)
+		refused := new(wdb.RefusedError)
 		switch {
 		case err == nil:
 			r.answered[id] = after
@@ -243,7 +243,7 @@ func (f *fullNode) endure(t *testing.T) {
 func (f *fullNode) read(t *testing.T) {
 	t.Helper()
 	err := lookFor(t, f.node, f.crowd, true)
-	if refused := new(nodedb.RefusedError); errors.As(err, &refused) && noRoom(refused.Text) {
+	if refused := new(wdb.RefusedError); errors.As(err, &refused) && noRoom(refused.Text) {
 		return
 	}
 	if err != nil {

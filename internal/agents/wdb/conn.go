@@ -1,14 +1,12 @@
-package nodedb
+package wdb
 
 import (
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"testudo/internal/platform/unixsock"
@@ -17,13 +15,12 @@ import (
 const (
 	// SocketPath is where a node serves its database, relative to its home.
 	SocketPath = "queue/db/wdb"
-	// FilePath is the database itself.
-	FilePath = "queue/db/global.db"
 
-	// replyBytes is the longest reply, which the original cuts longer ones to.
-	replyBytes = 65536
-	// MaxRequest is the longest request a server takes, in bytes.
-	MaxRequest = 65536
+	// MaxRequest and MaxReply are the longest request and reply in bytes. Servers cut a
+	// longer reply to MaxReply.
+	MaxRequest = requestBytes
+	MaxReply   = replyBytes
+
 	// writeTime is how long a server may take to read a request.
 	writeTime = 30 * time.Second
 )
@@ -36,6 +33,27 @@ var (
 	ErrLost = errors.New("lost the database")
 )
 
+// Status is the first word of a reply (docs/agentdb.md §4).
+type Status string
+
+// The words of replies.
+const (
+	StatusOK      Status = "ok"
+	StatusMore    Status = "due"
+	StatusError   Status = "err"
+	StatusIgnored Status = "ign"
+)
+
+// parseReply splits a reply into its first word and the rest. The reply to a JSON command
+// has no such word and counts as StatusOK.
+func parseReply(reply []byte) (Status, []byte) {
+	if len(reply) > 0 && reply[0] == '{' {
+		return StatusOK, reply
+	}
+	word, payload, _ := bytes.Cut(reply, []byte{' '})
+	return Status(word), payload
+}
+
 // RefusedError is a reply "err TEXT".
 type RefusedError struct {
 	Command string // the beginning of what was asked, without its data
@@ -44,31 +62,36 @@ type RefusedError struct {
 
 func (e *RefusedError) Error() string { return e.Command + ": " + e.Text }
 
-// Conn is one connection to a database. Calls wait for one another. After an
-// ErrLost it is of no use.
+// Conn is one connection to a database, for commands and lab tools: its calls have no
+// timeout of their own, and its errors no number. A node uses a Client, which pools
+// Conns. Calls run one at a time. A Conn is unusable after ErrLost.
 type Conn struct {
 	client *unixsock.Client
 	path   string
 }
 
-// Dial connects to the socket at path. The error is ErrNobody when there is no
-// socket, or a dead one.
-func Dial(ctx context.Context, path string) (*Conn, error) {
-	client, err := unixsock.Dial(ctx, path, unixsock.LengthPrefix(), unixsock.Limits{
-		Message: replyBytes, Reply: MaxRequest, Write: writeTime,
-	})
-	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOTDIR):
+// Connect connects to the socket at path. It returns ErrNobody if the socket doesn't
+// exist or no process listens on it.
+func Connect(ctx context.Context, path string) (*Conn, error) {
+	c, err := connect(ctx, path)
+	if unixsock.IsUnserved(err) {
 		return nil, fmt.Errorf("%s: %w", path, ErrNobody)
-	case err != nil:
+	}
+	return c, err
+}
+
+// ConnectHome connects to the database of the node with the given home.
+func ConnectHome(ctx context.Context, home string) (*Conn, error) {
+	return Connect(ctx, filepath.Join(home, SocketPath))
+}
+
+func connect(ctx context.Context, path string) (*Conn, error) {
+	limits := unixsock.Limits{Message: MaxReply, Reply: MaxRequest, Write: writeTime}
+	client, err := unixsock.Dial(ctx, path, unixsock.LengthPrefix(), limits)
+	if err != nil {
 		return nil, err
 	}
 	return &Conn{client: client, path: path}, nil
-}
-
-// DialHome connects to the database of the node that lives in a directory.
-func DialHome(ctx context.Context, home string) (*Conn, error) {
-	return Dial(ctx, filepath.Join(home, SocketPath))
 }
 
 // Call sends a command and returns what follows the reply's first word: of "ok"
@@ -81,13 +104,10 @@ func (c *Conn) Call(ctx context.Context, command string) (payload []byte, more b
 	case err != nil:
 		return nil, false, fmt.Errorf("%w at %s: %w", ErrLost, c.path, err)
 	}
-	word, payload, _ := bytes.Cut(reply, []byte(" "))
-	switch string(word) {
-	case "ok":
-		return payload, false, nil
-	case "due":
-		return payload, true, nil
-	case "err":
+	switch status, payload := parseReply(reply); status {
+	case StatusOK, StatusMore:
+		return payload, status == StatusMore, nil
+	case StatusError:
 		return nil, false, &RefusedError{Command: firstWords(command), Text: string(payload)}
 	}
 	return nil, false, fmt.Errorf("ask the database at %s: the reply begins with %.20q", c.path, reply)
