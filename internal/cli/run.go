@@ -16,7 +16,7 @@ import (
 	"testudo/internal/node"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // Where the log is, relative to the home.
@@ -37,7 +37,7 @@ type runner struct {
 
 	owner   identity
 	log     *logging.Log
-	metrics *metrics.Set
+	metrics *status.Registry
 }
 
 // refuse logs what is wrong with the configuration and ends with 1.
@@ -211,7 +211,7 @@ func (r *runner) tellSignal(ctx context.Context) error {
 }
 
 func (r *runner) resetMetrics() {
-	r.metrics = metrics.New(r.cfg.Cluster.NodeName, string(r.cfg.Cluster.Role))
+	r.metrics = node.NewRegistry(r.cfg.Cluster.NodeName, string(r.cfg.Cluster.Role))
 }
 
 func (r *runner) openLog() (err error) {
@@ -221,7 +221,7 @@ func (r *runner) openLog() (err error) {
 	r.log, err = logging.Open(logging.Options{
 		Path: filepath.Join(r.cfg.Home, logFile), Archive: filepath.Join(r.cfg.Home, logArchive),
 		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: level, UID: r.owner.uid, GID: r.owner.gid,
-		Count: func(level string) { r.metrics.LogLine(level) }, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
+		Count: func(level string) { r.metrics.Inc(node.LogLines, level) }, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
 	})
 	return err
 }

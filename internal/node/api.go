@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -141,7 +140,7 @@ func (n *Node) addAPI(o Options) error {
 		return fmt.Errorf("serve local programs: %w", err)
 	}
 	n.api.commands.Config = func() ([]byte, error) { return section, nil }
-	n.api.commands.Status = func() ([]byte, error) { return json.Marshal(n.status()) }
+	n.api.commands.Status = n.metrics.MarshalJSON
 	server := localsock.NewServer(localsock.Options{
 		Path: filepath.Join(n.cfg.Home, localSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, Requests: set.Requests, MessageBytes: int64(set.MessageBytes),

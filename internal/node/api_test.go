@@ -96,7 +96,7 @@ func TestStatus_LocalSocket(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if s := n.status().(Status).Local; s == nil || s.Accepted != 2 || s.Requests != 2 || s.Refused != 0 {
+	if s := statusOf(t, n).Local; s == nil || s.Accepted != 2 || s.Requests != 2 || s.Refused != 0 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -109,7 +109,7 @@ func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
 	c := enrolling(t, "w1", config.Worker, port)
 	n := run(t, c)
 	const text = "Agents that ask this node for a key get none"
-	if s := n.status().(Status).Enrolment; s == nil || !strings.Contains(s.NoKeys, text) {
+	if s := statusOf(t, n).Enrolment; s == nil || !strings.Contains(s.NoKeys, text) {
 		t.Errorf("status: %+v", s)
 	}
 	if answer, err := asker(t, c)("t_why", "w1"); err != nil || !strings.Contains(answer, text) {

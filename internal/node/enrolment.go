@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/registrar"
 	"testudo/internal/cluster/sendsync"
 	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
@@ -261,7 +262,8 @@ type EnrolmentStatus struct {
 	Since  *time.Time `json:"no_keys_since,omitempty"`
 }
 
-func (e *enroller) status() *EnrolmentStatus {
+func (n *Node) enrolmentStatus() *EnrolmentStatus {
+	e := &n.enrol
 	if e.socket == nil {
 		return nil
 	}
@@ -272,6 +274,10 @@ func (e *enroller) status() *EnrolmentStatus {
 	if e.port != nil {
 		stats := e.port.Stats()
 		s.Port = &stats
+	}
+	if e.port != nil && n.worker != nil {
+		text, since, _ := why.NoKeys(n.worker, n.api.keys)
+		s.NoKeys, s.Since = text, set(since)
 	}
 	return s
 }

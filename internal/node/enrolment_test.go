@@ -96,7 +96,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	ln.Close()
 	m, w := enrolling(t, "m", config.Master, port), enrolling(t, "w1", config.Worker, port)
 	master, worker := run(t, m), run(t, w)
-	eventually(t, "the worker has its master", func() bool { return worker.ready() && !worker.status().(Status).Connected.IsZero() })
+	eventually(t, "the worker has its master", func() bool { return worker.ready() && !statusOf(t, worker).Connected.IsZero() })
 
 	first, err := enrol(t, master, enrolment.Request{Name: "at-master", Groups: []string{"default"}})
 	if err != nil {
@@ -134,7 +134,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	if refused, ok := errors.AsType[*enrolport.RefusedError](err); !ok || refused.Reason() != "Duplicate name" {
 		t.Errorf("%v, want the worker's text for a taken name", err)
 	}
-	if s := master.status().(Status).Enrolment; s == nil || s.Keys != 3 || s.Port == nil || s.Port.Requests != 1 {
+	if s := statusOf(t, master).Enrolment; s == nil || s.Keys != 3 || s.Port == nil || s.Port.Requests != 1 {
 		t.Errorf("status of the master: %+v", s)
 	}
 	checkRemoval(t, master, worker, second)

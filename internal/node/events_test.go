@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -164,7 +165,7 @@ func TestFigures_OfEvents(t *testing.T) {
 	}()
 	eventually(t, "all figures are right", func() bool { return len(wrongFigures(n)) == 0 })
 
-	s := n.status().(Status)
+	s := statusOf(t, n)
 	if p := s.Listener.Port; s.Listener.Service != config.Embedded || !s.Listener.Running || p.Agents != 1 || p.Events < 3 || p.Refused != 1 || s.Listener.Syslog[0].Messages != 1 {
 		t.Errorf("listener: %+v, port %+v", s.Listener, p)
 	}
@@ -184,7 +185,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	eventually(t, "agents can connect, and the ruleset is reported", func() bool {
 		return n.agents.ready() && n.line.ready() && len(n.board.All()) > 0
 	})
-	if s := n.status().(Status); s.Ready || s.Analysis.Running || daemon() != managerapi.Starting {
+	if s := statusOf(t, n); s.Ready || s.Analysis.Running || daemon() != managerapi.Starting {
 		t.Errorf("ready %t, analysis %+v, daemon %s", s.Ready, s.Analysis, daemon())
 	}
 	sender, connected := connect(t, n, strings.Repeat("a", 64))
@@ -192,7 +193,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	<-connected
 	setRules(t, c, goodRules)
 	awaitReady(t, n)
-	eventually(t, "the event that waited raises an alert", func() bool { return n.status().(Status).Analysis.Events.Alerts == 1 })
+	eventually(t, "the event that waited raises an alert", func() bool { return statusOf(t, n).Analysis.Events.Alerts == 1 })
 	if daemon() != managerapi.Running || len(n.board.All()) > 0 {
 		t.Errorf("daemon %s, conditions %+v", daemon(), n.board.All())
 	}
@@ -212,8 +213,9 @@ func TestServices(t *testing.T) {
 		{embedded, why.Note, []string{"Agents connect at 127.0.0.1:", "Events are analysed with 2 rules"}},
 		{run(t, c), why.Warning, []string{"nobody answers at queue/sockets/remote", "nobody answers at queue/sockets/queue"}},
 	} {
-		for i, f := range test.node.services() {
-			if f.Severity != test.severity || !strings.Contains(f.Text, test.want[i]) {
+		services := status.Snapshots[why.Explainer](test.node.metrics)
+		for i := range test.want {
+			if f := services[i].Explain(); f.Severity != test.severity || !strings.Contains(f.Text, test.want[i]) {
 				t.Errorf("%+v, want %q", f, test.want[i])
 			}
 		}

@@ -17,11 +17,9 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 )
 
-// trackLostNodes tells a master which workers it had before this start, and
-// publishes the lost nodes as metrics.
+// trackLostNodes tells a master which workers it had before this start.
 func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 	stored, err := n.storedNodes(ctx)
 	if err != nil {
@@ -37,9 +35,6 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 		}
 	}
 	master.Expect(workers)
-	n.metrics.ReadLostNodes(func() metrics.LostNodes {
-		return metrics.LostNodes{Absent: len(master.Absent()), Undecryptable: len(master.Undecryptable()), Refused: len(master.Refusals())}
-	})
 }
 
 // forgetOtherNodes drops the file states that a worker has kept from its time as

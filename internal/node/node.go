@@ -30,7 +30,6 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
 )
@@ -46,8 +45,8 @@ const (
 type Options struct {
 	Config  *config.Config
 	Log     *slog.Logger
-	Metrics *metrics.Set
-	UID     int // owner of the files the node writes, -1 to leave it
+	Metrics *status.Registry // from NewRegistry, for this node alone; may be nil
+	UID     int              // owner of the files the node writes, -1 to leave it
 	GID     int
 	Lock    *home.Hold // the caller's lock on the home, which the node renews; may be nil
 	// SteppedAside lists the services that this process has left to others since its start.
@@ -58,13 +57,15 @@ type Options struct {
 type Node struct {
 	cfg     *config.Config
 	log     *slog.Logger
-	metrics *metrics.Set
+	metrics *status.Registry
 	board   *status.Board
 	home    confine.Dir
 	tree    *filetree.Tree
 	states  *filestate.Store
 	spool   *bundle.Spool     // of a master
 	files   *integrity.Master // of a master
+	master  *member.Master    // of a master
+	worker  *member.Worker    // of a worker
 	agents  agents
 	enrol   enroller
 	api     api
@@ -79,7 +80,6 @@ type Node struct {
 	cluster net.Listener // of a master
 	group   *lifecycle.Group
 	ready   func() bool
-	status  func() any
 }
 
 // New builds a node. The home must be locked and clean (package home); Close
@@ -87,6 +87,9 @@ type Node struct {
 func New(ctx context.Context, o Options) (n *Node, err error) {
 	cfg := o.Config
 	n = &Node{cfg: cfg, board: status.NewBoard(), metrics: o.Metrics}
+	if n.metrics == nil {
+		n.metrics = NewRegistry(cfg.Cluster.NodeName, string(cfg.Cluster.Role))
+	}
 	tag := "Master"
 	if cfg.Cluster.Role == config.Worker {
 		tag = "Worker " + cfg.Cluster.NodeName
@@ -239,9 +242,8 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 	if err != nil {
 		return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)
 	}
-	n.cluster = listener
+	n.master, n.cluster = master, listener
 	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: groups come as files
-	n.status = func() any { return statusOfMaster(n, master, files) }
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", func(ctx context.Context) error { return master.Serve(ctx, listener) })
 	return nil
@@ -268,7 +270,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		Log: n.log, Metrics: n.metrics,
 	}, slices.Concat(exchanges, more, n.workerOfSightings())...)
 	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: groups come as files
-	n.status = func() any { return statusOfWorker(n, worker, files) }
+	n.worker = worker
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", worker.Run)
 	n.addForwarding()
@@ -280,6 +282,18 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 // its ruleset to be mended is not ready: other nodes can serve the agents.
 func (n *Node) partsReady() bool {
 	return n.agents.ready() && n.line.ready() && (n.analysis.ready() || !n.agentsConnect())
+}
+
+// ready tells whether agents can connect, if they are to.
+func (l *line) ready() bool { return l.listener == nil || l.listener.Serving() }
+
+// ready tells whether events are analysed, if that is the node's work.
+func (a *analysis) ready() bool { return a.service == nil || a.service.Running() }
+
+// agentsConnect tells whether agents and devices send events to this machine, to this
+// process or to another one.
+func (n *Node) agentsConnect() bool {
+	return n.cfg.ListenerEmbedded() || n.cfg.Testudo.Services.Listener == config.External
 }
 
 func (n *Node) sessionConfig(key *wire.Key, uploadBytes int64) session.Config {

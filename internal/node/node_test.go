@@ -17,7 +17,6 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
@@ -49,7 +48,7 @@ func homeOf(t *testing.T, name string, role config.Role, port int) *config.Confi
 func build(t *testing.T, c *config.Config) (*Node, error) {
 	t.Helper()
 	return New(t.Context(), Options{
-		Config: c, Log: slog.New(slog.DiscardHandler), Metrics: metrics.New(c.Cluster.NodeName, string(c.Cluster.Role)), UID: -1, GID: -1,
+		Config: c, Log: slog.New(slog.DiscardHandler), Metrics: NewRegistry(c.Cluster.NodeName, string(c.Cluster.Role)), UID: -1, GID: -1,
 	})
 }
 
@@ -129,7 +128,7 @@ func TestStatus_Agents(t *testing.T) {
 		if err := worker.agents.store.UpdateKeepalive(t.Context(), 1, "active", "syncreq"); err != nil {
 			t.Fatal(err)
 		}
-		s := master.status().(Status)
+		s := statusOf(t, master)
 		if len(s.Workers) == 1 {
 			w := s.Workers[0]
 			reported := w.AgentInfoFree != nil && w.LastAgentInfo != nil && w.LastAgentInfo.Chunks > 0 && w.LastAgentInfo.Ended != nil

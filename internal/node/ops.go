@@ -2,37 +2,43 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"time"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/localsock"
-	"testudo/internal/cluster/filestate"
-	"testudo/internal/cluster/integrity"
-	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/why"
 	"testudo/internal/platform/opshttp"
 	"testudo/internal/platform/status"
 )
 
-// Status is what /status shows.
-type Status struct {
-	Node       string             `json:"node"`
-	Role       string             `json:"role"`
-	Version    string             `json:"version"`
-	Ready      bool               `json:"ready"`
-	Files      int                `json:"files,omitempty"`
-	Connected  *time.Time         `json:"connected_to_master_since,omitempty"`
-	Workers    []WorkerStatus     `json:"workers,omitempty"`
-	Lost       []why.Finding      `json:"lost,omitempty"`
-	Requests   *dapi.Status       `json:"requests,omitempty"`     // docs/dapi.md §8
-	Local      *localsock.Stats   `json:"local_socket,omitempty"` // docs/local.md §1
-	Enrolment  *EnrolmentStatus   `json:"enrolment,omitempty"`
-	Listener   *ListenerStatus    `json:"listener"`
-	Analysis   *AnalysisStatus    `json:"analysis"`
-	Conditions []status.Condition `json:"conditions"`
+// publish adds the snapshots of the components, in the order in which /status shows them.
+func (n *Node) publish() {
+	r, c := n.metrics, n.cfg.Cluster
+	status.Publish(r, "", func() identity { return identity{c.NodeName, string(c.Role), n.cfg.Testudo.Version, n.ready()} })
+	if n.master != nil {
+		status.Publish(r, "", n.masterStatus)
+		status.Publish(r, "", func() why.LostSnapshot { return why.LostNodes(n.master) })
+	} else {
+		status.Publish(r, "connected_to_master_since", func() *time.Time { return set(n.worker.Connected()) })
+	}
+	status.Publish(r, "requests", n.api.requests.Status)  // docs/dapi.md §8
+	status.Publish(r, "local_socket", n.api.server.Stats) // docs/local.md §1
+	status.Publish(r, "enrolment", n.enrolmentStatus)
+	n.publishListener()
+	n.publishAnalysis()
+	status.Publish(r, "conditions", n.board.All)
+}
+
+type identity struct {
+	Node    string `json:"node"`
+	Role    string `json:"role"`
+	Version string `json:"version"`
+	Ready   bool   `json:"ready"`
+}
+
+type masterStatus struct {
+	Files   int            `json:"files,omitempty"`
+	Workers []WorkerStatus `json:"workers,omitempty"`
 }
 
 // WorkerStatus is one worker, as its master sees it.
@@ -80,22 +86,10 @@ func workerStatus(s nodeinfo.Snapshot) WorkerStatus {
 	return w
 }
 
-func statusOfMaster(n *Node, m *member.Master, files *integrity.Master) Status {
-	s := n.commonStatus()
-	s.Files = files.Files()
-	s.Lost, _ = why.LostNodes(m)
-	for _, w := range m.Members() {
+func (n *Node) masterStatus() masterStatus {
+	s := masterStatus{Files: n.files.Files()}
+	for _, w := range n.master.Members() {
 		s.Workers = append(s.Workers, workerStatus(n.api.nodes.Snapshot(w)))
-	}
-	return s
-}
-
-func statusOfWorker(n *Node, w *member.Worker, _ *integrity.Worker) Status {
-	s := n.commonStatus()
-	s.Connected = set(w.Connected())
-	if s.Enrolment != nil && s.Enrolment.Port != nil {
-		text, since, _ := why.NoKeys(w, n.api.keys)
-		s.Enrolment.NoKeys, s.Enrolment.Since = text, set(since)
 	}
 	return s
 }
@@ -107,33 +101,17 @@ func set(t time.Time) *time.Time {
 	return &t
 }
 
-func (n *Node) commonStatus() Status {
-	c := n.cfg.Cluster
-	s := Status{Node: c.NodeName, Role: string(c.Role), Version: n.cfg.Testudo.Version, Ready: n.ready(), Conditions: n.board.All()}
-	s.Enrolment, s.Listener, s.Analysis = n.enrol.status(), n.listenerStatus(), n.analysisStatus()
-	if n.api.server != nil {
-		local := n.api.server.Stats()
-		s.Local = &local
-	}
-	if n.api.requests != nil {
-		requests := n.api.requests.Status()
-		s.Requests = &requests
-	}
-	return s
-}
-
 // addOps adds the page for operators. A node whose page cannot be served is
 // still a good node: it says so and goes on.
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.gauge)
-	n.measureEvents()
-	n.metrics.ReadConditions(n.board)
+	n.publish()
 	address := n.cfg.Testudo.Metrics.Address
 	if address == "" {
 		return
 	}
 	server, err := opshttp.New(address, opshttp.Deps{
-		Metrics: n.metrics.Handler(), Health: n.board, Ready: n.ready, Status: n.status, Log: n.log,
+		Metrics: n.metrics.Handler(), Health: n.board, Ready: n.ready, Status: func() any { return n.metrics }, Log: n.log,
 	}, opshttp.AllowRemote()) // config has warned of an address beyond this machine
 	var listener net.Listener
 	if err == nil {
@@ -145,42 +123,4 @@ func (n *Node) addOps(ctx context.Context) {
 		return
 	}
 	n.group.Add("metrics", func(ctx context.Context) error { return server.Serve(ctx, listener) })
-}
-
-// gauge brings those figures up to date that nobody tells the metrics of.
-func (n *Node) gauge(ctx context.Context) error {
-	tick := time.NewTicker(10 * time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
-		if n.spool != nil {
-			n.metrics.BundleCache(n.spool.Bytes())
-		}
-		if err := n.countFiles(ctx); err != nil && ctx.Err() == nil {
-			n.log.Debug("files are not counted", "error", err)
-		}
-	}
-}
-
-func (n *Node) countFiles(ctx context.Context) error {
-	counts, err := n.states.Counts(ctx)
-	if err != nil {
-		return fmt.Errorf("count files by state: %w", err)
-	}
-	total := map[filestate.State]int{
-		filestate.Synchronized: 0, filestate.Pending: 0, filestate.Failed: 0, filestate.ToBeDeleted: 0,
-	}
-	for _, states := range counts {
-		for state, count := range states {
-			total[state] += count
-		}
-	}
-	for state, count := range total {
-		n.metrics.Files(string(state), count)
-	}
-	return nil
 }

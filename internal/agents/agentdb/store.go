@@ -14,7 +14,6 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/commit"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 )
@@ -60,7 +59,7 @@ type Options struct {
 	Log *slog.Logger
 
 	// Metrics counts; nil for none.
-	Metrics *metrics.Set
+	Metrics *status.Registry
 
 	// Health gets that the file cannot be written; nil for nobody.
 	Health *status.Board

@@ -178,8 +178,10 @@ func (s *Store) count(ran []*op, waiting int, took time.Duration) {
 			failed++
 		}
 	}
-	s.o.Metrics.AgentDBCommit(len(ran)-failed, failed, took.Seconds())
-	s.o.Metrics.AgentDBQueue(waiting + s.ops.Len())
+	s.o.Metrics.Observe(commitSeconds, took)
+	s.o.Metrics.Add(writesTotal, int64(len(ran)-failed), "ok")
+	s.o.Metrics.Add(writesTotal, int64(failed), "error")
+	s.o.Metrics.Set(writesWaiting, float64(waiting+s.ops.Len()))
 }
 
 // answer tells those callers that still wait.

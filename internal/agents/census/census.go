@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -53,7 +52,7 @@ type Config struct {
 	// return at once.
 	Disconnected func(ids []agent.ID)
 	Log          *slog.Logger
-	Metrics      *metrics.Set
+	Metrics      *status.Registry
 	Health       *status.Board
 }
 
@@ -126,7 +125,7 @@ func (c *Census) look(ctx context.Context) {
 	}
 	if n > 0 {
 		c.log.Info("Agents disconnected, no keep-alive came in time.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
-		c.cfg.Metrics.AgentsTimedOut(n)
+		c.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
 	if present := before.present(); n >= manySilent && n > present/2 {
 		c.present = present

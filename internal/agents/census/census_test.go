@@ -19,7 +19,6 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -238,7 +237,7 @@ func TestCounts_InMetrics(t *testing.T) {
 	db := newTable(3, "w1")
 	db.node[3], db.state[3] = "w2", agent.Pending
 	db.node[4], db.state[4] = "", agent.NeverConnected
-	set := metrics.New("m", "master")
+	set := status.NewRegistry("testudo")
 	c := New(Config{Source: db, Metrics: set})
 	scrape := func() string {
 		c.count(t.Context())

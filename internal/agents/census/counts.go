@@ -94,18 +94,18 @@ func sumUp(byNode map[string]map[agent.Status]int) Counts {
 
 func (c *Census) publish(counts Counts) {
 	for _, state := range agent.Statuses() {
-		c.cfg.Metrics.Agents(string(state), counts.ByState[state])
+		c.cfg.Metrics.Set(agentsByState, float64(counts.ByState[state]), string(state))
 	}
 	for node := range c.published {
 		if counts.ByNode[node] == nil {
 			delete(c.published, node)
-			c.cfg.Metrics.ForgetAgentsOfNode(node)
+			c.cfg.Metrics.Delete(agentsByNode, node)
 		}
 	}
 	for node, states := range counts.ByNode {
 		c.published[node] = true
 		for _, state := range agent.Statuses() {
-			c.cfg.Metrics.AgentsByNode(node, string(state), states[state])
+			c.cfg.Metrics.Set(agentsByNode, float64(states[state]), node, string(state))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/installation/certificate"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // Registrar decides who gets a key.
@@ -71,8 +71,8 @@ type Config struct {
 	Burst int
 
 	Registrar Registrar
-	Log       *slog.Logger // may be nil
-	Metrics   *metrics.Set // may be nil
+	Log       *slog.Logger     // may be nil
+	Metrics   *status.Registry // may be nil
 }
 
 func (c Config) withDefaults() Config {

@@ -122,7 +122,8 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 	if c.answered.IsZero() {
 		c.answered = time.Now()
 	}
-	s.cfg.Metrics.EnrolRequest(result, c.answered.Sub(accepted).Seconds())
+	s.cfg.Metrics.Inc(requestsTotal, result)
+	s.cfg.Metrics.Observe(requestSeconds, c.answered.Sub(accepted))
 }
 
 // handshake reads the first byte before it spends anything on the connection.
@@ -277,10 +278,10 @@ func (s *Server) noRequest(c *conn, err error) {
 	case errors.Is(err, errNothing), errors.Is(err, errCut), isTimeout(err), errors.Is(err, io.EOF),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
-		s.cfg.Metrics.EnrolRefused("silent")
+		s.cfg.Metrics.Inc(refusedTotal, "silent")
 	default: // also an agent that does not like our certificate, which TLS 1.3 tells late
 		s.stats.noTLS.Add(1)
-		s.cfg.Metrics.EnrolRefused("no tls")
+		s.cfg.Metrics.Inc(refusedTotal, "no tls")
 		s.report.noTLS(c.peer, err)
 	}
 }

@@ -81,7 +81,7 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("enrolment port: %w", err)
 	}
 	s.shown.Store(first)
-	s.room.limit, s.room.OnLen = cfg.Connections, cfg.Metrics.EnrolConnections
+	s.room.limit, s.room.OnLen = cfg.Connections, func(open int) { cfg.Metrics.Set(connectionsOpen, float64(open)) }
 	s.rates = newRates(cfg.Rate, cfg.Burst)
 	if err := s.listen(ctx); err != nil {
 		s.Close()
@@ -200,7 +200,7 @@ func (s *Server) admit(nc *net.TCPConn) *conn {
 	peer = netip.AddrPortFrom(peer.Addr().Unmap().WithZone(""), peer.Port())
 	if !s.rates.allow(peer.Addr(), time.Now()) {
 		s.stats.tooOften.Add(1)
-		s.cfg.Metrics.EnrolRefused("too often")
+		s.cfg.Metrics.Inc(refusedTotal, "too often")
 		s.report.tooOften(peer)
 		s.drop(nc)
 		return nil
@@ -209,12 +209,12 @@ func (s *Server) admit(nc *net.TCPConn) *conn {
 	evicted, ok := s.room.enter(c)
 	if evicted {
 		s.stats.evicted.Add(1)
-		s.cfg.Metrics.EnrolRefused("evicted")
+		s.cfg.Metrics.Inc(refusedTotal, "evicted")
 		s.report.full(s.cfg.Connections)
 	}
 	if !ok {
 		s.stats.evicted.Add(1)
-		s.cfg.Metrics.EnrolRefused("too many")
+		s.cfg.Metrics.Inc(refusedTotal, "too many")
 		s.report.full(s.cfg.Connections)
 		s.drop(nc)
 		return nil

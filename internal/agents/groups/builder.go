@@ -14,7 +14,6 @@ import (
 
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -49,7 +48,7 @@ type Config struct {
 	Quiet   func(since time.Time) bool
 	Owner   Owner
 	Log     *slog.Logger
-	Metrics *metrics.Set
+	Metrics *status.Registry
 	Health  *status.Board
 
 	// CheckConf returns why agents would refuse an agent.conf; nil: all are merged.

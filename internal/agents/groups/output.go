@@ -119,7 +119,7 @@ func (s *scan) write(name string, p *plan, o *output) error {
 		return err
 	}
 	s.result.Written++
-	s.cfg.Metrics.MergedFileWritten()
+	s.cfg.Metrics.Inc(mergedFilesTotal)
 	info, err := s.cfg.Home.Lstat(name)
 	if err != nil {
 		return fmt.Errorf("look at what was written: %w", err)

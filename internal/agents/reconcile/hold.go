@@ -77,7 +77,7 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 		}
 	}
 	held := len(gone) - len(released)
-	r.cfg.Metrics.RemovalsHeldBack("agents", held)
+	r.cfg.Metrics.Set(removalsHeldBack, float64(held), "agents")
 	if held == 0 {
 		r.cfg.Health.Clear(condAgents)
 		r.holding.Recovered(r.log, "Agents are removed again.")
@@ -115,7 +115,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	}
 	if why == "" {
 		r.cfg.Health.Clear(condGroups)
-		r.cfg.Metrics.RemovalsHeldBack("groups", 0)
+		r.cfg.Metrics.Set(removalsHeldBack, 0, "groups")
 		r.holdingGroups.Recovered(r.log, "Groups are removed again.")
 		return false
 	}
@@ -126,7 +126,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	r.cfg.Health.Raise(condGroups, severity,
 		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", sharedPath, why, len(remove), known),
 		"Put the directories back; without the group \"default\" no group is removed, otherwise all of them after "+holdShort.String()+".")
-	r.cfg.Metrics.RemovalsHeldBack("groups", len(remove))
+	r.cfg.Metrics.Set(removalsHeldBack, float64(len(remove)), "groups")
 	r.holdingGroups.Fail(r.log, level, line, slog.String("why", why),
 		slog.Int("remove", len(remove)), slog.Int("known", known))
 	return true

@@ -12,7 +12,6 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -82,7 +81,7 @@ type Config struct {
 	// them: the next one will. May be nil.
 	Expected func() map[agent.ID]bool
 	Log      *slog.Logger
-	Metrics  *metrics.Set
+	Metrics  *status.Registry
 	Health   *status.Board
 }
 

@@ -61,7 +61,7 @@ func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) 
 	start := time.Now()
 	entry, replaced, denied := m.place(ctx, w)
 	if denied != nil {
-		m.cfg.Metrics.Registration(denied.outcome, time.Since(start).Seconds())
+		recordRegistration(m.cfg.Metrics, denied.outcome, start)
 		m.tellDenied(w, denied)
 		return entry, denied
 	}
@@ -79,7 +79,7 @@ func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) 
 		}
 	}
 	m.rows.do(ctx, append(changes, m.insertion(entry, w))...)
-	m.cfg.Metrics.Registration("ok", time.Since(start).Seconds())
+	recordRegistration(m.cfg.Metrics, "ok", start)
 	m.count()
 	m.tellNew(w, entry, replaced)
 	return entry, nil

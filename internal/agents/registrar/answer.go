@@ -101,7 +101,7 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 
 // remove removes an agent, if only is nil or it still has this very key.
 func (m *Master) remove(ctx context.Context, id string, purge bool, only *keystore.Entry) (entry keystore.Entry, err error) {
-	defer func() { m.cfg.Metrics.KeyRemoval(resultOf(err)) }()
+	defer func() { m.cfg.Metrics.Inc(keyRemovalsTotal, resultOf(err)) }()
 	release, err := m.locks.take(ctx, lockOfID(id))
 	if err != nil {
 		return entry, err

@@ -11,7 +11,6 @@ import (
 	"testudo/internal/agents/keystore"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -43,7 +42,7 @@ type MasterConfig struct {
 	InCluster bool               // the cluster section is enabled
 	Waiting   int                // changes of the database that wait while it is away; 10,000
 	Log       *slog.Logger
-	Metrics   *metrics.Set
+	Metrics   *status.Registry
 	Health    *status.Board
 }
 
@@ -94,7 +93,10 @@ func (m *Master) Run(ctx context.Context) error {
 // countEvery is how often the gauges are brought up to date besides.
 const countEvery = 10 * time.Second
 
-func (m *Master) count() { m.cfg.Metrics.Keys(m.cfg.Keys.Len(), m.held.len()) }
+func (m *Master) count() {
+	m.cfg.Metrics.Set(keyCount, float64(m.cfg.Keys.Len()))
+	m.cfg.Metrics.Set(registrationsHeld, float64(m.held.len()))
+}
 
 // Register gives an agent a key if it may have one (docs/enrolment.md §5). from
 // tells the log who asks. The error is a *enrolment.Refusal, but for one of ctx.

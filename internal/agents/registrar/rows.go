@@ -12,7 +12,6 @@ import (
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -58,7 +57,7 @@ type rows struct {
 	keys    Keys
 	limit   int // changes that wait or are under way, at most
 	log     *slog.Logger
-	metrics *metrics.Set
+	metrics *status.Registry
 	health  *status.Board
 	failing logging.Recurring
 	wake    chan struct{}
@@ -132,7 +131,7 @@ func (r *rows) postpone(changes []change) {
 	}
 	var n int
 	r.journal.add(changes, func() { n = r.enqueue(changes) }, r.left)
-	r.metrics.QueueDepth(queueName, n)
+	r.metrics.Set(status.QueueDepth, float64(n), queueName)
 	wakeup.Notify(r.wake)
 }
 
@@ -312,7 +311,7 @@ func (r *rows) putBack(failed []change, taken int) {
 	r.waiting = append(append(before, failed...), after...)
 	n := len(r.waiting)
 	r.mu.Unlock()
-	r.metrics.QueueDepth(queueName, n)
+	r.metrics.Set(status.QueueDepth, float64(n), queueName)
 }
 
 // left is what waits still or is tried again just now, in the order that counts.

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -37,7 +37,7 @@ type WorkerConfig struct {
 	Attempts int                // to ask the master; 10
 	Pause    time.Duration      // between two; 1 s
 	Log      *slog.Logger
-	Metrics  *metrics.Set
+	Metrics  *status.Registry
 }
 
 // Worker has its master decide who may have a key. It is safe for use by many
@@ -91,7 +91,7 @@ func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string)
 	case err != nil:
 		outcome = "refused by the master"
 	}
-	w.cfg.Metrics.Registration(outcome, time.Since(start).Seconds())
+	recordRegistration(w.cfg.Metrics, outcome, start)
 	if err != nil {
 		return nil, err // the port logs it
 	}

@@ -18,7 +18,6 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -168,7 +167,7 @@ func openWorld(t testing.TB, dir string, db *database, tweaks ...tweak) *world {
 	w := &world{dir: dir, root: root, db: db, log: &locked{}, health: status.NewBoard()}
 	cfg := MasterConfig{
 		Agents: db, Home: root, HostName: hostName, Settings: enrolment.DefaultSettings(),
-		Log: slog.New(slog.NewTextHandler(w.log, nil)), Metrics: metrics.New("m", "master"), Health: w.health,
+		Log: slog.New(slog.NewTextHandler(w.log, nil)), Metrics: status.NewRegistry("testudo"), Health: w.health,
 	}
 	for _, f := range tweaks {
 		f(&cfg)

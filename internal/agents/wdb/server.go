@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/inventory"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -39,7 +39,7 @@ type Options struct {
 	Internal config.DatabaseOptions
 
 	Log     *slog.Logger
-	Metrics *metrics.Set
+	Metrics *status.Registry
 }
 
 func (o Options) withDefaults() Options {
@@ -92,7 +92,7 @@ func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 		Message: o.MessageBytes, Reply: replyBytes, Connections: o.Connections,
 		Read: o.MessageTime, Write: o.MessageTime,
 	}, o.Log)
-	s.socket.Watch(s.o.Metrics.WDBConnections)
+	s.socket.Watch(func(open int) { s.o.Metrics.Set(connectionsOpen, float64(open)) })
 	s.actors = s.table()
 	return s
 }
@@ -139,7 +139,11 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	if line && len(r) < replyBytes-1 {
 		r = append(r, '\n')
 	}
-	s.o.Metrics.WDBRequest(who, r.failed(), time.Since(started).Seconds())
+	s.o.Metrics.Inc(requestsTotal, who)
+	if r.failed() {
+		s.o.Metrics.Inc(errorsTotal, who)
+	}
+	s.o.Metrics.Observe(requestSeconds, time.Since(started))
 	return r[:min(len(r), replyBytes)]
 }
 

@@ -20,7 +20,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -48,8 +48,8 @@ type Options struct {
 	// again when records begin to be lost, and with nil when it works. It may be nil.
 	Report func(folder string, err error)
 
-	Metrics *metrics.Set       // may be nil
-	Blocked *metrics.Stopwatch // runs while Append waits for room; may be nil
+	Metrics *status.Registry  // may be nil
+	Blocked *status.Stopwatch // runs while Append waits for room; may be nil
 }
 
 const (

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 const allFiles = AlertsLog | AlertsJSON | ArchivesLog | ArchivesJSON | FirewallLog
@@ -375,7 +375,7 @@ func TestAppend_DiskFull(t *testing.T) {
 func TestAppend_RoomAgain(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		var blocked metrics.Stopwatch
+		var blocked status.Stopwatch
 		j := open(t, Options{Dir: dir, Use: allFiles, Buffer: 10, Blocked: &blocked}, evening)
 		free := fill(t, j, "alerts")
 		time.AfterFunc(5*time.Second, free)

@@ -126,7 +126,7 @@ func (j *Journal) countWritten(f *file) {
 		f.folder.written += uint64(f.pending.count)
 	}
 	if !f.pending.oldest.IsZero() {
-		j.o.Metrics.AlertDelay(time.Since(f.pending.oldest))
+		j.o.Metrics.Observe(alertDelay, time.Since(f.pending.oldest))
 	}
 	f.pending = records{}
 }

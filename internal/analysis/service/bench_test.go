@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/lab/eventmix"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/recording"
 )
 
@@ -43,7 +43,7 @@ func benchmarkSubmit(b *testing.B, messages [][]byte) {
 // BenchmarkInbox is what Submit costs while the workers keep up.
 func BenchmarkInbox(b *testing.B) {
 	messages := mix(b, 1<<14)
-	in := newInbox(new(metrics.Stopwatch))
+	in := newInbox(new(status.Stopwatch))
 	in.open(8192)
 	done := make(chan int)
 	go func() {

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -36,18 +36,18 @@ type inbox struct {
 	limit   int // messages; 0 before open
 	filling batch
 	closed  bool
-	idle    bool               // the worker waits for arrived
-	arrived chan struct{}      // capacity 1
-	full    chan struct{}      // capacity 1: somebody waits for room
-	room    wakeup.Broadcast   // notified when the worker takes a batch
-	blocked *metrics.Stopwatch // of senders that wait for room
+	idle    bool              // the worker waits for arrived
+	arrived chan struct{}     // capacity 1
+	full    chan struct{}     // capacity 1: somebody waits for room
+	room    wakeup.Broadcast  // notified when the worker takes a batch
+	blocked *status.Stopwatch // of senders that wait for room
 }
 
 // gatherTime is how long messages gather after the one that wakes an idle worker.
 // Waking it for every few of them would cost as much as to analyse them.
 const gatherTime = time.Millisecond
 
-func newInbox(blocked *metrics.Stopwatch) *inbox {
+func newInbox(blocked *status.Stopwatch) *inbox {
 	return &inbox{arrived: make(chan struct{}, 1), full: make(chan struct{}, 1), blocked: blocked}
 }
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -14,9 +14,9 @@ import (
 type limiter struct {
 	mu      sync.Mutex
 	credits int
-	used    []int             // credits taken in each second of the window; the current one is last
-	more    wakeup.Broadcast  // notified when credits come back
-	held    metrics.Stopwatch // of workers that wait for credits
+	used    []int            // credits taken in each second of the window; the current one is last
+	more    wakeup.Broadcast // notified when credits come back
+	held    status.Stopwatch // of workers that wait for credits
 }
 
 // newLimiter returns a limiter; nil, which limits nothing, for a maximum of 0.

@@ -28,7 +28,6 @@ import (
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
@@ -46,7 +45,7 @@ type Config struct {
 	Techniques alert.Techniques // nil: alerts show MITRE ids without names
 	Modules    Modules          // nil: only log lines are decoded
 	Health     *status.Board    // may be nil
-	Metrics    *metrics.Set     // may be nil
+	Metrics    *status.Registry // may be nil
 	Log        *slog.Logger     // nil discards
 
 	// MemoryBytes bounds the events that each worker remembers for frequency rules.
@@ -110,7 +109,7 @@ type Service struct {
 	listening atomic.Bool // the three sockets are set
 	ready     chan struct{}
 	running   atomic.Bool
-	behind    metrics.Stopwatch // of senders that wait for workers, and of workers that wait for log files
+	behind    status.Stopwatch // of senders that wait for workers, and of workers that wait for log files
 }
 
 // Ready returns a channel that is closed when the sockets are there.

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/runners"
+	"testudo/internal/platform/status"
 )
 
 // Config configures a Master or a Worker.
@@ -31,7 +31,7 @@ type Config struct {
 	Owed         int           // maximum of unanswered requests per peer node; 0 means 1,024
 
 	Log     *slog.Logger
-	Metrics *metrics.Set
+	Metrics *status.Registry
 }
 
 func (c Config) withDefaults() Config {

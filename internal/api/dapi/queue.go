@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/admit"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // QueueConfig bounds what runs and waits on a node (docs/dapi.md §8).
@@ -64,10 +64,10 @@ func (g *gate) enter(asker string, size int) (leave func(), err error) {
 
 // newSlots returns the slots in which functions run. Their clients are the askers, and
 // their kinds are the functions.
-func newSlots(c QueueConfig, m *metrics.Set) *admit.Slots[string] {
+func newSlots(c QueueConfig, m *status.Registry) *admit.Slots[string] {
 	return admit.NewSlots[string](admit.SlotsConfig{
 		Total: c.Running, PerClient: c.Share, PerKind: c.Function,
-		OnWaiting: func(n int) { m.QueueDepth("dapi", n) },
+		OnWaiting: func(n int) { m.Set(status.QueueDepth, float64(n), "dapi") },
 	})
 }
 
@@ -76,7 +76,7 @@ func newSlots(c QueueConfig, m *metrics.Set) *admit.Slots[string] {
 func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	leave, err = e.gate.enter(asker, size)
 	if err != nil {
-		e.cfg.Metrics.DAPIRequest("other", "busy", 0)
+		recordRequest(e.cfg.Metrics, "other", "busy", 0)
 	}
 	return leave, err
 }

@@ -190,5 +190,5 @@ func (e *engine) publish(r *Record, label string, failure *fault.Error) {
 		}
 	}
 	e.recent.add(r)
-	e.cfg.Metrics.DAPIRequest(label, outcome, r.Took.Seconds())
+	recordRequest(e.cfg.Metrics, label, outcome, r.Took)
 }

@@ -64,7 +64,7 @@ func (c *conn) read(in *input) {
 			continue
 		}
 		c.server.requests.Add(1)
-		c.server.o.Metrics.LocalRequest()
+		c.server.o.Metrics.Inc(requestsTotal)
 		r, known := c.server.routes[f.Command]
 		if !known {
 			r = route{answer: unknown}

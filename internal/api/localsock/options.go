@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // Options is what a server needs besides its commands. Zero values are replaced
@@ -26,7 +26,7 @@ type Options struct {
 	Silent       time.Duration // silence after which it makes room for another when all connections are taken; 10 s
 
 	Log     *slog.Logger
-	Metrics *metrics.Set
+	Metrics *status.Registry
 }
 
 func (o Options) withDefaults() Options {

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/runners"
@@ -140,7 +141,7 @@ func (s *Server) admit(nc net.Conn) *conn {
 	entered := s.enter(c) || s.makeRoom() && s.enter(c)
 	if !entered {
 		s.refusal.Add(1)
-		s.o.Metrics.LocalClosed("too many")
+		s.o.Metrics.Inc(closedTotal, "too many")
 		nc.Close()
 		return nil
 	}
@@ -164,7 +165,7 @@ func (s *Server) enter(c *conn) bool {
 		}
 	}
 	s.conns[c.id] = c
-	s.o.Metrics.LocalConnections(len(s.conns))
+	s.o.Metrics.Set(connectionsOpen, float64(len(s.conns)))
 	return true
 }
 
@@ -174,7 +175,7 @@ func (s *Server) leave(c *conn) {
 	if s.conns[c.id] == c { // not when it has made room
 		delete(s.conns, c.id)
 	}
-	s.o.Metrics.LocalConnections(len(s.conns))
+	s.o.Metrics.Set(connectionsOpen, float64(len(s.conns)))
 }
 
 func (s *Server) each(do func(*conn)) {
@@ -196,14 +197,14 @@ func (s *Server) count(c *conn, err error) {
 		return
 	}
 	if refused, ok := errors.AsType[*wire.RefusedError](err); ok {
-		s.o.Metrics.FrameRefused(refused.Reason)
+		s.o.Metrics.Inc(session.RefusedFrames, refused.Reason)
 	}
 	what, reason, counter := "A local connection failed", "failed", &s.failed
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		what, reason, counter = "A local connection is too slow", "slow", &s.slow
 	}
 	counter.Add(1)
-	s.o.Metrics.LocalClosed(reason)
+	s.o.Metrics.Inc(closedTotal, reason)
 	s.trouble(c, what, err)
 }
 

@@ -53,7 +53,7 @@ func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Uplo
 		}
 	}
 	c.w.line.synced()
-	c.w.cfg.Metrics.Round("applied", time.Since(began).Seconds())
+	recordRound(c.w.cfg.Metrics, "applied", time.Since(began))
 	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))
 	return progress, nil
 }

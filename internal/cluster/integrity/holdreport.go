@@ -77,7 +77,7 @@ func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, bro
 		r.cfg.Health.Clear(condShrink)
 	}
 	r.updateBroken(broken)
-	r.cfg.Metrics.HeldBack(why != "")
+	r.cfg.Metrics.Set(heldBackGauge, status.Bool(why != ""))
 	r.record(ctx, why)
 }
 

@@ -111,7 +111,7 @@ func (l *local) recalculate(ctx context.Context, level slog.Level) {
 	}
 	l.failed.Recovered(l.log, "Local file integrity is calculated again.")
 	l.report(scan)
-	l.cfg.Metrics.Hashed(scan.HashedBytes)
+	l.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
 	l.rest.after(scan.HashedBytes)
 	l.last = lastScan{}
 	next := l.gate.pass(ctx, scan)
@@ -158,7 +158,7 @@ func (l *local) accept(next *generation, noticed time.Time) {
 		Node: l.cfg.Node, Role: "master", Version: l.cfg.Version, Connected: true, ConnectedSince: l.started,
 		LastCheck: noticed, LastSync: noticed, InStepSince: noticed, Files: next.manifest.Len(), ManifestSum: next.manifest.Sum(),
 	})
-	l.cfg.Metrics.ManifestFiles(next.manifest.Len())
+	l.cfg.Metrics.Set(manifestFiles, float64(next.manifest.Len()))
 	l.away.show(next)
 	for wake := range l.waiting {
 		wakeup.Notify(wake)

@@ -19,7 +19,6 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -50,7 +49,7 @@ type MasterConfig struct {
 	Home    confine.Dir
 	States  States
 	Health  *status.Board
-	Metrics *metrics.Set
+	Metrics *status.Registry
 	Log     *slog.Logger
 }
 
@@ -233,12 +232,12 @@ func (c *checking) check(ctx context.Context, d *session.Delivery) {
 	}
 	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. %s", time.Since(began).Seconds(), files, verdict))
 	if !diff.Empty() {
-		c.m.cfg.Metrics.Round("required", time.Since(began).Seconds())
+		recordRound(c.m.cfg.Metrics, "required", time.Since(began))
 		c.sync(ctx, g, diff)
 		return
 	}
 	c.inStep(g, lastCheck{sum: upload.Sum(), generation: g.number, files: files})
-	c.m.cfg.Metrics.Round("in_step", time.Since(began).Seconds())
+	recordRound(c.m.cfg.Metrics, "in_step", time.Since(began))
 	if _, err := c.s.Request(ctx, cmdInStep, nil); err != nil && ctx.Err() == nil {
 		log.Error("Error in synchronization process: " + logging.Quote(err.Error()))
 	}
@@ -249,7 +248,7 @@ func (c *checking) checkFailed(ctx context.Context, log *slog.Logger, err error)
 		log.Debug("Check ended", "reason", err)
 		return
 	}
-	c.m.cfg.Metrics.Round("failed", 0)
+	recordRound(c.m.cfg.Metrics, "failed", 0)
 	if g := c.m.local.now(); g != nil && !c.had(g) {
 		c.differs(g)
 	}
@@ -315,7 +314,7 @@ func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte)
 	log := c.s.Log().With(logging.Task(taskCheck))
 	log.Info("Starting.")
 	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. Sync not required.", 0.0, g.manifest.Len()))
-	c.m.cfg.Metrics.Round("in_step", 0)
+	recordRound(c.m.cfg.Metrics, "in_step", 0)
 	c.inStep(g, lastCheck{generation: g.number, files: g.manifest.Len()})
 	return session.OK(answerInStep), nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/session"
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/logging"
@@ -61,7 +62,7 @@ func (c *checking) inStep(g *generation, check lastCheck) {
 		c.m.cfg.States.Set(n.Node, pictureOf(n.Node, g, manifest.Difference{}, nil))
 	}
 	c.m.cfg.States.SetNode(*n)
-	c.m.cfg.Metrics.Worker(n.Node, true, n.Lag.Seconds())
+	member.RecordLag(c.m.cfg.Metrics, n.Node, true, n.Lag)
 }
 
 // differs takes down that the worker does not have all of a generation, before it
@@ -74,7 +75,7 @@ func (c *checking) differs(g *generation) {
 	n := &c.node
 	n.InStepSince = time.Time{}
 	c.m.cfg.States.SetNode(*n)
-	c.m.cfg.Metrics.Worker(n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)).Seconds())
+	member.RecordLag(c.m.cfg.Metrics, n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)))
 }
 
 // had says whether the worker was in step with a generation when it was compared
@@ -107,7 +108,7 @@ func (c *checking) outOfStep(g *generation, d manifest.Difference, left map[stri
 	n.LastCheck, n.InStepSince = now, time.Time{}
 	n.Files, n.ManifestSum = g.manifest.Len()-len(d.Missing)-len(d.Shared), manifest.Digest{}
 	c.m.cfg.States.SetNode(*n)
-	c.m.cfg.Metrics.Worker(n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)).Seconds())
+	member.RecordLag(c.m.cfg.Metrics, n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)))
 }
 
 // openSync is what a worker is to get.
@@ -202,6 +203,6 @@ func (c *checking) report(_ context.Context, _ *session.Session, payload []byte)
 // send sends a parcel as the package of a synchronisation.
 func (c *checking) send(ctx context.Context, p *parcel) (session.Sent, error) {
 	sent, err := c.s.SendPackage(ctx, cmdSync, func(w io.Writer) error { return p.writeTo(ctx, w, c.m.cfg.Level) })
-	c.m.cfg.Metrics.BundleBytes(sent.Bytes)
+	c.m.cfg.Metrics.Add(bundleBytesTotal, sent.Bytes)
 	return sent, err
 }

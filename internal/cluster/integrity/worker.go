@@ -17,7 +17,6 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -43,7 +42,7 @@ type WorkerConfig struct {
 
 	States  States
 	Health  *status.Board
-	Metrics *metrics.Set
+	Metrics *status.Registry
 	Log     *slog.Logger
 }
 
@@ -217,9 +216,9 @@ func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest
 		return nil, fmt.Errorf("read own files: %w", err)
 	}
 	w.known = lastScan{scan, at}
-	w.cfg.Metrics.Hashed(scan.HashedBytes)
+	w.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
 	w.rest.after(scan.HashedBytes)
-	w.cfg.Metrics.ManifestFiles(scan.Manifest.Len())
+	w.cfg.Metrics.Set(manifestFiles, float64(scan.Manifest.Len()))
 	problems := slices.Concat(scan.Directories, scan.Unreadable)
 	if len(problems) == 0 {
 		w.unread.Recovered(log, "All files are readable again.")
@@ -283,7 +282,7 @@ func (c *comparing) stepped(log *slog.Logger, own *manifest.Manifest, began time
 	w.failed.Recovered(log, "Integrity is synchronized again.")
 	w.doubts.Recovered(log, "The master knows the digests of its files again.")
 	w.cfg.Health.Clear(condApply)
-	w.cfg.Metrics.Round("in_step", time.Since(began).Seconds())
+	recordRound(w.cfg.Metrics, "in_step", time.Since(began))
 	w.ready.Store(true)
 	c.caughtUp.Store(true)
 	w.forgetLoss()
@@ -326,7 +325,7 @@ func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
 		c.notStored(ctx, log, member)
 		err = general(err)
 	}
-	c.w.cfg.Metrics.Round("failed", time.Since(began).Seconds())
+	recordRound(c.w.cfg.Metrics, "failed", time.Since(began))
 	c.w.failed.Fail(log, slog.LevelError, "Error synchronizing files: "+logging.Quote(err.Error()))
 	c.w.cfg.Health.Raise(condApply, status.Warning, err.Error(), "see logs/cluster.log and 'testudo files --state failed'")
 	if !isReceiveTimeout(err) {

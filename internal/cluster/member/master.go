@@ -17,7 +17,7 @@ import (
 	"testudo/internal/cluster/wire"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // MasterConfig is what a master needs to admit workers.
@@ -33,7 +33,7 @@ type MasterConfig struct {
 	ProbeTimeout time.Duration // for the old connection of a worker that comes back; 0 means 5 s
 
 	Log     *slog.Logger
-	Metrics *metrics.Set
+	Metrics *status.Registry
 }
 
 // Master admits workers and keeps the registry of those connected.
@@ -133,12 +133,12 @@ func (m *Master) admit(conn net.Conn) *visitor {
 		}
 		evicted := m.admission.evict(conn.RemoteAddr(), limit)
 		if evicted == nil {
-			m.cfg.Metrics.ConnectionRefused(limit)
+			m.cfg.Metrics.Inc(refusedTotal, limit)
 			m.strangers.Log(m.cfg.Log, slog.LevelWarn, "Connection refused: limit of "+limit+" reached", address(conn))
 			hangUp()
 			return nil
 		}
-		m.cfg.Metrics.ConnectionRefused("evicted")
+		m.cfg.Metrics.Inc(refusedTotal, "evicted")
 		m.strangers.Log(m.cfg.Log, slog.LevelWarn, "Closed the oldest silent connection: limit of "+limit+" reached", slog.String("address", evicted.key))
 	}
 }
@@ -161,7 +161,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 		return
 	}
 	if err != nil && !session.IsHelloFields(err) {
-		m.cfg.Metrics.ConnectionRefused("handshake")
+		m.cfg.Metrics.Inc(refusedTotal, "handshake")
 		if ctx.Err() == nil {
 			m.memory.stranger(hostOf(conn.RemoteAddr()), err)
 			m.strangers.Log(stranger, slog.LevelError, "Error during handshake with incoming connection: "+connectionText(err)+".",
@@ -178,7 +178,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 		w, err = m.register(ctx, h, s)
 	}
 	if err != nil {
-		m.cfg.Metrics.ConnectionRefused("hello")
+		m.cfg.Metrics.Inc(refusedTotal, "hello")
 		m.memory.refuse(h, hostOf(conn.RemoteAddr()), err)
 		m.strangers.Log(stranger, slog.LevelError, "Internal error processing request 'b'hello'': "+logging.Quote(fault.From(err).Error()), address(conn))
 		s.Refuse(h, err)
@@ -204,7 +204,8 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	}
 	err := s.Run(ctx)
 	m.memory.left(w, err, m.cfg.MaxSilence)
-	m.cfg.Metrics.ForgetWorker(h.Name) // after the last task that could set a figure
+	m.cfg.Metrics.Delete(workerLag, h.Name) // after the last task that could call RecordLag
+	m.cfg.Metrics.Delete(workerInStep, h.Name)
 	m.members.remove(w)
 	if isOrderly(err) || ctx.Err() != nil {
 		s.Log().Debug("Disconnected " + h.Name + ".")

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"testudo/internal/cluster/session"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // What comes and goes is counted, with the reasons of what was refused.
 func TestMaster_Metrics(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		set := metrics.New("master", "master")
+		set := status.NewRegistry("testudo")
 		w := newWorld(t, func(c *MasterConfig) {
 			c.Metrics, c.Session.Metrics = set, set
 			c.Limits = AdmissionLimits{Connections: 10, PerAddress: 10, StrangersPerAddress: 1}
@@ -63,11 +63,11 @@ func TestMaster_Metrics(t *testing.T) {
 // A worker's series end with its session, also one that its last task sets.
 func TestMaster_RemovesSeriesOfGoneWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		set := metrics.New("m", "master")
+		set := status.NewRegistry("testudo")
 		late := exchangeFunc(func(s *session.Session, _ *session.Mux) func(context.Context) {
 			return func(ctx context.Context) {
 				<-ctx.Done()
-				set.Worker(s.Name(), true, 0)
+				RecordLag(set, s.Name(), true, 0)
 			}
 		})
 		w := newWorld(t, func(c *MasterConfig) { c.Metrics, c.Session.Metrics = set, set }, late)
@@ -75,14 +75,10 @@ func TestMaster_RemovesSeriesOfGoneWorkers(t *testing.T) {
 		g.OK("new_str", "1")
 		g.Close()
 		synctest.Wait()
-		families, err := set.Registry.Gather()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, family := range families {
-			if strings.Contains(family.String(), "leaver") {
-				t.Errorf("%s still names the worker", family.GetName())
-			}
+		page := httptest.NewRecorder()
+		set.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		if strings.Contains(page.Body.String(), "leaver") {
+			t.Errorf("the metrics still name the worker:\n%s", page.Body)
 		}
 	})
 }

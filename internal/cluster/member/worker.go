@@ -14,7 +14,6 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 )
 
@@ -36,7 +35,7 @@ type WorkerConfig struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
 	Log     *slog.Logger
-	Metrics *metrics.Set
+	Metrics *status.Registry
 }
 
 // Worker keeps a session with its master.

@@ -48,9 +48,9 @@ func (s *Session) AcceptHello(ctx context.Context) (Hello, error) {
 		return Hello{}, err
 	}
 	s.markHeard()
-	s.cfg.Metrics.FrameReceived()
+	s.cfg.Metrics.Inc(framesTotal, "in")
 	if frame.Command != cmdHello {
-		s.cfg.Metrics.FrameRefused("no_hello")
+		s.cfg.Metrics.Inc(RefusedFrames, "no_hello")
 		return Hello{}, fmt.Errorf("first command is '%s': %w", frame.Command, ErrNoHello)
 	}
 	s.calls.startOpposite(frame.Counter)
@@ -85,7 +85,7 @@ func (s *Session) answerHello(h Hello, reply Reply) error {
 	defer putBuffer(buf)
 	_ = s.conn.SetWriteDeadline(time.Now().Add(s.cfg.Limits.HelloTimeout))
 	n, err := s.conn.Write(buf)
-	s.cfg.Metrics.Sent(int64(n))
+	s.cfg.Metrics.Add(sentBytesTotal, int64(n))
 	return err
 }
 

@@ -33,7 +33,7 @@ func (in *input) Read(p []byte) (int, error) {
 		in.set = due
 	}
 	n, err := in.s.conn.Read(p)
-	in.s.cfg.Metrics.Received(int64(n))
+	in.s.cfg.Metrics.Add(receivedBytesTotal, int64(n))
 	return n, err
 }
 
@@ -57,7 +57,7 @@ func (s *Session) read() error {
 			return s.readError(err)
 		}
 		s.markHeard()
-		s.cfg.Metrics.FrameReceived()
+		s.cfg.Metrics.Inc(framesTotal, "in")
 		if frame.Sealed {
 			s.sealing.ready.Store(true) // the peer sends sealed frames, so it can also open them
 		}
@@ -75,13 +75,13 @@ func (s *Session) read() error {
 func (s *Session) readError(err error) error {
 	var refused *wire.RefusedError
 	if errors.As(err, &refused) {
-		s.cfg.Metrics.FrameRefused(refused.Reason)
+		s.cfg.Metrics.Inc(RefusedFrames, refused.Reason)
 	}
 	if cause := s.Cause(); cause != nil {
 		return cause
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		s.cfg.Metrics.FrameRefused("late")
+		s.cfg.Metrics.Inc(RefusedFrames, "late")
 		return ErrLate
 	}
 	return err

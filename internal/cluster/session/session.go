@@ -14,8 +14,8 @@ import (
 	"testudo/internal/cluster/wire"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/runners"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/steady"
 )
 
@@ -39,7 +39,7 @@ type Config struct {
 	RequestTimeout time.Duration // default 20 s (docs/wire.md §5)
 	Home           confine.Dir   // uploads are stored below its queue/cluster; if nil, uploads are refused
 	Log            *slog.Logger
-	Metrics        *metrics.Set
+	Metrics        *status.Registry
 }
 
 // Session is one connection to a peer. Create it with New, call Establish, and then
@@ -227,8 +227,8 @@ func (t *tasks) wait() {
 func (s *Session) Run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })
 	defer stop()
-	s.cfg.Metrics.SessionOpened()
-	defer s.cfg.Metrics.SessionClosed()
+	s.cfg.Metrics.Adjust(sessionsOpen, 1)
+	defer s.cfg.Metrics.Adjust(sessionsOpen, -1)
 	if err := s.uploads.prepare(); err != nil {
 		s.log.Error("Error preparing the directory of received files: " + err.Error())
 	}

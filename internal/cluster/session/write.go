@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"testudo/internal/cluster/wire"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 )
 
 // keepFrame is the capacity of the largest frame buffer that goes back into the pool.
@@ -172,11 +172,11 @@ func (s *Session) sealedFrame(buf []byte) []byte {
 func (s *Session) writeFrames(buf []byte, frames int) {
 	_ = s.conn.SetWriteDeadline(time.Now().Add(s.cfg.Limits.FrameTimeout))
 	n, err := s.conn.Write(buf)
-	s.cfg.Metrics.Sent(int64(n))
+	s.cfg.Metrics.Add(sentBytesTotal, int64(n))
 	switch {
 	case err == nil:
 		for range frames {
-			s.cfg.Metrics.FrameSent()
+			s.cfg.Metrics.Inc(framesTotal, "out")
 		}
 	case errors.Is(err, syscall.EPIPE):
 		// The peer has closed. The reader still gets its last frames, and then ends the
@@ -191,12 +191,12 @@ func (s *Session) writeFrames(buf []byte, frames int) {
 // gauge publishes the number of a session's unsent frames as a metric.
 type gauge struct {
 	mu      sync.Mutex // also keeps the metric's updates in order
-	metrics *metrics.Set
+	metrics *status.Registry
 	queue   string // empty while not published
 	n       int
 }
 
-func (g *gauge) open(m *metrics.Set, queue string) {
+func (g *gauge) open(m *status.Registry, queue string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.metrics, g.queue = m, queue
@@ -207,7 +207,7 @@ func (g *gauge) add(n int) {
 	defer g.mu.Unlock()
 	g.n += n
 	if g.queue != "" {
-		g.metrics.QueueDepth(g.queue, g.n)
+		g.metrics.Set(status.QueueDepth, float64(g.n), g.queue)
 	}
 }
 
@@ -216,7 +216,7 @@ func (g *gauge) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.queue != "" {
-		g.metrics.ForgetQueue(g.queue)
+		g.metrics.Delete(status.QueueDepth, g.queue)
 	}
 	g.queue = ""
 }

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"testudo/internal/cluster/wire"
-	"testudo/internal/platform/metrics"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/memnet"
 )
 
 // published returns the value of a queue's depth metric.
-func published(m *metrics.Set, queue string) string {
+func published(m *status.Registry, queue string) string {
 	w := httptest.NewRecorder()
 	m.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	_, rest, found := strings.Cut(w.Body.String(), `testudo_queue_depth{queue="`+queue+`"} `)
@@ -32,7 +32,7 @@ func published(m *metrics.Set, queue string) string {
 // block. The depth metric exists until the session ends.
 func TestSend_QueueIsBounded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		set := metrics.New("m", "master")
+		set := status.NewRegistry("testudo")
 		fx := newFixture(t, Config{Metrics: set, Limits: Limits{QueueBytes: 1 << 20}, RequestTimeout: time.Hour}).run()
 		const size = 200 << 10 // 273 KiB as a token: one frame is being written, three are queued
 		var got []<-chan outcome[[]byte]

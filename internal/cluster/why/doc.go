@@ -130,15 +130,14 @@ func (r *Report) conditions(board *status.Board, of string) {
 	}
 }
 
-// Services returns how the services of a node are that agents use.
-type Services func() []Finding
+// Explainer is a published snapshot that adds a finding to the report on its node.
+type Explainer interface {
+	Explain() Finding
+}
 
-func (r *Report) services(of Services) {
-	if of == nil {
-		return
-	}
-	for _, f := range of() {
-		r.add(f)
+func (r *Report) components(registry *status.Registry) {
+	for _, s := range status.Snapshots[Explainer](registry) {
+		r.add(s.Explain())
 	}
 }
 

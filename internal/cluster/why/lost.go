@@ -9,6 +9,7 @@ import (
 	"testudo/internal/cluster/member"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Kind marks a finding as being about a lost node: a node that should be connected
@@ -37,11 +38,29 @@ func Lost(reports []Report) (lost []Finding) {
 	return lost
 }
 
-// LostNodes returns findings about the lost nodes of a master, and a clause that
-// counts them: "1 worker is absent". Both are empty if no node is lost.
-func LostNodes(r Registry) (findings []Finding, summary string) {
+// LostSnapshot describes the lost nodes of a master.
+type LostSnapshot struct {
+	Findings []Finding `json:"lost,omitempty"`
+
+	summary string // a clause that counts them, such as "1 worker is absent"
+	counts  map[Kind]int
+}
+
+// Measure implements status.Measurer.
+func (s LostSnapshot) Measure(m status.Samples) {
+	for kind, n := range s.counts {
+		m.Gauge("lost_nodes", "Nodes that are not connected to this master, by kind (absent, undecryptable, refused).",
+			float64(n), "kind", string(kind))
+	}
+}
+
+// LostNodes returns the lost nodes of a master.
+func LostNodes(r Registry) LostSnapshot {
+	var findings []Finding
 	var clauses []string
+	counts := make(map[Kind]int)
 	add := func(kind Kind, n int, singular, plural string, finding func(int) Finding) {
+		counts[kind] = n
 		for i := range min(n, maxLost) {
 			f := finding(i)
 			f.Kind, f.Severity = kind, Warning // the master still does all of its own work
@@ -66,7 +85,7 @@ func LostNodes(r Registry) (findings []Finding, summary string) {
 		func(i int) Finding { return undecryptablePeer(peers[i], absent) })
 	add(RefusedPeer, len(refusals), "node is refused", "nodes are refused",
 		func(i int) Finding { return refusedPeer(refusals[i]) })
-	return findings, strings.Join(clauses, " and ")
+	return LostSnapshot{findings, strings.Join(clauses, " and "), counts}
 }
 
 func absentWorker(d member.Departure) Finding {

@@ -2,6 +2,8 @@ package why
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -52,8 +54,23 @@ func TestLostNodes_Bounded(t *testing.T) {
 	for i := range 200 {
 		w.absent = append(w.absent, left(fmt.Sprint("n", i)))
 	}
-	findings, summary := LostNodes(w)
+	lost := LostNodes(w)
+	findings, summary := lost.Findings, lost.summary
 	if len(findings) != maxLost+1 || summary != "200 workers are absent" || !strings.Contains(findings[maxLost].Text, summary) {
 		t.Errorf("%d findings: %s", len(findings), summary)
+	}
+}
+
+func TestLostSnapshot_Metrics(t *testing.T) {
+	w := good()
+	w.absent, w.undecryptable = []member.Departure{left("a"), left("b")}, []member.Stranger{{Address: "192.0.2.7"}}
+	r := status.NewRegistry("testudo")
+	status.Publish(r, "", func() LostSnapshot { return LostNodes(w) })
+	page := httptest.NewRecorder()
+	r.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	for kind, n := range map[string]int{"absent": 2, "undecryptable": 1, "refused": 0} {
+		if line := fmt.Sprintf("testudo_lost_nodes{kind=%q} %d\n", kind, n); !strings.Contains(page.Body.String(), line) {
+			t.Errorf("no line %s", line)
+		}
 	}
 }

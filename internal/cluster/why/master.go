@@ -27,14 +27,14 @@ type Registry interface {
 
 // MasterConfig is what a master's end needs.
 type MasterConfig struct {
-	Name     string
-	Registry func() Registry // asked only while the node runs
-	Snapshot func(member.Member) nodeinfo.Snapshot
-	LeftOut  func(worker string) (files []integrity.LeftOut, total int) // see integrity.Master.LeftOut
-	Board    *status.Board
-	Silence  time.Duration // after which a silent worker is closed
-	Started  time.Time
-	Services Services // may be nil
+	Name       string
+	Registry   func() Registry // asked only while the node runs
+	Snapshot   func(member.Member) nodeinfo.Snapshot
+	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // see integrity.Master.LeftOut
+	Board      *status.Board
+	Silence    time.Duration // after which a silent worker is closed
+	Started    time.Time
+	Components *status.Registry // its Explainers add findings; may be nil
 	// Forget removes all that the master keeps of another node.
 	Forget func(ctx context.Context, name string) (Outcome, error)
 }
@@ -123,20 +123,20 @@ func (m *Master) Report(name string) Report {
 func (m *Master) self(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: when(m.cfg.Started)}
 	r.conditions(m.cfg.Board, "On this node")
-	r.services(m.cfg.Services)
+	r.components(m.cfg.Components)
 	r.Summary = fmt.Sprintf("%s is the master and runs.", m.cfg.Name)
 	if r.State != Well {
 		r.Summary = fmt.Sprintf("%s is the master and runs, but something is wrong with it.", m.cfg.Name)
 	}
 	r = r.sorted()
-	lost, summary := LostNodes(registry)
-	if len(lost) == 0 {
+	lost := LostNodes(registry)
+	if len(lost.Findings) == 0 {
 		return r
 	}
-	r.Findings = append(lost, r.Findings...)
-	r.Summary = fmt.Sprintf("%s is the master and runs, but %s.", m.cfg.Name, summary)
+	r.Findings = append(lost.Findings, r.Findings...)
+	r.Summary = fmt.Sprintf("%s is the master and runs, but %s.", m.cfg.Name, lost.summary)
 	if r.State == Well {
-		r.State, r.Since = Behind, lost[0].Since
+		r.State, r.Since = Behind, lost.Findings[0].Since
 	} else {
 		r.Summary += " Something is wrong with the master, too."
 	}

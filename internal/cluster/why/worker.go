@@ -31,8 +31,8 @@ type WorkerConfig struct {
 	Board   *status.Board
 	Started time.Time
 	// Enrolment is nil where agents do not ask this node for keys.
-	Enrolment Enrolment
-	Services  Services // may be nil
+	Enrolment  Enrolment
+	Components *status.Registry // its Explainers add findings; may be nil
 }
 
 // Worker is the worker's end.
@@ -130,7 +130,7 @@ func (w *Worker) Report() Report {
 	}
 	w.enrolment(&r)
 	r.conditions(w.cfg.Board, "On this node")
-	r.services(w.cfg.Services)
+	r.components(w.cfg.Components)
 	switch r.State {
 	case Well:
 		r.Summary = fmt.Sprintf("%s runs and is connected to its master.", w.cfg.Name)

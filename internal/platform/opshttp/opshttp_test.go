@@ -16,7 +16,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"testudo/internal/platform/metrics"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/memnet"
 )
@@ -111,10 +110,10 @@ func TestServer_WithoutDeps(t *testing.T) {
 }
 
 func TestServer_MetricsAndStatus(t *testing.T) {
-	set := metrics.New("w1", "worker")
-	status := any(map[string]int{"workers": 3})
-	s := newServer(t, Deps{Metrics: set.Handler(), Status: func() any { return status }})
-	if w := get(s, "/metrics"); w.Code != 200 || !strings.Contains(w.Body.String(), `testudo_node_info{node="w1",role="worker"} 1`) {
+	set := status.NewRegistry("testudo")
+	page := any(map[string]int{"workers": 3})
+	s := newServer(t, Deps{Metrics: set.Handler(), Status: func() any { return page }})
+	if w := get(s, "/metrics"); w.Code != 200 || !strings.Contains(w.Body.String(), "go_goroutines") {
 		t.Errorf("metrics: %d", w.Code)
 	}
 	w := get(s, "/status")
@@ -124,7 +123,7 @@ func TestServer_MetricsAndStatus(t *testing.T) {
 	if got := w.Header().Get("Content-Type") + " " + w.Header().Get("Cache-Control"); got != "application/json no-store" {
 		t.Errorf("headers: %s", got)
 	}
-	status = math.NaN()
+	page = math.NaN()
 	if w := get(s, "/status"); w.Code != 500 {
 		t.Errorf("status that is no JSON: %d", w.Code)
 	}

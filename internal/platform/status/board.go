@@ -1,5 +1,3 @@
-// Package status is the board on which the parts of a node put up what is
-// wrong with it, in words an operator can act on, until it is right again.
 package status
 
 import (
@@ -62,6 +60,16 @@ type Condition struct {
 	Since    time.Time `json:"since"`
 }
 
+// Conditions is a snapshot of a Board.
+type Conditions []Condition
+
+// Measure implements Measurer.
+func (list Conditions) Measure(m Samples) {
+	for _, c := range list {
+		m.Gauge("condition", "1 for each raised condition.", 1, "name", c.Name, "severity", c.Severity.String())
+	}
+}
+
 // Board holds the conditions of one node. A nil *Board forgets everything put
 // on it. It is safe for concurrent use.
 type Board struct {
@@ -118,7 +126,7 @@ func (b *Board) Clear(name string) {
 
 // All lists the conditions that are up: the most severe first, of these the
 // oldest first. The list is the caller's.
-func (b *Board) All() []Condition {
+func (b *Board) All() Conditions {
 	if b == nil {
 		return nil
 	}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"strconv"
+	"time"
+
+	"testudo/internal/analysis/service"
+	"testudo/internal/cluster/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// AnalysisStatus is the service that turns events into alerts.
+type AnalysisStatus struct {
+	Service string       `json:"service"` // always "embedded"
+	Running bool         `json:"running"` // false while the ruleset is broken
+	Events  *EventStatus `json:"events,omitempty"`
+
+	stats     service.Statistics
+	ruleset   service.RulesetState
+	sightings map[string]uint64 // by result; nil unless this node sends any
+}
+
+// EventStatus is what the embedded analysis has done since its start.
+type EventStatus struct {
+	Rules    int        `json:"rules"`
+	Loaded   *time.Time `json:"rules_loaded,omitempty"`
+	Received uint64     `json:"received"`
+	Analysed uint64     `json:"analysed"`
+	Alerts   uint64     `json:"alerts"`  // in the log files
+	Lost     uint64     `json:"lost"`    // records that log files had no room for
+	Waiting  int        `json:"waiting"` // now
+}
+
+func (n *Node) publishAnalysis() {
+	if n.analysis.service == nil {
+		n.publishExternal("analysis", "Another program analyses events", "unixgram", eventQueue)
+		return
+	}
+	status.Publish(n.metrics, "analysis", n.analysis.status)
+}
+
+func (a *analysis) status() *AnalysisStatus {
+	c, ruleset := a.service.Statistics(), a.service.Ruleset()
+	f := &c.Files
+	s := &AnalysisStatus{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, Events: &EventStatus{
+		Rules: c.Rules, Loaded: set(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
+		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Waiting,
+	}}
+	if a.sightings != nil {
+		sent, dropped := a.sightings.Counts()
+		s.sightings = map[string]uint64{"sent": sent, "dropped": dropped}
+	}
+	return s
+}
+
+// Explain implements why.Explainer.
+func (a *AnalysisStatus) Explain() why.Finding {
+	if !a.Running {
+		return note("No events are analysed until the ruleset is loaded.")
+	}
+	return note("Events are analysed with %d rules: %d events and %d alerts since the start.", a.Events.Rules, a.Events.Received, a.Events.Alerts)
+}
+
+// Measure implements status.Measurer.
+func (a *AnalysisStatus) Measure(m status.Samples) {
+	s, f := &a.stats, &a.stats.Files
+	m.Counter("events_received_total", "Events that the analysis received.", float64(s.Received))
+	m.Counter("events_received_bytes_total", "Bytes of the messages that the analysis received.", float64(s.Bytes))
+	m.Counter("events_malformed_total", "Messages to the analysis that aren't valid events.", float64(s.Malformed))
+	m.Counter("events_analysed_total", "Events that were matched against the rules.", float64(s.Analysed))
+	m.Counters("events_undecoded_total", "Events of kinds that have no decoder here, by kind: only the archives get them.", "kind", s.Undecoded)
+	m.Counters("log_records_written_total", "Events in log files, by file (alerts, archives, firewall).", "file",
+		map[string]uint64{"alerts": f.Alerts, "archives": f.Archives, "firewall": f.Firewall})
+	m.Counters("log_records_lost_total", "Events dropped because a log file was unwritable for too long, by file (alerts, archives, firewall).", "file",
+		map[string]uint64{"alerts": f.DroppedAlerts, "archives": f.DroppedArchives, "firewall": f.DroppedFirewall})
+	m.Gauge("events_waiting", "Events that wait for the analysis now.", float64(s.Waiting))
+	m.Counter("events_blocked_seconds_total", "Time in which agents and programs had to wait because the analysis was behind.", s.Behind.Seconds())
+	m.Counter("events_limited_seconds_total", "Time in which the limit of events a second (<eps>) held the analysis back.", s.Limited.Seconds())
+
+	m.Gauge("rules", "Rules in use.", float64(s.Rules))
+	m.Gauge("ruleset_warnings", "Warnings about the ruleset in use, such as rules that are left out.", float64(a.ruleset.Warnings))
+	m.Gauge("ruleset_broken", "1 while the files of the ruleset have an error and the last good ruleset stays in use, else 0.",
+		status.Bool(a.ruleset.Fault != nil))
+	if p := a.ruleset.Fault; p != nil {
+		m.Gauge("ruleset_error_info", "The first error of a broken ruleset.", 1,
+			"file", logging.Quote(p.File), "line", strconv.Itoa(p.Line), "reason", logging.Quote(p.Text))
+	}
+
+	m.Gauge("correlation_memory_bytes", "Memory of the events that frequency rules remember.", float64(s.MemoryBytes))
+	m.Gauge("correlation_memory_used_ratio", "Share of its limit that the fullest memory of frequency rules takes.", s.MemoryUsed)
+	m.Counter("correlation_evicted_total", "Events that a frequency rule forgot early because its memory was full.", float64(s.Evicted))
+	m.Counters("correlation_sightings_total", "Events for the master to count over the cluster, by result (sent, dropped).", "result", a.sightings)
+}

@@ -1,0 +1,148 @@
+package node
+
+import (
+	"testudo/internal/agents/listener"
+	"testudo/internal/agents/remote"
+	"testudo/internal/agents/syslogport"
+	"testudo/internal/agents/traffic"
+	"testudo/internal/cluster/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/status"
+)
+
+// ListenerStatus is the service that agents and devices send their events to.
+type ListenerStatus struct {
+	Service string         `json:"service"` // always "embedded"
+	Running bool           `json:"running"`
+	Port    *PortStatus    `json:"port,omitempty"`   // if agents connect
+	Syslog  []SyslogStatus `json:"syslog,omitempty"` // if devices send syslog
+}
+
+// PortStatus is the port that agents connect to. Numbers count since the start.
+type PortStatus struct {
+	Address     string `json:"address"`
+	Connections int    `json:"connections"` // over TCP, now
+	Agents      int    `json:"agents"`      // connected now
+	Events      uint64 `json:"events"`
+	Refused     uint64 `json:"refused"` // messages
+	Lost        uint64 `json:"lost"`    // events
+
+	stats                listener.Statistics
+	traffic              *traffic.Counts
+	pushed, pushesFailed uint64
+}
+
+// SyslogStatus is a port for devices without an agent.
+type SyslogStatus struct {
+	Address  string `json:"address"`
+	Messages uint64 `json:"messages"`
+	Refused  uint64 `json:"refused"`
+	Lost     uint64 `json:"lost"`
+
+	stats syslogport.Statistics
+}
+
+func (n *Node) publishListener() {
+	if n.cfg.Testudo.Services.Listener == config.External {
+		n.publishExternal("listener", "Agents connect to another program", "unix", remote.CommandSocket)
+		return
+	}
+	status.Publish(n.metrics, "listener", n.listenerStatus)
+}
+
+func (n *Node) listenerStatus() ListenerStatus {
+	l := &n.line
+	s := ListenerStatus{Service: config.Embedded, Running: n.cfg.ListenerEmbedded() && l.ready()}
+	if l.listener != nil {
+		c := l.listener.Statistics()
+		s.Port = &PortStatus{
+			Address: l.listener.Addr().String(), Connections: c.Connections,
+			Events: c.Events, Refused: c.Unknown, Lost: c.Discarded + c.Drops, stats: c, traffic: &l.counts,
+		}
+		s.Port.pushed, s.Port.pushesFailed = l.files.Pushes()
+		l.listener.Connected(func(listener.Peer) bool {
+			s.Port.Agents++
+			return true
+		})
+	}
+	for _, port := range l.syslog {
+		c := port.Statistics()
+		s.Syslog = append(s.Syslog, SyslogStatus{
+			Address: port.Addr().String(), Messages: c.Messages, Refused: c.Refused + c.TooMany, Lost: port.Lost() + c.Drops, stats: c,
+		})
+	}
+	return s
+}
+
+// Explain implements why.Explainer.
+func (s ListenerStatus) Explain() why.Finding {
+	switch {
+	case s.Port == nil:
+		return note("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
+	case s.Running:
+		return note("Agents connect at %s; %d are connected.", s.Port.Address, s.Port.Agents)
+	}
+	return note("The port for agents, %s, is not served yet.", s.Port.Address)
+}
+
+// Measure implements status.Measurer.
+func (s ListenerStatus) Measure(m status.Samples) {
+	if s.Port != nil {
+		s.Port.measure(m)
+	}
+	if len(s.Syslog) > 0 {
+		measureSyslog(m, s.Syslog)
+	}
+}
+
+// droppedBySystem is the reason for datagrams that the kernel dropped.
+const droppedBySystem = "dropped by the system"
+
+func (p *PortStatus) measure(m status.Samples) {
+	s, total := &p.stats, p.traffic.Total
+	refused, lost := map[string]uint64{}, map[string]uint64{droppedBySystem: s.Drops}
+	for reason, count := range s.Refused {
+		refused[listener.Reason(reason).String()] = count
+	}
+	for reason, count := range s.Lost {
+		lost[listener.Loss(reason).String()] = count
+	}
+	m.Gauge("agent_connections", "Open TCP connections at the agents' port.", float64(p.Connections))
+	m.Gauge("agents_connected", "Agents that are connected to this node now.", float64(p.Agents))
+	m.Counter("agent_received_bytes_total", "Bytes received from agents.", float64(s.ReceivedBytes))
+	m.Counter("agent_sent_bytes_total", "Bytes sent to agents.", float64(s.SentBytes))
+	m.Counters("agent_messages_received_total", "Messages of agents, by kind.", "kind", map[string]uint64{
+		"event": s.Events, "ping": s.Pings, "startup": total(traffic.Startup), "shutdown": total(traffic.Shutdown),
+		"keepalive": total(traffic.Keepalive), "answer": total(traffic.Answer),
+	})
+	m.Counters("agent_messages_refused_total", "Messages that were refused at the agents' port, by reason.", "reason", refused)
+	m.Counters("agent_messages_sent_total", "Messages to agents, by kind.", "kind", map[string]uint64{
+		"ack": total(traffic.Ack), "active response": total(traffic.ActiveResponse), "request": total(traffic.Request),
+		"policy": total(traffic.PolicyDump), "file": total(traffic.File),
+	})
+	m.Counter("agent_messages_unsent_total", "Messages to agents that were lost because the agent reads too slowly.", float64(s.Unsent))
+	m.Counters("agent_events_lost_total", "Events of agents that were lost before the analysis, by reason.", "reason", lost)
+	m.Counter("agent_accept_failures_total", "Failed attempts to accept an agent's connection, for example for lack of file descriptors.",
+		float64(s.AcceptFailures))
+	m.Counters("agent_file_pushes_total", "Sent merged.mg files of groups, by result (ok, failed).", "result",
+		map[string]uint64{"ok": p.pushed, "failed": p.pushesFailed})
+}
+
+// measureSyslog reports the sums over all syslog ports.
+func measureSyslog(m status.Samples, ports []SyslogStatus) {
+	var messages uint64
+	refused, lost := map[string]uint64{}, map[string]uint64{}
+	for i := range ports {
+		s := &ports[i].stats
+		messages += s.Messages
+		refused["address"] += s.Refused
+		refused["too many"] += s.TooMany
+		lost[droppedBySystem] += s.Drops
+		for reason, count := range s.Lost {
+			lost[syslogport.Loss(reason).String()] += count
+		}
+	}
+	m.Counter("syslog_messages_total", "Syslog messages of devices that went to the analysis.", float64(messages))
+	m.Counters("syslog_messages_lost_total", "Syslog messages of devices that were lost, by reason.", "reason", lost)
+	m.Counters("syslog_refused_total", "Syslog datagrams and connections that were refused, by reason (address, too many).", "reason", refused)
+}

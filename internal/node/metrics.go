@@ -1,0 +1,82 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/census"
+	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/groups"
+	"testudo/internal/agents/reconcile"
+	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/wdb"
+	"testudo/internal/analysis/journal"
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/localsock"
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/session"
+	"testudo/internal/platform/status"
+)
+
+var (
+	nodeMetrics = new(status.MetricSet)
+
+	nodeInfo     = nodeMetrics.Gauge("node_info", "Always 1; the labels say which node this is.", status.By("node"), status.By("role"))
+	filesByState = nodeMetrics.Gauge("files", "Synchronised files at this node, by state.", status.By("state"))
+	bundleCache  = nodeMetrics.Gauge("bundle_cache_bytes", "Bytes of compressed files kept for reuse.")
+
+	// LogLines is counted by the caller of New, which owns the log.
+	LogLines = nodeMetrics.Counter("log_lines_total", "Lines written to the log, by level.", status.By("level"))
+)
+
+// NewRegistry returns the registry for one Node. It declares the metrics of all components, so
+// that they exist from the start and on both roles.
+func NewRegistry(name, role string) *status.Registry {
+	r := status.NewRegistry("testudo")
+	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, localsock.Metrics, journal.Metrics,
+		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics)
+	r.Set(nodeInfo, 1, name, role)
+	return r
+}
+
+// gauge brings those figures up to date that nobody tells the metrics of.
+func (n *Node) gauge(ctx context.Context) error {
+	tick := time.NewTicker(10 * time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+		if n.spool != nil {
+			n.metrics.Set(bundleCache, float64(n.spool.Bytes()))
+		}
+		if err := n.countFiles(ctx); err != nil && ctx.Err() == nil {
+			n.log.Debug("files are not counted", "error", err)
+		}
+	}
+}
+
+func (n *Node) countFiles(ctx context.Context) error {
+	counts, err := n.states.Counts(ctx)
+	if err != nil {
+		return fmt.Errorf("count files by state: %w", err)
+	}
+	total := map[filestate.State]int{
+		filestate.Synchronized: 0, filestate.Pending: 0, filestate.Failed: 0, filestate.ToBeDeleted: 0,
+	}
+	for _, states := range counts {
+		for state, count := range states {
+			total[state] += count
+		}
+	}
+	for state, count := range total {
+		n.metrics.Set(filesByState, float64(count), string(state))
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/api/localsock"
+	"testudo/internal/platform/status"
+)
+
+// statusPage is the part of /status that the tests read.
+type statusPage struct {
+	identity
+	masterStatus
+	Connected  time.Time         `json:"connected_to_master_since"`
+	Local      *localsock.Stats  `json:"local_socket"`
+	Enrolment  *EnrolmentStatus  `json:"enrolment"`
+	Listener   *ListenerStatus   `json:"listener"`
+	Analysis   *AnalysisStatus   `json:"analysis"`
+	Conditions status.Conditions `json:"conditions"`
+}
+
+func statusOf(t *testing.T, n *Node) (page statusPage) {
+	t.Helper()
+	text, err := json.Marshal(n.metrics)
+	if err == nil {
+		err = json.Unmarshal(text, &page)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return page
+}
+
+// A component whose metrics NewRegistry doesn't declare would lack them until their first use.
+func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
+	got := figures(&Node{metrics: NewRegistry("m", "master")})
+	if got[`node_info{node="m",role="master"}`] != "1" {
+		t.Errorf("node_info is missing: %v", got)
+	}
+	for name := range strings.FieldsSeq(`sessions received_bytes_total sent_bytes_total frames_total{direction="in"}
+		frames_total{direction="out"} integrity_round_seconds_count files_in_manifest held_back bundle_bytes_total
+		bundle_cache_bytes hashed_bytes_total agents_timed_out_total merged_files_written_total agentdb_commit_seconds_count
+		agentdb_queue_depth wdb_request_seconds_count wdb_connections local_connections local_requests_total enrol_connections
+		enrol_request_seconds_count registration_seconds_count keys registrations_held dapi_request_seconds_count
+		alert_delay_seconds_count`) {
+		if got[name] != "0" {
+			t.Errorf("%s is %q, want 0", name, got[name])
+		}
+	}
+}

@@ -1,0 +1,12 @@
+// Package status collects what the components of a process report about themselves, and
+// renders it for people and machines. A component has four ways to report:
+//
+//   - It declares metrics in a [MetricSet] and records events in a [Registry].
+//   - It publishes a snapshot of its state with [Publish]. The snapshot is read on demand
+//     and rendered as JSON and, if it implements [Measurer], as metrics.
+//   - It raises a [Condition] on a [Board] while something needs an operator's attention.
+//   - It counts consecutive failures of an operation in a [Tracker].
+//
+// Names and wording belong to the components. No other package imports the Prometheus
+// library.
+package status

@@ -1,0 +1,85 @@
+package status
+
+import (
+	"maps"
+	"strings"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// overflowValue replaces the values of a label beyond its bound.
+const overflowValue = "other"
+
+type labelValues [maxLabels]string
+
+// family holds the series of one metric in one Registry.
+type family struct {
+	labels []Label
+	vec    *prometheus.MetricVec
+
+	mu     sync.RWMutex
+	values [maxLabels]map[string]bool // of each label, without overflowValue
+	series map[labelValues]prometheus.Metric
+}
+
+// newFamily creates the family with the series that exist from the start.
+func newFamily(namespace string, m *metric) *family {
+	f := &family{labels: m.labels, series: make(map[labelValues]prometheus.Metric)}
+	names := make([]string, len(m.labels))
+	for i, l := range m.labels {
+		names[i], f.values[i] = l.name, make(map[string]bool)
+	}
+	f.vec = m.newVec(prometheus.Opts{Namespace: namespace, Name: m.name, Help: m.help}, names)
+	switch len(m.labels) {
+	case 0:
+		f.get(nil)
+	case 1:
+		for _, value := range m.labels[0].initial {
+			f.get([]string{value})
+		}
+	}
+	return f
+}
+
+// get returns the series with the label values, and creates it if necessary.
+func (f *family) get(values []string) prometheus.Metric {
+	var key labelValues
+	copy(key[:len(f.labels)], values)
+	f.mu.RLock()
+	series := f.series[key]
+	f.mu.RUnlock()
+	if series != nil {
+		return series
+	}
+	return f.create(key)
+}
+
+func (f *family) create(key labelValues) prometheus.Metric {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for i, l := range f.labels {
+		key[i] = validUTF8(key[i])
+		if f.values[i][key[i]] || len(f.values[i]) < l.maxValues {
+			f.values[i][key[i]] = true
+		} else {
+			key[i] = overflowValue
+		}
+	}
+	// This fails only for invalid UTF-8 or a wrong number of values.
+	f.series[key], _ = f.vec.GetMetricWithLabelValues(key[:len(f.labels)]...)
+	return f.series[key]
+}
+
+// delete removes the series whose first label has the value.
+func (f *family) delete(value string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.values[0][value] {
+		delete(f.values[0], value)
+		maps.DeleteFunc(f.series, func(key labelValues, _ prometheus.Metric) bool { return key[0] == value })
+		f.vec.DeletePartialMatch(prometheus.Labels{f.labels[0].name: value})
+	}
+}
+
+func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

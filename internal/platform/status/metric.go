@@ -1,0 +1,86 @@
+package status
+
+import "github.com/prometheus/client_golang/prometheus"
+
+const (
+	// maxLabels is the number of labels that a declared metric can have.
+	maxLabels = 2
+	// defaultMaxValues is the number of values that a label can have unless Label.Max sets it.
+	defaultMaxValues = 64
+)
+
+// buckets are the upper bounds of every histogram, in seconds.
+var buckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120}
+
+// MetricSet declares the metrics of one component. It holds names and help texts only; the
+// values are in a Registry. Fill it in a package's variable declarations:
+//
+//	var (
+//		Metrics  = new(status.MetricSet)
+//		requests = Metrics.Counter("requests_total", "Requests, by result.", status.By("result"))
+//	)
+type MetricSet struct{ metrics []*metric }
+
+// Handles of declared metrics, for the methods of Registry.
+type (
+	// Counter is a metric that only grows.
+	Counter struct{ *metric }
+	// Gauge is a metric that holds a current value.
+	Gauge struct{ *metric }
+	// Histogram is a distribution of durations from 1 ms to 2 min.
+	Histogram struct{ *metric }
+)
+
+type metric struct {
+	name, help string
+	labels     []Label
+	newVec     func(opts prometheus.Opts, labels []string) *prometheus.MetricVec
+}
+
+// Counter declares a counter with at most two labels.
+func (s *MetricSet) Counter(name, help string, labels ...Label) Counter {
+	return Counter{s.add(&metric{name, help, labels, func(o prometheus.Opts, labels []string) *prometheus.MetricVec {
+		return prometheus.NewCounterVec(prometheus.CounterOpts(o), labels).MetricVec
+	}})}
+}
+
+// Gauge declares a gauge with at most two labels.
+func (s *MetricSet) Gauge(name, help string, labels ...Label) Gauge {
+	return Gauge{s.add(&metric{name, help, labels, func(o prometheus.Opts, labels []string) *prometheus.MetricVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts(o), labels).MetricVec
+	}})}
+}
+
+// Histogram declares a histogram without labels.
+func (s *MetricSet) Histogram(name, help string) Histogram {
+	return Histogram{s.add(&metric{name, help, nil, func(o prometheus.Opts, labels []string) *prometheus.MetricVec {
+		opts := prometheus.HistogramOpts{Namespace: o.Namespace, Name: o.Name, Help: o.Help, Buckets: buckets}
+		return prometheus.NewHistogramVec(opts, labels).MetricVec
+	}})}
+}
+
+func (s *MetricSet) add(m *metric) *metric {
+	s.metrics = append(s.metrics, m)
+	return m
+}
+
+// Label declares a label of a metric. A label has a bounded number of values, so that no peer
+// can make a Registry grow; further values are recorded as "other".
+type Label struct {
+	name      string
+	initial   []string
+	maxValues int
+}
+
+// By returns a label with at most 64 values. If it is a metric's only label, the series of
+// the initial values exist from the start.
+func By(name string, initial ...string) Label { return Label{name, initial, defaultMaxValues} }
+
+// Max returns l with room for n values.
+func (l Label) Max(n int) Label {
+	l.maxValues = n
+	return l
+}
+
+// QueueDepth is shared by all components that have a queue, each under a name of its own.
+var QueueDepth = new(MetricSet).Gauge("queue_depth", "Items waiting in a queue.", By("queue").Max(1024))

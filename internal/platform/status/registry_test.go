@@ -1,0 +1,164 @@
+package status
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+var (
+	testMetrics = new(MetricSet)
+	bytesTotal  = testMetrics.Counter("bytes_total", "Bytes.")
+	frames      = testMetrics.Counter("frames_total", "Frames.", By("direction", "in", "out"))
+	refusals    = testMetrics.Counter("refusals_total", "Refusals.", By("reason"))
+	sessions    = testMetrics.Gauge("sessions", "Sessions.")
+	jobs        = testMetrics.Gauge("jobs", "Jobs.", By("peer").Max(2), By("state"))
+	latency     = testMetrics.Histogram("latency_seconds", "Latency.")
+)
+
+func scrape(t *testing.T, r *Registry) string {
+	t.Helper()
+	w := httptest.NewRecorder()
+	r.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	if w.Code != http.StatusOK {
+		t.Fatalf("status %d: %s", w.Code, w.Body)
+	}
+	return w.Body.String()
+}
+
+// poolSnapshot is a snapshot with JSON and metrics.
+type poolSnapshot struct {
+	Idle int `json:"idle"`
+}
+
+func (p poolSnapshot) Measure(m Samples) {
+	m.Gauge("idle", "Idle connections.", float64(p.Idle), "pool", "a\xff")
+	m.Counters("closed_total", "Closed connections.", "reason", map[string]uint64{"idle": 1, "slow": 2})
+}
+
+var recordings = []struct {
+	name   string
+	record func(*Registry)
+	want   []string
+	absent string
+}{
+	{"counter", func(r *Registry) { r.Add(bytesTotal, 10); r.Add(bytesTotal, -1); r.Inc(bytesTotal) }, []string{"x_bytes_total 11"}, "x_sessions"},
+	{"gauge", func(r *Registry) { r.Set(sessions, 5); r.Adjust(sessions, -2) }, []string{"# TYPE x_sessions gauge", "x_sessions 3"}, "x_jobs"},
+	{"histogram", func(r *Registry) { r.Observe(latency, 2*time.Second) }, []string{`x_latency_seconds_bucket{le="1"} 0`, "x_latency_seconds_sum 2"}, "x_jobs"},
+	{"invalid UTF-8", func(r *Registry) { r.Inc(refusals, "a\xff"); r.Inc(refusals, "a\xff") }, []string{"x_refusals_total{reason=\"a\uFFFD\"} 2"}, "\xff"},
+	{"too many values", func(r *Registry) {
+		for i, peer := range []string{"a", "b", "c", "d", "a"} {
+			r.Set(jobs, float64(i), peer, "ok")
+		}
+	}, []string{`x_jobs{peer="a",state="ok"} 4`, `x_jobs{peer="other",state="ok"} 3`}, `peer="c"`},
+	{"deletion makes room", func(r *Registry) {
+		r.Set(jobs, 1, "a", "ok")
+		r.Set(jobs, 1, "a", "failed")
+		r.Set(jobs, 1, "b", "ok")
+		r.Delete(jobs, "a")
+		r.Delete(jobs, "a")
+		r.Delete(jobs, "b")
+		r.Set(jobs, 2, "b", "ok")
+		r.Set(jobs, 3, "c", "ok")
+	}, []string{`x_jobs{peer="b",state="ok"} 2`, `x_jobs{peer="c",state="ok"} 3`}, `peer="a"`},
+}
+
+func wantLines(t *testing.T, page string, lines ...string) {
+	t.Helper()
+	for _, line := range lines {
+		if !strings.Contains(page, "\n"+line+"\n") {
+			t.Errorf("no line %s", line)
+		}
+	}
+}
+
+func TestRegistry_Records(t *testing.T) {
+	for _, c := range recordings {
+		t.Run(c.name, func(t *testing.T) {
+			c.record(nil) // a nil registry discards it
+			r := NewRegistry("x")
+			c.record(r)
+			page := scrape(t, r)
+			wantLines(t, page, c.want...)
+			if strings.Contains(page, c.absent) {
+				t.Errorf("the page contains %q", c.absent)
+			}
+		})
+	}
+}
+
+func TestRegistry_DeclaredMetricsStartAtZero(t *testing.T) {
+	r := NewRegistry("x")
+	r.Declare(testMetrics, testMetrics)
+	wantLines(t, scrape(t, r), "x_bytes_total 0", "x_sessions 0", "x_latency_seconds_count 0",
+		`x_frames_total{direction="in"} 0`, `x_frames_total{direction="out"} 0`)
+}
+
+func TestRegistry_LabelsAreBoundedByDefault(t *testing.T) {
+	r := NewRegistry("x")
+	for i := range 2 * defaultMaxValues {
+		r.Inc(refusals, fmt.Sprint(i))
+	}
+	if n := strings.Count(scrape(t, r), "x_refusals_total{"); n != defaultMaxValues+1 {
+		t.Errorf("%d series, want %d", n, defaultMaxValues+1)
+	}
+}
+
+func TestRegistry_ConcurrentUse(t *testing.T) {
+	r := NewRegistry("x")
+	var wg sync.WaitGroup
+	for range 8 {
+		wg.Go(func() {
+			for range 100 {
+				for _, c := range recordings {
+					c.record(r)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	wantLines(t, scrape(t, r), "x_bytes_total 8800")
+}
+
+func TestPublish_JSON(t *testing.T) {
+	r := NewRegistry("x")
+	Publish(r, "", func() struct{} { return struct{}{} })
+	Publish(r, "", func() poolSnapshot { return poolSnapshot{1} })
+	Publish(r, "missing", func() *int { return nil })
+	Publish(r, "pool", func() poolSnapshot { return poolSnapshot{2} })
+	Publish(r, "conditions", NewBoard().All)
+	if got, err := json.Marshal(r); err != nil || string(got) != `{"idle":1,"pool":{"idle":2},"conditions":[]}` {
+		t.Errorf("got %s, %v", got, err)
+	}
+	Publish(r, "bad", math.NaN)
+	if _, err := json.Marshal(r); err == nil {
+		t.Error("a snapshot that JSON can't encode caused no error")
+	}
+}
+
+func TestPublish_Metrics(t *testing.T) {
+	r, board := NewRegistry("x"), NewBoard()
+	Publish(r, "pool", func() poolSnapshot { return poolSnapshot{3} })
+	Publish(r, "conditions", board.All)
+	Publish(r, "slow", func() int {
+		t.Error("a scrape read a snapshot without metrics")
+		return 0
+	})
+	board.Raise("disk-full", Critical, "", "")
+	board.Raise("watch", Warning, "", "")
+	wantLines(t, scrape(t, r), "x_idle{pool=\"a\uFFFD\"} 3", "# TYPE x_closed_total counter", `x_closed_total{reason="slow"} 2`,
+		`x_condition{name="disk-full",severity="critical"} 1`, `x_condition{name="watch",severity="warning"} 1`)
+}
+
+func BenchmarkRegistry_Inc(b *testing.B) {
+	r := NewRegistry("x")
+	for b.Loop() {
+		r.Inc(frames, "in")
+	}
+}
