@@ -2,12 +2,10 @@ package node
 
 import (
 	"context"
-	"net"
 	"time"
 
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/why"
-	"testudo/internal/platform/opshttp"
 	"testudo/internal/platform/status"
 )
 
@@ -110,13 +108,9 @@ func (n *Node) addOps(ctx context.Context) {
 	if address == "" {
 		return
 	}
-	server, err := opshttp.New(address, opshttp.Deps{
-		Metrics: n.metrics.Handler(), Health: n.board, Ready: n.ready, Status: func() any { return n.metrics }, Log: n.log,
-	}, opshttp.AllowRemote()) // config has warned of an address beyond this machine
-	var listener net.Listener
-	if err == nil {
-		listener, err = server.Listen(ctx)
-	}
+	// Package config has warned about an address that isn't a loopback address.
+	server := &status.Server{Registry: n.metrics, Board: n.board, Ready: n.ready, Log: n.log, AllowRemote: true}
+	listener, err := server.Listen(ctx, address)
 	if err != nil {
 		n.board.Raise("metrics-unserved", status.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")
 		n.log.Error("Metrics are not served: " + err.Error())

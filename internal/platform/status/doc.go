@@ -7,6 +7,8 @@
 //   - It raises a [Condition] on a [Board] while something needs an operator's attention.
 //   - It counts consecutive failures of an operation in a [Tracker].
 //
+// [Server] serves metrics, snapshots and conditions over HTTP.
+//
 // Names and wording belong to the components. No other package imports the Prometheus
 // library.
 package status

@@ -1,19 +1,17 @@
-package opshttp
+package status
 
 import (
 	"encoding/json"
 	"io"
 	"net"
 	"net/http"
-
-	"testudo/internal/platform/status"
 )
 
-// Report is the JSON of /healthz and /readyz.
-type Report struct {
-	Status     string             `json:"status"` // "ok", or the worst severity
-	Ready      bool               `json:"ready"`
-	Conditions []status.Condition `json:"conditions"`
+// healthReport is the JSON of /healthz and /readyz.
+type healthReport struct {
+	Status     string      `json:"status"` // "ok", or the worst severity
+	Ready      bool        `json:"ready"`
+	Conditions []Condition `json:"conditions"`
 }
 
 const index = `/metrics  figures for Prometheus
@@ -30,19 +28,15 @@ func (s *Server) handler() http.Handler {
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
-		s.answer(w, r, r.Status != status.Critical.String())
+		s.answer(w, r, r.Status != Critical.String())
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
 		s.answer(w, r, r.Ready)
 	})
-	if s.deps.Status != nil {
-		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) {
-			s.answer(w, s.deps.Status(), true)
-		})
-	}
-	if s.deps.Metrics != nil {
-		mux.Handle("GET /metrics", s.deps.Metrics)
+	if s.Registry != nil {
+		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.answer(w, s.Registry, true) })
+		mux.Handle("GET /metrics", s.Registry.Handler())
 	}
 	return s.guard(mux)
 }
@@ -54,7 +48,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		header := w.Header()
 		header.Set("Cache-Control", "no-store")
 		header.Set("X-Content-Type-Options", "nosniff")
-		if !s.remote && !isLoopback(hostOf(r.Host)) {
+		if !s.AllowRemote && !isLoopback(hostOf(r.Host)) {
 			http.Error(w, "ask by a loopback address or localhost", http.StatusForbidden)
 			return
 		}
@@ -73,16 +67,16 @@ func hostOf(header string) string {
 	return header
 }
 
-func (s *Server) report() Report {
-	r := Report{Status: "ok", Ready: true, Conditions: s.deps.Health.All()}
+func (s *Server) report() healthReport {
+	r := healthReport{Status: "ok", Ready: true, Conditions: s.Board.All()}
 	if r.Conditions == nil {
-		r.Conditions = []status.Condition{}
+		r.Conditions = []Condition{}
 	}
 	if len(r.Conditions) > 0 {
 		r.Status = r.Conditions[0].Severity.String() // the worst comes first
 	}
-	if s.deps.Ready != nil {
-		r.Ready = s.deps.Ready()
+	if s.Ready != nil {
+		r.Ready = s.Ready()
 	}
 	return r
 }
@@ -91,7 +85,7 @@ func (s *Server) report() Report {
 func (s *Server) answer(w http.ResponseWriter, v any, good bool) {
 	body, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
-		s.deps.Log.Error("Could not write the status.", "err", err)
+		s.log().Error("Could not write the status.", "err", err)
 		http.Error(w, "the status cannot be written", http.StatusInternalServerError)
 		return
 	}

@@ -1,4 +1,4 @@
-package opshttp
+package status
 
 import (
 	"context"
@@ -16,19 +16,16 @@ import (
 
 	"go.uber.org/goleak"
 
-	"testudo/internal/platform/status"
 	"testudo/internal/testkit/memnet"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func newServer(t *testing.T, deps Deps, options ...Option) *Server {
-	t.Helper()
-	s, err := New("127.0.0.1:0", deps, options...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
+// serverOf returns a server whose /status has one member, "workers".
+func serverOf(snapshot func() any) *Server {
+	r := NewRegistry("x")
+	Publish(r, "workers", snapshot)
+	return &Server{Registry: r}
 }
 
 // get asks the handler, without a network.
@@ -43,7 +40,7 @@ func get(s *Server, path string, change ...func(*http.Request)) *httptest.Respon
 	return w
 }
 
-func report(t *testing.T, w *httptest.ResponseRecorder) (r Report) {
+func report(t *testing.T, w *httptest.ResponseRecorder) (r healthReport) {
 	t.Helper()
 	if err := json.Unmarshal(w.Body.Bytes(), &r); err != nil {
 		t.Fatalf("%v: %s", err, w.Body)
@@ -51,28 +48,32 @@ func report(t *testing.T, w *httptest.ResponseRecorder) (r Report) {
 	return r
 }
 
-func TestNew_OnlyLoopbackUnlessAllowed(t *testing.T) {
-	for address, good := range map[string]bool{
-		"127.0.0.1:9616": true, "127.9.9.9:1": true, "[::1]:9616": true, "localhost:9616": true, "[::ffff:127.0.0.1]:1": true,
-		":9616": false, "0.0.0.0:9616": false, "[::]:9616": false, "10.0.0.1:9616": false, "node.example:9616": false, "localhost.example:1": false,
+func TestServer_ListensOnLoopbackUnlessAllowed(t *testing.T) {
+	for host, want := range map[string]bool{
+		"127.0.0.1": true, "127.9.9.9": true, "::1": true, "localhost": true, "::ffff:127.0.0.1": true,
+		"": false, "0.0.0.0": false, "::": false, "10.0.0.1": false, "node.example": false, "localhost.example": false,
 	} {
-		_, err := New(address, Deps{})
-		if good != (err == nil) || !good && !errors.Is(err, ErrNotLoopback) {
-			t.Errorf("%s: %v", address, err)
-		}
-		if _, err := New(address, Deps{}, AllowRemote()); err != nil {
-			t.Errorf("%s, allowed: %v", address, err)
+		if isLoopback(host) != want {
+			t.Errorf("isLoopback(%q) = %v", host, !want)
 		}
 	}
-	if _, err := New("127.0.0.1", Deps{}, AllowRemote()); err == nil {
-		t.Error("an address without a port was taken")
+	// The port is invalid, so that nothing is opened.
+	if _, err := new(Server).Listen(t.Context(), "0.0.0.0:99999"); !errors.Is(err, ErrNotLoopback) {
+		t.Errorf("got %v, want ErrNotLoopback", err)
+	}
+	remote := &Server{AllowRemote: true}
+	if _, err := remote.Listen(t.Context(), "0.0.0.0:99999"); errors.Is(err, ErrNotLoopback) {
+		t.Errorf("with AllowRemote: %v", err)
+	}
+	if _, err := remote.Listen(t.Context(), "127.0.0.1"); err == nil {
+		t.Error("an address without a port was accepted")
 	}
 }
 
 func TestServer_HealthAndReadiness(t *testing.T) {
-	board := status.NewBoard()
+	board := NewBoard()
 	ready := false
-	s := newServer(t, Deps{Health: board, Ready: func() bool { return ready }})
+	s := &Server{Board: board, Ready: func() bool { return ready }}
 	expect := func(path string, code int, status string, conditions int) {
 		t.Helper()
 		w := get(s, path)
@@ -84,10 +85,10 @@ func TestServer_HealthAndReadiness(t *testing.T) {
 	expect("/healthz", 200, "ok", 0)
 	expect("/readyz", 503, "ok", 0)
 	ready = true
-	board.Raise("watch", status.Warning, "The watch is off.", "Raise the limit.")
+	board.Raise("watch", Warning, "The watch is off.", "Raise the limit.")
 	expect("/healthz", 200, "warning", 1)
 	expect("/readyz", 200, "warning", 1)
-	board.Raise("held-back", status.Critical, "Half of the files are gone.", "Bring them back.")
+	board.Raise("held-back", Critical, "Half of the files are gone.", "Bring them back.")
 	expect("/healthz", 503, "critical", 2)
 	expect("/readyz", 200, "critical", 2)
 	board.Clear("held-back")
@@ -97,8 +98,8 @@ func TestServer_HealthAndReadiness(t *testing.T) {
 	}
 }
 
-func TestServer_WithoutDeps(t *testing.T) {
-	s := newServer(t, Deps{})
+func TestServer_ZeroValue(t *testing.T) {
+	s := new(Server)
 	for path, code := range map[string]int{"/": 200, "/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/x": 404} {
 		if w := get(s, path); w.Code != code {
 			t.Errorf("%s: %d, want %d", path, w.Code, code)
@@ -110,9 +111,8 @@ func TestServer_WithoutDeps(t *testing.T) {
 }
 
 func TestServer_MetricsAndStatus(t *testing.T) {
-	set := status.NewRegistry("testudo")
-	page := any(map[string]int{"workers": 3})
-	s := newServer(t, Deps{Metrics: set.Handler(), Status: func() any { return page }})
+	page := any(3)
+	s := serverOf(func() any { return page })
 	if w := get(s, "/metrics"); w.Code != 200 || !strings.Contains(w.Body.String(), "go_goroutines") {
 		t.Errorf("metrics: %d", w.Code)
 	}
@@ -130,7 +130,7 @@ func TestServer_MetricsAndStatus(t *testing.T) {
 }
 
 func TestServer_Refusals(t *testing.T) {
-	s := newServer(t, Deps{Status: func() any { return 1 }})
+	s := serverOf(func() any { return 1 })
 	host := func(h string) func(*http.Request) { return func(r *http.Request) { r.Host = h } }
 	for h, code := range map[string]int{
 		"localhost:9616": 200, "127.0.0.1": 200, "[::1]:9616": 200, "[::1]": 200,
@@ -140,7 +140,7 @@ func TestServer_Refusals(t *testing.T) {
 			t.Errorf("asked as %q: %d, want %d", h, w.Code, code)
 		}
 	}
-	if w := get(newServer(t, Deps{}, AllowRemote()), "/healthz", host("node.example")); w.Code != 200 {
+	if w := get(&Server{AllowRemote: true}, "/healthz", host("node.example")); w.Code != 200 {
 		t.Errorf("allowed: %d", w.Code)
 	}
 	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete} {
@@ -151,8 +151,8 @@ func TestServer_Refusals(t *testing.T) {
 }
 
 func TestServer_RunOverASocket(t *testing.T) {
-	s := newServer(t, Deps{})
-	l, err := s.Listen(t.Context())
+	s := new(Server)
+	l, err := s.Listen(t.Context(), "127.0.0.1:0")
 	if err != nil {
 		t.Skip("no loopback network here")
 	}
@@ -168,11 +168,7 @@ func TestServer_RunOverASocket(t *testing.T) {
 	if response.StatusCode != http.StatusOK {
 		t.Errorf("status %d", response.StatusCode)
 	}
-	taken, err := New(l.Addr().String(), Deps{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := taken.Run(t.Context()); err == nil {
+	if _, err := s.Listen(t.Context(), l.Addr().String()); err == nil {
 		t.Error("an address that is taken is no error")
 	}
 	cancel()
@@ -182,7 +178,7 @@ func TestServer_RunOverASocket(t *testing.T) {
 }
 
 // serve runs a server in the bubble of a synctest and gives a way to connect.
-func serve(t *testing.T, deps Deps) (dial func() net.Conn, stop func() time.Duration) {
+func serve(t *testing.T, s *Server) (dial func() net.Conn, stop func() time.Duration) {
 	t.Helper()
 	network := memnet.New()
 	l, err := network.Listen("127.0.0.1:9616")
@@ -191,7 +187,6 @@ func serve(t *testing.T, deps Deps) (dial func() net.Conn, stop func() time.Dura
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	s := newServer(t, deps)
 	go func() { ended <- s.Serve(ctx, l) }()
 	dial = func() net.Conn {
 		conn, err := network.Dial(t.Context(), "127.0.0.1:9616")
@@ -212,7 +207,7 @@ func serve(t *testing.T, deps Deps) (dial func() net.Conn, stop func() time.Dura
 
 func TestServer_SlowClientsAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dial, stop := serve(t, Deps{})
+		dial, stop := serve(t, new(Server))
 		conn := dial()
 		defer conn.Close()
 		start := time.Now()
@@ -227,7 +222,7 @@ func TestServer_SlowClientsAreClosed(t *testing.T) {
 
 func TestServer_ConnectionsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dial, stop := serve(t, Deps{})
+		dial, stop := serve(t, new(Server))
 		var conns []net.Conn
 		for range maxConns + 1 {
 			conns = append(conns, dial())
@@ -253,7 +248,7 @@ func TestServer_ConnectionsAreBounded(t *testing.T) {
 func TestServer_StopIsGracefulButShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		dial, stop := serve(t, Deps{Status: func() any { <-release; return "late" }})
+		dial, stop := serve(t, serverOf(func() any { <-release; return "late" }))
 		conn := dial()
 		defer conn.Close()
 		_, _ = io.WriteString(conn, "GET /status HTTP/1.0\r\nHost: localhost\r\n\r\n")
@@ -268,7 +263,7 @@ func TestServer_StopIsGracefulButShort(t *testing.T) {
 	})
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		dial, stop := serve(t, Deps{Status: func() any { <-release; return 0 }})
+		dial, stop := serve(t, serverOf(func() any { <-release; return 0 }))
 		conn := dial()
 		defer conn.Close()
 		_, _ = io.WriteString(conn, "GET /status HTTP/1.0\r\nHost: localhost\r\n\r\n")

@@ -1,0 +1,99 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"time"
+)
+
+// ErrNotLoopback is returned when the address is not one of this machine's
+// loopback addresses and AllowRemote was not given.
+var ErrNotLoopback = errors.New("the address is not a loopback address")
+
+const (
+	// maxConns bounds the connections open at a time; more wait to be accepted.
+	maxConns = 64
+	// grace is how long a stopping server waits for answers under way.
+	grace = 2 * time.Second
+)
+
+// Server serves the state of a process over HTTP: /metrics for Prometheus, /healthz and
+// /readyz for supervisors, and /status for tools. It is read-only and has no authentication.
+// All fields are optional.
+type Server struct {
+	Registry *Registry   // answers /metrics and /status
+	Board    *Board      // the conditions in /healthz and /readyz
+	Ready    func() bool // nil means always ready
+	Log      *slog.Logger
+
+	// AllowRemote lets the server listen on any address and accept any Host header. Without
+	// it, both must be a loopback address or "localhost".
+	AllowRemote bool
+}
+
+// Listen opens a TCP address of the form HOST:PORT for Serve.
+func (s *Server) Listen(ctx context.Context, address string) (net.Listener, error) {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, fmt.Errorf("address of the metrics server: %w", err)
+	}
+	if !s.AllowRemote && !isLoopback(host) {
+		return nil, fmt.Errorf("address of the metrics server %q: %w", address, ErrNotLoopback)
+	}
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	if err != nil {
+		return nil, fmt.Errorf("listen for metrics: %w", err)
+	}
+	return l, nil
+}
+
+func (s *Server) log() *slog.Logger { return cmp.Or(s.Log, slog.New(slog.DiscardHandler)) }
+
+// Serve serves l until ctx ends, gives requests in progress two seconds to finish, and closes l.
+func (s *Server) Serve(ctx context.Context, l net.Listener) error {
+	server := &http.Server{
+		Handler:           s.handler(),
+		ReadHeaderTimeout: 5 * time.Second,
+		ReadTimeout:       10 * time.Second,
+		WriteTimeout:      30 * time.Second,
+		IdleTimeout:       time.Minute,
+		MaxHeaderBytes:    8 << 10,
+		ErrorLog:          slog.NewLogLogger(s.log().Handler(), slog.LevelDebug),
+	}
+	s.log().Info("Serving metrics.", slog.String("address", l.Addr().String()))
+	ended := make(chan error, 1)
+	go func() { ended <- server.Serve(newLimited(l, maxConns)) }()
+	select {
+	case err := <-ended:
+		return fmt.Errorf("serve metrics: %w", err)
+	case <-ctx.Done():
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	defer cancel()
+	err := server.Shutdown(last)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = server.Close()
+	}
+	if served := <-ended; !errors.Is(served, http.ErrServerClosed) {
+		err = errors.Join(err, served)
+	}
+	if err != nil {
+		return fmt.Errorf("stop serving metrics: %w", err)
+	}
+	return nil
+}
+
+// isLoopback tells whether host can only mean this machine.
+func isLoopback(host string) bool {
+	if host == "localhost" {
+		return true
+	}
+	address, err := netip.ParseAddr(host)
+	return err == nil && address.Unmap().IsLoopback()
+}
