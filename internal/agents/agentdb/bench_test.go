@@ -60,10 +60,8 @@ func BenchmarkSetSyncInfo(b *testing.B) {
 
 // forget drops the fingerprints, so that rows are written in full.
 func (r *roster) forget() {
-	for _, b := range r.blocks {
-		for i := range b.rows {
-			b.rows[i].print = 0
-		}
+	for i := range r.records {
+		r.records[i].print = 0
 	}
 }
 
@@ -190,39 +188,37 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkLists is what lists cost among 1,000,000 agents, and what memory these
+// BenchmarkLists is what lists cost among 100,000 agents, and what memory these
 // take.
 func BenchmarkLists(b *testing.B) {
 	s := start(b)
 	before := liveBytes()
-	s.roster.mu.Lock()
-	for i := 1; i <= 1_000_000; i++ {
-		s.roster.putLocked(&record{
+	for i := 1; i <= many; i++ {
+		s.roster.apply([]*record{{
 			id: agent.ID(i), name: fmt.Sprintf("agent-%07d", i), ip: fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255), hasIP: true,
 			node: fmt.Sprintf("worker%d", i%5), version: fmt.Sprintf("Wazuh v4.7.%d", 5-i%20/19), group: fmt.Sprintf("default,g%d", i%50),
 			status: agent.Statuses()[i%4],
-		})
+		}}, nil)
 	}
-	s.roster.mu.Unlock()
 	b.Run("memory", func(b *testing.B) {
 		began := time.Now()
 		for b.Loop() {
 			runtime.GC()
 		}
 		b.ReportMetric(float64(time.Since(began).Microseconds())/1000/float64(b.N), "ms/GC")
-		b.ReportMetric(float64(liveBytes()-before)/1_000_000, "B/agent")
+		b.ReportMetric(float64(liveBytes()-before)/many, "B/agent")
 	})
 	for _, q := range []struct {
 		name string
 		f    Filter
 	}{
-		{"page", Filter{After: 500_000, Limit: 100}},
+		{"page", Filter{After: many / 2, Limit: 100}},
 		{"status", Filter{Status: agent.Disconnected, Node: "worker3", Limit: 100}},
 		{"group", Filter{Group: "g7", Limit: 100}},
 		{"group and status", Filter{Group: "g7", Status: agent.Active, Limit: 100}},
 		{"version", Filter{Version: "Wazuh v4.7.4", Limit: 100}},
 		{"version and group", Filter{Version: "Wazuh v4.7.4", Group: "g7", Limit: 100}},
-		{"name", Filter{Name: "gent-099999", Limit: 100}},
+		{"name", Filter{Name: "gent-009999", Limit: 100}},
 		{"name of all", Filter{Name: "agent", Limit: 100}},
 	} {
 		b.Run(q.name, func(b *testing.B) {

@@ -3,8 +3,8 @@ package agentdb
 import (
 	"fmt"
 	"maps"
-	"math"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -29,24 +29,26 @@ func recordOf(id agent.ID, n int) record {
 // records.
 func TestRoster_IsWhatWasPut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := &Store{roster: newRoster()}
+		s := &Store{roster: new(roster)}
 		want := map[agent.ID]record{}
 		highest := rapid.SampledFrom([]int32{30, 1500, 4000}).Draw(t, "highest")
-		for range rapid.IntRange(1, 3000).Draw(t, "steps") {
-			id := agent.ID(rapid.Int32Range(0, highest).Draw(t, "id"))
-			n := rapid.IntRange(0, 999).Draw(t, "what")
-			if n%4 == 0 {
-				s.roster.removeLocked(id)
-				delete(want, id)
-				continue
+		for range rapid.IntRange(1, 30).Draw(t, "transactions") {
+			var changed []*record
+			var removed []agent.ID
+			for _, number := range rapid.SliceOfNDistinct(rapid.Int32Range(0, highest), 0, 100, rapid.ID).Draw(t, "ids") {
+				id, n := agent.ID(number), rapid.IntRange(0, 999).Draw(t, "what")
+				if n%5 == 0 {
+					removed = append(removed, id)
+					delete(want, id)
+					continue
+				}
+				want[id] = recordOf(id, n)
+				changed = append(changed, new(want[id]))
 			}
-			r := recordOf(id, n)
-			s.roster.putLocked(&r)
-			want[id] = r
+			s.roster.apply(changed, removed)
 		}
 		list := slices.SortedFunc(maps.Values(want), func(a, b record) int { return int(a.id - b.id) })
 		checkRecords(t, s.roster, list)
-		checkCounts(t, s.roster, list)
 		for range 20 {
 			checkSearch(t, s, list)
 		}
@@ -54,68 +56,20 @@ func TestRoster_IsWhatWasPut(t *testing.T) {
 }
 
 func checkRecords(t *rapid.T, r *roster, want []record) {
-	got := []record{}
-	for p := range r.afterLocked(math.MinInt32) {
-		got = append(got, r.unpackLocked(p))
-	}
-	if d := cmp.Diff(append([]record{}, want...), got, cmp.AllowUnexported(record{})); d != "" || r.size != len(want) {
-		t.Fatal(r.size, len(want), d)
-	}
-	for _, b := range r.blocks {
-		if n := len(b.ids); n == 0 || n > blockRows || len(b.statuses) != n || len(b.nodes) != n || len(b.versions) != n ||
-			len(b.groups) != n || len(b.names.ends) != n || len(b.ips.ends) != n || len(b.rows) != n {
-			t.Fatal("columns of different lengths", n)
+	var got []record
+	lagging := int64(0)
+	for p := range r.after(beforeAll) {
+		c := *p
+		c.heard = 0
+		if got = append(got, c); c.lags {
+			lagging++
 		}
 	}
-}
-
-// checkCounts checks what is counted beside the rows.
-func checkCounts(t *rapid.T, r *roster, want []record) {
-	type sums struct {
-		pending, regrouping, lagging int
-		all                          int64
-		dictionaries                 [3]map[string]entry
+	if !slices.Equal(want, got) {
+		t.Fatal(cmp.Diff(want, got, cmp.AllowUnexported(record{})))
 	}
-	var wanted, got sums
-	for i := range wanted.dictionaries {
-		wanted.dictionaries[i], got.dictionaries[i] = map[string]entry{}, map[string]entry{}
-	}
-	for i := range want {
-		c := &want[i]
-		for _, each := range []struct {
-			yes bool
-			n   *int
-		}{{c.syncreq, &wanted.pending}, {c.regroup, &wanted.regrouping}, {c.lags, &wanted.lagging}} {
-			if each.yes {
-				*each.n++
-			}
-		}
-		for k, text := range []string{c.node, c.version, c.group} {
-			e := wanted.dictionaries[k][text]
-			e.text, e.users = text, e.users+1
-			if c.id != agent.Manager {
-				e.agents[statusNumber(c.status)]++
-			}
-			wanted.dictionaries[k][text] = e
-		}
-	}
-	wanted.all = int64(wanted.lagging)
-	for _, b := range r.blocks {
-		got.pending, got.regrouping, got.lagging = got.pending+b.pending, got.regrouping+b.regrouping, got.lagging+b.lagging
-	}
-	got.all = r.lagging.Load()
-	for k, d := range []*dictionary{&r.nodes, &r.versions, &r.groups} {
-		for text, number := range d.numbers {
-			if e := d.entries[number]; e.users > 0 {
-				got.dictionaries[k][text] = e
-			}
-		}
-		if len(d.entries) != len(d.numbers)+len(d.free) {
-			t.Fatal("numbers were lost", len(d.entries), len(d.numbers), len(d.free))
-		}
-	}
-	if d := cmp.Diff(wanted, got, cmp.AllowUnexported(sums{}, entry{})); d != "" {
-		t.Fatal(d)
+	if n := r.lagging.Load(); n != lagging {
+		t.Fatalf("%d records are counted as lagging, want %d", n, lagging)
 	}
 }
 
@@ -154,79 +108,50 @@ func checkSearch(t *rapid.T, s *Store, all []record) {
 	}
 }
 
-// A search in parts, between which agents come and go, meets each agent once at
-// most, and those that stay.
-func TestSearch_BetweenChanges(t *testing.T) {
-	thousands(t)
-	rapid.Check(t, func(t *rapid.T) {
-		r := newRoster()
-		for id := agent.ID(2); id <= 6000; id += 2 {
-			c := recordOf(id, 0)
-			r.putLocked(&c)
-		}
-		f := Filter{Node: "w0", After: agent.ID(rapid.Int32Range(-1, 3000).Draw(t, "after")), Limit: 10000}
-		if rapid.Bool().Draw(t, "counted before") {
-			f.Name = "1"
-		}
-		q := newSearch(f)
-		moved := map[agent.ID]bool{}
-		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)) // many draws of rapid's take long
-		for r.searchSome(q, 1) {
-			for range 300 {
-				id := agent.ID(rng.Int32N(6000) + 1)
-				if moved[id] = true; id%2 == 0 {
-					r.removeLocked(id)
-				} else {
-					c := recordOf(id, 0)
-					c.node = fmt.Sprint("w", id%50) // other numbers for other texts
-					r.putLocked(&c)
-				}
+// A scan visits no agent twice and misses none that stays, even if agents are added and
+// removed between its batches.
+func TestRoster_ScanBetweenChanges(t *testing.T) {
+	const highest = 6 * scanBatch
+	r := new(roster)
+	for id := agent.ID(2); id <= highest; id += 2 {
+		r.apply([]*record{{id: id}}, nil)
+	}
+	rng := rand.New(rand.NewPCG(1, 2))
+	visited, removed := map[agent.ID]bool{}, map[agent.ID]bool{}
+	batches, previous := 0, beforeAll
+	for after, more := beforeAll, true; more; batches++ {
+		after, more = r.visitBatch(after, func(c *record) {
+			if c.id <= previous {
+				t.Fatalf("agent %d came after %d", c.id, previous)
 			}
+			previous, visited[c.id] = c.id, true
+		})
+		for range 30 {
+			id := 2 * agent.ID(rng.Int32N(highest/2)+1)
+			removed[id] = true
+			r.apply([]*record{{id: 2*agent.ID(rng.Int32N(highest/2)) + 1}}, []agent.ID{id})
 		}
-		met := map[agent.ID]bool{}
-		last := f.After
-		for _, a := range q.list {
-			if a.ID <= last || a.Node != f.Node || !strings.Contains(a.Name, f.Name) {
-				t.Fatalf("%+v behind %v", a, last)
-			}
-			last, met[a.ID] = a.ID, true
+	}
+	for id := agent.ID(2); id <= highest; id += 2 {
+		if !visited[id] && !removed[id] {
+			t.Error("missed agent", id)
 		}
-		for id := max(f.After+1, 1); id <= 6000; id++ {
-			if !met[id] && id%2 == 0 && !moved[id] && strings.Contains(fmt.Sprint(id), f.Name) {
-				t.Fatal("missed", id)
-			}
-		}
-	})
+	}
+	if batches < 3 {
+		t.Errorf("the scan took %d batches, want at least 3", batches)
+	}
 }
 
-// What was handed out of a roster stays as it was.
-func TestTexts_HandedOutStay(t *testing.T) {
-	var names texts
-	var handed, copies []string
-	hand := func() {
-		for i := range names.ends {
-			handed = append(handed, names.at(i))
-			copies = append(copies, strings.Clone(names.at(i)))
+// The roster must not keep a whole message in memory for the few strings that it needs.
+func TestRoster_CopiesStrings(t *testing.T) {
+	message := strings.Repeat("active", 1000)
+	part := message[:6]
+	r := new(roster)
+	r.apply([]*record{{id: 1, status: agent.Status(part), name: part, ip: part, node: part, version: part, group: part}}, nil)
+	c, _ := r.get(1)
+	for i, s := range []string{string(c.status), c.name, c.ip, c.node, c.version, c.group} {
+		if s != part || reflect.ValueOf(s).Pointer() == reflect.ValueOf(message).Pointer() {
+			t.Errorf("string %d is %q, want a copy of %q", i, s, part)
 		}
-	}
-	for i, name := range []string{"web-01", "db", "", "mail-relay", "db"} {
-		names.insert(i / 2)
-		hand()
-		names.set(i/2, name)
-		hand()
-	}
-	names.set(4, "a longer one")
-	names.set(0, "x")
-	hand()
-	var high texts
-	names.cut(2, &high)
-	high.insert(3)
-	high.set(3, "new")
-	names.remove(0)
-	names.insert(1)
-	names.set(1, "last")
-	hand()
-	if !slices.Equal(handed, copies) {
-		t.Errorf("%q became %q", copies, handed)
 	}
 }

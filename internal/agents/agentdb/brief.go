@@ -38,17 +38,15 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, max int) (list
 	}
 	var due []dueAgent
 	last = after
-	s.roster.mu.RLock()
-	for p := range s.roster.pendingLocked(after) {
+	for r := range s.roster.after(after) {
 		if len(due) == max {
 			break
 		}
-		if p.told != 0 {
-			due, last = append(due, dueAgent{id: p.id(), seq: p.seq, print: p.told}), p.id()
-			list = appendBrief(list, &briefRow{id: p.id(), status: p.status(), keepalive: p.keepalive, gone: p.gone, code: p.code, print: p.told})
+		if r.syncreq && r.told != 0 {
+			due, last = append(due, dueAgent{id: r.id, seq: r.seq, print: r.told}), r.id
+			list = appendBrief(list, &briefRow{id: r.id, status: r.status, keepalive: r.keepalive, gone: r.gone, code: r.code, print: r.told})
 		}
 	}
-	s.roster.mu.RUnlock()
 	confirm = func(ctx context.Context, refused []agent.ID) error {
 		slices.Sort(refused)
 		return s.confirmEach(ctx, due, func(t *tx, d dueAgent) {
@@ -68,16 +66,14 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, max int) (list
 func (s *Store) PendingWhole(ctx context.Context, after agent.ID, max int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
 	var due []dueAgent
 	last = after
-	s.roster.mu.RLock()
-	for p := range s.roster.pendingLocked(after) {
+	for r := range s.roster.after(after) {
 		if len(due) == max {
 			break
 		}
-		if p.told == 0 {
-			due, last = append(due, dueAgent{id: p.id(), seq: p.seq}), p.id()
+		if r.syncreq && r.told == 0 {
+			due, last = append(due, dueAgent{id: r.id, seq: r.seq}), r.id
 		}
 	}
-	s.roster.mu.RUnlock()
 	if err := s.catchUpDue(ctx, due); err != nil {
 		return nil, after, nil, err
 	}

@@ -36,32 +36,29 @@ func (e *DisconnectError) Unwrap() error { return e.err }
 // or pending and were last seen before a time (seconds since 1970), as many as
 // the page of their ids holds.
 func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (Page, error) {
-	return s.disconnectIf(ctx, after, sync, func(p place) bool { return p.keepalive < before })
+	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return r.keepalive < before })
 }
 
 // DisconnectSilent is DisconnectAgents for agents whose last keep-alive hasn't changed for
 // longer than silence. It uses the monotonic clock, so no node's wall clock matters.
 func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
 	now := steady.Seconds()
-	return s.disconnectIf(ctx, after, sync, func(p place) bool { return time.Duration(now-p.heard)*time.Second > silence })
+	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return time.Duration(now-r.heard)*time.Second > silence })
 }
 
-func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, isSilent func(place) bool) (Page, error) {
+func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, isSilent func(*record) bool) (Page, error) {
 	var page Page
 	err := s.writeFresh(ctx, false, func(t *tx) error {
 		silent, ids := newPager(), []agent.ID(nil)
-		s.roster.mu.RLock()
-		for p := range s.roster.afterLocked(after) {
-			status := p.status()
-			if status != agent.Active && status != agent.Pending || p.keepalive == noKeepalive || !isSilent(p) {
+		for r := range s.roster.after(after) {
+			if !isConnected(r.status) || r.keepalive == noKeepalive || !isSilent(r) {
 				continue
 			}
-			if !silent.add(func(dst []byte) []byte { return appendID(dst, p.id()) }) {
+			if !silent.add(func(dst []byte) []byte { return appendID(dst, r.id) }) {
 				break
 			}
-			ids = append(ids, p.id())
+			ids = append(ids, r.id)
 		}
-		s.roster.mu.RUnlock()
 		failed, first := newPager(), error(nil)
 		for _, id := range ids {
 			if err := t.disconnect(id, sync, codeSilent); err != nil {
@@ -113,16 +110,15 @@ func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	if sync != synced && sync != syncReq {
 		return s.refuseSync(ctx, sync)
 	}
-	return s.eachPiece(ctx, place.isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.eachPiece(ctx, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
 // ResetConnectionsAt is ResetConnections for agents that report to the node of that
 // name, or that haven't said yet where: what the master of a cluster does, whose other
 // agents are still connected to workers.
 func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error {
-	here := func(p place) bool {
-		name := s.roster.nodeLocked(p)
-		return p.isConnected() && (name == node || name == "" || name == unknownNode)
+	here := func(r *record) bool {
+		return r.isConnected() && (r.node == node || !isNode(r.node))
 	}
 	return s.eachPiece(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
@@ -131,7 +127,7 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 // disconnected agent, to now. Other programs and older releases store them as 0, which
 // reads as 1970 or as "connected".
 func (s *Store) FillUnknownTimes(ctx context.Context) error {
-	unknown := func(p place) bool { return p.added <= 0 || p.status() == agent.Disconnected && p.gone <= 0 }
+	unknown := func(r *record) bool { return r.added <= 0 || r.status == agent.Disconnected && r.gone <= 0 }
 	return s.eachPiece(ctx, unknown, func(t *tx, id agent.ID) error {
 		r, _ := t.get(id)
 		if r.added <= 0 {
@@ -151,9 +147,8 @@ func (s *Store) FillUnknownTimes(ctx context.Context) error {
 }
 
 // isConnected tells whether the agent is active or pending and not the manager itself.
-func (p place) isConnected() bool {
-	status := p.status()
-	return p.id() != agent.Manager && (status == agent.Active || status == agent.Pending)
+func (r *record) isConnected() bool {
+	return r.id != agent.Manager && isConnected(r.status)
 }
 
 // refuseSync lets the database say what is wrong with a sync_status; it says
@@ -167,20 +162,18 @@ func (s *Store) refuseSync(ctx context.Context, sync string) error {
 
 // eachPiece changes every agent that match finds, some at a time. match is asked
 // with the roster locked.
-func (s *Store) eachPiece(ctx context.Context, match func(place) bool, change func(*tx, agent.ID) error) error {
-	for after, more := agent.ID(-1<<31), true; more; {
+func (s *Store) eachPiece(ctx context.Context, match func(*record) bool, change func(*tx, agent.ID) error) error {
+	for after, more := beforeAll, true; more; {
 		err := s.writeFresh(ctx, false, func(t *tx) error {
 			var ids []agent.ID
-			s.roster.mu.RLock()
-			for p := range s.roster.afterLocked(after) {
-				if !match(p) {
+			for r := range s.roster.after(after) {
+				if !match(r) {
 					continue
 				}
-				if ids = append(ids, p.id()); len(ids) == piece {
+				if ids = append(ids, r.id); len(ids) == piece {
 					break
 				}
 			}
-			s.roster.mu.RUnlock()
 			for _, id := range ids {
 				if err := change(t, id); err != nil {
 					return err
@@ -203,15 +196,11 @@ func (s *Store) eachPiece(ctx context.Context, match func(place) bool, change fu
 // It leaves out agents that ResetConnections disconnected: they are likely to connect
 // again in a moment, here or elsewhere.
 func (s *Store) ReportAll(ctx context.Context, node string) error {
-	number, known := uint32(0), false
-	mine := func(p place) bool {
-		return known && p.b.nodes[p.i] == number && !p.syncreq && p.id() > agent.Manager &&
-			p.status() != agent.NeverConnected && (p.status() != agent.Disconnected || p.code != codeReset)
+	mine := func(r *record) bool {
+		return r.node == node && !r.syncreq && r.id > agent.Manager &&
+			r.status != agent.NeverConnected && (r.status != agent.Disconnected || r.code != codeReset)
 	}
-	return s.eachPiece(ctx, func(p place) bool {
-		number, known = s.roster.nodes.number(node) // it may have become known, or another
-		return mine(p)
-	}, func(t *tx, id agent.ID) error {
+	return s.eachPiece(ctx, mine, func(t *tx, id agent.ID) error {
 		t.mark(id, true)
 		return nil
 	})

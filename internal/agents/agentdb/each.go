@@ -7,9 +7,6 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// eachAgents is how many agents EachAgent looks up while writers wait.
-const eachAgents = 4096
-
 // EachAgent calls f with the id and name of every agent, agent 0 among them, by
 // ascending id. Agents that come or go meanwhile may be met or not. It does not
 // look at the file.
@@ -18,26 +15,14 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string))
 		id   agent.ID
 		name string
 	}
-	piece := make([]named, 0, eachAgents)
-	for after := agent.ID(-1); ; after = piece[len(piece)-1].id {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		piece = piece[:0]
-		s.roster.mu.RLock()
-		for p := range s.roster.afterLocked(after) {
-			if piece = append(piece, named{p.id(), p.name()}); len(piece) == eachAgents {
-				break
-			}
-		}
-		s.roster.mu.RUnlock()
-		if len(piece) == 0 {
-			return nil
-		}
-		for _, a := range piece {
-			f(a.id, a.name)
-		}
+	all := make([]named, 0, s.Size())
+	if err := s.roster.scan(ctx, -1, func(r *record) { all = append(all, named{r.id, r.name}) }); err != nil {
+		return err
 	}
+	for _, a := range all {
+		f(a.id, a.name)
+	}
+	return nil
 }
 
 // GroupNames returns the names of all groups in the order in which they were

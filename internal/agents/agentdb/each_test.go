@@ -13,7 +13,7 @@ import (
 func TestEachAgent_InOrderWhateverTheirNumber(t *testing.T) {
 	thousands(t)
 	s := start(t)
-	const n = 2*eachAgents + 5
+	const n = 2*scanBatch + 5
 	insert(t, s, n)
 	var seen []agent.ID
 	names := map[agent.ID]string{}

@@ -101,7 +101,7 @@ func groupNumber(c *sqlitedb.Conn, name string) (number int64, ok bool, err erro
 func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, error) {
 	type list struct{ text, hash string }
 	var lists []list
-	for _, text := range s.roster.groupTexts() {
+	for text := range s.roster.groupTexts() {
 		if hash := agent.GroupHash(text); hash > afterHash {
 			lists = append(lists, list{text, hash})
 		}
@@ -133,13 +133,11 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 }
 
 // groupTexts returns the different texts of groups that agents above 0 have.
-func (r *roster) groupTexts() []string {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	var texts []string
-	for i := range r.groups.entries[1:] {
-		if e := &r.groups.entries[i+1]; e.agents.of("") > 0 {
-			texts = append(texts, e.text)
+func (r *roster) groupTexts() map[string]bool {
+	texts := make(map[string]bool)
+	for a := range r.after(agent.Manager) {
+		if a.group != "" && !texts[a.group] {
+			texts[a.group] = true
 		}
 	}
 	return texts
@@ -176,7 +174,7 @@ func (s *Store) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]st
 func (r *roster) has(id agent.ID) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	_, _, ok := r.findLocked(id)
+	_, ok := r.indexLocked(id)
 	return ok
 }
 

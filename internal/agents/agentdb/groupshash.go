@@ -123,10 +123,8 @@ func (s *Store) GroupsIntegrity(ctx context.Context, hash string) (Page, error) 
 
 // anyRegroup tells whether groups of an agent are to be sent out.
 func (r *roster) anyRegroup() bool {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	for _, b := range r.blocks {
-		if b.regrouping > 0 {
+	for a := range r.after(beforeAll) {
+		if a.regroup {
 			return true
 		}
 	}

@@ -137,16 +137,14 @@ func hashText(hash string, ok bool) []byte {
 
 // groupCandidates returns the next agents that a query asks for.
 func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit int) []agent.ID {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
 	var ids []agent.ID
-	for p := range r.afterLocked(after) {
+	for a := range r.after(after) {
 		// An agent from the future was added before the clock was set back.
-		recent := p.added >= now-q.RegistrationDelta && p.added <= now
-		if q.Condition == GroupsPending && !p.regroup || recent {
+		recent := a.added >= now-q.RegistrationDelta && a.added <= now
+		if q.Condition == GroupsPending && !a.regroup || recent {
 			continue
 		}
-		if ids = append(ids, p.id()); len(ids) == limit {
+		if ids = append(ids, a.id); len(ids) == limit {
 			break
 		}
 	}
@@ -248,12 +246,10 @@ func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm fun
 
 // pendingGroups returns the agents whose groups are to be sent out.
 func (r *roster) pendingGroups() []sentGroups {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
 	var due []sentGroups
-	for p := range r.afterLocked(agent.Manager) {
-		if p.regroup {
-			due = append(due, sentGroups{p.id(), p.regroups})
+	for a := range r.after(agent.Manager) {
+		if a.regroup {
+			due = append(due, sentGroups{a.id, a.regroups})
 		}
 	}
 	return due
@@ -348,17 +344,15 @@ func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 // pendingAre tells whether the agents to be sent out between the first and the
 // last of the list are exactly these, unchanged since.
 func (r *roster) pendingAre(list []sentGroups) bool {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
 	i := 0
-	for p := range r.afterLocked(list[0].id - 1) {
-		if p.id() > list[len(list)-1].id {
+	for a := range r.after(list[0].id - 1) {
+		if a.id > list[len(list)-1].id {
 			break
 		}
-		if !p.regroup {
+		if !a.regroup {
 			continue
 		}
-		if i == len(list) || list[i].id != p.id() || p.regroups != list[i].regroups {
+		if i == len(list) || list[i].id != a.id || a.regroups != list[i].regroups {
 			return false
 		}
 		i++

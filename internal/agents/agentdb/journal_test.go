@@ -37,10 +37,8 @@ func sameAfterCrash(t testing.TB, s *Store) {
 	t.Helper()
 	again := killed(t, s)
 	sameRoster(t, again)
-	s.roster.mu.RLock()
-	defer s.roster.mu.RUnlock()
-	for p := range s.roster.afterLocked(-1 << 31) {
-		want := s.roster.unpackLocked(p)
+	for p := range s.roster.after(beforeAll) {
+		want := *p
 		got, ok := again.roster.get(want.id)
 		if !ok || got.keepalive != want.keepalive || got.status != want.status || got.syncreq != (want.syncreq != want.lags) {
 			t.Errorf("a crash makes of %+v: %+v", want, got)

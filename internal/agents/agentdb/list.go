@@ -47,26 +47,52 @@ func (s *Store) Agents(ctx context.Context, f Filter) (list []Agent, total int, 
 		f.Limit = defaultListed
 	}
 	f.Limit = min(f.Limit, maxListed)
-	q := newSearch(f)
-	for more := true; more; {
-		if ctx.Err() != nil {
-			return nil, 0, context.Cause(ctx)
-		}
-		more = s.roster.searchSome(q, searchBlocks)
+	from := beforeAll
+	if f.After >= 0 {
+		from = agent.Manager
 	}
-	return q.list, q.total, nil
+	err = s.roster.scan(ctx, from, func(r *record) {
+		if !f.matches(r) {
+			return
+		}
+		total++
+		if r.id > f.After && len(list) < f.Limit {
+			list = append(list, r.listed())
+		}
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	return list, total, nil
 }
 
-func (r *roster) agentLocked(p place) Agent {
-	a := Agent{
-		ID: p.id(), Name: p.name(), IP: p.ip(), Status: p.status(),
-		Node: r.nodeLocked(p), Version: r.versionLocked(p),
+// matches reports whether an agent passes the filter, ignoring After and Limit.
+func (f *Filter) matches(r *record) bool {
+	return (f.Status == "" || r.status == f.Status) &&
+		(f.Node == "" || r.node == f.Node) &&
+		(f.Version == "" || r.version == f.Version) &&
+		(f.Group == "" || hasGroup(r.group, f.Group)) &&
+		(f.Name == "" || strings.Contains(r.name, f.Name))
+}
+
+// hasGroup reports whether a comma-separated list of groups contains group.
+func hasGroup(list, group string) bool {
+	for name := range strings.SplitSeq(list, ",") {
+		if name == group {
+			return true
+		}
 	}
-	if text := r.groupLocked(p); text != "" {
-		a.Groups = strings.Split(text, ",")
+	return false
+}
+
+// listed returns the agent as lists show it.
+func (r *record) listed() Agent {
+	a := Agent{ID: r.id, Name: r.name, IP: r.ip, Status: r.status, Node: r.node, Version: r.version}
+	if r.group != "" {
+		a.Groups = strings.Split(r.group, ",")
 	}
-	if p.keepalive != noKeepalive {
-		a.LastKeepalive = p.keepalive
+	if r.keepalive != noKeepalive {
+		a.LastKeepalive = r.keepalive
 	}
 	return a
 }
@@ -81,36 +107,36 @@ type Counts struct {
 // Counts counts the agents, without looking at the file.
 func (s *Store) Counts(ctx context.Context) (Counts, error) {
 	c := Counts{ByStatus: make(map[agent.Status]int), ByNode: make(map[string]map[agent.Status]int)}
-	s.roster.mu.RLock()
-	defer s.roster.mu.RUnlock()
-	for i := range s.roster.nodes.entries {
-		e := &s.roster.nodes.entries[i]
-		if e.agents.of("") == 0 {
-			continue
+	err := s.roster.scan(ctx, beforeAll, func(r *record) {
+		if r.id == agent.Manager {
+			return
 		}
-		of := make(map[agent.Status]int)
-		for _, status := range agent.Statuses() {
-			if n := e.agents.of(status); n > 0 {
-				of[status] = n
-				c.ByStatus[status] += n
-				c.Total += n
-			}
+		byStatus := c.ByNode[r.node]
+		if byStatus == nil {
+			byStatus = make(map[agent.Status]int)
+			c.ByNode[r.node] = byStatus
 		}
-		c.ByNode[e.text] = of
+		byStatus[r.status]++
+	})
+	for _, byStatus := range c.ByNode {
+		for status, n := range byStatus {
+			c.ByStatus[status] += n
+			c.Total += n
+		}
 	}
-	return c, context.Cause(ctx)
+	return c, err
 }
 
 // ActiveAgents counts the active agents that report to a node, without the
 // manager itself and without looking at the file.
 func (s *Store) ActiveAgents(node string) int {
-	s.roster.mu.RLock()
-	defer s.roster.mu.RUnlock()
-	number, known := s.roster.nodes.number(node)
-	if !known {
-		return 0
+	n := 0
+	for r := range s.roster.after(beforeAll) {
+		if r.id != agent.Manager && r.status == agent.Active && r.node == node {
+			n++
+		}
 	}
-	return s.roster.nodes.entries[number].agents.of(agent.Active)
+	return n
 }
 
 // appendPadded appends an id as its String is.

@@ -103,20 +103,13 @@ func (t *tx) writeMarks(ids []agent.ID) error {
 
 // lags returns the agents whose row lags, at most so many.
 func (r *roster) lags(most int) (ids []agent.ID) {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	for _, b := range r.blocks {
-		if b.lagging == 0 {
-			continue
+	most = min(most, int(r.lagging.Load()))
+	for a := range r.after(beforeAll) {
+		if len(ids) == most {
+			break
 		}
-		for i := range b.rows {
-			if !b.rows[i].lags {
-				continue
-			}
-			if len(ids) == most {
-				return ids
-			}
-			ids = append(ids, b.ids[i])
+		if a.lags {
+			ids = append(ids, a.id)
 		}
 	}
 	return ids

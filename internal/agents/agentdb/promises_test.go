@@ -106,11 +106,9 @@ func (p *promises) limitPages(t *rapid.T, n int) {
 func (p *promises) keptAll(t *rapid.T) {
 	p.s.journal.restTil.Store(0) // statements have it rest
 	got := map[agent.ID]promise{}
-	p.s.roster.mu.RLock()
-	for r := range p.s.roster.afterLocked(agent.Manager) {
-		got[r.id()] = promise{r.keepalive, r.status(), r.name()}
+	for r := range p.s.roster.after(agent.Manager) {
+		got[r.id] = promise{r.keepalive, r.status, r.name}
 	}
-	p.s.roster.mu.RUnlock()
 	if fmt.Sprint(got) != fmt.Sprint(p.told) {
 		t.Fatalf("in memory: %v\nwas promised: %v", got, p.told)
 	}

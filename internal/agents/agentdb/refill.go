@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -66,9 +65,10 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	var ids, stale []agent.ID
 	s.roster.mu.Lock()
-	for p := range s.roster.afterLocked(math.MinInt32) {
-		p.print, p.told = 0, 0 // so that the next report is written in full
-		ids = append(ids, p.id())
+	for i := range s.roster.records {
+		r := &s.roster.records[i]
+		r.rewritten() // so that the next report is written in full
+		ids = append(ids, r.id)
 	}
 	s.roster.mu.Unlock()
 	err := sqlitedb.Select(c, "SELECT id, date_add FROM agent", func(st *sqlitedb.Stmt) error {

@@ -1,12 +1,16 @@
 package agentdb
 
 import (
+	"cmp"
+	"context"
 	"iter"
 	"math"
 	"slices"
 	"sort"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"unique"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/steady"
@@ -18,18 +22,26 @@ const (
 
 	// noCode stands for a status code that is NULL.
 	noCode = math.MinInt32
+
+	// beforeAll is below every agent's id.
+	beforeAll agent.ID = math.MinInt32
 )
 
 // record is what the roster keeps of an agent. An absent text is "".
 type record struct {
 	id      agent.ID
-	status  agent.Status
 	hasIP   bool  // the column is not NULL
 	syncreq bool  // to be reported (sync_status)
 	regroup bool  // its groups are to be sent out (group_sync_status)
 	lazy    bool  // in a tx: a write was put off
 	lags    bool  // the column sync_status says the opposite of syncreq, see mark
 	code    int32 // or noCode
+	heard   int32 // steady.Seconds when keepalive last changed
+
+	// regroups is another one with each change of the groups that is to be sent out.
+	regroups uint32
+
+	status  agent.Status
 	name    string
 	ip      string
 	node    string
@@ -43,9 +55,6 @@ type record struct {
 	// seq grows with each change of what is reported of the agent.
 	seq uint64
 
-	// regroups is another one with each change of the groups that is to be sent out.
-	regroups uint32
-
 	// print is a fingerprint of the columns that rarely change and of the labels,
 	// as they were last written together; 0 is unknown.
 	print uint64
@@ -55,213 +64,169 @@ type record struct {
 	told uint64
 }
 
-// roster holds all agents. It is written by the writer alone, which may read it
-// without the lock, and read by all.
+// roster holds a record of every agent. Only the writer changes it, so the writer may
+// read it without the lock. 100,000 records take 17 MB without their strings, and a
+// pass over all of them a few milliseconds at most (BenchmarkLists).
 type roster struct {
-	mu     sync.RWMutex
-	blocks []*block // by ascending id
-	size   int
-	seq    uint64
+	mu      sync.RWMutex
+	records []record // by ascending id
+	seq     uint64   // the highest record.seq; only the writer uses it
 
-	nodes, versions, groups dictionary // they count the agents by status as well
-
-	lagging atomic.Int64 // rows with lags
+	lagging atomic.Int64 // number of records with lags set
 }
 
-func newRoster() *roster {
-	return &roster{nodes: newDictionary(), versions: newDictionary(), groups: newDictionary()}
-}
-
-// statusNumber is the place of a status in statusCounts; the table lets no other in.
-func statusNumber(s agent.Status) uint8 {
-	switch s {
-	case agent.Active:
-		return 0
-	case agent.Pending:
-		return 1
-	case agent.Disconnected:
-		return 2
-	default:
-		return 3
-	}
-}
-
-func statusOf(n uint8) agent.Status {
-	switch n {
-	case 0:
-		return agent.Active
-	case 1:
-		return agent.Pending
-	case 2:
-		return agent.Disconnected
-	default:
-		return agent.NeverConnected
-	}
+// indexLocked returns the index of an agent, or the index at which it would be inserted.
+func (r *roster) indexLocked(id agent.ID) (i int, found bool) {
+	i = sort.Search(len(r.records), func(i int) bool { return r.records[i].id >= id })
+	return i, i < len(r.records) && r.records[i].id == id
 }
 
 // get returns a copy of an agent's record.
 func (r *roster) get(id agent.ID) (record, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b, i, ok := r.findLocked(id)
-	if !ok {
-		return record{}, false
+	if i, ok := r.indexLocked(id); ok {
+		return r.records[i], true
 	}
-	return r.unpackLocked(r.blocks[b].at(i)), true
+	return record{}, false
 }
 
-// findLocked returns where the agent is, or where it would be put.
-func (r *roster) findLocked(id agent.ID) (b, i int, ok bool) {
-	// The first block that begins behind id, less one.
-	b = sort.Search(len(r.blocks), func(k int) bool { return r.blocks[k].ids[0] > id }) - 1
-	if b < 0 {
-		return 0, 0, false
-	}
-	i, ok = slices.BinarySearch(r.blocks[b].ids, id)
-	return b, i, ok
-}
-
-func (r *roster) unpackLocked(p place) record {
-	return record{
-		id: p.id(), status: p.status(), hasIP: p.hasIP, syncreq: p.syncreq, regroup: p.regroup, lags: p.lags, code: p.code,
-		name: p.name(), ip: p.ip(), node: r.nodeLocked(p), version: r.versionLocked(p), group: r.groupLocked(p),
-		keepalive: p.keepalive, added: p.added, gone: p.gone, seq: p.seq, regroups: p.regroups, print: p.print, told: p.told,
+// after yields the agents with an id above the given one, ascending. It holds the read
+// lock during the loop, whose body must neither use the roster nor keep the pointer.
+func (r *roster) after(id agent.ID) iter.Seq[*record] {
+	return func(yield func(*record) bool) {
+		r.mu.RLock()
+		defer r.mu.RUnlock()
+		records := r.afterLocked(id)
+		for i := range records {
+			if !yield(&records[i]) {
+				return
+			}
+		}
 	}
 }
 
-func (r *roster) nodeLocked(p place) string    { return r.nodes.text(p.b.nodes[p.i]) }
-func (r *roster) versionLocked(p place) string { return r.versions.text(p.b.versions[p.i]) }
-func (r *roster) groupLocked(p place) string   { return r.groups.text(p.b.groups[p.i]) }
-
-// packLocked writes a record in its place, over an older one or none.
-func (r *roster) packLocked(p place, c *record) {
-	b, i := p.b, p.i
-	b.statuses[i] = statusNumber(c.status)
-	r.nodes.change(&b.nodes[i], c.node)
-	r.versions.change(&b.versions[i], c.version)
-	r.groups.change(&b.groups[i], c.group)
-	b.rename(i, c.name)
-	b.ips.set(i, c.ip)
-	heard := p.heard
-	if p.keepalive != c.keepalive {
-		heard = steady.Seconds()
+// afterLocked returns the records with an id above the given one.
+func (r *roster) afterLocked(id agent.ID) []record {
+	i, found := r.indexLocked(id)
+	if found {
+		i++
 	}
-	*p.row = row{
-		hasIP: c.hasIP, syncreq: c.syncreq, regroup: c.regroup, lags: c.lags, code: c.code, heard: heard,
-		keepalive: c.keepalive, added: c.added, gone: c.gone, seq: c.seq, regroups: c.regroups, print: c.print, told: c.told,
-	}
+	return r.records[i:]
 }
 
-// putLocked takes in a record, new or changed.
-func (r *roster) putLocked(c *record) {
-	b, i, ok := r.findLocked(c.id)
-	if !ok {
-		b, i = r.insertLocked(b, i, c.id)
-	} else {
-		r.countLocked(r.blocks[b].at(i), -1)
+// scanBatch is how many agents scan visits before it lets the writer in.
+const scanBatch = 4096
+
+// scan is like after, but releases the lock between batches, so a slow visit doesn't
+// block the writer. It visits no agent twice, and misses none that exists throughout.
+func (r *roster) scan(ctx context.Context, after agent.ID, visit func(*record)) error {
+	for more := true; more; {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		after, more = r.visitBatch(after, visit)
 	}
-	p := r.blocks[b].at(i)
-	r.packLocked(p, c)
-	r.countLocked(p, +1)
+	return nil
 }
 
-// insertLocked makes an empty row for a new id where findLocked has put it.
-func (r *roster) insertLocked(b, i int, id agent.ID) (int, int) {
-	if len(r.blocks) == 0 {
-		r.blocks = append(r.blocks, newBlock(0))
+func (r *roster) visitBatch(after agent.ID, visit func(*record)) (last agent.ID, more bool) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	records := r.afterLocked(after)
+	for i := range min(len(records), scanBatch) {
+		visit(&records[i])
+		last = records[i].id
 	}
-	if full := r.blocks[b]; len(full.ids) >= blockRows {
-		if b == len(r.blocks)-1 && i == len(full.ids) {
-			// Ids are given in ascending order: leave the full block as it is.
-			r.blocks = append(r.blocks, newBlock(blockRows))
-			r.blocks[b+1].names.all.Grow(full.names.all.Len()) // the next ones are alike
-			r.blocks[b+1].ips.all.Grow(full.ips.all.Len())
-			b, i = b+1, 0
+	return last, len(records) > scanBatch
+}
+
+// apply stores new and changed records, at most one for each id, and drops the removed
+// agents. It moves no record more than twice, however many agents are added or removed.
+func (r *roster) apply(changed []*record, removed []agent.ID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var added []record
+	for _, c := range changed {
+		if i, ok := r.indexLocked(c.id); ok {
+			r.storeLocked(&r.records[i], c)
 		} else {
-			b, i = r.splitLocked(b, i)
+			added = append(added, record{heard: steady.Seconds()})
+			r.storeLocked(&added[len(added)-1], c)
 		}
 	}
-	r.blocks[b].insert(i, id)
-	r.nodes.take("")
-	r.versions.take("")
-	r.groups.take("")
-	r.size++
-	return b, i
+	r.insertLocked(added)
+	r.removeLocked(removed)
 }
 
-// splitLocked halves a full block and returns the place of i.
-func (r *roster) splitLocked(b, i int) (int, int) {
-	r.blocks = slices.Insert(r.blocks, b+1, r.blocks[b].split())
-	if half := len(r.blocks[b].ids); i > half {
-		return b + 1, i - half
+// storeLocked overwrites dst with src and keeps the count of lagging records.
+func (r *roster) storeLocked(dst, src *record) {
+	switch {
+	case src.lags && !dst.lags:
+		r.lagging.Add(1)
+	case dst.lags && !src.lags:
+		r.lagging.Add(-1)
 	}
-	return b, i
+	old := *dst
+	*dst = *src
+	dst.heard = old.heard
+	if dst.keepalive != old.keepalive {
+		dst.heard = steady.Seconds()
+	}
+	dst.ownStrings(&old)
 }
 
-// removeLocked drops an agent.
-func (r *roster) removeLocked(id agent.ID) {
-	b, i, ok := r.findLocked(id)
-	if !ok {
-		return
-	}
-	at := r.blocks[b]
-	r.countLocked(at.at(i), -1)
-	r.nodes.drop(at.nodes[i])
-	r.versions.drop(at.versions[i])
-	r.groups.drop(at.groups[i])
-	at.remove(i)
-	if len(at.ids) == 0 {
-		r.blocks = slices.Delete(r.blocks, b, b+1)
-	}
-	r.size--
+// ownStrings replaces the strings of r by those of old where they are equal, and by
+// copies otherwise. A caller's string may be part of a large message, which the roster
+// would keep in memory. Values that many agents have in common share one copy.
+func (r *record) ownStrings(old *record) {
+	r.name = reuse(old.name, r.name, strings.Clone)
+	r.ip = reuse(old.ip, r.ip, strings.Clone)
+	r.status = agent.Status(reuse(string(old.status), string(r.status), sharedCopy))
+	r.node = reuse(old.node, r.node, sharedCopy)
+	r.version = reuse(old.version, r.version, sharedCopy)
+	r.group = reuse(old.group, r.group, sharedCopy)
 }
 
-// countLocked adds an agent to the counts, or takes it away.
-func (r *roster) countLocked(p place, by int) {
-	p.count(p.b, by)
-	if p.lags {
-		r.lagging.Add(int64(by))
+func reuse(old, s string, clone func(string) string) string {
+	if s == old {
+		return old
 	}
-	if p.id() == agent.Manager {
-		return
-	}
-	status := p.b.statuses[p.i]
-	r.nodes.entries[p.b.nodes[p.i]].agents[status] += by
-	r.versions.entries[p.b.versions[p.i]].agents[status] += by
-	r.groups.entries[p.b.groups[p.i]].agents[status] += by
+	return clone(s)
 }
 
-// afterLocked yields the agents with ids above the given one, ascending.
-func (r *roster) afterLocked(id agent.ID) iter.Seq[place] {
-	return func(yield func(place) bool) {
-		b, i, ok := r.findLocked(id)
-		if ok {
-			i++
-		}
-		for ; b < len(r.blocks); b, i = b+1, 0 {
-			for at := r.blocks[b]; i < len(at.ids); i++ {
-				if !yield(at.at(i)) {
-					return
-				}
+func sharedCopy(s string) string { return unique.Make(s).Value() }
+
+// insertLocked merges records with new ids into the roster, from the end backwards.
+func (r *roster) insertLocked(added []record) {
+	slices.SortFunc(added, func(a, b record) int { return cmp.Compare(a.id, b.id) })
+	end := len(r.records)
+	r.records = append(r.records, added...)
+	for k := len(added) - 1; k >= 0; k-- {
+		i := sort.Search(end, func(i int) bool { return r.records[i].id > added[k].id })
+		copy(r.records[i+k+1:], r.records[i:end])
+		r.records[i+k], end = added[k], i
+	}
+}
+
+// removeLocked drops agents and ignores unknown ids.
+func (r *roster) removeLocked(ids []agent.ID) {
+	var gaps []int
+	for _, id := range ids {
+		if i, ok := r.indexLocked(id); ok {
+			gaps = append(gaps, i)
+			if r.records[i].lags {
+				r.lagging.Add(-1)
 			}
 		}
 	}
-}
-
-// pendingLocked yields the agents above id that are to be reported.
-func (r *roster) pendingLocked(id agent.ID) iter.Seq[place] {
-	return func(yield func(place) bool) {
-		for _, b := range r.blocks {
-			if b.pending == 0 || b.last() <= id {
-				continue
-			}
-			for i := range b.rows {
-				if p := b.at(i); p.syncreq && p.id() > id && !yield(p) {
-					return
-				}
-			}
-		}
+	slices.Sort(gaps)
+	n, size := len(gaps), len(r.records)
+	gaps = append(gaps, size)
+	for k := range n {
+		copy(r.records[gaps[k]-k:], r.records[gaps[k]+1:gaps[k+1]])
 	}
+	r.records = slices.Delete(r.records, size-n, size)
 }
 
 // publish brings the roster up to date with a committed transaction.
@@ -279,21 +244,25 @@ func (s *Store) publish(t *tx) {
 	if len(t.changed) == 0 {
 		return
 	}
-	s.roster.mu.Lock()
-	defer s.roster.mu.Unlock()
+	changed := make([]*record, 0, len(t.changed))
+	var removed []agent.ID
+	var infoPending, groupsPending bool
 	for id, i := range t.changed {
 		if i < 0 {
-			s.roster.removeLocked(id)
+			removed = append(removed, id)
 			continue
 		}
+		r := &t.records[i]
 		s.roster.seq++
-		t.records[i].seq = s.roster.seq
-		s.roster.putLocked(&t.records[i])
-		if t.records[i].syncreq {
-			s.infoHint.give()
-		}
-		if t.records[i].regroup {
-			s.groupsHint.give()
-		}
+		r.seq = s.roster.seq
+		changed = append(changed, r)
+		infoPending, groupsPending = infoPending || r.syncreq, groupsPending || r.regroup
+	}
+	s.roster.apply(changed, removed)
+	if infoPending {
+		s.infoHint.give()
+	}
+	if groupsPending {
+		s.groupsHint.give()
 	}
 }

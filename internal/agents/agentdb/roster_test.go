@@ -35,7 +35,7 @@ func sameRoster(t testing.TB, s *Store) {
 			return err
 		}
 		return sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
-			r := readRecord(st, nil)
+			r := readRecord(st)
 			if what, named := journal[r.id]; named {
 				r.keepalive, r.syncreq = what.keepalive, what.syncreq
 			}
@@ -55,17 +55,15 @@ func sameRoster(t testing.TB, s *Store) {
 		t.Fatal(err)
 	}
 	var got []record
-	s.roster.mu.RLock()
-	for p := range s.roster.afterLocked(-1 << 31) {
-		r := s.roster.unpackLocked(p)
-		r.seq, r.print, r.told, r.regroups = 0, 0, 0, 0
+	for p := range s.roster.after(beforeAll) {
+		r := *p
+		r.seq, r.print, r.told, r.regroups, r.heard = 0, 0, 0, 0, 0
 		if r.lags {
 			r.syncreq, r.lags = !r.syncreq, false // what the table is known to say
 		}
 		got = append(got, r)
 	}
-	size := s.roster.size
-	s.roster.mu.RUnlock()
+	size := s.Size()
 	if d := cmp.Diff(want, got, cmp.AllowUnexported(record{})); d != "" || size != len(want) {
 		t.Errorf("roster of %d is not the table: %s", size, d)
 	}

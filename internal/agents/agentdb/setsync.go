@@ -3,7 +3,6 @@ package agentdb
 import (
 	"cmp"
 	"context"
-	"strings"
 
 	"testudo/internal/installation/agent"
 )
@@ -268,11 +267,11 @@ func (t *tx) takeOver(id agent.ID, r *infoRow) error {
 	}
 	c := t.edit(id)
 	c.syncreq, c.lags = false, false
-	c.name = newer(c.name, &r.columns[colName])
-	c.hasIP, c.ip = r.columns[colIP].kind == text, newer(c.ip, &r.columns[colIP])
-	c.node = newer(c.node, &r.columns[colNodeName])
-	c.version = newer(c.version, &r.columns[colVersion])
-	c.status = agent.Status(newer(string(c.status), &r.columns[colConnectionStatus]))
+	c.name = r.columns[colName].text
+	c.hasIP, c.ip = r.columns[colIP].kind == text, r.columns[colIP].text
+	c.node = r.columns[colNodeName].text
+	c.version = r.columns[colVersion].text
+	c.status = agent.Status(r.columns[colConnectionStatus].text)
 	c.gone, c.keepalive, c.code = r.columns[colDisconnectionTime].time(), r.columns[colLastKeepalive].time(), noCode
 	if code := &r.columns[colStatusCode]; code.kind == number {
 		c.code = code.number
@@ -295,15 +294,6 @@ func (r *infoRow) onlyKeepalive(ours *record) bool {
 	return status.kind == text && status.text == string(ours.status) && code.kind == number && code.number == ours.code &&
 		r.columns[colLastKeepalive].kind == number && r.columns[colDisconnectionTime].kind == number &&
 		r.columns[colDisconnectionTime].time() == ours.gone
-}
-
-// newer is the text of a value, in the memory of the old one if it is the same;
-// the value's own is a part of the whole report.
-func newer(old string, v *value) string {
-	if v.text == old {
-		return old
-	}
-	return strings.Clone(v.text)
 }
 
 // usual reports whether numbers are numbers and texts are texts.

@@ -115,7 +115,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	s := &Store{
 		o: o, log: o.Log, seed: maphash.MakeSeed(),
 		ops:    commit.New[*op](queueLength, ErrClosed, nil),
-		roster: newRoster(), journal: newJournal(), foreseen: make(foreseen), infoHint: newHint(), groupsHint: newHint(), replacedHint: newHint(),
+		roster: new(roster), journal: newJournal(), foreseen: make(foreseen), infoHint: newHint(), groupsHint: newHint(), replacedHint: newHint(),
 	}
 	s.tx, s.trouble.calm = newTx(s), calmAfter
 	s.close = sync.OnceValue(s.shutDown)

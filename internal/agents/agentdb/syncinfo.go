@@ -136,21 +136,14 @@ type dueAgent struct {
 // due returns the agents above id that are to be reported, ascending; at most max
 // of them unless that is 0.
 func (r *roster) due(after agent.ID, max int) []dueAgent {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	n := 0
-	for _, b := range r.blocks {
-		n += b.pending
-	}
-	if max > 0 {
-		n = min(n, max)
-	}
-	list := make([]dueAgent, 0, n)
-	for p := range r.pendingLocked(after) {
+	var list []dueAgent
+	for a := range r.after(after) {
 		if max > 0 && len(list) == max {
 			break
 		}
-		list = append(list, dueAgent{id: p.id(), seq: p.seq})
+		if a.syncreq {
+			list = append(list, dueAgent{id: a.id, seq: a.seq})
+		}
 	}
 	return list
 }
