@@ -110,13 +110,10 @@ func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 // UpdateKeepalive records that an agent has shown itself now: the time, its
 // status, and no disconnection.
 func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error {
-	return s.writeLazily(ctx, func(t *tx) error {
+	return s.write(ctx, false, func(t *tx) error {
 		before, known := t.get(id)
 		if known && string(before.status) == status && before.gone == 0 && before.code == 0 && (sync == synced || sync == syncReq) {
 			return t.touch(id, t.time, sync == syncReq)
-		}
-		if err := t.settle(id); err != nil {
-			return err
 		}
 		err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = ?2, sync_status = ?3,"+
 			" disconnection_time = 0, status_code = 0 WHERE id = ?4", t.time, status, sync, int64(id))

@@ -190,7 +190,7 @@ func (s *Store) SetBrief(ctx context.Context, list []byte) (refused []agent.ID, 
 	}
 	for some := range slices.Chunk(rows, piece) {
 		var whole []agent.ID
-		err := s.writeLazily(ctx, func(t *tx) error {
+		err := s.write(ctx, false, func(t *tx) error {
 			whole = whole[:0]
 			for i := range some {
 				taken, err := t.setBrief(&some[i])
@@ -222,9 +222,6 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 		return true, nil
 	case ours.status == r.status && ours.gone == r.gone && ours.code == r.code && r.keepalive != noKeepalive:
 		return true, t.touch(r.id, r.keepalive, false)
-	}
-	if err := t.settle(r.id); err != nil {
-		return false, err
 	}
 	st, err := t.c.Prepare(setFastQuery)
 	if err != nil {

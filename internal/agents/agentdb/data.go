@@ -45,7 +45,7 @@ const updateData = "UPDATE agent SET os_name = ?1, os_version = ?2, os_major = ?
 // written again.
 func (s *Store) UpdateData(ctx context.Context, d Data) error {
 	print := s.printOf(&d)
-	return s.writeLazily(ctx, func(t *tx) error {
+	return s.write(ctx, false, func(t *tx) error {
 		sync := synced
 		if d.SyncStatus != nil {
 			sync = *d.SyncStatus
@@ -53,9 +53,6 @@ func (s *Store) UpdateData(ctx context.Context, d Data) error {
 		before, known := t.get(d.ID)
 		if known && before.print == print {
 			return t.updateSeen(&d, sync, before.status)
-		}
-		if err := t.settle(d.ID); err != nil {
-			return err
 		}
 		if err := t.updateAll(&d, sync, before); err != nil {
 			return err
@@ -90,9 +87,6 @@ func (t *tx) seen(id agent.ID) int64 {
 func (t *tx) updateSeen(d *Data, sync string, before agent.Status) error {
 	if orEmpty(d.ConnectionStatus) == string(before) && (sync == synced || sync == syncReq) {
 		return t.touch(d.ID, t.seen(d.ID), sync == syncReq)
-	}
-	if err := t.settle(d.ID); err != nil {
-		return err
 	}
 	err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = ?2, sync_status = ?3 WHERE id = ?4",
 		t.seen(d.ID), d.ConnectionStatus, sync, int64(d.ID))

@@ -84,9 +84,6 @@ func (s *Store) loadForeseen(c *sqlitedb.Conn) error {
 // enrolForeseen gives a foreseen agent the values of its enrolment. What has
 // been reported of it meanwhile stays.
 func (t *tx) enrolForeseen(a NewAgent) error {
-	if err := t.settle(a.ID); err != nil {
-		return err
-	}
 	err := t.exec("UPDATE agent SET name = ?1, ip = coalesce(?2, ip), register_ip = ?3, internal_key = ?4, date_add = ?5,"+
 		" `group` = coalesce(?6, `group`) WHERE id = ?7",
 		a.Name, a.IP, a.RegisterIP, a.InternalKey, a.DateAdd, a.Group, int64(a.ID))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
 )
 
 // Most of what is written is a new last keep-alive of some agent, whose row is
@@ -119,13 +120,52 @@ func (j *journal) allBehind() (ids []agent.ID) {
 	return ids
 }
 
-// putLate leaves what the record says of an agent to the journal.
-func (t *tx) putLate(id agent.ID) {
-	t.news.late[id] = struct{}{}
-	delete(t.news.followed, id)
+// touch sets an agent's last keep-alive (noKeepalive keeps the old one) and whether it is
+// to be reported. A later keep-alive goes to the journal if that is open; any other
+// change goes to the row. An unknown agent is ignored.
+func (t *tx) touch(id agent.ID, keepalive int64, syncreq bool) error {
+	r := t.edit(id)
+	if r == nil {
+		return nil
+	}
+	if keepalive == noKeepalive {
+		keepalive = r.keepalive
+	}
+	var err error
+	switch inFile := r.syncreq != r.lags; {
+	case r.keepalive != noKeepalive && keepalive > r.keepalive && t.s.journal.open(t.time):
+		t.news.late[id] = struct{}{}
+		delete(t.news.followed, id)
+	case keepalive != r.keepalive:
+		err = followRow(t.c, id, said{keepalive, syncreq})
+	case syncreq != inFile:
+		err = writeSyncStatus(t.c, id, syncreq)
+	}
+	if err != nil {
+		return asQuery(err)
+	}
+	r.keepalive, r.syncreq, r.lags = keepalive, syncreq, false
+	return nil
 }
 
 const followQuery = "UPDATE agent SET last_keepalive = ?1, sync_status = ?2 WHERE id = ?3"
+
+// followRow writes the two columns that the journal holds to an agent's row.
+func followRow(c *sqlitedb.Conn, id agent.ID, what said) error {
+	st, err := c.Prepare(followQuery)
+	if err != nil {
+		return err
+	}
+	bindTime(st, 1, what.keepalive)
+	st.BindText(2, syncText(what.syncreq))
+	st.BindInt64(3, int64(id))
+	_, err = st.Step()
+	return err
+}
+
+func writeSyncStatus(c *sqlitedb.Conn, id agent.ID, syncreq bool) error {
+	return sqlitedb.Exec(c, "UPDATE agent SET sync_status = ?1 WHERE id = ?2", syncText(syncreq), int64(id))
+}
 
 // follow writes rows that are behind.
 func (t *tx) follow(ids []agent.ID) error {
@@ -134,15 +174,8 @@ func (t *tx) follow(ids []agent.ID) error {
 			continue
 		}
 		if r, ok := t.get(id); ok {
-			st, err := t.c.Prepare(followQuery)
-			if err != nil {
+			if err := followRow(t.c, id, said{r.keepalive, r.syncreq}); err != nil {
 				return asQuery(err)
-			}
-			bindTime(st, 1, r.keepalive)
-			st.BindText(2, syncText(r.syncreq))
-			st.BindInt64(3, int64(id))
-			if err := step(st); err != nil {
-				return err
 			}
 		}
 		delete(t.news.late, id)

@@ -224,7 +224,7 @@ func TestJournal_IsBounded(t *testing.T) {
 	if got := rowKeepalive(t, s, 2); got != 1700000001 {
 		t.Error("the row says", got)
 	}
-	must(t, s.writeLazily(t.Context(), func(t *tx) error { return t.followSome() }))
+	must(t, s.write(t.Context(), false, func(t *tx) error { return t.followSome() }))
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000002, agent.Active)))
 	if got := rowKeepalive(t, s, 2); got != 1700000001 || s.journal.named != 2 {
 		t.Errorf("the row says %d, %d agents are named", got, s.journal.named)
@@ -246,7 +246,7 @@ func TestJournal_RowsThatCannotFollow(t *testing.T) {
 	}
 	set("CREATE TEMP TRIGGER no BEFORE UPDATE ON agent WHEN old.id = 2 BEGIN SELECT raise(ABORT, 'no room'); END")
 	for range 3 {
-		if err := s.writeLazily(t.Context(), func(t *tx) error { return t.followSome() }); err == nil {
+		if err := s.write(t.Context(), false, func(t *tx) error { return t.followSome() }); err == nil {
 			t.Error("the row was written")
 		}
 	}
@@ -254,7 +254,7 @@ func TestJournal_RowsThatCannotFollow(t *testing.T) {
 	set("DROP TRIGGER no")
 	set("CREATE TEMP TRIGGER no BEFORE DELETE ON t_keepalive BEGIN SELECT raise(ABORT, 'no room'); END")
 	for range 2 {
-		_ = s.writeLazily(t.Context(), func(t *tx) error { return t.followSome() })
+		_ = s.write(t.Context(), false, func(t *tx) error { return t.followSome() })
 	}
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1600000000, agent.Active)))
 	sameAfterCrash(t, s)

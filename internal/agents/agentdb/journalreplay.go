@@ -95,8 +95,3 @@ func emptyJournal(c *sqlitedb.Conn) error {
 	}
 	return sqlitedb.Exec(c, "DELETE FROM t_keepalive")
 }
-
-// followRow is follow for one agent.
-func followRow(c *sqlitedb.Conn, id agent.ID, what said) error {
-	return sqlitedb.Exec(c, followQuery, timeOrNil(what.keepalive), syncText(what.syncreq), int64(id))
-}

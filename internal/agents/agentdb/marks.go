@@ -70,7 +70,7 @@ func (l *lateMarks) stop() {
 // someMarks is an operation that writes the next rows that lag.
 func (s *Store) someMarks(l *lateMarks) *op {
 	l.due, l.next = nil, marksPause
-	return &op{lazy: true, fn: func(t *tx) error {
+	return &op{fn: func(t *tx) error {
 		if err := t.writeMarks(s.roster.lags(piece)); err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (s *Store) catchUp(ctx context.Context, ids ...agent.ID) error {
 
 func (s *Store) writeLagging(ctx context.Context, ids []agent.ID) error {
 	for some := range slices.Chunk(ids, piece) {
-		err := s.writeLazily(ctx, func(t *tx) error {
+		err := s.write(ctx, false, func(t *tx) error {
 			if err := t.writeMarks(some); err != nil {
 				return err
 			}
@@ -209,7 +209,7 @@ func (s *Store) writeMarks(c *sqlitedb.Conn) error {
 	}
 	for _, id := range s.roster.lags(int(s.roster.lagging.Load())) {
 		r, _ := s.roster.get(id)
-		if err := sqlitedb.Exec(c, "UPDATE agent SET sync_status = ?1 WHERE id = ?2", syncText(r.syncreq), int64(id)); err != nil {
+		if err := writeSyncStatus(c, id, r.syncreq); err != nil {
 			return err
 		}
 	}

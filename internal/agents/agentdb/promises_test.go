@@ -221,9 +221,9 @@ func (p *promises) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 					}
 				})
 				if i < broken {
-					all.Go(func() { _ = p.s.writeLazily(ctx, func(*tx) error { panic("broken operation") }) })
+					all.Go(func() { _ = p.s.write(ctx, false, func(*tx) error { panic("broken operation") }) })
 					given, cancel := context.WithCancel(ctx)
-					all.Go(func() { _ = p.s.writeLazily(given, func(t *tx) error { return t.followSome() }) })
+					all.Go(func() { _ = p.s.write(given, false, func(t *tx) error { return t.followSome() }) })
 					all.Go(cancel)
 				}
 			}
@@ -233,7 +233,7 @@ func (p *promises) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 			}
 		},
 		"rows follow": func(t *rapid.T) {
-			sure(t, p.s.writeLazily(ctx, func(t *tx) error { return t.followSome() }))
+			sure(t, p.s.write(ctx, false, func(t *tx) error { return t.followSome() }))
 		},
 		"full disk": func(t *rapid.T) {
 			p.limitPages(t, rapid.IntRange(0, 1).Draw(t, "pages"))
@@ -249,7 +249,7 @@ func (p *promises) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 					one.name = name
 					p.told[id] = one
 				}
-				_ = p.s.writeLazily(ctx, func(t *tx) error { return t.followSome() })
+				_ = p.s.write(ctx, false, func(t *tx) error { return t.followSome() })
 				p.keptAll(t)
 			}
 			if rapid.Bool().Draw(t, "killed on it") {

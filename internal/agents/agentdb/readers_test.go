@@ -62,7 +62,7 @@ func TestReaders_SeeWhatWasAnswered(t *testing.T) {
 // disturbers are what may go on beside.
 func disturbers(ctx context.Context, s *Store) []func() error {
 	return []func() error{
-		func() error { return s.writeLazily(ctx, func(t *tx) error { return t.followSome() }) },
+		func() error { return s.write(ctx, false, func(t *tx) error { return t.followSome() }) },
 		func() error {
 			s.journal.restTil.Store(0)
 			return s.ReportAll(ctx, "w1")

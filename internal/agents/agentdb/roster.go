@@ -33,7 +33,6 @@ type record struct {
 	hasIP   bool  // the column is not NULL
 	syncreq bool  // to be reported (sync_status)
 	regroup bool  // its groups are to be sent out (group_sync_status)
-	lazy    bool  // in a tx: a write was put off
 	lags    bool  // the column sync_status says the opposite of syncreq, see mark
 	code    int32 // or noCode
 	heard   int32 // steady.Seconds when keepalive last changed

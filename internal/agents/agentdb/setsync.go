@@ -59,7 +59,7 @@ func (s *Store) setReport(ctx context.Context, array []byte, admit admission) er
 	var failed, unknown error
 	flush := func() bool {
 		if len(rows) > 0 {
-			failed = s.writeLazily(ctx, func(t *tx) error { return t.setInfo(rows, admit, &unknown) })
+			failed = s.write(ctx, false, func(t *tx) error { return t.setInfo(rows, admit, &unknown) })
 		}
 		rows = rows[:0]
 		return failed == nil
@@ -131,9 +131,6 @@ func (t *tx) setAgent(r *infoRow, admit admission) error {
 		}
 		return t.setFast(id, r)
 	}
-	if err := t.settle(id); err != nil {
-		return err
-	}
 	if err := t.setAll(&ours, r); err != nil {
 		return err
 	}
@@ -183,9 +180,6 @@ const setFastQuery = "UPDATE agent SET last_keepalive = ?1, connection_status = 
 
 // setFast writes a row of which only what changes often may be new.
 func (t *tx) setFast(id agent.ID, r *infoRow) error {
-	if err := t.settle(id); err != nil {
-		return err
-	}
 	st, err := t.c.Prepare(setFastQuery)
 	if err != nil {
 		return asQuery(err)

@@ -37,7 +37,7 @@ func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) err
 	for len(ids) > 0 {
 		some := ids[:min(len(ids), seenAgents)]
 		ids = ids[len(some):]
-		err := s.writeLazily(ctx, func(t *tx) error {
+		err := s.write(ctx, false, func(t *tx) error {
 			for _, id := range some {
 				if r, ok := t.get(id); !ok || r.status != agent.Active {
 					continue
@@ -58,10 +58,7 @@ func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) err
 // UpdateArrival records that an agent has connected to the node of that name: it is
 // pending there. Other nodes so learn where the agent is before its first keep-alive.
 func (s *Store) UpdateArrival(ctx context.Context, id agent.ID, node, sync string) error {
-	return s.writeLazily(ctx, func(t *tx) error {
-		if err := t.settle(id); err != nil {
-			return err
-		}
+	return s.write(ctx, false, func(t *tx) error {
 		err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = 'pending', sync_status = ?2, node_name = ?3,"+
 			" disconnection_time = 0, status_code = 0 WHERE id = ?4", t.time, sync, node, int64(id))
 		if err != nil {

@@ -196,7 +196,7 @@ func (s *Store) confirmInfo(ctx context.Context, due []dueAgent) error {
 // made, some at a time.
 func (s *Store) confirmEach(ctx context.Context, due []dueAgent, fn func(*tx, dueAgent)) error {
 	for some := range slices.Chunk(due, piece) {
-		err := s.writeLazily(ctx, func(t *tx) error {
+		err := s.write(ctx, false, func(t *tx) error {
 			for _, d := range some {
 				if _, changed := t.changed[d.id]; changed {
 					continue // in this very transaction

@@ -18,8 +18,6 @@ type tx struct {
 
 	changed       map[agent.ID]int // index in records; -1 is an agent that was removed
 	records       []record
-	lazy          [lazyKinds][]lazyWrite // see touch
-	queries       map[lazyKey]string
 	setAllQueries [8]string // see setAllQuery
 	news          journalNews
 	follows       map[agent.ID]bool // see foresee
@@ -28,7 +26,7 @@ type tx struct {
 }
 
 func newTx(s *Store) *tx {
-	return &tx{s: s, changed: make(map[agent.ID]int), queries: make(map[lazyKey]string)}
+	return &tx{s: s, changed: make(map[agent.ID]int)}
 }
 
 // reset forgets the last transaction.
@@ -41,7 +39,6 @@ func (t *tx) reset() {
 	clear(t.follows)
 	t.records = t.records[:0]
 	t.groups, t.reload = false, false
-	t.resetLazy()
 	t.news.reset(t.s.journal.number)
 }
 
@@ -52,6 +49,12 @@ const keepChanged = 8192
 // is NULL.
 func (t *tx) exec(query string, args ...any) error {
 	return asQuery(sqlitedb.Exec(t.c, query, plainArgs(args)...))
+}
+
+// step runs a prepared statement that returns no rows.
+func step(st *sqlitedb.Stmt) error {
+	_, err := st.Step()
+	return asQuery(err)
 }
 
 // plainArgs replaces pointers by what they point to.

@@ -31,7 +31,6 @@ type op struct {
 
 	durable bool // the commit waits for the disk
 	fresh   bool // nothing uncommitted may precede it
-	lazy    bool // it settles what it has to, see tx.touch
 
 	err error // the result
 }
@@ -50,11 +49,6 @@ type op struct {
 // returned. Once begun it is waited for.
 func (s *Store) write(ctx context.Context, durable bool, fn func(*tx) error) error {
 	return s.submit(ctx, &op{fn: fn, durable: durable})
-}
-
-// writeLazily is write for an fn that settles what it must, see tx.touch.
-func (s *Store) writeLazily(ctx context.Context, fn func(*tx) error) error {
-	return s.submit(ctx, &op{fn: fn, lazy: true})
 }
 
 // writeFresh is write for an fn that must see all earlier changes committed, and
@@ -193,13 +187,9 @@ func answer(batch []*op) {
 	}
 }
 
-// runAll runs the first operations of the batch, see runBatch, and what they put
-// off.
+// runAll runs the first operations of the batch (see runBatch) and writes the journal.
 func (t *tx) runAll(batch []*op) (ran int, err error) {
 	if ran, err = t.runBatch(batch); err == nil {
-		err = t.settleAll()
-	}
-	if err == nil {
 		err = t.writeJournal()
 	}
 	return ran, err
@@ -217,11 +207,6 @@ func (t *tx) runBatch(batch []*op) (ran int, err error) {
 		}
 		if !o.Start() {
 			continue
-		}
-		if !o.lazy {
-			if err := t.settleAll(); err != nil {
-				return i + 1, err
-			}
 		}
 		var broke bool
 		if broke, o.err = t.run(o.fn); broke {
