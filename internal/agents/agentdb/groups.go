@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"testudo/internal/installation/agent"
@@ -50,41 +49,11 @@ func (s *Store) GroupsOfAgent(ctx context.Context, id agent.ID) (Page, error) {
 		" WHERE b.id_agent = ?1 ORDER BY b.priority", int64(id))
 }
 
-// crowd is from how many members on a group is read in the order of the agents
-// of all groups, which needs no sorting and stops where the page is full.
-const crowd = 20_000
-
 // AgentsOfGroup is the flat page of the ids, above after and ascending, of the
 // agents in a group (docs/agentdb.md §18.5).
 func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) (Page, error) {
-	p := newPager()
-	err := s.read(ctx, func(c *sqlitedb.Conn) error {
-		group, ok, err := groupNumber(c, name)
-		if err != nil || !ok {
-			return err
-		}
-		members := int64(0)
-		err = sqlitedb.Select(c, "SELECT count(*) FROM (SELECT 1 FROM belongs WHERE id_group = ?1 LIMIT ?2)",
-			func(st *sqlitedb.Stmt) error { members = st.ColumnInt64(0); return nil }, group, crowd)
-		if err != nil {
-			return err
-		}
-		query := "SELECT id_agent FROM belongs WHERE id_group = ?1 AND id_agent > ?2 ORDER BY id_agent"
-		if members >= crowd {
-			query = "SELECT id_agent FROM belongs WHERE +id_group = ?1 AND id_agent > ?2 ORDER BY id_agent"
-		}
-		err = sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
-			if !p.add(func(dst []byte) []byte { return strconv.AppendInt(dst, st.ColumnInt64(0), 10) }) {
-				return errEnough
-			}
-			return nil
-		}, group, int64(after))
-		return notEnough(err)
-	})
-	if err != nil {
-		return Page{}, err
-	}
-	return p.page(), nil
+	return s.flat(ctx, "SELECT id_agent FROM belongs WHERE id_group = (SELECT id FROM `group` WHERE name = ?1)"+
+		" AND id_agent > ?2 ORDER BY id_agent", name, int64(after))
 }
 
 // groupNumber returns the id of a group.

@@ -208,7 +208,7 @@ func TestDeleteGroup_OfMany(t *testing.T) {
 func TestAgentsOfGroup_OrderedInBothWays(t *testing.T) {
 	thousands(t)
 	s := start(t)
-	const n = crowd + 100
+	const n = 20_100
 	insert(t, s, n)
 	withGroups(t, s, 2)
 	must(t, s.write(t.Context(), false, func(tx *tx) error {

@@ -210,7 +210,7 @@ func (g *groupWriter) assignAll(all []assignment, ids []agent.ID) error {
 			return err
 		}
 	}
-	return g.flush()
+	return nil
 }
 
 // sameGroups compares groups and their order; gaps in the numbers do not count.
@@ -235,8 +235,7 @@ func (g *groupWriter) resolve(l *groupList) error {
 	return nil
 }
 
-// reassign replaces an agent's relations by those of a list. What is new waits in
-// the writer's rows until flush.
+// reassign replaces an agent's relations by those of a list.
 func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error {
 	for _, r := range old {
 		if slices.Contains(l.relations, r) {
@@ -261,11 +260,8 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 		}) {
 			continue // it is there, or has become so above
 		}
-		g.rows = append(g.rows, relationRow{id, r})
-		if len(g.rows) == insertRows {
-			if err := g.flush(); err != nil {
-				return err
-			}
+		if err := g.t.insertRelation(id, r); err != nil {
+			return err
 		}
 	}
 	return g.t.writeGroupText(id, l.text, g.sync)
@@ -275,47 +271,3 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 func (t *tx) changeRelation(id agent.ID, r relation) error {
 	return t.withNumbers("UPDATE belongs SET id_group = ?2 WHERE id_agent = ?1 AND priority = ?3", int64(id), r.group, r.priority)
 }
-
-// relationRow is a row of the table of relations.
-type relationRow struct {
-	id agent.ID
-	relation
-}
-
-// insertRows is how many rows one statement inserts: in half the time of as many
-// statements.
-const insertRows = 100
-
-// flush inserts the rows that wait.
-func (g *groupWriter) flush() error {
-	rows := g.rows
-	g.rows = g.rows[:0]
-	if len(rows) < insertRows {
-		for _, r := range rows {
-			if err := g.t.insertRelation(r.id, r.relation); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	st, err := g.t.c.Prepare(insertManyRelations)
-	if err != nil {
-		return err
-	}
-	for i, r := range rows {
-		st.BindInt64(3*i+1, int64(r.id))
-		st.BindInt64(3*i+2, r.group)
-		st.BindInt64(3*i+3, r.priority)
-	}
-	_, err = st.Step()
-	return err
-}
-
-// insertManyRelations inserts insertRows rows.
-const insertManyRelations = "INSERT INTO belongs (id_agent, id_group, priority) VALUES " +
-	rows10 + rows10 + rows10 + rows10 + rows10 + rows10 + rows10 + rows10 + rows10 + rows9 + "(?, ?, ?)"
-
-const (
-	rows9  = "(?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), "
-	rows10 = rows9 + "(?, ?, ?), "
-)
