@@ -36,6 +36,15 @@ func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R,
 	return rows, nil
 }
 
+// Count runs a statement that selects one number as column n. It returns 0 without a row.
+func Count(ctx context.Context, c *wdb.Conn, statement string) (int, error) {
+	rows, err := Query[countRow](ctx, c, statement)
+	if err != nil || len(rows) == 0 {
+		return 0, err
+	}
+	return rows[0].N, nil
+}
+
 // Walk asks for rows page by page. page writes the statement for the rows after
 // an id; each is told of every row and gives its id.
 func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit int) string, after int64, limit int, each func(R) (id int64, err error)) error {
@@ -69,13 +78,9 @@ func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit 
 type queries struct{ conn *wdb.Conn }
 
 func (q queries) list(ctx context.Context, f Filter, each func(Agent) error) (int, error) {
-	totals, err := Query[countRow](ctx, q.conn, f.count())
+	total, err := Count(ctx, q.conn, f.count())
 	if err != nil {
 		return 0, err
-	}
-	total := 0
-	if len(totals) > 0 {
-		total = totals[0].N
 	}
 	return total, Walk(ctx, q.conn, f.page, f.After, f.Limit, func(r row) (int64, error) { return r.ID, each(r.agent()) })
 }

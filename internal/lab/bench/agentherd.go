@@ -14,6 +14,8 @@ import (
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
+	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -23,7 +25,7 @@ const (
 	// herdNode is the node that the agents report to at first.
 	herdNode = "worker1"
 
-	herdKeys  = "etc/client.keys"
+	herdKeys  = home.KeysPath
 	herdSetup = "etc/testudo.yaml"
 )
 
@@ -35,50 +37,46 @@ func herdSettings() *strings.Replacer {
 
 func herdGroup(i int) string { return fmt.Sprintf("bench-%02d", i%herdGroups) }
 
-// herdFiles is a home whose node knows many agents, by its files alone.
-type herdFiles struct{ home string }
-
-// makeHerd puts agents into a new home: their keys, groups and rows.
-func makeHerd(ctx context.Context, home string, agents int) (*herdFiles, error) {
-	h := &herdFiles{home}
-	if err := h.settings(home); err != nil {
-		return nil, err
+// prepareHerd returns a fleet.Options.Prepare that gives all nodes the same agents: their
+// keys, groups and rows. It generates them for the master and copies them to the workers.
+func prepareHerd(ctx context.Context, agents int) func(*fleet.Node) error {
+	var master string
+	return func(n *fleet.Node) error {
+		if err := writeHerdSettings(n.Home); err != nil {
+			return err
+		}
+		keys, database := filepath.Join(n.Home, herdKeys), filepath.Join(n.Home, nodedb.FilePath)
+		if n.Role != "master" {
+			return errors.Join(copyFile(filepath.Join(master, herdKeys), keys), copyFile(filepath.Join(master, nodedb.FilePath), database))
+		}
+		master = n.Home
+		if err := writeHerdKeys(keys, agents); err != nil {
+			return err
+		}
+		return fillHerd(ctx, database, agents)
 	}
-	if err := writeHerdKeys(filepath.Join(home, herdKeys), agents); err != nil {
-		return nil, err
-	}
-	return h, fillHerd(ctx, filepath.Join(home, nodedb.FilePath), agents)
 }
 
-// settings writes what every home has: settings and groups.
-func (h *herdFiles) settings(home string) error {
-	path := filepath.Join(home, herdSetup)
-	text, err := os.ReadFile(path)
-	if err == nil {
-		err = os.WriteFile(path, []byte(herdSettings().Replace(string(text))), 0o660) //nolint:gosec // a home that we have made
-	}
+// withFleet runs a measurement in a new cluster that hasn't been started, then removes it.
+func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *fleet.Fleet) error) error {
+	f, err := fleet.New(ctx, o)
 	if err != nil {
 		return err
 	}
-	for i := range herdGroups {
-		dir := filepath.Join(home, "etc/shared", herdGroup(i))
-		if err := os.MkdirAll(dir, 0o770); err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(dir, "agent.conf"), []byte("<agent_config>\n</agent_config>\n"), 0o660); err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(run(ctx, f), f.Close())
 }
 
-// copyTo gives another home the same agents.
-func (h *herdFiles) copyTo(home string) error {
-	if err := h.settings(home); err != nil {
+// writeHerdSettings writes what every home has: settings and groups.
+func writeHerdSettings(dir string) error {
+	if err := rewrite(filepath.Join(dir, herdSetup), herdSettings()); err != nil {
 		return err
 	}
-	for _, name := range []string{herdKeys, nodedb.FilePath} {
-		if err := copyFile(filepath.Join(h.home, name), filepath.Join(home, name)); err != nil {
+	for i := range herdGroups {
+		group := filepath.Join(dir, "etc/shared", herdGroup(i))
+		if err := os.MkdirAll(group, 0o770); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(group, "agent.conf"), []byte("<agent_config>\n</agent_config>\n"), 0o660); err != nil {
 			return err
 		}
 	}

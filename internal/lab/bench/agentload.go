@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 )
 
 const (
@@ -95,7 +96,7 @@ func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number 
 	each := time.Duration(float64(time.Second) * rateWriters / float64(b.o.Rate))
 	began := time.Now()
 	for ; ; count++ {
-		if wait := time.Until(began.Add(time.Duration(count) * each)); wait > time.Millisecond && !rest(ctx, wait) {
+		if wait := time.Until(began.Add(time.Duration(count) * each)); wait > time.Millisecond && poll.Sleep(ctx, wait) != nil {
 			return count, nil
 		}
 		id := (count*rateWriters+number)%b.o.Agents + 1
@@ -112,18 +113,6 @@ func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number 
 	}
 }
 
-// rest waits; false when ctx ended before.
-func rest(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // readBeside reads single agents and pages until ctx ends.
 func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, took *latencies) error {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
@@ -132,9 +121,9 @@ func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, 
 	}
 	defer conn.Close()
 	rng := rand.New(rand.NewPCG(1, uint64(number))) //nolint:gosec // repeatable, not secret
-	turn := time.NewTicker(readEvery)
-	defer turn.Stop()
-	for i := 0; ; i++ {
+	i := -1
+	err = poll.Until(ctx, readEvery, func() (bool, error) {
+		i++
 		id := rng.IntN(b.o.Agents) + 1
 		command := []string{
 			fmt.Sprintf("global get-agent-info %d", id),
@@ -144,19 +133,15 @@ func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, 
 		}[i%4]
 		sent := time.Now()
 		err := conn.Do(ctx, command)
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case err != nil:
-			return err
+		if err == nil {
+			took.add(time.Since(sent))
 		}
-		took.add(time.Since(sent))
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return nil
-		}
+		return false, err
+	})
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // the end of ctx is the end of the measurement
 	}
+	return err
 }
 
 // queries measures a large database.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -107,9 +106,7 @@ type agentBench struct {
 
 // Agents measures databases of agents and the exchanges between them.
 func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
-	if o.Progress == nil {
-		o.Progress = func(string) {}
-	}
+	o.Progress = orDiscard(o.Progress)
 	if len(o.Parts) == 0 {
 		o.Parts = AgentParts()
 	}
@@ -119,7 +116,7 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 		}
 	}
 	b := &agentBench{o: o, report: AgentReport{
-		Machine: Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH}, Agents: o.Agents, Runs: o.Runs,
+		Machine: thisMachine(), Agents: o.Agents, Runs: o.Runs,
 	}}
 	steps := []struct {
 		parts   []string
@@ -138,7 +135,8 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 		}
 		name := strings.Join(slices.DeleteFunc(step.parts, func(p string) bool { return !b.wants(p) }), ", ")
 		o.Progress(fmt.Sprintf("%s: making %d agents", name, step.agents))
-		if err := b.cluster(ctx, step.workers, step.agents, step.run); err != nil {
+		cluster := fleet.Options{Workers: step.workers, Dir: o.Dir, ClusterJSON: agentsClusterJSON, Prepare: prepareHerd(ctx, step.agents)}
+		if err := withFleet(ctx, cluster, step.run); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -150,26 +148,6 @@ func (b *agentBench) wants(part string) bool { return slices.Contains(b.o.Parts,
 // agentsClusterJSON makes the exchanges frequent, so that little of what is
 // measured is waiting for their turn. All else is as installed.
 const agentsClusterJSON = `{"intervals": {"worker": {"sync_agent_info": 1}, "master": {"sync_agent_groups": 1, "agent_group_start_delay": 1}}}`
-
-// cluster runs a measurement in a new cluster whose nodes all know the agents.
-func (b *agentBench) cluster(ctx context.Context, workers, agents int, run func(context.Context, *fleet.Fleet) error) (err error) {
-	var herd *herdFiles
-	f, err := fleet.New(ctx, fleet.Options{
-		Workers: workers, Dir: b.o.Dir, ClusterJSON: agentsClusterJSON,
-		Prepare: func(n *fleet.Node) (err error) {
-			if n.Role == "master" {
-				herd, err = makeHerd(ctx, n.Home, agents)
-				return err
-			}
-			return herd.copyTo(n.Home)
-		},
-	})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	return run(ctx, f)
-}
 
 // peaksOf gives the peak memory of the master and the largest of the workers.
 func peaksOf(f *fleet.Fleet) (master, worker int64, err error) {

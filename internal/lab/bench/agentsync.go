@@ -1,15 +1,12 @@
 package bench
 
 import (
-	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -17,6 +14,7 @@ import (
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 )
 
 const (
@@ -159,13 +157,14 @@ func (b *agentBench) oneGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 // exchange measures one: from the end of change to the end of wait. The logs of
 // the nodes given say how long the exchange itself took.
 func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.Node, tag string, change, wait func() error) error {
-	offsets := make([]int64, len(logs))
+	tails := make([]*poll.Tail, len(logs))
 	for i, n := range logs {
-		info, err := os.Stat(logOf(n))
+		tail, err := poll.OpenTail(filepath.Join(n.Home, "logs/cluster.log"))
 		if err != nil {
 			return err
 		}
-		offsets[i] = info.Size()
+		defer tail.Close()
+		tails[i] = tail
 	}
 	if err := change(); err != nil {
 		return err
@@ -196,8 +195,8 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 	})
 	s.workerCPU.Add(worst)
 	var logged time.Duration
-	for i, n := range logs {
-		took, readErr := finishedIn(logOf(n), offsets[i], tag)
+	for _, tail := range tails {
+		took, readErr := finishedIn(tail, tag)
 		logged = max(logged, took)
 		err = errors.Join(err, readErr)
 	}
@@ -205,36 +204,18 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 	return err
 }
 
-func logOf(n *fleet.Node) string { return filepath.Join(n.Home, "logs/cluster.log") }
-
 var finishedLine = regexp.MustCompile(`Finished in (\d+\.\d+)s\. Updated ([1-9]\d*) chunks`)
 
-// finishedIn adds up what a log says, from an offset on, of rounds of a task in
-// which something was sent.
-func finishedIn(path string, offset int64, tag string) (sum time.Duration, err error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return 0, err
-	}
-	defer file.Close()
-	if _, err := file.Seek(offset, 0); err != nil {
-		return 0, err
-	}
-	lines := bufio.NewScanner(file)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		text := lines.Text()
-		found := finishedLine.FindStringSubmatch(text)
-		if found == nil || !strings.Contains(text, tag) {
-			continue
+// finishedIn adds up what the new lines of a log say of rounds of a task in which
+// something was sent.
+func finishedIn(log *poll.Tail, tag string) (sum time.Duration, err error) {
+	err = log.Drain(func(line []byte) {
+		if found := finishedLine.FindSubmatch(line); found != nil && bytes.Contains(line, []byte(tag)) {
+			took, _ := time.ParseDuration(string(found[1]) + "s") // the pattern matches only numbers
+			sum += took
 		}
-		seconds, err := strconv.ParseFloat(found[1], 64)
-		if err != nil {
-			return 0, err
-		}
-		sum += time.Duration(seconds * float64(time.Second))
-	}
-	return sum, lines.Err()
+	})
+	return sum, err
 }
 
 func (s *exchangeSamples) report(f *fleet.Fleet, firstMaster, firstWorker int64) *ExchangeReport {
@@ -276,20 +257,13 @@ func (b *agentBench) awaitCount(ctx context.Context, n *fleet.Node, statement st
 		return err
 	}
 	defer conn.Close()
-	turn := time.NewTicker(every)
-	defer turn.Stop()
-	for {
-		rows, err := nodedb.Query[struct{ N int }](ctx, conn, statement)
-		if err != nil {
-			return err
-		}
-		if len(rows) > 0 && rows[0].N == want {
-			return nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%s: %d of %d: %w", n.Name, rows[0].N, want, ctx.Err())
-		}
+	have := 0
+	err = poll.Until(ctx, every, func() (done bool, err error) {
+		have, err = nodedb.Count(ctx, conn, statement)
+		return have == want, err
+	})
+	if err != nil {
+		return fmt.Errorf("%s: %d of %d: %w", n.Name, have, want, err)
 	}
+	return nil
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"runtime"
 	"syscall"
 	"time"
 
@@ -14,9 +12,6 @@ import (
 	"testudo/internal/api/localsock"
 	"testudo/internal/lab/fleet"
 )
-
-// localSocket is a home's socket for local programs.
-const localSocket = "queue/cluster/c-internal.sock"
 
 // DAPIOptions says what to measure of a node's local socket and of the
 // distributed API behind it.
@@ -90,15 +85,13 @@ func localCalls() []localCall {
 type dapiBench struct {
 	o      DAPIOptions
 	report DAPIReport
-	fleet  *fleet.Fleet // the cluster that is measured now; nil for sockets of others
+	meter  cpuMeter // of the cluster that is measured now; zero for sockets of others
 }
 
 // DAPI measures the local sockets of a master and of a worker.
 func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
-	if o.Progress == nil {
-		o.Progress = func(string) {}
-	}
-	b := &dapiBench{o: o, report: DAPIReport{Machine: Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH}, Agents: o.Agents}}
+	o.Progress = orDiscard(o.Progress)
+	b := &dapiBench{o: o, report: DAPIReport{Machine: thisMachine(), Agents: o.Agents}}
 	if len(o.Sockets) > 0 {
 		b.report.Agents = 0 // whatever these nodes know
 		if err := b.bare(ctx); err != nil {
@@ -120,39 +113,20 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 			continue
 		}
 		o.Progress(fmt.Sprintf("making %d agents", step.agents))
-		if err := b.cluster(ctx, step.agents, step.run); err != nil {
+		cluster := fleet.Options{Workers: 2, Dir: o.Dir, Prepare: prepareHerd(ctx, step.agents)}
+		err := withFleet(ctx, cluster, func(ctx context.Context, f *fleet.Fleet) error {
+			if err := f.Start(ctx, nil); err != nil {
+				return err
+			}
+			b.meter = meterOf(f)
+			return step.run(ctx, f)
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
 	return &b.report, nil
 }
-
-// cluster runs a measurement in a new cluster of a master and two workers.
-func (b *dapiBench) cluster(ctx context.Context, agents int, run func(context.Context, *fleet.Fleet) error) (err error) {
-	var herd *herdFiles
-	f, err := fleet.New(ctx, fleet.Options{
-		Workers: 2, Dir: b.o.Dir,
-		Prepare: func(n *fleet.Node) (err error) {
-			if n.Role == "master" {
-				herd, err = makeHerd(ctx, n.Home, agents)
-				return err
-			}
-			return herd.copyTo(n.Home)
-		},
-	})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	if err := f.Start(ctx, nil); err != nil {
-		return err
-	}
-	b.fleet = f
-	defer func() { b.fleet = nil }()
-	return run(ctx, f)
-}
-
-func socketOf(n *fleet.Node) string { return filepath.Join(n.Home, localSocket) }
 
 // small measures all calls on the master and on a worker, and those that a frozen
 // node must not hold up.
@@ -161,7 +135,7 @@ func (b *dapiBench) small(ctx context.Context, f *fleet.Fleet) error {
 		return err
 	}
 	for _, n := range []*fleet.Node{f.Master(), f.Workers()[0]} {
-		if err := b.calls(ctx, n.Role, socketOf(n)); err != nil {
+		if err := b.calls(ctx, n.Role, n.LocalSocket()); err != nil {
 			return err
 		}
 	}
@@ -200,34 +174,31 @@ func (b *dapiBench) repeat(ctx context.Context, clients int, call func() error) 
 	if err := call(); err != nil {
 		return CallReport{}, err
 	}
-	cost, err := b.costs()
-	if err != nil {
-		return CallReport{}, err
-	}
 	var took latencies
-	limited, cancel := context.WithTimeout(ctx, b.o.Time)
-	defer cancel()
-	began := time.Now()
-	var g errgroup.Group
-	for range clients {
-		g.Go(func() error {
-			for limited.Err() == nil {
-				sent := time.Now()
-				if err := call(); err != nil {
-					return err
+	var elapsed time.Duration
+	cost, err := b.meter.measure(func() error {
+		limited, cancel := context.WithTimeout(ctx, b.o.Time)
+		defer cancel()
+		began := time.Now()
+		var g errgroup.Group
+		for range clients {
+			g.Go(func() error {
+				for limited.Err() == nil {
+					sent := time.Now()
+					if err := call(); err != nil {
+						return err
+					}
+					took.add(time.Since(sent))
 				}
-				took.add(time.Since(sent))
-			}
-			return nil
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return CallReport{}, err
-	}
-	r := CallReport{Clients: clients, MS: took.figure()}
-	r.PerSecond = float64(len(took.s)) / time.Since(began).Seconds()
-	r.CPU, err = cost(len(took.s))
-	return r, err
+				return nil
+			})
+		}
+		err := g.Wait()
+		elapsed = time.Since(began)
+		return err
+	})
+	calls := len(took.s)
+	return CallReport{Clients: clients, MS: took.figure(), PerSecond: float64(calls) / elapsed.Seconds(), CPU: cost.per(calls)}, err
 }
 
 // frozenCalls is how many calls wait for the node that does not answer.
@@ -249,7 +220,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 	request := stuck.Name + " " + function("wazuh.manager", "get_status", "{}", "")
 	for range frozenCalls {
 		g.Go(func() error {
-			_, err := localsock.Ask(waiting, socketOf(f.Master()), localsock.ClientOptions{}, "dapi_fwd", []byte(request))
+			_, err := localsock.Ask(waiting, f.Master().LocalSocket(), localsock.ClientOptions{}, "dapi_fwd", []byte(request))
 			if err == nil {
 				return errors.New("a stopped node has answered")
 			}
@@ -258,7 +229,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 	}
 	for _, n := range []*fleet.Node{f.Master(), f.Workers()[0]} {
 		for _, call := range localCalls() {
-			r, err := b.measure(ctx, n.Role, socketOf(n), call, 10)
+			r, err := b.measure(ctx, n.Role, n.LocalSocket(), call, 10)
 			if err != nil {
 				return err
 			}
@@ -282,19 +253,15 @@ func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
 	if r.MasterBase, r.WorkerBase, err = peaksOf(f); err != nil {
 		return err
 	}
-	cost, err := b.costs()
-	if err != nil {
-		return err
-	}
 	call := function("wazuh.agent", "get_agents", fmt.Sprintf(`{"limit": %d}`, b.o.Many), "")
-	began := time.Now()
-	answer, err := localsock.Ask(ctx, socketOf(worker), localsock.ClientOptions{}, "dapi", []byte(call))
+	r.CPU, err = b.meter.measure(func() error {
+		began := time.Now()
+		answer, err := localsock.Ask(ctx, worker.LocalSocket(), localsock.ClientOptions{}, "dapi", []byte(call))
+		r.Bytes, r.Seconds = len(answer), time.Since(began).Seconds()
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("large answer: %w", err)
-	}
-	r.Bytes, r.Seconds = len(answer), time.Since(began).Seconds()
-	if r.CPU, err = cost(1); err != nil {
-		return err
 	}
 	m, err := master.Usage()
 	if err != nil {

@@ -7,8 +7,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
+
+	"testudo/internal/lab/stats"
 )
 
 // Tree describes the files a measurement moves.
@@ -70,15 +71,7 @@ type Samples []float64
 func (s *Samples) Add(d time.Duration) { *s = append(*s, d.Seconds()) }
 
 // Median is the middle one, 0 without any.
-func (s Samples) Median() float64 { return s.quantile(0.5) }
+func (s Samples) Median() float64 { return stats.Quantiles(s)(0.5) }
 
 // P99 is the one that 99 of 100 stay below; with few samples, the largest.
-func (s Samples) P99() float64 { return s.quantile(0.99) }
-
-func (s Samples) quantile(q float64) float64 {
-	if len(s) == 0 {
-		return 0
-	}
-	sorted := slices.Sorted(slices.Values(s))
-	return sorted[min(int(q*float64(len(sorted))), len(sorted)-1)]
-}
+func (s Samples) P99() float64 { return stats.Quantiles(s)(0.99) }

@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -70,7 +67,7 @@ type enrolSite struct {
 	agents   int
 	server   string
 	password agent.Secret
-	spent    func() (CPUCost, error) // of its processes, so far
+	meter    cpuMeter
 }
 
 // enrolBench is one measurement.
@@ -83,16 +80,14 @@ type enrolBench struct {
 // with no agents and with many. The clusters run side by side and are measured in
 // turn, so that what else the machine does meets them all.
 func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error) {
-	if o.Progress == nil {
-		o.Progress = func(string) {}
-	}
-	b := &enrolBench{o: o, report: EnrolReport{Machine: Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH}}}
+	o.Progress = orDiscard(o.Progress)
+	b := &enrolBench{o: o, report: EnrolReport{Machine: thisMachine()}}
 	if err := b.limits(ctx); err != nil {
 		return nil, err
 	}
 	var sites []enrolSite
 	for _, server := range o.Servers {
-		sites = append(sites, enrolSite{server, -1, server, o.Password, b.spentBy(o.PID)})
+		sites = append(sites, enrolSite{server, -1, server, o.Password, cpuMeter{master: o.PID}})
 	}
 	if len(sites) > 0 {
 		return &b.report, b.measureAll(ctx, sites)
@@ -106,8 +101,7 @@ func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error)
 			return nil, err
 		}
 		for _, n := range f.Nodes() {
-			server := net.JoinHostPort("127.0.0.1", strconv.Itoa(n.EnrolPort))
-			sites = append(sites, enrolSite{n.Role, agents, server, agent.Secret{}, spentIn(f)})
+			sites = append(sites, enrolSite{n.Role, agents, n.EnrolAddress(), agent.Secret{}, meterOf(f)})
 		}
 	}
 	return &b.report, b.measureAll(ctx, sites)
@@ -122,7 +116,7 @@ func unlimited() *strings.Replacer {
 // cluster starts a master and a worker with some agents.
 func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, error) {
 	b.o.Progress(fmt.Sprintf("a master and a worker with %d agents", agents))
-	var herd *herdFiles
+	herd := prepareHerd(ctx, agents)
 	dir := b.o.Dir
 	if dir != "" {
 		dir = filepath.Join(dir, fmt.Sprintf("%d", agents))
@@ -132,15 +126,11 @@ func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, err
 	}
 	f, err := fleet.New(ctx, fleet.Options{
 		Workers: 1, Dir: dir,
-		Prepare: func(n *fleet.Node) (err error) {
+		Prepare: func(n *fleet.Node) error {
 			if err := rewrite(filepath.Join(n.Home, herdSetup), unlimited()); err != nil || agents == 0 {
 				return err
 			}
-			if n.Role == "master" {
-				herd, err = makeHerd(ctx, n.Home, agents)
-				return err
-			}
-			return herd.copyTo(n.Home)
+			return herd(n)
 		},
 	})
 	if err != nil {
@@ -164,28 +154,6 @@ func rewrite(path string, change *strings.Replacer) error {
 		return err
 	}
 	return os.WriteFile(path, []byte(change.Replace(string(text))), 0o660) //nolint:gosec // a home that we have made
-}
-
-func spentIn(f *fleet.Fleet) func() (CPUCost, error) {
-	return func() (c CPUCost, err error) {
-		master, err := f.Master().Usage()
-		if err != nil {
-			return c, err
-		}
-		worker, err := f.Workers()[0].Usage()
-		return CPUCost{Master: micros(master.CPU), Worker: micros(worker.CPU)}, err
-	}
-}
-
-// spentBy is spentIn for a process of somebody else, 0 for none.
-func (b *enrolBench) spentBy(pid int) func() (CPUCost, error) {
-	return func() (CPUCost, error) {
-		if pid == 0 {
-			return CPUCost{}, nil
-		}
-		u, err := fleet.UsageOf(pid)
-		return CPUCost{Master: micros(u.CPU)}, err
-	}
 }
 
 // measureAll measures every site in turn.
@@ -260,15 +228,11 @@ func (r *EnrolRun) load() string {
 
 // measure is one round.
 func (r *EnrolRun) measure(ctx context.Context, s enrolSite, d time.Duration) error {
-	before, own, err := spentNow(s)
-	if err != nil {
+	var got simulate.EnrolReport
+	cost, err := s.meter.measure(func() (err error) {
+		got, err = enrolAt(ctx, s, simulate.EnrolOptions{Count: mostAgents, Clients: r.Clients, Rate: r.Rate, Duration: d})
 		return err
-	}
-	got, err := enrolAt(ctx, s, simulate.EnrolOptions{Count: mostAgents, Clients: r.Clients, Rate: r.Rate, Duration: d})
-	if err != nil {
-		return err
-	}
-	after, ownAfter, err := spentNow(s)
+	})
 	if err != nil {
 		return err
 	}
@@ -276,9 +240,7 @@ func (r *EnrolRun) measure(ctx context.Context, s enrolSite, d time.Duration) er
 	r.rates = append(r.rates, got.Achieved)
 	r.medians = append(r.medians, got.Latency.P50)
 	r.p99s = append(r.p99s, got.Latency.P99)
-	r.spent.Master += after.Master - before.Master
-	r.spent.Worker += after.Worker - before.Worker
-	r.spent.Client += ownAfter - own
+	r.spent = r.spent.plus(1, cost)
 	for text, n := range got.Failures {
 		if r.Failures == nil {
 			r.Failures = map[string]int{}
@@ -288,18 +250,9 @@ func (r *EnrolRun) measure(ctx context.Context, s enrolSite, d time.Duration) er
 	return nil
 }
 
-func spentNow(s enrolSite) (site CPUCost, own float64, err error) {
-	if own, err = ownCPU(); err != nil {
-		return site, 0, err
-	}
-	site, err = s.spent()
-	return site, own, err
-}
-
 // finish sums the rounds up.
 func (r *EnrolRun) finish() {
-	n := float64(max(r.Count, 1))
-	r.CPU = CPUCost{Master: r.spent.Master / n, Worker: r.spent.Worker / n, Client: r.spent.Client / n}
+	r.CPU = r.spent.per(r.Count)
 	r.PerSecond = r.rates.Median()
 	r.MS = Figure{Median: r.medians.Median(), P99: r.p99s.Median(), Samples: r.Count}
 }

@@ -40,7 +40,7 @@ func (b *enrolBench) limits(ctx context.Context) (err error) {
 		return fmt.Errorf("measure TLS alone: %w", err)
 	}
 	defer bare.stop()
-	site := enrolSite{where: "TLS alone", agents: -1, server: bare.listener.Addr().String(), spent: func() (CPUCost, error) { return CPUCost{}, nil }}
+	site := enrolSite{where: "TLS alone", agents: -1, server: bare.listener.Addr().String()}
 	if err := warm(ctx, site); err != nil {
 		return err
 	}

@@ -3,15 +3,15 @@ package bench
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"time"
 
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/simulate"
 )
 
 const (
@@ -55,60 +55,52 @@ func (b *eventBench) measure(ctx context.Context, progress func(string)) (full, 
 		return full, half, err
 	}
 	progress(fmt.Sprintf("%s: %.0f events a second", b.target.home, full.PerSecond/2))
-	probes, err := newAlertProbes(b.target.home)
+	alerts, err := poll.OpenTail(filepath.Join(b.target.home, simulate.AlertPath))
 	if err != nil {
 		return full, half, err
 	}
-	defer probes.file.Close()
+	defer alerts.Close()
+	probes := &alertProbes{alerts: alerts}
 	if half, err = b.run(ctx, full.PerSecond/2, probes); err != nil {
 		return full, half, err
 	}
 	half.Half = true
-	if half.MS, err = probes.figure(); err != nil {
-		return full, half, err
-	}
-	return full, half, nil
+	half.MS, err = probes.figure(ctx)
+	return full, half, err
 }
 
 // run sends events for a while, at a rate or as fast as they are taken, and waits
 // until they are analysed.
-func (b *eventBench) run(ctx context.Context, rate float64, probes *alertProbes) (r EventRun, err error) {
-	countsBefore, err := b.target.counts(ctx)
+func (b *eventBench) run(ctx context.Context, rate float64, probes *alertProbes) (EventRun, error) {
+	return b.target.run(ctx, func(processed int) (int, error) { return b.send(ctx, rate, processed, probes) })
+}
+
+// run measures one load: it calls send with the number of events processed so far, and
+// waits until the events that send reports are analysed.
+func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent int, err error)) (r EventRun, err error) {
+	before, err := t.counts(ctx)
 	if err != nil {
 		return r, err
 	}
-	usageBefore, err := b.target.usage()
+	var after eventCounts
+	cost, err := cpuMeter{master: t.pid}.measure(func() (err error) {
+		began := time.Now()
+		if r.Sent, err = send(before.processed); err != nil {
+			return err
+		}
+		after, err = t.settle(ctx, before.processed+r.Sent)
+		r.PerSecond = float64(max(r.Sent, 1)) / time.Since(began).Seconds()
+		return err
+	})
 	if err != nil {
 		return r, err
 	}
-	ownBefore, err := ownCPU()
-	if err != nil {
-		return r, err
-	}
-	began := time.Now()
-	if r.Sent, err = b.send(ctx, rate, countsBefore.processed, probes); err != nil {
-		return r, err
-	}
-	counts, err := b.target.settle(ctx, countsBefore.processed+r.Sent)
-	if err != nil {
-		return r, err
-	}
-	took := time.Since(began)
-	own, err := ownCPU()
-	if err != nil {
-		return r, err
-	}
-	usage, err := b.target.usage()
-	if err != nil {
-		return r, err
-	}
-	sent := float64(max(r.Sent, 1))
-	r.PerSecond = sent / took.Seconds()
-	r.Lost = max(countsBefore.processed+r.Sent-counts.processed, 0) // a node raises events too
-	r.Alerts = counts.alerts - countsBefore.alerts
-	r.CPU, r.ClientCPU = micros(usage.CPU-usageBefore.CPU)/sent, (own-ownBefore)/sent
+	r.Lost = max(before.processed+r.Sent-after.processed, 0) // a node raises events too
+	r.Alerts = after.alerts - before.alerts
+	r.CPU, r.ClientCPU = cost.per(r.Sent).Master, cost.per(r.Sent).Client
+	usage, err := fleet.UsageOf(t.pid)
 	r.PeakRSS = usage.PeakRSS
-	return r, nil
+	return r, err
 }
 
 // send sends events until the time is over and returns their number.
@@ -155,46 +147,23 @@ func (b *eventBench) send(ctx context.Context, rate float64, processed int, prob
 // settle waits until the count of processed events is reached, or stands still for
 // eventSettle.
 func (t *eventTarget) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
-	turn := time.NewTicker(sendEvery)
-	defer turn.Stop()
-	for since := time.Now(); ; {
+	since := time.Now()
+	err = poll.Until(ctx, sendEvery, func() (bool, error) {
 		now, err := t.counts(ctx)
-		if err != nil || now.processed >= processed {
-			return now, err
-		}
 		if now != counts {
 			counts, since = now, time.Now()
 		}
-		if time.Since(since) > eventSettle {
-			return now, nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return now, ctx.Err()
-		}
-	}
+		return now.processed >= processed || time.Since(since) > eventSettle, err
+	})
+	return counts, err
 }
 
 // alertProbes are events whose alerts are waited for in alerts.json.
 type alertProbes struct {
-	file   *os.File
-	read   []byte // behind the last line end
-	buffer []byte
+	alerts *poll.Tail
 	sent   []time.Time // by number
 	last   time.Time
 	ms     Samples
-}
-
-func newAlertProbes(home string) (*alertProbes, error) {
-	file, err := os.Open(filepath.Join(home, "logs/alerts/alerts.json"))
-	if err != nil {
-		return nil, err
-	}
-	if _, err := file.Seek(0, io.SeekEnd); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return &alertProbes{file: file, buffer: make([]byte, 1<<20)}, nil
 }
 
 // probeUser begins the name of the user in a probe.
@@ -219,16 +188,11 @@ func (p *alertProbes) step(ctx context.Context, t *eventTarget) (sent int, err e
 
 // look notes the alerts that came since the last look.
 func (p *alertProbes) look() error {
-	n, err := p.file.Read(p.buffer)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	p.read = append(p.read, p.buffer[:n]...)
-	end := bytes.LastIndexByte(p.read, '\n') + 1
-	for text := p.read[:end]; ; {
+	text, err := p.alerts.Next()
+	for {
 		at := bytes.Index(text, []byte(`"`+probeUser))
 		if at < 0 {
-			break
+			return err
 		}
 		text = text[at+1+len(probeUser):]
 		number, _, _ := bytes.Cut(text, []byte(`"`))
@@ -236,20 +200,17 @@ func (p *alertProbes) look() error {
 			p.ms = append(p.ms, time.Since(p.sent[i]).Seconds()*1000)
 		}
 	}
-	p.read = append(p.read[:0], p.read[end:]...)
-	return nil
 }
 
 // figure waits for the last alerts and sums up.
-func (p *alertProbes) figure() (*Figure, error) {
-	for begun := time.Now(); len(p.ms) < len(p.sent) && time.Since(begun) < 5*time.Second; {
-		if err := p.look(); err != nil {
-			return nil, err
-		}
-		time.Sleep(time.Millisecond)
-	}
-	if len(p.ms) == 0 {
-		return nil, nil // these rules raise no alert for a failed login
+func (p *alertProbes) figure(ctx context.Context) (*Figure, error) {
+	began := time.Now()
+	err := poll.Until(ctx, time.Millisecond, func() (bool, error) {
+		err := p.look()
+		return len(p.ms) >= len(p.sent) || time.Since(began) >= 5*time.Second, err
+	})
+	if err != nil || len(p.ms) == 0 { // some rulesets raise no alert for a failed login
+		return nil, err
 	}
 	f := figure(p.ms)
 	return &f, nil

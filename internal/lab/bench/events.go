@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 )
 
 // EventOptions say how to measure the analysis of events.
@@ -51,23 +51,22 @@ type EventRun struct {
 // takes without loss, then half as many, with the time until an alert is readable.
 // Several homes are measured in turn.
 func Events(ctx context.Context, o EventOptions) (report *EventReport, err error) {
-	if o.Progress == nil {
-		o.Progress = func(string) {}
-	}
+	o.Progress = orDiscard(o.Progress)
 	messages, err := eventMessages(o.Mix, o.Agents)
 	if err != nil {
 		return nil, err
 	}
 	started := len(o.Homes) == 0
 	if started {
-		node, end, err := eventNode(ctx, &o)
+		o.Progress("a node of its own")
+		f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return useRuleset(n.Home, o.Ruleset) })
 		if err != nil {
 			return nil, err
 		}
-		defer func() { err = errors.Join(err, end()) }()
-		o.Homes = []string{node}
+		defer func() { err = errors.Join(err, f.Close()) }()
+		o.Homes = []string{f.Master().Home}
 	}
-	report = &EventReport{Machine: Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH}, Mix: o.Mix, Agents: o.Agents}
+	report = &EventReport{Machine: thisMachine(), Mix: o.Mix, Agents: o.Agents}
 	for round := range o.Rounds {
 		for _, home := range o.Homes {
 			t, err := newEventTarget(ctx, home)
@@ -93,22 +92,19 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 // NewNode is EventRun.Where for a node that Events has started.
 const NewNode = "new node"
 
-// eventNode starts a node with the ruleset.
-func eventNode(ctx context.Context, o *EventOptions) (home string, end func() error, err error) {
-	o.Progress("a node of its own")
-	f, err := fleet.New(ctx, fleet.Options{Dir: o.Dir, Prepare: func(n *fleet.Node) error {
-		return useRuleset(n.Home, o.Ruleset)
-	}})
+// startEventNode starts a cluster of one node and waits until it analyses events.
+func startEventNode(ctx context.Context, dir string, prepare func(*fleet.Node) error) (*fleet.Fleet, error) {
+	f, err := fleet.New(ctx, fleet.Options{Dir: dir, Prepare: prepare})
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
-	if err := f.Start(ctx, nil); err != nil {
-		return "", nil, errors.Join(err, f.Close())
+	if err = f.Start(ctx, nil); err == nil {
+		err = waitForRules(ctx, f.Master().Home)
 	}
-	if err := waitForRules(ctx, f.Master().Home); err != nil {
-		return "", nil, errors.Join(err, f.Close())
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
 	}
-	return f.Master().Home, f.Close, nil
+	return f, nil
 }
 
 // useRuleset copies a directory with decoders, rules and lists into a home, in place of
@@ -130,20 +126,16 @@ const loadTime = 30 * time.Second
 
 // waitForRules waits until a node has loaded its ruleset and analyses events.
 func waitForRules(ctx context.Context, home string) error {
-	for begun := time.Now(); ; {
+	ctx, cancel := context.WithTimeout(ctx, loadTime)
+	defer cancel()
+	err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool {
 		_, err := os.Stat(filepath.Join(home, analysisSocket))
-		if err == nil {
-			return nil
-		}
-		if time.Since(begun) > loadTime {
-			return fmt.Errorf("the node doesn't analyse events; its log may say why: %w", err)
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(10 * time.Millisecond):
-		}
+		return err == nil
+	})
+	if err != nil {
+		return fmt.Errorf("the node doesn't analyse events; its log may say why: %w", err)
 	}
+	return nil
 }
 
 // copyInto copies a tree into a directory in place of what is there.

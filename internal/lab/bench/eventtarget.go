@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -91,5 +90,3 @@ func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 	e := &reply.Data.Metrics.Events
 	return eventCounts{e.Processed, e.Written.Alerts}, nil
 }
-
-func (t *eventTarget) usage() (fleet.Usage, error) { return fleet.UsageOf(t.pid) }

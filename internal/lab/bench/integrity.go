@@ -3,16 +3,19 @@ package bench
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 )
 
 // Options says what to measure.
@@ -61,6 +64,16 @@ type Machine struct {
 	OS   string `json:"os"`
 }
 
+func thisMachine() Machine { return Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH} }
+
+// orDiscard returns progress, or a function that does nothing if progress is nil.
+func orDiscard[T any](progress func(T)) func(T) {
+	if progress == nil {
+		return func(T) {}
+	}
+	return progress
+}
+
 // Figure is a repeated measurement.
 type Figure struct {
 	Median  float64 `json:"median"`
@@ -96,13 +109,8 @@ func (m *measured) part() {
 
 // Integrity measures the synchronisation of files.
 func Integrity(ctx context.Context, o Options) (*Report, error) {
-	if o.Progress == nil {
-		o.Progress = func(string) {}
-	}
-	if o.Done == nil {
-		o.Done = func(int) {}
-	}
-	m := measured{told: o.Done}
+	o.Progress = orDiscard(o.Progress)
+	m := measured{told: orDiscard(o.Done)}
 	for run := range o.Runs {
 		o.Tree.Seed = uint64(run)
 		o.Progress(fmt.Sprintf("run %d of %d", run+1, o.Runs))
@@ -111,7 +119,7 @@ func Integrity(ctx context.Context, o Options) (*Report, error) {
 		}
 	}
 	r := &Report{
-		Machine: Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH},
+		Machine: thisMachine(),
 		Files:   o.Tree.Files, Size: o.Tree.Size, Workers: o.Workers, Interval: o.Interval.Seconds(), Runs: o.Runs,
 		Limit: figure(m.limit), FirstSync: figure(m.first), Change: figure(m.change), AllHave: figure(m.allHave),
 		Master: Process{figure(m.masterSync), figure(m.masterRound), m.masterPeak},
@@ -146,11 +154,7 @@ func oneRun(ctx context.Context, o Options, m *measured) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if closeErr := f.Close(); err == nil {
-			err = closeErr
-		}
-	}()
+	defer func() { err = errors.Join(err, f.Close()) }()
 	o.Progress("the machine's own limit")
 	took, err := limit(ctx, o.Tree, f.Master().Home, filepath.Join(f.Dir(), "limit"))
 	if err != nil {
@@ -200,35 +204,23 @@ func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *measured) erro
 }
 
 // waitInStep waits until the master says that every worker has all files.
-func waitInStep(ctx context.Context, f *fleet.Fleet) ([]filestate.NodeState, error) {
-	database := filepath.Join(f.Master().Home, "queue/db/cluster.db")
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		all, err := filestate.Nodes(ctx, database)
-		if err != nil {
-			return nil, err
-		}
-		var inStep []filestate.NodeState
-		for _, n := range all {
-			if n.Role == "worker" && n.Connected && !n.InStepSince.IsZero() {
-				inStep = append(inStep, n)
-			}
-		}
-		if len(inStep) == len(f.Workers()) {
-			return inStep, nil
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%d of %d workers in step: %w", len(inStep), len(f.Workers()), ctx.Err())
-		}
+func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeState, err error) {
+	err = poll.Until(ctx, 50*time.Millisecond, func() (bool, error) {
+		all, err := f.States(ctx)
+		inStep = slices.DeleteFunc(all, func(n filestate.NodeState) bool {
+			return n.Role != "worker" || !n.Connected || n.InStepSince.IsZero()
+		})
+		return len(inStep) == len(f.Workers()), err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%d of %d workers in step: %w", len(inStep), len(f.Workers()), err)
 	}
+	return inStep, nil
 }
 
 // idleRounds measures the CPU time of rounds in which nothing differs.
 func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) error {
-	if err := pause(ctx, aftermath); err != nil {
+	if err := poll.Sleep(ctx, aftermath); err != nil {
 		return err
 	}
 	before := map[string]time.Duration{}
@@ -236,7 +228,7 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) err
 		return err
 	}
 	for range o.Rounds {
-		if err := pause(ctx, o.Interval); err != nil {
+		if err := poll.Sleep(ctx, o.Interval); err != nil {
 			return err
 		}
 		m.part()
@@ -254,17 +246,6 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) err
 // aftermath is how long nodes are left alone after a sync before their rest is
 // measured: the states of the files are written up to two seconds later.
 const aftermath = 3 * time.Second
-
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
 
 // changes saves files on the master, one after the other, and waits for each
 // on all workers.
@@ -304,30 +285,23 @@ func changes(ctx context.Context, o Options, f *fleet.Fleet, m *measured) error 
 }
 
 func waitContent(ctx context.Context, path string, want []byte) error {
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if info, err := os.Stat(path); err == nil && info.Size() == int64(len(want)) {
-			if got, err := os.ReadFile(path); err == nil && bytes.Equal(got, want) {
-				return nil
-			}
+	err := poll.UntilTrue(ctx, 2*time.Millisecond, func() bool {
+		if info, err := os.Stat(path); err != nil || info.Size() != int64(len(want)) {
+			return false
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%s has not arrived: %w", path, ctx.Err())
-		}
+		got, err := os.ReadFile(path)
+		return err == nil && bytes.Equal(got, want)
+	})
+	if err != nil {
+		return fmt.Errorf("%s has not arrived: %w", path, err)
 	}
+	return nil
 }
 
 func peaks(_ context.Context, _ Options, f *fleet.Fleet, m *measured) error {
-	return eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
-		if n.Role == "master" {
-			m.masterPeak = max(m.masterPeak, u.PeakRSS)
-		} else {
-			m.workerPeak = max(m.workerPeak, u.PeakRSS)
-		}
-	})
+	master, worker, err := peaksOf(f)
+	m.masterPeak, m.workerPeak = max(m.masterPeak, master), max(m.workerPeak, worker)
+	return err
 }
 
 func eachUsage(f *fleet.Fleet, each func(*fleet.Node, fleet.Usage)) error {

@@ -5,13 +5,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 )
 
@@ -71,31 +68,23 @@ type lineBench struct {
 // events as the node takes, then half as many, with the time until an alert is
 // readable. Before that it measures what idle agents cost.
 func Line(ctx context.Context, o LineOptions) (report *LineReport, err error) {
-	if o.Progress == nil {
-		o.Progress = func(string) {}
-	}
+	o.Progress = orDiscard(o.Progress)
 	b := &lineBench{o: o, secret: rand.Text()}
 	if err := errors.Join(b.seal(), allowFiles(o.Agents+o.Idle)); err != nil {
 		return nil, err
 	}
 	o.Progress("a node of its own")
-	f, err := fleet.New(ctx, fleet.Options{Dir: o.Dir, Prepare: b.prepare})
+	f, err := startEventNode(ctx, o.Dir, b.prepare)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	if err := f.Start(ctx, nil); err != nil {
-		return nil, err
-	}
 	b.node = f.Master()
-	if err := waitForRules(ctx, b.node.Home); err != nil {
-		return nil, err
-	}
 	if b.target, err = newEventTarget(ctx, b.node.Home); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, b.target.close()) }()
-	report = &LineReport{Machine: Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH}, Mix: o.Mix, Agents: o.Agents}
+	report = &LineReport{Machine: thisMachine(), Mix: o.Mix, Agents: o.Agents}
 	if o.Idle > 0 {
 		if report.Idle, err = b.idle(ctx); err != nil {
 			return nil, fmt.Errorf("measure idle agents: %w", err)
@@ -129,8 +118,7 @@ func (b *lineBench) prepare(n *fleet.Node) error {
 	}
 	var text strings.Builder
 	for i := range b.o.Agents + b.o.Idle + probeAgents {
-		k := b.key(i)
-		fmt.Fprintf(&text, "%s %s %s %s\n", k.Text, k.Name, k.Address, b.secret)
+		text.WriteString(b.key(i).Line() + "\n")
 	}
 	return os.WriteFile(filepath.Join(n.Home, herdKeys), []byte(text.String()), 0o640)
 }
@@ -155,8 +143,17 @@ func (b *lineBench) seal() error {
 	return nil
 }
 
-func (b *lineBench) server() agentline.Server {
-	return agentline.Server{Address: net.JoinHostPort("127.0.0.1", strconv.Itoa(b.node.AgentPort))}
+// keys returns the keys of count agents, beginning with agent first.
+func (b *lineBench) keys(first, count int) []agent.Key {
+	keys := make([]agent.Key, count)
+	for i := range keys {
+		keys[i] = b.key(first + i)
+	}
+	return keys
+}
+
+func (b *lineBench) servers() []agentline.Server {
+	return []agentline.Server{{Address: b.node.AgentAddress()}}
 }
 
 // entrance counts the agents that are let in.
@@ -174,22 +171,17 @@ const lineBuffer = 256
 // connect connects the agents that send events, and returns what ends them.
 func (b *lineBench) connect(ctx context.Context) (stop func(), err error) {
 	b.o.Progress(fmt.Sprintf("%d agents connect", b.o.Agents))
-	online, end := context.WithCancel(context.WithoutCancel(ctx))
-	var tasks sync.WaitGroup
-	stop = func() { end(); tasks.Wait() }
 	var in entrance
-	for i := range b.o.Agents {
-		a, err := agentline.New(agentline.Config{
-			Key: b.key(b.o.Idle + i), Servers: []agentline.Server{b.server()}, Buffer: lineBuffer, RetryInterval: time.Second, Watcher: &in,
-		})
+	runs := make([]func(context.Context), 0, b.o.Agents)
+	for _, key := range b.keys(b.o.Idle, b.o.Agents) {
+		a, err := agentline.New(agentline.Config{Key: key, Servers: b.servers(), Buffer: lineBuffer, RetryInterval: time.Second, Watcher: &in})
 		if err != nil {
-			stop()
 			return nil, err
 		}
-		b.agents = append(b.agents, a)
-		tasks.Go(func() { a.Run(online) })
+		b.agents, runs = append(b.agents, a), append(runs, a.Run)
 	}
-	if err := awaitCount(ctx, &in.count, int64(b.o.Agents)); err != nil {
+	stop = poll.Start(ctx, runs...)
+	if err := awaitConnections(ctx, in.count.Load, b.o.Agents); err != nil {
 		stop()
 		return nil, err
 	}

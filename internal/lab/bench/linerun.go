@@ -3,13 +3,10 @@ package bench
 import (
 	"context"
 	"fmt"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 )
 
@@ -26,10 +23,15 @@ func (b *lineBench) measure(ctx context.Context) (full, half EventRun, err error
 		return full, half, err
 	}
 	b.o.Progress(fmt.Sprintf("%.0f events a second", full.PerSecond/2))
-	probes, stop, err := b.probe(ctx)
+	// A few more agents send logins and wait for their alerts.
+	probes, err := simulate.NewFleet(simulate.FleetOptions{
+		Keys: b.keys(b.o.Idle+b.o.Agents, probeAgents), Servers: b.servers(), Rate: probeRate, RetryInterval: time.Second,
+		Homes: []string{b.node.Home}, Alerts: true, Patience: 5 * time.Second,
+	})
 	if err != nil {
 		return full, half, err
 	}
+	stop := poll.Start(ctx, probes.Run)
 	defer stop()
 	if half, err = b.run(ctx, full.PerSecond/2); err != nil {
 		return full, half, err
@@ -42,72 +44,12 @@ func (b *lineBench) measure(ctx context.Context) (full, half EventRun, err error
 	return full, half, nil
 }
 
-// probe has a few more agents send logins and wait for their alerts. stop may be called
-// more than once.
-func (b *lineBench) probe(ctx context.Context) (probes *simulate.Fleet, stop func(), err error) {
-	keys := make([]agent.Key, 0, probeAgents)
-	for i := range probeAgents {
-		keys = append(keys, b.key(b.o.Idle+b.o.Agents+i))
-	}
-	probes, err = simulate.NewFleet(simulate.FleetOptions{
-		Keys: keys, Servers: []agentline.Server{b.server()}, Rate: probeRate, RetryInterval: time.Second,
-		Homes: []string{b.node.Home}, Alerts: true, Patience: 5 * time.Second,
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	online, end := context.WithCancel(context.WithoutCancel(ctx))
-	var task sync.WaitGroup
-	task.Go(func() { probes.Run(online) })
-	return probes, func() { end(); task.Wait() }, nil
-}
-
 // run has the agents send events for a while, at a rate or as fast as the node takes
 // them, and waits until they are analysed.
-func (b *lineBench) run(ctx context.Context, rate float64) (r EventRun, err error) {
+func (b *lineBench) run(ctx context.Context, rate float64) (EventRun, error) {
+	r, err := b.target.run(ctx, func(int) (int, error) { return b.send(ctx, rate), nil })
 	r.Where = "agents"
-	before, err := b.spent(ctx)
-	if err != nil {
-		return r, err
-	}
-	began := time.Now()
-	r.Sent = b.send(ctx, rate)
-	counts, err := b.target.settle(ctx, before.processed+r.Sent)
-	if err != nil {
-		return r, err
-	}
-	took := time.Since(began)
-	after, err := b.spent(ctx)
-	if err != nil {
-		return r, err
-	}
-	sent := float64(max(r.Sent, 1))
-	r.PerSecond = sent / took.Seconds()
-	r.Lost = max(before.processed+r.Sent-counts.processed, 0)
-	r.Alerts = counts.alerts - before.alerts
-	r.CPU, r.ClientCPU = (after.node-before.node)/sent, (after.own-before.own)/sent
-	r.PeakRSS = after.peak
-	return r, nil
-}
-
-// lineSpent is what the processes have cost, in microseconds, and done.
-type lineSpent struct {
-	eventCounts
-	node, own float64
-	peak      int64
-}
-
-func (b *lineBench) spent(ctx context.Context) (s lineSpent, err error) {
-	if s.eventCounts, err = b.target.counts(ctx); err != nil {
-		return s, err
-	}
-	usage, err := b.node.Usage()
-	if err != nil {
-		return s, err
-	}
-	s.node, s.peak = micros(usage.CPU), usage.PeakRSS
-	s.own, err = ownCPU()
-	return s, err
+	return r, err
 }
 
 // sendEvery is the pause between two rounds through all agents.
@@ -147,12 +89,8 @@ const idleNotify = 10 * time.Second
 // idle connects agents that send nothing, and measures what they cost.
 func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	b.o.Progress(fmt.Sprintf("%d idle agents connect", b.o.Idle))
-	keys := make([]agent.Key, 0, b.o.Idle)
-	for i := range b.o.Idle {
-		keys = append(keys, b.key(i))
-	}
 	agents, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: keys, Servers: []agentline.Server{b.server()}, Keepalive: idleNotify, RetryInterval: time.Second, Ramp: 2000,
+		Keys: b.keys(0, b.o.Idle), Servers: b.servers(), Keepalive: idleNotify, RetryInterval: time.Second, Ramp: 2000,
 	})
 	if err != nil {
 		return nil, err
@@ -161,24 +99,22 @@ func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	online, end := context.WithCancel(context.WithoutCancel(ctx))
-	var task sync.WaitGroup
-	task.Go(func() { agents.Run(online) })
-	defer func() { end(); task.Wait() }()
-	if err := await(ctx, func() bool { return agents.Connections() >= int64(b.o.Idle) }); err != nil {
+	stop := poll.Start(ctx, agents.Run)
+	defer stop()
+	if err := awaitConnections(ctx, agents.Connections, b.o.Idle); err != nil {
 		return nil, err
 	}
 	// With the first keep-alives each agent gets its group and its files, with the second
 	// ones it reports them. What follows is rest.
 	b.o.Progress(fmt.Sprintf("%d idle agents keep themselves alive", b.o.Idle))
-	if err := waitFor(ctx, 2*idleNotify); err != nil {
+	if err := poll.Sleep(ctx, 2*idleNotify); err != nil {
 		return nil, err
 	}
 	settled, err := b.node.Usage()
 	if err != nil {
 		return nil, err
 	}
-	if err := waitFor(ctx, idleNotify); err != nil {
+	if err := poll.Sleep(ctx, idleNotify); err != nil {
 		return nil, err
 	}
 	after, err := b.node.Usage()
@@ -192,38 +128,14 @@ func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	}, nil
 }
 
-func waitFor(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func awaitCount(ctx context.Context, count *atomic.Int64, want int64) error {
-	return await(ctx, func() bool { return count.Load() >= want })
-}
-
 // connectTime bounds how long agents may take to connect.
 const connectTime = 2 * time.Minute
 
-// await looks until something is so.
-func await(ctx context.Context, so func() bool) error {
+// awaitConnections waits until count reaches want.
+func awaitConnections(ctx context.Context, count func() int64, want int) error {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
-	turn := time.NewTicker(sendEvery)
-	defer turn.Stop()
-	for !so() {
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
+	return poll.UntilTrue(ctx, sendEvery, func() bool { return count() >= int64(want) })
 }
 
 // spareFiles are the descriptors of a process besides those of agents.

@@ -2,19 +2,27 @@ package bench
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"testudo/internal/platform/screen"
 )
 
+// tableColumns returns columns with the given titles. The first few hold text, the others
+// numbers, which are right-aligned.
+func tableColumns(text int, titles ...string) []screen.Column {
+	columns := make([]screen.Column, len(titles))
+	for i, title := range titles {
+		columns[i] = screen.Column{Title: title, Right: i >= text}
+	}
+	return columns
+}
+
 // Table lays a report out for people.
 func (r *Report) Table(width int) string {
-	columns := []screen.Column{
-		{Title: fmt.Sprintf("%d files of %s, %d workers, %d runs", r.Files, screen.Size(r.Size), r.Workers, r.Runs)},
-		{Title: "median", Right: true}, {Title: "p99", Right: true}, {Title: "samples", Right: true},
-	}
-	row := func(name string, f Figure) []string {
-		return []string{name, fmt.Sprintf("%.3fs", f.Median), fmt.Sprintf("%.3fs", f.P99), fmt.Sprint(f.Samples)}
-	}
+	columns := figureColumns(fmt.Sprintf("%d files of %s, %d workers, %d runs", r.Files, screen.Size(r.Size), r.Workers, r.Runs))
+	row := func(name string, f Figure) []string { return figureRow(name, f, "s") }
 	rows := [][]string{
 		row("machine's limit (one TCP connection, files written, one sync)", r.Limit),
 		row("first sync, connected to in step", r.FirstSync),
@@ -29,4 +37,163 @@ func (r *Report) Table(width int) string {
 		{"peak memory of a worker", screen.Size(r.Worker.PeakRSS), "", ""},
 	}
 	return screen.Table(columns, rows, width)
+}
+
+// Table lays a report out for people, a table for each part.
+func (r *AgentReport) Table(width int) string {
+	var tables []string
+	for _, e := range []struct {
+		title  string
+		report *ExchangeReport
+	}{
+		{"all changed, worker to master", r.InfoFull},
+		{"keep-alives only, worker to master", r.InfoKeepalive},
+		{"all assigned to other groups, master to workers", r.Groups},
+	} {
+		if e.report != nil {
+			tables = append(tables, e.report.table(fmt.Sprintf("%d agents %s (%d)", r.Agents, e.title, e.report.Workers), width))
+		}
+	}
+	if r.Rate != nil {
+		tables = append(tables, r.Rate.table(r.Agents, width))
+	}
+	if r.Queries != nil {
+		tables = append(tables, r.Queries.table(width))
+	}
+	return strings.Join(tables, "\n")
+}
+
+func figureColumns(title string) []screen.Column {
+	return tableColumns(1, title, "median", "p99", "samples")
+}
+
+func figureRow(name string, f Figure, unit string) []string {
+	return []string{name, fmt.Sprintf("%.3f%s", f.Median, unit), fmt.Sprintf("%.3f%s", f.P99, unit), fmt.Sprint(f.Samples)}
+}
+
+func (e *ExchangeReport) table(title string, width int) string {
+	return screen.Table(figureColumns(title), [][]string{
+		figureRow("committed to visible and confirmed", e.Wall, "s"),
+		figureRow("the exchange, as the nodes log it", e.Logged, "s"),
+		figureRow("CPU of the master", e.MasterCPU, "s"),
+		figureRow("CPU of a worker", e.WorkerCPU, "s"),
+		{"peak memory of the master, start and first report", screen.Size(e.FirstMasterPeak), "", ""},
+		{"peak memory of a worker, start and first report", screen.Size(e.FirstWorkerPeak), "", ""},
+		{"peak memory of the master, exchanges", screen.Size(e.MasterPeak), "", ""},
+		{"peak memory of a worker, exchanges", screen.Size(e.WorkerPeak), "", ""},
+	}, width)
+}
+
+func (r *RateReport) table(agents int, width int) string {
+	return screen.Table(figureColumns(fmt.Sprintf("keep-alives of %d agents for %.0f s", agents, r.Seconds)), [][]string{
+		{"keep-alives a second", fmt.Sprintf("%.0f", r.Achieved), "", ""},
+		{"  of those asked for", fmt.Sprintf("%.0f", r.Asked), "", ""},
+		figureRow("a keep-alive, until answered", r.WriteMS, "ms"),
+		figureRow("a read beside them", r.ReadMS, "ms"),
+		{"CPU of the node, a second", fmt.Sprintf("%.2fs", r.CPU), "", ""},
+		{"peak memory of the node", screen.Size(r.PeakRSS), "", ""},
+	}, width)
+}
+
+func (q *QueryReport) table(width int) string {
+	rows := make([][]string, 0, len(q.Queries)+2)
+	rows = append(rows, []string{"start of the node", fmt.Sprintf("%.1fs", q.Start), "", ""})
+	for _, each := range q.Queries {
+		rows = append(rows, figureRow(each.Query, each.MS, "ms"))
+	}
+	rows = append(rows, []string{"peak memory of the node", screen.Size(q.PeakRSS), "", ""})
+	return screen.Table(figureColumns(fmt.Sprintf("queries of %d agents", q.Agents)), rows, width)
+}
+
+// Table lays a report out for people.
+func (r *DAPIReport) Table(width int) string {
+	title := "call, a connection each"
+	if r.Agents > 0 {
+		title = fmt.Sprintf("call, a connection each; %d agents", r.Agents)
+	}
+	text := callTable(title, r.Calls, width)
+	if len(r.Frozen) > 0 {
+		text += "\n" + callTable(fmt.Sprintf("the same, beside %d calls to a stopped node", frozenCalls), r.Frozen, width)
+	}
+	if l := r.Large; l != nil {
+		text += "\n" + screen.Table(tableColumns(1, "one large answer through a worker", ""), [][]string{
+			{"bytes", screen.Size(int64(l.Bytes))},
+			{"time", fmt.Sprintf("%.2fs", l.Seconds)},
+			{"CPU of master, worker, client", fmt.Sprintf("%.2fs, %.2fs, %.2fs", l.CPU.Master/1e6, l.CPU.Worker/1e6, l.CPU.Client/1e6)},
+			{"memory of the master, before and peak", screen.Size(l.MasterBase) + ", " + screen.Size(l.MasterPeak)},
+			{"memory of the worker, before and peak", screen.Size(l.WorkerBase) + ", " + screen.Size(l.WorkerPeak)},
+		}, width)
+	}
+	return text
+}
+
+func callTable(title string, calls []CallReport, width int) string {
+	columns := append(tableColumns(2, title, "where", "clients", "a second", "median", "p99"), costColumns()...)
+	rows := make([][]string, 0, len(calls))
+	for _, c := range calls {
+		rows = append(rows, append([]string{
+			c.Call, c.Where, fmt.Sprint(c.Clients), fmt.Sprintf("%.0f", c.PerSecond),
+			fmt.Sprintf("%.2fms", c.MS.Median), fmt.Sprintf("%.2fms", c.MS.P99),
+		}, c.CPU.cells()...))
+	}
+	return screen.Table(columns, rows, width)
+}
+
+// Table lays a report out for people.
+func (r *EnrolReport) Table(width int) string {
+	columns := append(tableColumns(1, "enrolment", "agents before", "clients", "a second", "median", "p99", "keys"), costColumns()...)
+	rows := make([][]string, 0, len(r.Bare)+len(r.Runs))
+	var failed strings.Builder
+	for _, run := range slices.Concat(r.Bare, r.Runs) {
+		agents := fmt.Sprint(run.Agents)
+		if run.Agents < 0 {
+			agents = ""
+		}
+		rows = append(rows, append([]string{
+			run.Where, agents, run.load(), fmt.Sprintf("%.0f", run.PerSecond),
+			fmt.Sprintf("%.1fms", run.MS.Median), fmt.Sprintf("%.1fms", run.MS.P99), fmt.Sprint(run.Count),
+		}, run.CPU.cells()...))
+		for _, text := range slices.Sorted(maps.Keys(run.Failures)) {
+			fmt.Fprintf(&failed, "%s, %s: %d times %s\n", run.Where, run.load(), run.Failures[text], text)
+		}
+	}
+	return screen.Table(columns, rows, width) +
+		fmt.Sprintf("A line of a file is durable after %.2f ms (p99 %.2f ms) here. \"TLS alone\" has both ends in one process.\n", r.Sync.Median, r.Sync.P99) +
+		failed.String()
+}
+
+// Table lays a report out for people.
+func (r *EventReport) Table(width int) string {
+	columns := tableColumns(2, fmt.Sprintf("events of %d agents, %s", r.Agents, r.Mix),
+		"load", "a second", "lost", "alerts", "CPU an event", "sender", "peak memory", "alert after", "p99")
+	rows := make([][]string, 0, len(r.Runs))
+	for _, run := range r.Runs {
+		load, median, p99 := "full", "", ""
+		if run.Half {
+			load = "half"
+		}
+		if run.MS != nil {
+			median, p99 = fmt.Sprintf("%.1fms", run.MS.Median), fmt.Sprintf("%.1fms", run.MS.P99)
+		}
+		rows = append(rows, []string{
+			run.Where, load, fmt.Sprintf("%.0f", run.PerSecond), fmt.Sprint(run.Lost),
+			fmt.Sprintf("%.0f%%", 100*float64(run.Alerts)/float64(max(run.Sent, 1))),
+			fmt.Sprintf("%.1fus", run.CPU), fmt.Sprintf("%.1fus", run.ClientCPU), screen.Size(run.PeakRSS), median, p99,
+		})
+	}
+	return screen.Table(columns, rows, width)
+}
+
+// Table lays a report out for people.
+func (r *LineReport) Table(width int) string {
+	events := EventReport{Machine: r.Machine, Mix: r.Mix, Agents: r.Agents, Runs: r.Runs}
+	text := events.Table(width)
+	if i := r.Idle; i != nil {
+		columns := tableColumns(0, "idle agents", "memory each", "CPU a keep-alive", "of one processor", "answered after", "p99")
+		text += "\n" + screen.Table(columns, [][]string{{
+			fmt.Sprint(i.Connections), screen.Size(i.Memory), fmt.Sprintf("%.0fus", i.CPU), fmt.Sprintf("%.1f%%", 100*i.Share),
+			fmt.Sprintf("%.1fms", i.Acks.P50), fmt.Sprintf("%.1fms", i.Acks.P99),
+		}}, width)
+	}
+	return text
 }

@@ -15,7 +15,9 @@ import (
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/lab/stats"
 	"testudo/internal/platform/screen"
 )
 
@@ -36,13 +38,9 @@ const clusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
 func (s *show) report(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	s.out.Linef("Registering %d simulated agents on the master; their keys and groups travel to the workers.", agentsEach*len(workers))
-	homes := make([]string, 0, len(workers)+1)
-	for _, n := range s.fleet.Nodes() {
-		homes = append(homes, n.Home)
-	}
 	var err error
 	s.agents, err = simulate.New(ctx, simulate.Options{
-		Nodes: homes, Count: agentsEach * len(workers), Keepalive: beatEvery, Groups: agentGroups, Connections: 4,
+		Nodes: fleet.Homes(s.fleet.Nodes()), Count: agentsEach * len(workers), Keepalive: beatEvery, Groups: agentGroups, Connections: 4,
 		Patience: stepTime, Setup: stepTime,
 	})
 	if err != nil {
@@ -59,7 +57,7 @@ func (s *show) report(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.result.Reported = milliseconds(time.Since(began))
+	s.result.Reported = stats.Milliseconds(time.Since(began))
 	for _, n := range workers {
 		s.out.Linef("  %d agents report to %s", counts.ByNode[n.Name]["active"], n.Name)
 	}
@@ -69,23 +67,15 @@ func (s *show) report(ctx context.Context) error {
 }
 
 // awaitActive waits until the master counts so many active agents.
-func (s *show) awaitActive(ctx context.Context, want int) (nodedb.Counts, error) {
-	turn := time.NewTicker(5 * lookEvery)
-	defer turn.Stop()
-	for {
-		counts, err := s.counts(ctx)
-		if err != nil {
-			return counts, err
-		}
-		if counts.ByStatus["active"] == want {
-			return counts, nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return counts, fmt.Errorf("the master knows of %d of %d active agents: %w", counts.ByStatus["active"], want, ctx.Err())
-		}
+func (s *show) awaitActive(ctx context.Context, want int) (counts nodedb.Counts, err error) {
+	err = poll.Until(ctx, 5*lookEvery, func() (done bool, err error) {
+		counts, err = s.counts(ctx)
+		return counts.ByStatus["active"] == want, err
+	})
+	if err != nil {
+		err = fmt.Errorf("the master knows of %d of %d active agents: %w", counts.ByStatus["active"], want, err)
 	}
+	return counts, err
 }
 
 // move lets an agent of the first worker report to the last.
@@ -101,7 +91,7 @@ func (s *show) move(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.result.Moved = milliseconds(took)
+	s.result.Moved = stats.Milliseconds(took)
 	s.out.Linef("  the master knew after %.0f ms", s.result.Moved)
 	s.showAgents(ctx)
 	return nil
@@ -127,8 +117,8 @@ func (s *show) assign(ctx context.Context) error {
 	}
 	s.out.Linef("Agent %s gets the group %s on the master.", id, simulate.Group(group))
 	return s.agents.Regroup(ctx, id, group, func(node string, took time.Duration) {
-		s.result.Assigned[node] = milliseconds(took)
-		s.out.Linef("  %s knew after %.0f ms", node, milliseconds(took))
+		s.result.Assigned[node] = stats.Milliseconds(took)
+		s.out.Linef("  %s knew after %.0f ms", node, stats.Milliseconds(took))
 	})
 }
 
@@ -227,20 +217,13 @@ func (s *show) agentTable(ctx context.Context, width int) string {
 // keepAgents keeps the agents alive and moves one now and then, until ctx ends.
 // A node that is away makes them miss a turn.
 func (s *show) keepAgents(ctx context.Context) {
-	turn := time.NewTicker(beatEvery)
-	defer turn.Stop()
-	for {
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return
-		}
+	poll.Every(ctx, beatEvery, func() {
 		limited, cancel := context.WithTimeout(ctx, beatEvery)
+		defer cancel()
 		if err := s.agents.Beat(limited); err == nil {
 			s.wander(limited)
 		}
-		cancel()
-	}
+	})
 }
 
 // wander moves one agent from a worker to another.
@@ -255,6 +238,6 @@ func (s *show) wander(ctx context.Context) {
 	id := ids[rand.IntN(len(ids))] //nolint:gosec // no secret
 	if took, err := s.agents.Move(ctx, id, workers[to].Name); err == nil {
 		s.out.Linef("%s  agent %s has moved from %s to %s; the master knew after %.0f ms",
-			clock(time.Now()), id, workers[from].Name, workers[to].Name, milliseconds(took))
+			clock(time.Now()), id, workers[from].Name, workers[to].Name, stats.Milliseconds(took))
 	}
 }

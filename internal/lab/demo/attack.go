@@ -6,11 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/simulate"
+	"testudo/internal/lab/stats"
 )
 
 // Alert is an alert that appeared at a node.
@@ -23,9 +24,8 @@ type Alert struct {
 }
 
 const (
-	attacker  = "203.0.113.7"
-	guesses   = 8 // the frequency of rule 5763
-	alertFile = "logs/alerts/alerts.json"
+	attacker = "203.0.113.7"
+	guesses  = 8 // the frequency of rule 5763
 )
 
 // attack has the agent report a brute-force attack, and shows the alert of each guess.
@@ -34,20 +34,25 @@ func (s *show) attack(ctx context.Context) error {
 	node := workers[len(workers)-1]
 	s.out.Linef("Somebody guesses root's password over ssh at %s, whose agent sends %d lines like:", enrolName, guesses)
 	s.out.Linef("  %s", failedLogin(1))
+	alerts, err := poll.OpenTail(filepath.Join(node.Home, simulate.AlertPath))
+	if err != nil {
+		return err
+	}
+	defer alerts.Close()
 	for n := 1; n <= guesses; n++ {
 		line, began := failedLogin(n), time.Now()
 		if !s.guest.agent.Offer([]byte("1:/var/log/auth.log:" + line)) {
 			return errors.New("the agent's buffer is full")
 		}
-		alert, err := awaitAlert(ctx, node, line)
+		alert, err := awaitAlert(ctx, alerts, line)
 		if err != nil {
-			return err
+			return fmt.Errorf("%s has no alert: %w", node.Name, err)
 		}
 		if n < guesses {
 			s.out.Linef("  guess %d: rule %s, level %d: %s", n, alert.Rule.ID, alert.Rule.Level, alert.Rule.Description)
 			continue
 		}
-		a := &Alert{Node: node.Name, Rule: alert.Rule.ID, Level: alert.Rule.Level, Description: alert.Rule.Description, After: milliseconds(time.Since(began))}
+		a := &Alert{Node: node.Name, Rule: alert.Rule.ID, Level: alert.Rule.Level, Description: alert.Rule.Description, After: stats.Milliseconds(time.Since(began))}
 		s.result.Alert = a
 		s.out.Linef("  ALERT at %s after %.0f ms: rule %s, level %d: %s", a.Node, a.After, a.Rule, a.Level, a.Description)
 		s.out.Linef("  agent %s %s, from %s, user %s", alert.Agent.ID, alert.Agent.Name, alert.Data["srcip"], alert.Data["dstuser"])
@@ -77,29 +82,15 @@ type alert struct {
 }
 
 // awaitAlert waits until a node has written the alert of a log line.
-func awaitAlert(ctx context.Context, n *fleet.Node, line string) (a alert, err error) {
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
-	for {
-		text, err := os.ReadFile(filepath.Join(n.Home, alertFile))
-		if err != nil && !os.IsNotExist(err) {
-			return a, err
-		}
-		for entry := range bytes.Lines(text) {
-			if !bytes.Contains(entry, []byte(line)) || !bytes.HasSuffix(entry, []byte("\n")) {
-				continue
+func awaitAlert(ctx context.Context, alerts *poll.Tail, line string) (a alert, err error) {
+	err = poll.Until(ctx, lookEvery, func() (bool, error) {
+		var invalid error
+		err := alerts.Drain(func(entry []byte) {
+			if a.FullLog != line && invalid == nil && bytes.Contains(entry, []byte(line)) {
+				invalid = json.Unmarshal(entry, &a)
 			}
-			if err := json.Unmarshal(entry, &a); err != nil {
-				return a, fmt.Errorf("an alert of %s: %w", n.Name, err)
-			}
-			if a.FullLog == line {
-				return a, nil
-			}
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return a, fmt.Errorf("%s has no alert: %w", n.Name, ctx.Err())
-		}
-	}
+		})
+		return a.FullLog == line, errors.Join(err, invalid)
+	})
+	return a, err
 }

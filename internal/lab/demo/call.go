@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/result"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/stats"
 )
 
 // Call is a request made on one node for an agent of another.
@@ -31,11 +31,7 @@ type Hop struct {
 	Own  float64 `json:"own_ms"` // without the time in which it waited for the next
 }
 
-const (
-	localSocket = "queue/cluster/c-internal.sock" // where a node's programs ask it
-
-	module, function = "wazuh.agent", "restart_agents"
-)
+const module, function = "wazuh.agent", "restart_agents"
 
 // call has a program ask the first worker to restart an agent of the last one.
 func (s *show) call(ctx context.Context) error {
@@ -44,8 +40,8 @@ func (s *show) call(ctx context.Context) error {
 	c := &Call{Agent: s.result.Enrolled.Agent, Function: module + "." + function}
 	s.out.Linef("A program on %s has agent %s restarted, which is connected to %s.", asked.Name, c.Agent, knows.Name)
 	began := time.Now()
-	answer, err := localsock.Ask(ctx, filepath.Join(asked.Home, localSocket), localsock.ClientOptions{}, "dapi", restart(c.Agent))
-	c.Answered = milliseconds(time.Since(began))
+	answer, err := localsock.Ask(ctx, asked.LocalSocket(), localsock.ClientOptions{}, "dapi", restart(c.Agent))
+	c.Answered = stats.Milliseconds(time.Since(began))
 	if err != nil {
 		return fmt.Errorf("ask %s: %w", asked.Name, err)
 	}
@@ -55,11 +51,11 @@ func (s *show) call(ctx context.Context) error {
 	if err := s.guest.await(ctx, 1, 1); err != nil {
 		return fmt.Errorf("the agent doesn't restart: %w", err)
 	}
-	c.Delivered = milliseconds(time.Since(began))
+	c.Delivered = stats.Milliseconds(time.Since(began))
 	if err := s.guest.await(ctx, 2, 1); err != nil {
 		return fmt.Errorf("the agent doesn't come back: %w", err)
 	}
-	c.Back = milliseconds(time.Since(began))
+	c.Back = stats.Milliseconds(time.Since(began))
 	if c.Path, err = s.path(ctx, asked, knows, int64(len(answer))); err != nil {
 		return err
 	}
@@ -108,9 +104,9 @@ func (s *show) path(ctx context.Context, asked, knows *fleet.Node, size int64) (
 		return nil, err
 	}
 	return []Hop{
-		{asked.Name, milliseconds(relayed.Took), milliseconds(relayed.Took - routed.Took)},
-		{master.Name, milliseconds(routed.Took), milliseconds(routed.Took - run.Took)},
-		{knows.Name, milliseconds(run.Took), milliseconds(run.Took)},
+		{asked.Name, stats.Milliseconds(relayed.Took), stats.Milliseconds(relayed.Took - routed.Took)},
+		{master.Name, stats.Milliseconds(routed.Took), stats.Milliseconds(routed.Took - run.Took)},
+		{knows.Name, stats.Milliseconds(run.Took), stats.Milliseconds(run.Took)},
 	}, nil
 }
 

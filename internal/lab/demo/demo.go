@@ -15,7 +15,9 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/lab/stats"
 	"testudo/internal/platform/screen"
 )
 
@@ -82,7 +84,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	s.result = Result{Workers: o.Workers, Changed: map[string]float64{}, Agents: map[string]int{}, Assigned: map[string]float64{}}
 	defer func() {
 		result = s.result
-		result.Took = milliseconds(time.Since(began))
+		result.Took = stats.Milliseconds(time.Since(began))
 		if err != nil {
 			result.Problem, result.Converged = err.Error(), false
 		}
@@ -102,8 +104,10 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		defer cancel()
 		return result, s.perform(ctx)
 	}
-	live := s.drawTable(ctx)
-	defer live.stop(s.out)
+	if s.out.Terminal() {
+		stop := poll.Start(ctx, s.drawTable)
+		defer stop()
+	}
 	if err := s.perform(ctx); err != nil {
 		return result, err
 	}
@@ -161,17 +165,7 @@ func (s *show) perform(ctx context.Context) error {
 
 // pause lets a person at a terminal follow.
 func (s *show) pause(ctx context.Context) {
-	if !s.out.Terminal() || s.o.Once {
-		return
+	if s.out.Terminal() && !s.o.Once {
+		_ = poll.Sleep(ctx, readTime) // the next step notices the end of ctx
 	}
-	pause := time.NewTimer(readTime)
-	defer pause.Stop()
-	select {
-	case <-pause.C:
-	case <-ctx.Done():
-	}
-}
-
-func milliseconds(d time.Duration) float64 {
-	return float64(d.Round(10*time.Microsecond)) / float64(time.Millisecond)
 }

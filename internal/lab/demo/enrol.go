@@ -5,9 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"net"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,6 +16,8 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/stats"
 	"testudo/internal/platform/screen"
 )
 
@@ -49,7 +49,7 @@ func (s *show) enrol(ctx context.Context) error {
 		})
 	}
 	key, err := enrolport.Enrol(ctx, enrolport.ClientConfig{
-		Address: net.JoinHostPort("127.0.0.1", strconv.Itoa(asked.EnrolPort)),
+		Address: asked.EnrolAddress(),
 		CA:      filepath.Join(asked.Home, config.AuthCertificatePath),
 		Request: enrolment.Request{Name: enrolName, Version: "v4.7.5"},
 	})
@@ -62,12 +62,12 @@ func (s *show) enrol(ctx context.Context) error {
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	e := &Enrolled{Agent: key.Text, Node: asked.Name, Answered: milliseconds(answered), Known: map[string]float64{}}
+	e := &Enrolled{Agent: key.Text, Node: asked.Name, Answered: stats.Milliseconds(answered), Known: map[string]float64{}}
 	for i, n := range nodes {
 		if seen[i].key.Text != key.Text || !seen[i].key.Secret.Equal(key.Secret) {
 			return fmt.Errorf("%s has another key for %s", n.Name, enrolName)
 		}
-		e.Known[n.Name] = milliseconds(seen[i].after)
+		e.Known[n.Name] = stats.Milliseconds(seen[i].after)
 	}
 	s.result.Enrolled, s.key = e, key
 	s.showEnrolled(key, nodes, e)
@@ -82,23 +82,18 @@ type sighting struct {
 
 // awaitKey waits until a node's file has the agent's key.
 func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighting, err error) {
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
-	for {
+	err = poll.Until(ctx, lookEvery, func() (bool, error) {
 		_, err := nodekeys.Each(n.Home, func(k agent.Key) {
 			if k.Name == enrolName && !k.Removed {
 				found = sighting{k, time.Since(since)}
 			}
 		})
-		if err != nil || found.after > 0 {
-			return found, err
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return found, fmt.Errorf("%s: the agent's key is not there: %w", n.Name, ctx.Err())
-		}
+		return found.after > 0, err
+	})
+	if err != nil {
+		err = fmt.Errorf("%s: the agent's key is not there: %w", n.Name, err)
 	}
+	return found, err
 }
 
 // showEnrolled shows the key on every node, by what cannot be used as one.

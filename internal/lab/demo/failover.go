@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/lab/stats"
 )
 
 // Failover is what became of an agent's events while its node was killed.
@@ -33,50 +35,29 @@ type failover struct {
 // them have become alerts.
 func (s *show) beginFailover(ctx context.Context) (*failover, error) {
 	s.guest.leave() // the same agent goes on below
-	homes := make([]string, 0, len(s.fleet.Workers()))
-	for _, n := range s.fleet.Workers() {
-		homes = append(homes, n.Home)
-	}
 	s.out.Linef("Agent %s reports a login every %d ms; each raises an alert.", s.key.Text, 1000/loginRate)
 	line, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: []agent.Key{s.key}, Servers: s.servers(), Rate: loginRate, Keepalive: time.Second, Retries: 1, RetryInterval: retryEvery,
-		Homes: homes, Alerts: true, Patience: 5 * time.Second,
+		Homes: fleet.Homes(s.fleet.Workers()), Alerts: true, Patience: 5 * time.Second,
 	})
 	if err != nil {
 		return nil, err
 	}
-	online, end := context.WithCancel(context.WithoutCancel(ctx))
-	var task sync.WaitGroup
-	task.Go(func() { line.Run(online) })
-	f := &failover{line, func() { end(); task.Wait() }}
-	if err := s.wait(ctx, func() bool { return line.Arrived() >= loginRate/2 && line.Open() == 0 }); err != nil {
+	f := &failover{line, poll.Start(ctx, line.Run)}
+	if err := poll.UntilTrue(ctx, lookEvery, func() bool { return line.Arrived() >= loginRate/2 && line.Open() == 0 }); err != nil {
 		f.stop()
 		return nil, fmt.Errorf("wait for the alerts of the logins: %w", err)
 	}
 	return f, nil
 }
 
-// wait looks until something is so.
-func (s *show) wait(ctx context.Context, so func() bool) error {
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
-	for !so() {
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
-}
-
 // awaitFailover waits until the agent is connected to another worker.
 func (s *show) awaitFailover(ctx context.Context, f *failover) error {
 	began := time.Now()
-	if err := s.wait(ctx, func() bool { return f.agent.Connections() >= 2 }); err != nil {
+	if err := poll.UntilTrue(ctx, lookEvery, func() bool { return f.agent.Connections() >= 2 }); err != nil {
 		return fmt.Errorf("the agent finds no other node: %w", err)
 	}
-	s.result.Failover = &Failover{Arrived: map[string]int64{}, Away: milliseconds(time.Since(began))}
+	s.result.Failover = &Failover{Arrived: map[string]int64{}, Away: stats.Milliseconds(time.Since(began))}
 	s.out.Linef("  agent %s goes on at %s after %.0f ms", s.key.Text, s.fleet.Workers()[len(s.fleet.Workers())-2].Name, s.result.Failover.Away)
 	return nil
 }

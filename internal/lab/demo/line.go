@@ -3,12 +3,14 @@ package demo
 import (
 	"context"
 	"fmt"
-	"strconv"
+	"slices"
 	"sync"
 	"time"
 
 	"testudo/internal/agents/agentline"
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/stats"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -20,8 +22,7 @@ const retryEvery = 100 * time.Millisecond
 type guest struct {
 	agentline.Unwatched
 	agent *agentline.Agent
-	end   context.CancelFunc
-	task  sync.WaitGroup
+	stop  func()
 
 	mu      sync.Mutex
 	starts  int              // connections that were made
@@ -62,8 +63,7 @@ func (g *guest) await(ctx context.Context, starts, stops int) error {
 // leave ends the agent. A nil guest was never there.
 func (g *guest) leave() {
 	if g != nil {
-		g.end()
-		g.task.Wait()
+		g.stop()
 	}
 }
 
@@ -71,8 +71,8 @@ func (g *guest) leave() {
 func (s *show) servers() []agentline.Server {
 	workers := s.fleet.Workers()
 	list := make([]agentline.Server, 0, len(workers))
-	for i := range workers {
-		list = append(list, agentline.Server{Address: "127.0.0.1:" + strconv.Itoa(workers[len(workers)-1-i].AgentPort)})
+	for _, n := range slices.Backward(workers) {
+		list = append(list, agentline.Server{Address: n.AgentAddress()})
 	}
 	return list
 }
@@ -90,37 +90,29 @@ func (s *show) connect(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	online, end := context.WithCancel(context.WithoutCancel(ctx))
-	g.end, s.guest = end, g
 	began := time.Now()
-	g.task.Go(func() { g.agent.Run(online) })
+	g.stop, s.guest = poll.Start(ctx, g.agent.Run), g
 	if err := g.await(ctx, 1, 0); err != nil {
 		return fmt.Errorf("%s doesn't let it in: %w", node.Name, err)
 	}
-	s.out.Linef("  %s has let it in after %.0f ms", node.Name, milliseconds(time.Since(began)))
+	s.out.Linef("  %s has let it in after %.0f ms", node.Name, stats.Milliseconds(time.Since(began)))
 	if err := s.awaitReport(ctx, s.key.Text, node.Name); err != nil {
 		return err
 	}
-	s.out.Linef("  the master knew after %.0f ms", milliseconds(time.Since(began)))
+	s.out.Linef("  the master knew after %.0f ms", stats.Milliseconds(time.Since(began)))
 	return nil
 }
 
 // awaitReport waits until the master says that an agent is active at a node.
 func (s *show) awaitReport(ctx context.Context, id, node string) error {
-	turn := time.NewTicker(5 * lookEvery)
-	defer turn.Stop()
-	for {
-		found := false
-		err := s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {
+	err := poll.Until(ctx, 5*lookEvery, func() (found bool, err error) {
+		err = s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {
 			found = found || a.ID == id && a.Node == node && a.Status == "active"
 		})
-		if err != nil || found {
-			return err
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return fmt.Errorf("the master doesn't know that agent %s is at %s: %w", id, node, ctx.Err())
-		}
+		return found, err
+	})
+	if err != nil {
+		return fmt.Errorf("the master doesn't know that agent %s is at %s: %w", id, node, err)
 	}
+	return nil
 }

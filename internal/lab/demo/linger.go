@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/simulate"
 )
 
 // restartAfter is the pause before a node that ended is started again, long
@@ -17,10 +19,7 @@ const restartAfter = 3 * time.Second
 // hints says what to try.
 func (s *show) hints() {
 	master, worker := s.fleet.Master(), s.fleet.Workers()[0]
-	homes := make([]string, 0, len(s.fleet.Nodes()))
-	for _, n := range s.fleet.Nodes() {
-		homes = append(homes, n.Home)
-	}
+	homes := fleet.Homes(s.fleet.Nodes())
 	s.out.Linef("\nThe cluster goes on. Its homes: %s", strings.Join(homes, " "))
 	s.out.Linef("Try in another terminal:")
 	s.out.Linef("  edit     %s    and see it arrive", filepath.Join(master.Home, ruleFile))
@@ -32,7 +31,7 @@ func (s *show) hints() {
 	s.out.Linef("  %s enroll --server 127.0.0.1:%d --name my-agent", s.o.Command, worker.EnrolPort)
 	s.out.Linef("  %s agent list --home %s", s.o.Command, master.Home)
 	s.out.Linef("  %s simulate agents --nodes %s --count 2000 --duration 30s", s.o.Command, strings.Join(homes, ","))
-	s.out.Linef("  tail -f  %s", filepath.Join(worker.Home, alertFile))
+	s.out.Linef("  tail -f  %s", filepath.Join(worker.Home, simulate.AlertPath))
 	s.out.Linef("  %s simulate fleet --enroll 127.0.0.1:%d --servers 127.0.0.1:%d --alerts --check %s", s.o.Command, worker.EnrolPort, worker.AgentPort, worker.Home)
 	s.out.Linef("  curl http://%s/metrics", master.Metrics)
 	s.out.Linef("Ctrl-C ends all of it.\n")
@@ -62,11 +61,7 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 			return // it ended because all of it does
 		}
 		s.out.Linef("%s  %s has ended; it is started again in %.0f s", clock(time.Now()), n.Name, restartAfter.Seconds())
-		pause := time.NewTimer(restartAfter)
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			pause.Stop()
+		if poll.Sleep(ctx, restartAfter) != nil {
 			return
 		}
 		if err := n.Start(); err != nil {
@@ -78,15 +73,9 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 
 // tell writes a line each time a worker comes into step.
 func (s *show) tell(ctx context.Context) {
-	path := filepath.Join(s.fleet.Master().Home, stateFile)
-	since := map[string]time.Time{}
-	turn := time.NewTicker(redrawEvery)
-	defer turn.Stop()
-	for first := true; ; first = false {
-		nodes, err := readStates(ctx, path)
-		if err != nil {
-			nodes = nil // a master that starts; the next turn shows it
-		}
+	since, first := map[string]time.Time{}, true
+	check := func() {
+		nodes, _ := s.fleet.States(ctx) // none while the master starts
 		for _, n := range nodes {
 			if n.Role == "master" || n.InStepSince.IsZero() || n.InStepSince.Equal(since[n.Node]) {
 				continue
@@ -96,10 +85,8 @@ func (s *show) tell(ctx context.Context) {
 				s.out.Linef("%s  %s is in step again: %d files, lag %d ms", clock(n.InStepSince), n.Node, n.Files, n.Lag.Milliseconds())
 			}
 		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return
-		}
+		first = false
 	}
+	check()
+	poll.Every(ctx, redrawEvery, check)
 }

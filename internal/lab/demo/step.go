@@ -1,16 +1,20 @@
 package demo
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/stats"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/screen"
 )
@@ -55,13 +59,13 @@ func (s *show) start(ctx context.Context) error {
 	bar := s.out.Progress("Nodes ready", int64(len(nodes)), screen.Pieces)
 	err := s.fleet.Start(ctx, func(n *fleet.Node) {
 		bar.Add(1)
-		s.out.Linef("  %s is ready (process %d, %.0f ms)", n.Name, n.PID(), milliseconds(time.Since(began)))
+		s.out.Linef("  %s is ready (process %d, %.0f ms)", n.Name, n.PID(), stats.Milliseconds(time.Since(began)))
 	})
 	bar.Done()
 	if err != nil {
 		return err
 	}
-	s.result.Ready = milliseconds(time.Since(began))
+	s.result.Ready = stats.Milliseconds(time.Since(began))
 	s.started.Store(true)
 	s.showTable(ctx)
 	return nil
@@ -75,8 +79,8 @@ func (s *show) change(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	return s.arrivals(ctx, workers, rule(12), func() error { return writeRule(s.fleet.Master(), 12) },
 		func(n *fleet.Node, after time.Duration) {
-			s.result.Changed[n.Name] = milliseconds(after)
-			s.out.Linef("  arrived at %s after %.0f ms", n.Name, milliseconds(after))
+			s.result.Changed[n.Name] = stats.Milliseconds(after)
+			s.out.Linef("  arrived at %s after %.0f ms", n.Name, stats.Milliseconds(after))
 		})
 }
 
@@ -87,8 +91,8 @@ func (s *show) heal(ctx context.Context) error {
 	s.out.Linef("Tampering with the same file on %s: emptying %s", victim.Name, path)
 	spoil := func() error { return os.Truncate(path, 0) }
 	return s.arrivals(ctx, []*fleet.Node{victim}, rule(12), spoil, func(n *fleet.Node, after time.Duration) {
-		s.result.Healed = milliseconds(after)
-		s.out.Linef("  healed on %s after %.0f ms", n.Name, milliseconds(after))
+		s.result.Healed = stats.Milliseconds(after)
+		s.out.Linef("  healed on %s after %.0f ms", n.Name, stats.Milliseconds(after))
 	})
 }
 
@@ -113,7 +117,7 @@ func (s *show) killAndReturn(ctx context.Context) error {
 	others := workers[:len(workers)-1]
 	err = s.arrivals(ctx, others, rule(7), func() error { return writeRule(s.fleet.Master(), 7) },
 		func(n *fleet.Node, after time.Duration) {
-			s.out.Linef("  arrived at %s after %.0f ms", n.Name, milliseconds(after))
+			s.out.Linef("  arrived at %s after %.0f ms", n.Name, stats.Milliseconds(after))
 		})
 	if err != nil {
 		return err
@@ -122,8 +126,8 @@ func (s *show) killAndReturn(ctx context.Context) error {
 	s.pause(ctx)
 	s.out.Linef("Starting %s again.", victim.Name)
 	err = s.arrivals(ctx, []*fleet.Node{victim}, rule(7), victim.Start, func(n *fleet.Node, after time.Duration) {
-		s.result.Returned = milliseconds(after)
-		s.out.Linef("  %s is back and has what it missed after %.0f ms", n.Name, milliseconds(after))
+		s.result.Returned = stats.Milliseconds(after)
+		s.out.Linef("  %s is back and has what it missed after %.0f ms", n.Name, stats.Milliseconds(after))
 	})
 	if err != nil {
 		return err
@@ -144,47 +148,34 @@ func (s *show) arrivals(ctx context.Context, nodes []*fleet.Node, want []byte, d
 	if err := do(); err != nil {
 		return err
 	}
-	waiting := append([]*fleet.Node(nil), nodes...)
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
-	for {
-		still := waiting[:0]
-		for _, n := range waiting {
-			if content, err := os.ReadFile(filepath.Join(n.Home, ruleFile)); err != nil || string(content) != string(want) {
-				still = append(still, n)
-				continue
+	waiting := slices.Clone(nodes)
+	err := poll.UntilTrue(ctx, lookEvery, func() bool {
+		waiting = slices.DeleteFunc(waiting, func(n *fleet.Node) bool {
+			content, err := os.ReadFile(filepath.Join(n.Home, ruleFile))
+			if err != nil || !bytes.Equal(content, want) {
+				return false
 			}
 			arrived(n, time.Since(began))
-		}
-		if waiting = still; len(waiting) == 0 {
-			return nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%s: not there after %.0f s: %w", waiting[0].Name, time.Since(began).Seconds(), ctx.Err())
-		}
+			return true
+		})
+		return len(waiting) == 0
+	})
+	if err != nil {
+		return fmt.Errorf("%s: not there after %.0f s: %w", waiting[0].Name, time.Since(began).Seconds(), err)
 	}
+	return nil
 }
 
 // compare reads the files of all nodes from their disks, and what their
 // databases say of every agent: they must be equal, or become so.
 func (s *show) compare(ctx context.Context) error {
-	turn := time.NewTicker(redrawEvery)
-	defer turn.Stop()
-	for {
-		err := s.compareFiles(ctx)
-		if err == nil {
-			break
-		}
-		if !errors.Is(err, errDiffers) {
-			return err
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return err
-		}
+	var err error
+	_ = poll.UntilTrue(ctx, redrawEvery, func() bool { // after a timeout, err names the difference
+		err = s.compareFiles(ctx)
+		return !errors.Is(err, errDiffers)
+	})
+	if err != nil {
+		return err
 	}
 	s.showTable(ctx)
 	s.out.Linef("All %d files are the same on all %d nodes.", s.result.Files, len(s.fleet.Nodes()))

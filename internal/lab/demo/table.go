@@ -3,58 +3,26 @@ package demo
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
-	"sync"
 	"time"
 
 	"testudo/internal/cluster/filestate"
+	"testudo/internal/lab/poll"
 	"testudo/internal/platform/screen"
 )
 
 // redrawEvery is how often the live table is looked after.
 const redrawEvery = 250 * time.Millisecond
 
-// stateFile is where the master keeps what it knows of all nodes.
-const stateFile = "queue/db/cluster.db"
-
-// liveTable keeps the table at the bottom of the terminal up to date.
-type liveTable struct {
-	end  context.CancelFunc
-	done sync.WaitGroup
-}
-
-// drawTable draws the table from now on, when there is a terminal, but for the
-// time of the start, when a progress bar has its place.
-func (s *show) drawTable(ctx context.Context) *liveTable {
-	ctx, end := context.WithCancel(ctx)
-	t := &liveTable{end: end}
-	if !s.out.Terminal() {
-		return t
-	}
-	t.done.Go(func() {
-		turn := time.NewTicker(redrawEvery)
-		defer turn.Stop()
-		for {
-			select {
-			case <-turn.C:
-			case <-ctx.Done():
-				return
-			}
-			if s.started.Load() {
-				s.out.Live("\n" + layOut(s.states(ctx), s.out.Width()) + s.agentTable(ctx, s.out.Width()))
-			}
+// drawTable keeps the table at the bottom of the terminal up to date, and removes it when
+// ctx ends. While the nodes start, a progress bar has its place.
+func (s *show) drawTable(ctx context.Context) {
+	poll.Every(ctx, redrawEvery, func() {
+		if s.started.Load() {
+			s.out.Live("\n" + layOut(s.states(ctx), s.out.Width()) + s.agentTable(ctx, s.out.Width()))
 		}
 	})
-	return t
-}
-
-// stop takes the table away.
-func (t *liveTable) stop(out *screen.Screen) {
-	t.end()
-	t.done.Wait()
-	out.Live("")
+	s.out.Live("")
 }
 
 // settleTime is how long a table that is shown once waits for what the master
@@ -68,16 +36,11 @@ func (s *show) showTable(ctx context.Context) {
 	}
 	limited, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	turn := time.NewTicker(redrawEvery / 5)
-	defer turn.Stop()
-	states := s.states(limited)
-	for !settled(states) && limited.Err() == nil {
-		select {
-		case <-turn.C:
-		case <-limited.Done():
-		}
+	var states []state
+	_ = poll.UntilTrue(limited, redrawEvery/5, func() bool { // an unsettled table is shown too
 		states = s.states(ctx)
-	}
+		return settled(states)
+	})
 	s.out.Linef("\n%s", layOut(states, 0))
 }
 
@@ -93,10 +56,7 @@ type state struct {
 
 func (s *show) states(ctx context.Context) []state {
 	known := map[string]filestate.NodeState{}
-	nodes, err := readStates(ctx, filepath.Join(s.fleet.Master().Home, stateFile))
-	if err != nil {
-		nodes = nil // a master that starts; the table shows that nothing is known
-	}
+	nodes, _ := s.fleet.States(ctx) // none while the master starts
 	for _, n := range nodes {
 		known[n.Node] = n
 	}
@@ -119,14 +79,6 @@ func settled(states []state) bool {
 		}
 	}
 	return true
-}
-
-// readStates asks the master's database, which is not there at first.
-func readStates(ctx context.Context, path string) ([]filestate.NodeState, error) {
-	if _, err := os.Stat(path); err != nil {
-		return nil, err
-	}
-	return filestate.Nodes(ctx, path)
 }
 
 const nothing = "-"

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -95,7 +96,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 	for i := range count {
 		n := &Node{
 			Name: "master", Role: "master", Port: ports[0],
-			Metrics: fmt.Sprintf("127.0.0.1:%d", ports[1+3*i]), EnrolPort: ports[2+3*i], AgentPort: ports[3+3*i], fleet: f,
+			Metrics: loopback(ports[1+3*i]), EnrolPort: ports[2+3*i], AgentPort: ports[3+3*i], fleet: f,
 		}
 		if i > 0 {
 			n.Name, n.Role = fmt.Sprintf("worker%d", i), "worker"
@@ -150,6 +151,15 @@ func (f *Fleet) Master() *Node { return f.nodes[0] }
 // Workers is all nodes but the master.
 func (f *Fleet) Workers() []*Node { return f.nodes[1:] }
 
+// Homes returns the home directories of nodes.
+func Homes(nodes []*Node) []string {
+	homes := make([]string, len(nodes))
+	for i, n := range nodes {
+		homes[i] = n.Home
+	}
+	return homes
+}
+
 // Start starts all nodes and waits until each is ready: a worker is when it has
 // been in step with the master once. ready, when set, is told of each node that
 // is, one at a time.
@@ -159,33 +169,19 @@ func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 			return err
 		}
 	}
-	arrived := make(chan *Node)
+	var mu sync.Mutex
 	g, waiting := errgroup.WithContext(ctx)
 	for _, n := range f.nodes {
 		g.Go(func() error {
-			if err := n.WaitReady(waiting); err != nil {
-				return err
+			err := n.WaitReady(waiting)
+			if err == nil && ready != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				ready(n)
 			}
-			select {
-			case arrived <- n:
-			case <-waiting.Done():
-			}
-			return nil
+			return err
 		})
 	}
-	g.Go(func() error {
-		for range f.nodes {
-			select {
-			case n := <-arrived:
-				if ready != nil {
-					ready(n)
-				}
-			case <-waiting.Done():
-				return nil
-			}
-		}
-		return nil
-	})
 	return g.Wait()
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"strconv"
 )
 
 // Ports are taken from below those that the system gives to outgoing
@@ -34,7 +33,7 @@ func FreePorts(ctx context.Context, count int) (ports []int, err error) {
 			return nil, fmt.Errorf("find %d free ports: %w", count, last)
 		}
 		port := lowestPort + rand.IntN(highestPort-lowestPort) //nolint:gosec // a port is no secret
-		l, err := config.Listen(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+		l, err := config.Listen(ctx, "tcp", loopback(port))
 		if err != nil {
 			last = err
 			continue

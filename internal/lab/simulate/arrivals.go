@@ -2,22 +2,21 @@ package simulate
 
 import (
 	"bytes"
-	"errors"
+	"context"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strconv"
 	"sync"
 	"time"
+
+	"testudo/internal/lab/poll"
 )
 
 const (
 	// archivePath is where a node writes all events, if <logall_json> is on.
 	archivePath = "logs/archives/archives.json"
-	// alertPath is where it writes those that raise an alert.
-	alertPath = "logs/alerts/alerts.json"
+	// AlertPath is where it writes those that raise an alert.
+	AlertPath = "logs/alerts/alerts.json"
 )
 
 // arrivals reads the archives or alerts of nodes as they grow, and notes which events
@@ -35,130 +34,61 @@ type arrivals struct {
 	err    error
 }
 
-// tail is the end of one growing file.
+// tail is the growing file of one node.
 type tail struct {
+	*poll.Tail
 	home  string
-	path  string
-	file  *os.File // nil until there is one
-	at    int64    // end of the last complete line that was read
-	count int64    // events of the fleet
+	count int64 // events of the fleet
 }
 
 func newArrivals(homes []string, path, mark string, agents int, began time.Time) (*arrivals, error) {
 	a := &arrivals{mark: []byte(hostPrefix + mark + "-"), began: began, agents: make([][]uint64, agents)}
 	for _, home := range homes {
-		t := &tail{home: home, path: filepath.Join(home, path)}
-		if err := t.open(); err != nil {
-			return nil, errors.Join(err, a.close())
-		}
-		a.tails = append(a.tails, t)
-		if t.file == nil {
-			continue
-		}
-		info, err := t.file.Stat()
+		t, err := poll.OpenTail(filepath.Join(home, path))
 		if err != nil {
-			return nil, errors.Join(err, a.close())
+			a.close()
+			return nil, fmt.Errorf("read the events of a node: %w", err)
 		}
-		t.at = info.Size()
+		a.tails = append(a.tails, &tail{Tail: t, home: home})
 	}
 	return a, nil
 }
 
-// open opens the file if it is there.
-func (t *tail) open() error {
-	file, err := os.Open(t.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("read the events of a node: %w", err)
-	}
-	t.file = file
-	return nil
-}
-
-func (a *arrivals) close() error {
-	var errs []error
+func (a *arrivals) close() {
 	for _, t := range a.tails {
-		if t.file != nil {
-			errs = append(errs, t.file.Close())
-		}
+		t.Close()
 	}
-	return errors.Join(errs...)
 }
 
 // followEvery is how often the archives are looked at, and so how exact times are.
 const followEvery = 2 * time.Millisecond
 
-// follow reads until done is closed.
-func (a *arrivals) follow(done <-chan struct{}) {
-	turn := time.NewTicker(followEvery)
-	defer turn.Stop()
-	buffer := make([]byte, 1<<20)
-	for {
+// follow reads until ctx ends.
+func (a *arrivals) follow(ctx context.Context) {
+	defer a.close()
+	poll.Every(ctx, followEvery, func() {
 		for _, t := range a.tails {
-			if err := a.read(t, buffer); err != nil {
-				a.mu.Lock()
-				a.err = err
-				a.mu.Unlock()
+			for more := true; more; {
+				more = a.readNext(t)
 			}
 		}
-		select {
-		case <-turn.C:
-		case <-done:
-			_ = a.close() // only read
-			return
-		}
-	}
+	})
 }
 
-// read takes in the lines that have been added to a file. At midnight a node begins a
-// new one; after a crash it removes an incomplete line.
-func (a *arrivals) read(t *tail, buffer []byte) error {
-	for {
-		if t.file == nil {
-			if err := t.open(); err != nil || t.file == nil {
-				return err
-			}
-		}
-		n, err := t.file.ReadAt(buffer, t.at)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return fmt.Errorf("read the events of a node: %w", err)
-		}
-		if end := bytes.LastIndexByte(buffer[:n], '\n') + 1; end > 0 {
-			a.take(t, buffer[:end])
-			t.at += int64(end)
-			continue
-		}
-		if n == len(buffer) {
-			return fmt.Errorf("read the events of a node: a line of %s has more than %d bytes", t.path, n)
-		}
-		if !t.replaced() {
-			return nil
-		}
-		_ = t.file.Close()
-		t.file, t.at = nil, 0
-	}
-}
-
-// replaced tells whether the path leads to another file.
-func (t *tail) replaced() bool {
-	ours, err := t.file.Stat()
-	if err != nil {
-		return false
-	}
-	there, err := os.Stat(t.path)
-	return err == nil && !os.SameFile(ours, there)
-}
-
-// take notes the events of complete lines.
-func (a *arrivals) take(t *tail, text []byte) {
+// readNext notes the events in the next lines of a file, and reports whether there were
+// any lines.
+func (a *arrivals) readNext(t *tail) bool {
+	text, err := t.Next()
 	now := time.Since(a.began)
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if err != nil {
+		a.err = fmt.Errorf("read the events of a node: %w", err)
+	}
 	for line := range bytes.Lines(text) {
 		a.line(t, line, now)
 	}
+	return len(text) > 0
 }
 
 // line notes the event of one line, if it is one of the fleet. mu is held.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
 )
 
@@ -83,7 +83,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 			return 0, err
 		}
 		maps.Copy(ids, there)
-		if err := s.awaitNone(ctx, n, "SELECT count(*) AS n FROM agent WHERE "+ourRows); err != nil {
+		if err := s.await(ctx, n, "", 0, "SELECT count(*) AS n FROM agent WHERE "+ourRows); err != nil {
 			return 0, fmt.Errorf("%s still has agents: %w", n.name, err)
 		}
 	}
@@ -111,29 +111,15 @@ func awaitHome(ctx context.Context, n node, holds func(root confine.Dir) (bool, 
 		return fmt.Errorf("open the home of %s: %w", n.name, err)
 	}
 	defer root.Close()
-	turn := time.NewTicker(awaitEvery)
-	defer turn.Stop()
-	for {
-		ok, err := holds(root)
-		if ok || err != nil {
-			return err
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%s has not followed the master: %w", n.name, context.Cause(ctx))
-		}
+	if err := poll.Until(ctx, awaitEvery, func() (bool, error) { return holds(root) }); err != nil {
+		return fmt.Errorf("%s has not followed the master: %w", n.name, err)
 	}
+	return nil
 }
 
 // deleteAgents deletes the simulated agents in one node's database.
 func (s *Simulation) deleteAgents(ctx context.Context, n *node) (map[agent.ID]agent.Secret, error) {
-	c, err := dial(ctx, n)
-	if err != nil {
-		return nil, err
-	}
-	defer c.close()
-	there, err := ourAgents(ctx, c)
+	there, err := ourAgents(ctx, n)
 	if err != nil {
 		return nil, err
 	}
@@ -215,9 +201,4 @@ func (s *Simulation) deleteGroups(ctx context.Context, n *node, gone, stays map[
 		gone[g.Name] = true
 	}
 	return nil
-}
-
-// awaitNone waits until a count on a node is 0.
-func (s *Simulation) awaitNone(ctx context.Context, n *node, statement string) error {
-	return s.await(ctx, n, "", 0, statement)
 }

@@ -3,8 +3,6 @@ package simulate
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"regexp"
@@ -17,6 +15,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 )
 
 // Bounds of EnrolOptions.
@@ -68,10 +67,7 @@ type EnrolStatus struct {
 var enrolMark = regexp.MustCompile(`^[0-9a-f]{1,16}$`)
 
 func (o EnrolOptions) withDefaults() (EnrolOptions, error) {
-	for _, rule := range []struct {
-		broken bool
-		text   string
-	}{
+	if err := checkLimits([]limit{
 		{len(o.Servers) < 1 || len(o.Servers) > maxServers, fmt.Sprintf("1 to %d servers", maxServers)},
 		{o.Count < 1 || o.Count > maxEnrolments, fmt.Sprintf("1 to %d agents", maxEnrolments)},
 		{!(o.Rate >= 0 && o.Rate <= maxEnrolRate), fmt.Sprintf("a rate of 0 to %d a second", maxEnrolRate)},
@@ -79,19 +75,13 @@ func (o EnrolOptions) withDefaults() (EnrolOptions, error) {
 		{o.Tries < 0 || o.Tries > maxTries, fmt.Sprintf("1 to %d tries", maxTries)},
 		{o.Duration < 0 || o.Pause < 0 || o.Timeout < 0, "no negative times"},
 		{o.Mark != "" && !enrolMark.MatchString(o.Mark), "a mark of 1 to 16 hexadecimal digits"},
-	} {
-		if rule.broken {
-			return o, fmt.Errorf("%w: wanted %s", ErrOptions, rule.text)
-		}
+	}); err != nil {
+		return o, err
 	}
 	o.Clients = min(cmp.Or(o.Clients, 256), o.Count)
 	o.Tries = cmp.Or(o.Tries, 1)
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
-	if o.Mark == "" {
-		random := make([]byte, 4)
-		_, _ = rand.Read(random) // never fails
-		o.Mark = hex.EncodeToString(random)
-	}
+	o.Mark = cmp.Or(o.Mark, randomHex(8))
 	if o.Status == nil {
 		o.Status = func(EnrolStatus) {}
 	}
@@ -169,29 +159,16 @@ func (e *Enrolment) Run(ctx context.Context) {
 		defer cancel()
 		beginning = limited
 	}
-	var clients, teller sync.WaitGroup
+	stop := poll.Start(ctx, func(ctx context.Context) {
+		poll.Every(ctx, time.Second, func() { e.o.Status(e.tally.status(time.Since(e.began))) })
+	})
+	var clients sync.WaitGroup
 	for range e.o.Clients {
 		clients.Go(func() { e.client(beginning, ctx) })
 	}
-	done := make(chan struct{})
-	teller.Go(func() { e.tell(done) })
 	clients.Wait()
-	close(done)
-	teller.Wait()
+	stop()
 	e.tally.ended(time.Since(e.began))
-}
-
-func (e *Enrolment) tell(done <-chan struct{}) {
-	turn := time.NewTicker(time.Second)
-	defer turn.Stop()
-	for {
-		select {
-		case <-turn.C:
-			e.o.Status(e.tally.status(time.Since(e.began)))
-		case <-done:
-			return
-		}
-	}
 }
 
 // client is one agent after the other, until no more may begin. When all clients
@@ -204,8 +181,8 @@ func (e *Enrolment) client(beginning, ctx context.Context) {
 		}
 		intended := time.Now()
 		if e.o.Rate > 0 {
-			intended = e.began.Add(time.Duration(float64(i) / e.o.Rate * float64(time.Second)))
-			if !waitUntil(beginning, intended) {
+			intended = dueAt(e.began, i, e.o.Rate)
+			if poll.Sleep(beginning, time.Until(intended)) != nil {
 				return
 			}
 		}
@@ -213,20 +190,9 @@ func (e *Enrolment) client(beginning, ctx context.Context) {
 	}
 }
 
-// waitUntil waits for a time; false when ctx ends before.
-func waitUntil(ctx context.Context, at time.Time) bool {
-	wait := time.Until(at)
-	if wait <= 0 {
-		return ctx.Err() == nil
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+// dueAt returns when agent i starts, if rate agents start per second.
+func dueAt(began time.Time, i int, rate float64) time.Time {
+	return began.Add(time.Duration(float64(i) / rate * float64(time.Second)))
 }
 
 // enrol is one agent. What it has asked when ctx ends it still hears.
@@ -234,7 +200,7 @@ func (e *Enrolment) enrol(ctx context.Context, i int, intended time.Time) {
 	e.tally.begin(time.Since(intended))
 	name := enrolName(e.o.Mark, i)
 	for try := range e.o.Tries {
-		if try > 0 && !waitUntil(ctx, time.Now().Add(e.o.Pause)) {
+		if try > 0 && poll.Sleep(ctx, e.o.Pause) != nil {
 			break
 		}
 		at := (i + try) % len(e.o.Servers)

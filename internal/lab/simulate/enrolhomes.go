@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/agents/nodekeys"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 )
 
 // CheckHomes waits until the keys that were given are in the homes of nodes, or
@@ -34,7 +35,7 @@ func (e *Enrolment) CheckHomes(ctx context.Context, homes []string, patience tim
 			found[i] = look
 			open = open || look.Missing+look.Other > 0
 		}
-		if open && !waitUntil(limited, time.Now().Add(awaitEvery)) {
+		if open && poll.Sleep(limited, awaitEvery) != nil {
 			break
 		}
 	}

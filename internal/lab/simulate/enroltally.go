@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/stats"
 )
 
 const (
@@ -74,10 +74,7 @@ func (t *enrolTally) failed(server int, text string) {
 	defer t.mu.Unlock()
 	t.failures++
 	t.servers[server].failures++
-	if _, known := t.outcomes[text]; !known && len(t.outcomes) >= maxOutcomes {
-		text = otherText
-	}
-	t.outcomes[text]++
+	countOutcome(t.outcomes, text)
 }
 
 func (t *enrolTally) gaveUp() {
@@ -112,17 +109,16 @@ type Latency struct {
 }
 
 func latencyOf(took []time.Duration) Latency {
-	l := Latency{Samples: len(took)}
-	if l.Samples == 0 {
-		return l
+	at, ms := stats.Quantiles(took), stats.Milliseconds
+	return Latency{Samples: len(took), P50: ms(at(0.5)), P90: ms(at(0.9)), P99: ms(at(0.99)), P999: ms(at(0.999)), Max: ms(at(1))}
+}
+
+// countOutcome counts a failure by its text, keeping at most maxOutcomes texts apart.
+func countOutcome(counts map[string]int, text string) {
+	if _, known := counts[text]; !known && len(counts) >= maxOutcomes {
+		text = otherText
 	}
-	sorted := slices.Sorted(slices.Values(took))
-	at := func(q float64) float64 {
-		d := sorted[min(int(q*float64(len(sorted))), len(sorted)-1)]
-		return float64(d.Round(10*time.Microsecond)) / float64(time.Millisecond)
-	}
-	l.P50, l.P90, l.P99, l.P999, l.Max = at(0.5), at(0.9), at(0.99), at(0.999), at(1)
-	return l
+	counts[text]++
 }
 
 // outcomeOf is the text under which a failure is counted: without what differs

@@ -3,8 +3,6 @@ package simulate
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"fmt"
 	"net"
 	"sync"
@@ -15,6 +13,7 @@ import (
 	"testudo/internal/agents/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/lab/poll"
 )
 
 // FleetOptions says how simulated agents connect to real nodes and send events.
@@ -54,19 +53,14 @@ const (
 )
 
 func (o FleetOptions) withDefaults() (FleetOptions, error) {
-	for _, rule := range []struct {
-		broken bool
-		text   string
-	}{
+	if err := checkLimits([]limit{
 		{len(o.Servers) < 1 || len(o.Servers) > maxServers, fmt.Sprintf("1 to %d servers", maxServers)},
 		{len(o.Keys) < 1 || len(o.Keys) > maxFleet, fmt.Sprintf("keys for 1 to %d agents", maxFleet)},
 		{!(o.Rate >= 0 && o.Rate <= maxEventRate), fmt.Sprintf("a rate of 0 to %d events a second", maxEventRate)},
 		{!(o.Ramp >= 0), "no negative ramp"},
 		{min(o.Duration, o.Keepalive, o.RetryInterval, o.Patience, o.Risk) < 0 || o.Retries < 0, "no negative times and counts"},
-	} {
-		if rule.broken {
-			return o, fmt.Errorf("%w: wanted %s", ErrOptions, rule.text)
-		}
+	}); err != nil {
+		return o, err
 	}
 	o.Patience = cmp.Or(o.Patience, 30*time.Second)
 	o.Risk = cmp.Or(o.Risk, time.Second)
@@ -93,9 +87,7 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 	if err != nil {
 		return nil, err
 	}
-	random := make([]byte, 4)
-	_, _ = rand.Read(random) // never fails
-	f := &Fleet{o: o, mark: hex.EncodeToString(random), began: time.Now()}
+	f := &Fleet{o: o, mark: randomHex(8), began: time.Now()}
 	f.tally.refusals = map[string]int{}
 	for i, key := range o.Keys {
 		m := &fleetMember{f: f, number: i}
@@ -113,7 +105,7 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 	if len(o.Homes) > 0 {
 		path := archivePath
 		if o.Alerts {
-			path = alertPath
+			path = AlertPath
 		}
 		f.arrived, err = newArrivals(o.Homes, path, f.mark, len(o.Keys), f.began)
 	}
@@ -150,12 +142,15 @@ func (f *Fleet) Run(ctx context.Context) {
 		defer cancel()
 		sending = limited
 	}
-	var agents, others sync.WaitGroup
-	done := make(chan struct{})
-	others.Go(func() { f.tell(done) })
+	watchers := []func(context.Context){func(ctx context.Context) {
+		poll.Every(ctx, time.Second, func() { f.o.Status(f.status()) })
+	}}
 	if f.arrived != nil {
-		others.Go(func() { f.arrived.follow(done) })
+		watchers = append(watchers, f.arrived.follow)
 	}
+	stop := poll.Start(ctx, watchers...)
+	defer stop()
+	var agents sync.WaitGroup
 	online, leave := context.WithCancel(context.WithoutCancel(ctx))
 	defer leave()
 	agents.Go(func() { f.connect(sending, online, &agents) })
@@ -164,17 +159,17 @@ func (f *Fleet) Run(ctx context.Context) {
 	agents.Wait()
 	f.tally.ended(time.Since(f.began))
 	if f.arrived != nil {
-		f.awaitArrivals()
+		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.o.Patience)
+		defer cancel()
+		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // Report counts the rest
 	}
-	close(done)
-	others.Wait()
 }
 
 // connect starts the agents, so many a second until starting ends. They stay until
 // online ends.
 func (f *Fleet) connect(starting, online context.Context, agents *sync.WaitGroup) {
 	for i, m := range f.members {
-		if f.o.Ramp > 0 && !waitUntil(starting, f.began.Add(time.Duration(float64(i)/f.o.Ramp*float64(time.Second)))) {
+		if f.o.Ramp > 0 && poll.Sleep(starting, time.Until(dueAt(f.began, i, f.o.Ramp))) != nil {
 			return
 		}
 		agents.Go(func() { m.Run(online) })
@@ -192,52 +187,16 @@ func (f *Fleet) send(ctx context.Context) {
 	if err != nil {
 		panic(err) // both mixes are valid
 	}
-	turn := time.NewTicker(paceEvery)
-	defer turn.Stop()
-	made := 0.0
-	for at := 0; ; {
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return
-		}
+	made, at := 0.0, 0
+	poll.Every(ctx, paceEvery, func() {
 		due := time.Since(f.began).Seconds() * f.o.Rate
 		made = max(made, due-f.o.Rate*maxBurst.Seconds()) // what is later than that is left out
 		for started := int(f.started.Load()); made < due && started > 0; made++ {
 			f.members[at%started].send(events)
 			at++
 		}
-	}
-}
-
-// tell tells Status each second how it goes.
-func (f *Fleet) tell(done <-chan struct{}) {
-	turn := time.NewTicker(time.Second)
-	defer turn.Stop()
-	for {
-		select {
-		case <-turn.C:
-			f.o.Status(f.status())
-		case <-done:
-			return
-		}
-	}
+	})
 }
 
 // countEvery is how often all events are compared at the end.
 const countEvery = 50 * time.Millisecond
-
-// awaitArrivals waits until all events have arrived that must, or patience ends.
-func (f *Fleet) awaitArrivals() {
-	patience := time.NewTimer(f.o.Patience)
-	defer patience.Stop()
-	turn := time.NewTicker(countEvery)
-	defer turn.Stop()
-	for f.missing().lost > 0 {
-		select {
-		case <-turn.C:
-		case <-patience.C:
-			return
-		}
-	}
-}

@@ -23,10 +23,7 @@ func (t *fleetTally) refused(text string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.failed++
-	if _, known := t.refusals[text]; !known && len(t.refusals) >= maxOutcomes {
-		text = otherText
-	}
-	t.refusals[text]++
+	countOutcome(t.refusals, text)
 }
 
 func (t *fleetTally) acknowledged(took time.Duration) {

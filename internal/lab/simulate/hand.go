@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 )
 
 // What a simulation does, one thing at a time, for those who want to show it.
@@ -88,7 +89,7 @@ func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took tim
 		return 0, err
 	}
 	defer c.close()
-	if err := nextSecond(ctx); err != nil {
+	if err := poll.Sleep(ctx, time.Until(time.Now().Truncate(time.Second).Add(time.Second))); err != nil {
 		return 0, err
 	}
 	began := time.Now()
@@ -98,19 +99,6 @@ func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took tim
 	}
 	err = awaitRow(ctx, &s.nodes[0], id, func(r seen) bool { return r.Node == to && r.Status == string(agent.Active) })
 	return time.Since(began), err
-}
-
-// nextSecond waits until the clock shows another second.
-func nextSecond(ctx context.Context) error {
-	now := time.Now()
-	turn := time.NewTimer(now.Truncate(time.Second).Add(time.Second).Sub(now))
-	defer turn.Stop()
-	select {
-	case <-turn.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // Regroup gives an agent another simulated group on the master and tells of each
@@ -162,20 +150,12 @@ func awaitRow(ctx context.Context, n *node, id agent.ID, wanted func(seen) bool)
 		return err
 	}
 	defer c.close()
-	turn := time.NewTicker(time.Millisecond)
-	defer turn.Stop()
-	for {
+	err = poll.Until(ctx, time.Millisecond, func() (bool, error) {
 		rows, err := query[seen](ctx, c, fmt.Sprintf("SELECT %s FROM agent WHERE id = %d", seenColumns, id))
-		if err != nil {
-			return err
-		}
-		if len(rows) > 0 && wanted(rows[0]) {
-			return nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%s does not know yet: %w", n.name, context.Cause(ctx))
-		}
+		return len(rows) > 0 && wanted(rows[0]), err
+	})
+	if err != nil {
+		return fmt.Errorf("%s does not know yet: %w", n.name, err)
 	}
+	return nil
 }

@@ -36,10 +36,13 @@ func Name(id agent.ID) string { return namePrefix + strconv.Itoa(int(id)) }
 // Group is the name of the i-th simulated group.
 func Group(i int) string { return fmt.Sprintf("sim-group-%04d", i) }
 
-func newKey() agent.Secret {
-	random := make([]byte, (keyDigits-len(keyMark))/2)
+func newKey() agent.Secret { return agent.NewSecret(keyMark + randomHex(keyDigits-len(keyMark))) }
+
+// randomHex returns an even number of random hexadecimal digits.
+func randomHex(digits int) string {
+	random := make([]byte, digits/2)
 	_, _ = rand.Read(random) // never fails
-	return agent.NewSecret(keyMark + hex.EncodeToString(random))
+	return hex.EncodeToString(random)
 }
 
 // isOurs reports whether a line of client.keys belongs to a simulated agent, which may

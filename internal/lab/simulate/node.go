@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/config"
+	"testudo/internal/lab/poll"
 )
 
 // node is one node of the cluster.
@@ -158,11 +159,7 @@ func (c *client) with(ctx context.Context, work func(*wdb.Conn) error) error {
 			c.conn.Close()
 			c.conn = nil
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if poll.Sleep(ctx, pause) != nil {
 			return fmt.Errorf("database of %s: %w", c.node.name, errors.Join(context.Cause(ctx), err))
 		}
 	}
@@ -196,10 +193,10 @@ func query[R any](ctx context.Context, c *client, statement string) (rows []R, e
 }
 
 // count is query for one number, called n.
-func count(ctx context.Context, c *client, statement string) (int, error) {
-	rows, err := query[struct{ N int }](ctx, c, statement)
-	if err != nil || len(rows) == 0 {
-		return 0, err
-	}
-	return rows[0].N, nil
+func count(ctx context.Context, c *client, statement string) (n int, err error) {
+	err = c.with(ctx, func(conn *wdb.Conn) error {
+		n, err = nodedb.Count(ctx, conn, statement)
+		return err
+	})
+	return n, err
 }

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -38,11 +39,24 @@ type Options struct {
 // ErrOptions is returned when options make no sense.
 var ErrOptions = errors.New("cannot simulate that")
 
+// limit is one check of options.
+type limit struct {
+	broken bool
+	text   string // what is allowed
+}
+
+// checkLimits returns ErrOptions for the first broken limit.
+func checkLimits(limits []limit) error {
+	for _, l := range limits {
+		if l.broken {
+			return fmt.Errorf("%w: wanted %s", ErrOptions, l.text)
+		}
+	}
+	return nil
+}
+
 func (o Options) withDefaults() (Options, error) {
-	for _, rule := range []struct {
-		broken bool
-		text   string
-	}{
+	if err := checkLimits([]limit{
 		{len(o.Nodes) < 1 || len(o.Nodes) > maxNodes, fmt.Sprintf("1 to %d nodes", maxNodes)},
 		{o.Count < 1 || o.Count > maxAgents, fmt.Sprintf("1 to %d agents", maxAgents)},
 		{o.Keepalive < 100*time.Millisecond, "keep-alives at least 100 ms apart"},
@@ -50,20 +64,12 @@ func (o Options) withDefaults() (Options, error) {
 		{o.Groups < 0 || o.Groups > maxGroups, fmt.Sprintf("0 to %d groups", maxGroups)},
 		{o.Duration < 0 || o.Patience < 0 || o.Setup < 0, "no negative times"},
 		{o.Connections < 0 || o.Connections > maxConnections, fmt.Sprintf("1 to %d connections", maxConnections)},
-	} {
-		if rule.broken {
-			return o, fmt.Errorf("%w: wanted %s", ErrOptions, rule.text)
-		}
+	}); err != nil {
+		return o, err
 	}
-	if o.Connections == 0 {
-		o.Connections = 16
-	}
-	if o.Patience == 0 {
-		o.Patience = time.Minute
-	}
-	if o.Setup == 0 {
-		o.Setup = 10 * time.Minute
-	}
+	o.Connections = cmp.Or(o.Connections, 16)
+	o.Patience = cmp.Or(o.Patience, time.Minute)
+	o.Setup = cmp.Or(o.Setup, 10*time.Minute)
 	if o.Step == nil {
 		o.Step = func(string) {}
 	}

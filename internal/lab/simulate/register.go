@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
 )
 
@@ -68,7 +69,7 @@ func (s *Simulation) registerKeys(ctx context.Context) (map[agent.ID]agent.Secre
 		}
 		top, err := count(ctx, c, "SELECT max(id) AS n FROM agent")
 		if err == nil && s.nodes[i].master && s.nodes[i].home == "" {
-			keys.ours, err = ourAgents(ctx, c)
+			keys.ours, err = ourAgents(ctx, &s.nodes[i])
 		}
 		c.close()
 		if err != nil {
@@ -106,13 +107,13 @@ func (s *Simulation) homeKeys(ctx context.Context, above agent.ID) (map[agent.ID
 }
 
 // ourAgents are the simulated agents in a database, with their keys.
-func ourAgents(ctx context.Context, c *client) (map[agent.ID]agent.Secret, error) {
+func ourAgents(ctx context.Context, n *node) (map[agent.ID]agent.Secret, error) {
 	found := map[agent.ID]agent.Secret{}
 	type row struct {
 		ID  agent.ID
 		Key string
 	}
-	err := walk(ctx, c, "id, internal_key AS key", func(r row) int64 {
+	err := walk(ctx, n, "id, internal_key AS key", func(r row) int64 {
 		found[r.ID] = agent.NewSecret(r.Key)
 		return int64(r.ID)
 	})
@@ -120,7 +121,12 @@ func ourAgents(ctx context.Context, c *client) (map[agent.ID]agent.Secret, error
 }
 
 // walk goes through the rows of all simulated agents of a database.
-func walk[R any](ctx context.Context, c *client, columns string, each func(R) (id int64)) error {
+func walk[R any](ctx context.Context, n *node, columns string, each func(R) (id int64)) error {
+	c, err := dial(ctx, n)
+	if err != nil {
+		return err
+	}
+	defer c.close()
 	page := func(after int64, limit int) string {
 		return fmt.Sprintf("SELECT %s FROM agent WHERE %s AND id > %d ORDER BY id LIMIT %d", columns, ourRows, after, limit)
 	}
@@ -135,12 +141,7 @@ func walk[R any](ctx context.Context, c *client, columns string, each func(R) (i
 
 // insertAgents inserts the rows that a node's database lacks.
 func (s *Simulation) insertAgents(ctx context.Context, n *node, ids []agent.ID, keys map[agent.ID]agent.Secret) error {
-	c, err := dial(ctx, n)
-	if err != nil {
-		return err
-	}
-	there, err := ourAgents(ctx, c)
-	c.close()
+	there, err := ourAgents(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -200,25 +201,17 @@ func (s *Simulation) await(ctx context.Context, n *node, what string, want int, 
 		return err
 	}
 	defer c.close()
-	turn := time.NewTicker(awaitEvery)
-	defer turn.Stop()
-	for {
-		have, err := count(ctx, c, statement)
-		if err != nil {
-			return err
-		}
-		if want > 0 {
+	have := 0
+	err = poll.Until(ctx, awaitEvery, func() (done bool, err error) {
+		if have, err = count(ctx, c, statement); err == nil && want > 0 {
 			s.o.Progress(what, min(have, want), want)
 		}
-		if have == want {
-			return nil
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%d of %d: %w", have, want, context.Cause(ctx))
-		}
+		return have == want, err
+	})
+	if err != nil {
+		return fmt.Errorf("%d of %d: %w", have, want, err)
 	}
+	return nil
 }
 
 // makeGroups makes the groups and waits until every node has them.

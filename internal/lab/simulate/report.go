@@ -1,8 +1,9 @@
 package simulate
 
 import (
-	"slices"
 	"time"
+
+	"testudo/internal/lab/stats"
 )
 
 // Report is what a simulation found. Times are in seconds, lags in
@@ -78,14 +79,9 @@ func lagOf(probes ...*probe) Lag {
 			l.Late += late
 		}
 	}
-	if l.Samples = len(all); l.Samples == 0 {
-		return l
-	}
-	slices.Sort(all)
-	at := func(q float64) float64 {
-		d := all[min(int(q*float64(len(all))), len(all)-1)]
-		return float64(d.Round(100*time.Microsecond)) / float64(time.Millisecond)
-	}
+	quantile := stats.Quantiles(all)
+	at := func(q float64) float64 { return stats.Milliseconds(quantile(q).Round(100 * time.Microsecond)) }
+	l.Samples = len(all)
 	l.P50, l.P90, l.P99, l.Max = at(0.5), at(0.9), at(0.99), at(1)
 	return l
 }
@@ -106,9 +102,7 @@ func (s *Simulation) status(p *pacer) Status {
 		Groups: p.regroups, Refused: s.tally.refused.Load(), StateLag: lagOf(s.stateProbe), GroupLag: lagOf(s.groupProbes...),
 	}
 	st.Achieved = s.achieved(st.Elapsed)
-	for _, p := range s.probes() {
-		st.Awaited += p.open()
-	}
+	st.Awaited = s.awaited()
 	return st
 }
 

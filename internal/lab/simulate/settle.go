@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"testudo/internal/lab/poll"
 )
 
 // settlePause is the pause between two looks at all agents.
@@ -35,11 +37,7 @@ func (s *Simulation) Settle(ctx context.Context) error {
 		if wrong == 0 {
 			return nil
 		}
-		pause := time.NewTimer(settlePause)
-		select {
-		case <-pause.C:
-		case <-limited.Done():
-			pause.Stop()
+		if poll.Sleep(limited, settlePause) != nil {
 			return ctx.Err()
 		}
 	}
@@ -49,12 +47,8 @@ func (s *Simulation) Settle(ctx context.Context) error {
 func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string, err error) {
 	for i := range s.nodes {
 		n := &s.nodes[i]
-		c, err := dial(ctx, n)
-		if err != nil {
-			return 0, nil, err
-		}
 		found := 0
-		err = walk(ctx, c, seenColumns, func(r seen) int64 {
+		err = walk(ctx, n, seenColumns, func(r seen) int64 {
 			if m := s.find(r.ID); m != nil {
 				found++
 				if problem := s.differs(n, m, r); problem != "" {
@@ -66,7 +60,6 @@ func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string,
 			}
 			return int64(r.ID)
 		})
-		c.close()
 		if err != nil {
 			return 0, nil, err
 		}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
 )
 
@@ -120,11 +121,7 @@ func (s *Simulation) rng(part uint64) *rand.Rand {
 // startSeqs lets the numbers of writes go on where an earlier run ended.
 func (s *Simulation) startSeqs(ctx context.Context) error {
 	for i := range s.nodes {
-		c, err := dial(ctx, &s.nodes[i])
-		if err != nil {
-			return err
-		}
-		err = walk(ctx, c, "id, config_sum", func(r seen) int64 {
+		err := walk(ctx, &s.nodes[i], "id, config_sum", func(r seen) int64 {
 			if m := s.find(r.ID); m != nil {
 				if seq, ok := seqOf(r.ConfigSum); ok {
 					m.seq = max(m.seq, seq)
@@ -132,7 +129,6 @@ func (s *Simulation) startSeqs(ctx context.Context) error {
 			}
 			return int64(r.ID)
 		})
-		c.close()
 		if err != nil {
 			return err
 		}
@@ -203,7 +199,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 	stopTimer.Stop()
 	s.o.Status(s.status(p))
 	if err == nil {
-		s.awaitProbes(probing)
+		_ = poll.UntilTrue(probing, lookEvery, func() bool { return s.awaited() == 0 }) // probes.Wait has the error
 	}
 	endProbes()
 	err = errors.Join(err, probes.Wait())
@@ -230,22 +226,10 @@ func (s *Simulation) startProbes(ctx context.Context, g *errgroup.Group) {
 	}
 }
 
-// awaitProbes waits until every sampled write was seen or is late.
-func (s *Simulation) awaitProbes(ctx context.Context) {
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
-	for {
-		open := 0
-		for _, p := range s.probes() {
-			open += p.open()
-		}
-		if open == 0 {
-			return
-		}
-		select {
-		case <-turn.C:
-		case <-ctx.Done():
-			return
-		}
+// awaited returns how many sampled writes the probes still wait for.
+func (s *Simulation) awaited() (sum int) {
+	for _, p := range s.probes() {
+		sum += p.open()
 	}
+	return sum
 }

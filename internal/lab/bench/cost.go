@@ -1,0 +1,90 @@
+package bench
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"testudo/internal/lab/fleet"
+	"testudo/internal/platform/screen"
+)
+
+// CPUCost is the processor time that something has cost, in microseconds. Unlike
+// a latency it says the same on a machine that others use, too.
+type CPUCost struct {
+	Master float64 `json:"master"`
+	Worker float64 `json:"worker"` // the one that is asked
+	Client float64 `json:"client"` // this program
+}
+
+// plus returns c + factor*other.
+func (c CPUCost) plus(factor float64, other CPUCost) CPUCost {
+	return CPUCost{c.Master + factor*other.Master, c.Worker + factor*other.Worker, c.Client + factor*other.Client}
+}
+
+// per returns the cost of one of count operations.
+func (c CPUCost) per(count int) CPUCost {
+	n := float64(max(count, 1))
+	return CPUCost{c.Master / n, c.Worker / n, c.Client / n}
+}
+
+// cpuMeter names the processes whose CPU time is measured beside our own; 0 for none.
+type cpuMeter struct{ master, worker int }
+
+// meterOf measures the master and the first worker.
+func meterOf(f *fleet.Fleet) cpuMeter { return cpuMeter{f.Master().PID(), f.Workers()[0].PID()} }
+
+// measure returns the CPU time that the processes use while work runs.
+func (m cpuMeter) measure(work func() error) (CPUCost, error) {
+	before, err := m.read()
+	if err != nil {
+		return CPUCost{}, err
+	}
+	if err := work(); err != nil {
+		return CPUCost{}, err
+	}
+	after, err := m.read()
+	return after.plus(-1, before), err
+}
+
+func (m cpuMeter) read() (CPUCost, error) {
+	own, ownErr := ownCPU()
+	master, masterErr := cpuOf(m.master)
+	worker, workerErr := cpuOf(m.worker)
+	return CPUCost{master, worker, own}, errors.Join(ownErr, masterErr, workerErr)
+}
+
+// cpuOf returns the CPU time of a process in microseconds; 0 for pid 0.
+func cpuOf(pid int) (float64, error) {
+	if pid == 0 {
+		return 0, nil
+	}
+	u, err := fleet.UsageOf(pid)
+	return micros(u.CPU), err
+}
+
+// ownCPU is what this process has cost so far, in microseconds.
+func ownCPU() (float64, error) {
+	var own syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
+		return 0, fmt.Errorf("measure our own processor time: %w", err)
+	}
+	return micros(time.Duration(own.Utime.Nano() + own.Stime.Nano())), nil
+}
+
+func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+
+// cells are the costs in a table, nothing where they are not known.
+func (c CPUCost) cells() []string {
+	cell := func(us float64) string {
+		if us == 0 {
+			return ""
+		}
+		return fmt.Sprintf("%.0f", us)
+	}
+	return []string{cell(c.Master), cell(c.Worker), cell(c.Client)}
+}
+
+// costColumns are those of cells.
+func costColumns() []screen.Column { return tableColumns(0, "CPU us: master", "worker", "client") }

@@ -1,0 +1,70 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/installation/home"
+)
+
+const (
+	// pageTimeout is how long a node may take to answer; it is on this machine.
+	pageTimeout = 2 * time.Second
+	// pageBytes bounds an answer.
+	pageBytes = 16 << 20
+)
+
+// Get asks the node's page for operators for one of its paths: "/metrics",
+// "/readyz", "/status". Any status but 200 is an error.
+func (n *Node) Get(ctx context.Context, path string) (body []byte, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("ask %s for %s: %w", n.Name, path, err)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.Metrics+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	request.Close = true // so that no connection, and no goroutine, is left behind
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	body, err = io.ReadAll(io.LimitReader(answer.Body, pageBytes))
+	if err == nil && answer.StatusCode != http.StatusOK {
+		err = fmt.Errorf("answer is %s", answer.Status)
+	}
+	return body, err
+}
+
+// LocalSocket returns the path of the node's c-internal.sock.
+func (n *Node) LocalSocket() string { return filepath.Join(n.Home, home.QueueDir, home.Socket) }
+
+// EnrolAddress returns the host:port at which agents enrol.
+func (n *Node) EnrolAddress() string { return loopback(n.EnrolPort) }
+
+// AgentAddress returns the host:port to which agents connect.
+func (n *Node) AgentAddress() string { return loopback(n.AgentPort) }
+
+func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
+
+// States returns the master's record of each node's files. It fails until the master has
+// created its database.
+func (f *Fleet) States(ctx context.Context) ([]filestate.NodeState, error) {
+	path := filepath.Join(f.Master().Home, "queue/db/cluster.db")
+	if _, err := os.Stat(path); err != nil {
+		return nil, err
+	}
+	return filestate.Nodes(ctx, path)
+}
