@@ -1,10 +1,10 @@
-// Package executor has functions of the distributed API that this node does not
-// have run by another program: one that knows the framework of the installation
-// in which the node stands (docs/executor.md).
+// Package executor passes distributed API functions that Testudo doesn't implement to
+// an external program, which runs them with the Wazuh framework of the installation
+// (docs/executor.md).
 //
-// A Pool keeps a few processes of that program. Each answers one request after
-// the other over its standard input and output, and is killed when it does not
-// in time, or answers more than it may.
+// A Pool keeps a few processes of that program. Each process handles one request at a
+// time over its standard input and output. It is killed if it misses the deadline or if
+// its answer is too large.
 package executor
 
 import (
@@ -15,20 +15,20 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Config says which program, and what it may use. Zero values are replaced by
-// those named.
+// Config names the external program and limits its resources. Zero values select the
+// defaults.
 type Config struct {
-	Program string // path; it gets no arguments
-	Home    string // the node's home: its working directory, and TESTUDO_HOME
+	Program string // path of the program, which gets no arguments
+	Home    string // the node's home; becomes the working directory and TESTUDO_HOME
 
-	Processes   int           // at once; 2
-	IdleTime    time.Duration // a process unused for so long is ended; 5 min
-	AnswerBytes int64         // of one answer; 64 MiB
-	MemoryBytes int64         // of data of one process, where the system can bound it; 1 GiB
+	Processes   int           // maximum number of processes; default 2
+	IdleTime    time.Duration // a process that is idle for this long is stopped; default 5 min
+	AnswerBytes int64         // maximum size of an answer; default 64 MiB
+	MemoryBytes int64         // data segment limit per process, on Linux only; default 1 GiB
 
-	Pause    time.Duration // after a process that failed; doubles with each that follows; 1 s
-	PauseMax time.Duration // 1 min
-	Grace    time.Duration // for a process to end when its input is closed; 2 s
+	Pause    time.Duration // restart delay after a failure, doubled by each further one; default 1 s
+	PauseMax time.Duration // maximum restart delay; default 1 min
+	Grace    time.Duration // time for a process to exit after its input is closed; default 2 s
 
 	Log *slog.Logger
 }

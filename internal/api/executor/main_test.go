@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// program is the name under which this test binary is the external program.
+// program is the file name under which the test binary acts as the external program.
 const program = "program"
 
 func TestMain(m *testing.M) {
@@ -26,11 +26,12 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// never does not come while a test runs. A wait for nothing at all would end the
-// program: the runtime takes it for a deadlock.
+// never doesn't fire during a test. Blocking without a timer would make the runtime
+// report a deadlock and exit.
 var never = time.After(time.Hour)
 
-// child answers each request with its arguments, or does what they say.
+// child is the external program. It echoes the argument "text", or misbehaves as the
+// argument "do" specifies.
 func child() int {
 	in := bufio.NewReader(os.Stdin)
 	for {
@@ -56,7 +57,7 @@ func child() int {
 		switch r.Args.Do {
 		case "die":
 			return 3
-		case "hang": // with a process of its own that holds the outputs
+		case "hang": // and start a child process, which must be killed too
 			_ = exec.Command("sleep", "1000").Start()
 			<-never
 		case "deaf":

@@ -2,5 +2,5 @@
 
 package executor
 
-// boundMemory does nothing: only Linux bounds the memory of another process.
+// limitMemory does nothing, because only Linux can limit the memory of another process.
 func boundMemory(int, int64) error { return nil }

@@ -12,25 +12,25 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Pool runs requests in processes of the program. It is a dapi.Fallback.
+// Pool runs requests in processes of the external program. It implements dapi.Fallback.
 type Pool struct {
 	cfg   Config
-	slots chan struct{} // one for each process that may be
+	slots chan struct{} // semaphore that limits the number of busy processes
 	lines logging.Refusals
 
-	life context.Context // of all processes
+	life context.Context // cancelled by Close
 	end  context.CancelFunc
-	jobs sync.WaitGroup // of processes that are there
-	asks sync.WaitGroup // requests under way
+	jobs sync.WaitGroup // goroutines that watch the processes
+	asks sync.WaitGroup // calls of Run in progress
 
 	mu       sync.Mutex
 	closed   bool
-	idle     []*process // the one used last at the end
-	failures int        // in a row
-	resume   time.Time  // before that none is started
+	idle     []*process // most recently used last
+	failures int        // consecutive failures
+	resume   time.Time  // no process is started before this time
 }
 
-// New makes a pool. No process is started before the first request.
+// New returns a Pool. The first request starts the first process.
 func New(cfg Config) *Pool {
 	cfg = cfg.withDefaults()
 	p := &Pool{cfg: cfg, slots: make(chan struct{}, cfg.Processes)}
@@ -38,14 +38,15 @@ func New(cfg Config) *Pool {
 	return p
 }
 
-// errClosed is returned when the node ends.
+// errClosed is returned by Run once the pool is closed.
 var errClosed = errors.New("the executor has ended")
 
-// Run has a process answer a request, both in the JSON of the wire. A process
-// that has not answered when ctx ends is killed, and the error is the context's
-// cause. Fault 1000 says that the request is none for the program, or the answer
-// too long; 900 that the program does not start, or has just failed; 901 that it
-// ended before it answered.
+// Run sends a request to a process and returns its answer, both in the JSON wire
+// format. If ctx ends first, Run kills the process and returns the context's cause.
+// Other errors are:
+//   - 1000: the request isn't allowed, or the answer is too large;
+//   - 900: the program can't be started, or has failed a moment ago;
+//   - 901: the process exited before it answered.
 func (p *Pool) Run(ctx context.Context, request []byte) ([]byte, error) {
 	if err := screen(request); err != nil {
 		return nil, err
@@ -93,7 +94,7 @@ func (p *Pool) enter() bool {
 	return !p.closed
 }
 
-// take gives a process that waits, or a new one.
+// take returns an idle process, or starts one unless the restart delay is running.
 func (p *Pool) take() (*process, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -118,7 +119,8 @@ func (p *Pool) take() (*process, error) {
 	return proc, nil
 }
 
-// keep puts a process that has answered aside.
+// putIdle returns a process to the pool after a successful request and resets the
+// restart delay.
 func (p *Pool) keep(proc *process) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -142,7 +144,7 @@ func (p *Pool) failedLocked() {
 	p.resume = time.Now().Add(pause)
 }
 
-// Serve ends processes that are not needed any more, and all of them with ctx.
+// Serve stops idle processes until ctx ends, then closes the pool.
 func (p *Pool) Serve(ctx context.Context) error {
 	tick := time.NewTicker(max(p.cfg.IdleTime/4, 10*time.Millisecond))
 	defer tick.Stop()
@@ -157,7 +159,7 @@ func (p *Pool) Serve(ctx context.Context) error {
 	}
 }
 
-// endIdle ends the processes that nobody has used since then.
+// endIdle stops the processes that were last used before since.
 func (p *Pool) endIdle(since time.Time) {
 	p.mu.Lock()
 	var leave []*process
@@ -170,8 +172,7 @@ func (p *Pool) endIdle(since time.Time) {
 	}
 }
 
-// Close ends all processes and waits for them. What they work on ends with an
-// error.
+// Close stops all processes and waits for them. Running requests fail.
 func (p *Pool) Close() {
 	p.mu.Lock()
 	p.closed = true
@@ -190,5 +191,5 @@ func (p *Pool) Close() {
 	p.jobs.Wait()
 }
 
-// log writes a line; what repeats is written now and then only.
+// log writes a log line, rate-limited if it repeats.
 func (p *Pool) log(level slog.Level, line string) { p.lines.Log(p.cfg.Log, level, line) }

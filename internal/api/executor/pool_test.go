@@ -19,7 +19,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// output is a log that several goroutines write.
+// syncBuffer is a log buffer that is safe for concurrent use.
 type output struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -37,7 +37,7 @@ func (o *output) String() string {
 	return o.buf.String()
 }
 
-// pool makes one whose program is this test binary.
+// newPool returns a Pool whose program is the test binary, and its log.
 func pool(t *testing.T, change func(*Config)) (*Pool, *output) {
 	t.Helper()
 	self, err := os.Executable()
@@ -59,14 +59,14 @@ func pool(t *testing.T, change func(*Config)) (*Pool, *output) {
 	return p, log
 }
 
-// request is one for the program, which does what it says.
+// request returns a request with the given arguments for child.
 func request(do, text string, size int) []byte {
-	quoted, _ := json.Marshal(text) // a text
+	quoted, _ := json.Marshal(text) // encoding a string can't fail
 	return fmt.Appendf(nil, `{"f": {"__callable__": {"__name__": "clear", "__module__": "wazuh.syscheck", "__qualname__": "clear", "__type__": "function"}},`+
 		`"f_kwargs": {"do": %q, "text": %s, "size": %d}}`, do, quoted, size)
 }
 
-// pid asks which process answers.
+// pid sends a request and returns the ID of the process that answered.
 func pid(t *testing.T, p *Pool) int {
 	t.Helper()
 	var answer struct {
@@ -97,7 +97,7 @@ func TestRun_OneProcessAnswersMany(t *testing.T) {
 	}
 }
 
-// No more processes than allowed are there, whoever waits.
+// Concurrent requests start no more than Config.Processes processes.
 func TestRun_Bounded(t *testing.T) {
 	p, _ := pool(t, func(c *Config) { c.Processes = 2 })
 	var mu sync.Mutex
@@ -117,7 +117,7 @@ func TestRun_Bounded(t *testing.T) {
 	}
 }
 
-// Who waits for a process gives up when his time is over.
+// A request that waits for a free process gives up at its deadline.
 func TestRun_WaitsNoLongerThanItsTime(t *testing.T) {
 	p, _ := pool(t, func(c *Config) { c.Processes = 1 })
 	pid(t, p)
@@ -137,8 +137,8 @@ func TestRun_WaitsNoLongerThanItsTime(t *testing.T) {
 	asking.Wait()
 }
 
-// A process that does not answer in time is killed with all that it has started,
-// and that is no reason for a pause.
+// A process that misses its deadline is killed with its children. This causes no
+// restart delay.
 func TestRun_TimeIsOver(t *testing.T) {
 	for _, do := range []string{"hang", "deaf"} {
 		p, _ := pool(t, func(c *Config) { c.Pause = time.Hour })
@@ -198,7 +198,8 @@ func TestRun_Fails(t *testing.T) {
 	}
 }
 
-// After a failure none is started for a while, which grows.
+// After a failure no process is started for a while, and the delay doubles with each
+// failure.
 func TestRun_Pause(t *testing.T) {
 	p, _ := pool(t, func(c *Config) { c.Pause, c.PauseMax = time.Hour, 3*time.Hour })
 	if _, err := p.Run(t.Context(), request("die", "", 0)); !fault.Has(err, fault.PoolBroken) {
@@ -222,7 +223,7 @@ func TestRun_Pause(t *testing.T) {
 	}
 }
 
-// What the program writes to its standard error is in the log, in bounds.
+// The program's standard error is logged, with limits on line length and line count.
 func TestRun_StandardError(t *testing.T) {
 	p, log := pool(t, nil)
 	for i := range 200 {
@@ -240,7 +241,7 @@ func TestRun_StandardError(t *testing.T) {
 	}
 }
 
-// Processes that nobody needs are ended.
+// Serve stops idle processes.
 func TestServe_EndsIdle(t *testing.T) {
 	p, _ := pool(t, func(c *Config) { c.IdleTime = 20 * time.Millisecond })
 	ctx, cancel := context.WithCancel(t.Context())
@@ -268,7 +269,7 @@ func TestServe_EndsIdle(t *testing.T) {
 	}
 }
 
-// The end of the pool ends what runs in it.
+// Close fails a running request and kills its process.
 func TestClose_WhileItWorks(t *testing.T) {
 	p, _ := pool(t, nil)
 	n := pid(t, p)

@@ -16,22 +16,22 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// process is one process of the program.
+// process is a running instance of the external program.
 type process struct {
 	cmd   *exec.Cmd
 	in    *os.File // its standard input
 	out   *os.File // its standard output
 	since time.Time
 
-	ended chan struct{} // closed when it has ended and was waited for
-	how   string        // how it ended; set before that
+	ended chan struct{} // closed once the process has exited and been reaped
+	how   string        // exit status as text; set before ended is closed
 }
 
-// inherited are the variables of this process that the program gets.
+// inherited lists the environment variables that are passed on to the program.
 var inherited = []string{"PATH", "LANG", "LC_ALL", "TZ", "TMPDIR"}
 
-// start starts a process. Each line that it writes to its standard error goes to
-// say. jobs counts it until it has ended.
+// start starts a process and passes each line of its standard error to logLine. The
+// goroutines that watch the process are added to jobs.
 func start(cfg Config, jobs *sync.WaitGroup, say func(line string)) (*process, error) {
 	cmd := exec.Command(cfg.Program) //nolint:gosec // the operator has named it
 	cmd.Dir = cfg.Home
@@ -41,7 +41,7 @@ func start(cfg Config, jobs *sync.WaitGroup, say func(line string)) (*process, e
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it is ended with whatever it starts
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that its children can be killed too
 	p := &process{cmd: cmd, ended: make(chan struct{})}
 	var pipes pipes
 	in, toIn := pipes.make()
@@ -67,7 +67,8 @@ func start(cfg Config, jobs *sync.WaitGroup, say func(line string)) (*process, e
 	return p, nil
 }
 
-// pipes are made together: all of them, or none.
+// pipes creates several pipes and remembers the first error, so that all can be closed
+// together.
 type pipes struct {
 	files []*os.File
 	err   error
@@ -89,7 +90,7 @@ func (p *pipes) close() {
 	}
 }
 
-// wait waits for the process, and ends whatever it has started.
+// wait reaps the process and kills the rest of its process group.
 func (p *process) wait() {
 	err := p.cmd.Wait()
 	_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
@@ -110,7 +111,7 @@ func (p *process) alive() bool {
 	}
 }
 
-// kill ends the process at once, and gives how it ended.
+// kill kills the process group and returns the exit status.
 func (p *process) kill() string {
 	if p.alive() {
 		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
@@ -120,8 +121,8 @@ func (p *process) kill() string {
 	return p.how
 }
 
-// dismiss closes the input of a process, at which it is to end, and kills one
-// that does not.
+// stop closes the standard input, which asks the process to exit, and kills it after
+// the grace period.
 func (p *process) dismiss(grace time.Duration) {
 	p.in.Close()
 	t := time.NewTimer(grace)
@@ -133,11 +134,11 @@ func (p *process) dismiss(grace time.Duration) {
 	p.kill()
 }
 
-// lengthBytes is the size of the length before each message, little-endian.
+// lengthBytes is the size of the little-endian length prefix of each message.
 const lengthBytes = 4
 
-// ask sends a request and reads its answer, of at most so many bytes. After an
-// error nothing more can be asked. The process is killed when ctx ends.
+// ask sends a request and reads an answer of at most limit bytes. It kills the process
+// if ctx ends. After an error the process can't be reused.
 func (p *process) ask(ctx context.Context, request []byte, most int64) ([]byte, error) {
 	defer context.AfterFunc(ctx, func() { p.kill() })()
 	message := binary.LittleEndian.AppendUint32(make([]byte, 0, lengthBytes+len(request)), uint32(len(request)))
@@ -152,15 +153,14 @@ func (p *process) ask(ctx context.Context, request []byte, most int64) ([]byte, 
 	if size > most {
 		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes, at most %d are taken", size, most))
 	}
-	var answer bytes.Buffer // which grows with what comes
+	var answer bytes.Buffer // grows as data arrives, in case the announced size is false
 	if _, err := io.CopyN(&answer, p.out, size); err != nil {
 		return nil, fmt.Errorf("read the answer: %w", err)
 	}
 	return answer.Bytes(), nil
 }
 
-// lineBytes is the longest line of the standard error that is told; the rest of
-// a longer one is passed over.
+// lineBytes is the length at which logged lines of standard error are truncated.
 const lineBytes = 512
 
 func readLines(f *os.File, say func(line string)) {

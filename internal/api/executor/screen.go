@@ -9,10 +9,11 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// screen refuses what is not for the program. A framework that looks up whatever
-// a request names would run any code of its machine for whoever has the key of
-// the cluster; so only the functions of the API are handed on, and no argument
-// may hold what such a framework makes objects of.
+// checkRequest rejects requests that are unsafe for the external program. Wazuh's
+// framework imports and calls any function that a request names, so anyone with the
+// cluster key could run arbitrary code. Therefore only functions of the API are
+// allowed, and arguments must not contain markers that the framework turns into
+// objects.
 func screen(request []byte) error {
 	var r struct {
 		Function result.Callable `json:"f"`
@@ -31,8 +32,8 @@ func screen(request []byte) error {
 	return nil
 }
 
-// hasObject says whether a value holds anything that is marked as more than
-// plain JSON (docs/dapi.md §2), at any depth.
+// hasObject reports whether v contains, at any depth, a key that starts with "__". Such
+// keys mark serialised objects (docs/dapi.md §2).
 func hasObject(v any) bool {
 	switch v := v.(type) {
 	case map[string]any:
@@ -47,7 +48,7 @@ func hasObject(v any) bool {
 	return false
 }
 
-// handed are the functions of the original's API, by module.
+// allowedFunctions returns the functions of Wazuh's API by module, separated by spaces.
 func handed() map[string]string {
 	return map[string]string{
 		"api.authentication":         "check_token check_user_master get_security_conf",

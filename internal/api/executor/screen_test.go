@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Only functions of the API go to the program, with plain arguments.
+// Only API functions with plain JSON arguments reach the program.
 func TestScreen(t *testing.T) {
 	f := func(module, name, qualified, args string) string {
 		return fmt.Sprintf(`{"f": {"__callable__": {"__name__": %q, "__module__": %q, "__qualname__": %q, "__type__": "function"}}, "f_kwargs": %s}`,
@@ -17,7 +17,7 @@ func TestScreen(t *testing.T) {
 	tests := []struct {
 		name    string
 		request string
-		code    fault.Code // 0: goes
+		code    fault.Code // 0 if the request is allowed
 	}{
 		{"a function", f("wazuh.syscheck", "files", "files", `{"agent_list": ["001"], "filters": {"a": [1, null]}}`), 0},
 		{"no arguments", f("wazuh.sca", "get_sca_list", "get_sca_list", "null"), 0},

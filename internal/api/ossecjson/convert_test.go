@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// TestMain_Sections has what a real node makes of each (measured), in the words
-// of docs/nodefunctions.md §2.
+// TestMain_Sections compares the conversion with the observed output of a Wazuh node
+// (docs/nodefunctions.md §2).
 func TestMain_Sections(t *testing.T) {
 	tests := []struct{ name, conf, want string }{
 		{"text", `<global><aa> pad </aa></global>`, `{"global":{"aa":" pad "}}`},
@@ -63,7 +63,7 @@ func TestMain_Sections(t *testing.T) {
 		{"case of names", `<GLOBAL><AA XX="Q">1</AA></GLOBAL>`, `{"global":{"aa":{"XX":"Q","item":"1"}}}`},
 		{"comment in a text", `<global><aa>be<!-- c -->fore</aa></global>`, `{"global":{"aa":"before"}}`},
 		{"entities", `<global><aa>x &amp; y &lt; z &quot;q&quot;</aa></global>`, `{"global":{"aa":"x & y &lt; z \"q\""}}`},
-		// Where a real node gives error 1101 in the words of its interpreter, or
+		// For the following cases Wazuh returns error 1101 with a Python message, or
 		// nests lists in lists.
 		{"protocol without text", `<remote><protocol></protocol><port>1</port></remote>`, `{"remote":[{"port":"1"}]}`},
 		{"protocol twice", `<remote><protocol>a</protocol><protocol>b,c</protocol></remote>`, `{"remote":[{"protocol":["a","b","c"]}]}`},
@@ -174,7 +174,7 @@ func parse(t *testing.T, text string) []*ossecxml.Element {
 	return roots
 }
 
-// compact is an object without blanks between its parts.
+// compact returns the JSON of o without whitespace.
 func compact(t *testing.T, o result.Object) string {
 	t.Helper()
 	var b bytes.Buffer

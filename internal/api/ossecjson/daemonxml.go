@@ -7,9 +7,10 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// FromDaemon converts elements as agents and the analysis read them. Their reader takes
-// forms that package ossecxml refuses, such as a tag over two lines, and a file that is
-// in use must be shown.
+// FromDaemon converts elements from rulexml, the parser that matches Wazuh's daemons,
+// to ossecxml elements. rulexml accepts syntax that ossecxml rejects, such as a tag
+// that spans two lines, and the API must be able to show every file that the daemons
+// accept.
 func FromDaemon(read []*rulexml.Element) []*ossecxml.Element {
 	elements := make([]*ossecxml.Element, len(read))
 	for i, e := range read {

@@ -1,6 +1,6 @@
-// Package ossecjson makes JSON of ossec.conf and agent.conf as users of the API
-// see them (docs/nodefunctions.md §2). Texts stay texts; which options are lists
-// and which sections are there more than once a table says.
+// Package ossecjson converts ossec.conf and agent.conf to the JSON that Wazuh's API
+// returns (docs/nodefunctions.md §2). All values stay strings. A table defines which
+// options are lists and how repeated sections combine.
 package ossecjson
 
 import (
@@ -14,15 +14,15 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Names of the roots.
+// Element names with a special meaning.
 const (
 	mainRoot  = "ossec_config"
 	agentRoot = "agent_config"
-	module    = "wodle" // a section that its attribute name names
+	module    = "wodle" // a section whose name is in its "name" attribute
 )
 
-// Main converts ossec.conf: its sections, in the order in which they first come.
-// The error is fault.UnknownComponent, of a file that cannot be converted.
+// Main converts ossec.conf. Sections keep the order of their first occurrence. It
+// returns fault.UnknownComponent if the file can't be converted.
 func Main(roots []*ossecxml.Element) (result.Object, error) {
 	sections, left := new(object), budget(mostParts)
 	for _, root := range roots {
@@ -36,8 +36,9 @@ func Main(roots []*ossecxml.Element) (result.Object, error) {
 	return sections.members()
 }
 
-// Agent converts agent.conf: one {"filters": {...}, "config": {...}} for each
-// set of attributes that its roots have. The error is fault.UnknownComponent.
+// Agent converts agent.conf. It returns one {"filters": {...}, "config": {...}} for
+// each distinct set of attributes on <agent_config>, or fault.UnknownComponent if the
+// file can't be converted.
 func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
 	type block struct{ filters, config *object }
 	var blocks []block
@@ -71,7 +72,8 @@ func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
 	return items, nil
 }
 
-// filterKey is equal for roots with the same attributes.
+// filterKey returns a key that is equal for roots with the same attributes, in any
+// order.
 func filterKey(root *ossecxml.Element) string {
 	parts := make([]string, 0, len(root.Attrs))
 	for _, a := range root.Attrs {
@@ -81,7 +83,7 @@ func filterKey(root *ossecxml.Element) string {
 	return strings.Join(parts, "\x01")
 }
 
-// convert adds the sections of a root to what there is.
+// convert adds the sections of root to sections.
 func convert(left *budget, sections *object, root *ossecxml.Element) error {
 	for _, e := range root.Children {
 		name := e.Name
@@ -119,8 +121,8 @@ func addSection(left *budget, sections *object, name string, rule sectionRule, e
 	}
 }
 
-// addOption adds an option to its section. Of one that is there already the last
-// counts, unless it is a list; an empty one counts as absent.
+// addOption adds an option to its section. A repeated option replaces the earlier value
+// unless it is a list. Empty options are ignored.
 func addOption(left *budget, into *object, section string, rule sectionRule, option *ossecxml.Element) {
 	if read := specials[section+"/"+option.Name]; read != nil {
 		read(left, into, option)
@@ -136,8 +138,9 @@ func addOption(left *budget, into *object, section string, rule sectionRule, opt
 	}
 }
 
-// valueOf is the value of an element: its text, nil where there is none, or an
-// object of its attributes and children. Children called list are a list.
+// valueOf converts an element to its text, to nil if it is empty, or to an object of
+// its attributes and children. Children whose name equals list are collected in an
+// array.
 func valueOf(e *ossecxml.Element, list string) any {
 	if len(e.Attrs) == 0 && len(e.Children) == 0 {
 		return textOf(e)

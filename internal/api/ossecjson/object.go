@@ -2,8 +2,8 @@ package ossecjson
 
 import "testudo/internal/api/result"
 
-// object is a JSON object under construction. Its values are texts, nil, lists
-// ([]any) and objects.
+// object is an ordered JSON object under construction. Its values are strings, nil,
+// []any or *object.
 type object struct {
 	names  []string
 	values map[string]any
@@ -11,7 +11,7 @@ type object struct {
 
 func (o *object) get(name string) any { return o.values[name] }
 
-// set puts a value into its place, which is the end for a new name.
+// set sets a member. A new name is appended; an existing one keeps its position.
 func (o *object) set(name string, value any) {
 	if o.values == nil {
 		o.values = map[string]any{}
@@ -22,8 +22,8 @@ func (o *object) set(name string, value any) {
 	o.values[name] = value
 }
 
-// add appends values to the list of the name. What is there and no list, such as
-// an attribute of that name, gives way.
+// add appends values to the named list. It replaces an existing value that isn't a
+// list, such as an attribute of the same name.
 func (o *object) add(name string, values ...any) {
 	list, _ := o.values[name].([]any)
 	o.set(name, append(list, values...))
@@ -41,7 +41,7 @@ func (o *object) members() (result.Object, error) {
 	return list, nil
 }
 
-// MarshalJSON writes the members in their order.
+// MarshalJSON writes the members in insertion order.
 func (o *object) MarshalJSON() ([]byte, error) {
 	list, err := o.members()
 	if err != nil {

@@ -8,13 +8,13 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// kind says what becomes of a section that is there more than once.
+// kind specifies how repeated sections are combined.
 type kind int
 
 const (
-	merges   kind = iota // one object of all
-	repeats              // a list of objects
-	replaces             // the last one counts
+	merges   kind = iota // all merge into one object
+	repeats              // each becomes an element of a list
+	replaces             // the last one wins
 )
 
 type sectionRule struct {
@@ -22,7 +22,7 @@ type sectionRule struct {
 	lists []string // options that are lists
 }
 
-// sectionRules are the sections that users see; others are left out.
+// sectionRules lists the sections that the API shows. Other sections are omitted.
 var sectionRules = map[string]sectionRule{
 	"active-response": {kind: repeats},
 	"agentless":       {kind: repeats},
@@ -53,7 +53,7 @@ var sectionRules = map[string]sectionRule{
 	"vulnerability-detector": {lists: []string{"feed"}},
 }
 
-// specials are the options with rules of their own, by section and name.
+// converters holds the options that need their own conversion, by "section/option".
 var specials = map[string]func(b *budget, into *object, option *ossecxml.Element){
 	"cluster/nodes":                   texts,
 	"sca/policies":                    texts,
@@ -67,7 +67,7 @@ var specials = map[string]func(b *budget, into *object, option *ossecxml.Element
 	"vulnerability-detector/provider": provider,
 }
 
-// texts makes a list of the texts of all children.
+// childTexts converts an option to a list of its children's non-empty texts.
 func texts(_ *budget, into *object, option *ossecxml.Element) {
 	for _, child := range option.Children {
 		if child.Text != "" {
@@ -76,7 +76,7 @@ func texts(_ *budget, into *object, option *ossecxml.Element) {
 	}
 }
 
-// label has its text under a name of its own.
+// label converts a <label> to an object of its attributes, with its text as "value".
 func label(_ *budget, into *object, option *ossecxml.Element) {
 	o := new(object)
 	o.set("value", textOf(option))
@@ -86,7 +86,8 @@ func label(_ *budget, into *object, option *ossecxml.Element) {
 	into.add(option.Name, o)
 }
 
-// query is a piece of markup for others to read, which it stays.
+// query keeps the content of <query> as an XML string, because agents pass it on
+// unparsed.
 func query(_ *budget, into *object, option *ossecxml.Element) {
 	switch {
 	case len(option.Children) > 0:
@@ -96,11 +97,12 @@ func query(_ *budget, into *object, option *ossecxml.Element) {
 	}
 }
 
-// unescaped escapes what may stand as it is in our files, and nowhere else. The
-// reader leaves "&lt;" and "&gt;" as written.
+// xmlEscaper escapes &, < and >, which Wazuh's configuration files allow unescaped but
+// XML doesn't. The parser leaves "&lt;" and "&gt;" as written, so they aren't escaped
+// again.
 var unescaped = strings.NewReplacer("&lt;", "&lt;", "&gt;", "&gt;", "&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// content names its profiles.
+// content converts OpenSCAP's <content> to its attributes and a list of "profiles".
 func content(_ *budget, into *object, option *ossecxml.Element) {
 	if len(option.Attrs) == 0 && len(option.Children) == 0 {
 		if option.Text != "" {
@@ -121,7 +123,7 @@ func content(_ *budget, into *object, option *ossecxml.Element) {
 	into.add(option.Name, o)
 }
 
-// protocol may name several, parted by commas.
+// protocol converts a comma-separated <protocol> to a list.
 func protocol(b *budget, into *object, option *ossecxml.Element) {
 	if option.Text == "" {
 		return
@@ -129,7 +131,8 @@ func protocol(b *budget, into *object, option *ossecxml.Element) {
 	b.split(option.Text, 1, func(part string) { into.add(option.Name, strings.TrimSpace(part)) })
 }
 
-// directories may name several that have the attributes in common.
+// directories converts a comma-separated <directories> to one object per path, each
+// with all the attributes.
 func directories(b *budget, into *object, option *ossecxml.Element) {
 	if option.Text == "" {
 		return
@@ -141,7 +144,8 @@ func directories(b *budget, into *object, option *ossecxml.Element) {
 	})
 }
 
-// parts is an object whose texts become lists where they have commas.
+// commaLists converts an option to an object of its children. A text with commas
+// becomes a list.
 func parts(b *budget, into *object, option *ossecxml.Element) {
 	if len(option.Children) == 0 {
 		return
@@ -161,21 +165,21 @@ func parts(b *budget, into *object, option *ossecxml.Element) {
 	into.set(option.Name, o)
 }
 
-// provider has a list of systems.
+// provider converts a <provider>, collecting its <os> children in a list.
 func provider(_ *budget, into *object, option *ossecxml.Element) {
 	if value := valueOf(option, "os"); value != nil {
 		into.add(option.Name, value)
 	}
 }
 
-// mostParts bounds what commas make of a file.
+// maxParts limits the number of values that splitting at commas may create in one file.
 const mostParts = 200_000
 
-// budget is how many values commas may still make. Below zero they made too
-// many.
+// budget is the remainder of maxParts. It is negative once the limit is exceeded.
 type budget int
 
-// split calls f with the parts of a text, each of which makes so many values.
+// split calls f for each comma-separated part of text and charges values per part to
+// the budget. If the budget is exceeded, it doesn't call f.
 func (b *budget) split(text string, values int, f func(part string)) {
 	*b -= budget(values * (1 + strings.Count(text, ",")))
 	if *b < 0 {
@@ -186,7 +190,7 @@ func (b *budget) split(text string, values int, f func(part string)) {
 	}
 }
 
-// encode writes a value without the escapes that only web pages need.
+// encode marshals a value without HTML escaping.
 func encode(value any) (json.RawMessage, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -197,7 +201,7 @@ func encode(value any) (json.RawMessage, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// Known tells whether users see sections of the name.
+// Known reports whether the API shows the named section.
 func Known(section string) bool {
 	_, known := sectionRules[section]
 	return known

@@ -1,10 +1,9 @@
-// Package query filters, searches, orders and pages lists as users of the API
-// ask for it (docs/functions.md §2): Table over rows of the agent database,
-// Items over items in memory. Both speak the language of `q`, each with what the
-// original does differently there.
+// Package query filters, searches, sorts and pages lists for the API
+// (docs/functions.md §2). Table builds SQL for rows of the agent database; Items works
+// on items in memory. Both implement the query language of the `q` argument, including
+// the differences that Wazuh has between the two.
 //
-// What a user sends reaches the database as a bound value, never as text of a
-// statement.
+// User input reaches the database only as bound parameters, never as SQL text.
 package query
 
 import (
@@ -15,12 +14,12 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// maxLimit is the highest limit that may be asked for.
+// maxLimit is the largest value allowed for the limit argument.
 const maxLimit = 100000
 
-// Args are the arguments that lists take, for embedding into the arguments of a
-// function. The original has two families of names for sorting and searching;
-// either is taken.
+// Args holds the arguments common to all list functions; embed it in a function's
+// argument struct. Wazuh has two sets of names for sorting and searching, and Args
+// accepts both.
 type Args struct {
 	Page
 	Sort     *Sort    `json:"sort"`
@@ -36,26 +35,27 @@ type Args struct {
 	SearchIn      []string `json:"search_in_fields"`
 }
 
-// Page are the arguments that choose a part of a list.
+// Page holds the arguments that select a page of a list.
 type Page struct {
 	Offset *json.Number    `json:"offset"`
 	Limit  json.RawMessage `json:"limit" nullable:"true"` // absent: the function's default; null: all items
 }
 
-// Sort says by which fields a list is ordered.
+// Sort specifies the order of a list.
 type Sort struct {
 	Fields []string `json:"fields"`
 	Order  string   `json:"order"` // "asc" or "desc"
 }
 
-// Search is a text that one of the values contains or, negated, none.
+// Search matches items in which some value contains Value, or, if Negated, no value
+// does.
 type Search struct {
 	Value   string   `json:"value"`
 	Negated bool     `json:"negation"`
-	In      []string `json:"-"` // only in these fields of an item; empty: in all
+	In      []string `json:"-"` // fields to search; empty means all
 }
 
-// Request says what of a list is wanted.
+// Request is the validated form of Args.
 type Request struct {
 	Offset   int
 	Limit    int // 0: no limit
@@ -66,9 +66,9 @@ type Request struct {
 	Q        string
 }
 
-// Request checks the arguments; limit is the one that holds where none is given,
-// 0 for none. Errors: fault.BadOffset, BadLimit, LimitTooHigh, LimitZero,
-// BadSortOrder; DatabaseRefused for an offset beyond all numbers.
+// Request validates the arguments. The parameter limit is the default limit, or 0 for
+// none. Errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder,
+// and DatabaseRefused if the offset overflows int64.
 func (a *Args) Request(limit int) (Request, error) {
 	r := Request{Limit: limit, Sort: a.Sort, Search: a.Search, Select: a.Select, Distinct: a.Distinct, Q: a.Q}
 	if len(r.Select) == 0 {
@@ -77,7 +77,7 @@ func (a *Args) Request(limit int) (Request, error) {
 	if err := r.page(a.Page); err != nil {
 		return Request{}, err
 	}
-	if r.Sort != nil && r.Sort.Fields == nil && r.Sort.Order == "" { // {}
+	if r.Sort != nil && r.Sort.Fields == nil && r.Sort.Order == "" { // "sort": {} means no sorting
 		r.Sort = nil
 	}
 	if a.SortBy != nil || a.SortAscending != nil && r.Sort == nil {
@@ -130,10 +130,10 @@ func (r *Request) page(a Page) error {
 	return nil
 }
 
-// descending tells the direction.
+// descending reports whether the order is descending. s may be nil.
 func (s *Sort) descending() bool { return s != nil && s.Order == "desc" }
 
-// clip cuts what a user sent to a length that fits an error.
+// clip shortens user input for use in an error message.
 func clip(text string) string {
 	const longest = 200
 	if len(text) > longest {

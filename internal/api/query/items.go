@@ -11,22 +11,21 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Rules says what may be done with items.
+// Rules restricts how items may be sorted and selected.
 type Rules struct {
-	Sort   []string // fields that they may be sorted by; nil: all
-	Select []string // fields that may be selected; nil: all, "a.b" is looked up by its first part
-	Always []string // fields that a selection has in any case, unless only distinct items are wanted
+	Sort   []string // sortable fields; nil means all
+	Select []string // selectable fields; nil means all; "a" also allows "a.b"
+	Always []string // fields added to every selection, unless Distinct is set
 
-	// Decoded gives an item as encoding/json decodes it into an any, with
-	// json.Number for numbers, for whoever keeps items so; nil: they are decoded
-	// for each request. What it gives is not changed.
+	// Decoded lets the caller supply cached decoded items. It must return an item as
+	// encoding/json decodes it into an any with UseNumber. Items doesn't modify the
+	// result. If Decoded is nil, each request decodes the items again.
 	Decoded func(item json.RawMessage) (any, error)
 }
 
-// Items gives those items that the request wants, and how many they would be
-// without offset and limit. Items are JSON values, mostly objects; what is not
-// selected, sorted or compared is not looked at. Errors: fault.BadSortField,
-// BadSelect, and those of Parse.
+// Items returns the requested page of items, and the number of matches before offset
+// and limit apply. Items are JSON values, usually objects, and are decoded only if the
+// request needs it. Errors are fault.BadSortField, BadSelect and those of Parse.
 func Items(r *Request, items []json.RawMessage, rules Rules) (page []json.RawMessage, total int, err error) {
 	if err := rules.check(r); err != nil {
 		return nil, 0, err
@@ -48,7 +47,7 @@ func Items(r *Request, items []json.RawMessage, rules Rules) (page []json.RawMes
 	return page, total, err
 }
 
-// cut takes the page that is wanted out of all items.
+// paginate applies the offset and the limit to items.
 func (r *Request) cut(items []json.RawMessage) (page []json.RawMessage, total int) {
 	page = items[min(r.Offset, len(items)):]
 	if r.Limit > 0 {
@@ -85,8 +84,8 @@ func (rules Rules) check(r *Request) error {
 	return nil
 }
 
-// arranged sorts the items and leaves out those that are not searched for. The
-// list given stays as it is.
+// sortAndFilter sorts the items and drops those that don't match the search or the
+// query. It doesn't modify items.
 func (rules *Rules) arranged(r *Request, items []json.RawMessage) ([]json.RawMessage, error) {
 	var keep func(any) bool
 	if r.Q != "" {
@@ -142,7 +141,7 @@ func (rules *Rules) arranged(r *Request, items []json.RawMessage) ([]json.RawMes
 	return kept, nil
 }
 
-// decode reads a value with numbers as they are written.
+// decode decodes a JSON value, keeping numbers as json.Number.
 func decode(raw json.RawMessage) (v any, err error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
@@ -152,7 +151,7 @@ func decode(raw json.RawMessage) (v any, err error) {
 	return v, nil
 }
 
-// found tells whether one of an item's values contains the text.
+// found reports whether a value of item contains lower, the search text in lower case.
 func (s *Search) found(item any, lower string) bool {
 	if object, ok := item.(map[string]any); ok && len(s.In) > 0 {
 		return slices.ContainsFunc(s.In, func(name string) bool { return leafContains(object[name], lower) })
@@ -189,8 +188,8 @@ func leafText(v any) string {
 	return ""
 }
 
-// selected makes items of the wanted members only, in the order of the names;
-// nil names leave them as they are.
+// selectFields reduces each item to the named members, in the order of names, followed
+// by those in always. If names is nil, it returns items unchanged.
 func selected(items []json.RawMessage, names, always []string) ([]json.RawMessage, error) {
 	if names == nil {
 		return items, nil
@@ -205,7 +204,7 @@ func selected(items []json.RawMessage, names, always []string) ([]json.RawMessag
 	for _, raw := range items {
 		object, err := result.ReadObject(raw, result.Limits{})
 		if err != nil {
-			made = append(made, raw) // a bare value has no members
+			made = append(made, raw) // not an object, so there is nothing to select
 			continue
 		}
 		var out result.Object
@@ -219,7 +218,7 @@ func selected(items []json.RawMessage, names, always []string) ([]json.RawMessag
 	return made, nil
 }
 
-// pick takes over a member; of "a.b" the member b of the object a.
+// pick copies the named member to out. The name "a.b" means member b of object a.
 func pick(out *result.Object, from result.Object, name string) error {
 	if from.Has(name) {
 		return out.Set(name, from.Get(name))

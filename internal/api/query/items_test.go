@@ -17,7 +17,7 @@ var files = []json.RawMessage{
 	json.RawMessage(`{"name":"c.txt","size":100,"made":"2023-01-01T00:00:00Z","open":true}`),
 }
 
-// namesOf gives the names of items, or the items that have none.
+// namesOf returns the name of each item, or its JSON if it has no name.
 func namesOf(t *testing.T, items []json.RawMessage) []string {
 	t.Helper()
 	list := []string{}
@@ -69,7 +69,7 @@ func TestItems(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := namesOf(t, items)
-			for i := range got { // JSON of ours has blanks or not
+			for i := range got { // ignore whitespace in JSON
 				got[i], c.want[i] = compact(got[i]), compact(c.want[i])
 			}
 			if d := cmp.Diff(c.want, got); d != "" || total != c.total {
@@ -145,7 +145,7 @@ func TestArgs_Request(t *testing.T) {
 	}
 }
 
-// No query takes the engine down, whatever the item.
+// FuzzItems checks that no query or item causes a panic or a wrong total.
 func FuzzItems(f *testing.F) {
 	f.Add("a.b=1;c~x", `{"a":{"b":1},"c":["x",{"d":null}]}`)
 	f.Add("a>2024-01-01", `[1,"2024-01-02",true]`)

@@ -9,9 +9,9 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// matcher gives the test of a query over items in memory. Here parentheses only
-// go around a clause's ends and mean nothing: "," parts alternatives, ";" what
-// must hold together.
+// matcher compiles a query to a predicate for items in memory. As in Wazuh, parentheses
+// have no effect here: "," separates alternatives, and ";" joins clauses that must all
+// hold.
 func matcher(text string) (func(item any) bool, error) {
 	n, err := Parse(text)
 	if err != nil {
@@ -25,7 +25,8 @@ func matcher(text string) (func(item any) bool, error) {
 	}, nil
 }
 
-// flat reads the clauses from left to right as if there were no parentheses.
+// flatten returns the alternatives of n as if the query had no parentheses. Each
+// alternative is a list of clauses that must all hold.
 func flat(n Node) (alternatives [][]*Clause) {
 	if n.Clause != nil {
 		return [][]*Clause{{n.Clause}}
@@ -43,14 +44,14 @@ func flat(n Node) (alternatives [][]*Clause) {
 	return alternatives
 }
 
-// matches follows the path of a clause into an item. Of a list one element that
-// fits is enough, also for "!=".
+// matches reports whether the value at the dotted path in v satisfies c. For a list,
+// one matching element is enough, even with "!=".
 func matches(v any, path string, c *Clause) bool {
 	switch v := v.(type) {
 	case []any:
 		return slices.ContainsFunc(v, func(inner any) bool { return matches(inner, path, c) })
 	case map[string]any:
-		if path == "" { // an object contains the names of its members
+		if path == "" { // "~" on an object tests for a member name
 			_, has := v[c.Value]
 			return has && c.Op == Contains
 		}
@@ -66,7 +67,8 @@ func matches(v any, path string, c *Clause) bool {
 	return path == "" && holds(v, c)
 }
 
-// holds compares a single value.
+// holds reports whether a scalar value satisfies c. It compares numbers, versions and
+// dates by value, and everything else as text.
 func holds(v any, c *Clause) bool {
 	text := leafText(v)
 	if c.Op == Contains {
@@ -91,7 +93,8 @@ func holds(v any, c *Clause) bool {
 	return c.Op.says(cmp.Compare(text, c.Value))
 }
 
-// says tells whether the operator accepts the outcome of a comparison.
+// accepts reports whether the result c of a three-way comparison satisfies the
+// operator.
 func (o Op) says(c int) bool {
 	switch o {
 	case Equal:

@@ -7,14 +7,14 @@ import (
 	"strconv"
 )
 
-// number is a number of an item or a query. Integers compare exactly, whatever
-// their size.
+// number is a numeric value from an item or a query. Integers of any size compare
+// exactly.
 type number struct {
 	rounded float64
 	text    string
 }
 
-// parseNumber returns false for a text that is no number.
+// parseNumber parses text and reports whether it is a number.
 func parseNumber(text string) (number, bool) {
 	f, err := strconv.ParseFloat(text, 64)
 	return number{f, text}, err == nil && !math.IsNaN(f)

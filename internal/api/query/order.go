@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// sortKey gives the values that an item is sorted by, nil when one is missing.
+// sortKey returns the values of the sort fields of item, or nil if one is missing.
 func sortKey(item any, fields []string) []any {
 	if len(fields) == 0 {
 		return []any{item}
@@ -27,10 +27,10 @@ func sortKey(item any, fields []string) []any {
 	return key
 }
 
-// sorted gives the order of the keys. Where some cannot be compared, because a
-// value is missing or of another kind, items that have all come behind the
-// others, or before them when the order is descending. Letter case counts only for
-// items that are bare texts, as in the original.
+// sortOrder returns the indices of keys in sorted order. If a key is missing or the
+// types differ, it only moves items without a key to the front, or to the back for a
+// descending order. As in Wazuh, comparison ignores case unless the items are plain
+// strings.
 func sorted(keys [][]any, by *Sort) []int {
 	descending := by.descending()
 	order := make([]int, len(keys))
@@ -74,7 +74,8 @@ func presence(key []any) int {
 	return 1
 }
 
-// alike tells whether all keys are there and each field is of one kind.
+// canCompare reports whether no key is missing and each field has the same scalar type
+// in all keys.
 func alike(keys [][]any) bool {
 	for _, key := range keys {
 		if key == nil {
@@ -108,11 +109,11 @@ func kindOf(v any) int {
 	return kindOther
 }
 
-// inOrder is a value as compareLeaves takes it: a number or a text. With fold the
-// text is in small letters.
+// sortValue converts v to a number or a string for compareLeaves. If fold is set, the
+// string is in lower case.
 func inOrder(v any, fold bool) any {
 	if n, ok := v.(json.Number); ok {
-		parsed, _ := parseNumber(n.String()) // a JSON number; beyond all floats it is infinite
+		parsed, _ := parseNumber(n.String()) // always a number; overflow yields an infinity
 		return parsed
 	}
 	if fold {
@@ -121,7 +122,7 @@ func inOrder(v any, fold bool) any {
 	return leafText(v)
 }
 
-// compareLeaves compares two values that inOrder gave for one kind.
+// compareLeaves compares two results of sortValue that have the same type.
 func compareLeaves(a, b any) int {
 	if x, ok := a.(number); ok {
 		y, _ := b.(number)

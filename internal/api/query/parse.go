@@ -10,14 +10,14 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Bounds of a text in the language of `q`, beyond which it is error 1407.
+// Limits of a `q` query. Exceeding one is error 1407.
 const (
 	maxQuery   = 32 << 10 // bytes
 	maxClauses = 256
-	maxDepth   = 32 // of parentheses
+	maxDepth   = 32 // nesting of parentheses
 )
 
-// Op is an operator of a clause.
+// Op is the comparison operator of a clause.
 type Op string
 
 // The operators.
@@ -29,27 +29,27 @@ const (
 	Contains Op = "~"
 )
 
-// Clause compares one field.
+// Clause compares one field with a value.
 type Clause struct {
 	Field string
 	Op    Op
 	Value string
 }
 
-// Node is a part of a parsed query: a clause, or parts joined by one word.
+// Node is a node of a parsed query: either a Clause, or Parts joined by "and" or "or".
 type Node struct {
 	Clause *Clause
-	Or     bool // Parts are alternatives; else all must hold
+	Or     bool // Parts are joined by "or" instead of "and"
 	Parts  []Node
 }
 
-// Parse reads the language of `q` (docs/functions.md §2.2):
+// Parse parses the query language of `q` (docs/functions.md §2.2):
 //
 //	query  = clause { (";" | ",") clause }         ";" is and, "," is or
 //	clause = "(" query ")" | field op value
 //
-// "and" binds closer than "or". Errors: fault.BadQuery for what does not fit,
-// fault.BadOperator for an operator that there is not.
+// "and" binds more tightly than "or". Parse returns fault.BadQuery for a syntax error
+// and fault.BadOperator for an unknown operator.
 func Parse(text string) (Node, error) {
 	p := parser{text: text, rest: text}
 	if len(text) > maxQuery || !utf8.ValidString(text) {
@@ -69,7 +69,7 @@ type parser struct {
 
 func (p *parser) wrong() error { return fault.New(fault.BadQuery, clip(p.text)) }
 
-// query reads alternatives, each of which is a row of clauses joined by and.
+// query parses alternatives separated by ",", each a list of clauses joined by ";".
 func (p *parser) query(depth int) (Node, error) {
 	var alternatives, row []Node
 	for {
@@ -119,7 +119,7 @@ func (p *parser) clause(depth int) (Node, error) {
 	c.Field, p.rest = split(p.rest, func(r rune) bool { return isWord(r) || r == '.' })
 	var op string
 	op, p.rest = split(p.rest, func(r rune) bool { return strings.ContainsRune("=!<>~", r) })
-	if len(op) > 2 { // what follows is of the value
+	if len(op) > 2 { // operators have at most two characters; the rest starts the value
 		op, p.rest = op[:2], op[2:]+p.rest
 	}
 	if c.Field == "" || op == "" || !p.value(&c, depth) {
@@ -132,8 +132,9 @@ func (p *parser) clause(depth int) (Node, error) {
 	return Node{}, fault.New(fault.BadOperator, op)
 }
 
-// value reads up to the next separator or the parenthesis that closes a group.
-// Parentheses in pairs, and commas between brackets, belong to the value.
+// value reads a value up to the next separator or the end of the enclosing group, and
+// reports whether it is valid. Balanced parentheses, and commas inside brackets, are
+// part of the value.
 func (p *parser) value(c *Clause, depth int) bool {
 	round, square := 0, 0
 	end := len(p.rest)
@@ -160,7 +161,7 @@ scan:
 	return c.Value != "" && round == 0
 }
 
-// split cuts text behind the runes that are in a set.
+// split splits text after its leading run of runes for which in returns true.
 func split(text string, in func(rune) bool) (head, tail string) {
 	end := strings.IndexFunc(text, func(r rune) bool { return !in(r) })
 	if end < 0 {

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// written writes a parsed query with all its parentheses.
+// describe formats a parsed query with explicit parentheses.
 func written(n Node) string {
 	if n.Clause != nil {
 		return fmt.Sprintf("%s %s %q", n.Clause.Field, n.Clause.Op, n.Clause.Value)
@@ -67,8 +67,8 @@ func TestParse_Wrong(t *testing.T) {
 	}
 }
 
-// Whatever is parsed is bounded and reads the same when it is written and parsed
-// again.
+// FuzzParse checks that a query survives formatting and parsing again, and that its SQL
+// has one parameter for each placeholder.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{"a=1", "a=1;b!=2,(c<3;d>4)", "a=[x,y]", "a=f(x)", "((a=1),b~2)", "a==b", "zzz"} {
 		f.Add(text)
@@ -92,7 +92,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// source writes a query in its language.
+// source formats a parsed query in the syntax of `q`.
 func source(n Node) string {
 	if n.Clause != nil {
 		return n.Clause.Field + string(n.Clause.Op) + n.Clause.Value

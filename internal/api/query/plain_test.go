@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Statements for plain databases give the same, without functions that these do
-// not have.
+// With Table.Plain, statements return the same rows but use neither JSON functions nor
+// concat_ws.
 func TestPlain(t *testing.T) {
 	db := animalDB(t)
 	both := func(name, want string, make func(t *Table) (Statement, error)) {

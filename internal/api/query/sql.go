@@ -12,48 +12,48 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// Kind says how the values of a field are compared.
+// Kind specifies how the values of a field are compared.
 type Kind int
 
-// The kinds.
+// Kinds of fields.
 const (
-	Text   Kind = iota // whatever the case
-	Number             // whole numbers
-	Moment             // seconds since 1970, asked for as dates and spans of time
-	Names              // a text of names joined by commas
+	Text   Kind = iota // compared without regard to case
+	Number             // integer
+	Moment             // Unix time, compared with dates or with durations such as 7d
+	Names              // comma-separated list of names
 )
 
-// Null is the value with which users ask for fields without a value.
+// Null is the query value that matches SQL NULL.
 const Null = "null"
 
-// Field is what users call a column.
+// Field maps a field name of the API to a column.
 type Field struct {
 	Name    string
-	Column  string // of the table, as statements have it
+	Column  string // SQL expression
 	Kind    Kind
-	Order   []string // expressions by which it is ordered before its own value
-	Epoch   bool     // for a Moment: bare digits are seconds since 1970, not a span
-	Version *Version // for a Text that holds a version; else nil
-	Hidden  bool     // neither selected, searched nor compared: only to sort by
+	Order   []string // SQL expressions to sort by before Column
+	Epoch   bool     // for a Timestamp: a value without a unit is Unix time, not a duration
+	Version *Version // set for a Text that holds a version
+	Hidden  bool     // the field can only be used for sorting
 }
 
-// Table is a table of the agent database as users see it.
+// Table describes a table of the agent database for the API.
 type Table struct {
-	From    string // of the statements
-	Key     string // the name of the field that rows are told apart and ordered by
+	From    string // content of the FROM clause
+	Key     string // name of the field that identifies a row and gives the default order
 	Fields  []Field
-	Moments string // a condition that holds in addition where a Moment is compared
+	Moments string // SQL condition added to comparisons of a Timestamp with a date or a duration
 
-	// Plain makes statements that a database without functions for JSON, and older
-	// ones of SQLite, understand. They are longer.
+	// Plain restricts statements to SQL that old SQLite versions without JSON functions
+	// support. Such statements are longer.
 	Plain bool
 
-	// Value replaces a value before it is compared with a field; nil for none.
+	// Value, if set, rewrites a query value before it is compared with a field.
 	Value func(f *Field, value string) string
-	Now   func() time.Time // nil: time.Now
+	Now   func() time.Time // nil means time.Now
 }
 
-// Field finds a field by its name, nil for none.
+// Field returns the named field, or nil.
 func (t *Table) Field(name string) *Field {
 	for i := range t.Fields {
 		if t.Fields[i].Name == name {
@@ -70,29 +70,29 @@ func (t *Table) names() (all []string) {
 	return all
 }
 
-// Where is a condition that is put together, with the values of its parameters.
+// Where builds a WHERE clause and collects its parameters.
 type Where struct {
 	t     *Table
 	terms []string
 	args  []any
 }
 
-// Where begins a condition that all rows meet.
+// Where returns an empty condition, which matches all rows.
 func (t *Table) Where() *Where { return &Where{t: t} }
 
-// And adds a condition of our own; each "?" of it stands for one of args.
+// And adds a trusted SQL condition. Each "?" in it is bound to one of args.
 func (w *Where) And(condition string, args ...any) *Where {
 	w.terms, w.args = append(w.terms, "("+condition+")"), append(w.args, args...)
 	return w
 }
 
-// Empty tells whether all rows meet it.
+// Empty reports whether no condition has been added.
 func (w *Where) Empty() bool { return len(w.terms) == 0 }
 
-// In adds that a column holds one of the numbers, NotIn that it holds none.
+// In requires column to hold one of the numbers.
 func (w *Where) In(column string, numbers []int64) error { return w.among(column+" IN ", numbers) }
 
-// NotIn is the contrary of In.
+// NotIn requires column to hold none of the numbers.
 func (w *Where) NotIn(column string, numbers []int64) error {
 	return w.among(column+" NOT IN ", numbers)
 }
@@ -110,7 +110,7 @@ func (w *Where) among(test string, numbers []int64) error {
 	return nil
 }
 
-// listOf writes numbers, with a text between two of them.
+// joinNumbers formats numbers with a separator between them.
 func listOf(numbers []int64, between string) string {
 	var list []byte
 	for i, n := range numbers {
@@ -122,8 +122,8 @@ func listOf(numbers []int64, between string) string {
 	return string(list)
 }
 
-// Filter adds that a field has one of the values, whatever the case. "all" among
-// them means that it does not matter, "null" stands for no value. Errors:
+// Filter requires the named field to equal one of the values, ignoring case. The value
+// "all" disables the filter, and "null" matches NULL. An unknown field is
 // fault.BadQueryField.
 func (w *Where) Filter(name string, values []string) error {
 	f := w.t.Field(name)
@@ -148,8 +148,8 @@ func (w *Where) Filter(name string, values []string) error {
 	return nil
 }
 
-// HasName adds that a column of kind Names holds the name. Unlike Filter, it takes
-// "all" and "null" as names.
+// HasName requires a column of kind Names to contain name. Unlike Filter, it treats
+// "all" and "null" as ordinary names.
 func (w *Where) HasName(column, name string) { w.And(namePosition(column)+" > 0", ","+name+",") }
 
 func namePosition(column string) string {
@@ -160,8 +160,8 @@ func (t *Table) unknown(name string) error {
 	return fault.New(fault.BadQueryField, "Available fields: "+strings.Join(t.names(), ", ")+". Field: "+clip(name))
 }
 
-// Q adds a condition in the language of `q`. Errors: those of Parse,
-// fault.BadQueryField, BadOperator, BadDate.
+// Q adds a condition in the query language of `q`. Errors are those of Parse, and
+// fault.BadQueryField, BadOperator and BadDate.
 func (w *Where) Q(text string) error {
 	if text == "" {
 		return nil
@@ -177,7 +177,7 @@ func (w *Where) Q(text string) error {
 	return err
 }
 
-// node writes a part of a query; "" for one that does not count.
+// node returns the SQL for a query node, or "" if all its clauses have the value "all".
 func (w *Where) node(n Node) (string, error) {
 	if n.Clause != nil {
 		f := w.t.Field(n.Clause.Field)
@@ -209,7 +209,7 @@ func (w *Where) node(n Node) (string, error) {
 	return "(" + strings.Join(parts, word) + ")", nil
 }
 
-// compare writes one comparison.
+// compare returns the SQL for one clause and appends its parameters.
 func (w *Where) compare(f *Field, c Clause) (string, error) {
 	if w.t.Value != nil {
 		c.Value = w.t.Value(f, c.Value)
@@ -246,8 +246,9 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 	return f.Column + " COLLATE NOCASE " + string(c.Op) + " ?", nil
 }
 
-// moment compares a time: a span, such as 7d, with the time since then ("less"
-// and "equal" are younger), or a date with the time itself.
+// timestamp returns the SQL for a clause on a Timestamp. A duration such as 7d is
+// compared with the age of the timestamp: "<" and "=" mean younger, ">" and "!=" older.
+// A date is compared with the timestamp itself.
 func (w *Where) moment(f *Field, c Clause) (string, error) {
 	if c.Op == Contains {
 		return "", fault.New(fault.BadOperator, string(c.Op))
@@ -256,7 +257,7 @@ func (w *Where) moment(f *Field, c Clause) (string, error) {
 		w.args = append(w.args, n)
 		return f.Column + " " + string(c.Op) + " ?", nil
 	}
-	also := " AND " + f.Column + " > 0" // 0 stands for never, not for 1970
+	also := " AND " + f.Column + " > 0" // 0 means never, not 1970
 	if w.t.Moments != "" {
 		also += " AND " + w.t.Moments
 	}
@@ -280,7 +281,7 @@ func (t *Table) now() time.Time {
 	return time.Now()
 }
 
-// Span reads a span of time: digits, and d, h, m or s behind them. It gives
+// Span parses a duration, digits with an optional unit d, h, m or s, and returns it in
 // seconds.
 func Span(text string) (seconds int64, ok bool) {
 	unit := int64(1)
@@ -303,7 +304,7 @@ func Span(text string) (seconds int64, ok bool) {
 	return n * unit, err == nil
 }
 
-// date reads a date, or a date and a time of day, of UTC.
+// date parses a date with an optional time of day. The default zone is UTC.
 func date(text string) (time.Time, bool) {
 	for _, layout := range []string{
 		time.DateOnly, time.DateTime, "2006-01-02T15:04:05", "2006-01-02 15:04", time.RFC3339Nano, "2006-01-02 15:04:05Z07:00",

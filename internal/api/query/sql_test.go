@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// animals is a table to ask.
+// animals is the table that the tests query.
 var animals = &Table{
 	From: "animal", Key: "id", Moments: "id <> 0",
 	Fields: []Field{
@@ -50,7 +50,7 @@ func animalDB(t *testing.T) *sqlitedb.DB {
 	return db
 }
 
-// ask gives the first column of the rows.
+// firstColumn runs s and returns the first column of all rows, joined by spaces.
 func ask(t *testing.T, db *sqlitedb.DB, s Statement) string {
 	t.Helper()
 	var got []string
@@ -73,7 +73,7 @@ func TestWhere_Q(t *testing.T) {
 		"name!=ant":                 "0 2 3 4",
 		"name~A":                    "1 3",
 		"name=o'duck":               "4",
-		"name~%":                    "", // no wildcard
+		"name~%":                    "", // % is not a wildcard
 		"name=x' OR '1'='1":         "",
 		"id=003":                    "3",
 		"id<2":                      "0 1",
@@ -174,7 +174,7 @@ func TestWhere_Search(t *testing.T) {
 		{Search{Value: "003"}, "3"},
 		{Search{Value: "flying"}, "2"},
 		{Search{Value: "%"}, ""},
-		{Search{Value: "k", Negated: true}, "1 2 3"}, // not by the secret
+		{Search{Value: "k", Negated: true}, "1 2 3"}, // the hidden field isn't searched
 		{Search{Value: "' or '1'='1"}, ""},
 	} {
 		w := animals.Where()
@@ -215,7 +215,7 @@ func TestTable_Order(t *testing.T) {
 	}
 }
 
-// Rows by their keys come in the order of the keys.
+// RowsOf returns rows in the order of the given keys.
 func TestTable_RowsOf(t *testing.T) {
 	db := animalDB(t)
 	fields, err := animals.Selected([]string{"name"}, nil)
@@ -264,7 +264,7 @@ func TestWhere_Groups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := ask(t, db, s), "2 6 4"; got != want { // by the first of each
+	if got, want := ask(t, db, s), "2 6 4"; got != want { // ordered by the smallest key of each group
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Search adds that one of the values contains the text, or none of them. A key that
-// is a number has to equal the text.
+// Search requires that some visible field contains the search text, or none if the
+// search is negated. A numeric key must equal the text instead.
 func (w *Where) Search(s *Search) {
 	if s == nil {
 		return
 	}
-	term, others := "", []string{"char(31)"} // a sign that no value has between two of them
+	term, others := "", []string{"char(31)"} // separator, so that a match can't span two values
 	for i := range w.t.Fields {
 		switch f := &w.t.Fields[i]; {
 		case f.Hidden:
@@ -36,7 +36,7 @@ func (w *Where) Search(s *Search) {
 	w.terms = append(w.terms, term)
 }
 
-// all joins the values of columns behind the first, which separates them.
+// concat returns SQL that concatenates columns[1:], with columns[0] as the separator.
 func (t *Table) all(columns []string) string {
 	if !t.Plain {
 		return "concat_ws(" + strings.Join(columns, ", ") + ")"
@@ -44,7 +44,7 @@ func (t *Table) all(columns []string) string {
 	return "coalesce(" + strings.Join(columns[1:], ", '') || "+columns[0]+" || coalesce(") + ", '')"
 }
 
-// String is the condition as it stands in a statement, "" for none.
+// String returns the WHERE clause with a leading space, or "" if there is no condition.
 func (w *Where) String() string {
 	if len(w.terms) == 0 {
 		return ""
@@ -52,15 +52,15 @@ func (w *Where) String() string {
 	return " WHERE " + strings.Join(w.terms, " AND ")
 }
 
-// Statement is a statement with the values of its parameters.
+// Statement is an SQL statement with its parameters.
 type Statement struct {
 	SQL     string
 	Args    []any
-	Columns int // that each of its rows has
+	Columns int // number of result columns
 }
 
-// Count counts the rows that meet the condition; selected are the fields of
-// which only distinct rows count, nil for all rows.
+// Count returns a statement that counts the matching rows. If distinct isn't nil, it
+// counts the distinct combinations of these fields.
 func (w *Where) Count(distinct []*Field) Statement {
 	if distinct == nil {
 		return Statement{"SELECT count(*) FROM " + w.t.From + w.String(), w.args, 1}
@@ -68,13 +68,13 @@ func (w *Where) Count(distinct []*Field) Statement {
 	return Statement{"SELECT count(*) FROM (SELECT DISTINCT " + columns(distinct) + " FROM " + w.t.From + w.String() + ")", w.args, 1}
 }
 
-// Plain tells whether all rows are wanted, in the order of the key.
+// Plain reports whether the request asks for all rows, ordered by key.
 func (w *Where) Plain(r *Request) bool {
 	return w.Empty() && !r.Distinct && (r.Sort == nil || len(r.Sort.Fields) == 0)
 }
 
-// Keys selects the keys of all rows that meet the condition, in the order that
-// the request wants. Errors: fault.BadSortField.
+// Keys returns a statement that selects the keys of all matching rows in the requested
+// order. An unknown sort field is fault.BadSortField.
 func (w *Where) Keys(r *Request) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -87,10 +87,11 @@ func (w *Where) Keys(r *Request) (Statement, error) {
 	}, nil
 }
 
-// RowsOf selects the fields of the rows with the keys, in their order.
+// RowsOf returns a statement that selects fields of the rows with the given keys, in
+// the order of keys.
 func (t *Table) RowsOf(keys []int64, fields []*Field) (Statement, error) {
 	wanted, args, err := t.wanted(keys)
-	// SQLite goes through the sides of a CROSS JOIN from left to right.
+	// SQLite never reorders a CROSS JOIN, so the rows keep the order of keys.
 	return Statement{
 		"SELECT " + columns(fields) + " FROM " + wanted + " CROSS JOIN " + t.From +
 			" ON " + t.From + "." + t.Field(t.Key).Column + " = wanted",
@@ -98,7 +99,7 @@ func (t *Table) RowsOf(keys []int64, fields []*Field) (Statement, error) {
 	}, err
 }
 
-// wanted is a table with the keys in the column "wanted", in their order.
+// keyTable returns a subquery that yields keys, in order, in the column "wanted".
 func (t *Table) wanted(keys []int64) (table string, args []any, err error) {
 	switch {
 	case t.Plain && len(keys) == 0:
@@ -110,8 +111,8 @@ func (t *Table) wanted(keys []int64) (table string, args []any, err error) {
 	return "(SELECT value AS wanted FROM json_each(?))", []any{string(list)}, err
 }
 
-// Rows selects the fields of the rows that meet the condition, in the order and
-// the piece that the request wants. Errors: fault.BadSortField.
+// Rows returns a statement that selects fields of the matching rows, with the requested
+// order, offset and limit. An unknown sort field is fault.BadSortField.
 func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -130,12 +131,12 @@ func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 	return s, nil
 }
 
-// Args are the values of the condition's parameters.
+// Args returns the parameters of the condition.
 func (w *Where) Args() []any { return w.args }
 
-// Groups counts the rows that meet the condition by their values of the fields;
-// the count comes as the last column. Groups are in the order wanted, or in that
-// of their first key. Errors: fault.BadSortField.
+// Groups returns a statement that groups the matching rows by fields, with the row
+// count as the last column. Groups have the requested order, or else that of their
+// smallest key. An unknown sort field is fault.BadSortField.
 func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -154,8 +155,8 @@ func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 	}, nil
 }
 
-// piece is the end of a statement. Its numbers are written out, not bound: for a
-// bound limit SQLite prepares the statement a second time.
+// limitClause returns LIMIT and OFFSET. The numbers are literals, because SQLite
+// prepares a statement a second time if its limit is a bound parameter.
 func (r *Request) piece() string {
 	limit := -1
 	if r.Limit > 0 {
@@ -164,8 +165,7 @@ func (r *Request) piece() string {
 	return " LIMIT " + strconv.Itoa(limit) + " OFFSET " + strconv.Itoa(r.Offset)
 }
 
-// order gives the fields to order by; rows that are equal in all of them go by
-// the key.
+// order returns the fields to sort by, followed by the key as a tie-breaker.
 func (t *Table) order(s *Sort) (fields []*Field, err error) {
 	if s != nil {
 		var wrong []string
@@ -200,8 +200,8 @@ func (t *Table) badSort(wrong []string) error {
 	return fault.New(fault.BadSortField, "Allowed sort fields: ["+text.String()+"]. Fields: "+clip(strings.Join(wrong, ", ")))
 }
 
-// onlyOf leaves out the fields that are not selected: distinct rows have no
-// order by others.
+// onlySelected drops the sort fields that aren't selected, because DISTINCT rows can't
+// be sorted by other fields.
 func onlyOf(order, selected []*Field) (kept []*Field) {
 	for _, f := range order {
 		if slices.Contains(selected, f) {
@@ -211,8 +211,8 @@ func onlyOf(order, selected []*Field) (kept []*Field) {
 	return kept
 }
 
-// expressions returns the terms of ORDER BY. A key that only breaks ties ascends in
-// either direction.
+// expressions returns the terms of ORDER BY. A key that only breaks ties is always
+// ascending.
 func expressions(order []*Field, s *Sort) (list []string) {
 	for _, f := range order {
 		direction := " ASC"
@@ -230,9 +230,8 @@ func expressions(order []*Field, s *Sort) (list []string) {
 	return list
 }
 
-// Selected gives the fields of the names, or all that are not hidden for nil, in
-// the order of the table; always names those that are there whatever was asked
-// for. Errors: fault.BadSelect.
+// Selected returns the fields in names and in always, in table order. If names is nil,
+// it returns all visible fields. An unknown or hidden name is fault.BadSelect.
 func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 	var wrong []string
 	for _, name := range names {
@@ -261,7 +260,7 @@ func (t *Table) shown() (names []string) {
 	return names
 }
 
-// Filled adds that none of the fields is without a value.
+// Filled requires each of the fields to be neither NULL nor empty.
 func (w *Where) Filled(fields []*Field) {
 	for _, f := range fields {
 		w.And(f.Column + " IS NOT NULL AND " + f.Column + " <> ''")

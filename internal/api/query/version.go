@@ -6,15 +6,15 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// Version describes a column that is sorted, and compared with < and >, by the
-// numbers in it. Its expressions use only functions that every SQLite has, because
-// another program may serve the database.
+// Version describes a column that holds a version. Sorting, < and > use its numeric
+// components. The SQL uses only functions that every SQLite has, because another
+// program may serve the database.
 type Version struct {
-	Text  string // an expression for the column's text from its first digit on
-	Parts int    // how many numbers count, at most those of a dotted.Number
+	Text  string // SQL expression for the column's text, starting at its first digit
+	Parts int    // number of components to compare; at most the length of a dotted.Number
 }
 
-// numbers returns an expression for each number; a missing one is 0.
+// numbers returns an SQL expression for each component. A missing component is 0.
 func (v *Version) numbers() []string {
 	list := make([]string, v.Parts)
 	rest := v.Text
@@ -25,11 +25,12 @@ func (v *Version) numbers() []string {
 	return list
 }
 
-// Columns returns the numbers as a list of columns, for a row value.
+// Columns returns the components as a comma-separated list, for use in an SQL row
+// value.
 func (v *Version) Columns() string { return strings.Join(v.numbers(), ", ") }
 
-// version writes a comparison with a version. A value without a number, such as
-// "rolling", is neither below nor above any version.
+// version returns the SQL for a comparison with a version. A value without a number,
+// such as "rolling", is neither less nor greater than any version.
 func (w *Where) version(v *Version, op Op, wanted dotted.Number) string {
 	own := v.numbers()
 	for len(own) < len(wanted) {

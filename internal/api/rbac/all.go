@@ -1,7 +1,8 @@
 package rbac
 
-// AllowsAll tells whether the action may be done to every resource of a type,
-// whichever there are. False does not say the contrary: then Filter judges each.
+// AllowsAll reports whether the action is certainly allowed on every resource of a
+// type. If it returns false, the resources may still all be allowed; use Filter to find
+// out.
 func (p Permissions) AllowsAll(action, kind string) bool {
 	all := p.mode == Black
 	for _, e := range p.entries(action) {

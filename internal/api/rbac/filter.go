@@ -8,17 +8,16 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Types of resources with a meaning here: what is allowed to a group counts
-// for its agents.
+// Resource types with a special rule: a permission on a group applies to its agents.
 const (
 	typeAgent = "agent:id"
 	typeGroup = "agent:group"
 )
 
-// Allows tells whether the action may be done to one resource, such as
-// "node:id:w1", or "*:*:*" for actions that have no resource. The groups of an
-// agent are not known here: what an entry allows to a group counts for none of
-// its agents, what it refuses counts for all. Filter knows better.
+// Allows reports whether the action is allowed on one resource, such as "node:id:w1",
+// or "*:*:*" for an action without a resource. It doesn't know the members of groups
+// and so errs on the safe side: allowing a group allows no agent, and denying a group
+// denies all agents. Use Filter for agents.
 func (p Permissions) Allows(action, resource string) bool {
 	kind, value := split(resource)
 	allowed := p.mode == Black
@@ -30,38 +29,38 @@ func (p Permissions) Allows(action, resource string) bool {
 	return allowed
 }
 
-// Ask is the question which of many resources an action may be done to.
+// Query asks on which of several resources an action is allowed.
 type Ask struct {
-	// Action is such as "agent:restart".
+	// Action is the action, such as "agent:restart".
 	Action string
 	// Type is the type of the resources, such as "agent:id".
 	Type string
-	// Named are the resources that the user named. Nil, not empty, means that
-	// none were: all that exist are meant.
+	// Named lists the resources that the user named. Nil means all existing resources;
+	// an empty list means none.
 	Named []string
-	// All gives the resources that exist. It is asked only if none are named.
+	// All returns the existing resources. It is called only if Named is nil.
 	All func() ([]string, error)
-	// Members gives the ids of the agents of a group, for "*" of those in any
-	// group. It is needed for agents only.
+	// Members returns the IDs of a group's agents; the group "*" means any group. Only
+	// queries about agents need it.
 	Members func(group string) ([]string, error)
 }
 
-// Verdict is the answer to an Ask, in the order of the question and each
-// resource once.
+// Verdict is the result of Filter. Its lists keep the order of the Query and have no
+// duplicates.
 type Verdict struct {
-	// Allowed are the resources to go on with.
+	// Allowed lists the resources on which the action is allowed.
 	Allowed []string
-	// Denied are the ones that were named and refused. What was not named is
-	// left out without a word.
+	// Denied lists the named resources on which the action is denied. Denied resources
+	// that the user didn't name are omitted.
 	Denied []string
 }
 
-// Refused tells whether all that was named is refused, which makes the whole
-// answer the error of Denied.
+// Refused reports whether every named resource is denied. The whole request then fails
+// with the error that Denied returns.
 func (v Verdict) Refused() bool { return len(v.Allowed) == 0 && len(v.Denied) > 0 }
 
-// Filter parts resources into those that the action may be done to and the
-// others. The error is that of All or Members.
+// Filter splits resources into allowed and denied ones. It fails only if All or Members
+// does.
 func (p Permissions) Filter(ask Ask) (Verdict, error) {
 	resources := ask.Named
 	if resources == nil {
@@ -91,15 +90,15 @@ func (p Permissions) Filter(ask Ask) (Verdict, error) {
 	return v, nil
 }
 
-// rules are the entries of an action, laid out so that many resources can be
-// judged. The last entry that takes a resource in decides.
+// rules indexes the entries of one action, to check many resources quickly. The last
+// matching entry decides.
 type rules struct {
 	kind    string
-	unnamed bool // what holds when no entry does
+	unnamed bool // result if no entry matches
 	entries []entry
-	last    map[string]int // the last entry of each resource, by itself or by its group
-	any     int            // the last entry of all resources, -1 for none
-	joined  []int          // entries of several resources joined by '&'
+	last    map[string]int // by resource: index of the last entry that names it or its group
+	any     int            // index of the last wildcard entry, or -1
+	joined  []int          // indices of the entries with '&'
 	groups  map[string]map[string]struct{}
 	members func(group string) ([]string, error)
 }
@@ -117,7 +116,7 @@ func (p Permissions) rules(ask Ask) (*rules, error) {
 	return r, nil
 }
 
-// place files the entry under what it takes in.
+// index adds entry i to the index.
 func (r *rules) place(i int, resource string) error {
 	if strings.Contains(resource, "&") {
 		r.joined = append(r.joined, i)
@@ -143,8 +142,7 @@ func (r *rules) place(i int, resource string) error {
 	return nil
 }
 
-// group gives the agents of the group that the resource is, none for another
-// resource.
+// group returns the set of agents if resource is a group, and nil otherwise.
 func (r *rules) group(resource string) (map[string]struct{}, error) {
 	kind, name := split(resource)
 	if r.kind != typeAgent || kind != typeGroup || r.members == nil {
@@ -189,8 +187,8 @@ func (r *rules) inGroup(group, id string) bool {
 	return ok
 }
 
-// matches tells whether an entry's resource, one or several joined by '&',
-// takes in the resource of the kind and value.
+// matches reports whether an entry's resource covers the resource kind:value. If the
+// entry joins several resources with '&', all of them must.
 func matches(resource, kind, value string, inGroup func(group string) bool) bool {
 	for part := range strings.SplitSeq(resource, "&") {
 		k, v := split(part)
@@ -204,8 +202,8 @@ func matches(resource, kind, value string, inGroup func(group string) bool) bool
 	return true
 }
 
-// Denied is the error of resources of a type that were refused, such as
-// "agent:id". It names them; of actions without resource ("*:*") it names "*".
+// Denied returns error 4000 for denied resources of one type, such as "agent:id". For
+// an action without a resource (type "*:*") the error lists the ID "*".
 func Denied(kind string, ids ...string) *fault.Error {
 	if kind == "*:*" {
 		ids = []string{"*"}

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recorded is one request of the original's API process.
+// recorded is a recorded request of Wazuh's API process, with its reply.
 type recorded struct {
 	Function  string         `json:"function"`
 	Arguments map[string]any `json:"f_kwargs"`
@@ -45,8 +45,8 @@ func TestParse_Recorded(t *testing.T) {
 	}
 }
 
-// TestFilter_Recorded asks what the original asked for reads of agents and
-// nodes that were named, and compares with whom it answered about.
+// TestFilter_Recorded replays recorded reads of named agents and nodes. Filter must
+// allow and deny the same IDs as Wazuh did.
 func TestFilter_Recorded(t *testing.T) {
 	reads := map[string]struct{ action, kind, argument, id string }{
 		"wazuh.agent.get_agents":       {"agent:read", "agent:id", "agent_list", "id"},

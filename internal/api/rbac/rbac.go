@@ -1,6 +1,6 @@
-// Package rbac holds the permissions that travel with a request and says what
-// they allow (docs/dapi.md §4). It is pure: who is in a group and which
-// resources exist the caller tells.
+// Package rbac parses and evaluates the role-based permissions that a request carries
+// (docs/dapi.md §4). It does no I/O: the caller supplies the existing resources and the
+// members of groups.
 package rbac
 
 import (
@@ -13,37 +13,36 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Mode is what holds for a resource that no entry names.
+// Mode is the default for resources that no entry matches.
 type Mode string
 
-// The modes. White refuses what is not allowed, black allows what is not
-// refused.
+// White denies by default; Black allows by default.
 const (
 	White Mode = "white"
 	Black Mode = "black"
 )
 
-// Bounds of the permissions of one request.
+// Limits on the permissions of one request.
 const (
 	maxBytes   = 16 << 20
 	maxActions = 1000
 	maxEntries = 200000
-	maxJoined  = 1000 // resources joined by '&', which are compared one by one
+	maxJoined  = 1000 // total number of '&'; entries with it can't be indexed
 )
 
-// Permissions are what one user may do. The zero value allows nothing.
+// Permissions holds the permissions of one user. The zero value allows nothing.
 type Permissions struct {
 	mode    Mode
 	actions []action
 }
 
-// action is the entries of one action in the order in which they apply.
+// action holds the entries of one action, in the order in which they apply.
 type action struct {
 	name    string
 	entries []entry
 }
 
-// entry allows or refuses one resource.
+// entry allows or denies a resource.
 type entry struct {
 	resource string
 	effect   string
@@ -51,12 +50,12 @@ type entry struct {
 
 func (e entry) allows() bool { return e.effect == "allow" }
 
-// All are the permissions that refuse nothing, those of a request that names
-// none.
+// All returns permissions that allow everything. They are the default for a request
+// without permissions.
 func All() Permissions { return Permissions{mode: Black} }
 
-// Parse reads the permissions of a request; null and nothing are All. The
-// error is worded as peers know it.
+// Parse decodes the permissions of a request. Empty input and null yield All. The error
+// is meant to be sent to the peer.
 func Parse(data json.RawMessage) (Permissions, error) {
 	if data = bytes.TrimSpace(data); len(data) == 0 || string(data) == "null" {
 		return All(), nil
@@ -76,7 +75,7 @@ func Parse(data json.RawMessage) (Permissions, error) {
 	return p, p.read(object)
 }
 
-// errNoMode has the original's words.
+// errNoMode has the same text as Wazuh's error.
 var errNoMode = errors.New("'rbac_mode'")
 
 func (p *Permissions) read(object result.Object) error {
@@ -123,10 +122,10 @@ func readAction(m result.Member, limit int) (action, error) {
 	return a, nil
 }
 
-// Mode is the mode of the permissions.
+// Mode returns the mode of the permissions.
 func (p Permissions) Mode() Mode { return p.mode }
 
-// JSON is the form in a request.
+// JSON encodes the permissions for a request.
 func (p Permissions) JSON() json.RawMessage {
 	object := make(result.Object, 0, 1+len(p.actions))
 	object = append(object, member("rbac_mode", p.mode))
@@ -140,11 +139,11 @@ func (p Permissions) JSON() json.RawMessage {
 	return object.JSON()
 }
 
-// member is one of a text.
+// member returns an object member with a string value.
 func member[T ~string](name string, value T) result.Member {
 	text, err := json.Marshal(value)
 	if err != nil {
-		text = []byte(`""`) // cannot be: any string can be encoded
+		text = []byte(`""`) // unreachable: every string can be encoded
 	}
 	return result.Member{Name: name, Value: text}
 }
@@ -158,7 +157,7 @@ func (p Permissions) entries(name string) []entry {
 	return nil
 }
 
-// split parts "agent:id:001" into "agent:id" and "001".
+// split splits "agent:id:001" into "agent:id" and "001".
 func split(resource string) (kind, value string) {
 	first := strings.IndexByte(resource, ':')
 	if first < 0 {

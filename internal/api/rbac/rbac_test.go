@@ -121,7 +121,8 @@ func TestAllows(t *testing.T) {
 	}
 }
 
-// web holds agents 001, 003 and 006; no other group has any.
+// web is a Members function: group "web" has agents 001, 003 and 006, and other groups
+// are empty.
 func web(group string) ([]string, error) {
 	if group == "web" || group == "*" {
 		return []string{"001", "003", "006"}, nil
@@ -199,8 +200,8 @@ func TestFilter_TellsWhatCouldNotBeListed(t *testing.T) {
 	}
 }
 
-// TestFilter_OneByOne demands that the layout of Filter says the same as the
-// entries applied one after the other, as the rules have it.
+// TestFilter_OneByOne checks that Filter's index gives the same result as applying the
+// entries in order.
 func TestFilter_OneByOne(t *testing.T) {
 	resources := rapid.SampledFrom([]string{
 		"agent:id:001", "agent:id:002", "agent:id:*", "agent:group:web", "agent:group:none", "agent:group:*", "*:*:*", "node:id:001",
