@@ -10,7 +10,7 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// benchRequest is a request as the original's API sends it.
+// benchRequest is a request as Wazuh's API sends it.
 var benchRequest = ask{"wazuh.cluster.get_node_wrapper", "", LocalMaster,
 	`, "wait_for_complete": false, "from_cluster": false, "is_async": false, "local_client_arg": null, "basic_services": ["wazuh-modulesd", ` +
 		`"wazuh-analysisd", "wazuh-execd", "wazuh-db", "wazuh-remoted"], "rbac_permissions": {"rbac_mode": "black"}, "current_user": "wazuh", ` +
@@ -29,7 +29,8 @@ func BenchmarkMaster_Ask(b *testing.B) {
 	})
 }
 
-// BenchmarkWorker_Ask asks the master over a connection of this machine.
+// BenchmarkWorker_Ask measures a request that a worker relays to the master over
+// loopback TCP.
 func BenchmarkWorker_Ask(b *testing.B) {
 	for _, plain := range []bool{false, true} {
 		b.Run(map[bool]string{false: "Testudo", true: "4.7.5"}[plain], func(b *testing.B) {
@@ -48,7 +49,8 @@ func BenchmarkWorker_Ask(b *testing.B) {
 	}
 }
 
-// connect joins the two ends by TCP.
+// connect connects m and w over TCP. If plain is set, each treats the other as a 4.7.5
+// node.
 func connect(b *testing.B, m *Master, w *Worker, plain bool) (stop func()) {
 	b.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -81,7 +83,7 @@ func connect(b *testing.B, m *Master, w *Worker, plain bool) (stop func()) {
 	}
 	if !plain {
 		for i, s := range ends {
-			if strings.HasSuffix(s.RemoteAddr().String(), ln.Addr().String()) { // the worker's
+			if strings.HasSuffix(s.RemoteAddr().String(), ln.Addr().String()) { // the worker's session
 				if err := ends[i].Introduce(b.Context()); err != nil {
 					b.Fatal(err)
 				}

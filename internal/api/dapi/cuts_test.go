@@ -11,14 +11,14 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// asked is what became of a request that runs beside the test.
+// askResult is the result and duration of a background request.
 type asked struct {
 	answer []byte
 	err    error
 	took   time.Duration
 }
 
-// aside asks and gives what became of it.
+// askAsync runs ask in a goroutine and returns a channel for its result.
 func aside(ask func() ([]byte, error)) <-chan asked {
 	done := make(chan asked, 1)
 	began := time.Now()
@@ -29,7 +29,7 @@ func aside(ask func() ([]byte, error)) <-chan asked {
 	return done
 }
 
-// owesNothing wants every room and every place in a queue given back.
+// checkIdle checks that the engine has released all requests, slots and answers.
 func (e *engine) owesNothing(t *testing.T) {
 	t.Helper()
 	synctest.Wait()
@@ -44,14 +44,14 @@ func (e *engine) owesNothing(t *testing.T) {
 	}
 }
 
-// A request that is on its way when a connection breaks is answered with a true
-// error at once, at each hop.
+// When a connection breaks at any hop, a request in flight fails at once with the right
+// error.
 func TestCut(t *testing.T) {
 	for name, c := range map[string]struct {
 		ask  func(w *world) ([]byte, error)
 		cut  string
 		want fault.Code
-		ran  string // the node that ran it
+		ran  string // the node that runs the function
 	}{
 		"worker to master": {
 			func(w *world) ([]byte, error) {
@@ -102,7 +102,7 @@ func TestCut(t *testing.T) {
 				if e == nil || e.Code != c.want {
 					t.Errorf("got %s %v", got.answer, got.err)
 				}
-				// The asker of a 4.7.5 node cannot call off what runs there.
+				// A request on a 4.7.5 node can't be cancelled remotely.
 				if !plain || c.cut == c.ran || c.ran == "m3" {
 					synctest.Wait()
 					if n := sleeping.of(c.ran); n != 0 {
@@ -118,7 +118,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// Who goes away takes the work along, through all nodes.
+// When the asker cancels, the work stops on all nodes.
 func TestAskerGone(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -138,7 +138,7 @@ func TestAskerGone(t *testing.T) {
 			t.Errorf("got %s %v after %v", got.answer, got.err, got.took)
 		}
 		running := sleeping.of("m3") + sleeping.of("w4")
-		if plain { // a 4.7.5 node cannot be told; its answer is dropped
+		if plain { // a 4.7.5 node keeps running; its answer is dropped
 			if running != 2 {
 				t.Errorf("%d run", running)
 			}
@@ -152,8 +152,7 @@ func TestAskerGone(t *testing.T) {
 	})
 }
 
-// The time that is left travels with a request, so that nobody works longer
-// than somebody waits.
+// A request carries its remaining time, so no node works longer than the asker waits.
 func TestDeadlineTravels(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Timeout = 30 * time.Second })
@@ -179,7 +178,7 @@ func TestDeadlineTravels(t *testing.T) {
 	})
 }
 
-// An answer that comes when nobody waits any more is refused and forgotten.
+// An answer that arrives after the timeout is rejected and leaves nothing behind.
 func TestLateAnswer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Timeout = 5 * time.Second })
@@ -204,7 +203,8 @@ func TestLateAnswer(t *testing.T) {
 	})
 }
 
-// idOf is the id in a request that ByHand has noted: "dapi ID request".
+// idOf returns the ID from a request that pairtest.ByHand recorded as "dapi ID
+// request".
 func idOf(noted string) string {
 	var id string
 	for i, n := len("dapi "), 0; i < len(noted) && n < 1; i++ {
@@ -217,8 +217,8 @@ func idOf(noted string) string {
 	return id
 }
 
-// A reason that a 4.7.5 node gives in plain words is told as numbered error
-// 3000, one in JSON as it is.
+// A plain-text dapi_err from a 4.7.5 node becomes error 3000; a JSON error keeps its
+// number.
 func TestErrorOfANode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -11,7 +11,7 @@ import (
 
 const restart = "wazuh.agent.restart_agents"
 
-// failures are the failed items of an answer: "NUMBER ids" each.
+// failures formats the failed items of an answer, each as "NUMBER [ids] ".
 func failures(t *testing.T, data []byte) (text string) {
 	t.Helper()
 	a, ok := read(t, data).Result.(*result.Affected)
@@ -43,7 +43,8 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 		if got := failures(t, onMaster); got != "1701 [077] 3022 [w9] " {
 			t.Errorf("failed %s", got)
 		}
-		// As recorded: the failed item is of class WazuhError with the title of a cluster error.
+		// As in Wazuh, the failed item has class WazuhError and the title of a cluster
+		// error.
 		for _, f := range read(t, onMaster).Result.(*result.Affected).Failed {
 			if f.Err.Code == fault.UnknownNode && (f.Err.Class != fault.ClassBadRequest || f.Err.Heading() != "Wazuh Cluster Error" || f.Err.Extra != "w9") {
 				t.Errorf("failed node: %s", f.Err.JSON())
@@ -52,7 +53,7 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 	})
 }
 
-// The original's answers to the same two requests of users with few rights.
+// For a user who may not read a disconnected node, the errors match Wazuh's.
 func TestFanOut_OfANodeThatTheUserMayNotKnow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -75,8 +76,7 @@ func TestFanOut_OfANodeThatTheUserMayNotKnow(t *testing.T) {
 	})
 }
 
-// Nodes work at the same time, and their order in the answer is that of the
-// request, whoever answers first.
+// Nodes work concurrently, so the request takes as long as the slowest node.
 func TestFanOut_IsAsSlowAsTheSlowest(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -84,7 +84,7 @@ func TestFanOut_IsAsSlowAsTheSlowest(t *testing.T) {
 		w.join("w4", plain, nil)
 		began := time.Now()
 		answer, err := w.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 8, "node_list": ["w4", "m3", "w3"]}`, DistributedMaster, everybody}.JSON())
-		if got := items(t, mustAsk(t, answer, err)); got != `"m3" "w3" "w4"` { // merged by their text
+		if got := items(t, mustAsk(t, answer, err)); got != `"m3" "w3" "w4"` { // sorted as strings
 			t.Errorf("got %s", got)
 		}
 		if took := time.Since(began); took > 9*time.Second {
@@ -93,8 +93,8 @@ func TestFanOut_IsAsSlowAsTheSlowest(t *testing.T) {
 	})
 }
 
-// Named by nobody, all nodes run it and the first one's answer is told: so does
-// the original.
+// If a broadcast names no nodes, all nodes run it, but only the first answer is
+// returned, as in Wazuh.
 func TestFanOut_ToAllThatNobodyNamed(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -124,7 +124,8 @@ func TestFanOut_NobodyToAsk(t *testing.T) {
 	})
 }
 
-// Cut while it works: what the others did is told, with the node as failed.
+// A node that disconnects while it works becomes a failed item beside the other nodes'
+// results.
 func TestFanOut_NodeGoesWhileItWorks(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -142,8 +143,7 @@ func TestFanOut_NodeGoesWhileItWorks(t *testing.T) {
 	})
 }
 
-// A node that hears and never answers is given up at the end of the time, and
-// told as failed, too.
+// A request to a node that never answers fails with error 3021 after the timeout.
 func TestFanOut_FrozenNode(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -161,7 +161,7 @@ func TestFanOut_FrozenNode(t *testing.T) {
 	})
 }
 
-// Whoever answers first, the answer is the same, and totals add up.
+// The merged answer and its totals don't depend on which node answers first.
 func TestFanOut_OrderOfArrivalDoesNotMatter(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// sleeping counts the calls of test.sleep that run, by node.
+// sleeping counts the running calls of test.sleep, by node.
 var sleeping counter
 
 type counter struct {
@@ -39,7 +39,7 @@ func (c *counter) of(node string) int {
 	return c.n[node]
 }
 
-// functions is what every node of the world can run.
+// functions returns the registry that all test nodes use.
 func functions(t testing.TB) *Registry {
 	t.Helper()
 	r, err := NewRegistry(
@@ -96,8 +96,8 @@ func whoAmI(_ context.Context, c *Call, _ struct{}) (result.Result, error) {
 	return a, a.Add(json.RawMessage(`{"node": "` + c.Node + `", "cluster": "wazuh", "type": "` + kind + `"}`))
 }
 
-// restartAgents affects the agents of the list that are there; the master says
-// which are not.
+// restartAgents reports agents up to 012 as affected and others as unknown. Without a
+// list it returns the node's name.
 func restartAgents(_ context.Context, c *Call, args struct {
 	Agents []string `json:"agent_list"`
 }) (result.Result, error) {
@@ -152,7 +152,7 @@ type sleepArgs struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// sleep takes some seconds of the bubble and then names the node.
+// sleep waits for some seconds of synctest time, then returns the node's name.
 func sleep(ctx context.Context, c *Call, args sleepArgs) (result.Result, error) {
 	sleeping.add(c.Node, 1)
 	defer sleeping.add(c.Node, -1)
@@ -165,13 +165,13 @@ func sleep(ctx context.Context, c *Call, args sleepArgs) (result.Result, error) 
 	return a, a.Add(c.Node)
 }
 
-// shuffle takes as many milliseconds as are told for the node, and affects the
-// numbers told for it; other nodes' fail.
+// shuffle sleeps for this node's entry in millis, then returns this node's items.
+// Negative items become failed items.
 func shuffle(_ context.Context, c *Call, args struct {
 	Millis map[string]int   `json:"millis"`
 	Items  map[string][]int `json:"items"`
 }) (result.Result, error) {
-	time.Sleep(time.Duration(args.Millis[c.Node]) * time.Millisecond) // of the bubble
+	time.Sleep(time.Duration(args.Millis[c.Node]) * time.Millisecond) // synctest time
 	a := &result.Affected{}
 	for _, n := range args.Items[c.Node] {
 		if n < 0 {
@@ -183,22 +183,22 @@ func shuffle(_ context.Context, c *Call, args struct {
 	return a, nil
 }
 
-// stuck is a function that does not care about its context.
+// stuck sleeps and ignores its context.
 func stuck(_ context.Context, _ *Call, args struct {
 	Seconds int `json:"seconds"`
 }) (result.Result, error) {
-	time.Sleep(time.Duration(args.Seconds) * time.Second) // of the bubble
+	time.Sleep(time.Duration(args.Seconds) * time.Second) // synctest time
 	return &result.Affected{}, nil
 }
 
-// large gives an answer of so many bytes.
+// large returns an answer of at least the given size.
 func large(_ context.Context, _ *Call, args struct {
 	Bytes int `json:"bytes"`
 }) (result.Result, error) {
 	return &result.Plain{Body: json.RawMessage(`{"x": "` + strings.Repeat("x", args.Bytes) + `"}`)}, nil
 }
 
-// may says what the request's permissions allow.
+// may fails with error 4000 unless the request's permissions allow the action.
 func may(_ context.Context, c *Call, args struct {
 	Action   string `json:"action"`
 	Resource string `json:"resource"`

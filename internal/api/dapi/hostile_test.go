@@ -10,7 +10,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// stranger is a worker made by hand, with what the master sends it.
+// fakeWorker connects a 4.7.5 worker that the test controls. The channel receives the
+// master's requests to it.
 func (w *world) stranger(name string) (*pairtest.End, chan string) {
 	got := make(chan string, 10)
 	_, far, _ := pairtest.Connect(w.t, name, true, pairtest.Of(w.Offer), pairtest.ByHand(got, "dapi", "dapi_res", "dapi_err"))
@@ -21,8 +22,8 @@ func (w *world) stranger(name string) (*pairtest.End, chan string) {
 	return far, got
 }
 
-// Requests that make no sense are told so, and the master goes on. (A 4.7.5
-// master ends at one without a space.)
+// Malformed requests get an error, and the master keeps running. (A 4.7.5 master exits
+// on a payload without a space.)
 func TestHostile_Requests(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -57,7 +58,7 @@ func TestHostile_Requests(t *testing.T) {
 	})
 }
 
-// A worker cannot answer for another, nor twice.
+// A worker can neither answer another worker's request nor answer twice.
 func TestHostile_AnswersForOthers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -86,8 +87,8 @@ func TestHostile_AnswersForOthers(t *testing.T) {
 	})
 }
 
-// An answer that is none is an error of the node that gave it, beside the
-// answers of others.
+// A malformed answer makes its node a failed item and leaves the other nodes' results
+// intact.
 func TestHostile_Answers(t *testing.T) {
 	for name, text := range map[string]string{
 		"no JSON":    "nonsense",
@@ -118,8 +119,8 @@ func TestHostile_Answers(t *testing.T) {
 	}
 }
 
-// A string that is not there, or the original's error text in its place, is an
-// error at once.
+// A dapi_res that names an unknown string, or holds Wazuh's error text instead of an
+// ID, fails the request at once.
 func TestHostile_NoString(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -135,9 +136,8 @@ func TestHostile_NoString(t *testing.T) {
 	})
 }
 
-// Permissions are what the request says they are, on whichever node it runs:
-// a worker that says more than its user may is believed, like its original.
-// What a worker cannot do is to have a function run that is not in the table.
+// Like Wazuh, the master trusts the permissions that a worker puts into a request. But
+// a worker can't run a function that isn't in the registry.
 func TestHostile_ForgedPermissions(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -170,7 +170,7 @@ func TestHostile_ForgedPermissions(t *testing.T) {
 	})
 }
 
-// Names of a peer do not write lines of their own into the log.
+// A newline in a peer's request ID can't forge a log line.
 func TestHostile_NamesInTheLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -12,49 +12,49 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Commands of the exchange.
+// Commands between nodes, with their payloads.
 const (
-	cmdRequest = "dapi"     // ID and request
-	cmdResult  = "dapi_res" // ID and the string that holds the answer
-	cmdError   = "dapi_err" // ID and why the request could not be run
+	cmdRequest = "dapi"     // "ID request"
+	cmdResult  = "dapi_res" // "ID SID": the answer is in the long string SID
+	cmdError   = "dapi_err" // "ID error": the request couldn't be run
 
-	// Between Testudo nodes (docs/extensions.md).
-	cmdTimed  = "t_dapi"     // ID, milliseconds and request
-	cmdAnswer = "t_dapi_res" // ID and answer
-	cmdEnd    = "t_dapi_end" // ID of a request whose asker has gone
+	// Only between Testudo nodes (docs/extensions.md).
+	cmdTimed  = "t_dapi"     // "ID milliseconds request"
+	cmdAnswer = "t_dapi_res" // "ID answer"
+	cmdEnd    = "t_dapi_end" // "ID": cancel the request
 )
 
 // owedBytes limits the total size of the unanswered requests to one node.
 const owedBytes = 64 << 20
 
-// errGone is the end of a request whose node is not connected (any more).
+// errGone is the error for a request to a node that isn't connected or disconnects.
 var errGone = errors.New("the node is not connected")
 
-// link is the exchange with the node at the other end of a session. Both nodes
-// ask and both answer: this file asks, serve.go answers.
+// link carries requests over one session, in both directions. This file sends requests
+// and receives their answers; serve.go does the opposite.
 type link struct {
 	e *engine
 	s *session.Session
 
-	sending  chan struct{} // holds a value for each answer on its way
-	refusing chan struct{} // for each refusal
-	ending   chan struct{} // for each notice that an asker has gone
+	sending  chan struct{} // semaphore for answers being sent
+	refusing chan struct{} // semaphore for "busy" errors being sent
+	ending   chan struct{} // semaphore for cancellations being sent
 
 	mu      sync.Mutex
-	owed    map[string]*question // what the other node has not answered yet, by id
-	bytes   int64                // of all these requests
-	serving map[string]*served   // its requests that it can call off, by id
+	owed    map[string]*question // our requests that the peer hasn't answered, by ID
+	bytes   int64                // total size of owed
+	serving map[string]*served   // the peer's requests that it can cancel, by ID
 }
 
-// question is a request that another node is to answer.
+// pending is a request that the peer hasn't answered yet.
 type question struct {
 	id    string
-	asker string // for whom: a node's name, or local
+	asker string // name of the node that it came from, or local
 	size  int64
-	ends  chan ending // has room for the one that comes
+	ends  chan ending // buffered; receives at most one value
 }
 
-// ending is an answer, or why there is none.
+// response is the peer's answer to a pending request, or an error.
 type ending struct {
 	reply
 	err error
@@ -76,7 +76,7 @@ func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
 	return l
 }
 
-// peer is the name of the other node, as an asker.
+// peer returns the name under which the other node counts as an asker.
 func (l *link) peer() string {
 	if l.e.master {
 		return l.s.Name()
@@ -84,9 +84,9 @@ func (l *link) peer() string {
 	return masterName
 }
 
-// ask has the other node answer a request, whose id is told in id. release
-// gives back the room of the answer. The error is errGone, the other node's
-// own, or why there is no answer.
+// ask sends a request to the peer and waits for the answer. It stores the request's ID
+// in *id. The error is errGone, the peer's error, a timeout, fault.Busy or the
+// context's cause.
 func (l *link) ask(ctx context.Context, asker string, request []byte, id *string) (reply, error) {
 	q, err := l.open(asker, len(request))
 	if err != nil {
@@ -128,7 +128,8 @@ func (l *link) hold(q *question, data session.Pieces) (reply, error) {
 	return reply{raw: data, release: release}, nil
 }
 
-// reason is why a request was not answered.
+// askError converts the session's error for a failed request into the error that ask
+// returns.
 func (l *link) reason(ctx context.Context, err error) error {
 	var remote *session.RemoteError
 	switch {
@@ -144,7 +145,8 @@ func (l *link) reason(ctx context.Context, err error) error {
 	return err
 }
 
-// open takes down that the other node owes an answer.
+// open registers a pending request. It returns fault.Busy if the peer already owes too
+// many answers.
 func (l *link) open(asker string, size int) (*question, error) {
 	q := &question{id: session.NewID(), asker: asker, size: int64(size), ends: make(chan ending, 1)}
 	l.mu.Lock()
@@ -157,19 +159,19 @@ func (l *link) open(asker string, size int) (*question, error) {
 	return q, nil
 }
 
-// forget ends a question. An answer that comes later finds nothing.
+// forget unregisters a pending request. A later answer is treated as unknown.
 func (l *link) forget(q *question) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.settle(q)
 	select {
-	case end := <-q.ends: // it came too late
+	case end := <-q.ends: // arrived after ask gave up
 		end.done()
 	default:
 	}
 }
 
-// settle is called with the lock held.
+// removeLocked removes q from the owed requests. The caller holds l.mu.
 func (l *link) settle(q *question) {
 	if _, open := l.owed[q.id]; open {
 		delete(l.owed, q.id)
@@ -177,8 +179,8 @@ func (l *link) settle(q *question) {
 	}
 }
 
-// deliver hands an ending to who waits for it. make is only called when
-// somebody does.
+// deliver completes the pending request id with the result of end, and reports whether
+// there was such a request. If not, it doesn't call end.
 func (l *link) deliver(id string, end func(q *question) ending) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -191,8 +193,8 @@ func (l *link) deliver(id string, end func(q *question) ending) bool {
 	return true
 }
 
-// send sends a request, to a Testudo node with the time that is left, and gives
-// the reply.
+// send sends a request and returns the peer's first reply. A Testudo peer also gets the
+// time until the deadline.
 func (l *link) send(ctx context.Context, id string, request []byte) ([]byte, error) {
 	command, head := cmdRequest, id+" "
 	if l.s.PeerHas(session.FeatureCalls) {
@@ -203,21 +205,23 @@ func (l *link) send(ctx context.Context, id string, request []byte) ([]byte, err
 	return l.s.Request(ctx, command, payload)
 }
 
-// callOff tells a Testudo node that nobody waits for an answer any more. When
-// many are being told so already this one is left to its deadline.
+// sendCancel asks a Testudo peer to cancel a request. If too many cancellations are in
+// flight it does nothing, and the request runs until its deadline.
 func (l *link) callOff(id string) {
 	if !l.s.PeerHas(session.FeatureCalls) {
 		return
 	}
 	l.notice(l.ending, func(ctx context.Context) {
-		_, _ = l.s.Request(ctx, cmdEnd, []byte(id)) // its deadline ends it otherwise
+		_, _ = l.s.Request(ctx, cmdEnd, []byte(id)) // on failure the deadline stops the request
 	})
 }
 
-// notices is how many small messages of a kind are on their way at once.
+// maxNotices limits the "busy" errors in flight to one peer, and likewise the
+// cancellations.
 const notices = 64
 
-// notice runs a task of the session unless too many of its kind do.
+// tryGo runs send as a task of the session, holding a slot of the semaphore kind. It
+// returns false if no slot is free.
 func (l *link) notice(kind chan struct{}, send func(context.Context)) bool {
 	select {
 	case kind <- struct{}{}:
@@ -234,7 +238,7 @@ func (l *link) notice(kind chan struct{}, send func(context.Context)) bool {
 	return true
 }
 
-// handleResult takes an answer that came as a string: "ID SID".
+// handleResult handles dapi_res, an answer that was sent as a long string.
 func (l *link) handleResult(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	id, sid, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -247,7 +251,7 @@ func (l *link) handleResult(_ context.Context, s *session.Session, payload []byt
 	return l.answered(string(id), data, err)
 }
 
-// handleAnswer takes an answer that came in one frame: "ID answer".
+// handleAnswer handles t_dapi_res, an answer in a single frame.
 func (l *link) handleAnswer(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	id, data, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -270,7 +274,8 @@ func (l *link) answered(id string, data session.Pieces, err error) (session.Repl
 	return session.OK("Response forwarded to worker"), nil
 }
 
-// unknown answers what came for nobody: too late as a rule.
+// unknown replies to an answer that matches no pending request, usually because it is
+// late.
 func (l *link) unknown(id string) (session.Reply, error) {
 	l.s.Log().Debug("An answer came for nobody", "id", logging.Cut(id))
 	if l.e.master {
@@ -279,7 +284,7 @@ func (l *link) unknown(id string) (session.Reply, error) {
 	return session.OK("Response forwarded to worker"), nil
 }
 
-// handleError takes the reason why a request could not be run: "ID text".
+// handleError handles dapi_err, the peer's reason for not running a request.
 func (l *link) handleError(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	id, text, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// frozen joins a node that takes the first request and then does nothing.
+// frozen connects a node that blocks on its first request until thaw is called.
 func (w *world) frozen(name string) (thaw func()) {
 	w.t.Helper()
 	block := make(chan struct{})
@@ -33,8 +33,7 @@ func (w *world) frozen(name string) (thaw func()) {
 	return thaw
 }
 
-// A node that has frozen keeps nobody waiting but those who asked it, and they
-// are told in time.
+// A frozen node delays only the requests sent to it, and these fail by their deadline.
 func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -99,7 +98,7 @@ func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
 	})
 }
 
-// A call that takes long delays no other, and neither do many of one function.
+// Many slow calls of one function don't delay a call of another function.
 func TestSlowFunctionDelaysNobody(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -117,7 +116,8 @@ func TestSlowFunctionDelaysNobody(t *testing.T) {
 	})
 }
 
-// What does not fit in is told so at once, with a number, to each kind of asker.
+// A request beyond the limit fails at once with error 3090, whether it starts on the
+// master or on a worker.
 func TestBusy(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Open: 20, OpenAll: 40} })
@@ -144,7 +144,7 @@ func TestBusy(t *testing.T) {
 	})
 }
 
-// A worker that owes too many answers gets no more requests.
+// A worker with too many unanswered requests gets no more.
 func TestBusy_NodeThatOwes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Owed = 10 })
@@ -168,7 +168,7 @@ func TestBusy_NodeThatOwes(t *testing.T) {
 	})
 }
 
-// An answer of 50 MiB passes all hops and leaves nothing behind.
+// An answer of 50 MiB passes from worker to worker, and all nodes release it.
 func TestLargeAnswer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves 50 MiB several times")
@@ -191,7 +191,8 @@ func TestLargeAnswer(t *testing.T) {
 	})
 }
 
-// Many long answers of one node at once are not more strings than it may have.
+// Many concurrent long answers all arrive, although a session limits its open long
+// strings.
 func TestManyLongAnswers(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -215,8 +216,8 @@ func TestManyLongAnswers(t *testing.T) {
 	})
 }
 
-// A 4.7.5 node that goes on asking when everything is taken is answered at once
-// as well, however little it listens.
+// A 4.7.5 node that floods a full queue gets an immediate reply to each request, even
+// if it doesn't accept the dapi_err messages.
 func TestBusy_Flood(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Open: 1} })
@@ -247,7 +248,7 @@ func TestBusy_Flood(t *testing.T) {
 	})
 }
 
-// What is larger than a node may hold is refused with a number.
+// An answer larger than Config.AnswerBytes of any node on its path becomes error 3090.
 func TestTooLargeAnswer(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, func(c *Config) { c.AnswerBytes = 1 << 20 })

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Arguments that say which nodes a request concerns.
+// Arguments that determine the nodes of a request.
 const (
 	argAgent  = "agent_id"
 	argAgents = "agent_list"
@@ -21,52 +21,53 @@ const (
 	argNodes  = "node_list"
 )
 
-const noNode = "unknown" // the node of an agent that has never reported
+const noNode = "unknown" // node name of an agent that has never connected
 
-// isNoNode returns whether a name stands for no node. A worker may be called noNode.
+// isNoNode reports whether name means "no node". The name "unknown" doesn't if a
+// connected worker has it.
 func isNoNode(name string, connected []string) bool {
 	return name == "" || name == noNode && !slices.Contains(connected, name)
 }
 
-// AgentNode says to which node an agent reports.
+// AgentNode pairs an agent with the node that it reports to.
 type AgentNode struct {
 	ID   agent.ID
-	Node string // "" and "unknown" for none
+	Node string // "" or "unknown" if there is none
 }
 
-// Agents is the master's knowledge of who reports where.
+// Agents looks up which nodes agents report to.
 type Agents interface {
-	// NodesOf lists agents in the order of their ids: those of ids that exist,
-	// or all for nil.
+	// NodesOf returns the existing agents among ids, sorted by ID. A nil ids means all
+	// agents.
 	NodesOf(ctx context.Context, ids []agent.ID) ([]AgentNode, error)
 }
 
-// share is the part of a request that one node gets.
+// share names a node that gets a request, and the agents that it handles.
 type share struct {
 	node   string
 	agents []string
 }
 
-// plan says which nodes get a request (docs/dapi.md §7).
+// plan lists the nodes that run a request (docs/dapi.md §7).
 type plan struct {
 	here   bool // run on this node without a fan-out; the other fields are empty
 	shares []share
-	named  int              // how many nodes were named: the answers of more than one are merged
-	failed []result.Failure // nodes that do not get it
+	named  int              // nodes that the arguments name or imply; answers are merged only if above 1
+	failed []result.Failure // named nodes that are unknown or denied
 }
 
 // passThrough reports whether a single node's answer is the whole answer. Such an answer
 // is relayed without being decoded.
 func (p plan) passThrough() bool { return len(p.shares) == 1 && len(p.failed) == 0 }
 
-// planner plans the requests of type distributed_master.
+// planner makes the plans for requests of type distributed_master.
 type planner struct {
 	own    string
 	agents Agents
 	nodes  func() []string // see NewMaster
 }
 
-// plan finds the nodes of a request. The error is that of the whole request.
+// plan selects the nodes for a request. An error fails the whole request.
 func (p planner) plan(ctx context.Context, r *Request) (plan, error) {
 	t, err := targetsOf(r.Args)
 	if err != nil {
@@ -91,7 +92,7 @@ func (p planner) plan(ctx context.Context, r *Request) (plan, error) {
 	return out, nil
 }
 
-// targets are the arguments of a request that say whom it concerns.
+// targets holds the arguments of a request that name agents or nodes.
 type targets struct {
 	hasAgents, allAgents bool
 	agents               []string
@@ -130,7 +131,7 @@ func argument(args result.Object, name string) (json.RawMessage, bool) {
 	return v, v != nil && string(v) != "null"
 }
 
-// texts reads a list of texts, or one text; "*" stands for all.
+// stringList decodes a list of strings or a single string. The string "*" sets all.
 func texts(name string, v json.RawMessage) (list []string, all bool, err error) {
 	var one string
 	if json.Unmarshal(v, &one) == nil {
@@ -142,8 +143,8 @@ func texts(name string, v json.RawMessage) (list []string, all bool, err error) 
 	return list, false, nil
 }
 
-// concerned finds the nodes that the arguments mean, in the order in which
-// their answers are merged. None means all.
+// candidates returns the nodes that the arguments select, in merge order. An empty
+// result means all nodes.
 func (p planner) concerned(ctx context.Context, r *Request, t targets) ([]share, error) {
 	switch {
 	case t.hasAgents:
@@ -164,7 +165,7 @@ func (p planner) concerned(ctx context.Context, r *Request, t targets) ([]share,
 	return p.reporting(ctx)
 }
 
-// byAgents parts agents by the node they report to.
+// byAgents groups the requested agents by the node that they report to.
 func (p planner) byAgents(ctx context.Context, t targets) ([]share, error) {
 	var ids []agent.ID
 	if t.node == "" && !t.allAgents {
@@ -196,7 +197,7 @@ func (p planner) byAgents(ctx context.Context, t targets) ([]share, error) {
 	return shares, nil
 }
 
-// group parts agents by node, in the order in which the nodes come first.
+// group groups agents by node, with nodes in order of first occurrence.
 func group(list []AgentNode) (shares []share) {
 	at := make(map[string]int)
 	for _, a := range list {
@@ -211,8 +212,8 @@ func group(list []AgentNode) (shares []share) {
 	return shares
 }
 
-// absent lists the agents asked for that do not exist: the master says so of
-// them.
+// absent returns the requested agents that don't exist. The master gets them and
+// reports them as failed.
 func absent(t targets, found []AgentNode) (list []string) {
 	if t.allAgents {
 		return nil
@@ -240,7 +241,8 @@ func add(shares []share, node string, agents []string) []share {
 	return shares
 }
 
-// reporting lists every node to which an agent reports, in descending order.
+// nodesWithAgents returns every node that an agent reports to, in descending order of
+// name.
 func (p planner) reporting(ctx context.Context) (shares []share, err error) {
 	found, err := p.agents.NodesOf(ctx, nil)
 	if err != nil {
@@ -253,7 +255,7 @@ func (p planner) reporting(ctx context.Context) (shares []share, err error) {
 	return shares, nil
 }
 
-// collect gives the master the shares of no node.
+// assignOrphans moves the agents that have no node into the master's share.
 func (p planner) collect(shares []share) []share {
 	var out []share
 	connected := p.nodes()
@@ -266,8 +268,8 @@ func (p planner) collect(shares []share) []share {
 	return out
 }
 
-// admit keeps the nodes that the user may read and that are there. Nodes that
-// nobody named are left out without a word.
+// authorise keeps the nodes that exist and that the user may read. Nodes that the
+// request didn't name are dropped silently.
 func (p planner) admit(r *Request, out *plan, named bool) error {
 	connected := p.nodes()
 	var names []string
@@ -280,7 +282,7 @@ func (p planner) admit(r *Request, out *plan, named bool) error {
 		}
 	}
 	known := r.Nodes
-	if len(known) == 0 { // nobody has told
+	if len(known) == 0 { // the request has no node list
 		known = connected
 	}
 	verdict, err := r.Permissions.Filter(rbac.Ask{
@@ -303,8 +305,8 @@ func (p planner) admit(r *Request, out *plan, named bool) error {
 	return nil
 }
 
-// keep leaves the shares of nodes that are allowed, known to the asker and
-// connected. One that has gone is an error of the whole request.
+// keep restricts the plan to allowed nodes. A named node that isn't known becomes a
+// failed item. A known node that isn't connected fails the whole request.
 func (p *plan) keep(allowed, known, connected []string, named bool) error {
 	var kept []share
 	var absent []string
@@ -342,12 +344,12 @@ func (p *plan) keep(allowed, known, connected []string, named bool) error {
 	return nil
 }
 
-// partOf is the request as one node gets it: routed, with that node's agents
-// in the place of all.
+// partOf returns the copy of r for one node: marked as routed, without the node
+// argument, and with only that node's agents.
 func partOf(r *Request, s share) *Request {
 	part := *r
 	part.FromCluster = true
-	// A null target is absent, as it was for the plan.
+	// Drop null targets, which the planner also treats as absent.
 	part.Args = slices.DeleteFunc(slices.Clone(r.Args), func(m result.Member) bool {
 		return string(m.Value) == "null" && slices.Contains([]string{argAgent, argAgents, argNode, argNodes}, m.Name)
 	})
@@ -358,7 +360,7 @@ func partOf(r *Request, s share) *Request {
 	}
 	for _, name := range []string{argAgents, argAgent} {
 		if part.Args.Has(name) {
-			_ = part.Args.Set(name, append([]string{}, s.agents...)) // texts can be encoded
+			_ = part.Args.Set(name, append([]string{}, s.agents...)) // encoding strings can't fail
 			break
 		}
 	}

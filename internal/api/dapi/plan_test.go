@@ -15,7 +15,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// spread is what the API process of a recorded master sent to other nodes.
+// recordedFanOut is a recorded call of Wazuh's API process on a master, with the
+// requests that it sent to other nodes.
 type spread struct {
 	Node        string                     `json:"node"`
 	Role        string                     `json:"role"`
@@ -42,7 +43,7 @@ func spreads(t *testing.T, name string) (list []spread) {
 	return list
 }
 
-// request is what the API process began with.
+// request rebuilds the request that the API process started from.
 func (s spread) request(t *testing.T) *Request {
 	t.Helper()
 	a := ask{s.Function, string(s.Args), s.RequestType, `, "api_timeout": 10`}
@@ -56,8 +57,7 @@ func (s spread) request(t *testing.T) *Request {
 	return r
 }
 
-// The same nodes get the same parts of requests as those that the original
-// sent to its nodes.
+// The planner sends the same requests to the same nodes as Wazuh did.
 func TestReplay_WhichNodesGetWhat(t *testing.T) {
 	for _, file := range []string{"agents-distributed.jsonl", "cluster.jsonl", "manager.jsonl", "rbac.jsonl"} {
 		for i, s := range spreads(t, file) {
@@ -82,7 +82,7 @@ func TestReplay_WhichNodesGetWhat(t *testing.T) {
 						t.Errorf("%s gets it, recorded %s", share.node, want.To)
 					}
 					part := partOf(r, share)
-					part.Services = usual // the API sends the usual ones by name
+					part.Services = usual // Wazuh's API lists the default daemons explicitly
 					if d := same(t, part.JSON(), want.Request); d != "" {
 						t.Errorf("%s (-recorded +ours)\n%s", share.node, d)
 					}
@@ -98,12 +98,13 @@ func TestReplay_WhichNodesGetWhat(t *testing.T) {
 	}
 }
 
-// compareAnswer compares what is known before any node is asked.
+// compareAnswer compares the errors and failed nodes of the plan with the recorded
+// answer.
 func compareAnswer(t *testing.T, s spread, got plan, err error) {
 	t.Helper()
 	want, derr := result.Decode(s.Reply, result.Limits{})
 	if derr != nil {
-		return // the recorded node failed in a way of its own
+		return // the recording holds no decodable answer
 	}
 	if err != nil {
 		if want.Err == nil || want.Err.Code != fault.From(err).Code {
@@ -142,7 +143,7 @@ func TestPlan(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		args, more string
-		want       string // nodes and their agents, "|" and the nodes that failed, or the number of the error
+		want       string // "node[agents] ... | failed nodes", or an error number
 		named      int
 	}{
 		"agents of many nodes":        {`{"agent_list": ["009", "5", "001", "012", "13", "zz", "500"]}`, nodes, "m3[001 zz 500 012 013] w3[005] w4[009] |", 5},
@@ -215,7 +216,7 @@ func (failing) NodesOf(context.Context, []agent.ID) ([]AgentNode, error) {
 	return nil, fault.New(fault.DatabaseUnreachable, nil)
 }
 
-// A null limit travels; a null target doesn't become an empty list.
+// partOf keeps a null limit, and doesn't turn a null target into an empty list.
 func TestPartOf_Null(t *testing.T) {
 	args, err := result.SplitObject([]byte(`{"agent_list": null, "node_id": null, "node_list": ["w1"], "limit": null}`))
 	if err != nil {

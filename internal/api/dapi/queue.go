@@ -10,18 +10,19 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// QueueConfig bounds what runs and waits on a node (docs/dapi.md §8).
+// QueueConfig limits the running and waiting requests of a node (docs/dapi.md §8).
 type QueueConfig struct {
-	Running  int // functions at once; 0 means 4 for each processor, at least 16
-	Share    int // of these for one asker; 0 means three quarters
-	Function int // of these for one function; 0 means half
+	Running  int // functions that run at once; 0 means 4 per processor, at least 16
+	Share    int // running functions per asker; 0 means three quarters of Running
+	Function int // running calls per function; 0 means half of Running
 
-	Open      int   // requests of one asker that run, wait or are answered; 0 means 2,048
-	OpenAll   int   // of all askers; 0 means 4 times as many
-	OpenBytes int64 // of all their JSON; one asker gets half. 0 means 128 MiB
+	Open      int   // open (waiting, running or being answered) requests per asker; 0 means 2,048
+	OpenAll   int   // open requests in total; 0 means 4 times Open
+	OpenBytes int64 // total size of open requests, half of it per asker; 0 means 128 MiB
 }
 
-// least is how many open requests an asker may have whatever others do.
+// minOpen is the number of open requests that each asker may have even if OpenAll is
+// reached.
 const least = 16
 
 func (c QueueConfig) withDefaults() QueueConfig {
@@ -34,7 +35,7 @@ func (c QueueConfig) withDefaults() QueueConfig {
 	return c
 }
 
-// busy is the answer to what does not fit in.
+// busy returns error 3090 with a formatted reason.
 func busy(format string, args ...any) *fault.Error {
 	return fault.New(fault.Busy, fmt.Sprintf(format, args...))
 }
@@ -81,14 +82,15 @@ func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	return leave, err
 }
 
-// answers bounds the bytes of all answers that this node holds. One asker may
-// hold half of them, or a single one that is larger.
+// answers limits the total size of the answers in memory. One asker may use half of the
+// limit, or more for a single answer.
 type answers struct {
 	admit.Quota[string]
 	most int64
 }
 
-// hold counts an answer until release is called, or says that there is no room.
+// hold counts an answer until release is called. It returns fault.Busy if the answer
+// would exceed a limit.
 func (a *answers) hold(asker string, size int) (release func(), err error) {
 	n := int64(size)
 	return a.Take(asker, n, func(own, total admit.Usage) error {

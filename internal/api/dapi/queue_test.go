@@ -24,7 +24,7 @@ func TestGate(t *testing.T) {
 	if err := enter("w1", 1); !fault.Has(err, fault.Busy) {
 		t.Errorf("the 21st of one asker: %v", err)
 	}
-	for i := range 16 { // beyond the bound of all, since every asker has some
+	for i := range 16 { // exceeds OpenAll, but is within minOpen
 		if err := enter("w2", 1); err != nil {
 			t.Fatalf("%d: %v", i, err)
 		}
@@ -43,7 +43,7 @@ func TestGate(t *testing.T) {
 	}
 	for _, f := range leave {
 		f()
-		f() // once counts
+		f() // a second call does nothing
 	}
 	if g.Total().Requests != 0 || g.Total().Bytes != 0 {
 		t.Errorf("left: %+v", g.Total())
@@ -56,7 +56,7 @@ func TestAnswers(t *testing.T) {
 	if _, err := hold("w1", 101); !fault.Has(err, fault.Busy) {
 		t.Errorf("too large: %v", err)
 	}
-	first, err := hold("w1", 60) // a single one may be more than half
+	first, err := hold("w1", 60) // a single answer may exceed half of the limit
 	if err != nil {
 		t.Fatal(err)
 	}

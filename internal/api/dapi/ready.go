@@ -11,36 +11,36 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// daemons are the names that a request may list as basic_services.
+// daemons lists the names that basic_services may contain.
 var daemons = []string{
 	"wazuh-agentlessd", "wazuh-analysisd", "wazuh-authd", "wazuh-csyslogd", "wazuh-dbd", "wazuh-monitord",
 	"wazuh-execd", "wazuh-integratord", "wazuh-logcollector", "wazuh-maild", "wazuh-remoted", "wazuh-reportd",
 	"wazuh-syscheckd", "wazuh-clusterd", "wazuh-modulesd", "wazuh-db", "wazuh-apid",
 }
 
-// usual are those of a request that lists none; the last is left out where no
-// agents connect.
+// defaultDaemons applies to requests without basic_services. The last one is skipped on
+// an installation of type local.
 var usual = []string{"wazuh-modulesd", "wazuh-analysisd", "wazuh-execd", "wazuh-db", "wazuh-remoted"}
 
-// statusFunction tells how the daemons are, so it needs none of them.
+// statusFunction reports the state of the daemons, so it must run even if they don't.
 const statusFunction = "wazuh.manager.get_status"
 
-// Daemons tells how the daemons of this node are.
+// Daemons reports the state of this node's daemons.
 type Daemons interface {
-	// State is "running", "stopped", "failed" or "restarting".
+	// State returns "running", "stopped", "failed" or "restarting".
 	State(name string) string
 }
 
-// Readiness says which daemons a function may rely on.
+// Readiness configures the check that the daemons of a request are running.
 type Readiness struct {
-	Daemons   Daemons                  // nil: all run
-	Installed func(daemon string) bool // one that is stopped and not installed is not missed; nil: all are
-	Embedded  []string                 // daemons whose work this process does
-	Local     bool                     // an installation of type local, without wazuh-remoted
+	Daemons   Daemons                  // nil means that all are running
+	Installed func(daemon string) bool // stopped daemons that aren't installed are ignored; nil means all are
+	Embedded  []string                 // daemons that this process replaces; always ready
+	Local     bool                     // installation of type local, which has no wazuh-remoted
 }
 
-// readiness remembers the states of daemons for a moment, since looking takes
-// longer than many functions do.
+// readiness caches the states of the daemons for readyFor, because reading them takes
+// longer than most functions.
 type readiness struct {
 	Readiness
 
@@ -53,8 +53,7 @@ const readyFor = 500 * time.Millisecond
 
 var errDaemon = errors.New("basic_services holds what is no daemon")
 
-// check says which of the daemons that a request needs are not ready: error
-// 1017.
+// check returns error 1017 if a daemon that the request needs isn't ready.
 func (r *readiness) check(q *Request, here result.Origin) error {
 	if q.Function.Key() == statusFunction {
 		return nil
@@ -87,7 +86,7 @@ func (r *readiness) check(q *Request, here result.Origin) error {
 	})
 }
 
-// state is why the daemon is not ready, or empty.
+// state returns the state of a daemon that isn't ready, or "" if it is ready.
 func (r *readiness) state(name string) string {
 	if r.Daemons == nil || slices.Contains(r.Embedded, name) {
 		return ""

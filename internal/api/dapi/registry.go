@@ -13,39 +13,39 @@ import (
 	"testudo/internal/api/result"
 )
 
-// Call is what a running function knows of its request beside its arguments.
+// Call is the context of a running function: everything but its arguments.
 type Call struct {
-	Node         string // this one
-	Master       bool   // it is the master
+	Node         string // name of this node
+	Master       bool   // this node is the master
 	Permissions  rbac.Permissions
 	User         string
-	Nodes        []string // of the cluster, as the asker knew them
-	Broadcasting bool     // the request concerns all nodes
+	Nodes        []string // names of the cluster's nodes, as the asker knows them
+	Broadcasting bool     // the request is for all nodes
 }
 
-// Function is one function that requests can name.
+// Function describes a function that requests can call. Create one with Typed.
 type Function struct {
-	Module, Name string      // as on the wire: "wazuh.agent", "get_agents" or "Agent.get_agents_overview"
-	Type         RequestType // how the original's API asks for it; the request's own type routes
-	Async        bool        // a request must say the same of it
-	Client       string      // name of the argument that the original fills with a local client; "" for none
+	Module, Name string      // such as "wazuh.agent" and "get_agents" or "Agent.get_agents_overview"
+	Type         RequestType // the type that Wazuh's API uses; routing follows the request instead
+	Async        bool        // must equal the request's is_async
+	Client       string      // must equal the request's local_client_arg
 	Params       []Param
 	Needs        []Permission
 
 	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // set by Typed
 }
 
-// Param is an argument of a function.
+// Param describes an argument of a function.
 type Param struct {
 	Name     string
 	Required bool
 }
 
-// Permission is a permission that a function asks for: action and form of the
-// resource, such as "agent:read" and "agent:id".
+// Permission is an action and a resource type that a function checks, such as
+// "agent:read" and "agent:id".
 type Permission struct{ Action, Resource string }
 
-// Key is the name by which the function is found.
+// Key returns the qualified name under which the function is registered.
 func (f Function) Key() string { return f.Module + "." + f.Name }
 
 // Run calls the function directly, without a node. args must be a JSON object.
@@ -57,8 +57,7 @@ func (f Function) Run(ctx context.Context, c *Call, args json.RawMessage) (resul
 	return f.run(ctx, c, object)
 }
 
-// ArgumentError says that the arguments of a request are not those of the
-// function.
+// ArgumentError reports that the arguments of a request don't fit the function.
 type ArgumentError struct {
 	Function string
 	Reason   string
@@ -66,11 +65,11 @@ type ArgumentError struct {
 
 func (e *ArgumentError) Error() string { return "arguments of " + e.Function + ": " + e.Reason }
 
-// Typed gives the function its Params and Run: arguments are read into an A, a
-// struct whose fields have `json` tags and, where the argument must be given,
-// `required:"true"`. null counts as absent, except for a json.RawMessage with the
-// tag `nullable:"true"`, which receives it. Run returns an *ArgumentError for
-// arguments that do not fit. Typed panics when A is no struct.
+// Typed returns f with run as its implementation and with Params derived from A. A must
+// be a struct, or Typed panics. Its fields have `json` tags, and `required:"true"` if
+// the argument must be given. A null argument leaves its field unset, except that a
+// json.RawMessage tagged `nullable:"true"` receives it. Arguments that don't fit A
+// cause an *ArgumentError.
 func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (result.Result, error)) Function {
 	params := paramsOf(reflect.TypeFor[A]())
 	f.Params = make([]Param, len(params))
@@ -88,7 +87,7 @@ func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (re
 	return f
 }
 
-// param is a Param and its field.
+// param is a Param with the index of its struct field.
 type param struct {
 	Param
 	index    []int
@@ -109,8 +108,8 @@ func paramsOf(t reflect.Type) (list []param) {
 	return list
 }
 
-// readParams reads arguments into a struct. Names are told apart to the
-// letter, as the original does. The errors hold names, never values.
+// readParams decodes args into a struct. Names are case-sensitive, as in Wazuh. Errors
+// contain names but never values.
 func readParams(into reflect.Value, params []param, args result.Object) error {
 	for _, m := range args {
 		i := slices.IndexFunc(params, func(p param) bool { return p.Name == m.Name })
@@ -142,13 +141,13 @@ func readArgument(value json.RawMessage, into any) error {
 	return json.Unmarshal(value, into)
 }
 
-// Registry is the functions that this node can run.
+// Registry holds the functions that this node can run.
 type Registry struct {
 	functions map[string]*Function
 }
 
-// NewRegistry makes a registry. Two functions of one name, and one without a
-// name or Run, are an error.
+// NewRegistry returns a registry of the given functions. It fails if a function is
+// listed twice or lacks a module, a name or an implementation.
 func NewRegistry(list ...Function) (*Registry, error) {
 	r := &Registry{functions: make(map[string]*Function, len(list))}
 	for _, f := range list {
@@ -164,7 +163,7 @@ func NewRegistry(list ...Function) (*Registry, error) {
 	return r, nil
 }
 
-// Functions lists all functions by module and name.
+// Functions returns all functions, sorted by module and name.
 func (r *Registry) Functions() []Function {
 	list := make([]Function, 0, len(r.functions))
 	for _, f := range r.functions {
@@ -176,5 +175,5 @@ func (r *Registry) Functions() []Function {
 	return list
 }
 
-// find gives the function that a request names, or nil.
+// find returns the function that c names, or nil.
 func (r *Registry) find(c result.Callable) *Function { return r.functions[c.Key()] }

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// exchange is a recorded request on a node's socket, and its answer.
+// exchange is a recorded request on a node's local socket, with its answer.
 type exchange struct {
 	Role    string          `json:"role"`
 	Node    string          `json:"node"`
@@ -33,7 +33,7 @@ func recorded(t *testing.T, name string) []exchange {
 	return recording.Lines[exchange](t, "golden/dapi/"+name)
 }
 
-// ask sends the request as it was sent.
+// ask sends the recorded request to the same node with the same command.
 func (e exchange) ask(ctx context.Context, w *world) ([]byte, error) {
 	switch {
 	case e.Command == "dapi_fwd":
@@ -48,11 +48,12 @@ func (e exchange) function() string {
 	var r struct {
 		F result.Callable `json:"f"`
 	}
-	_ = json.Unmarshal(e.Request, &r) // some are no requests
+	_ = json.Unmarshal(e.Request, &r) // some recorded requests are malformed
 	return r.F.Key()
 }
 
-// same compares JSON whatever its spaces and order of members.
+// diffJSON compares two JSON texts, ignoring whitespace and member order. It returns ""
+// if they are equal.
 func same(t *testing.T, got, want []byte) string {
 	t.Helper()
 	var a, b any
@@ -88,7 +89,7 @@ func TestReplay_Routing(t *testing.T) {
 	}
 }
 
-// stoppedAuth is the daemons as they were when the errors were recorded.
+// stoppedAuth reports the daemon states of the recording: only wazuh-authd is stopped.
 type stoppedAuth struct{}
 
 func (stoppedAuth) State(name string) string {
@@ -98,8 +99,8 @@ func (stoppedAuth) State(name string) string {
 	return "running"
 }
 
-// Bad requests are answered as recorded, but for functions that are not there
-// and what the original could not do.
+// Bad requests get the recorded answers, except for unknown functions and for requests
+// on which Wazuh itself fails.
 func TestReplay_Errors(t *testing.T) {
 	known := functions(t)
 	for i, e := range recorded(t, "errors.jsonl") {
@@ -121,13 +122,14 @@ func TestReplay_Errors(t *testing.T) {
 					if o := read(t, answer); o.Err == nil || o.Err.Extra != "the function "+e.function()+" is not there on this node" {
 						t.Errorf("got %s", answer)
 					}
-				case e.Role == "master" && r.Type == DistributedMaster && r.Args.Has("node_id"): // the original fails
+				case e.Role == "master" && r.Type == DistributedMaster && r.Args.Has("node_id"): // Wazuh fails here; we fan out
 					if got := items(t, answer); !strings.Contains(got, strings.Trim(string(r.Args.Get("node_id")), `"`)) {
 						t.Errorf("got %s", got)
 					}
-				case r.Args.Has("sort"), r.Function.Name == "get_nodes_info" && r.Async: // the data are others
+				case r.Args.Has("sort"), r.Function.Name == "get_nodes_info" && r.Async: // our test data differs
 				default:
-					// Of a worker's request of a type that does not exist the original says that it is the worker's.
+					// For an unknown request type from a worker, Wazuh blames the
+					// worker; we blame the master.
 					want := bytes.ReplaceAll(e.Reply, []byte(`{"w3":`), []byte(`{"m3":`))
 					if d := same(t, answer, want); d != "" {
 						t.Errorf("(-recorded +ours)\n%s", d)
@@ -138,10 +140,10 @@ func TestReplay_Errors(t *testing.T) {
 	}
 }
 
-// Where the original waits for 200 s, or for ever, ours answers at once.
+// When a node disconnects, Wazuh waits for 200 s or for ever. Testudo answers at once.
 func TestReplay_NodeGone(t *testing.T) {
 	want := []fault.Code{fault.UnknownNode, fault.NodeAbsent, fault.UnknownNode, fault.UnknownNode, 0}
-	gone := map[int]bool{0: true, 1: true, 4: true} // w4 has gone before; else it goes while it works
+	gone := map[int]bool{0: true, 1: true, 4: true} // cases where w4 disconnects before the request, not during it
 	for i, e := range recorded(t, "node-gone.jsonl") {
 		t.Run(fmt.Sprintf("%d %s %s", i, e.Node, e.function()), func(t *testing.T) {
 			both(t, func(t *testing.T, plain bool) {

@@ -13,44 +13,44 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Bounds of a request. Its bytes are bounded by Config.RequestBytes.
+// Limits of a request, besides Config.RequestBytes.
 const (
 	maxDepth    = 64
-	maxNames    = 4096 // nodes or daemons that it lists
-	maxNameText = 256  // bytes of one, of the user's name and of an argument's
+	maxNames    = 4096 // number of arguments, nodes or daemons
+	maxNameText = 256  // length of a name in bytes
 )
 
-// leastTimeout is the time-out of a function for requests that have none, or a
-// smaller one: the original's intervals.request_timeout.
+// minTimeout is the default and minimum timeout of a function. It equals Wazuh's
+// intervals.request_timeout.
 const leastTimeout = 10 * time.Second
 
-// RequestType says which node a request is for.
+// RequestType specifies which nodes run a request.
 type RequestType string
 
 // Types of requests.
 const (
-	LocalAny          RequestType = "local_any"          // the node that was asked
+	LocalAny          RequestType = "local_any"          // the node that receives it
 	LocalMaster       RequestType = "local_master"       // the master
-	DistributedMaster RequestType = "distributed_master" // the nodes concerned, by way of the master
+	DistributedMaster RequestType = "distributed_master" // the nodes that the master selects
 )
 
 // Request is a decoded request (docs/dapi.md §1).
 type Request struct {
 	Function     result.Callable
 	Args         result.Object
-	Type         RequestType // not checked: an unknown one is an error of the answer
-	Wait         bool        // the function has no time-out
-	FromCluster  bool        // the master has routed it already
+	Type         RequestType // not validated here; routing rejects an unknown type
+	Wait         bool        // Timeout doesn't apply
+	FromCluster  bool        // the master has routed the request already
 	Async        bool
-	ClientArg    string // name of the argument that takes a local client; "" for none
+	ClientArg    string // argument for which Wazuh supplies a local client; "" for none
 	Services     []string
 	Permissions  rbac.Permissions
 	User         string
 	Broadcasting bool
 	Nodes        []string
-	Timeout      time.Duration // at least leastTimeout
+	Timeout      time.Duration // at least minTimeout
 
-	RemoveDenied bool // nodes without permission are not told as failed
+	RemoveDenied bool // omit denied nodes instead of listing them as failed
 }
 
 var fields = map[string]func(r *Request, value json.RawMessage) error{
@@ -73,9 +73,9 @@ var fields = map[string]func(r *Request, value json.RawMessage) error{
 	},
 }
 
-// DecodeRequest reads a request of at most limit bytes. What it returns refers
-// to data, which must not be changed afterwards. The error is a *fault.Error
-// that can be told to the asker.
+// DecodeRequest decodes a request of at most limit bytes. The result shares memory with
+// data, which the caller must not modify afterwards. The error is a *fault.Error that
+// is safe to send to the asker.
 func DecodeRequest(data []byte, limit int) (*Request, error) {
 	object, err := result.ReadObject(data, result.Limits{Bytes: limit, Depth: maxDepth})
 	if err != nil {
@@ -104,7 +104,7 @@ func DecodeRequest(data []byte, limit int) (*Request, error) {
 	return r, nil
 }
 
-// refused is the error of a request that cannot be decoded.
+// badRequest returns error 1000 with a formatted reason.
 func refused(format string, args ...any) *fault.Error {
 	return fault.New(fault.Unspecified, fmt.Sprintf(format, args...))
 }
@@ -122,7 +122,7 @@ func readArgs(r *Request, v json.RawMessage) (err error) {
 	return err
 }
 
-// maxCallable bounds the JSON of the name of a function.
+// maxCallable limits the size of the JSON that names the function.
 const maxCallable = 64 << 10
 
 func readCallable(v json.RawMessage, to *result.Callable) error {
@@ -172,11 +172,11 @@ func readTexts(v json.RawMessage, to *[]string) error {
 	return nil
 }
 
-// maxTimeout bounds what a request can ask for.
+// maxTimeout is the upper limit for api_timeout.
 const maxTimeout = 24 * time.Hour
 
 func readTimeout(r *Request, v json.RawMessage) error {
-	seconds, err := strconv.ParseFloat(string(v), 64) // what is no number in JSON is none for it
+	seconds, err := strconv.ParseFloat(string(v), 64) // fails for every JSON value except a number
 	if err != nil {
 		return errors.New("no number")
 	}
@@ -186,13 +186,12 @@ func readTimeout(r *Request, v json.RawMessage) error {
 	return nil
 }
 
-// JSON is the request as it is sent to another node, with every key that such
-// a request has.
+// JSON encodes the request for another node. Like Wazuh, it writes default values too.
 func (r *Request) JSON() []byte {
 	var o result.Object
 	raw := func(name string, v json.RawMessage) { o = append(o, result.Member{Name: name, Value: v}) }
-	put := func(name string, v any) { _ = o.Set(name, v) } // all of these can be encoded
-	args, _ := r.Args.MarshalJSON()                        // they are JSON as they came
+	put := func(name string, v any) { _ = o.Set(name, v) } // encoding these types can't fail
+	args, _ := r.Args.MarshalJSON()                        // validated by DecodeRequest
 
 	put("f", r.Function)
 	raw("f_kwargs", args)
@@ -207,7 +206,7 @@ func (r *Request) JSON() []byte {
 	put("broadcasting", r.Broadcasting)
 	put("nodes", append([]string{}, r.Nodes...))
 	put("api_timeout", r.Timeout.Seconds())
-	text, _ := o.MarshalJSON() // members are JSON
+	text, _ := o.MarshalJSON() // all members are valid JSON
 	return text
 }
 

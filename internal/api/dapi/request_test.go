@@ -11,8 +11,7 @@ import (
 
 const anyFunction = `"f": {"__callable__": {"__name__": "get_agents", "__module__": "wazuh.agent", "__qualname__": "get_agents", "__type__": "function"}}`
 
-// A request with everything is sent on as it came, and says everything when it
-// came with little.
+// Encoding preserves a complete request and adds the defaults to a minimal one.
 func TestRequest_JSON(t *testing.T) {
 	const full = `{` + anyFunction + `, "f_kwargs": {"limit": 10, "at": {"__wazuh_datetime__": "2024-01-02"}, "select": null}, "request_type": "distributed_master",
 		"wait_for_complete": true, "from_cluster": true, "is_async": true, "local_client_arg": "lc", "basic_services": ["wazuh-db"],
@@ -50,7 +49,7 @@ func TestRequest_Timeout(t *testing.T) {
 	}
 }
 
-// Lists and texts are read the same with and without the short way.
+// readTexts and readText accept any spacing and escapes, and reject other types.
 func TestReadTexts(t *testing.T) {
 	for text, want := range map[string][]string{
 		`[]`: nil, `[ ]`: {}, `["a"]`: {"a"}, `["a", "b"]`: {"a", "b"}, `["a","b"]`: {"a", "b"}, `[ "a" , "b" ]`: {"a", "b"},
@@ -74,7 +73,7 @@ func TestReadTexts(t *testing.T) {
 	}
 }
 
-// hostile is what a peer may send instead of a request.
+// hostile holds malformed requests that a peer might send.
 var hostile = map[string]string{
 	"nothing":             ``,
 	"no JSON":             `{`,
@@ -132,7 +131,8 @@ func TestDecodeRequest_Hostile(t *testing.T) {
 	}
 }
 
-// Whatever is decoded can be sent on and says the same there.
+// FuzzDecodeRequest checks that every decoded request survives encoding and decoding
+// again.
 func FuzzDecodeRequest(f *testing.F) {
 	for _, text := range hostile {
 		if len(text) < 4096 {

@@ -50,7 +50,7 @@ func TestRoute(t *testing.T) {
 	}
 }
 
-// Which node answers, by who asks, of whom and how.
+// Each combination of entry point and request type reaches the right node.
 func TestRequest_IsRunByTheNodeThatKnows(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -65,7 +65,7 @@ func TestRequest_IsRunByTheNodeThatKnows(t *testing.T) {
 		for name, c := range map[string]struct {
 			ask     func([]byte) ([]byte, error)
 			request []byte
-			want    string // a node, or the number of an error
+			want    string // node name or error number
 		}{
 			"any, of the master":                {onMaster, who(LocalAny, "", ""), "m3"},
 			"any, of a worker":                  {onWorker, who(LocalAny, "", ""), "m3"},
@@ -122,8 +122,8 @@ func TestWorker_WithoutAMaster(t *testing.T) {
 	})
 }
 
-// A request that cannot be decoded is an error of its own for those who can
-// understand it, and a result for a master that waits for a node's answer.
+// A malformed request is an error for local programs. A worker reports it to the master
+// as a result that holds the error.
 func TestUndecodable(t *testing.T) {
 	both(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)

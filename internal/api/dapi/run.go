@@ -11,13 +11,14 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Fallback runs functions that the registry does not have, in another process.
+// Fallback runs functions that aren't in the registry, in another process.
 type Fallback interface {
-	// Run takes a request and gives its answer, both as on the wire.
+	// Run returns the answer to a request. Both are in the JSON wire format.
 	Run(ctx context.Context, request []byte) ([]byte, error)
 }
 
-// run runs a request's function on this node (docs/dapi.md §6).
+// run runs the function of a request on this node, once a slot is free
+// (docs/dapi.md §6).
 func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	dropStar(j.Request)
 	f := e.registry.find(j.Function)
@@ -30,7 +31,7 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	if err := e.ready.check(j.Request, e.origin(j.Request)); err != nil {
 		return e.failed(j.Request, err)
 	}
-	key := "" // functions of the other process take turns as one
+	key := "" // all fallback functions share one per-function limit
 	if f != nil {
 		key = f.Key()
 	}
@@ -41,7 +42,8 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	return e.within(ctx, j, f, release)
 }
 
-// dropStar removes agent_list when it means all agents.
+// dropStar removes agent_list if it is "*", because functions treat an absent list as
+// all agents.
 func dropStar(r *Request) {
 	if string(r.Args.Get(argAgents)) == `"*"` {
 		remove(&r.Args, argAgents)
@@ -58,8 +60,8 @@ func remove(o *result.Object, name string) {
 	*o = kept
 }
 
-// within waits for a function until its time is over. One that goes on keeps
-// its slot.
+// runWithTimeout starts the function and waits for its outcome or its deadline. A
+// function that ignores the deadline keeps its slot until it returns.
 func (e *engine) within(ctx context.Context, j *job, f *Function, release func()) result.Outcome {
 	var cancel context.CancelFunc
 	if j.Wait {
@@ -94,7 +96,7 @@ func (e *engine) within(ctx context.Context, j *job, f *Function, release func()
 	}
 }
 
-// call runs a function and makes an outcome of what it gives.
+// call calls f and converts its result, error or panic into an outcome.
 func (e *engine) call(ctx context.Context, j *job, f *Function) (o result.Outcome) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -117,7 +119,7 @@ func (e *engine) call(ctx context.Context, j *job, f *Function) (o result.Outcom
 	return result.Outcome{Result: r}
 }
 
-// causeOf is why a context ended when that is what the error says.
+// causeOf returns the context's cause if err is the context's error, and err otherwise.
 func causeOf(ctx context.Context, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return context.Cause(ctx)
@@ -127,7 +129,7 @@ func causeOf(ctx context.Context, err error) error {
 
 var errPanic = errors.New("panic")
 
-// fallBack has another process run the function.
+// fallBack runs the function in the Fallback process and decodes its answer.
 func (e *engine) fallBack(ctx context.Context, j *job) result.Outcome {
 	data, err := e.cfg.Fallback.Run(ctx, j.JSON())
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// How a function ends, and what the asker is told of it.
+// Each way in which a function can end produces the right answer and log line.
 func TestRun_Ends(t *testing.T) {
 	const seeLog = "Wazuh Internal Error. See log for more detail"
 	white := `, "rbac_permissions": {"rbac_mode": "white", "agent:read": {"agent:id:001": "allow"}}, "current_user": "ann"`
@@ -23,8 +23,8 @@ func TestRun_Ends(t *testing.T) {
 		ask   ask
 		code  fault.Code
 		class fault.Class
-		text  string // the first node's error
-		log   string // what the log says of it; "" for nothing
+		text  string // expected text in dapi_errors
+		log   string // expected text in the log; "" for no error line
 	}{
 		"a panic":              {ask{function: "test.panic"}, 1000, fault.ClassInternal, seeLog, "a function panicked"},
 		"nothing":              {ask{function: "test.nothing"}, 1000, fault.ClassInternal, "Wazuh Internal Error: the function gives no result", ""},
@@ -81,8 +81,8 @@ func TestRun_Ends(t *testing.T) {
 	}
 }
 
-// A function that does not end keeps its place until it does, so that there are
-// never more than may run.
+// A function that ignores its deadline keeps its slot, so the limit on running
+// functions holds.
 func TestRun_DeafFunctionKeepsItsPlace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Share: 2, Function: 1} })
@@ -99,7 +99,7 @@ func TestRun_DeafFunctionKeepsItsPlace(t *testing.T) {
 	})
 }
 
-// stateOf is daemons with their states; others run.
+// daemonStates maps daemons to their states. Unlisted daemons are running.
 type stateOf map[string]string
 
 func (s stateOf) State(name string) string { return orDefault(s[name], "running") }
@@ -109,7 +109,7 @@ func TestReadiness(t *testing.T) {
 		ready    Readiness
 		function string
 		services []string
-		want     string // not ready; "" for none
+		want     string // daemons that aren't ready; "" for none
 	}{
 		"all run":            {Readiness{Daemons: stateOf{}}, restart, nil, ""},
 		"one has stopped":    {Readiness{Daemons: stateOf{"wazuh-db": "stopped"}}, restart, nil, "wazuh-db->stopped"},
@@ -140,7 +140,7 @@ func TestReadiness(t *testing.T) {
 	}
 }
 
-// A daemon that has come up is seen soon.
+// A daemon that has started is noticed once the cached state expires.
 func TestReadiness_IsLookedAtAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		states := stateOf{"wazuh-db": "stopped"}
@@ -159,7 +159,7 @@ func TestReadiness_IsLookedAtAgain(t *testing.T) {
 	})
 }
 
-// other is another process that has functions.
+// fallbackFunc adapts a function to the Fallback interface.
 type other func(ctx context.Context, request []byte) ([]byte, error)
 
 func (o other) Run(ctx context.Context, request []byte) ([]byte, error) { return o(ctx, request) }
@@ -215,7 +215,7 @@ func TestFallback(t *testing.T) {
 	}
 }
 
-// What runs when a node ends is ended.
+// Close ends a running request at once.
 func TestClose_EndsWhatRuns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

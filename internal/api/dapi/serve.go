@@ -16,16 +16,15 @@ import (
 )
 
 const (
-	// sendings is how many answers are on their way to one node at once. A node
-	// keeps at most 16 unfinished strings of one connection, and the exchanges
-	// about agents have some, too.
+	// maxSending limits the answers in flight to one node. A node accepts at most 16
+	// unfinished long strings per connection, and agent synchronisation needs some of
+	// them.
 	sendings = 8
-	// inline is the longest answer that travels in one frame between Testudo
-	// nodes.
+	// maxInline is the size of the largest answer that Testudo nodes send in one frame.
 	inline = 256 << 10
-	maxID  = 128 // bytes of the id of a request
+	maxID  = 128 // maximum length of a request ID
 
-	// A node that takes no string now is asked again, with growing pauses.
+	// If the peer refuses a long string, retry with exponential backoff.
 	stringTries = 6
 	stringPause = 100 * time.Millisecond
 )
@@ -33,11 +32,11 @@ const (
 // errAskerGone cancels a request whose asker no longer waits for it.
 var errAskerGone = errors.New("the asker has gone")
 
-// served is a request of the other node's that it can call off.
+// served is a running request of the peer, which the peer can cancel.
 type served struct{ cancel context.CancelCauseFunc }
 
-// millisLeft is the time until a context's deadline, at least 1; 0 means that
-// it has none.
+// millisLeft returns the milliseconds until the deadline of ctx, at least 1, or 0 if
+// ctx has no deadline.
 func millisLeft(ctx context.Context) int64 {
 	due, ok := ctx.Deadline()
 	if !ok {
@@ -46,7 +45,7 @@ func millisLeft(ctx context.Context) int64 {
 	return max(1, time.Until(due).Milliseconds())
 }
 
-// handleRequest takes a request: "ID request".
+// handleRequest handles dapi, a request in Wazuh's format.
 func (l *link) handleRequest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	id, request, ok := bytes.Cut(payload, []byte{' '})
 	if !ok || len(id) == 0 || len(id) > maxID {
@@ -59,13 +58,13 @@ func (l *link) handleRequest(_ context.Context, _ *session.Session, payload []by
 	return session.OK(textQueued), err
 }
 
-// refuse tells why a request is not answered, as any other answer is told. It is
-// false when too many are being told so already.
+// refuse sends an error as the answer to a request, in the background. It returns false
+// if too many such errors are in flight.
 func (l *link) refuse(id string, why error) bool {
 	return l.notice(l.refusing, func(ctx context.Context) { l.reply(ctx, id, nil, why) })
 }
 
-// handleTimed takes a request of a Testudo node: "ID milliseconds request".
+// handleTimed handles t_dapi, a request with a deadline from a Testudo node.
 func (l *link) handleTimed(_ context.Context, _ *session.Session, payload []byte, respond func(session.Reply, error)) {
 	id, rest, _ := bytes.Cut(payload, []byte{' '})
 	millis, request, ok := bytes.Cut(rest, []byte{' '})
@@ -78,7 +77,7 @@ func (l *link) handleTimed(_ context.Context, _ *session.Session, payload []byte
 	first.accepted(l.accept(string(id), request, time.Duration(left)*time.Millisecond, first))
 }
 
-// handleEnd ends a request whose asker has gone.
+// handleEnd handles t_dapi_end by cancelling the request.
 func (l *link) handleEnd(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -88,8 +87,8 @@ func (l *link) handleEnd(_ context.Context, _ *session.Session, payload []byte) 
 	return session.OK("Thanks"), nil
 }
 
-// accept begins to answer a request of the other node's, or says that there are
-// too many. payload belongs to the session; first is nil for a 4.7.5 node's.
+// accept starts serving a request of the peer, or returns fault.Busy. It copies
+// payload, which the session reuses. first is nil if the peer is a 4.7.5 node.
 func (l *link) accept(id string, payload []byte, left time.Duration, first *firstReply) error {
 	leave, err := l.e.admit(l.peer(), len(payload))
 	if err != nil {
@@ -108,7 +107,8 @@ func (l *link) accept(id string, payload []byte, left time.Duration, first *firs
 	return nil
 }
 
-// serve answers a request.
+// serve answers a request of the peer and sends the answer, unless the peer has
+// cancelled it. A positive left is the time until the peer's deadline.
 func (l *link) serve(ctx context.Context, id string, request []byte, left time.Duration, first *firstReply) {
 	work, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -142,8 +142,8 @@ func (l *link) serve(ctx context.Context, id string, request []byte, left time.D
 	l.reply(ctx, id, answer.raw, err)
 }
 
-// reply sends an answer, or why there is none. A 4.7.5 master that waits for a
-// request of its own understands results only, so a worker answers with one.
+// reply sends an answer, or err if that is set. A worker sends an error as a result,
+// because a 4.7.5 master understands only results for its own requests.
 func (l *link) reply(ctx context.Context, id string, data session.Pieces, err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.e.cfg.Timeout)
 	defer cancel()
@@ -165,7 +165,7 @@ func (l *link) reply(ctx context.Context, id string, data session.Pieces, err er
 	}
 	l.e.refusals.Log(l.e.cfg.Log, slog.LevelError, "Error sending API response to "+logging.Quote(l.peer())+": "+logging.Quote(err.Error()))
 	var remote *session.RemoteError
-	refused := errors.As(err, &remote) && remote.Command != cmdNewString // nobody waits for it any more
+	refused := errors.As(err, &remote) && remote.Command != cmdNewString // the peer no longer waits for the answer
 	if l.e.master && !refused {
 		l.replyError(ctx, id, err)
 	}
@@ -195,7 +195,8 @@ func (l *link) sendAnswer(ctx context.Context, id string, data session.Pieces) e
 	return err
 }
 
-// sendString sends a string to a node that may have no room for it yet.
+// sendString sends a long string and returns its ID. It retries while the peer has no
+// room for it.
 func (l *link) sendString(ctx context.Context, data session.Pieces) (string, error) {
 	pause := stringPause
 	for try := 1; ; try++ {
@@ -214,21 +215,22 @@ func (l *link) sendString(ctx context.Context, data session.Pieces) (string, err
 }
 
 const (
-	// textQueued is the reply to a request whose answer comes later.
+	// textQueued is the first reply when the answer follows separately.
 	textQueued = "Added request to API requests queue"
-	// answerMark begins a reply that is the answer (docs/extensions.md).
+	// answerMark prefixes a first reply that holds the answer itself
+	// (docs/extensions.md).
 	answerMark = "="
-	// promptly is how long the reply waits for the answer.
+	// replyWait is how long the first reply waits for the answer.
 	promptly = 100 * time.Millisecond
 )
 
-// firstReply is the reply to a request of a Testudo node: the answer itself when
-// that is short and comes at once, else that it comes later. A nil one has been
-// given.
+// firstReply is the reply to a t_dapi frame. It carries the answer if that is short and
+// ready within replyWait, which saves a round trip; otherwise it is textQueued. A nil
+// *firstReply counts as already sent.
 type firstReply struct {
 	respond func(session.Reply, error)
 	given   atomic.Bool
-	waiting *time.Timer // for the answer; nil for a node that understands none here
+	waiting *time.Timer // sends textQueued; nil if the peer doesn't accept answers in replies
 }
 
 func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstReply {
@@ -239,7 +241,8 @@ func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstRep
 	return r
 }
 
-// accepted is called when the request was, or was not.
+// accepted takes the result of link.accept. It replies now if there is an error or if
+// the peer doesn't accept answers in replies.
 func (r *firstReply) accepted(err error) {
 	switch {
 	case err != nil:
@@ -250,7 +253,7 @@ func (r *firstReply) accepted(err error) {
 	}
 }
 
-// give gives the reply, unless another one was given. It says whether it did.
+// send sends the reply unless one has been sent already, and reports whether it did.
 func (r *firstReply) give(reply session.Reply, err error) bool {
 	first := !r.given.Swap(true)
 	if first {
@@ -259,7 +262,7 @@ func (r *firstReply) give(reply session.Reply, err error) bool {
 	return first
 }
 
-// queued replies that the answer comes later.
+// queued sends textQueued unless a reply has been sent already.
 func (r *firstReply) queued() {
 	if r != nil && !r.given.Load() {
 		r.stop()
@@ -267,7 +270,8 @@ func (r *firstReply) queued() {
 	}
 }
 
-// answer replies with the answer, or says that it must take the other way.
+// answer tries to send the answer as the reply. If it returns false, the caller must
+// send the answer separately.
 func (r *firstReply) answer(data session.Pieces) bool {
 	size := data.Len()
 	if r == nil || r.waiting == nil || size > inline || r.given.Load() {

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// far is a Testudo worker made by hand, with what the master sends it beside
-// replies.
+// fakeTestudoWorker connects a Testudo worker that the test controls. The channel
+// receives the answers that the master sends as separate requests.
 func (w *world) far(features ...string) (*pairtest.End, chan string) {
 	got := make(chan string, 1)
 	_, far, _ := pairtest.Connect(w.t, "w3", false, pairtest.Of(w.Offer), func(e *pairtest.End) {
@@ -31,8 +31,8 @@ func TestFirstReply(t *testing.T) {
 		name     string
 		features []string
 		request  []byte
-		reply    string // how it begins
-		later    string // how what comes then begins
+		reply    string // prefix of the first reply
+		later    string // prefix of the request that follows; "" for none
 	}{
 		{"at once", []string{session.FeatureReplies}, quick, `={"__wazuh_result__"`, ""},
 		{"an error at once", []string{session.FeatureReplies}, ask{function: "test.plain_error"}.JSON(), `={"__wazuh_exception__"`, ""},
@@ -62,7 +62,7 @@ func TestFirstReply(t *testing.T) {
 	}
 }
 
-// Who is told that there are too many requests is told nothing else.
+// A t_dapi request beyond the limit gets error 3090 as its first reply.
 func TestFirstReply_Busy(t *testing.T) {
 	for _, features := range [][]string{nil, {session.FeatureReplies}} {
 		inBubble(t, func(t *testing.T) {

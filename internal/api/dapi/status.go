@@ -13,24 +13,24 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Record is what a node remembers of a request that it answered or sent on. It
-// holds neither arguments nor answers.
+// Record describes a request that a node answered or relayed. It holds neither the
+// arguments nor the answer.
 type Record struct {
-	ID       string // as its asker calls it
-	Function string // empty for one that was sent on without a look
-	From     string // the node that asked; our own for its programs
+	ID       string // the asker's ID for the request
+	Function string // empty if the request was relayed undecoded
+	From     string // the node that asked; this node for local programs
 	Began    time.Time
 	Took     time.Duration
-	Code     int  // number of the error, 0 for a result
-	Bytes    int  // of the answer
-	Gone     bool // the asker went before it came
+	Code     int  // error number, or 0
+	Bytes    int  // size of the answer
+	Gone     bool // the asker cancelled before the answer was ready
 	Hops     []Hop
 }
 
-// Hop is a node that was asked for a request, or for a part of it.
+// Hop describes one node's part in a request.
 type Hop struct {
 	Node string
-	ID   string // of the request there; empty for the node itself
+	ID   string // ID of the request on that node; empty for this node
 	Took time.Duration
 	Code int
 }
@@ -47,12 +47,12 @@ type recordJSON struct {
 	Hops     []Hop     `json:"nodes,omitempty"`
 }
 
-// MarshalJSON writes the record as /status shows it.
+// MarshalJSON encodes the record for /status.
 func (r Record) MarshalJSON() ([]byte, error) {
 	return json.Marshal(recordJSON{r.ID, r.Function, r.From, r.Began, r.Took.Seconds(), r.Code, r.Bytes, r.Gone, r.Hops})
 }
 
-// UnmarshalJSON reads what MarshalJSON writes.
+// UnmarshalJSON is the inverse of MarshalJSON.
 func (r *Record) UnmarshalJSON(data []byte) error {
 	var in recordJSON
 	if err := json.Unmarshal(data, &in); err != nil {
@@ -69,12 +69,12 @@ type hopJSON struct {
 	Code    int     `json:"error,omitempty"`
 }
 
-// MarshalJSON writes the hop as /status shows it.
+// MarshalJSON encodes the hop for /status.
 func (h Hop) MarshalJSON() ([]byte, error) {
 	return json.Marshal(hopJSON{h.Node, h.ID, h.Took.Seconds(), h.Code})
 }
 
-// UnmarshalJSON reads what MarshalJSON writes.
+// UnmarshalJSON is the inverse of MarshalJSON.
 func (h *Hop) UnmarshalJSON(data []byte) error {
 	var in hopJSON
 	if err := json.Unmarshal(data, &in); err != nil {
@@ -86,10 +86,10 @@ func (h *Hop) UnmarshalJSON(data []byte) error {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// records is how many records a node keeps.
+// maxRecords is the number of records that a node keeps.
 const records = 64
 
-// ring keeps the last records.
+// ring is a ring buffer of the latest records.
 type ring struct {
 	mu   sync.Mutex
 	list []*Record
@@ -107,7 +107,7 @@ func (r *ring) add(rec *Record) {
 	r.next = (r.next + 1) % records
 }
 
-// last lists the records, the newest first.
+// last returns copies of the records, newest first.
 func (r *ring) last() []Record {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -121,16 +121,16 @@ func (r *ring) last() []Record {
 	return list
 }
 
-// Status is how busy an end is, and what it did last.
+// Status holds the current load and the latest requests of a Master or Worker.
 type Status struct {
-	Running     int      `json:"running"`      // functions
-	Waiting     int      `json:"waiting"`      // requests whose function has not begun
-	Open        int      `json:"open"`         // requests in all, with those that wait for other nodes or are being answered
-	AnswerBytes int64    `json:"answer_bytes"` // of the answers held
-	Last        []Record `json:"last"`         // the newest first
+	Running     int      `json:"running"`      // running functions
+	Waiting     int      `json:"waiting"`      // requests that wait for a slot
+	Open        int      `json:"open"`         // all unfinished requests, including those that wait for other nodes
+	AnswerBytes int64    `json:"answer_bytes"` // total size of the answers in memory
+	Last        []Record `json:"last"`         // newest first
 }
 
-// Status tells how busy this end is.
+// Status returns the current load and the latest requests.
 func (e *engine) Status() Status {
 	s := Status{Last: e.recent.last()}
 	s.Running, s.Waiting = e.slots.Load()

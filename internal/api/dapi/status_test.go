@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The way of a call from a program of one worker to an agent of another can be
-// followed through the nodes' records, by the ids, with the time at each hop.
+// The IDs in the records trace a call from one worker through the master to another
+// worker, with the time at each hop.
 func TestRecords_LeadFromNodeToNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -55,7 +55,7 @@ func TestRecords_AreBounded(t *testing.T) {
 	}
 }
 
-// While something runs, the status tells so.
+// Status counts running, waiting and open requests.
 func TestStatus(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Share: 1} })

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// bare joins an end of ours to a peer of bare frames.
+// rawPeer connects a Master or Worker to a peer that sends and receives raw frames.
 func bare(t *testing.T, offer pairtest.Offer) *peertest.Peer {
 	t.Helper()
 	near, far := memnet.Pipe()
@@ -31,8 +31,8 @@ func bare(t *testing.T, offer pairtest.Offer) *peertest.Peer {
 	return peertest.New(t, far)
 }
 
-// The requests that two real nodes put to each other, put to ours in the place
-// of either: the same replies, and the answer in the same steps.
+// Requests recorded between two Wazuh nodes get the same replies from Testudo, and the
+// answer follows in the same frames.
 func TestReplay_FrameByFrame(t *testing.T) {
 	recorded := pairtest.Recording(t)
 	master := NewMaster(Config{Node: "master"}, functions(t), whoReports, func() []string { return nil })

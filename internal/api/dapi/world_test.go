@@ -18,7 +18,7 @@ import (
 
 func inBubble(t *testing.T, f func(t *testing.T)) { t.Helper(); synctest.Test(t, f) }
 
-// roster says in tests who reports where.
+// roster is a fixed list that implements Agents.
 type roster []AgentNode
 
 func (r roster) NodesOf(_ context.Context, ids []agent.ID) (list []AgentNode, err error) {
@@ -30,13 +30,13 @@ func (r roster) NodesOf(_ context.Context, ids []agent.ID) (list []AgentNode, er
 	return list, nil
 }
 
-// whoReports is who reported where when the recordings were made.
+// recordedAgents holds the node of each agent at the time of the recordings.
 var whoReports = roster{
 	{0, "m3"}, {1, "m3"}, {2, "m3"}, {3, "m3"}, {4, "m3"}, {5, "w3"}, {6, "w3"}, {7, "w3"}, {8, "w3"},
 	{9, "w4"}, {10, "w4"}, {11, "w9"}, {12, "unknown"},
 }
 
-// world is a cluster of a master m3 and workers.
+// world is a test cluster: the master m3 and its workers.
 type world struct {
 	*Master
 	t       *testing.T
@@ -47,14 +47,14 @@ type world struct {
 	names []string // connected workers
 }
 
-// member is a worker of the world.
+// member is a worker of the test cluster.
 type member struct {
 	*Worker
 	master, worker *pairtest.End
 	cut            func()
 }
 
-// node makes the configuration of a node.
+// node returns the configuration of a node, modified by change if that isn't nil.
 func (w *world) node(name string, change func(*Config)) Config {
 	cfg := Config{Node: name, Log: w.log.Logger()}
 	if change != nil {
@@ -63,7 +63,8 @@ func (w *world) node(name string, change func(*Config)) Config {
 	return cfg
 }
 
-// newWorld starts a master m3. change, which may be nil, is for all nodes.
+// newWorld starts the master m3. If change isn't nil, it modifies the master's
+// configuration.
 func newWorld(t *testing.T, change func(*Config)) *world {
 	t.Helper()
 	w := &world{t: t, log: peertest.NewLines(), workers: make(map[string]*member)}
@@ -76,8 +77,8 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 	return w
 }
 
-// join connects a worker. To a plain one, and for it, the other is a 4.7.5
-// node.
+// join connects a worker. If plain is set, worker and master treat each other as 4.7.5
+// nodes.
 func (w *world) join(name string, plain bool, change func(*Config)) *member {
 	w.t.Helper()
 	m := &member{Worker: NewWorker(w.node(name, change), functions(w.t))}
@@ -98,7 +99,8 @@ func (w *world) join(name string, plain bool, change func(*Config)) *member {
 	return m
 }
 
-// both are the two kinds of peers.
+// forBothPeers runs f in a synctest bubble, once for Testudo peers and once for 4.7.5
+// peers.
 func both(t *testing.T, f func(t *testing.T, plain bool)) {
 	for _, plain := range []bool{false, true} {
 		t.Run(map[bool]string{false: "Testudo", true: "4.7.5"}[plain], func(t *testing.T) {
@@ -107,12 +109,12 @@ func both(t *testing.T, f func(t *testing.T, plain bool)) {
 	}
 }
 
-// ask is a request in few words.
+// ask describes a request for tests.
 type ask struct {
 	function    string
 	args        string // "{}" when empty
 	requestType RequestType
-	more        string // further keys, each with a comma before it
+	more        string // further JSON members, each preceded by a comma
 }
 
 func (a ask) JSON() []byte {
@@ -132,10 +134,10 @@ func orDefault(s, d string) string {
 	return s
 }
 
-// everybody is the key that names the nodes of the recordings.
+// allNodes is the "nodes" member for the cluster of the recordings.
 const everybody = `, "nodes": ["m3", "w3", "w4"]`
 
-// read reads an answer.
+// read decodes an answer.
 func read(t *testing.T, data []byte) result.Outcome {
 	t.Helper()
 	o, err := result.Decode(data, result.Limits{})
@@ -145,7 +147,8 @@ func read(t *testing.T, data []byte) result.Outcome {
 	return o
 }
 
-// items are the affected items of an answer, which is to be a result.
+// items returns the affected items of an answer, joined by spaces. It fails the test
+// for any other kind of answer.
 func items(t *testing.T, data []byte) string {
 	t.Helper()
 	o := read(t, data)
@@ -160,7 +163,7 @@ func items(t *testing.T, data []byte) string {
 	return strings.Join(list, " ")
 }
 
-// code is the number of an answer's error, 0 for a result.
+// code returns the error number of an answer, or 0 for a result.
 func code(t *testing.T, data []byte) fault.Code {
 	t.Helper()
 	if o := read(t, data); o.Err != nil {
@@ -169,7 +172,7 @@ func code(t *testing.T, data []byte) fault.Code {
 	return 0
 }
 
-// mustAsk asks and wants an answer.
+// mustAsk returns answer, or fails the test if err is set.
 func mustAsk(t *testing.T, answer []byte, err error) []byte {
 	t.Helper()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// call runs a function of m3 as it is, without the way of a request.
+// call runs an agent function directly, as the master m3, without routing.
 func (w *world) call(name, args, permissions string) (result.Result, error) {
 	w.t.Helper()
 	p, err := rbac.Parse(json.RawMessage(permissions))
@@ -31,7 +31,7 @@ func (w *world) call(name, args, permissions string) (result.Result, error) {
 
 const everything = `{"rbac_mode": "black"}`
 
-// brief is an answer in short: ids, how many there are, what failed.
+// summary formats an answer as its IDs, its total and its failed items.
 func brief(t *testing.T, r result.Result) string {
 	t.Helper()
 	a, ok := r.(*result.Affected)
@@ -76,7 +76,7 @@ func checkAgents(t *testing.T, w *world) {
 		{"get_agents", `{"filters": {"ip": "10.0.0.4"}}`, "4 of 1"},
 		{"get_agents", `{"filters": {"registerIP": "any"}, "limit": 1}`, "1 of 12"},
 		{"get_agents", `{"filters": {"older_than": "0s"}, "limit": 1}`, "0 of 13"},
-		{"get_agents", `{"filters": {"older_than": "10d"}}`, "12 of 1"}, // by when it was added; the manager never
+		{"get_agents", `{"filters": {"older_than": "10d"}}`, "12 of 1"}, // by date added; never matches the manager
 		{"get_agents", `{"q": "group=web;lastKeepAlive<100000d"}`, "1 3 6 8 11 of 5"},
 		{"get_agents", `{"q": "id!=001;(status=active;(node_name=m3,group=db));id!=000"}`, "2 3 4 8 of 4"},
 		{"get_agents", `{"q": "id!=0;group=null"}`, " of 0"},
@@ -89,10 +89,10 @@ func checkAgents(t *testing.T, w *world) {
 		{"get_agents", `{"q": "group=null"}`, "0 of 1"},
 		{"get_agents", `{"q": "os.major>11;os.minor=5", "limit": 1}`, "1 of 11"},
 		{"get_agents", `{"q": "version=v4.7.5;id<3"}`, "1 2 of 2"},
-		{"get_agents", `{"q": "disconnection_time>1d"}`, " of 0"}, // none has a time
+		{"get_agents", `{"q": "disconnection_time>1d"}`, " of 0"}, // no agent has a disconnection time
 		{"get_agents", `{"search": {"value": "AGENT-00001", "negation": false}}`, "10 11 12 of 3"},
 		{"get_agents", `{"search": {"value": "agent", "negation": true}}`, "0 of 1"},
-		{"get_agents", `{"search": {"value": "0000000000a", "negation": false}}`, " of 0"}, // a key
+		{"get_agents", `{"search": {"value": "0000000000a", "negation": false}}`, " of 0"}, // keys aren't searched
 		{"get_agents", `{"agent_list": ["003", "999", "3", "nobody", "../x"]}`, "3 of 1, 1701: [999 3 nobody ../x]"},
 		{"get_agents", `{"agent_list": ["999"]}`, " of 0, 1701: [999]"},
 		{"get_agents", `{"agent_list": []}`, " of 0"},
@@ -118,7 +118,7 @@ func checkAgents(t *testing.T, w *world) {
 	}
 }
 
-// What is wrong with a request is told, whoever asks.
+// Invalid arguments cause the same error with full and with restricted permissions.
 func TestAgents_Wrong(t *testing.T) { overBoth(t, checkAgentsWrong) }
 
 func checkAgentsWrong(t *testing.T, w *world) {
@@ -203,7 +203,7 @@ func checkAgentsPermissions(t *testing.T, w *world) {
 	}
 }
 
-// The answers about one thing.
+// TestAgents_Plain covers the functions that return one object instead of a list.
 func TestAgents_Plain(t *testing.T) { overBoth(t, checkAgentsPlain) }
 
 func checkAgentsPlain(t *testing.T, w *world) {
@@ -236,7 +236,7 @@ func checkAgentsPlain(t *testing.T, w *world) {
 	}
 }
 
-// What was refused is told behind all else that failed.
+// Denied nodes come last among the failed items.
 func TestNodes_Permissions(t *testing.T) {
 	w := newWorld(t)
 	p, err := rbac.Parse(json.RawMessage(`{"rbac_mode": "black", "cluster:read": {"node:id:w3": "deny"}}`))
@@ -263,8 +263,7 @@ func quoted(text string) string {
 	return string(b)
 }
 
-// A node whose agent database another program has says so, or leaves the functions
-// to a process that can ask it.
+// Without an agent database, the functions fail with an error that says so.
 func TestAgents_NoDatabase(t *testing.T) {
 	w := newWorld(t)
 	w.agents = agentsWithout(w)

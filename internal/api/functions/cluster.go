@@ -17,8 +17,8 @@ const (
 	moduleCluster = "wazuh.cluster"
 	moduleControl = "wazuh.core.cluster.control"
 
-	// localClient is the argument that the original fills with a client of the
-	// local socket.
+	// localClient is the argument for which Wazuh supplies a client of the local
+	// socket.
 	localClient = "lc"
 
 	nodeID       = "node:id"
@@ -29,7 +29,7 @@ func readsNodes() []dapi.Permission {
 	return []dapi.Permission{{Action: readsCluster, Resource: nodeID}}
 }
 
-// clusterFunctions are the functions about nodes.
+// clusterFunctions implements the functions about nodes.
 type clusterFunctions struct{ d Deps }
 
 func (f *clusterFunctions) functions() []dapi.Function {
@@ -59,8 +59,8 @@ func (f *clusterFunctions) functions() []dapi.Function {
 
 type none struct{}
 
-// ownInfo is the answer of the functions that tell one thing of this node. A
-// user who may not read it gets an error, or nothing where all nodes are asked.
+// ownInfo adds one item about this node to r. A user who may not read the node gets
+// error 4000, or an empty result if the request is a broadcast.
 func (f *clusterFunctions) ownInfo(c *dapi.Call, r *result.Affected, item func() (any, error)) (result.Result, error) {
 	if !c.Permissions.Allows(readsCluster, nodeID+":"+c.Node) {
 		if c.Broadcasting {
@@ -99,7 +99,7 @@ func (f *clusterFunctions) status(_ context.Context, c *dapi.Call, _ none) (resu
 		return nil, rbac.Denied("*:*")
 	}
 	yes := map[bool]string{true: "yes", false: "no"}
-	// Whoever reads this is answered by the daemon itself: it runs.
+	// The cluster daemon itself answers, so it is always running.
 	return result.NewPlain(json.RawMessage(`{"data": {"enabled": "` + yes[f.d.Enabled] + `", "running": "yes"}}`))
 }
 
@@ -112,7 +112,7 @@ func (f *clusterFunctions) ruleset(ctx context.Context, _ *dapi.Call, _ none) (r
 }
 
 type syncedArgs struct {
-	Master map[string]string `json:"master_md5" required:"true"` // path to hash, whatever the name says
+	Master map[string]string `json:"master_md5" required:"true"` // hash by path; not MD5, despite the name
 }
 
 func (f *clusterFunctions) synced(ctx context.Context, c *dapi.Call, a syncedArgs) (result.Result, error) {
@@ -143,9 +143,8 @@ func (f *clusterFunctions) synced(ctx context.Context, c *dapi.Call, a syncedArg
 	})
 }
 
-// readable parts the nodes that the user named, or all there are for nil, into
-// those he may read and those that he may not. The error is that of a user who
-// may read none of those he named.
+// readable splits the named nodes, or all nodes if named is nil, into those that the
+// user may and may not read. It returns error 4000 if every named node is denied.
 func (f *clusterFunctions) readable(ctx context.Context, c *dapi.Call, named []string) (rbac.Verdict, error) {
 	verdict, err := c.Permissions.Filter(rbac.Ask{
 		Action: readsCluster, Type: nodeID, Named: named,
@@ -188,7 +187,7 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 	}
 	slices.SortFunc(health.Nodes, func(a, b result.Member) int { return cmp.Compare(a.Name, b.Name) })
 	for _, n := range health.Nodes {
-		// Such a name has a client that is there for one transfer.
+		// Names that start with "tmp" belong to Wazuh's short-lived transfer clients.
 		if !strings.HasPrefix(n.Name, "tmp") {
 			r.Items = append(r.Items, n.Value)
 		}
@@ -197,8 +196,8 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 	return r, nil
 }
 
-// refuse takes down the resources that were named and may not be read. It comes
-// when all else is taken down (docs/dapi.md §4).
+// addDenied adds the denied nodes to r as failed items. Call it last, because they must
+// follow all other failures (docs/dapi.md §4).
 func refuse(r *result.Affected, v rbac.Verdict) {
 	if len(v.Denied) > 0 {
 		r.Fail(rbac.Denied(nodeID, v.Denied...), fault.TextIDs(v.Denied...)...)
@@ -208,7 +207,7 @@ func refuse(r *result.Affected, v rbac.Verdict) {
 func text(s string) json.RawMessage {
 	b, err := json.Marshal(s)
 	if err != nil {
-		return json.RawMessage(`""`) // a string always encodes
+		return json.RawMessage(`""`) // unreachable: every string can be encoded
 	}
 	return b
 }

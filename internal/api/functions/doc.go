@@ -1,6 +1,6 @@
-// Package functions is the one table of all functions of the distributed API
-// that a Testudo node has (docs/functions.md). Those about the cluster are made
-// here, the others come from the packages that know their subject.
+// Package functions builds the table of all distributed API functions that a Testudo
+// node has (docs/functions.md). It implements the functions about the cluster; other
+// packages contribute theirs as a Part.
 package functions
 
 import (
@@ -11,8 +11,8 @@ import (
 	"testudo/internal/cluster/nodeinfo"
 )
 
-// Nodes is nodeinfo.Master or nodeinfo.Worker. What is shown of nodes is JSON, as
-// is the filter of GetHealth (docs/nodeinfo.md); errors are *fault.Error.
+// Nodes is implemented by nodeinfo.Master and nodeinfo.Worker. Results and the filter
+// of GetHealth are JSON (docs/nodeinfo.md); errors are *fault.Error.
 type Nodes interface {
 	Names(ctx context.Context) ([]string, error)
 	List(ctx context.Context, filter nodeinfo.NodeFilter) (items []json.RawMessage, total int, err error)
@@ -20,23 +20,23 @@ type Nodes interface {
 	GetHash(ctx context.Context) ([]byte, error)
 }
 
-// Part is a package that brings functions of its own.
+// Part contributes functions to the table.
 type Part interface {
 	Functions() []dapi.Function
 }
 
-// Deps is what the functions need of the node.
+// Deps holds the dependencies of the functions.
 type Deps struct {
 	Cluster string                 // name of the cluster
-	Role    string                 // of this node: "master" or "worker"
+	Role    string                 // this node's role: "master" or "worker"
 	Enabled bool                   // the cluster is configured and not disabled
-	Config  func() ([]byte, error) // the section <cluster> as JSON
+	Config  func() ([]byte, error) // returns the <cluster> section as JSON
 	Nodes   Nodes
 
 	Parts []Part // agentapi, managerapi, rulesetapi
 }
 
-// Table lists all functions.
+// Table returns all functions.
 func Table(d Deps) []dapi.Function {
 	list := (&clusterFunctions{d}).functions()
 	for _, part := range d.Parts {

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// expect runs a function about agents and compares its answer in brief.
+// expect runs an agent function and compares the summary of its answer with want.
 func (w *world) expect(function, args, want string) {
 	w.t.Helper()
 	r, err := w.call(function, args, everything)
@@ -83,7 +83,7 @@ func TestAgents_BeyondOnePage(t *testing.T) {
 	w.expect("get_agents_keys", `{"agent_list": ["1000", "999"]}`, "999 1000 of 2")
 }
 
-// "null" has a meaning in filters, but not as the name of a group.
+// "null" is special in filters, but not as a group name.
 func TestAgents_GroupNamedNull(t *testing.T) {
 	w := newWorld(t)
 	w.write("etc/shared/null/agent.conf", emptyConf)

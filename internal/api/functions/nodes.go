@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// clusterLimit is how many nodes a list has unless the user says.
+// clusterLimit is the default limit for a list of nodes.
 const clusterLimit = 500
 
 type nodesArgs struct {
@@ -60,7 +60,8 @@ func (f *clusterFunctions) nodes(ctx context.Context, c *dapi.Call, a nodesArgs)
 	return r, f.list(ctx, r, names, a)
 }
 
-// list adds the nodes of the names, of all for nil, that the other arguments want.
+// list fills r with the nodes that match the arguments. It considers only the nodes in
+// names, or all if names is nil.
 func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names []string, a nodesArgs) error {
 	var wanted query.Request
 	if a.Q != "" {
@@ -74,7 +75,7 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 		if wanted, err = page.Request(clusterLimit); err != nil {
 			return err
 		}
-		a.Offset, a.Limit = nil, json.RawMessage("null") // the query sees all nodes
+		a.Offset, a.Limit = nil, json.RawMessage("null") // page after the query has filtered all nodes
 	}
 	filter, err := a.filter(names)
 	if err != nil {
@@ -86,7 +87,7 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 	return err
 }
 
-// filter is the argument of get_nodes.
+// filter converts the arguments to a nodeinfo.NodeFilter.
 func (a *nodesArgs) filter(names []string) (nodeinfo.NodeFilter, error) {
 	var given result.Object
 	for _, m := range []result.Member{

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// exchange is a line of a recording: a request to the API process, or a raw one
+// exchange is one line of a recording: a call of Wazuh's API process, or a raw request
 // on a socket.
 type exchange struct {
 	Node     string          `json:"node"`
@@ -52,8 +52,8 @@ func recorded(t *testing.T, name string) (list []exchange) {
 	return list
 }
 
-// request is what the API process would have sent, had it not run the function
-// itself.
+// request returns the recorded request. For a call that the API process ran itself, it
+// builds the equivalent request.
 func (e *exchange) request(t *testing.T) []byte {
 	t.Helper()
 	if e.Asked == "" {
@@ -72,8 +72,8 @@ func (e *exchange) request(t *testing.T) []byte {
 	return append(o, e.Options...).JSON()
 }
 
-// answer asks the node that ran it: w3's API process sends what is the master's
-// to the master.
+// answer sends the request to the node that ran it in the recording, and returns the
+// answer.
 func (w *world) answer(e *exchange) []byte {
 	w.t.Helper()
 	node := e.Node
@@ -93,7 +93,7 @@ func (w *world) answer(e *exchange) []byte {
 	return answer
 }
 
-// decoded reads JSON for a comparison whatever its spaces and order of members.
+// decoded decodes JSON for comparisons that ignore whitespace and member order.
 func decoded(t *testing.T, data []byte) (v any) {
 	t.Helper()
 	dec := json.NewDecoder(bytes.NewReader(data))
@@ -104,7 +104,7 @@ func decoded(t *testing.T, data []byte) (v any) {
 	return v
 }
 
-// compare compares an answer member by member.
+// compare reports the differences between two JSON answers.
 func compare(t *testing.T, got, want []byte) {
 	t.Helper()
 	if d := cmp.Diff(decoded(t, want), decoded(t, got)); d != "" {
@@ -112,10 +112,10 @@ func compare(t *testing.T, got, want []byte) {
 	}
 }
 
-// has tells whether the function is one of those tested here.
+// has reports whether the function of e is in functions.
 func has(functions map[string]bool, e *exchange) bool { return functions[e.Function] }
 
-// tested is a set of the functions in the parts of the table tested here.
+// tested returns the set of functions that these tests cover.
 func tested(t *testing.T, w *world) map[string]bool {
 	t.Helper()
 	set := map[string]bool{}
@@ -141,7 +141,7 @@ func TestReplay_Cluster(t *testing.T) {
 				}
 			}
 			if e.Type == "distributed_master" {
-				return // package dapi asks several nodes; what each answers has been compared
+				return // dapi tests the merging; each node's answer was compared above
 			}
 			if strings.HasSuffix(e.Function, "get_health_nodes") && e.Node != "m3" {
 				w.info.health = healthOf(t, e.Reply)
@@ -151,8 +151,8 @@ func TestReplay_Cluster(t *testing.T) {
 	}
 }
 
-// healthOf makes an answer to get_health of one to get_health_nodes, for
-// requests of which no more was recorded.
+// healthOf rebuilds a get_health answer from a get_health_nodes answer, for recordings
+// that lack the former.
 func healthOf(t *testing.T, reply []byte) []byte {
 	t.Helper()
 	o, err := result.Decode(reply, result.Limits{})
@@ -174,8 +174,8 @@ func healthOf(t *testing.T, reply []byte) []byte {
 	return append(append([]byte(`{"nodes":`), nodes.JSON()...), '}')
 }
 
-// What others changed between the recorded requests about groups: before the
-// request of that number agents have these groups.
+// regroupings holds the group changes that happened between recorded requests, by the
+// index of the next request.
 var regroupings = map[int]map[agent.ID]string{
 	10: {1: "default,web,db", 4: "web"},
 	17: {2: "default", 3: "default", 1: "default,db"},
@@ -202,8 +202,8 @@ func checkReplayGroups(t *testing.T, w *world) {
 	}
 }
 
-// withOurHashes puts the hashes of our files in the place of those of which the
-// recordings do not hold the content.
+// withOurHashes replaces the hashes of files whose content wasn't recorded with the
+// hashes of our test files.
 func withOurHashes(reply []byte) []byte {
 	return []byte(strings.NewReplacer(
 		"e5a82daff36f94240ef4174791e856c2", "865d8beafeca57bf46ce697455316a9d", // merged.mg
@@ -223,8 +223,8 @@ func checkReplayPermissions(t *testing.T, w *world) {
 		t.Run(fmt.Sprintf("%d %s", i, e.Function), func(t *testing.T) {
 			answer := w.answer(&e)
 			if bytes.Contains(e.Reply, []byte("RAISED")) {
-				// The original's process had the context of an earlier request: it could
-				// not answer. The permissions refuse it.
+				// Wazuh failed here because its process kept the context of an earlier
+				// request. The permissions deny the request.
 				if !bytes.Contains(answer, []byte(`"code": 4000`)) {
 					t.Errorf("%s, want error 4000", answer)
 				}
@@ -240,7 +240,7 @@ func TestReplay_Errors(t *testing.T) {
 	known := tested(t, w)
 	for _, name := range []string{"errors.jsonl", "routing.jsonl"} {
 		for i, e := range recorded(t, name) {
-			// Package dapi has the tests of requests that do not reach a function.
+			// Skip requests that don't reach a function; package dapi tests them.
 			if !has(known, &e) || !bytes.Contains(e.Reply, []byte(`"__wazuh_`)) || e.Type == "nonsense" || e.Type == "distributed_master" ||
 				e.To != "" && e.Type != "local_any" || bytes.Contains(e.Reply, []byte("not_ready_daemons")) || bytes.Contains(e.Request, []byte("zzz\"]")) {
 				continue

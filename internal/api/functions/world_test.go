@@ -20,7 +20,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// world is the cluster of the recordings: master m3, workers w3 and w4, twelve
+// world is the cluster of the recordings: master m3, workers w3 and w4, and twelve
 // agents in three groups.
 type world struct {
 	t      *testing.T
@@ -31,8 +31,7 @@ type world struct {
 	agents *agentapi.API
 }
 
-// recordedNodes answers about nodes as nodeinfo does, about health and hashes as
-// recorded.
+// recordedNodes is a nodeinfo.Master that returns recorded health data and hashes.
 type recordedNodes struct {
 	*nodeinfo.Master
 	health, hash []byte
@@ -41,13 +40,13 @@ type recordedNodes struct {
 func (n *recordedNodes) GetHealth(context.Context, []byte) ([]byte, error) { return n.health, nil }
 func (n *recordedNodes) GetHash(context.Context) ([]byte, error)           { return n.hash, nil }
 
-// clusterSection is <cluster> of the recorded nodes.
+// clusterSection returns the <cluster> section of a recorded node as JSON.
 func clusterSection(node, role string) []byte {
 	return fmt.Appendf(nil, `{"name": "wazuh", "node_name": %q, "node_type": %q, "key": "c98b62a9b6169ac5f67dae55ae4a9088", "port": 1616, `+
 		`"bind_addr": "127.0.0.1", "nodes": ["127.0.0.1"], "hidden": "no", "disabled": false}`, node, role)
 }
 
-// The file that a new group gets, and what its hash was.
+// emptyConf is the agent.conf of a new group.
 const emptyConf = "<agent_config>\n\n  <!-- Shared agent configuration here -->\n\n</agent_config>\n"
 
 func newWorld(t *testing.T) *world {
@@ -55,8 +54,8 @@ func newWorld(t *testing.T) *world {
 	return newWorldOver(t, false)
 }
 
-// overBoth runs a test over the database of this process, and over one that
-// another program has.
+// forBothDatabases runs test with an embedded agent database and with one behind a
+// socket.
 func overBoth(t *testing.T, test func(*testing.T, *world)) {
 	t.Helper()
 	for name, external := range map[string]bool{"own database": false, "another program's": true} {
@@ -64,8 +63,8 @@ func overBoth(t *testing.T, test func(*testing.T, *world)) {
 	}
 }
 
-// newWorldOver is newWorld with the database in the process, or behind its socket
-// as another program's.
+// newWorldOver returns a world whose agent database is embedded or, if external is set,
+// behind a socket.
 func newWorldOver(t *testing.T, external bool) *world {
 	t.Helper()
 	w := &world{t: t, dir: t.TempDir(), nodes: map[string]*dapi.Master{}}
@@ -112,7 +111,8 @@ func newWorldOver(t *testing.T, external bool) *world {
 	return w
 }
 
-// database is a store, or a client of it.
+// database returns store itself or, if external is set, a client of a socket that
+// serves it.
 func database(t *testing.T, store *agentdb.Store, external bool) agentapi.Database {
 	t.Helper()
 	if !external {
@@ -170,14 +170,14 @@ func openStore(t testing.TB, dir string) *agentdb.Store {
 // recordedAt is the last keep-alive of the recorded agents.
 const recordedAt = 1795351944
 
-// reported is an agent's report. Its arguments: id, a text of the name, node,
-// status, last keep-alive.
+// reported is the format of an agent's report. Its arguments are ID, node, status and
+// last keep-alive.
 const reported = `{"id":%[1]d,"name":"agent-%06[1]d","ip":"10.0.0.%[1]d","os_name":"Debian GNU/Linux","os_version":"12","os_major":"12","os_minor":"5",` +
 	`"os_codename":"bookworm","os_platform":"debian","os_uname":"Linux |agent-%[1]d |6.1.0-18-amd64 |#1 SMP PREEMPT_DYNAMIC Debian 6.1.76-1 (2024-02-01) |x86_64",` +
 	`"os_arch":"x86_64","version":"Wazuh v4.7.5","config_sum":"ab73af41699f13fdd81903b5f23d8d00","merged_sum":"4a8724b20dee0124ff9656783c490c4e",` +
 	`"manager_host":"manager01","node_name":%[2]q,"last_keepalive":%[4]d,"connection_status":%[3]q,"disconnection_time":0,"group_config_status":"synced","status_code":0}`
 
-// fill makes the twelve agents.
+// fill inserts the groups and the twelve agents.
 func fill(t testing.TB, store *agentdb.Store) {
 	t.Helper()
 	ctx := t.Context()
@@ -215,7 +215,7 @@ func fill(t testing.TB, store *agentdb.Store) {
 	setGroups(t, store, groups)
 }
 
-// setGroups gives agents the groups in texts.
+// setGroups sets the groups of agents from comma-separated lists.
 func setGroups(t testing.TB, store *agentdb.Store, groups map[agent.ID]string) {
 	t.Helper()
 	change := agentdb.GroupChange{Mode: agentdb.GroupsOverride, Sync: "synced"}
@@ -227,7 +227,7 @@ func setGroups(t testing.TB, store *agentdb.Store, groups map[agent.ID]string) {
 	}
 }
 
-// agentsWithout is the functions about agents without a database.
+// agentsWithoutDB returns an agent API that has no database.
 func agentsWithout(w *world) *agentapi.API {
 	w.t.Helper()
 	home, err := os.OpenRoot(w.dir)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// cpu is the processor time that this process has used so far: of client and
-// server together, and the same however busy the machine is.
+// cpu returns the CPU time that this process, client and server together, has used. It
+// depends less on machine load than elapsed time does.
 func cpu(b *testing.B) time.Duration {
 	var r syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &r); err != nil {
@@ -18,7 +18,8 @@ func cpu(b *testing.B) time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// A new connection for each request, ten clients at once, as local programs do.
+// BenchmarkAsk opens a new connection for each request, as local programs do, with five
+// clients per processor.
 func BenchmarkAsk(b *testing.B) {
 	nodes := `{"items": [{"name": "master", "type": "master", "version": "4.7.5", "ip": "127.0.0.1"}], "totalItems": 1}`
 	health := `{"n_connected_nodes": 1, "nodes": {` + strings.Repeat(" ", 1100) + `}}`

@@ -15,13 +15,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ClientOptions bounds a client. Zero values are replaced by those named.
+// ClientOptions sets a client's timeouts and limits. Zero values select the defaults.
 type ClientOptions struct {
-	ReplyTime   time.Duration // for the first reply; 20 s
-	ResultTime  time.Duration // for the result, in all; 200 s
-	KeepAlive   time.Duration // period of echo-c while the result is waited for; 1 min
-	FrameTime   time.Duration // from a frame's first byte to its last, either way; 20 s
-	ResultBytes int64         // of a result; 1 GiB
+	ReplyTime   time.Duration // timeout for the first reply; default 20 s
+	ResultTime  time.Duration // timeout for the whole call; default 200 s
+	KeepAlive   time.Duration // interval of echo-c while waiting; default 1 min
+	FrameTime   time.Duration // timeout for reading or writing one frame; default 20 s
+	ResultBytes int64         // maximum size of a result; default 1 GiB
 }
 
 func (o ClientOptions) withDefaults() ClientOptions {
@@ -33,20 +33,19 @@ func (o ClientOptions) withDefaults() ClientOptions {
 	return o
 }
 
-// Client is one connection to a node's socket, ours or the original's. Calls
-// wait for one another. After a call that failed for another reason than the
-// node's answer, the connection is closed.
+// Client is a connection to the local socket of a Testudo or Wazuh node. Calls run one
+// at a time. If a call fails with anything but an error from the node, the connection
+// is closed.
 type Client struct {
 	link
 	o      ClientOptions
 	bounds limits
 	turn   chan struct{} // holds a value while a call uses the connection
-	wait   wait          // of whose turn it is
-	gone   atomic.Bool   // closed
+	wait   wait          // state of the running call
+	gone   atomic.Bool   // set by Close
 }
 
-// Ask is Dial, Call and Close: one connection for each request, as the
-// original's programs do it.
+// Ask dials, makes one call and closes the connection, as Wazuh's programs do.
 func Ask(ctx context.Context, path string, o ClientOptions, command string, payload []byte) ([]byte, error) {
 	c, err := Dial(ctx, path, o)
 	if err != nil {
@@ -56,8 +55,8 @@ func Ask(ctx context.Context, path string, o ClientOptions, command string, payl
 	return c.Call(ctx, command, payload)
 }
 
-// Dial connects to the socket at path. The error is fault 3012 when nobody is
-// there, 1119 when the system has run out of memory, 3009 otherwise.
+// Dial connects to the socket at path. It returns error 3012 if no node is listening,
+// 1119 if the system is out of memory, and 3009 for other failures.
 func Dial(ctx context.Context, path string, o ClientOptions) (*Client, error) {
 	conn, err := dial(ctx, path)
 	switch {
@@ -84,8 +83,8 @@ func newClient(conn net.Conn, o ClientOptions) *Client {
 	return c
 }
 
-// dial connects. While the node does not keep up with accepting, it tries again:
-// the system refuses then instead of waiting.
+// dial connects to path. It retries while the listen backlog is full, because a
+// non-blocking connect to a Unix socket then fails instead of waiting.
 func dial(ctx context.Context, path string) (*net.UnixConn, error) {
 	addr := &net.UnixAddr{Name: path, Net: "unix"}
 	pause := time.Millisecond
@@ -105,7 +104,7 @@ func dial(ctx context.Context, path string) (*net.UnixConn, error) {
 	}
 }
 
-// Close ends the connection and a call that is under way.
+// Close closes the connection, which fails a running call.
 func (c *Client) Close() error {
 	if c.gone.Swap(true) {
 		return nil
@@ -119,7 +118,8 @@ func (c *Client) Close() error {
 	return err
 }
 
-// rest ends a turn. The buffers of a connection that is closed serve another.
+// endTurn lets the next call run. If the client is closed, it also returns the buffers
+// to the pool.
 func (c *Client) rest() {
 	if c.gone.Load() {
 		c.give()
@@ -127,9 +127,9 @@ func (c *Client) rest() {
 	<-c.turn
 }
 
-// Call sends a request and returns its result, however it comes
-// (docs/local.md §4). An error of the node is a *session.RemoteError; fault 3020
-// says that the result did not come in time, 3009 that the connection ended.
+// Call sends a request and returns its result, whether that arrives in the reply or
+// later (docs/local.md §4). An error from the node is a *session.RemoteError. Error
+// 3020 means a timeout, 3009 a lost connection.
 func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	select {
 	case c.turn <- struct{}{}:
@@ -140,7 +140,7 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 	if c.gone.Load() {
 		return nil, fault.Wrap(fault.DistributedAPI, nil, net.ErrClosed)
 	}
-	if ctx.Done() != nil { // a call that is given up leaves a reply on the way, so the connection goes
+	if ctx.Done() != nil { // a cancelled call would leave an unread reply, so close the connection
 		defer context.AfterFunc(ctx, func() { c.Close() })()
 	}
 	c.wait = newWait(c, command)
@@ -161,7 +161,7 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 	return nil, fault.Wrap(fault.DistributedAPI, nil, err)
 }
 
-// ended is the error of a call whose context has ended.
+// contextError returns the error for a call whose context has ended.
 func ended(ctx context.Context, command string) error {
 	if cause := context.Cause(ctx); !errors.Is(cause, context.DeadlineExceeded) {
 		return fmt.Errorf("%s: %w", command, cause)

@@ -15,13 +15,13 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// outcome is the end of a call.
+// outcome is the result of a call.
 type outcome struct {
 	text string
 	err  error
 }
 
-// call calls a node that is played by hand, in a bubble.
+// call starts a call in a synctest bubble and lets test play the node.
 func call(t *testing.T, o ClientOptions, command string, test func(t *testing.T, p *peertest.Peer, done <-chan outcome, cancel func())) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -48,11 +48,11 @@ func call(t *testing.T, o ClientOptions, command string, test func(t *testing.T,
 	})
 }
 
-// The time that a call takes until it gives up is that of the original's client.
+// A call times out after the same time as in Wazuh's client.
 func TestCall_GivesUp(t *testing.T) {
 	tests := []struct {
 		command string
-		first   string // reply
+		first   string // first reply; "" for none
 		after   time.Duration
 		echoes  int
 	}{
@@ -127,12 +127,13 @@ func TestCall_Ends(t *testing.T) {
 	}
 }
 
-// What the node asks, and what is not of this call.
+// The client answers the node's requests and ignores frames that don't belong to the
+// call.
 func TestCall_OddNode(t *testing.T) {
 	call(t, ClientOptions{}, cmdDAPI, func(t *testing.T, p *peertest.Peer, done <-chan outcome, _ func()) {
 		request := p.Last
 		p.Last = 1000
-		p.Send(1, "ok-m", "x") // of nobody
+		p.Send(1, "ok-m", "x") // a reply to no request
 		p.Refused(cmdAPIResult, "12345", "unknown string")
 		p.Refused("x", "", "unknown command 'b'x''")
 		if answer := p.OK("echo", "y"); answer != "y" {
@@ -145,14 +146,14 @@ func TestCall_OddNode(t *testing.T) {
 		if answer := p.OK(cmdAPIResult, id); answer != "Distributed api response received" {
 			t.Errorf("%q", answer)
 		}
-		_ = p.Try(request, "ok", textQueued) // late
+		_ = p.Try(request, "ok", textQueued) // a late first reply
 		if o := <-done; o.err != nil || o.text != "abc" {
 			t.Errorf("%+v", o)
 		}
 	})
 }
 
-// Calls wait for one another; one that has given up ends the connection.
+// Calls run one at a time. Cancelling a waiting call doesn't affect the others.
 func TestCall_InTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := memnet.Pipe()

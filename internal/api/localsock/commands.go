@@ -6,41 +6,40 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Commands is what a node answers. Errors become the error JSON of docs/wire.md
-// §5.1, a session.PlainError its plain text. A payload belongs to the function
-// that gets it. ctx ends when the client has gone. A command whose function is
-// nil is unknown.
+// Commands holds the handlers of a node. A nil handler makes its command unknown. A
+// handler may keep its payload, and its ctx is cancelled when the client disconnects.
+// Errors are sent as JSON (docs/wire.md §5.1), except that a session.PlainError is sent
+// as text.
 type Commands struct {
-	// Config, Hash, and on a master Nodes and Health are answered while the
-	// client's next request waits, so they must not wait for anybody.
+	// Config and Hash, and on a master also Nodes and Health, run on the goroutine that
+	// reads the client's requests, so they must not block.
 	Config        func() ([]byte, error)
 	Nodes, Health func(ctx context.Context, payload []byte) ([]byte, error)
 	Hash          func(ctx context.Context) ([]byte, error)
-	// Status returns the JSON of the page /status, for Testudo's own clients.
+	// Status returns the JSON of /status, for Testudo's own clients.
 	Status func() ([]byte, error)
-	// Why says how nodes are, to Testudo's own clients (docs/ctl.md §4). Its answer
-	// comes later in both roles.
+	// Why explains the state of nodes, for Testudo's own clients (docs/ctl.md §4). In
+	// both roles its answer follows the first reply as control_res.
 	Why func(ctx context.Context, payload []byte) ([]byte, error)
-	// Forget makes the master forget a node. It is answered like Why.
+	// Forget makes the master forget a node. Its answer is sent like that of Why.
 	Forget func(ctx context.Context, payload []byte) ([]byte, error)
-	// DAPI answers an API request: it hands the answer, in one or more pieces, to
-	// take, which sends it.
+	// DAPI handles an API request. It passes the answer, in one or more pieces, to
+	// take, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
-	// Forward has another node answer it; nil on a worker.
+	// Forward is like DAPI, but has the named node answer. It is nil on a worker.
 	Forward func(ctx context.Context, client, node string, request []byte, take func(answer ...[]byte) error) error
-	// Known says whether a node can be forwarded to; nil on a worker.
+	// Known reports whether Forward can reach a node. It is nil on a worker.
 	Known func(node string) bool
-	// Sync asks a daemon of the master; nil on a master.
+	// Sync sends a request to a daemon on the master. It is nil on a master.
 	Sync func(ctx context.Context, client string, request []byte) ([]byte, error)
-	// Relayed says that Nodes and Health ask the master, so that their answers
-	// come later, as on a worker.
+	// Relayed is set on a worker, where Nodes and Health ask the master. Their answers
+	// then follow the first reply as control_res.
 	Relayed bool
-	// Connected says whether there is a master to ask: nil, or fault 3023. It is
-	// nil on a master.
+	// Connected returns error 3023 if a worker has no master. It is nil on a master.
 	Connected func() error
 }
 
-// Names of commands (docs/local.md §2 and §3).
+// Command names (docs/local.md §2 and §3).
 const (
 	cmdConfig  = "get_config"
 	cmdNodes   = "get_nodes"
@@ -70,16 +69,16 @@ const (
 	nameEcho = "ok-m"
 )
 
-// First replies, which clients of the original look for.
+// Texts of first replies. Wazuh's clients depend on the exact words.
 const (
 	textRelayed   = "Sent request to master node"
 	textQueued    = "Added request to API requests queue"
 	textForwarded = "Request forwarded to worker node"
 	textSync      = "Added request to sendsync requests queue"
-	textNobody    = "There are no connected worker nodes" // of older masters: an empty result
+	textNobody    = "There are no connected worker nodes" // sent by old masters for an empty result
 )
 
-// errBusy answers what is beyond Options.Requests.
+// errBusy returns the error for a client that has too many open requests.
 func errBusy() error {
 	return fault.New(fault.Busy, "requests of this client")
 }

@@ -14,26 +14,27 @@ import (
 	"testudo/internal/platform/steady"
 )
 
-// conn is a client of the server.
+// conn is the server's end of a client connection.
 type conn struct {
 	link
 	server *Server
-	id     uint32      // names the client in requests that other nodes answer
-	heard  steady.Time // of the last whole frame
+	id     uint32      // identifies the client in requests to other nodes
+	heard  steady.Time // when the last complete frame arrived or the last task ended
 
 	tasks    sync.WaitGroup
-	underWay atomic.Int32 // tasks
-	held     atomic.Int64 // bytes of their requests
+	underWay atomic.Int32 // number of running tasks
+	held     atomic.Int64 // total size of their requests
 	ctx      context.Context
-	cancel   context.CancelFunc // nil before the first task; both belong to the goroutine that reads
+	cancel   context.CancelFunc // nil until the first task; only the reading goroutine sets ctx and cancel
 }
 
 func (c *conn) name() string { return strconv.FormatUint(uint64(c.id), 10) }
 
-// log is the client's own logger.
+// log returns a logger tagged with the client's name.
 func (c *conn) log() *slog.Logger { return c.server.root.With(logging.Tag("Local " + c.name())) }
 
-// serve is the life of the client.
+// serve handles requests until the connection ends, then cancels the client's tasks and
+// waits for them.
 func (c *conn) serve() {
 	c.in = takeInput(c.conn, c.limits)
 	c.read(c.in)
@@ -46,7 +47,7 @@ func (c *conn) serve() {
 	}
 }
 
-// read answers frames until there are no more.
+// read dispatches incoming frames until reading fails.
 func (c *conn) read(in *input) {
 	first := true
 	for {
@@ -56,7 +57,7 @@ func (c *conn) read(in *input) {
 			return
 		}
 		c.heard.Store(time.Now())
-		if first { // our numbers are far from theirs: a reply is told by its number (docs/local.md §1)
+		if first { // replies are matched by number, so keep ours far from the client's (docs/local.md §1)
 			c.last, first = f.Counter+1<<31, false
 		}
 		if session.IsReply(f.Command) {
@@ -76,20 +77,20 @@ func (c *conn) read(in *input) {
 	}
 }
 
-// answer sends the reply to a request; a client that does not take it is closed.
+// answer sends the reply to a request, and closes the connection if that fails.
 func (c *conn) answer(f wire.Frame, r session.Reply) {
 	c.heed(c.reply(f, r))
 }
 
-// heed closes a client to which nothing can be sent.
+// closeOnError counts a write error and closes the connection. It ignores a nil error.
 func (c *conn) heed(err error) {
 	if err != nil {
 		c.server.count(c, err)
-		_ = c.conn.Close() // reading ends as well
+		_ = c.conn.Close() // also stops the reading goroutine
 	}
 }
 
-// result answers with data, or with an error.
+// result replies with data, or with err if that is set.
 func (c *conn) result(f wire.Frame, data []byte, err error) {
 	if err != nil {
 		c.answer(f, session.ErrorReply(err))
@@ -98,9 +99,10 @@ func (c *conn) result(f wire.Frame, data []byte, err error) {
 	c.answer(f, session.Reply{Command: nameOK, Payload: data})
 }
 
-// later replies to a request and has a task do the rest; ctx ends with the
-// connection. An empty text is no reply. The reply travels with what the task says
-// when that comes at once.
+// startTask replies with text, unless that is empty, and runs task in the background.
+// The reply is delayed briefly, so that it can share a write with the task's first
+// frame. The task's ctx ends with the connection. A client with too many open requests
+// gets "busy" instead.
 func (c *conn) later(f wire.Frame, text string, task func(ctx context.Context)) {
 	size := int64(len(f.Payload))
 	others := c.underWay.Load()
@@ -120,14 +122,14 @@ func (c *conn) later(f wire.Frame, text string, task func(ctx context.Context)) 
 	c.server.hands.Go(func() {
 		defer c.tasks.Done()
 		task(c.ctx)
-		c.heard.Store(time.Now()) // it has had to wait for us
+		c.heard.Store(time.Now()) // waiting for us doesn't count as idle time
 		c.held.Add(-size)
 		c.underWay.Add(-1)
 	})
 }
 
-// silentSince is when the client was heard last; ok is false while it waits for
-// something.
+// silentSince returns the time of the client's last activity. ok is false while a task
+// runs for the client.
 func (c *conn) silentSince() (since time.Time, ok bool) {
 	return c.heard.Load(), c.underWay.Load() == 0
 }

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// full is a socket whose queue of connections is full; the function takes one
-// off it.
+// fullSocket returns a socket whose listen backlog is full, and a function that accepts
+// one connection.
 func full(t *testing.T) (path string, accept func()) {
 	t.Helper()
 	path = socketPath(t)
@@ -45,7 +45,7 @@ func full(t *testing.T) (path string, accept func()) {
 	}
 }
 
-// A node that does not keep up with accepting is waited for.
+// Dial keeps trying while the listen backlog is full.
 func TestDial_QueueFull(t *testing.T) {
 	path, accept := full(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
@@ -79,7 +79,7 @@ func TestDial_Refused(t *testing.T) {
 	if _, err := Dial(t.Context(), file, ClientOptions{}); err == nil {
 		t.Error("a file was connected to")
 	}
-	// A node that starts replaces what a dead one has left.
+	// Listen replaces a stale socket, but not a live one.
 	s := NewServer(Options{Path: dead, UID: -1, GID: -1}, Commands{})
 	listener, err := s.Listen()
 	if err != nil {

@@ -1,9 +1,9 @@
-// Package localsock is the socket queue/cluster/c-internal.sock, by which local
-// programs ask a node: its server, and a client as the original's programs have
-// one (docs/local.md).
+// Package localsock implements the server and a client of
+// queue/cluster/c-internal.sock, the socket through which local programs talk to a node
+// (docs/local.md).
 //
-// The frames are those of the wire, in clear. A connection lives for one request
-// as a rule, and there are thousands of them a second, so it is leaner than a
-// session.Session: one goroutine, whose buffers serve the next connection, and
-// nothing that is not needed by a request that is answered at once.
+// The socket carries the frames of the cluster protocol, unencrypted. A connection
+// usually serves one request, and there can be thousands per second. A connection is
+// therefore lighter than a session.Session: it has one goroutine and pooled buffers,
+// and allocates other state only when a request needs it.
 package localsock

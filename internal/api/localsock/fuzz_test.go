@@ -25,7 +25,8 @@ func seeds(f *testing.F, commands ...string) {
 	f.Add(all)
 }
 
-// Whatever a program sends, its connection ends when it ends.
+// FuzzServer checks that, whatever a client sends, the server finishes with it once it
+// disconnects.
 func FuzzServer(f *testing.F) {
 	seeds(f, cmdConfig, cmdNodes, cmdDAPI, cmdForward, cmdFile, cmdEcho, cmdNewString, cmdStringUpdate, cmdStringError, "cancel_task", "ok", "err")
 	answer := func(context.Context, []byte) ([]byte, error) { return []byte("x"), nil }
@@ -57,7 +58,8 @@ func FuzzServer(f *testing.F) {
 	})
 }
 
-// Whatever a node sends, a call ends when the connection ends.
+// FuzzClient checks that, whatever a node sends, a call returns once the connection
+// ends and respects ResultBytes.
 func FuzzClient(f *testing.F) {
 	seeds(f, "ok", "err", "ok-m", cmdNewString, cmdStringUpdate, cmdStringError, cmdAPIResult, cmdAPIError, cmdControlResult, "echo")
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -8,19 +8,19 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// input reads the frames of one connection after the other: its buffers are what
-// would be dearest of a connection that lives for one request.
+// input holds the decoder and buffers of a connection. They are pooled, because
+// allocating them would dominate the cost of a one-request connection.
 type input struct {
 	dec   *wire.Decoder
 	conn  net.Conn
-	frame time.Duration // see limits
-	out   []byte        // frames that are held, or built: while the link's writing is locked
+	frame time.Duration // see limits.frame
+	out   []byte        // write buffer; guarded by link.writing
 }
 
-// keptBytes is how much of out serves another connection.
+// keptBytes is the largest write buffer that returns to the pool.
 const keptBytes = 8 << 10
 
-// buffers are those of payloads and frames, for all connections.
+// buffers is the pool of payload and frame buffers for all connections.
 var buffers wire.Buffers
 
 var inputs = sync.Pool{New: func() any {
@@ -39,7 +39,7 @@ func takeInput(conn net.Conn, l *limits) *input {
 	return in
 }
 
-// give makes the input free for another connection.
+// release returns the input to the pool.
 func (in *input) give() {
 	in.conn = nil
 	in.dec.Reset(nil)
@@ -49,6 +49,7 @@ func (in *input) give() {
 	inputs.Put(in)
 }
 
-// begun and ended enclose a frame that did not arrive at once.
+// begun sets a read deadline when part of a frame has arrived; ended clears it once the
+// frame is complete.
 func (in *input) begun() { _ = in.conn.SetReadDeadline(time.Now().Add(in.frame)) }
 func (in *input) ended() { _ = in.conn.SetReadDeadline(time.Time{}) }

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// bubble runs a test with a server in a bubble, in which time passes at once.
-// meet connects a program to it.
+// bubble runs test with a server in a synctest bubble. Each call of meet connects a new
+// client.
 func bubble(t *testing.T, c Commands, o Options, test func(t *testing.T, s *Server, meet func() *peertest.Peer)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewServer(o, c)
@@ -40,7 +40,8 @@ func bubble(t *testing.T, c Commands, o Options, test func(t *testing.T, s *Serv
 	})
 }
 
-// gate is closed at first. It belongs to the bubble in which it is used first.
+// gate blocks waiters until open is called. It creates its channel on first use, inside
+// the synctest bubble.
 type gate struct {
 	once sync.Once
 	ch   chan struct{}
@@ -56,7 +57,7 @@ func (g *gate) open() {
 	close(g.ch)
 }
 
-// hanging is an API that answers when it may.
+// hanging returns a DAPI handler that echoes the request once the gate opens.
 func hanging(may *gate) func(context.Context, string, []byte, func(...[]byte) error) error {
 	return func(ctx context.Context, _ string, request []byte, take func(...[]byte) error) error {
 		select {
@@ -68,7 +69,8 @@ func hanging(may *gate) func(context.Context, string, []byte, func(...[]byte) er
 	}
 }
 
-// takeResult plays a program that gets the result of an API request.
+// takeResult acts as a client that receives the result of an API request, and returns
+// it.
 func takeResult(p *peertest.Peer) string {
 	p.T.Helper()
 	p.Reply(cmdNewString, "ok", "77")
@@ -99,15 +101,15 @@ func TestServer_IdleProgram(t *testing.T) {
 	})
 }
 
-// A frame that does not come to its end, a program that reads nothing, frames
-// that are too large: each ends only its own connection.
+// A client that sends incomplete or oversized frames, or doesn't read, loses only its
+// own connection.
 func TestServer_BadProgram(t *testing.T) {
 	header := func(length uint32, field string) []byte {
 		return append(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 1}, length), field...)
 	}
 	tests := []struct {
 		name string
-		want Stats // how its end is counted
+		want Stats // the counter that must increase
 		do   func(p *peertest.Peer)
 	}{
 		{"half a header", Stats{Slow: 1}, func(p *peertest.Peer) { p.Raw([]byte{0, 0}) }},
@@ -179,7 +181,7 @@ func TestServer_TooManyRequests(t *testing.T) {
 	})
 }
 
-// Whoever goes takes the requests along.
+// When a client disconnects, its requests are cancelled.
 func TestServer_AskerGone(t *testing.T) {
 	gone := new(gate)
 	api := func(ctx context.Context, _ string, _ []byte, _ func(...[]byte) error) error {
@@ -223,7 +225,7 @@ func TestServer_Room(t *testing.T) {
 	})
 }
 
-// Long strings of programs are of no use, and bounded.
+// The server accepts long strings from clients, within limits, and expires them.
 func TestServer_Strings(t *testing.T) {
 	bubble(t, Commands{}, Options{MessageBytes: 1000}, func(t *testing.T, _ *Server, meet func() *peertest.Peer) {
 		p := meet()
@@ -245,16 +247,17 @@ func TestServer_Strings(t *testing.T) {
 		time.Sleep(time.Minute)
 		p.OK(cmdEcho, "")
 		time.Sleep(70 * time.Second)
-		p.OK(cmdNewString, "900") // the old ones are gone
+		p.OK(cmdNewString, "900") // the old strings have expired
 	})
 }
 
-// What a program does with its result is told in the log, unless it goes.
+// A client that refuses or ignores its result causes a log line. A client that
+// disconnects doesn't.
 func TestServer_ResultNotTaken(t *testing.T) {
 	tests := []struct {
 		name string
 		do   func(p *peertest.Peer, f wire.Frame)
-		want int // lines
+		want int // number of log lines
 	}{
 		{"gone", func(p *peertest.Peer, _ wire.Frame) { p.Close() }, 0},
 		{"refused", func(p *peertest.Peer, f wire.Frame) { p.Send(f.Counter, "err", "no room") }, 1},
@@ -301,7 +304,7 @@ func TestServer_ResultNotTaken(t *testing.T) {
 	}
 }
 
-// A thousand programs at once: all are answered, each under a name of its own.
+// A thousand concurrent clients all get their answers, and all have different names.
 func TestServer_Thousand(t *testing.T) {
 	const clients = 1000
 	var mu sync.Mutex
@@ -330,8 +333,8 @@ func TestServer_Thousand(t *testing.T) {
 	asking.Wait()
 }
 
-// Requests that come together are answered in their order; divided ones, both
-// ways, like all others.
+// Pipelined requests are answered in order, including one that spans several frames in
+// both directions.
 func TestServer_OrderAndDividedMessages(t *testing.T) {
 	_, path := serve(t, Commands{})
 	conn, err := net.Dial("unix", path)
@@ -364,7 +367,7 @@ func TestServer_OrderAndDividedMessages(t *testing.T) {
 	}
 }
 
-// A result of many chunks comes whole.
+// A result that spans many frames arrives intact, unless it exceeds ResultBytes.
 func TestAsk_LargeResult(t *testing.T) {
 	large := strings.Repeat("0123456789abcdef", 1<<20)
 	api := func(_ context.Context, _ string, _ []byte, take func(...[]byte) error) error {

@@ -9,32 +9,32 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// limits bound what the other end can make this one hold or wait for.
+// limits bounds the memory and time that the other end can use up.
 type limits struct {
 	wire    wire.Limits
 	strings session.Limits
-	frame   time.Duration // from a frame's first byte to its last, either way
-	reply   time.Duration // for the other end's reply to a request
+	frame   time.Duration // timeout for reading or writing one frame
+	reply   time.Duration // timeout for the reply to a request
 }
 
-// link is one end of a connection.
+// link is one end of a connection, for both server and client.
 type link struct {
 	conn   net.Conn
 	limits *limits
-	in     *input // of who reads, and for frames that are written; nil when the connection has ended
+	in     *input // decoder and write buffer; nil after release
 
-	writing sync.Mutex  // one at a time; guards in for those who do not read
-	hurry   *time.Timer // sends what is held; nil before the first
+	writing sync.Mutex  // serialises writes; guards in, except for the reading goroutine
+	hurry   *time.Timer // flushes held frames; created on first use
 
 	mu      sync.Mutex
-	last    uint32                     // counter of the last request
-	open    map[uint32]chan wire.Frame // of requests that wait for their reply; nil before the first
-	strings *session.Strings           // nil before the first
-	over    bool                       // nobody reads any more
+	last    uint32                     // number of the last request
+	open    map[uint32]chan wire.Frame // pending requests by number; created on first use
+	strings *session.Strings           // received long strings; created on first use
+	over    bool                       // reading has ended
 }
 
-// write sends frames, behind those that are held, with one call (docs/wire.md
-// §2.1).
+// write sends any buffered frames and then frames, in a single write
+// (docs/wire.md §2.1).
 func (l *link) write(frames ...wire.Frame) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -44,7 +44,7 @@ func (l *link) write(frames ...wire.Frame) error {
 	return l.flushLocked()
 }
 
-// writeLong writes a frame that is made already.
+// writeLong flushes the buffer and writes an encoded frame without copying it.
 func (l *link) writeLong(frame []byte) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -57,7 +57,7 @@ func (l *link) writeLong(frame []byte) error {
 	return l.send(frame)
 }
 
-// append puts frames behind those that are held; of none or all.
+// append encodes frames into the write buffer. On error it adds none of them.
 func (l *link) append(frames []wire.Frame) error {
 	if l.in == nil {
 		return net.ErrClosed
@@ -85,7 +85,7 @@ func (l *link) flushLocked() error {
 	return l.send(buf)
 }
 
-// send writes to the connection.
+// send writes buf to the connection with a deadline.
 func (l *link) send(buf []byte) error {
 	if err := l.conn.SetWriteDeadline(time.Now().Add(l.limits.frame)); err != nil {
 		return err
@@ -94,8 +94,8 @@ func (l *link) send(buf []byte) error {
 	return err
 }
 
-// keep holds a frame until flush, which the same goroutine calls soon. A frame
-// that cannot be is left out.
+// buffer adds a frame to the write buffer; the caller must call flush soon. A frame
+// that can't be encoded is dropped.
 func (l *link) keep(f wire.Frame) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -103,14 +103,14 @@ func (l *link) keep(f wire.Frame) {
 }
 
 const (
-	// held is how long a frame waits at most for another one to travel with.
+	// holdTime is how long a held frame waits to share a write with the next frame.
 	held = 5 * time.Millisecond
-	// mostHeld is how many bytes wait. The original's readers need headers in one
-	// piece (docs/wire.md §2.1), and of a few pages they get all at once.
+	// maxHeld limits the bytes held back. Wazuh's clients need each header in a single
+	// read (docs/wire.md §2.1), which a write of a few pages ensures.
 	mostHeld = 4 << 10
 )
 
-// hold sends a frame with the one that follows it soon, or after a moment.
+// hold buffers a frame until the next write, but no longer than holdTime.
 func (l *link) hold(f wire.Frame) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -128,14 +128,15 @@ func (l *link) hold(f wire.Frame) error {
 	return nil
 }
 
-// late sends what has been held long enough. Where that cannot be, reading ends.
+// flushHeld flushes the buffer when holdTime has passed, and closes the connection if
+// that fails.
 func (l *link) late() {
 	if err := l.flush(); err != nil {
 		_ = l.conn.Close()
 	}
 }
 
-// flush sends what is held.
+// flush sends the buffered frames.
 func (l *link) flush() error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -145,7 +146,7 @@ func (l *link) flush() error {
 	return l.flushLocked()
 }
 
-// give ends the use of the connection's buffers.
+// release returns the connection's buffers to the pool. Later writes fail.
 func (l *link) give() {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -158,7 +159,7 @@ func (l *link) give() {
 	}
 }
 
-// reply answers a frame.
+// reply sends r as the reply to f.
 func (l *link) reply(f wire.Frame, r session.Reply) error {
 	return l.write(wire.Frame{Counter: f.Counter, Command: r.Command, Payload: r.Payload})
 }

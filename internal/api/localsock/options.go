@@ -10,20 +10,19 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Options is what a server needs besides its commands. Zero values are replaced
-// by those named.
+// Options configures a Server. Zero values select the defaults.
 type Options struct {
-	Path     string      // the socket: HOME/queue/cluster/c-internal.sock
-	Mode     fs.FileMode // 0660
-	UID, GID int         // its owner; below 0 stays as it is
+	Path     string      // HOME/queue/cluster/c-internal.sock
+	Mode     fs.FileMode // default 0660
+	UID, GID int         // owner of the socket; negative means unchanged
 
-	Connections  int           // open at a time, at most a million; 1024
-	Requests     int           // of one client that are under way at a time; 16
-	MessageBytes int64         // of one request that comes in several frames, and of one client's long strings; 32 MiB
-	MessageTime  time.Duration // from a frame's first byte to its last, either way; 10 s
-	ReplyTime    time.Duration // for a client's reply to a request of ours; 20 s
-	Idle         time.Duration // silence after which a client is closed that waits for nothing; 2 min
-	Silent       time.Duration // silence after which it makes room for another when all connections are taken; 10 s
+	Connections  int           // maximum of open connections, at most 524,288; default 1024
+	Requests     int           // maximum of open requests per client; default 16
+	MessageBytes int64         // limit for a request, and for a client's long strings; default 32 MiB
+	MessageTime  time.Duration // timeout for reading or writing one frame; default 10 s
+	ReplyTime    time.Duration // timeout for a client's reply to our request; default 20 s
+	Idle         time.Duration // a client that is idle for this long is closed; default 2 min
+	Silent       time.Duration // a client idle for this long may be evicted for a new one; default 10 s
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -52,7 +51,7 @@ func orDefault[T comparable](v *T, d T) {
 	}
 }
 
-// limits are those of a link of the server.
+// limits returns the limits for the server's connections.
 func (o Options) limits() limits {
 	return limits{
 		wire:    wire.Limits{FrameBytes: int(min(wire.Chunk, o.MessageBytes)), DividedMessages: 2, DividedBytes: o.MessageBytes, DividedAge: o.Idle},

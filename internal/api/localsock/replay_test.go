@@ -17,9 +17,9 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// said is one message of a recording.
+// message is one frame of a recording.
 type said struct {
-	Dir     string `json:"dir"` // c2s: of the program
+	Dir     string `json:"dir"` // "c2s" if the client sent it
 	Counter uint32 `json:"counter"`
 	Command string `json:"command"`
 	Text    string `json:"payload_text"`
@@ -30,7 +30,7 @@ func (m said) byProgram() bool { return m.Dir == "c2s" }
 
 func (m said) isReply() bool { return session.IsReply(m.Command) }
 
-// recorded is a connection of a program to a real 4.7.5 node.
+// recorded is a recorded connection between a program and a Wazuh 4.7.5 node.
 type recorded struct {
 	worker   bool
 	messages []said
@@ -50,7 +50,7 @@ func eachRecording(t *testing.T, test func(t *testing.T, r recorded)) {
 	}
 }
 
-// result is what the program has got in the end.
+// result returns the final result that the program received.
 func (r recorded) result() (data string, err error) {
 	for i, m := range r.messages {
 		switch {
@@ -58,7 +58,7 @@ func (r recorded) result() (data string, err error) {
 		case m.Command == cmdStringUpdate:
 			_, data, _ = strings.Cut(m.Text, " ")
 		case m.Command == nameErr && i > 0 && r.messages[0].Counter != m.Counter:
-			return "", session.PlainError(m.Text) // of a daemon
+			return "", session.PlainError(m.Text) // error of a daemon, after sendsync
 		case m.Command == nameErr:
 			return "", fault.Parse([]byte(m.Text))
 		case m.Command == nameOK, m.Command == cmdControlResult:
@@ -68,7 +68,7 @@ func (r recorded) result() (data string, err error) {
 	return data, nil
 }
 
-// commands answer as the recorded node did.
+// commands returns handlers that answer as the recorded node did.
 func (r recorded) commands(t *testing.T) Commands {
 	data, err := r.result()
 	asked := func(request []byte) ([]byte, error) {
@@ -100,7 +100,7 @@ func (r recorded) commands(t *testing.T) Commands {
 	return c
 }
 
-// hear reads one frame as it travels.
+// readFrame reads the bytes of one frame.
 func hear(t *testing.T, conn net.Conn) []byte {
 	t.Helper()
 	frame := make([]byte, wire.HeaderSize)
@@ -121,7 +121,7 @@ func say(t *testing.T, conn net.Conn, frame []byte) {
 	}
 }
 
-// bytesOf gives a message as it travels.
+// bytesOf encodes a frame with the command of m and the given number and payload.
 func bytesOf(t *testing.T, m said, counter uint32, text string) []byte {
 	t.Helper()
 	frame, err := wire.AppendFrame(nil, nil, wire.Frame{Counter: counter, Command: m.Command, Payload: []byte(text)})
@@ -131,7 +131,7 @@ func bytesOf(t *testing.T, m said, counter uint32, text string) []byte {
 	return frame
 }
 
-// The recorded programs, played to our server: it says the same, to the byte.
+// Our server answers the recorded programs byte for byte as Wazuh did.
 func TestRecording_ProgramToOurServer(t *testing.T) {
 	eachRecording(t, func(t *testing.T, r recorded) {
 		_, path := serve(t, r.commands(t))
@@ -140,7 +140,7 @@ func TestRecording_ProgramToOurServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		theirs := map[uint32]uint32{} // numbers of the recorded node's requests -> of ours
+		theirs := map[uint32]uint32{} // maps the recorded node's request numbers to ours
 		for _, m := range r.messages {
 			counter := m.Counter
 			switch {
@@ -162,9 +162,8 @@ func TestRecording_ProgramToOurServer(t *testing.T) {
 	})
 }
 
-// The recorded nodes, played to our client: it says what the original's clients
-// say and has the same result. C programs do not thank for their answer; ours
-// does.
+// Against the recorded nodes, our client sends the same frames as Wazuh's clients and
+// returns the same result. Unlike the C programs, it also acknowledges the answer.
 func TestRecording_NodeToOurClient(t *testing.T) {
 	eachRecording(t, func(t *testing.T, r recorded) {
 		path := socketPath(t)
@@ -203,7 +202,8 @@ func TestRecording_NodeToOurClient(t *testing.T) {
 	})
 }
 
-// playNode says what the node has said, with our numbers and ids of strings.
+// playNode replays the node's frames, substituting our client's request number and
+// string IDs.
 func (r recorded) playNode(t *testing.T, conn net.Conn) {
 	var request uint32
 	theirID, ourID := "", ""

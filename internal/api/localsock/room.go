@@ -7,9 +7,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// makeRoom ends the connection that has been silent longest, so that whoever
-// holds all connections and says nothing shuts nobody out. It tells whether there
-// is room now.
+// makeRoom closes the connection that has been idle longest, so that idle clients can't
+// lock others out. It reports whether it found one to close.
 func (s *Server) makeRoom() bool {
 	c := s.mostSilent(time.Now())
 	limit := slog.Int("limit", s.o.Connections)
@@ -25,8 +24,8 @@ func (s *Server) makeRoom() bool {
 	return true
 }
 
-// mostSilent is the client that has been silent longest, at least for
-// Options.Silent; nil when there is none.
+// longestIdle returns the client that has been idle longest, or nil if none has been
+// idle for Options.Silent.
 func (s *Server) mostSilent(now time.Time) (found *conn) {
 	longest := now.Add(-s.o.Silent)
 	s.each(func(c *conn) {
@@ -37,7 +36,7 @@ func (s *Server) mostSilent(now time.Time) (found *conn) {
 	return found
 }
 
-// watch closes clients that have been silent for too long.
+// closeIdle periodically closes clients that have been idle for Options.Idle.
 func (s *Server) watch() {
 	log := s.log.With(logging.Task("Keep alive"))
 	tick := time.NewTicker(s.o.Idle / 2)
@@ -59,7 +58,7 @@ func (s *Server) watch() {
 				c.conn.Close()
 			}
 		})
-		if open < s.o.Connections/2 { // not at each connection around the limit
+		if open < s.o.Connections/2 { // hysteresis, so the log doesn't flap around the limit
 			s.full.Recovered(s.log, "Local connections are taken again.")
 		}
 		log.Debug("Calculated.")

@@ -21,24 +21,24 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// mostFree is how many goroutines wait for another client, or task of one.
+// maxIdleRunners is the number of idle goroutines kept for connections and tasks.
 const mostFree = 128
 
-// idSpace is the number of client ids (docs/local.md §1).
+// idSpace is the number of possible client IDs (docs/local.md §1).
 const idSpace = 1 << 20
 
-// Server answers local programs. Each client has its own goroutine, which is all
-// that a slow or silent one can hold.
+// Server serves local programs. Each client has its own goroutine, so a slow or silent
+// client blocks no other.
 type Server struct {
 	o        Options
-	root     *slog.Logger // without a tag
+	root     *slog.Logger // log without the server's tag
 	log      *slog.Logger
 	limits   limits
 	commands Commands
 	routes   map[string]route
 	refusals logging.Refusals
 	full     logging.Recurring
-	ctx      context.Context // ends when Serve is to end; from Serve on
+	ctx      context.Context // set by Serve; cancelled at shutdown
 
 	requests atomic.Int64
 	accepted atomic.Int64
@@ -48,25 +48,25 @@ type Server struct {
 	slow     atomic.Int64
 	failed   atomic.Int64
 
-	hands *runners.Runners // of clients and of their tasks; from Serve on
+	hands *runners.Runners // goroutines of connections and tasks; set by Serve
 
 	mu    sync.Mutex
 	conns map[uint32]*conn
 }
 
-// Stats counts what a server has met since it was made.
+// Stats holds a server's counters since it was created.
 type Stats struct {
 	Open     int   `json:"open"`     // connections open now
-	Accepted int64 `json:"accepted"` // connections taken
+	Accepted int64 `json:"accepted"` // connections accepted
 	Requests int64 `json:"requests"` // requests received
 	Refused  int64 `json:"refused"`  // connections closed at once because too many were open
-	Evicted  int64 `json:"evicted"`  // connections closed, as the most silent ones, for new ones
-	Idle     int64 `json:"idle"`     // connections closed because nothing came
-	Slow     int64 `json:"slow"`     // connections closed because a frame took too long to come or go
-	Failed   int64 `json:"failed"`   // connections closed for what they said, or that broke
+	Evicted  int64 `json:"evicted"`  // idle connections closed to make room for new ones
+	Idle     int64 `json:"idle"`     // connections closed by the idle timeout
+	Slow     int64 `json:"slow"`     // connections closed because reading or writing a frame timed out
+	Failed   int64 `json:"failed"`   // connections closed by a protocol or I/O error
 }
 
-// NewServer makes a server of the commands.
+// NewServer returns a server with the given handlers.
 func NewServer(o Options, c Commands) *Server {
 	o = o.withDefaults()
 	s := &Server{
@@ -77,7 +77,7 @@ func NewServer(o Options, c Commands) *Server {
 	return s
 }
 
-// Stats returns the counts of this moment.
+// Stats returns the current counters.
 func (s *Server) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,8 +88,8 @@ func (s *Server) Stats() Stats {
 	}
 }
 
-// Listen makes the socket. A dead one is replaced; the error is
-// unixsock.ErrInUse when another process serves it.
+// Listen creates the socket, replacing a stale one. It returns unixsock.ErrInUse if
+// another process is serving it.
 func (s *Server) Listen() (*unixsock.Listener, error) {
 	ln, err := unixsock.Listen(s.o.Path, s.o.Mode, s.o.UID, s.o.GID)
 	if err != nil {
@@ -98,8 +98,8 @@ func (s *Server) Listen() (*unixsock.Listener, error) {
 	return ln, nil
 }
 
-// Serve answers clients until ctx ends, closes ln and waits for all clients. It
-// is called once. The error is that of ln when it fails by itself.
+// Serve serves clients until ctx ends, then closes ln and waits for all clients. Call
+// it only once. It returns an error if ln fails.
 func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	stop := s.start(ctx)
 	defer context.AfterFunc(s.ctx, func() { ln.Close() })()
@@ -110,7 +110,8 @@ func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	return errors.Join(err, closed)
 }
 
-// start makes the server ready for clients; stop ends them and waits for them.
+// start prepares the server for clients. The function stop closes all connections and
+// waits for them.
 func (s *Server) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	s.ctx, s.hands = ctx, runners.New(ctx, mostFree)
@@ -122,7 +123,7 @@ func (s *Server) start(ctx context.Context) (stop func()) {
 	}
 }
 
-// meet has somebody serve a client, if there is room for it.
+// accept serves a new connection in the background, if there is room for it.
 func (s *Server) meet(nc net.Conn) {
 	c := s.admit(nc)
 	if c == nil {
@@ -134,7 +135,8 @@ func (s *Server) meet(nc net.Conn) {
 	})
 }
 
-// admit enters a client under a new id, or closes the connection.
+// admit registers a connection under a new ID. If there is no room, it closes the
+// connection and returns nil.
 func (s *Server) admit(nc net.Conn) *conn {
 	c := &conn{link: link{conn: nc, limits: &s.limits}, server: s}
 	c.heard.Store(time.Now())
@@ -172,7 +174,7 @@ func (s *Server) enter(c *conn) bool {
 func (s *Server) leave(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.conns[c.id] == c { // not when it has made room
+	if s.conns[c.id] == c { // an evicted client has been removed already
 		delete(s.conns, c.id)
 	}
 	s.o.Metrics.Set(connectionsOpen, float64(len(s.conns)))
@@ -186,12 +188,13 @@ func (s *Server) each(do func(*conn)) {
 	}
 }
 
-// closed says whether an error is the other end's going away.
+// closed reports whether err means that the connection was closed by either end.
 func closed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET)
 }
 
-// count books why a client's connection has ended.
+// countFailure counts and logs the error that ended a connection, unless it is a normal
+// close.
 func (s *Server) count(c *conn, err error) {
 	if closed(err) || s.ctx.Err() != nil {
 		return
@@ -208,7 +211,8 @@ func (s *Server) count(c *conn, err error) {
 	s.trouble(c, what, err)
 }
 
-// trouble logs what is wrong with clients, without letting them fill the log.
+// logClientError logs an error of a client, rate-limited so that clients can't flood
+// the log.
 func (s *Server) trouble(c *conn, what string, err error) {
 	s.refusals.Log(s.log, slog.LevelError, what+": "+logging.Quote(err.Error()), slog.String("client", c.name()))
 }

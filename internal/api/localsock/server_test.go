@@ -29,7 +29,7 @@ func TestClient_NobodyThere(t *testing.T) {
 	}
 }
 
-// roles gives the commands of a master, of a worker, and of a worker without a
+// roles returns the handlers of a master, of a worker, and of a worker without a
 // master.
 func roles() (master, worker, cut Commands) {
 	gone := func() error { return fault.New(fault.NotConnected, nil) }

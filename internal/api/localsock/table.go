@@ -12,13 +12,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// route is how a command is answered.
+// route is the handler of one command.
 type route struct {
 	answer func(c *conn, f wire.Frame)
-	keeps  bool // the payload, for a task
+	keeps  bool // the handler keeps the payload, so it must not be recycled
 }
 
-// table lists the commands that this node has (docs/local.md §2).
+// table returns the routes of this node's commands (docs/local.md §2).
 func (s *Server) table() map[string]route {
 	t := map[string]route{
 		cmdEcho: {answer: func(c *conn, f wire.Frame) {
@@ -71,7 +71,8 @@ func (s *Server) table() map[string]route {
 
 func unknown(c *conn, f wire.Frame) { c.result(f, nil, session.UnknownCommand(f.Command)) }
 
-// known answers with what the node knows, whatever the argument.
+// immediate returns a route that ignores the payload and replies with the result of
+// data.
 func known(data func() ([]byte, error)) route {
 	return route{answer: func(c *conn, f wire.Frame) {
 		data, err := data()
@@ -79,8 +80,8 @@ func known(data func() ([]byte, error)) route {
 	}}
 }
 
-// control is a question about the cluster: a master knows the answer, a worker
-// passes the question on.
+// control returns the route for a query about the cluster. A master answers it
+// directly; a worker relays it.
 func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) route {
 	if !s.commands.Relayed {
 		return route{answer: func(c *conn, f wire.Frame) {
@@ -95,7 +96,8 @@ func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) rout
 	}}
 }
 
-// relay says that the answer comes later, and sends it then.
+// relay replies with textRelayed, runs ask in the background and sends its result as
+// control_res.
 func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, error)) {
 	c.later(f, textRelayed, func(ctx context.Context) {
 		data, err := ask(ctx, f.Payload)
@@ -103,13 +105,14 @@ func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, er
 			return
 		}
 		if err != nil {
-			data = fault.From(err).JSON() // which the asker raises (docs/local.md §4)
+			data = fault.From(err).JSON() // the client turns this back into an error (docs/local.md §4)
 		}
 		c.deliver(cmdControlResult, data)
 	})
 }
 
-// refused answers what needs a master when there is none.
+// refuseIfNoMaster replies with an error and returns true if this is a worker without a
+// master.
 func (c *conn) refused(f wire.Frame) bool {
 	if c.server.commands.Connected == nil {
 		return false
@@ -130,7 +133,7 @@ func dapi(c *conn, f wire.Frame) {
 	})
 }
 
-// forward is "NODE request".
+// forward handles dapi_fwd, whose payload is "NODE request".
 func forward(c *conn, f wire.Frame) {
 	node, request, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok {
@@ -145,7 +148,7 @@ func forward(c *conn, f wire.Frame) {
 	})
 }
 
-// unknownNode answers a request for a node that is not connected.
+// unknownNode replies with error 3022 and returns true if node isn't connected.
 func (c *conn) unknownNode(f wire.Frame, node string) bool {
 	if known := c.server.commands.Known; known == nil || known(node) {
 		return false
@@ -154,8 +157,9 @@ func (c *conn) unknownNode(f wire.Frame, node string) bool {
 	return true
 }
 
-// sendSync asks a daemon of the master. The answer is a request called "ok" or
-// "err": a C program reads nothing else (docs/local.md §3).
+// sendSync handles sendsync and sendasync. It sends the daemon's answer as a request
+// named "ok" or "err", because Wazuh's C programs understand nothing else
+// (docs/local.md §3).
 func sendSync(c *conn, f wire.Frame, first string) {
 	if c.refused(f) {
 		return
@@ -173,7 +177,7 @@ func sendSync(c *conn, f wire.Frame, first string) {
 	})
 }
 
-// plain is an error as a sentence.
+// plain returns the text of err, for clients that don't parse error JSON.
 func plain(err error) string {
 	if text, ok := errors.AsType[session.PlainError](err); ok {
 		return string(text)
@@ -181,7 +185,7 @@ func plain(err error) string {
 	return fault.From(err).Error()
 }
 
-// sendFile refuses what the original could never finish (docs/local.md §6).
+// sendFile rejects send_file, which never completes in Wazuh either (docs/local.md §6).
 func sendFile(c *conn, f wire.Frame) {
 	_, node, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || bytes.IndexByte(node, ' ') >= 0 {
@@ -199,7 +203,8 @@ func longString(c *conn, f wire.Frame) {
 	c.result(f, r.Payload, err)
 }
 
-// cancelTask is "TASK error"; no transfer of a local client could be meant.
+// cancelTask acknowledges "TASK error". It has nothing to cancel, because local clients
+// have no file transfers.
 func cancelTask(c *conn, f wire.Frame) {
 	_, text, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || !json.Valid(text) {
@@ -209,19 +214,19 @@ func cancelTask(c *conn, f wire.Frame) {
 	c.result(f, []byte("Request received correctly"), nil)
 }
 
-// deliver sends the late result of a request. No reply is waited for: who asks
-// by a C program never gives one.
+// deliver sends the delayed result of a request. It doesn't wait for a reply, because
+// Wazuh's C programs never send one.
 func (c *conn) deliver(command string, data []byte) {
 	if err := c.tell(command, data); err != nil {
 		c.undelivered(command, err)
 	}
 }
 
-// errUndelivered ends an API request whose answer the client has not taken.
+// errUndelivered means that the client didn't accept the answer to an API request.
 var errUndelivered = errors.New("the client has not taken the answer")
 
-// deliverAPI sends the answer to an API request. A client that has gone away, or
-// that closes instead of saying that it has the answer, is no trouble.
+// deliverAPI returns a function that sends the answer to an API request. It logs
+// failures, except when the client has just closed the connection.
 func (c *conn) deliverAPI(ctx context.Context) func(answer ...[]byte) error {
 	return func(answer ...[]byte) error {
 		err := c.sendResult(ctx, answer)
@@ -235,14 +240,15 @@ func (c *conn) deliverAPI(ctx context.Context) func(answer ...[]byte) error {
 	}
 }
 
-// apiError tells the client that there is no answer, and why.
+// apiError sends err to the client as dapi_err, unless err is nil or the client has
+// gone or refused the answer.
 func (c *conn) apiError(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errUndelivered) {
 		c.deliver(cmdAPIError, session.ErrorReply(err).Payload)
 	}
 }
 
-// undelivered logs that a client has not taken its result.
+// undelivered logs that a result couldn't be sent to the client.
 func (c *conn) undelivered(command string, err error) {
 	what := "API response"
 	switch command {

@@ -12,19 +12,19 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// wait is one call of a client: it reads the connection until the result is
-// there.
+// clientCall is the state of one Client.Call, which reads the connection until the
+// result arrives.
 type wait struct {
 	c       *Client
 	command string
-	counter uint32 // of the request
-	echo    uint32 // of the last echo-c
-	later   bool   // the result comes as a request of the node
+	counter uint32 // number of the request
+	echo    uint32 // number of the last echo-c
+	later   bool   // the result arrives as a separate request from the node
 	replied bool
 
 	began time.Time
-	due   time.Time // of what is waited for now
-	next  time.Time // of the next echo-c
+	due   time.Time // deadline of the current step
+	next  time.Time // when to send the next echo-c
 
 	done   bool
 	result []byte
@@ -36,7 +36,7 @@ func newWait(c *Client, command string) wait {
 	w.next = w.began.Add(c.o.KeepAlive)
 	switch command {
 	case cmdDAPI, cmdForward, cmdFile, cmdAsync, cmdSync:
-		w.later = true // whether or not there is a first reply
+		w.later = true // even if no first reply arrives
 	}
 	w.due = w.began.Add(c.o.ReplyTime)
 	if w.later {
@@ -57,12 +57,12 @@ func (w *wait) run(payload []byte) ([]byte, error) {
 		}
 		w.take(f)
 	}
-	_ = w.c.flush() // the result is here, whatever becomes of the last reply
+	_ = w.c.flush() // we have the result, even if our last reply gets lost
 	return w.result, w.err
 }
 
-// read gives the next frame. While it waits it shows that it lives. Replies leave
-// before it waits.
+// read returns the next frame. Before blocking it flushes buffered replies, and while
+// it waits it sends keep-alives.
 func (w *wait) read() (wire.Frame, error) {
 	if w.c.in.dec.Ready() {
 		return w.c.in.dec.Next()
@@ -86,7 +86,7 @@ func (w *wait) read() (wire.Frame, error) {
 			return wire.Frame{}, err
 		case !now.Before(w.due):
 			return wire.Frame{}, fault.New(fault.RequestTimeout, w.command)
-		case now.Before(w.next): // the rest of a frame did not come
+		case now.Before(w.next): // timed out in the middle of a frame
 			return wire.Frame{}, err
 		}
 		w.next = w.next.Add(w.c.o.KeepAlive)
@@ -97,7 +97,7 @@ func (w *wait) read() (wire.Frame, error) {
 	}
 }
 
-// take looks at one frame of the node.
+// handle handles one frame from the node.
 func (w *wait) take(f wire.Frame) {
 	if session.IsReply(f.Command) {
 		switch {
@@ -105,7 +105,7 @@ func (w *wait) take(f wire.Frame) {
 			w.reply(f)
 			return
 		case f.Counter == w.echo, f.Command != nameOK && f.Command != nameErr:
-			return // of a sign of life, or of a call before
+			return // reply to a keep-alive or to an earlier call
 		}
 	}
 	reply, err := w.request(f)
@@ -115,7 +115,7 @@ func (w *wait) take(f wire.Frame) {
 	w.c.keep(wire.Frame{Counter: f.Counter, Command: reply.Command, Payload: reply.Payload})
 }
 
-// reply takes the first reply to the request.
+// reply handles the first reply to the request.
 func (w *wait) reply(f wire.Frame) {
 	w.replied = true
 	switch {
@@ -131,14 +131,14 @@ func (w *wait) reply(f wire.Frame) {
 	}
 }
 
-// request answers a request of the node (docs/local.md §3), most of which bring
-// the result.
+// request handles a request from the node (docs/local.md §3). Most of these carry the
+// result.
 func (w *wait) request(f wire.Frame) (session.Reply, error) {
 	switch f.Command {
 	case cmdNewString, cmdStringUpdate, cmdStringError:
 		r, err := w.c.takeString(f)
-		w.c.in.dec.Recycle(f.Payload) // what it brought has been copied
-		if err != nil && w.later {    // the result will not come then
+		w.c.in.dec.Recycle(f.Payload) // the string store has copied it
+		if err != nil && w.later {    // the result can't arrive any more
 			w.done, w.err = true, fmt.Errorf("take the result: %w", err)
 		}
 		return r, err
@@ -167,10 +167,10 @@ func (w *wait) request(f wire.Frame) (session.Reply, error) {
 	return session.Reply{}, session.UnknownCommand(f.Command)
 }
 
-// finish ends the call; what comes after the result changes nothing.
+// finish completes the call. Only the first result counts.
 func (w *wait) finish(result []byte, err *fault.Error) {
 	if w.done || !w.later && !w.replied {
-		return // not of this call
+		return // doesn't belong to this call
 	}
 	w.done, w.result = true, result
 	if err != nil {
@@ -178,7 +178,7 @@ func (w *wait) finish(result []byte, err *fault.Error) {
 	}
 }
 
-// raise tells a result that is an error from all others.
+// splitError returns data as an error if it is error JSON, and as a result otherwise.
 func raise(data []byte) ([]byte, *fault.Error) {
 	if bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte(`{"__wazuh_exception__"`)) {
 		return nil, fault.Parse(data)

@@ -14,13 +14,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// socketPath is a path that is short enough for a socket.
+// socketPath returns a temporary path that is short enough for a Unix socket.
 func socketPath(t testing.TB) string {
 	t.Helper()
 	return filepath.Join(shortdir.New(t), "c-internal.sock")
 }
 
-// serve runs a server of the commands until the test ends.
+// serve runs a server with the given handlers until the test ends.
 func serve(t testing.TB, c Commands, change ...func(*Options)) (s *Server, path string) {
 	t.Helper()
 	o := Options{Path: socketPath(t), UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)}
@@ -46,7 +46,7 @@ func serve(t testing.TB, c Commands, change ...func(*Options)) (s *Server, path 
 	return s, o.Path
 }
 
-// constant is a command that answers always the same.
+// constant returns a handler that always answers with text.
 func constant(text string) func(context.Context, []byte) ([]byte, error) {
 	return func(context.Context, []byte) ([]byte, error) { return []byte(text), nil }
 }
