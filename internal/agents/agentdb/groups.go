@@ -27,6 +27,18 @@ func (s *Store) Groups(ctx context.Context) (Page, error) {
 	return s.rows(ctx, "SELECT name FROM `group` ORDER BY id")
 }
 
+// GroupNames returns the names of all groups in the order in which they were
+// made; unlike the page of Groups it has no bound.
+func (s *Store) GroupNames(ctx context.Context) (names []string, err error) {
+	err = s.read(ctx, func(c *sqlitedb.Conn) error {
+		return sqlitedb.Select(c, "SELECT name FROM `group` ORDER BY id", func(st *sqlitedb.Stmt) error {
+			names = append(names, st.ColumnText(0))
+			return nil
+		})
+	})
+	return names, err
+}
+
 // FindGroup is the page [{"id":…}] of the group, empty when there is none.
 func (s *Store) FindGroup(ctx context.Context, name string) (Page, error) {
 	return s.rows(ctx, "SELECT id FROM `group` WHERE name = ?1", name)

@@ -2,6 +2,7 @@ package agentdb
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -175,4 +176,51 @@ func (a *Agent) AppendJSON(dst []byte) []byte {
 		dst = append(dst, `,"cut":true`...)
 	}
 	return append(dst, '}')
+}
+
+// EachAgent calls f with the id and name of every agent, agent 0 among them, by
+// ascending id. Agents that come or go meanwhile may be met or not. It does not
+// look at the file.
+func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string)) error {
+	type named struct {
+		id   agent.ID
+		name string
+	}
+	all := make([]named, 0, s.Size())
+	if err := s.roster.scan(ctx, -1, func(r *record) { all = append(all, named{r.id, r.name}) }); err != nil {
+		return err
+	}
+	for _, a := range all {
+		f(a.id, a.name)
+	}
+	return nil
+}
+
+// EachNode calls f with the node that agents report to, "" or "unknown" for none:
+// of the agents of ids that exist, in that order, or of all by ascending id when
+// ids is nil. The manager itself is among all. It does not look at the file. f must
+// not use the store.
+func (s *Store) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error {
+	if ids == nil {
+		return s.roster.scan(ctx, beforeAll, func(r *record) { f(r.id, r.node) })
+	}
+	for batch := range slices.Chunk(ids, scanBatch) {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		for _, id := range batch {
+			if r, ok := s.roster.get(id); ok {
+				f(id, r.node)
+			}
+		}
+	}
+	return nil
+}
+
+// Size is how many agents there are, the manager among them. It does not look at
+// the file.
+func (s *Store) Size() int {
+	s.roster.mu.RLock()
+	defer s.roster.mu.RUnlock()
+	return len(s.roster.records)
 }

@@ -4,6 +4,11 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -166,5 +171,146 @@ func manyAtOnce(ctx context.Context, t *rapid.T, s *Store, id *rapid.Generator[a
 	}
 	for range ids {
 		<-done
+	}
+}
+
+// recordOf makes a record whose columns differ with n.
+func recordOf(id agent.ID, n int) record {
+	return record{
+		id: id, status: agent.Statuses()[n%4], hasIP: n%5 > 0, syncreq: n%2 == 0, regroup: n%3 == 0, lags: n%7 == 0, code: int32(n),
+		name: strings.Repeat("ab", n%4) + fmt.Sprint(id), ip: strings.Repeat("1", n%6),
+		node: fmt.Sprint("w", n%3), version: []string{"", "v1", "v2"}[n/3%3], group: []string{"", "default", "web", "default,web", "webs"}[n/2%5],
+		keepalive: int64(n), added: int64(2 * n), gone: int64(3 * n), seq: uint64(n), regroups: uint32(n), print: uint64(n), told: uint64(n),
+	}
+}
+
+// Whatever is put and removed in whatever order, a roster is a sorted list of
+// records.
+func TestRoster_IsWhatWasPut(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := &Store{roster: new(roster)}
+		want := map[agent.ID]record{}
+		highest := rapid.SampledFrom([]int32{30, 1500, 4000}).Draw(t, "highest")
+		for range rapid.IntRange(1, 30).Draw(t, "transactions") {
+			var changed []*record
+			var removed []agent.ID
+			for _, number := range rapid.SliceOfNDistinct(rapid.Int32Range(0, highest), 0, 100, rapid.ID).Draw(t, "ids") {
+				id, n := agent.ID(number), rapid.IntRange(0, 999).Draw(t, "what")
+				if n%5 == 0 {
+					removed = append(removed, id)
+					delete(want, id)
+					continue
+				}
+				want[id] = recordOf(id, n)
+				changed = append(changed, new(want[id]))
+			}
+			s.roster.apply(changed, removed)
+		}
+		list := slices.SortedFunc(maps.Values(want), func(a, b record) int { return int(a.id - b.id) })
+		checkRecords(t, s.roster, list)
+		for range 20 {
+			checkSearch(t, s, list)
+		}
+	})
+}
+
+func checkRecords(t *rapid.T, r *roster, want []record) {
+	var got []record
+	lagging := int64(0)
+	for p := range r.after(beforeAll) {
+		c := *p
+		c.heard = 0
+		if got = append(got, c); c.lags {
+			lagging++
+		}
+	}
+	if !slices.Equal(want, got) {
+		t.Fatal(cmp.Diff(want, got, cmp.AllowUnexported(record{})))
+	}
+	if n := r.lagging.Load(); n != lagging {
+		t.Fatalf("%d records are counted as lagging, want %d", n, lagging)
+	}
+}
+
+// checkSearch asks for a list and makes it by hand as well.
+func checkSearch(t *rapid.T, s *Store, all []record) {
+	sometimes := func(name string, values ...string) string {
+		return rapid.SampledFrom(append(values, "", "")).Draw(t, name)
+	}
+	f := Filter{
+		Status: agent.Status(sometimes("status", "active", "disconnected", "bad")), Node: sometimes("node", "w1", "w9"),
+		Version: sometimes("version", "v1", "v9"), Group: sometimes("group", "default", "web", "none"),
+		Name:  sometimes("name", "a", "ba", "1", "17", "1ab", "abab", "ab1"),
+		After: agent.ID(rapid.Int32Range(-1, 2000).Draw(t, "after")), Limit: rapid.IntRange(1, 700).Draw(t, "limit"),
+	}
+	var want []agent.ID
+	total := 0
+	for i := range all {
+		c := &all[i]
+		if f.After >= 0 && c.id == agent.Manager || f.Status != "" && f.Status != c.status || f.Node != "" && f.Node != c.node ||
+			f.Version != "" && f.Version != c.version || f.Group != "" && !slices.Contains(strings.Split(c.group, ","), f.Group) ||
+			!strings.Contains(c.name, f.Name) {
+			continue
+		}
+		total++
+		if c.id > f.After && len(want) < f.Limit {
+			want = append(want, c.id)
+		}
+	}
+	list, gotTotal, err := s.Agents(t.Context(), f)
+	var got []agent.ID
+	for _, a := range list {
+		got = append(got, a.ID)
+	}
+	if !slices.Equal(got, want) || gotTotal != total || err != nil {
+		t.Fatalf("%+v: %v of %d, want %v of %d; %v", f, got, gotTotal, want, total, err)
+	}
+}
+
+// A scan visits no agent twice and misses none that stays, even if agents are added and
+// removed between its batches.
+func TestRoster_ScanBetweenChanges(t *testing.T) {
+	const highest = 6 * scanBatch
+	r := new(roster)
+	for id := agent.ID(2); id <= highest; id += 2 {
+		r.apply([]*record{{id: id}}, nil)
+	}
+	rng := rand.New(rand.NewPCG(1, 2))
+	visited, removed := map[agent.ID]bool{}, map[agent.ID]bool{}
+	batches, previous := 0, beforeAll
+	for after, more := beforeAll, true; more; batches++ {
+		after, more = r.visitBatch(after, func(c *record) {
+			if c.id <= previous {
+				t.Fatalf("agent %d came after %d", c.id, previous)
+			}
+			previous, visited[c.id] = c.id, true
+		})
+		for range 30 {
+			id := 2 * agent.ID(rng.Int32N(highest/2)+1)
+			removed[id] = true
+			r.apply([]*record{{id: 2*agent.ID(rng.Int32N(highest/2)) + 1}}, []agent.ID{id})
+		}
+	}
+	for id := agent.ID(2); id <= highest; id += 2 {
+		if !visited[id] && !removed[id] {
+			t.Error("missed agent", id)
+		}
+	}
+	if batches < 3 {
+		t.Errorf("the scan took %d batches, want at least 3", batches)
+	}
+}
+
+// The roster must not keep a whole message in memory for the few strings that it needs.
+func TestRoster_CopiesStrings(t *testing.T) {
+	message := strings.Repeat("active", 1000)
+	part := message[:6]
+	r := new(roster)
+	r.apply([]*record{{id: 1, status: agent.Status(part), name: part, ip: part, node: part, version: part, group: part}}, nil)
+	c, _ := r.get(1)
+	for i, s := range []string{string(c.status), c.name, c.ip, c.node, c.version, c.group} {
+		if s != part || reflect.ValueOf(s).Pointer() == reflect.ValueOf(message).Pointer() {
+			t.Errorf("string %d is %q, want a copy of %q", i, s, part)
+		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/platform/commit"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -234,3 +235,49 @@ func notEnough(err error) error {
 	}
 	return err
 }
+
+// CheckOpen returns why Open would refuse the file at path: it is in use, damaged, too
+// new, or no agent database. It changes nothing. A missing or older file is fine.
+func CheckOpen(ctx context.Context, path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil // rights are the caller's to check
+	}
+	if err := inUse(ctx, path); err != nil {
+		return err
+	}
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(c *sqlitedb.Conn) error {
+		_, err := ReadVersion(c)
+		return err
+	}})
+	if err == nil {
+		defer db.Close()
+		if info.Size() <= checkedSize {
+			err = db.QuickCheck(ctx)
+		}
+	}
+	if sqlitedb.IsBroken(err) || errors.Is(err, ErrNewSchema) || errors.Is(err, ErrNotAgents) {
+		return advise(err)
+	}
+	return nil // only a writer can recover the file after some crashes
+}
+
+// hint tells one listener that something has changed; one value may stand for
+// many changes.
+type hint chan struct{}
+
+func newHint() hint { return make(hint, 1) }
+
+func (h hint) give() { wakeup.Notify(h) }
+
+// InfoChanged gets a value soon after agents have changed that are to be
+// reported. It is for one listener.
+func (s *Store) InfoChanged() <-chan struct{} { return s.infoHint }
+
+// GroupsChanged gets a value soon after groups of agents have changed that are
+// to be sent out. It is for one listener.
+func (s *Store) GroupsChanged() <-chan struct{} { return s.groupsHint }
+
+// Replaced gets a value after the database has been replaced by a backup: what was
+// made of other files is as old as that. It is for one listener.
+func (s *Store) Replaced() <-chan struct{} { return s.replacedHint }
