@@ -54,7 +54,7 @@ type scope struct {
 // scope parts what an argument names. The error is 4000 when nothing is left of
 // what the user named.
 func (x *Changes) scope(ctx context.Context, c *dapi.Call, action, kind string, asked list) (*scope, error) {
-	ask := rbac.Ask{Action: action, Type: kind}
+	ask := rbac.Query{Action: action, Type: kind}
 	if asked.given {
 		ask.Named = append([]string{}, asked.names...)
 	}

@@ -11,7 +11,7 @@ import (
 func (a *API) agentTable() *query.Table {
 	_, external := a.cfg.Database.(External)
 	return &query.Table{
-		From: "agent", Key: "id", Fields: agentFields, Moments: "id <> 0", Value: valueOf, Now: a.cfg.Now, Plain: external,
+		From: "agent", Key: "id", Fields: agentFields, TimestampFilter: "id <> 0", Value: valueOf, Now: a.cfg.Now, Plain: external,
 	}
 }
 
@@ -38,9 +38,9 @@ var agentFields = []query.Field{
 	{Name: "version", Column: "version", Version: &agentVersion},
 	{Name: "manager", Column: "manager_host"},
 	{Name: "node_name", Column: "node_name"},
-	{Name: "dateAdd", Column: "date_add", Kind: query.Moment},
-	{Name: "lastKeepAlive", Column: "last_keepalive", Kind: query.Moment},
-	{Name: "disconnection_time", Column: "disconnection_time", Kind: query.Moment, Epoch: true},
+	{Name: "dateAdd", Column: "date_add", Kind: query.Timestamp},
+	{Name: "lastKeepAlive", Column: "last_keepalive", Kind: query.Timestamp},
+	{Name: "disconnection_time", Column: "disconnection_time", Kind: query.Timestamp, Epoch: true},
 	{Name: "group", Column: "`group`", Kind: query.Names},
 	{Name: "group_config_status", Column: "group_config_status"},
 	{Name: "mergedSum", Column: "merged_sum"},

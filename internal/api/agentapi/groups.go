@@ -44,7 +44,7 @@ func (a *API) groupList() ([]string, error) {
 // permittedGroups parts the groups named, or all for nil, by what the user may
 // read. The error is that of one who may read none of those he named.
 func (a *API) permittedGroups(c *dapi.Call, action string, named []string) (rbac.Verdict, error) {
-	v, err := c.Permissions.Filter(rbac.Ask{Action: action, Type: groupID, Named: named, All: a.groupList})
+	v, err := c.Permissions.Filter(rbac.Query{Action: action, Type: groupID, Named: named, All: a.groupList})
 	if err == nil && v.Refused() {
 		err = rbac.Denied(groupID, v.Denied...)
 	}

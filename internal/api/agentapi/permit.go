@@ -35,7 +35,7 @@ func (a *API) readable(ctx context.Context, c *dapi.Call, named []string) (permi
 		return permit{all: true}, nil
 	}
 	var all []agent.ID
-	verdict, err := c.Permissions.Filter(rbac.Ask{
+	verdict, err := c.Permissions.Filter(rbac.Query{
 		Action: agentRead, Type: agentID, Named: named,
 		All: func() (ids []string, err error) {
 			err = a.cfg.Database.EachNode(ctx, nil, func(id agent.ID, _ string) {

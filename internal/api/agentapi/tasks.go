@@ -25,8 +25,8 @@ var taskFields = []query.Field{
 	{Name: "node", Column: "NODE"},
 	{Name: "module", Column: "MODULE"},
 	{Name: "command", Column: "COMMAND"},
-	{Name: "create_time", Column: "CREATE_TIME", Kind: query.Moment},
-	{Name: "last_update_time", Column: "LAST_UPDATE_TIME", Kind: query.Moment},
+	{Name: "create_time", Column: "CREATE_TIME", Kind: query.Timestamp},
+	{Name: "last_update_time", Column: "LAST_UPDATE_TIME", Kind: query.Timestamp},
 	{Name: "status", Column: "STATUS"},
 	{Name: "error_message", Column: "ERROR_MESSAGE"},
 }
@@ -113,7 +113,7 @@ func taskWriter(fields []*query.Field) writer {
 				dst = append(appendID(append(dst, '"'), r.Int64(i)), '"')
 			case f.Kind == query.Number:
 				dst = strconv.AppendInt(dst, r.Int64(i), 10)
-			case f.Kind == query.Moment:
+			case f.Kind == query.Timestamp:
 				dst = time.Unix(r.Int64(i), 0).UTC().AppendFormat(dst, `"2006-01-02T15:04:05Z"`)
 			default:
 				scratch = r.AppendText(scratch[:0], i)

@@ -105,7 +105,7 @@ func newEngine(cfg Config, r *Registry) *engine {
 		ready:   readiness{Readiness: cfg.Ready},
 		gate:    gate{cfg: cfg.Queue},
 		slots:   newSlots(cfg.Queue, cfg.Metrics),
-		answers: answers{most: cfg.AnswerBytes},
+		answers: answers{limit: cfg.AnswerBytes},
 		links:   make(map[string]*link),
 	}
 	e.life, e.end = context.WithCancel(context.Background())

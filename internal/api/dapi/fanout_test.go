@@ -25,11 +25,11 @@ func failures(t *testing.T, data []byte) (text string) {
 }
 
 func TestFanOut_MergesInOneAnswer(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
-		request := ask{restart, `{"agent_list": ["009", "008", "001", "077", "005", "011", "012"]}`, DistributedMaster, everybody}.JSON()
+		request := ask{restart, `{"agent_list": ["009", "008", "001", "077", "005", "011", "012"]}`, DistributedMaster, allNodes}.JSON()
 		onMaster, err := w.Ask(t.Context(), "7", request)
 		onMaster = mustAsk(t, onMaster, err)
 		onWorker, err := w3.Ask(t.Context(), "7", request)
@@ -54,22 +54,22 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 }
 
 // For a user who may not read a disconnected node, the errors match Wazuh's.
-func TestFanOut_OfANodeThatTheUserMayNotKnow(t *testing.T) {
+func TestFanOut_DeniedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		const white = `, "rbac_permissions": {"rbac_mode": "white", "agent:restart": {"agent:id:001": "allow"}}`
-		answer, err := w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011", "001"]}`, DistributedMaster, everybody + white}.JSON())
+		answer, err := w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011", "001"]}`, DistributedMaster, allNodes + white}.JSON())
 		if got := failures(t, mustAsk(t, answer, err)); got != "4000 [w9] " {
 			t.Errorf("failed %s", got)
 		}
-		answer, err = w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011"]}`, DistributedMaster, everybody + white}.JSON())
+		answer, err = w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011"]}`, DistributedMaster, allNodes + white}.JSON())
 		o := read(t, mustAsk(t, answer, err))
 		want := `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"type": "about:blank", "title": "Permission Denied", "code": 4000, ` +
 			`"extra_message": "Resource type: node:id", "extra_remediation": null, "cmd_error": false, "dapi_errors": {}, "ids": ["w9"]}}}`
-		if d := same(t, o.JSON(), []byte(want)); d != "" {
+		if d := diffJSON(t, o.JSON(), []byte(want)); d != "" {
 			t.Errorf("(-want +got)\n%s", d)
 		}
-		answer, err = w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011", "001"]}`, DistributedMaster, everybody + white + `, "broadcasting": true`}.JSON())
+		answer, err = w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011", "001"]}`, DistributedMaster, allNodes + white + `, "broadcasting": true`}.JSON())
 		if got := failures(t, mustAsk(t, answer, err)); got != "3022 [w9] " {
 			t.Errorf("of all: failed %s", got)
 		}
@@ -78,12 +78,12 @@ func TestFanOut_OfANodeThatTheUserMayNotKnow(t *testing.T) {
 
 // Nodes work concurrently, so the request takes as long as the slowest node.
 func TestFanOut_IsAsSlowAsTheSlowest(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
 		began := time.Now()
-		answer, err := w.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 8, "node_list": ["w4", "m3", "w3"]}`, DistributedMaster, everybody}.JSON())
+		answer, err := w.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 8, "node_list": ["w4", "m3", "w3"]}`, DistributedMaster, allNodes}.JSON())
 		if got := items(t, mustAsk(t, answer, err)); got != `"m3" "w3" "w4"` { // sorted as strings
 			t.Errorf("got %s", got)
 		}
@@ -95,12 +95,12 @@ func TestFanOut_IsAsSlowAsTheSlowest(t *testing.T) {
 
 // If a broadcast names no nodes, all nodes run it, but only the first answer is
 // returned, as in Wazuh.
-func TestFanOut_ToAllThatNobodyNamed(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+func TestFanOut_Broadcast(t *testing.T) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
-		request := ask{"test.sleep", `{"seconds": 1}`, DistributedMaster, everybody + `, "broadcasting": true`}.JSON()
+		request := ask{"test.sleep", `{"seconds": 1}`, DistributedMaster, allNodes + `, "broadcasting": true`}.JSON()
 		go func() {
 			time.Sleep(500 * time.Millisecond)
 			if sleeping.of("w3") != 1 || sleeping.of("w4") != 1 {
@@ -114,10 +114,10 @@ func TestFanOut_ToAllThatNobodyNamed(t *testing.T) {
 	})
 }
 
-func TestFanOut_NobodyToAsk(t *testing.T) {
+func TestFanOut_NoNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		answer, err := w.Ask(t.Context(), "7", ask{restart, `{"agent_list": "*", "node_id": "nope"}`, DistributedMaster, everybody}.JSON())
+		answer, err := w.Ask(t.Context(), "7", ask{restart, `{"agent_list": "*", "node_id": "nope"}`, DistributedMaster, allNodes}.JSON())
 		if got := items(t, mustAsk(t, answer, err)) + failures(t, answer); got != "1730 [nope] " {
 			t.Errorf("got %s", got)
 		}
@@ -126,14 +126,14 @@ func TestFanOut_NobodyToAsk(t *testing.T) {
 
 // A node that disconnects while it works becomes a failed item beside the other nodes'
 // results.
-func TestFanOut_NodeGoesWhileItWorks(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+func TestFanOut_NodeDisconnects(t *testing.T) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w4 := w.join("w4", plain, nil)
 		time.AfterFunc(3*time.Second, w4.cut)
 		began := time.Now()
-		answer, err := w3.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 5, "node_list": ["w4", "w3", "m3"]}`, DistributedMaster, everybody}.JSON())
+		answer, err := w3.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 5, "node_list": ["w4", "w3", "m3"]}`, DistributedMaster, allNodes}.JSON())
 		if got := items(t, mustAsk(t, answer, err)) + " " + failures(t, answer); got != `"m3" "w3" 3022 [w4] ` {
 			t.Errorf("got %s", got)
 		}
@@ -145,13 +145,13 @@ func TestFanOut_NodeGoesWhileItWorks(t *testing.T) {
 
 // A request to a node that never answers fails with error 3021 after the timeout.
 func TestFanOut_FrozenNode(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
 		began := time.Now()
 		answer, err := w.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 1000, "node_list": ["w4"]}`, DistributedMaster,
-			everybody + `, "wait_for_complete": true`}.JSON())
+			allNodes + `, "wait_for_complete": true`}.JSON())
 		if got := code(t, mustAsk(t, answer, err)); got != fault.APITimeout {
 			t.Errorf("got %s", answer)
 		}
@@ -163,7 +163,7 @@ func TestFanOut_FrozenNode(t *testing.T) {
 
 // The merged answer and its totals don't depend on which node answers first.
 func TestFanOut_OrderOfArrivalDoesNotMatter(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
@@ -174,7 +174,7 @@ func TestFanOut_OrderOfArrivalDoesNotMatter(t *testing.T) {
 		} {
 			answer, err := w.Ask(t.Context(), "7", ask{"test.shuffle",
 				`{"node_list": ["w4", "m3", "w3"], "items": {"m3": [1, 4, -9], "w3": [2, 5, -8], "w4": [3, 6, -9]}, "millis": ` + millis + `}`,
-				DistributedMaster, everybody}.JSON())
+				DistributedMaster, allNodes}.JSON())
 			if first == nil {
 				first = mustAsk(t, answer, err)
 			}

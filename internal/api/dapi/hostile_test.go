@@ -12,7 +12,7 @@ import (
 
 // fakeWorker connects a 4.7.5 worker that the test controls. The channel receives the
 // master's requests to it.
-func (w *world) stranger(name string) (*pairtest.End, chan string) {
+func (w *world) fakeWorker(name string) (*pairtest.End, chan string) {
 	got := make(chan string, 10)
 	_, far, _ := pairtest.Connect(w.t, name, true, pairtest.Of(w.Offer), pairtest.ByHand(got, "dapi", "dapi_res", "dapi_err"))
 	w.mu.Lock()
@@ -27,7 +27,7 @@ func (w *world) stranger(name string) (*pairtest.End, chan string) {
 func TestHostile_Requests(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		far, got := w.stranger("w3")
+		far, got := w.fakeWorker("w3")
 		for _, payload := range []string{"", "nospace", " {}", strings.Repeat("x", maxID+1) + " {}"} {
 			if _, err := far.Request(t.Context(), "dapi", []byte(payload)); !fault.Has(err, fault.Unspecified) {
 				t.Errorf("dapi %.20q: %v", payload, err)
@@ -54,7 +54,7 @@ func TestHostile_Requests(t *testing.T) {
 				}
 			}
 		}
-		w.owesNothing(t)
+		w.checkIdle(t)
 	})
 }
 
@@ -62,9 +62,9 @@ func TestHostile_Requests(t *testing.T) {
 func TestHostile_AnswersForOthers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		honest, requests := w.stranger("w3")
-		forger, _ := w.stranger("w4")
-		done := aside(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
+		honest, requests := w.fakeWorker("w3")
+		forger, _ := w.fakeWorker("w4")
+		done := askAsync(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
 		id := idOf(<-requests)
 		sid := forger.SendText(t, "forged")
 		if _, err := forger.Request(t.Context(), "dapi_res", []byte(id+" "+sid)); !fault.Has(err, fault.NoForwarding) {
@@ -83,7 +83,7 @@ func TestHostile_AnswersForOthers(t *testing.T) {
 		if _, err := honest.Request(t.Context(), "dapi_err", []byte(id+" again")); !fault.Has(err, fault.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
-		w.owesNothing(t)
+		w.checkIdle(t)
 	})
 }
 
@@ -100,9 +100,9 @@ func TestHostile_Answers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				w := newWorld(t, nil)
-				far, requests := w.stranger("w3")
-				done := aside(func() ([]byte, error) {
-					return w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["001", "005"]}`, DistributedMaster, everybody}.JSON())
+				far, requests := w.fakeWorker("w3")
+				done := askAsync(func() ([]byte, error) {
+					return w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["001", "005"]}`, DistributedMaster, allNodes}.JSON())
 				})
 				id := idOf(<-requests)
 				sid := far.SendText(t, text)
@@ -113,7 +113,7 @@ func TestHostile_Answers(t *testing.T) {
 				if items(t, mustAsk(t, got.answer, got.err)) != `"001"` || !strings.HasSuffix(failures(t, got.answer), " [w3] ") {
 					t.Errorf("got %s", got.answer)
 				}
-				w.owesNothing(t)
+				w.checkIdle(t)
 			})
 		})
 	}
@@ -124,9 +124,9 @@ func TestHostile_Answers(t *testing.T) {
 func TestHostile_NoString(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		far, requests := w.stranger("w3")
+		far, requests := w.fakeWorker("w3")
 		for _, sid := range []string{"12345", "Error 3020 - Timeout sending request", ""} {
-			done := aside(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
+			done := askAsync(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
 			id := idOf(<-requests)
 			_, _ = far.Request(t.Context(), "dapi_res", []byte(id+" "+sid))
 			if got := <-done; !fault.Has(got.err, fault.StringAbsent) {
@@ -141,7 +141,7 @@ func TestHostile_NoString(t *testing.T) {
 func TestHostile_ForgedPermissions(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		far, got := w.stranger("w3")
+		far, got := w.fakeWorker("w3")
 		for i, c := range []struct {
 			ask  ask
 			want string
@@ -174,7 +174,7 @@ func TestHostile_ForgedPermissions(t *testing.T) {
 func TestHostile_NamesInTheLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		far, got := w.stranger("w3")
+		far, got := w.fakeWorker("w3")
 		request := strings.Replace(string(ask{function: "test.sleep"}.JSON()), "sleep", `a_name`, 1)
 		if _, err := far.Request(t.Context(), "dapi", []byte("id\nERROR: forged "+request)); err != nil {
 			t.Fatal(err)

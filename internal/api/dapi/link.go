@@ -36,26 +36,26 @@ type link struct {
 	e *engine
 	s *session.Session
 
-	sending  chan struct{} // semaphore for answers being sent
-	refusing chan struct{} // semaphore for "busy" errors being sent
-	ending   chan struct{} // semaphore for cancellations being sent
+	sending    chan struct{} // semaphore for answers being sent
+	refusing   chan struct{} // semaphore for "busy" errors being sent
+	cancelling chan struct{} // semaphore for cancellations being sent
 
 	mu      sync.Mutex
-	owed    map[string]*question // our requests that the peer hasn't answered, by ID
-	bytes   int64                // total size of owed
-	serving map[string]*served   // the peer's requests that it can cancel, by ID
+	owed    map[string]*pending // our requests that the peer hasn't answered, by ID
+	bytes   int64               // total size of owed
+	serving map[string]*served  // the peer's requests that it can cancel, by ID
 }
 
 // pending is a request that the peer hasn't answered yet.
-type question struct {
+type pending struct {
 	id    string
 	asker string // name of the node that it came from, or local
 	size  int64
-	ends  chan ending // buffered; receives at most one value
+	done  chan response // buffered; receives at most one value
 }
 
 // response is the peer's answer to a pending request, or an error.
-type ending struct {
+type response struct {
 	reply
 	err error
 }
@@ -63,8 +63,8 @@ type ending struct {
 func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
 	l := &link{
 		e: e, s: s,
-		sending: make(chan struct{}, sendings), refusing: make(chan struct{}, notices), ending: make(chan struct{}, notices),
-		owed: make(map[string]*question), serving: make(map[string]*served),
+		sending: make(chan struct{}, maxSending), refusing: make(chan struct{}, maxNotices), cancelling: make(chan struct{}, maxNotices),
+		owed: make(map[string]*pending), serving: make(map[string]*served),
 	}
 	mux.Handle(cmdRequest, l.handleRequest)
 	mux.Offer(session.FeatureReplies)
@@ -97,30 +97,30 @@ func (l *link) ask(ctx context.Context, asker string, request []byte, id *string
 	first, err := l.send(ctx, q.id, request)
 	if err != nil {
 		if ctx.Err() != nil {
-			l.callOff(q.id)
+			l.sendCancel(q.id)
 		}
-		return reply{}, l.reason(ctx, err)
+		return reply{}, l.askError(ctx, err)
 	}
 	if answer, ok := bytes.CutPrefix(first, []byte(answerMark)); ok {
 		return l.hold(q, session.Pieces{answer})
 	}
 	select {
-	case end := <-q.ends:
+	case end := <-q.done:
 		return end.reply, end.err
 	case <-l.s.Done():
 	case <-ctx.Done():
-		l.callOff(q.id)
+		l.sendCancel(q.id)
 	}
 	select {
-	case end := <-q.ends:
+	case end := <-q.done:
 		return end.reply, end.err
 	default:
-		return reply{}, l.reason(ctx, session.ErrClosed)
+		return reply{}, l.askError(ctx, session.ErrClosed)
 	}
 }
 
 // hold counts a received answer against the answers quota and returns it as a reply.
-func (l *link) hold(q *question, data session.Pieces) (reply, error) {
+func (l *link) hold(q *pending, data session.Pieces) (reply, error) {
 	release, err := l.e.answers.hold(q.asker, data.Len())
 	if err != nil {
 		return reply{}, err
@@ -130,7 +130,7 @@ func (l *link) hold(q *question, data session.Pieces) (reply, error) {
 
 // askError converts the session's error for a failed request into the error that ask
 // returns.
-func (l *link) reason(ctx context.Context, err error) error {
+func (l *link) askError(ctx context.Context, err error) error {
 	var remote *session.RemoteError
 	switch {
 	case ctx.Err() != nil && fault.Has(context.Cause(ctx), fault.APITimeout):
@@ -147,8 +147,8 @@ func (l *link) reason(ctx context.Context, err error) error {
 
 // open registers a pending request. It returns fault.Busy if the peer already owes too
 // many answers.
-func (l *link) open(asker string, size int) (*question, error) {
-	q := &question{id: session.NewID(), asker: asker, size: int64(size), ends: make(chan ending, 1)}
+func (l *link) open(asker string, size int) (*pending, error) {
+	q := &pending{id: session.NewID(), asker: asker, size: int64(size), done: make(chan response, 1)}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.owed) >= l.e.cfg.Owed || l.bytes > 0 && l.bytes+q.size > owedBytes {
@@ -160,19 +160,19 @@ func (l *link) open(asker string, size int) (*question, error) {
 }
 
 // forget unregisters a pending request. A later answer is treated as unknown.
-func (l *link) forget(q *question) {
+func (l *link) forget(q *pending) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.settle(q)
+	l.removeLocked(q)
 	select {
-	case end := <-q.ends: // arrived after ask gave up
+	case end := <-q.done: // arrived after ask gave up
 		end.done()
 	default:
 	}
 }
 
 // removeLocked removes q from the owed requests. The caller holds l.mu.
-func (l *link) settle(q *question) {
+func (l *link) removeLocked(q *pending) {
 	if _, open := l.owed[q.id]; open {
 		delete(l.owed, q.id)
 		l.bytes -= q.size
@@ -181,15 +181,15 @@ func (l *link) settle(q *question) {
 
 // deliver completes the pending request id with the result of end, and reports whether
 // there was such a request. If not, it doesn't call end.
-func (l *link) deliver(id string, end func(q *question) ending) bool {
+func (l *link) deliver(id string, end func(q *pending) response) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	q, waiting := l.owed[id]
 	if !waiting {
 		return false
 	}
-	l.settle(q)
-	q.ends <- end(q)
+	l.removeLocked(q)
+	q.done <- end(q)
 	return true
 }
 
@@ -207,22 +207,22 @@ func (l *link) send(ctx context.Context, id string, request []byte) ([]byte, err
 
 // sendCancel asks a Testudo peer to cancel a request. If too many cancellations are in
 // flight it does nothing, and the request runs until its deadline.
-func (l *link) callOff(id string) {
+func (l *link) sendCancel(id string) {
 	if !l.s.PeerHas(session.FeatureCalls) {
 		return
 	}
-	l.notice(l.ending, func(ctx context.Context) {
+	l.tryGo(l.cancelling, func(ctx context.Context) {
 		_, _ = l.s.Request(ctx, cmdEnd, []byte(id)) // on failure the deadline stops the request
 	})
 }
 
 // maxNotices limits the "busy" errors in flight to one peer, and likewise the
 // cancellations.
-const notices = 64
+const maxNotices = 64
 
 // tryGo runs send as a task of the session, holding a slot of the semaphore kind. It
 // returns false if no slot is free.
-func (l *link) notice(kind chan struct{}, send func(context.Context)) bool {
+func (l *link) tryGo(kind chan struct{}, send func(context.Context)) bool {
 	select {
 	case kind <- struct{}{}:
 	default:
@@ -261,12 +261,12 @@ func (l *link) handleAnswer(_ context.Context, _ *session.Session, payload []byt
 }
 
 func (l *link) answered(id string, data session.Pieces, err error) (session.Reply, error) {
-	waited := l.deliver(id, func(q *question) ending {
+	waited := l.deliver(id, func(q *pending) response {
 		if err != nil {
-			return ending{err: err}
+			return response{err: err}
 		}
 		answer, err := l.hold(q, data)
-		return ending{answer, err}
+		return response{answer, err}
 	})
 	if !waited {
 		return l.unknown(id)
@@ -291,7 +291,7 @@ func (l *link) handleError(_ context.Context, _ *session.Session, payload []byte
 		return session.Reply{}, errors.New("id and error expected")
 	}
 	reason := fault.Parse(text)
-	if !l.deliver(string(id), func(*question) ending { return ending{err: reason} }) {
+	if !l.deliver(string(id), func(*pending) response { return response{err: reason} }) {
 		return session.Reply{}, fault.New(fault.NoForwarding, logging.Quote(string(id[:min(len(id), maxID)])))
 	}
 	return session.OK("DAPI error forwarded to worker"), nil

@@ -35,16 +35,16 @@ func (w *world) frozen(name string) (thaw func()) {
 
 // A frozen node delays only the requests sent to it, and these fail by their deadline.
 func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
 		w.frozen("w9")
 		nodes := `, "nodes": ["m3", "w3", "w4", "w9"]`
 
-		var toFrozen []<-chan asked
+		var toFrozen []<-chan askResult
 		for i := range 300 {
-			toFrozen = append(toFrozen, aside(func() ([]byte, error) {
+			toFrozen = append(toFrozen, askAsync(func() ([]byte, error) {
 				request := ask{"test.sleep", `{"node_id": "w9"}`, DistributedMaster, nodes}.JSON()
 				switch i % 3 {
 				case 0:
@@ -57,9 +57,9 @@ func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
 		}
 		synctest.Wait()
 
-		var others []<-chan asked
+		var others []<-chan askResult
 		for i := range 1000 {
-			others = append(others, aside(func() ([]byte, error) {
+			others = append(others, askAsync(func() ([]byte, error) {
 				switch i % 4 {
 				case 0:
 					return w.Ask(t.Context(), fmt.Sprint(i), ask{"wazuh.cluster.get_node_wrapper", "", LocalMaster, nodes}.JSON())
@@ -93,8 +93,8 @@ func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
 				t.Errorf("%d of the frozen one took %v", i, got.took)
 			}
 		}
-		w.owesNothing(t)
-		w3.owesNothing(t)
+		w.checkIdle(t)
+		w3.checkIdle(t)
 	})
 }
 
@@ -112,14 +112,14 @@ func TestSlowFunctionDelaysNobody(t *testing.T) {
 			t.Errorf("took %v", time.Since(began))
 		}
 		time.Sleep(time.Hour)
-		w.owesNothing(t)
+		w.checkIdle(t)
 	})
 }
 
 // A request beyond the limit fails at once with error 3090, whether it starts on the
 // master or on a worker.
 func TestBusy(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Open: 20, OpenAll: 40} })
 		w3 := w.join("w3", plain, nil)
 		slow := ask{function: "test.sleep", args: `{"seconds": 2}`}.JSON()
@@ -139,13 +139,13 @@ func TestBusy(t *testing.T) {
 			cancel()
 			time.Sleep(time.Minute)
 		}
-		w.owesNothing(t)
-		w3.owesNothing(t)
+		w.checkIdle(t)
+		w3.checkIdle(t)
 	})
 }
 
 // A worker with too many unanswered requests gets no more.
-func TestBusy_NodeThatOwes(t *testing.T) {
+func TestBusy_TooManyUnanswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Owed = 10 })
 		w.frozen("w9")
@@ -173,12 +173,12 @@ func TestLargeAnswer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves 50 MiB several times")
 	}
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w4 := w.join("w4", plain, nil)
 		const size = 50 << 20
-		answer, err := w3.Ask(t.Context(), "7", ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, size), DistributedMaster, everybody}.JSON())
+		answer, err := w3.Ask(t.Context(), "7", ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, size), DistributedMaster, allNodes}.JSON())
 		if len(mustAsk(t, answer, err)) < size {
 			t.Errorf("got %d bytes", len(answer))
 		}
@@ -186,7 +186,7 @@ func TestLargeAnswer(t *testing.T) {
 			t.Errorf("ends %s", answer[len(answer)-8:])
 		}
 		for _, n := range []*engine{w.engine, w3.engine, w4.engine} {
-			n.owesNothing(t)
+			n.checkIdle(t)
 		}
 	})
 }
@@ -194,15 +194,15 @@ func TestLargeAnswer(t *testing.T) {
 // Many concurrent long answers all arrive, although a session limits its open long
 // strings.
 func TestManyLongAnswers(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w4 := w.join("w4", plain, nil)
-		const size = inline + 1
-		var all []<-chan asked
+		const size = maxInline + 1
+		var all []<-chan askResult
 		for range 60 {
-			all = append(all, aside(func() ([]byte, error) {
-				return w3.Ask(t.Context(), "7", ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, size), DistributedMaster, everybody}.JSON())
+			all = append(all, askAsync(func() ([]byte, error) {
+				return w3.Ask(t.Context(), "7", ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, size), DistributedMaster, allNodes}.JSON())
 			}))
 		}
 		for i, done := range all {
@@ -211,7 +211,7 @@ func TestManyLongAnswers(t *testing.T) {
 			}
 		}
 		for _, n := range []*engine{w.engine, w3.engine, w4.engine} {
-			n.owesNothing(t)
+			n.checkIdle(t)
 		}
 	})
 }
@@ -232,7 +232,7 @@ func TestBusy_Flood(t *testing.T) {
 		synctest.Wait()
 		told, refused := 0, 0
 		for i := range 300 {
-			_, err := far.Request(t.Context(), "dapi", append([]byte(fmt.Sprint(i, " ")), ask{function: "test.sleep", args: `{"seconds": 1e6}`, more: `, "wait_for_complete": true`}.JSON()...))
+			_, err := far.Request(t.Context(), "dapi", append([]byte(fmt.Sprint(i, " ")), ask{function: "test.sleep", args: `{"seconds": 1e6}`, extra: `, "wait_for_complete": true`}.JSON()...))
 			switch {
 			case err == nil:
 				told++
@@ -242,7 +242,7 @@ func TestBusy_Flood(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if told != 1+notices || refused != 300-told {
+		if told != 1+maxNotices || refused != 300-told {
 			t.Errorf("%d are told later, %d at once", told, refused)
 		}
 	})
@@ -250,12 +250,12 @@ func TestBusy_Flood(t *testing.T) {
 
 // An answer larger than Config.AnswerBytes of any node on its path becomes error 3090.
 func TestTooLargeAnswer(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, func(c *Config) { c.AnswerBytes = 1 << 20 })
 		w3 := w.join("w3", plain, nil)
 		w4 := w.join("w4", plain, func(c *Config) { c.AnswerBytes = 2 << 20 })
 		large := func(n int) []byte {
-			return ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, n), DistributedMaster, everybody}.JSON()
+			return ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, n), DistributedMaster, allNodes}.JSON()
 		}
 		for name, n := range map[string]int{"of the node that runs it": 3 << 20, "of the node between": 3 << 19} {
 			answer, err := w3.Ask(t.Context(), "7", large(n))
@@ -267,7 +267,7 @@ func TestTooLargeAnswer(t *testing.T) {
 			}
 		}
 		for _, n := range []*engine{w.engine, w3.engine, w4.engine} {
-			n.owesNothing(t)
+			n.checkIdle(t)
 		}
 	})
 }

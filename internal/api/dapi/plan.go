@@ -73,22 +73,22 @@ func (p planner) plan(ctx context.Context, r *Request) (plan, error) {
 	if err != nil {
 		return plan{}, err
 	}
-	shares, err := p.concerned(ctx, r, t)
+	shares, err := p.candidates(ctx, r, t)
 	if err != nil {
 		return plan{}, err
 	}
 	out := plan{shares: shares, named: len(shares)}
 	switch {
 	case t.node != "" || t.hasNodes:
-		err = p.admit(r, &out, len(shares) > 0)
+		err = p.authorise(r, &out, len(shares) > 0)
 		out.named = len(out.shares)
 	case len(shares) == 0:
-		err = p.admit(r, &out, false)
+		err = p.authorise(r, &out, false)
 	}
 	if err != nil {
 		return plan{}, err
 	}
-	out.shares = p.collect(out.shares)
+	out.shares = p.assignOrphans(out.shares)
 	return out, nil
 }
 
@@ -104,13 +104,13 @@ type targets struct {
 func targetsOf(args result.Object) (t targets, err error) {
 	if one, ok := argument(args, argAgent); ok {
 		t.hasAgents = true
-		if t.agents, t.allAgents, err = texts(argAgent, one); err != nil {
+		if t.agents, t.allAgents, err = stringList(argAgent, one); err != nil {
 			return t, err
 		}
 	}
 	if list, ok := argument(args, argAgents); ok {
 		t.hasAgents = true
-		if t.agents, t.allAgents, err = texts(argAgents, list); err != nil {
+		if t.agents, t.allAgents, err = stringList(argAgents, list); err != nil {
 			return t, err
 		}
 	}
@@ -121,7 +121,7 @@ func targetsOf(args result.Object) (t targets, err error) {
 	}
 	if list, ok := argument(args, argNodes); ok {
 		t.hasNodes = true
-		t.nodes, t.allNodes, err = texts(argNodes, list)
+		t.nodes, t.allNodes, err = stringList(argNodes, list)
 	}
 	return t, err
 }
@@ -132,7 +132,7 @@ func argument(args result.Object, name string) (json.RawMessage, bool) {
 }
 
 // stringList decodes a list of strings or a single string. The string "*" sets all.
-func texts(name string, v json.RawMessage) (list []string, all bool, err error) {
+func stringList(name string, v json.RawMessage) (list []string, all bool, err error) {
 	var one string
 	if json.Unmarshal(v, &one) == nil {
 		return []string{one}, one == "*", nil
@@ -145,7 +145,7 @@ func texts(name string, v json.RawMessage) (list []string, all bool, err error) 
 
 // candidates returns the nodes that the arguments select, in merge order. An empty
 // result means all nodes.
-func (p planner) concerned(ctx context.Context, r *Request, t targets) ([]share, error) {
+func (p planner) candidates(ctx context.Context, r *Request, t targets) ([]share, error) {
 	switch {
 	case t.hasAgents:
 		return p.byAgents(ctx, t)
@@ -162,7 +162,7 @@ func (p planner) concerned(ctx context.Context, r *Request, t targets) ([]share,
 	case r.Broadcasting:
 		return nil, nil
 	}
-	return p.reporting(ctx)
+	return p.nodesWithAgents(ctx)
 }
 
 // byAgents groups the requested agents by the node that they report to.
@@ -192,7 +192,7 @@ func (p planner) byAgents(ctx context.Context, t targets) ([]share, error) {
 		shares = append(shares, share{node: t.node})
 	}
 	if missing := absent(t, found); len(missing) > 0 {
-		shares = add(shares, p.own, missing)
+		shares = addShare(shares, p.own, missing)
 	}
 	return shares, nil
 }
@@ -232,7 +232,7 @@ func absent(t targets, found []AgentNode) (list []string) {
 	return list
 }
 
-func add(shares []share, node string, agents []string) []share {
+func addShare(shares []share, node string, agents []string) []share {
 	i := slices.IndexFunc(shares, func(s share) bool { return s.node == node })
 	if i < 0 {
 		return append(shares, share{node, agents})
@@ -243,7 +243,7 @@ func add(shares []share, node string, agents []string) []share {
 
 // nodesWithAgents returns every node that an agent reports to, in descending order of
 // name.
-func (p planner) reporting(ctx context.Context) (shares []share, err error) {
+func (p planner) nodesWithAgents(ctx context.Context) (shares []share, err error) {
 	found, err := p.agents.NodesOf(ctx, nil)
 	if err != nil {
 		return nil, fmt.Errorf("look up the nodes of agents: %w", err)
@@ -256,21 +256,21 @@ func (p planner) reporting(ctx context.Context) (shares []share, err error) {
 }
 
 // assignOrphans moves the agents that have no node into the master's share.
-func (p planner) collect(shares []share) []share {
+func (p planner) assignOrphans(shares []share) []share {
 	var out []share
 	connected := p.nodes()
 	for _, s := range shares {
 		if isNoNode(s.node, connected) {
 			s.node = p.own
 		}
-		out = add(out, s.node, s.agents)
+		out = addShare(out, s.node, s.agents)
 	}
 	return out
 }
 
 // authorise keeps the nodes that exist and that the user may read. Nodes that the
 // request didn't name are dropped silently.
-func (p planner) admit(r *Request, out *plan, named bool) error {
+func (p planner) authorise(r *Request, out *plan, named bool) error {
 	connected := p.nodes()
 	var names []string
 	if named {
@@ -285,7 +285,7 @@ func (p planner) admit(r *Request, out *plan, named bool) error {
 	if len(known) == 0 { // the request has no node list
 		known = connected
 	}
-	verdict, err := r.Permissions.Filter(rbac.Ask{
+	verdict, err := r.Permissions.Filter(rbac.Query{
 		Action: "cluster:read", Type: "node:id", Named: names,
 		All: func() ([]string, error) { return known, nil },
 	})
@@ -354,9 +354,9 @@ func partOf(r *Request, s share) *Request {
 		return string(m.Value) == "null" && slices.Contains([]string{argAgent, argAgents, argNode, argNodes}, m.Name)
 	})
 	if part.Args.Has(argNode) {
-		remove(&part.Args, argNode)
+		removeMember(&part.Args, argNode)
 	} else {
-		remove(&part.Args, argNodes)
+		removeMember(&part.Args, argNodes)
 	}
 	for _, name := range []string{argAgents, argAgent} {
 		if part.Args.Has(name) {

@@ -17,7 +17,7 @@ import (
 
 // recordedFanOut is a recorded call of Wazuh's API process on a master, with the
 // requests that it sent to other nodes.
-type spread struct {
+type recordedFanOut struct {
 	Node        string                     `json:"node"`
 	Role        string                     `json:"role"`
 	Asked       string                     `json:"asked"`
@@ -33,9 +33,9 @@ type spread struct {
 	Reply json.RawMessage `json:"reply"`
 }
 
-func spreads(t *testing.T, name string) (list []spread) {
+func recordedFanOuts(t *testing.T, name string) (list []recordedFanOut) {
 	t.Helper()
-	for _, s := range recording.Lines[spread](t, "golden/dapi/"+name) {
+	for _, s := range recording.Lines[recordedFanOut](t, "golden/dapi/"+name) {
 		if s.Asked != "" && s.Role == "master" && s.RequestType == DistributedMaster {
 			list = append(list, s)
 		}
@@ -44,11 +44,11 @@ func spreads(t *testing.T, name string) (list []spread) {
 }
 
 // request rebuilds the request that the API process started from.
-func (s spread) request(t *testing.T) *Request {
+func (s recordedFanOut) request(t *testing.T) *Request {
 	t.Helper()
 	a := ask{s.Function, string(s.Args), s.RequestType, `, "api_timeout": 10`}
 	for name, v := range s.Options {
-		a.more += fmt.Sprintf(", %q: %s", name, v)
+		a.extra += fmt.Sprintf(", %q: %s", name, v)
 	}
 	r, err := DecodeRequest(a.JSON(), 1<<20)
 	if err != nil {
@@ -60,9 +60,9 @@ func (s spread) request(t *testing.T) *Request {
 // The planner sends the same requests to the same nodes as Wazuh did.
 func TestReplay_WhichNodesGetWhat(t *testing.T) {
 	for _, file := range []string{"agents-distributed.jsonl", "cluster.jsonl", "manager.jsonl", "rbac.jsonl"} {
-		for i, s := range spreads(t, file) {
+		for i, s := range recordedFanOuts(t, file) {
 			t.Run(fmt.Sprintf("%s %d %s", file, i, s.Function), func(t *testing.T) {
-				p := planner{own: "m3", agents: whoReports, nodes: func() []string { return []string{"m3", "w3", "w4"} }}
+				p := planner{own: "m3", agents: recordedAgents, nodes: func() []string { return []string{"m3", "w3", "w4"} }}
 				r := s.request(t)
 				got, err := p.plan(context.Background(), r)
 				sent := 0
@@ -82,8 +82,8 @@ func TestReplay_WhichNodesGetWhat(t *testing.T) {
 						t.Errorf("%s gets it, recorded %s", share.node, want.To)
 					}
 					part := partOf(r, share)
-					part.Services = usual // Wazuh's API lists the default daemons explicitly
-					if d := same(t, part.JSON(), want.Request); d != "" {
+					part.Services = defaultDaemons // Wazuh's API lists the default daemons explicitly
+					if d := diffJSON(t, part.JSON(), want.Request); d != "" {
 						t.Errorf("%s (-recorded +ours)\n%s", share.node, d)
 					}
 				}
@@ -100,7 +100,7 @@ func TestReplay_WhichNodesGetWhat(t *testing.T) {
 
 // compareAnswer compares the errors and failed nodes of the plan with the recorded
 // answer.
-func compareAnswer(t *testing.T, s spread, got plan, err error) {
+func compareAnswer(t *testing.T, s recordedFanOut, got plan, err error) {
 	t.Helper()
 	want, derr := result.Decode(s.Reply, result.Limits{})
 	if derr != nil {
@@ -113,7 +113,7 @@ func compareAnswer(t *testing.T, s spread, got plan, err error) {
 		return
 	}
 	if len(got.shares) == 0 {
-		if d := same(t, result.Outcome{Result: emptyResult(got.failed)}.JSON(), s.Reply); d != "" {
+		if d := diffJSON(t, result.Outcome{Result: emptyResult(got.failed)}.JSON(), s.Reply); d != "" {
 			t.Errorf("(-recorded +ours)\n%s", d)
 		}
 		return
@@ -131,7 +131,7 @@ func compareAnswer(t *testing.T, s spread, got plan, err error) {
 }
 
 func TestPlan(t *testing.T) {
-	p := planner{own: "m3", agents: append(roster{}, append(whoReports, AgentNode{13, ""})...),
+	p := planner{own: "m3", agents: append(roster{}, append(recordedAgents, AgentNode{13, ""})...),
 		nodes: func() []string { return []string{"m3", "w3", "w4"} }}
 	const nodes = `"nodes": ["m3", "w3", "w4"]`
 	white := func(names ...string) string {
@@ -202,7 +202,7 @@ func describe(p plan, err error) (text string) {
 	return text
 }
 
-func TestPlan_OfADatabaseThatFails(t *testing.T) {
+func TestPlan_DatabaseError(t *testing.T) {
 	p := planner{own: "m3", agents: failing{}, nodes: func() []string { return []string{"m3"} }}
 	r := &Request{Permissions: rbac.All(), Args: result.Object{{Name: "agent_list", Value: json.RawMessage(`["001"]`)}}}
 	if _, err := p.plan(t.Context(), r); !fault.Has(err, fault.DatabaseUnreachable) {

@@ -23,7 +23,7 @@ type QueueConfig struct {
 
 // minOpen is the number of open requests that each asker may have even if OpenAll is
 // reached.
-const least = 16
+const minOpen = 16
 
 func (c QueueConfig) withDefaults() QueueConfig {
 	c.Running = cmp.Or(c.Running, max(16, 4*runtime.GOMAXPROCS(0)))
@@ -54,7 +54,7 @@ func (g *gate) enter(asker string, size int) (leave func(), err error) {
 		switch {
 		case own.Requests >= g.cfg.Open:
 			return busy("%d requests of this node's are open", own.Requests)
-		case total.Requests >= g.cfg.OpenAll && own.Requests >= least:
+		case total.Requests >= g.cfg.OpenAll && own.Requests >= minOpen:
 			return busy("%d requests are open", total.Requests)
 		case total.Bytes+n > g.cfg.OpenBytes, own.Bytes+n > g.cfg.OpenBytes/2:
 			return busy("the requests that are open have %d bytes", total.Bytes)
@@ -86,7 +86,7 @@ func (e *engine) admit(asker string, size int) (leave func(), err error) {
 // limit, or more for a single answer.
 type answers struct {
 	admit.Quota[string]
-	most int64
+	limit int64
 }
 
 // hold counts an answer until release is called. It returns fault.Busy if the answer
@@ -95,9 +95,9 @@ func (a *answers) hold(asker string, size int) (release func(), err error) {
 	n := int64(size)
 	return a.Take(asker, n, func(own, total admit.Usage) error {
 		switch {
-		case n > a.most:
-			return busy("an answer of %d bytes, at most %d", n, a.most)
-		case total.Bytes+n > a.most, own.Bytes > 0 && own.Bytes+n > a.most/2:
+		case n > a.limit:
+			return busy("an answer of %d bytes, at most %d", n, a.limit)
+		case total.Bytes+n > a.limit, own.Bytes > 0 && own.Bytes+n > a.limit/2:
 			return busy("answers of %d bytes are on their way", total.Bytes)
 		}
 		return nil

@@ -51,7 +51,7 @@ func TestGate(t *testing.T) {
 }
 
 func TestAnswers(t *testing.T) {
-	a := &answers{most: 100}
+	a := &answers{limit: 100}
 	hold := func(asker string, n int) (func(), error) { return a.hold(asker, n) }
 	if _, err := hold("w1", 101); !fault.Has(err, fault.Busy) {
 		t.Errorf("too large: %v", err)

@@ -20,7 +20,7 @@ var daemons = []string{
 
 // defaultDaemons applies to requests without basic_services. The last one is skipped on
 // an installation of type local.
-var usual = []string{"wazuh-modulesd", "wazuh-analysisd", "wazuh-execd", "wazuh-db", "wazuh-remoted"}
+var defaultDaemons = []string{"wazuh-modulesd", "wazuh-analysisd", "wazuh-execd", "wazuh-db", "wazuh-remoted"}
 
 // statusFunction reports the state of the daemons, so it must run even if they don't.
 const statusFunction = "wazuh.manager.get_status"
@@ -60,9 +60,9 @@ func (r *readiness) check(q *Request, here result.Origin) error {
 	}
 	needed := q.Services
 	if len(needed) == 0 {
-		needed = usual
+		needed = defaultDaemons
 		if r.Local {
-			needed = usual[:len(usual)-1]
+			needed = defaultDaemons[:len(defaultDaemons)-1]
 		}
 	}
 	var missing []string
@@ -98,13 +98,13 @@ func (r *readiness) state(name string) string {
 	}
 	state, known := r.known[name]
 	if !known {
-		state = r.look(name)
+		state = r.readState(name)
 		r.known[name] = state
 	}
 	return state
 }
 
-func (r *readiness) look(name string) string {
+func (r *readiness) readState(name string) string {
 	switch state := r.Daemons.State(name); state {
 	case "failed", "restarting":
 		return state

@@ -54,7 +54,7 @@ func (e exchange) function() string {
 
 // diffJSON compares two JSON texts, ignoring whitespace and member order. It returns ""
 // if they are equal.
-func same(t *testing.T, got, want []byte) string {
+func diffJSON(t *testing.T, got, want []byte) string {
 	t.Helper()
 	var a, b any
 	for _, v := range []struct {
@@ -73,7 +73,7 @@ func same(t *testing.T, got, want []byte) string {
 func TestReplay_Routing(t *testing.T) {
 	for _, e := range recorded(t, "routing.jsonl") {
 		t.Run(fmt.Sprintf("%s %s %s", e.Node, e.Command, e.To), func(t *testing.T) {
-			both(t, func(t *testing.T, plain bool) {
+			forBothPeers(t, func(t *testing.T, plain bool) {
 				w := newWorld(t, nil)
 				w.join("w3", plain, nil)
 				w.join("w4", plain, nil)
@@ -81,7 +81,7 @@ func TestReplay_Routing(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if d := same(t, answer, e.Reply); d != "" {
+				if d := diffJSON(t, answer, e.Reply); d != "" {
 					t.Errorf("(-recorded +ours)\n%s", d)
 				}
 			})
@@ -131,7 +131,7 @@ func TestReplay_Errors(t *testing.T) {
 					// For an unknown request type from a worker, Wazuh blames the
 					// worker; we blame the master.
 					want := bytes.ReplaceAll(e.Reply, []byte(`{"w3":`), []byte(`{"m3":`))
-					if d := same(t, answer, want); d != "" {
+					if d := diffJSON(t, answer, want); d != "" {
 						t.Errorf("(-recorded +ours)\n%s", d)
 					}
 				}
@@ -146,7 +146,7 @@ func TestReplay_NodeGone(t *testing.T) {
 	gone := map[int]bool{0: true, 1: true, 4: true} // cases where w4 disconnects before the request, not during it
 	for i, e := range recorded(t, "node-gone.jsonl") {
 		t.Run(fmt.Sprintf("%d %s %s", i, e.Node, e.function()), func(t *testing.T) {
-			both(t, func(t *testing.T, plain bool) {
+			forBothPeers(t, func(t *testing.T, plain bool) {
 				w := newWorld(t, nil)
 				w.join("w3", plain, nil)
 				w4 := w.join("w4", plain, nil)
@@ -171,7 +171,7 @@ func TestReplay_NodeGone(t *testing.T) {
 					t.Errorf("got %s %v, want %d", answer, err, want[i])
 				}
 				if len(e.First) > 0 && e.First[0] == "err" {
-					if d := same(t, fault.From(err).JSON(), []byte(e.First[1])); d != "" {
+					if d := diffJSON(t, fault.From(err).JSON(), []byte(e.First[1])); d != "" {
 						t.Errorf("(-recorded +ours)\n%s", d)
 					}
 				}

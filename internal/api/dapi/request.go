@@ -22,7 +22,7 @@ const (
 
 // minTimeout is the default and minimum timeout of a function. It equals Wazuh's
 // intervals.request_timeout.
-const leastTimeout = 10 * time.Second
+const minTimeout = 10 * time.Second
 
 // RequestType specifies which nodes run a request.
 type RequestType string
@@ -81,15 +81,15 @@ func DecodeRequest(data []byte, limit int) (*Request, error) {
 	if err != nil {
 		return nil, undecodable(err)
 	}
-	r := &Request{Type: LocalMaster, Permissions: rbac.All(), Timeout: leastTimeout}
+	r := &Request{Type: LocalMaster, Permissions: rbac.All(), Timeout: minTimeout}
 	found := false
 	for _, m := range object {
 		read, known := fields[m.Name]
 		switch {
 		case m.Name == "node" || m.Name == "logger":
-			return nil, refused("got multiple values for keyword argument '%s'", m.Name)
+			return nil, badRequest("got multiple values for keyword argument '%s'", m.Name)
 		case !known:
-			return nil, refused("got an unexpected keyword argument '%.64s'", m.Name)
+			return nil, badRequest("got an unexpected keyword argument '%.64s'", m.Name)
 		case string(m.Value) == "null" && m.Name != "f":
 			continue
 		}
@@ -99,13 +99,13 @@ func DecodeRequest(data []byte, limit int) (*Request, error) {
 		found = found || m.Name == "f"
 	}
 	if !found {
-		return nil, refused("'f'")
+		return nil, badRequest("'f'")
 	}
 	return r, nil
 }
 
 // badRequest returns error 1000 with a formatted reason.
-func refused(format string, args ...any) *fault.Error {
+func badRequest(format string, args ...any) *fault.Error {
 	return fault.New(fault.Unspecified, fmt.Sprintf(format, args...))
 }
 
@@ -180,7 +180,7 @@ func readTimeout(r *Request, v json.RawMessage) error {
 	if err != nil {
 		return errors.New("no number")
 	}
-	if seconds > leastTimeout.Seconds() {
+	if seconds > minTimeout.Seconds() {
 		r.Timeout = time.Duration(min(seconds, maxTimeout.Seconds()) * float64(time.Second))
 	}
 	return nil

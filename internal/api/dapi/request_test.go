@@ -31,7 +31,7 @@ func TestRequest_JSON(t *testing.T) {
 			t.Errorf("%s: %v", given, err)
 			continue
 		}
-		if d := same(t, r.JSON(), []byte(want)); d != "" {
+		if d := diffJSON(t, r.JSON(), []byte(want)); d != "" {
 			t.Errorf("%s (-want +got)\n%s", given, d)
 		}
 	}
@@ -139,7 +139,7 @@ func FuzzDecodeRequest(f *testing.F) {
 			f.Add([]byte(text))
 		}
 	}
-	f.Add(ask{"a.b", `{"x": 1}`, LocalAny, everybody}.JSON())
+	f.Add(ask{"a.b", `{"x": 1}`, LocalAny, allNodes}.JSON())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r, err := DecodeRequest(data, 1<<16)
 		if err != nil {

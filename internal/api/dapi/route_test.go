@@ -32,7 +32,7 @@ func TestRoute(t *testing.T) {
 	} {
 		route := func(single bool) string {
 			e := &engine{cfg: Config{Single: single}, master: c.master}
-			e.planner = planner{own: "m3", agents: whoReports, nodes: func() []string { return []string{"m3"} }}
+			e.planner = planner{own: "m3", agents: recordedAgents, nodes: func() []string { return []string{"m3"} }}
 			switch p, err := e.route(t.Context(), &Request{Type: c.requestType, FromCluster: c.fromCluster}); {
 			case err != nil:
 				return refuse
@@ -51,13 +51,13 @@ func TestRoute(t *testing.T) {
 }
 
 // Each combination of entry point and request type reaches the right node.
-func TestRequest_IsRunByTheNodeThatKnows(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+func TestRequest_ReachesTheRightNode(t *testing.T) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w.join("w4", plain, nil)
 		who := func(requestType RequestType, args, more string) []byte {
-			return ask{"wazuh.cluster.get_node_wrapper", args, requestType, everybody + more}.JSON()
+			return ask{"wazuh.cluster.get_node_wrapper", args, requestType, allNodes + more}.JSON()
 		}
 		onMaster := func(request []byte) ([]byte, error) { return w.Ask(t.Context(), "7", request) }
 		onWorker := func(request []byte) ([]byte, error) { return w3.Ask(t.Context(), "7", request) }
@@ -100,7 +100,7 @@ func TestRequest_IsRunByTheNodeThatKnows(t *testing.T) {
 	})
 }
 
-func TestAskNode_OfANodeThatIsNotThere(t *testing.T) {
+func TestForward_UnknownNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		for _, node := range []string{"w9", "m3", ""} {
@@ -125,7 +125,7 @@ func TestWorker_WithoutAMaster(t *testing.T) {
 // A malformed request is an error for local programs. A worker reports it to the master
 // as a result that holds the error.
 func TestUndecodable(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		_, onMaster := w.Ask(t.Context(), "7", []byte("{"))

@@ -39,18 +39,18 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	if err != nil {
 		return e.failed(j.Request, err)
 	}
-	return e.within(ctx, j, f, release)
+	return e.runWithTimeout(ctx, j, f, release)
 }
 
 // dropStar removes agent_list if it is "*", because functions treat an absent list as
 // all agents.
 func dropStar(r *Request) {
 	if string(r.Args.Get(argAgents)) == `"*"` {
-		remove(&r.Args, argAgents)
+		removeMember(&r.Args, argAgents)
 	}
 }
 
-func remove(o *result.Object, name string) {
+func removeMember(o *result.Object, name string) {
 	kept := make(result.Object, 0, len(*o))
 	for _, m := range *o {
 		if m.Name != name {
@@ -62,7 +62,7 @@ func remove(o *result.Object, name string) {
 
 // runWithTimeout starts the function and waits for its outcome or its deadline. A
 // function that ignores the deadline keeps its slot until it returns.
-func (e *engine) within(ctx context.Context, j *job, f *Function, release func()) result.Outcome {
+func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, release func()) result.Outcome {
 	var cancel context.CancelFunc
 	if j.Wait {
 		ctx, cancel = context.WithCancel(ctx)

@@ -35,15 +35,15 @@ func TestRun_Ends(t *testing.T) {
 		"a name in capitals":   {ask{function: "wazuh.agent.create_group", args: `{"GROUP_ID": "a"}`}, 1000, fault.ClassInternal, seeLog, "no argument"},
 		"another type":         {ask{function: "wazuh.agent.create_group", args: `{"group_id": ["secret"]}`}, 1000, fault.ClassInternal, seeLog, "of another type"},
 		"too late":             {ask{function: "test.sleep", args: `{"seconds": 11}`}, fault.APITimeout, fault.ClassInternal, "Timeout executing API request", ""},
-		"not too late":         {ask{function: "test.sleep", args: `{"seconds": 11}`, more: `, "api_timeout": 12`}, 0, "", "", ""},
-		"less is not taken":    {ask{function: "test.sleep", args: `{"seconds": 9}`, more: `, "api_timeout": 1`}, 0, "", "", ""},
-		"waited for":           {ask{function: "test.sleep", args: `{"seconds": 190}`, more: `, "wait_for_complete": true`}, 0, "", "", ""},
+		"not too late":         {ask{function: "test.sleep", args: `{"seconds": 11}`, extra: `, "api_timeout": 12`}, 0, "", "", ""},
+		"less is not taken":    {ask{function: "test.sleep", args: `{"seconds": 9}`, extra: `, "api_timeout": 1`}, 0, "", "", ""},
+		"waited for":           {ask{function: "test.sleep", args: `{"seconds": 190}`, extra: `, "wait_for_complete": true`}, 0, "", "", ""},
 		"deaf and late":        {ask{function: "test.stuck", args: `{"seconds": 50}`}, fault.APITimeout, fault.ClassInternal, "Timeout executing API request", ""},
 		"all agents":           {ask{function: restart, args: `{"agent_list": "*"}`}, 0, "", "", ""},
 		"not there":            {ask{function: "wazuh.agent.nope"}, 1000, fault.ClassInternal, "Wazuh Internal Error: the function wazuh.agent.nope is not there on this node", ""},
-		"no daemon":            {ask{function: restart, more: `, "basic_services": ["x"]`}, 1000, fault.ClassInternal, seeLog, "what is no daemon"},
-		"permitted":            {ask{function: "test.may", args: `{"action": "agent:read", "resource": "agent:id:001"}`, more: white}, 0, "", "", ""},
-		"not permitted": {ask{function: "test.may", args: `{"action": "agent:read", "resource": "agent:id:002"}`, more: white},
+		"no daemon":            {ask{function: restart, extra: `, "basic_services": ["x"]`}, 1000, fault.ClassInternal, seeLog, "what is no daemon"},
+		"permitted":            {ask{function: "test.may", args: `{"action": "agent:read", "resource": "agent:id:001"}`, extra: white}, 0, "", "", ""},
+		"not permitted": {ask{function: "test.may", args: `{"action": "agent:read", "resource": "agent:id:002"}`, extra: white},
 			fault.PermissionDenied, fault.ClassPermission, "Permission denied: Resource type: agent:id", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestRun_Ends(t *testing.T) {
 					t.Fatalf("got %s", answer)
 				}
 				node := "m3"
-				if strings.Contains(c.ask.more, "white") {
+				if strings.Contains(c.ask.extra, "white") {
 					node = result.UnknownNode
 				}
 				said, _ := o.Err.NodeErrors[node].(map[string]any)
@@ -83,7 +83,7 @@ func TestRun_Ends(t *testing.T) {
 
 // A function that ignores its deadline keeps its slot, so the limit on running
 // functions holds.
-func TestRun_DeafFunctionKeepsItsPlace(t *testing.T) {
+func TestRun_StuckFunctionKeepsItsSlot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Share: 2, Function: 1} })
 		request := ask{function: "test.stuck", args: `{"seconds": 60}`}.JSON()
@@ -95,14 +95,14 @@ func TestRun_DeafFunctionKeepsItsPlace(t *testing.T) {
 			t.Errorf("%d run, %d wait", running, waiting)
 		}
 		time.Sleep(3 * time.Minute)
-		w.owesNothing(t)
+		w.checkIdle(t)
 	})
 }
 
 // daemonStates maps daemons to their states. Unlisted daemons are running.
-type stateOf map[string]string
+type daemonStates map[string]string
 
-func (s stateOf) State(name string) string { return orDefault(s[name], "running") }
+func (s daemonStates) State(name string) string { return orDefault(s[name], "running") }
 
 func TestReadiness(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -111,18 +111,18 @@ func TestReadiness(t *testing.T) {
 		services []string
 		want     string // daemons that aren't ready; "" for none
 	}{
-		"all run":            {Readiness{Daemons: stateOf{}}, restart, nil, ""},
-		"one has stopped":    {Readiness{Daemons: stateOf{"wazuh-db": "stopped"}}, restart, nil, "wazuh-db->stopped"},
-		"several":            {Readiness{Daemons: stateOf{"wazuh-db": "failed", "wazuh-modulesd": "restarting"}}, restart, nil, "wazuh-modulesd->restarting, wazuh-db->failed"},
-		"one is starting":    {Readiness{Daemons: stateOf{"wazuh-db": "starting"}}, restart, nil, ""},
-		"not asked for":      {Readiness{Daemons: stateOf{"wazuh-authd": "stopped"}}, restart, nil, ""},
-		"asked for":          {Readiness{Daemons: stateOf{"wazuh-authd": "stopped"}}, restart, []string{"wazuh-authd"}, "wazuh-authd->stopped"},
-		"who asks for it":    {Readiness{Daemons: stateOf{"wazuh-db": "stopped"}}, statusFunction, nil, ""},
-		"embedded":           {Readiness{Daemons: stateOf{"wazuh-db": "stopped"}, Embedded: []string{"wazuh-db"}}, restart, nil, ""},
-		"not installed":      {Readiness{Daemons: stateOf{"wazuh-db": "stopped"}, Installed: func(string) bool { return false }}, restart, nil, ""},
-		"failed anyway":      {Readiness{Daemons: stateOf{"wazuh-db": "failed"}, Installed: func(string) bool { return false }}, restart, nil, "wazuh-db->failed"},
-		"no agents connect":  {Readiness{Daemons: stateOf{"wazuh-remoted": "stopped"}, Local: true}, restart, nil, ""},
-		"agents may connect": {Readiness{Daemons: stateOf{"wazuh-remoted": "stopped"}}, restart, nil, "wazuh-remoted->stopped"},
+		"all run":            {Readiness{Daemons: daemonStates{}}, restart, nil, ""},
+		"one has stopped":    {Readiness{Daemons: daemonStates{"wazuh-db": "stopped"}}, restart, nil, "wazuh-db->stopped"},
+		"several":            {Readiness{Daemons: daemonStates{"wazuh-db": "failed", "wazuh-modulesd": "restarting"}}, restart, nil, "wazuh-modulesd->restarting, wazuh-db->failed"},
+		"one is starting":    {Readiness{Daemons: daemonStates{"wazuh-db": "starting"}}, restart, nil, ""},
+		"not asked for":      {Readiness{Daemons: daemonStates{"wazuh-authd": "stopped"}}, restart, nil, ""},
+		"asked for":          {Readiness{Daemons: daemonStates{"wazuh-authd": "stopped"}}, restart, []string{"wazuh-authd"}, "wazuh-authd->stopped"},
+		"who asks for it":    {Readiness{Daemons: daemonStates{"wazuh-db": "stopped"}}, statusFunction, nil, ""},
+		"embedded":           {Readiness{Daemons: daemonStates{"wazuh-db": "stopped"}, Embedded: []string{"wazuh-db"}}, restart, nil, ""},
+		"not installed":      {Readiness{Daemons: daemonStates{"wazuh-db": "stopped"}, Installed: func(string) bool { return false }}, restart, nil, ""},
+		"failed anyway":      {Readiness{Daemons: daemonStates{"wazuh-db": "failed"}, Installed: func(string) bool { return false }}, restart, nil, "wazuh-db->failed"},
+		"no agents connect":  {Readiness{Daemons: daemonStates{"wazuh-remoted": "stopped"}, Local: true}, restart, nil, ""},
+		"agents may connect": {Readiness{Daemons: daemonStates{"wazuh-remoted": "stopped"}}, restart, nil, "wazuh-remoted->stopped"},
 	} {
 		i := strings.LastIndex(c.function, ".")
 		r := &Request{Function: result.Callable{Module: c.function[:i], Qualname: c.function[i+1:]}, Services: c.services}
@@ -141,9 +141,9 @@ func TestReadiness(t *testing.T) {
 }
 
 // A daemon that has started is noticed once the cached state expires.
-func TestReadiness_IsLookedAtAgain(t *testing.T) {
+func TestReadiness_CacheExpires(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		states := stateOf{"wazuh-db": "stopped"}
+		states := daemonStates{"wazuh-db": "stopped"}
 		w := newWorld(t, func(c *Config) { c.Ready.Daemons = states })
 		request := ask{function: restart}.JSON()
 		answer, err := w.Ask(t.Context(), "7", request)
@@ -160,13 +160,15 @@ func TestReadiness_IsLookedAtAgain(t *testing.T) {
 }
 
 // fallbackFunc adapts a function to the Fallback interface.
-type other func(ctx context.Context, request []byte) ([]byte, error)
+type fallbackFunc func(ctx context.Context, request []byte) ([]byte, error)
 
-func (o other) Run(ctx context.Context, request []byte) ([]byte, error) { return o(ctx, request) }
+func (o fallbackFunc) Run(ctx context.Context, request []byte) ([]byte, error) {
+	return o(ctx, request)
+}
 
 func TestFallback(t *testing.T) {
 	for name, c := range map[string]struct {
-		run  other
+		run  fallbackFunc
 		want string
 	}{
 		"has it": {func(context.Context, []byte) ([]byte, error) {
@@ -184,7 +186,7 @@ func TestFallback(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				var asked atomic.Pointer[Request]
 				w := newWorld(t, func(cfg *Config) {
-					cfg.Fallback = other(func(ctx context.Context, request []byte) ([]byte, error) {
+					cfg.Fallback = fallbackFunc(func(ctx context.Context, request []byte) ([]byte, error) {
 						r, err := DecodeRequest(request, 1<<20)
 						if err != nil {
 							return nil, err
@@ -216,10 +218,10 @@ func TestFallback(t *testing.T) {
 }
 
 // Close ends a running request at once.
-func TestClose_EndsWhatRuns(t *testing.T) {
+func TestClose_EndsRequests(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		done := aside(func() ([]byte, error) {
+		done := askAsync(func() ([]byte, error) {
 			return w.Ask(t.Context(), "7", ask{function: "test.sleep", args: `{"seconds": 9}`}.JSON())
 		})
 		synctest.Wait()

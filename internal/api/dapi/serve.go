@@ -19,10 +19,10 @@ const (
 	// maxSending limits the answers in flight to one node. A node accepts at most 16
 	// unfinished long strings per connection, and agent synchronisation needs some of
 	// them.
-	sendings = 8
+	maxSending = 8
 	// maxInline is the size of the largest answer that Testudo nodes send in one frame.
-	inline = 256 << 10
-	maxID  = 128 // maximum length of a request ID
+	maxInline = 256 << 10
+	maxID     = 128 // maximum length of a request ID
 
 	// If the peer refuses a long string, retry with exponential backoff.
 	stringTries = 6
@@ -61,7 +61,7 @@ func (l *link) handleRequest(_ context.Context, _ *session.Session, payload []by
 // refuse sends an error as the answer to a request, in the background. It returns false
 // if too many such errors are in flight.
 func (l *link) refuse(id string, why error) bool {
-	return l.notice(l.refusing, func(ctx context.Context) { l.reply(ctx, id, nil, why) })
+	return l.tryGo(l.refusing, func(ctx context.Context) { l.reply(ctx, id, nil, why) })
 }
 
 // handleTimed handles t_dapi, a request with a deadline from a Testudo node.
@@ -181,7 +181,7 @@ func (l *link) replyError(ctx context.Context, id string, err error) {
 }
 
 func (l *link) sendAnswer(ctx context.Context, id string, data session.Pieces) error {
-	if size := data.Len(); size <= inline && l.s.PeerHas(session.FeatureCalls) {
+	if size := data.Len(); size <= maxInline && l.s.PeerHas(session.FeatureCalls) {
 		payload := make([]byte, 0, len(id)+1+size)
 		payload = data.Reader().Fill(append(append(payload, id...), ' '))
 		_, err := l.s.Request(ctx, cmdAnswer, payload)
@@ -221,7 +221,7 @@ const (
 	// (docs/extensions.md).
 	answerMark = "="
 	// replyWait is how long the first reply waits for the answer.
-	promptly = 100 * time.Millisecond
+	replyWait = 100 * time.Millisecond
 )
 
 // firstReply is the reply to a t_dapi frame. It carries the answer if that is short and
@@ -229,14 +229,14 @@ const (
 // *firstReply counts as already sent.
 type firstReply struct {
 	respond func(session.Reply, error)
-	given   atomic.Bool
-	waiting *time.Timer // sends textQueued; nil if the peer doesn't accept answers in replies
+	sent    atomic.Bool
+	timer   *time.Timer // sends textQueued; nil if the peer doesn't accept answers in replies
 }
 
 func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstReply {
 	r := &firstReply{respond: respond}
 	if mayAnswer {
-		r.waiting = time.AfterFunc(promptly, func() { r.give(session.OK(textQueued), nil) })
+		r.timer = time.AfterFunc(replyWait, func() { r.send(session.OK(textQueued), nil) })
 	}
 	return r
 }
@@ -247,15 +247,15 @@ func (r *firstReply) accepted(err error) {
 	switch {
 	case err != nil:
 		r.stop()
-		r.give(session.Reply{}, err)
-	case r.waiting == nil:
+		r.send(session.Reply{}, err)
+	case r.timer == nil:
 		r.queued()
 	}
 }
 
 // send sends the reply unless one has been sent already, and reports whether it did.
-func (r *firstReply) give(reply session.Reply, err error) bool {
-	first := !r.given.Swap(true)
+func (r *firstReply) send(reply session.Reply, err error) bool {
+	first := !r.sent.Swap(true)
 	if first {
 		r.respond(reply, err)
 	}
@@ -264,9 +264,9 @@ func (r *firstReply) give(reply session.Reply, err error) bool {
 
 // queued sends textQueued unless a reply has been sent already.
 func (r *firstReply) queued() {
-	if r != nil && !r.given.Load() {
+	if r != nil && !r.sent.Load() {
 		r.stop()
-		r.give(session.OK(textQueued), nil)
+		r.send(session.OK(textQueued), nil)
 	}
 }
 
@@ -274,16 +274,16 @@ func (r *firstReply) queued() {
 // send the answer separately.
 func (r *firstReply) answer(data session.Pieces) bool {
 	size := data.Len()
-	if r == nil || r.waiting == nil || size > inline || r.given.Load() {
+	if r == nil || r.timer == nil || size > maxInline || r.sent.Load() {
 		return false
 	}
 	r.stop()
 	payload := append(make([]byte, 0, len(answerMark)+size), answerMark...)
-	return r.give(session.OK(data.Reader().Fill(payload)), nil)
+	return r.send(session.OK(data.Reader().Fill(payload)), nil)
 }
 
 func (r *firstReply) stop() {
-	if r.waiting != nil {
-		r.waiting.Stop()
+	if r.timer != nil {
+		r.timer.Stop()
 	}
 }

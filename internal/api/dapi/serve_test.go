@@ -12,7 +12,7 @@ import (
 
 // fakeTestudoWorker connects a Testudo worker that the test controls. The channel
 // receives the answers that the master sends as separate requests.
-func (w *world) far(features ...string) (*pairtest.End, chan string) {
+func (w *world) fakeTestudoWorker(features ...string) (*pairtest.End, chan string) {
 	got := make(chan string, 1)
 	_, far, _ := pairtest.Connect(w.t, "w3", false, pairtest.Of(w.Offer), func(e *pairtest.End) {
 		pairtest.ByHand(got, "dapi_res", "t_dapi_res", "dapi_err")(e)
@@ -44,7 +44,7 @@ func TestFirstReply(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				w := newWorld(t, nil)
-				far, got := w.far(c.features...)
+				far, got := w.fakeTestudoWorker(c.features...)
 				reply, err := far.Request(t.Context(), "t_dapi", append([]byte("7 60000 "), c.request...))
 				if err != nil || !strings.HasPrefix(string(reply), c.reply) {
 					t.Errorf("%.100q, %v", reply, err)
@@ -67,7 +67,7 @@ func TestFirstReply_Busy(t *testing.T) {
 	for _, features := range [][]string{nil, {session.FeatureReplies}} {
 		inBubble(t, func(t *testing.T) {
 			w := newWorld(t, func(c *Config) { c.Queue.OpenBytes = 1000 })
-			far, _ := w.far(features...)
+			far, _ := w.fakeTestudoWorker(features...)
 			request := append([]byte("7 60000 "), strings.Repeat("x", 1000)...)
 			if _, err := far.Request(t.Context(), "t_dapi", request); !fault.Has(err, fault.Busy) {
 				t.Errorf("%v: %v", features, err)

@@ -87,7 +87,7 @@ func (h *Hop) UnmarshalJSON(data []byte) error {
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 // maxRecords is the number of records that a node keeps.
-const records = 64
+const maxRecords = 64
 
 // ring is a ring buffer of the latest records.
 type ring struct {
@@ -99,12 +99,12 @@ type ring struct {
 func (r *ring) add(rec *Record) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.list) < records {
+	if len(r.list) < maxRecords {
 		r.list = append(r.list, rec)
 		return
 	}
 	r.list[r.next] = rec
-	r.next = (r.next + 1) % records
+	r.next = (r.next + 1) % maxRecords
 }
 
 // last returns copies of the records, newest first.

@@ -16,9 +16,9 @@ func TestRecords_LeadFromNodeToNode(t *testing.T) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", false, nil)
 		w4 := w.join("w4", false, nil)
-		answer, err := w3.Ask(t.Context(), "4711", ask{"test.sleep", `{"seconds": 2, "node_id": "w4", "secret": null}`, DistributedMaster, everybody}.JSON())
+		answer, err := w3.Ask(t.Context(), "4711", ask{"test.sleep", `{"seconds": 2, "node_id": "w4", "secret": null}`, DistributedMaster, allNodes}.JSON())
 		mustAsk(t, answer, err)
-		answer, err = w3.Ask(t.Context(), "4711", ask{"test.sleep", `{"seconds": 2, "node_id": "w4"}`, DistributedMaster, everybody}.JSON())
+		answer, err = w3.Ask(t.Context(), "4711", ask{"test.sleep", `{"seconds": 2, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
 		mustAsk(t, answer, err)
 		synctest.Wait()
 		asked := w3.Status().Last[0]
@@ -46,11 +46,11 @@ func TestRecords_LeadFromNodeToNode(t *testing.T) {
 
 func TestRecords_AreBounded(t *testing.T) {
 	var r ring
-	for i := range 3*records + 5 {
+	for i := range 3*maxRecords + 5 {
 		r.add(&Record{ID: fmt.Sprint(i)})
 	}
 	list := r.last()
-	if len(list) != records || list[0].ID != fmt.Sprint(3*records+4) || list[records-1].ID != fmt.Sprint(2*records+5) {
+	if len(list) != maxRecords || list[0].ID != fmt.Sprint(3*maxRecords+4) || list[maxRecords-1].ID != fmt.Sprint(2*maxRecords+5) {
 		t.Errorf("%d, from %s to %s", len(list), list[0].ID, list[len(list)-1].ID)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // rawPeer connects a Master or Worker to a peer that sends and receives raw frames.
-func bare(t *testing.T, offer pairtest.Offer) *peertest.Peer {
+func rawPeer(t *testing.T, offer pairtest.Offer) *peertest.Peer {
 	t.Helper()
 	near, far := memnet.Pipe()
 	s, mux := session.New(near, session.Config{Key: peertest.NewKey(t, peertest.Key)}), session.NewMux()
@@ -35,11 +35,11 @@ func bare(t *testing.T, offer pairtest.Offer) *peertest.Peer {
 // answer follows in the same frames.
 func TestReplay_FrameByFrame(t *testing.T) {
 	recorded := pairtest.Recording(t)
-	master := NewMaster(Config{Node: "master"}, functions(t), whoReports, func() []string { return nil })
+	master := NewMaster(Config{Node: "master"}, functions(t), recordedAgents, func() []string { return nil })
 	worker := NewWorker(Config{Node: "w1"}, functions(t))
 	t.Cleanup(master.Close)
 	t.Cleanup(worker.Close)
-	ends := map[bool]*peertest.Peer{true: bare(t, master.Offer), false: bare(t, worker.Offer)}
+	ends := map[bool]*peertest.Peer{true: rawPeer(t, master.Offer), false: rawPeer(t, worker.Offer)}
 	n := 0
 	for i, r := range recorded {
 		if r.Command != "dapi" {

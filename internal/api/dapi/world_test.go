@@ -31,7 +31,7 @@ func (r roster) NodesOf(_ context.Context, ids []agent.ID) (list []AgentNode, er
 }
 
 // recordedAgents holds the node of each agent at the time of the recordings.
-var whoReports = roster{
+var recordedAgents = roster{
 	{0, "m3"}, {1, "m3"}, {2, "m3"}, {3, "m3"}, {4, "m3"}, {5, "w3"}, {6, "w3"}, {7, "w3"}, {8, "w3"},
 	{9, "w4"}, {10, "w4"}, {11, "w9"}, {12, "unknown"},
 }
@@ -68,7 +68,7 @@ func (w *world) node(name string, change func(*Config)) Config {
 func newWorld(t *testing.T, change func(*Config)) *world {
 	t.Helper()
 	w := &world{t: t, log: peertest.NewLines(), workers: make(map[string]*member)}
-	w.Master = NewMaster(w.node("m3", change), functions(t), whoReports, func() []string {
+	w.Master = NewMaster(w.node("m3", change), functions(t), recordedAgents, func() []string {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		return append([]string{"m3"}, w.names...)
@@ -101,7 +101,7 @@ func (w *world) join(name string, plain bool, change func(*Config)) *member {
 
 // forBothPeers runs f in a synctest bubble, once for Testudo peers and once for 4.7.5
 // peers.
-func both(t *testing.T, f func(t *testing.T, plain bool)) {
+func forBothPeers(t *testing.T, f func(t *testing.T, plain bool)) {
 	for _, plain := range []bool{false, true} {
 		t.Run(map[bool]string{false: "Testudo", true: "4.7.5"}[plain], func(t *testing.T) {
 			inBubble(t, func(t *testing.T) { f(t, plain) })
@@ -114,7 +114,7 @@ type ask struct {
 	function    string
 	args        string // "{}" when empty
 	requestType RequestType
-	more        string // further JSON members, each preceded by a comma
+	extra       string // further JSON members, each preceded by a comma
 }
 
 func (a ask) JSON() []byte {
@@ -124,7 +124,7 @@ func (a ask) JSON() []byte {
 	if a.requestType != "" {
 		text += `, "request_type": "` + string(a.requestType) + `"`
 	}
-	return []byte(text + a.more + "}")
+	return []byte(text + a.extra + "}")
 }
 
 func orDefault(s, d string) string {
@@ -135,7 +135,7 @@ func orDefault(s, d string) string {
 }
 
 // allNodes is the "nodes" member for the cluster of the recordings.
-const everybody = `, "nodes": ["m3", "w3", "w4"]`
+const allNodes = `, "nodes": ["m3", "w3", "w4"]`
 
 // read decodes an answer.
 func read(t *testing.T, data []byte) result.Outcome {

@@ -3,4 +3,4 @@
 package executor
 
 // limitMemory does nothing, because only Linux can limit the memory of another process.
-func boundMemory(int, int64) error { return nil }
+func limitMemory(int, int64) error { return nil }

@@ -14,14 +14,14 @@ import (
 
 // Pool runs requests in processes of the external program. It implements dapi.Fallback.
 type Pool struct {
-	cfg   Config
-	slots chan struct{} // semaphore that limits the number of busy processes
-	lines logging.Refusals
+	cfg     Config
+	slots   chan struct{} // semaphore that limits the number of busy processes
+	repeats logging.Refusals
 
-	life context.Context // cancelled by Close
-	end  context.CancelFunc
-	jobs sync.WaitGroup // goroutines that watch the processes
-	asks sync.WaitGroup // calls of Run in progress
+	life     context.Context // cancelled by Close
+	end      context.CancelFunc
+	watchers sync.WaitGroup // goroutines that watch the processes
+	requests sync.WaitGroup // calls of Run in progress
 
 	mu       sync.Mutex
 	closed   bool
@@ -48,13 +48,13 @@ var errClosed = errors.New("the executor has ended")
 //   - 900: the program can't be started, or has failed a moment ago;
 //   - 901: the process exited before it answered.
 func (p *Pool) Run(ctx context.Context, request []byte) ([]byte, error) {
-	if err := screen(request); err != nil {
+	if err := checkRequest(request); err != nil {
 		return nil, err
 	}
 	if !p.enter() {
 		return nil, errClosed
 	}
-	defer p.asks.Done()
+	defer p.requests.Done()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(p.life, func() { cancel(errClosed) })()
@@ -70,7 +70,7 @@ func (p *Pool) Run(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	answer, err := proc.ask(ctx, request, p.cfg.AnswerBytes)
 	if err == nil {
-		p.keep(proc)
+		p.putIdle(proc)
 		return answer, nil
 	}
 	how := proc.kill()
@@ -89,7 +89,7 @@ func (p *Pool) enter() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closed {
-		p.asks.Add(1)
+		p.requests.Add(1)
 	}
 	return !p.closed
 }
@@ -109,7 +109,7 @@ func (p *Pool) take() (*process, error) {
 	if wait := time.Until(p.resume); wait > 0 {
 		return nil, fault.New(fault.PoolUnusable, fmt.Sprintf("the external program failed; it is tried again in %.1f s", wait.Seconds()))
 	}
-	proc, err := start(p.cfg, &p.jobs, func(line string) { p.log(slog.LevelInfo, "The program says: "+logging.Quote(line)) })
+	proc, err := start(p.cfg, &p.watchers, func(line string) { p.log(slog.LevelInfo, "The program says: "+logging.Quote(line)) })
 	if err != nil {
 		p.failedLocked()
 		p.log(slog.LevelError, "Could not start the program: "+logging.Quote(err.Error()))
@@ -121,11 +121,11 @@ func (p *Pool) take() (*process, error) {
 
 // putIdle returns a process to the pool after a successful request and resets the
 // restart delay.
-func (p *Pool) keep(proc *process) {
+func (p *Pool) putIdle(proc *process) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.failures, p.resume = 0, time.Time{}
-	proc.since = time.Now()
+	proc.lastUsed = time.Now()
 	p.idle = append(p.idle, proc)
 }
 
@@ -163,12 +163,12 @@ func (p *Pool) Serve(ctx context.Context) error {
 func (p *Pool) endIdle(since time.Time) {
 	p.mu.Lock()
 	var leave []*process
-	for len(p.idle) > 0 && (p.idle[0].since.Before(since) || !p.idle[0].alive()) {
+	for len(p.idle) > 0 && (p.idle[0].lastUsed.Before(since) || !p.idle[0].alive()) {
 		leave, p.idle = append(leave, p.idle[0]), p.idle[1:]
 	}
 	p.mu.Unlock()
 	for _, proc := range leave {
-		proc.dismiss(p.cfg.Grace)
+		proc.stop(p.cfg.Grace)
 	}
 }
 
@@ -178,18 +178,18 @@ func (p *Pool) Close() {
 	p.closed = true
 	p.mu.Unlock()
 	p.end()
-	p.asks.Wait()
+	p.requests.Wait()
 	p.mu.Lock()
 	leave := p.idle
 	p.idle = nil
 	p.mu.Unlock()
 	var ending sync.WaitGroup
 	for _, proc := range leave {
-		ending.Go(func() { proc.dismiss(p.cfg.Grace) })
+		ending.Go(func() { proc.stop(p.cfg.Grace) })
 	}
 	ending.Wait()
-	p.jobs.Wait()
+	p.watchers.Wait()
 }
 
 // log writes a log line, rate-limited if it repeats.
-func (p *Pool) log(level slog.Level, line string) { p.lines.Log(p.cfg.Log, level, line) }
+func (p *Pool) log(level slog.Level, line string) { p.repeats.Log(p.cfg.Log, level, line) }

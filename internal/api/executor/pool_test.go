@@ -20,25 +20,25 @@ import (
 )
 
 // syncBuffer is a log buffer that is safe for concurrent use.
-type output struct {
+type syncBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (o *output) Write(b []byte) (int, error) {
+func (o *syncBuffer) Write(b []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.buf.Write(b)
 }
 
-func (o *output) String() string {
+func (o *syncBuffer) String() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.buf.String()
 }
 
 // newPool returns a Pool whose program is the test binary, and its log.
-func pool(t *testing.T, change func(*Config)) (*Pool, *output) {
+func newPool(t *testing.T, change func(*Config)) (*Pool, *syncBuffer) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -49,7 +49,7 @@ func pool(t *testing.T, change func(*Config)) (*Pool, *output) {
 	if err := os.Symlink(self, path); err != nil {
 		t.Fatal(err)
 	}
-	log := new(output)
+	log := new(syncBuffer)
 	cfg := Config{Program: path, Home: home, Pause: time.Nanosecond, Log: slog.New(slog.NewTextHandler(log, nil))}
 	if change != nil {
 		change(&cfg)
@@ -84,7 +84,7 @@ func pid(t *testing.T, p *Pool) int {
 }
 
 func TestRun_OneProcessAnswersMany(t *testing.T) {
-	p, _ := pool(t, nil)
+	p, _ := newPool(t, nil)
 	first := pid(t, p)
 	for _, text := range []string{"", "x", strings.Repeat("long ", 1<<18)} {
 		got, err := p.Run(t.Context(), request("", text, 0))
@@ -99,7 +99,7 @@ func TestRun_OneProcessAnswersMany(t *testing.T) {
 
 // Concurrent requests start no more than Config.Processes processes.
 func TestRun_Bounded(t *testing.T) {
-	p, _ := pool(t, func(c *Config) { c.Processes = 2 })
+	p, _ := newPool(t, func(c *Config) { c.Processes = 2 })
 	var mu sync.Mutex
 	pids := map[int]bool{}
 	var asking sync.WaitGroup
@@ -118,8 +118,8 @@ func TestRun_Bounded(t *testing.T) {
 }
 
 // A request that waits for a free process gives up at its deadline.
-func TestRun_WaitsNoLongerThanItsTime(t *testing.T) {
-	p, _ := pool(t, func(c *Config) { c.Processes = 1 })
+func TestRun_DeadlineWhileWaiting(t *testing.T) {
+	p, _ := newPool(t, func(c *Config) { c.Processes = 1 })
 	pid(t, p)
 	busy, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -139,9 +139,9 @@ func TestRun_WaitsNoLongerThanItsTime(t *testing.T) {
 
 // A process that misses its deadline is killed with its children. This causes no
 // restart delay.
-func TestRun_TimeIsOver(t *testing.T) {
+func TestRun_DeadlineKillsProcess(t *testing.T) {
 	for _, do := range []string{"hang", "deaf"} {
-		p, _ := pool(t, func(c *Config) { c.Pause = time.Hour })
+		p, _ := newPool(t, func(c *Config) { c.Pause = time.Hour })
 		before := pid(t, p)
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, fault.New(fault.APITimeout, nil))
 		_, err := p.Run(ctx, request(do, "", 0))
@@ -181,7 +181,7 @@ func TestRun_Fails(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			p, log := pool(t, tc.change)
+			p, log := newPool(t, tc.change)
 			if _, err := p.Run(t.Context(), tc.request); !fault.Has(err, tc.code) {
 				t.Errorf("%v, want %d", err, tc.code)
 			}
@@ -201,7 +201,7 @@ func TestRun_Fails(t *testing.T) {
 // After a failure no process is started for a while, and the delay doubles with each
 // failure.
 func TestRun_Pause(t *testing.T) {
-	p, _ := pool(t, func(c *Config) { c.Pause, c.PauseMax = time.Hour, 3*time.Hour })
+	p, _ := newPool(t, func(c *Config) { c.Pause, c.PauseMax = time.Hour, 3*time.Hour })
 	if _, err := p.Run(t.Context(), request("die", "", 0)); !fault.Has(err, fault.PoolBroken) {
 		t.Fatal(err)
 	}
@@ -225,7 +225,7 @@ func TestRun_Pause(t *testing.T) {
 
 // The program's standard error is logged, with limits on line length and line count.
 func TestRun_StandardError(t *testing.T) {
-	p, log := pool(t, nil)
+	p, log := newPool(t, nil)
 	for i := range 200 {
 		if _, err := p.Run(t.Context(), request("shout", fmt.Sprintf("line %d\x1b[2J ", i), 500)); err != nil {
 			t.Fatal(err)
@@ -243,7 +243,7 @@ func TestRun_StandardError(t *testing.T) {
 
 // Serve stops idle processes.
 func TestServe_EndsIdle(t *testing.T) {
-	p, _ := pool(t, func(c *Config) { c.IdleTime = 20 * time.Millisecond })
+	p, _ := newPool(t, func(c *Config) { c.IdleTime = 20 * time.Millisecond })
 	ctx, cancel := context.WithCancel(t.Context())
 	var serving sync.WaitGroup
 	serving.Go(func() {
@@ -270,8 +270,8 @@ func TestServe_EndsIdle(t *testing.T) {
 }
 
 // Close fails a running request and kills its process.
-func TestClose_WhileItWorks(t *testing.T) {
-	p, _ := pool(t, nil)
+func TestClose_DuringRequest(t *testing.T) {
+	p, _ := newPool(t, nil)
 	n := pid(t, p)
 	var asking sync.WaitGroup
 	asking.Go(func() {

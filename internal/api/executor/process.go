@@ -18,13 +18,13 @@ import (
 
 // process is a running instance of the external program.
 type process struct {
-	cmd   *exec.Cmd
-	in    *os.File // its standard input
-	out   *os.File // its standard output
-	since time.Time
+	cmd      *exec.Cmd
+	in       *os.File // its standard input
+	out      *os.File // its standard output
+	lastUsed time.Time
 
-	ended chan struct{} // closed once the process has exited and been reaped
-	how   string        // exit status as text; set before ended is closed
+	ended      chan struct{} // closed once the process has exited and been reaped
+	exitStatus string        // exit status as text; set before ended is closed
 }
 
 // inherited lists the environment variables that are passed on to the program.
@@ -32,7 +32,7 @@ var inherited = []string{"PATH", "LANG", "LC_ALL", "TZ", "TMPDIR"}
 
 // start starts a process and passes each line of its standard error to logLine. The
 // goroutines that watch the process are added to jobs.
-func start(cfg Config, jobs *sync.WaitGroup, say func(line string)) (*process, error) {
+func start(cfg Config, jobs *sync.WaitGroup, logLine func(line string)) (*process, error) {
 	cmd := exec.Command(cfg.Program) //nolint:gosec // the operator has named it
 	cmd.Dir = cfg.Home
 	cmd.Env = []string{"TESTUDO_HOME=" + cfg.Home}
@@ -59,10 +59,10 @@ func start(cfg Config, jobs *sync.WaitGroup, say func(line string)) (*process, e
 		theirs.Close()
 	}
 	p.in, p.out = toIn, fromOut
-	if err := boundMemory(cmd.Process.Pid, cfg.MemoryBytes); err != nil {
-		say("its memory cannot be bounded: " + err.Error())
+	if err := limitMemory(cmd.Process.Pid, cfg.MemoryBytes); err != nil {
+		logLine("its memory cannot be bounded: " + err.Error())
 	}
-	jobs.Go(func() { readLines(fromErrors, say) })
+	jobs.Go(func() { readLines(fromErrors, logLine) })
 	jobs.Go(p.wait)
 	return p, nil
 }
@@ -94,9 +94,9 @@ func (p *pipes) close() {
 func (p *process) wait() {
 	err := p.cmd.Wait()
 	_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
-	p.how = "exit status 0"
+	p.exitStatus = "exit status 0"
 	if err != nil {
-		p.how = err.Error()
+		p.exitStatus = err.Error()
 	}
 	p.in.Close()
 	close(p.ended)
@@ -118,12 +118,12 @@ func (p *process) kill() string {
 	}
 	<-p.ended
 	p.out.Close()
-	return p.how
+	return p.exitStatus
 }
 
 // stop closes the standard input, which asks the process to exit, and kills it after
 // the grace period.
-func (p *process) dismiss(grace time.Duration) {
+func (p *process) stop(grace time.Duration) {
 	p.in.Close()
 	t := time.NewTimer(grace)
 	defer t.Stop()
@@ -139,7 +139,7 @@ const lengthBytes = 4
 
 // ask sends a request and reads an answer of at most limit bytes. It kills the process
 // if ctx ends. After an error the process can't be reused.
-func (p *process) ask(ctx context.Context, request []byte, most int64) ([]byte, error) {
+func (p *process) ask(ctx context.Context, request []byte, limit int64) ([]byte, error) {
 	defer context.AfterFunc(ctx, func() { p.kill() })()
 	message := binary.LittleEndian.AppendUint32(make([]byte, 0, lengthBytes+len(request)), uint32(len(request)))
 	if _, err := p.in.Write(append(message, request...)); err != nil {
@@ -150,8 +150,8 @@ func (p *process) ask(ctx context.Context, request []byte, most int64) ([]byte, 
 		return nil, fmt.Errorf("read the answer: %w", err)
 	}
 	size := int64(binary.LittleEndian.Uint32(head[:]))
-	if size > most {
-		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes, at most %d are taken", size, most))
+	if size > limit {
+		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes, at most %d are taken", size, limit))
 	}
 	var answer bytes.Buffer // grows as data arrives, in case the announced size is false
 	if _, err := io.CopyN(&answer, p.out, size); err != nil {
@@ -163,7 +163,7 @@ func (p *process) ask(ctx context.Context, request []byte, most int64) ([]byte, 
 // lineBytes is the length at which logged lines of standard error are truncated.
 const lineBytes = 512
 
-func readLines(f *os.File, say func(line string)) {
+func readLines(f *os.File, logLine func(line string)) {
 	defer f.Close()
 	r := bufio.NewReaderSize(f, lineBytes)
 	for whole := true; ; {
@@ -172,7 +172,7 @@ func readLines(f *os.File, say func(line string)) {
 			return
 		}
 		if whole && len(line) > 0 {
-			say(string(line))
+			logLine(string(line))
 		}
 		whole = !more
 	}

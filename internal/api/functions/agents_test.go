@@ -32,7 +32,7 @@ func (w *world) call(name, args, permissions string) (result.Result, error) {
 const everything = `{"rbac_mode": "black"}`
 
 // summary formats an answer as its IDs, its total and its failed items.
-func brief(t *testing.T, r result.Result) string {
+func summary(t *testing.T, r result.Result) string {
 	t.Helper()
 	a, ok := r.(*result.Affected)
 	if !ok {
@@ -54,7 +54,7 @@ func brief(t *testing.T, r result.Result) string {
 	return text
 }
 
-func TestAgents(t *testing.T) { overBoth(t, checkAgents) }
+func TestAgents(t *testing.T) { forBothDatabases(t, checkAgents) }
 
 func checkAgents(t *testing.T, w *world) {
 	t.Helper()
@@ -112,16 +112,16 @@ func checkAgents(t *testing.T, w *world) {
 		r, err := w.call(c.function, c.args, everything)
 		if err != nil {
 			t.Errorf("%s %s: %v", c.function, c.args, err)
-		} else if got := brief(t, r); got != c.want {
+		} else if got := summary(t, r); got != c.want {
 			t.Errorf("%s %s\ngives %s\nwant  %s", c.function, c.args, got, c.want)
 		}
 	}
 }
 
 // Invalid arguments cause the same error with full and with restricted permissions.
-func TestAgents_Wrong(t *testing.T) { overBoth(t, checkAgentsWrong) }
+func TestAgents_Errors(t *testing.T) { forBothDatabases(t, checkAgentsErrors) }
 
-func checkAgentsWrong(t *testing.T, w *world) {
+func checkAgentsErrors(t *testing.T, w *world) {
 	t.Helper()
 	for _, c := range []struct {
 		function, args string
@@ -158,7 +158,7 @@ func checkAgentsWrong(t *testing.T, w *world) {
 	}
 }
 
-func TestAgents_Permissions(t *testing.T) { overBoth(t, checkAgentsPermissions) }
+func TestAgents_Permissions(t *testing.T) { forBothDatabases(t, checkAgentsPermissions) }
 
 func checkAgentsPermissions(t *testing.T, w *world) {
 	t.Helper()
@@ -185,7 +185,7 @@ func checkAgentsPermissions(t *testing.T, w *world) {
 		r, err := w.call(c.function, c.args, c.permissions)
 		if err != nil {
 			t.Errorf("%s %s: %v", c.function, c.args, err)
-		} else if got := brief(t, r); got != c.want {
+		} else if got := summary(t, r); got != c.want {
 			t.Errorf("%s %s\ngives %s\nwant  %s", c.function, c.args, got, c.want)
 		}
 	}
@@ -204,7 +204,7 @@ func checkAgentsPermissions(t *testing.T, w *world) {
 }
 
 // TestAgents_Plain covers the functions that return one object instead of a list.
-func TestAgents_Plain(t *testing.T) { overBoth(t, checkAgentsPlain) }
+func TestAgents_Plain(t *testing.T) { forBothDatabases(t, checkAgentsPlain) }
 
 func checkAgentsPlain(t *testing.T, w *world) {
 	t.Helper()
@@ -252,7 +252,7 @@ func TestNodes_Permissions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := brief(t, r); got != `{"name": "m3"} of 1, 1730: [w9], 4000: [w3]` {
+		if got := summary(t, r); got != `{"name": "m3"} of 1, 1730: [w9], 4000: [w3]` {
 			t.Errorf("got %s", got)
 		}
 	}
@@ -266,7 +266,7 @@ func quoted(text string) string {
 // Without an agent database, the functions fail with an error that says so.
 func TestAgents_NoDatabase(t *testing.T) {
 	w := newWorld(t)
-	w.agents = agentsWithout(w)
+	w.agents = agentsWithoutDB(w)
 	for _, name := range []string{"get_agents", "get_agents_summary_status", "get_agent_groups", "get_full_overview"} {
 		if _, err := w.call(name, `{}`, everything); fault.From(err).Code != fault.Unspecified || !strings.Contains(err.Error(), "agent database") {
 			t.Errorf("%s: %v", name, err)

@@ -57,7 +57,7 @@ func (f *clusterFunctions) functions() []dapi.Function {
 	}
 }
 
-type none struct{}
+type noArgs struct{}
 
 // ownInfo adds one item about this node to r. A user who may not read the node gets
 // error 4000, or an empty result if the request is a broadcast.
@@ -79,7 +79,7 @@ func ownMessages() *result.Affected {
 	return &result.Affected{AllMsg: "All selected information was returned", NoneMsg: "No information was returned"}
 }
 
-func (f *clusterFunctions) node(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (f *clusterFunctions) node(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	return f.ownInfo(c, ownMessages(), func() (any, error) {
 		return result.Object{
 			{Name: "node", Value: text(c.Node)}, {Name: "cluster", Value: text(f.d.Cluster)}, {Name: "type", Value: text(f.d.Role)},
@@ -87,14 +87,14 @@ func (f *clusterFunctions) node(_ context.Context, c *dapi.Call, _ none) (result
 	})
 }
 
-func (f *clusterFunctions) config(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (f *clusterFunctions) config(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	return f.ownInfo(c, ownMessages(), func() (any, error) {
 		section, err := f.d.Config()
 		return json.RawMessage(section), err
 	})
 }
 
-func (f *clusterFunctions) status(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (f *clusterFunctions) status(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	if !c.Permissions.Allows("cluster:status", "*:*:*") {
 		return nil, rbac.Denied("*:*")
 	}
@@ -103,7 +103,7 @@ func (f *clusterFunctions) status(_ context.Context, c *dapi.Call, _ none) (resu
 	return result.NewPlain(json.RawMessage(`{"data": {"enabled": "` + yes[f.d.Enabled] + `", "running": "yes"}}`))
 }
 
-func (f *clusterFunctions) ruleset(ctx context.Context, _ *dapi.Call, _ none) (result.Result, error) {
+func (f *clusterFunctions) ruleset(ctx context.Context, _ *dapi.Call, _ noArgs) (result.Result, error) {
 	hashes, err := f.d.Nodes.GetHash(ctx)
 	if err != nil {
 		return nil, err
@@ -146,7 +146,7 @@ func (f *clusterFunctions) synced(ctx context.Context, c *dapi.Call, a syncedArg
 // readable splits the named nodes, or all nodes if named is nil, into those that the
 // user may and may not read. It returns error 4000 if every named node is denied.
 func (f *clusterFunctions) readable(ctx context.Context, c *dapi.Call, named []string) (rbac.Verdict, error) {
-	verdict, err := c.Permissions.Filter(rbac.Ask{
+	verdict, err := c.Permissions.Filter(rbac.Query{
 		Action: readsCluster, Type: nodeID, Named: named,
 		All: func() ([]string, error) { return f.d.Nodes.Names(ctx) },
 	})
@@ -170,7 +170,7 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 		SomeMsg: "Some nodes healthcheck information was not returned",
 		NoneMsg: "No healthcheck information was returned",
 	}
-	defer refuse(r, verdict)
+	defer addDenied(r, verdict)
 	filter, err := json.Marshal(append([]string{}, verdict.Allowed...))
 	if err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 
 // addDenied adds the denied nodes to r as failed items. Call it last, because they must
 // follow all other failures (docs/dapi.md §4).
-func refuse(r *result.Affected, v rbac.Verdict) {
+func addDenied(r *result.Affected, v rbac.Verdict) {
 	if len(v.Denied) > 0 {
 		r.Fail(rbac.Denied(nodeID, v.Denied...), fault.TextIDs(v.Denied...)...)
 	}

@@ -24,13 +24,13 @@ func (w *world) expect(function, args, want string) {
 	r, err := w.call(function, args, everything)
 	if err != nil {
 		w.t.Errorf("%s %s: %v", function, args, err)
-	} else if got := brief(w.t, r); got != want {
+	} else if got := summary(w.t, r); got != want {
 		w.t.Errorf("%s %s\ngives %s\nwant  %s", function, args, got, want)
 	}
 }
 
 func TestAgents_Versions(t *testing.T) {
-	overBoth(t, func(t *testing.T, w *world) {
+	forBothDatabases(t, func(t *testing.T, w *world) {
 		for id, v := range [][3]string{
 			{"4.9.0", "12", "12"}, {"4.9.0", "10", "10.0.19045"}, {"4.10.1", "10", "10.0.9200"}, {"4.7.5", "8", "8.10"}, {"4.7.10", "", "rolling"},
 		} {

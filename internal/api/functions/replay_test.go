@@ -181,7 +181,7 @@ var regroupings = map[int]map[agent.ID]string{
 	17: {2: "default", 3: "default", 1: "default,db"},
 }
 
-func TestReplay_Groups(t *testing.T) { overBoth(t, checkReplayGroups) }
+func TestReplay_Groups(t *testing.T) { forBothDatabases(t, checkReplayGroups) }
 
 func checkReplayGroups(t *testing.T, w *world) {
 	t.Helper()
@@ -211,7 +211,7 @@ func withOurHashes(reply []byte) []byte {
 	).Replace(string(reply)))
 }
 
-func TestReplay_Permissions(t *testing.T) { overBoth(t, checkReplayPermissions) }
+func TestReplay_Permissions(t *testing.T) { forBothDatabases(t, checkReplayPermissions) }
 
 func checkReplayPermissions(t *testing.T, w *world) {
 	t.Helper()

@@ -56,7 +56,7 @@ func newWorld(t *testing.T) *world {
 
 // forBothDatabases runs test with an embedded agent database and with one behind a
 // socket.
-func overBoth(t *testing.T, test func(*testing.T, *world)) {
+func forBothDatabases(t *testing.T, test func(*testing.T, *world)) {
 	t.Helper()
 	for name, external := range map[string]bool{"own database": false, "another program's": true} {
 		t.Run(name, func(t *testing.T) { test(t, newWorldOver(t, external)) })
@@ -228,7 +228,7 @@ func setGroups(t testing.TB, store *agentdb.Store, groups map[agent.ID]string) {
 }
 
 // agentsWithoutDB returns an agent API that has no database.
-func agentsWithout(w *world) *agentapi.API {
+func agentsWithoutDB(w *world) *agentapi.API {
 	w.t.Helper()
 	home, err := os.OpenRoot(w.dir)
 	if err != nil {

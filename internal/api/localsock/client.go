@@ -41,8 +41,8 @@ type Client struct {
 	o      ClientOptions
 	bounds limits
 	turn   chan struct{} // holds a value while a call uses the connection
-	wait   wait          // state of the running call
-	gone   atomic.Bool   // set by Close
+	call   clientCall    // state of the running call
+	closed atomic.Bool   // set by Close
 }
 
 // Ask dials, makes one call and closes the connection, as Wazuh's programs do.
@@ -106,13 +106,13 @@ func dial(ctx context.Context, path string) (*net.UnixConn, error) {
 
 // Close closes the connection, which fails a running call.
 func (c *Client) Close() error {
-	if c.gone.Swap(true) {
+	if c.closed.Swap(true) {
 		return nil
 	}
 	err := c.conn.Close()
 	select {
 	case c.turn <- struct{}{}:
-		c.rest()
+		c.endTurn()
 	default: // the running call releases the buffers
 	}
 	return err
@@ -120,9 +120,9 @@ func (c *Client) Close() error {
 
 // endTurn lets the next call run. If the client is closed, it also returns the buffers
 // to the pool.
-func (c *Client) rest() {
-	if c.gone.Load() {
-		c.give()
+func (c *Client) endTurn() {
+	if c.closed.Load() {
+		c.release()
 	}
 	<-c.turn
 }
@@ -134,17 +134,17 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 	select {
 	case c.turn <- struct{}{}:
 	case <-ctx.Done():
-		return nil, ended(ctx, command)
+		return nil, contextError(ctx, command)
 	}
-	defer c.rest()
-	if c.gone.Load() {
+	defer c.endTurn()
+	if c.closed.Load() {
 		return nil, fault.Wrap(fault.DistributedAPI, nil, net.ErrClosed)
 	}
 	if ctx.Done() != nil { // a cancelled call would leave an unread reply, so close the connection
 		defer context.AfterFunc(ctx, func() { c.Close() })()
 	}
-	c.wait = newWait(c, command)
-	result, err := c.wait.run(payload)
+	c.call = newCall(c, command)
+	result, err := c.call.run(payload)
 	if err == nil {
 		return result, nil
 	}
@@ -153,7 +153,7 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 	}
 	c.Close()
 	if ctx.Err() != nil {
-		return nil, ended(ctx, command)
+		return nil, contextError(ctx, command)
 	}
 	if _, ok := errors.AsType[*fault.Error](err); ok {
 		return nil, err
@@ -162,7 +162,7 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 }
 
 // contextError returns the error for a call whose context has ended.
-func ended(ctx context.Context, command string) error {
+func contextError(ctx context.Context, command string) error {
 	if cause := context.Cause(ctx); !errors.Is(cause, context.DeadlineExceeded) {
 		return fmt.Errorf("%s: %w", command, cause)
 	}

@@ -154,7 +154,7 @@ func TestCall_OddNode(t *testing.T) {
 }
 
 // Calls run one at a time. Cancelling a waiting call doesn't affect the others.
-func TestCall_InTurn(t *testing.T) {
+func TestCall_Serialised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := memnet.Pipe()
 		p := peertest.New(t, far)

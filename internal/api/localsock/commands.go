@@ -75,7 +75,7 @@ const (
 	textQueued    = "Added request to API requests queue"
 	textForwarded = "Request forwarded to worker node"
 	textSync      = "Added request to sendsync requests queue"
-	textNobody    = "There are no connected worker nodes" // sent by old masters for an empty result
+	textNoWorkers = "There are no connected worker nodes" // sent by old masters for an empty result
 )
 
 // errBusy returns the error for a client that has too many open requests.

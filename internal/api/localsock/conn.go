@@ -17,15 +17,15 @@ import (
 // conn is the server's end of a client connection.
 type conn struct {
 	link
-	server *Server
-	id     uint32      // identifies the client in requests to other nodes
-	heard  steady.Time // when the last complete frame arrived or the last task ended
+	server     *Server
+	id         uint32      // identifies the client in requests to other nodes
+	lastActive steady.Time // when the last complete frame arrived or the last task ended
 
-	tasks    sync.WaitGroup
-	underWay atomic.Int32 // number of running tasks
-	held     atomic.Int64 // total size of their requests
-	ctx      context.Context
-	cancel   context.CancelFunc // nil until the first task; only the reading goroutine sets ctx and cancel
+	tasks   sync.WaitGroup
+	running atomic.Int32 // number of running tasks
+	held    atomic.Int64 // total size of their requests
+	ctx     context.Context
+	cancel  context.CancelFunc // nil until the first task; only the reading goroutine sets ctx and cancel
 }
 
 func (c *conn) name() string { return strconv.FormatUint(uint64(c.id), 10) }
@@ -39,7 +39,7 @@ func (c *conn) serve() {
 	c.in = takeInput(c.conn, c.limits)
 	c.read(c.in)
 	_ = c.conn.Close()
-	c.give()
+	c.release()
 	c.ended()
 	if c.cancel != nil {
 		c.cancel()
@@ -53,10 +53,10 @@ func (c *conn) read(in *input) {
 	for {
 		f, err := in.dec.Next()
 		if err != nil {
-			c.server.count(c, err)
+			c.server.countFailure(c, err)
 			return
 		}
-		c.heard.Store(time.Now())
+		c.lastActive.Store(time.Now())
 		if first { // replies are matched by number, so keep ours far from the client's (docs/local.md §1)
 			c.last, first = f.Counter+1<<31, false
 		}
@@ -79,13 +79,13 @@ func (c *conn) read(in *input) {
 
 // answer sends the reply to a request, and closes the connection if that fails.
 func (c *conn) answer(f wire.Frame, r session.Reply) {
-	c.heed(c.reply(f, r))
+	c.closeOnError(c.reply(f, r))
 }
 
 // closeOnError counts a write error and closes the connection. It ignores a nil error.
-func (c *conn) heed(err error) {
+func (c *conn) closeOnError(err error) {
 	if err != nil {
-		c.server.count(c, err)
+		c.server.countFailure(c, err)
 		_ = c.conn.Close() // also stops the reading goroutine
 	}
 }
@@ -103,9 +103,9 @@ func (c *conn) result(f wire.Frame, data []byte, err error) {
 // The reply is delayed briefly, so that it can share a write with the task's first
 // frame. The task's ctx ends with the connection. A client with too many open requests
 // gets "busy" instead.
-func (c *conn) later(f wire.Frame, text string, task func(ctx context.Context)) {
+func (c *conn) startTask(f wire.Frame, text string, task func(ctx context.Context)) {
 	size := int64(len(f.Payload))
-	others := c.underWay.Load()
+	others := c.running.Load()
 	if int(others) >= c.server.o.Requests || others > 0 && c.held.Load()+size > c.server.o.MessageBytes {
 		c.result(f, nil, errBusy())
 		return
@@ -114,22 +114,22 @@ func (c *conn) later(f wire.Frame, text string, task func(ctx context.Context)) 
 		c.ctx, c.cancel = context.WithCancel(c.server.ctx)
 	}
 	if text != "" {
-		c.heed(c.hold(wire.Frame{Counter: f.Counter, Command: nameOK, Payload: []byte(text)}))
+		c.closeOnError(c.hold(wire.Frame{Counter: f.Counter, Command: nameOK, Payload: []byte(text)}))
 	}
-	c.underWay.Add(1)
+	c.running.Add(1)
 	c.held.Add(size)
 	c.tasks.Add(1)
-	c.server.hands.Go(func() {
+	c.server.runners.Go(func() {
 		defer c.tasks.Done()
 		task(c.ctx)
-		c.heard.Store(time.Now()) // waiting for us doesn't count as idle time
+		c.lastActive.Store(time.Now()) // waiting for us doesn't count as idle time
 		c.held.Add(-size)
-		c.underWay.Add(-1)
+		c.running.Add(-1)
 	})
 }
 
 // silentSince returns the time of the client's last activity. ok is false while a task
 // runs for the client.
 func (c *conn) silentSince() (since time.Time, ok bool) {
-	return c.heard.Load(), c.underWay.Load() == 0
+	return c.lastActive.Load(), c.running.Load() == 0
 }

@@ -15,7 +15,7 @@ import (
 
 // fullSocket returns a socket whose listen backlog is full, and a function that accepts
 // one connection.
-func full(t *testing.T) (path string, accept func()) {
+func fullSocket(t *testing.T) (path string, accept func()) {
 	t.Helper()
 	path = socketPath(t)
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
@@ -47,7 +47,7 @@ func full(t *testing.T) (path string, accept func()) {
 
 // Dial keeps trying while the listen backlog is full.
 func TestDial_QueueFull(t *testing.T) {
-	path, accept := full(t)
+	path, accept := fullSocket(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if _, err := Dial(ctx, path, ClientOptions{}); !fault.Has(err, fault.DistributedAPI) || !errors.Is(err, context.DeadlineExceeded) {

@@ -40,7 +40,7 @@ func takeInput(conn net.Conn, l *limits) *input {
 }
 
 // release returns the input to the pool.
-func (in *input) give() {
+func (in *input) release() {
 	in.conn = nil
 	in.dec.Reset(nil)
 	if in.out = in.out[:0]; cap(in.out) > keptBytes {

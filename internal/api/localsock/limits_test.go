@@ -26,7 +26,7 @@ func bubble(t *testing.T, c Commands, o Options, test func(t *testing.T, s *Serv
 		stop := s.start(context.Background())
 		test(t, s, func() *peertest.Peer {
 			near, far := memnet.Pipe()
-			s.meet(far)
+			s.accept(far)
 			p := peertest.New(t, near)
 			p.Speak(nil)
 			synctest.Wait()

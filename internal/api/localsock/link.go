@@ -23,14 +23,14 @@ type link struct {
 	limits *limits
 	in     *input // decoder and write buffer; nil after release
 
-	writing sync.Mutex  // serialises writes; guards in, except for the reading goroutine
-	hurry   *time.Timer // flushes held frames; created on first use
+	writing   sync.Mutex  // serialises writes; guards in, except for the reading goroutine
+	holdTimer *time.Timer // flushes held frames; created on first use
 
-	mu      sync.Mutex
-	last    uint32                     // number of the last request
-	open    map[uint32]chan wire.Frame // pending requests by number; created on first use
-	strings *session.Strings           // received long strings; created on first use
-	over    bool                       // reading has ended
+	mu        sync.Mutex
+	last      uint32                     // number of the last request
+	open      map[uint32]chan wire.Frame // pending requests by number; created on first use
+	strings   *session.Strings           // received long strings; created on first use
+	readEnded bool                       // reading has ended
 }
 
 // write sends any buffered frames and then frames, in a single write
@@ -79,8 +79,8 @@ func (l *link) flushLocked() error {
 		return nil
 	}
 	l.in.out = buf[:0]
-	if l.hurry != nil {
-		l.hurry.Stop()
+	if l.holdTimer != nil {
+		l.holdTimer.Stop()
 	}
 	return l.send(buf)
 }
@@ -96,7 +96,7 @@ func (l *link) send(buf []byte) error {
 
 // buffer adds a frame to the write buffer; the caller must call flush soon. A frame
 // that can't be encoded is dropped.
-func (l *link) keep(f wire.Frame) {
+func (l *link) buffer(f wire.Frame) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	_ = l.append([]wire.Frame{f})
@@ -104,10 +104,10 @@ func (l *link) keep(f wire.Frame) {
 
 const (
 	// holdTime is how long a held frame waits to share a write with the next frame.
-	held = 5 * time.Millisecond
+	holdTime = 5 * time.Millisecond
 	// maxHeld limits the bytes held back. Wazuh's clients need each header in a single
 	// read (docs/wire.md §2.1), which a write of a few pages ensures.
-	mostHeld = 4 << 10
+	maxHeld = 4 << 10
 )
 
 // hold buffers a frame until the next write, but no longer than holdTime.
@@ -118,19 +118,19 @@ func (l *link) hold(f wire.Frame) error {
 		return err
 	}
 	switch {
-	case len(l.in.out) > mostHeld:
+	case len(l.in.out) > maxHeld:
 		return l.flushLocked()
-	case l.hurry == nil:
-		l.hurry = time.AfterFunc(held, l.late)
+	case l.holdTimer == nil:
+		l.holdTimer = time.AfterFunc(holdTime, l.flushHeld)
 	default:
-		l.hurry.Reset(held)
+		l.holdTimer.Reset(holdTime)
 	}
 	return nil
 }
 
 // flushHeld flushes the buffer when holdTime has passed, and closes the connection if
 // that fails.
-func (l *link) late() {
+func (l *link) flushHeld() {
 	if err := l.flush(); err != nil {
 		_ = l.conn.Close()
 	}
@@ -147,14 +147,14 @@ func (l *link) flush() error {
 }
 
 // release returns the connection's buffers to the pool. Later writes fail.
-func (l *link) give() {
+func (l *link) release() {
 	l.writing.Lock()
 	defer l.writing.Unlock()
-	if l.hurry != nil {
-		l.hurry.Stop()
+	if l.holdTimer != nil {
+		l.holdTimer.Stop()
 	}
 	if l.in != nil {
-		l.in.give()
+		l.in.release()
 		l.in = nil
 	}
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // message is one frame of a recording.
-type said struct {
+type message struct {
 	Dir     string `json:"dir"` // "c2s" if the client sent it
 	Counter uint32 `json:"counter"`
 	Command string `json:"command"`
@@ -26,14 +26,14 @@ type said struct {
 	Event   string `json:"event"`
 }
 
-func (m said) byProgram() bool { return m.Dir == "c2s" }
+func (m message) byProgram() bool { return m.Dir == "c2s" }
 
-func (m said) isReply() bool { return session.IsReply(m.Command) }
+func (m message) isReply() bool { return session.IsReply(m.Command) }
 
 // recorded is a recorded connection between a program and a Wazuh 4.7.5 node.
 type recorded struct {
 	worker   bool
-	messages []said
+	messages []message
 }
 
 // eachRecording runs a test for each recording.
@@ -41,7 +41,7 @@ func eachRecording(t *testing.T, test func(t *testing.T, r recorded)) {
 	for _, file := range recording.Glob(t, "golden/local/*-[0-9][0-9][0-9].jsonl") {
 		name := strings.TrimSuffix(filepath.Base(file), ".jsonl")
 		r := recorded{worker: strings.HasPrefix(name, "w1")}
-		for _, m := range recording.Lines[said](t, file) {
+		for _, m := range recording.Lines[message](t, file) {
 			if m.Event == "" {
 				r.messages = append(r.messages, m)
 			}
@@ -101,7 +101,7 @@ func (r recorded) commands(t *testing.T) Commands {
 }
 
 // readFrame reads the bytes of one frame.
-func hear(t *testing.T, conn net.Conn) []byte {
+func readFrame(t *testing.T, conn net.Conn) []byte {
 	t.Helper()
 	frame := make([]byte, wire.HeaderSize)
 	if _, err := io.ReadFull(conn, frame); err != nil {
@@ -114,7 +114,7 @@ func hear(t *testing.T, conn net.Conn) []byte {
 	return frame
 }
 
-func say(t *testing.T, conn net.Conn, frame []byte) {
+func writeFrame(t *testing.T, conn net.Conn, frame []byte) {
 	t.Helper()
 	if _, err := conn.Write(frame); err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func say(t *testing.T, conn net.Conn, frame []byte) {
 }
 
 // bytesOf encodes a frame with the command of m and the given number and payload.
-func bytesOf(t *testing.T, m said, counter uint32, text string) []byte {
+func bytesOf(t *testing.T, m message, counter uint32, text string) []byte {
 	t.Helper()
 	frame, err := wire.AppendFrame(nil, nil, wire.Frame{Counter: counter, Command: m.Command, Payload: []byte(text)})
 	if err != nil {
@@ -145,11 +145,11 @@ func TestRecording_ProgramToOurServer(t *testing.T) {
 			counter := m.Counter
 			switch {
 			case m.byProgram() && m.isReply():
-				say(t, conn, bytesOf(t, m, theirs[counter], m.Text))
+				writeFrame(t, conn, bytesOf(t, m, theirs[counter], m.Text))
 			case m.byProgram():
-				say(t, conn, bytesOf(t, m, counter, m.Text))
+				writeFrame(t, conn, bytesOf(t, m, counter, m.Text))
 			default:
-				frame := hear(t, conn)
+				frame := readFrame(t, conn)
 				if m.Counter != r.messages[0].Counter {
 					counter = binary.BigEndian.Uint32(frame)
 					theirs[m.Counter] = counter
@@ -210,15 +210,15 @@ func (r recorded) playNode(t *testing.T, conn net.Conn) {
 	for i, m := range r.messages {
 		switch {
 		case !m.byProgram() && m.Counter == r.messages[0].Counter && m.isReply():
-			say(t, conn, bytesOf(t, m, request, m.Text))
+			writeFrame(t, conn, bytesOf(t, m, request, m.Text))
 		case !m.byProgram():
 			text := m.Text
 			if theirID != "" {
 				text = strings.Replace(text, theirID, ourID, 1)
 			}
-			say(t, conn, bytesOf(t, m, m.Counter, text))
+			writeFrame(t, conn, bytesOf(t, m, m.Counter, text))
 		default:
-			frame := hear(t, conn)
+			frame := readFrame(t, conn)
 			counter, text := m.Counter, m.Text
 			if i == 0 {
 				request = binary.BigEndian.Uint32(frame)

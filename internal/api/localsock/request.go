@@ -26,8 +26,8 @@ func (l *link) counter() uint32 {
 	return l.last
 }
 
-// tell sends a request without waiting for its reply.
-func (l *link) tell(command string, payload []byte) error {
+// notify sends a request without waiting for its reply.
+func (l *link) notify(command string, payload []byte) error {
 	return l.write(wire.Frame{Counter: l.counter(), Command: command, Payload: payload})
 }
 
@@ -48,7 +48,7 @@ func (l *link) expect(command string) pending {
 	defer l.mu.Unlock()
 	l.last++
 	p := pending{command: command, counter: l.last, reply: make(chan wire.Frame, 1)}
-	if l.over {
+	if l.readEnded {
 		close(p.reply)
 		return p
 	}
@@ -107,5 +107,5 @@ func (l *link) ended() {
 	for _, reply := range l.open {
 		close(reply)
 	}
-	l.open, l.over = nil, true
+	l.open, l.readEnded = nil, true
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // maxIdleRunners is the number of idle goroutines kept for connections and tasks.
-const mostFree = 128
+const maxIdleRunners = 128
 
 // idSpace is the number of possible client IDs (docs/local.md §1).
 const idSpace = 1 << 20
@@ -42,13 +42,13 @@ type Server struct {
 
 	requests atomic.Int64
 	accepted atomic.Int64
-	refusal  atomic.Int64
+	refused  atomic.Int64
 	evicted  atomic.Int64
 	idle     atomic.Int64
 	slow     atomic.Int64
 	failed   atomic.Int64
 
-	hands *runners.Runners // goroutines of connections and tasks; set by Serve
+	runners *runners.Runners // goroutines of connections and tasks; set by Serve
 
 	mu    sync.Mutex
 	conns map[uint32]*conn
@@ -82,7 +82,7 @@ func (s *Server) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Stats{
-		Open: len(s.conns), Accepted: s.accepted.Load(), Refused: s.refusal.Load(),
+		Open: len(s.conns), Accepted: s.accepted.Load(), Refused: s.refused.Load(),
 		Evicted: s.evicted.Load(), Idle: s.idle.Load(), Requests: s.requests.Load(),
 		Slow: s.slow.Load(), Failed: s.failed.Load(),
 	}
@@ -104,7 +104,7 @@ func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	stop := s.start(ctx)
 	defer context.AfterFunc(s.ctx, func() { ln.Close() })()
 	s.log.Info("Serving on " + s.o.Path)
-	err := ln.Each(s.ctx, s.log, func(nc *net.UnixConn) { s.meet(nc) })
+	err := ln.Each(s.ctx, s.log, func(nc *net.UnixConn) { s.accept(nc) })
 	closed := ln.Close()
 	stop()
 	return errors.Join(err, closed)
@@ -114,22 +114,22 @@ func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 // waits for them.
 func (s *Server) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	s.ctx, s.hands = ctx, runners.New(ctx, mostFree)
-	s.hands.Go(s.watch)
+	s.ctx, s.runners = ctx, runners.New(ctx, maxIdleRunners)
+	s.runners.Go(s.closeIdle)
 	return func() {
 		cancel()
 		s.each(func(c *conn) { c.conn.Close() })
-		s.hands.Wait()
+		s.runners.Wait()
 	}
 }
 
 // accept serves a new connection in the background, if there is room for it.
-func (s *Server) meet(nc net.Conn) {
+func (s *Server) accept(nc net.Conn) {
 	c := s.admit(nc)
 	if c == nil {
 		return
 	}
-	s.hands.Go(func() {
+	s.runners.Go(func() {
 		c.serve()
 		s.leave(c)
 	})
@@ -139,10 +139,10 @@ func (s *Server) meet(nc net.Conn) {
 // connection and returns nil.
 func (s *Server) admit(nc net.Conn) *conn {
 	c := &conn{link: link{conn: nc, limits: &s.limits}, server: s}
-	c.heard.Store(time.Now())
+	c.lastActive.Store(time.Now())
 	entered := s.enter(c) || s.makeRoom() && s.enter(c)
 	if !entered {
-		s.refusal.Add(1)
+		s.refused.Add(1)
 		s.o.Metrics.Inc(closedTotal, "too many")
 		nc.Close()
 		return nil
@@ -195,7 +195,7 @@ func closed(err error) bool {
 
 // countFailure counts and logs the error that ended a connection, unless it is a normal
 // close.
-func (s *Server) count(c *conn, err error) {
+func (s *Server) countFailure(c *conn, err error) {
 	if closed(err) || s.ctx.Err() != nil {
 		return
 	}
@@ -208,11 +208,11 @@ func (s *Server) count(c *conn, err error) {
 	}
 	counter.Add(1)
 	s.o.Metrics.Inc(closedTotal, reason)
-	s.trouble(c, what, err)
+	s.logClientError(c, what, err)
 }
 
 // logClientError logs an error of a client, rate-limited so that clients can't flood
 // the log.
-func (s *Server) trouble(c *conn, what string, err error) {
+func (s *Server) logClientError(c *conn, what string, err error) {
 	s.refusals.Log(s.log, slog.LevelError, what+": "+logging.Quote(err.Error()), slog.String("client", c.name()))
 }

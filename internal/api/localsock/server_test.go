@@ -22,7 +22,7 @@ func TestServer_SocketBelongsToGroup(t *testing.T) {
 	}
 }
 
-func TestClient_NobodyThere(t *testing.T) {
+func TestDial_NoSocket(t *testing.T) {
 	_, err := Dial(t.Context(), socketPath(t), ClientOptions{})
 	if !fault.Has(err, fault.NotRunning) {
 		t.Errorf("%v, want error 3012", err)

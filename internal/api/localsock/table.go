@@ -36,13 +36,13 @@ func (s *Server) table() map[string]route {
 		}},
 	}
 	if s.commands.Config != nil {
-		t[cmdConfig] = known(func() ([]byte, error) { return s.commands.Config() })
+		t[cmdConfig] = immediate(func() ([]byte, error) { return s.commands.Config() })
 	}
 	if s.commands.Status != nil {
-		t[cmdStatus] = known(s.commands.Status)
+		t[cmdStatus] = immediate(s.commands.Status)
 	}
 	if s.commands.Hash != nil {
-		t[cmdHash] = known(func() ([]byte, error) { return s.commands.Hash(s.ctx) })
+		t[cmdHash] = immediate(func() ([]byte, error) { return s.commands.Hash(s.ctx) })
 	}
 	if s.commands.Nodes != nil {
 		t[cmdNodes] = s.control(s.commands.Nodes)
@@ -73,7 +73,7 @@ func unknown(c *conn, f wire.Frame) { c.result(f, nil, session.UnknownCommand(f.
 
 // immediate returns a route that ignores the payload and replies with the result of
 // data.
-func known(data func() ([]byte, error)) route {
+func immediate(data func() ([]byte, error)) route {
 	return route{answer: func(c *conn, f wire.Frame) {
 		data, err := data()
 		c.result(f, data, err)
@@ -90,7 +90,7 @@ func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) rout
 		}}
 	}
 	return route{keeps: true, answer: func(c *conn, f wire.Frame) {
-		if !c.refused(f) {
+		if !c.refuseIfNoMaster(f) {
 			c.relay(f, ask)
 		}
 	}}
@@ -99,7 +99,7 @@ func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) rout
 // relay replies with textRelayed, runs ask in the background and sends its result as
 // control_res.
 func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, error)) {
-	c.later(f, textRelayed, func(ctx context.Context) {
+	c.startTask(f, textRelayed, func(ctx context.Context) {
 		data, err := ask(ctx, f.Payload)
 		if ctx.Err() != nil {
 			return
@@ -113,7 +113,7 @@ func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, er
 
 // refuseIfNoMaster replies with an error and returns true if this is a worker without a
 // master.
-func (c *conn) refused(f wire.Frame) bool {
+func (c *conn) refuseIfNoMaster(f wire.Frame) bool {
 	if c.server.commands.Connected == nil {
 		return false
 	}
@@ -125,10 +125,10 @@ func (c *conn) refused(f wire.Frame) bool {
 }
 
 func dapi(c *conn, f wire.Frame) {
-	if c.refused(f) {
+	if c.refuseIfNoMaster(f) {
 		return
 	}
-	c.later(f, textQueued, func(ctx context.Context) {
+	c.startTask(f, textQueued, func(ctx context.Context) {
 		c.apiError(ctx, c.server.commands.DAPI(ctx, c.name(), f.Payload, c.deliverAPI(ctx)))
 	})
 }
@@ -143,7 +143,7 @@ func forward(c *conn, f wire.Frame) {
 	if c.unknownNode(f, string(node)) {
 		return
 	}
-	c.later(f, textForwarded, func(ctx context.Context) {
+	c.startTask(f, textForwarded, func(ctx context.Context) {
 		c.apiError(ctx, c.server.commands.Forward(ctx, c.name(), string(node), request, c.deliverAPI(ctx)))
 	})
 }
@@ -161,10 +161,10 @@ func (c *conn) unknownNode(f wire.Frame, node string) bool {
 // named "ok" or "err", because Wazuh's C programs understand nothing else
 // (docs/local.md §3).
 func sendSync(c *conn, f wire.Frame, first string) {
-	if c.refused(f) {
+	if c.refuseIfNoMaster(f) {
 		return
 	}
-	c.later(f, first, func(ctx context.Context) {
+	c.startTask(f, first, func(ctx context.Context) {
 		data, err := c.server.commands.Sync(ctx, c.name(), f.Payload)
 		if ctx.Err() != nil {
 			return
@@ -192,7 +192,7 @@ func sendFile(c *conn, f wire.Frame) {
 		c.result(f, nil, errors.New("path and node expected"))
 		return
 	}
-	if c.refused(f) || c.unknownNode(f, string(node)) {
+	if c.refuseIfNoMaster(f) || c.unknownNode(f, string(node)) {
 		return
 	}
 	c.result(f, nil, fault.New(fault.SendRequest, "files are not sent for local programs"))
@@ -217,7 +217,7 @@ func cancelTask(c *conn, f wire.Frame) {
 // deliver sends the delayed result of a request. It doesn't wait for a reply, because
 // Wazuh's C programs never send one.
 func (c *conn) deliver(command string, data []byte) {
-	if err := c.tell(command, data); err != nil {
+	if err := c.notify(command, data); err != nil {
 		c.undelivered(command, err)
 	}
 }
@@ -257,5 +257,5 @@ func (c *conn) undelivered(command string, err error) {
 	case cmdControlResult:
 		what = "control response"
 	}
-	c.server.trouble(c, fmt.Sprintf("Error sending %s to local client", what), err)
+	c.server.logClientError(c, fmt.Sprintf("Error sending %s to local client", what), err)
 }

@@ -61,7 +61,7 @@ func (s *scope) refused(r *result.Affected) {
 // he may read for nil. The error is that of a user who may read none that he
 // named, or of the database.
 func (a *API) agentsNamed(ctx context.Context, c *dapi.Call, named []string) (scope, error) {
-	verdict, err := c.Permissions.Filter(rbac.Ask{
+	verdict, err := c.Permissions.Filter(rbac.Query{
 		Action: agentRead, Type: agentID, Named: named,
 		All:     func() ([]string, error) { return a.ids(ctx, "SELECT id AS id FROM agent WHERE id > %d") },
 		Members: func(group string) ([]string, error) { return a.members(ctx, group) },

@@ -124,8 +124,8 @@ func TestAgent(t *testing.T) {
 func TestMain_Refused(t *testing.T) {
 	tests := map[string]string{
 		"module without a name": `<wodle><aa>1</aa></wodle>`,
-		"a million directories": `<syscheck><directories a="1" b="2" c="3" d="4">` + strings.Repeat(",", mostParts/4) + `</directories></syscheck>`,
-		"a million protocols":   `<remote>` + strings.Repeat(`<protocol>`+strings.Repeat(",", 1000)+`</protocol>`, 1+mostParts/1000) + `</remote>`,
+		"a million directories": `<syscheck><directories a="1" b="2" c="3" d="4">` + strings.Repeat(",", maxParts/4) + `</directories></syscheck>`,
+		"a million protocols":   `<remote>` + strings.Repeat(`<protocol>`+strings.Repeat(",", 1000)+`</protocol>`, 1+maxParts/1000) + `</remote>`,
 	}
 	for name, conf := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -54,21 +54,21 @@ var sectionRules = map[string]sectionRule{
 }
 
 // converters holds the options that need their own conversion, by "section/option".
-var specials = map[string]func(b *budget, into *object, option *ossecxml.Element){
-	"cluster/nodes":                   texts,
-	"sca/policies":                    texts,
+var converters = map[string]func(b *budget, into *object, option *ossecxml.Element){
+	"cluster/nodes":                   childTexts,
+	"sca/policies":                    childTexts,
 	"labels/label":                    label,
 	"localfile/query":                 query,
 	"open-scap/content":               content,
 	"remote/protocol":                 protocol,
 	"syscheck/directories":            directories,
-	"syscheck/synchronization":        parts,
-	"syscheck/whodata":                parts,
+	"syscheck/synchronization":        commaLists,
+	"syscheck/whodata":                commaLists,
 	"vulnerability-detector/provider": provider,
 }
 
 // childTexts converts an option to a list of its children's non-empty texts.
-func texts(_ *budget, into *object, option *ossecxml.Element) {
+func childTexts(_ *budget, into *object, option *ossecxml.Element) {
 	for _, child := range option.Children {
 		if child.Text != "" {
 			into.add(option.Name, child.Text)
@@ -93,14 +93,14 @@ func query(_ *budget, into *object, option *ossecxml.Element) {
 	case len(option.Children) > 0:
 		into.set(option.Name, option.Inner)
 	case option.Text != "":
-		into.set(option.Name, unescaped.Replace(option.Text))
+		into.set(option.Name, xmlEscaper.Replace(option.Text))
 	}
 }
 
 // xmlEscaper escapes &, < and >, which Wazuh's configuration files allow unescaped but
 // XML doesn't. The parser leaves "&lt;" and "&gt;" as written, so they aren't escaped
 // again.
-var unescaped = strings.NewReplacer("&lt;", "&lt;", "&gt;", "&gt;", "&", "&amp;", "<", "&lt;", ">", "&gt;")
+var xmlEscaper = strings.NewReplacer("&lt;", "&lt;", "&gt;", "&gt;", "&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // content converts OpenSCAP's <content> to its attributes and a list of "profiles".
 func content(_ *budget, into *object, option *ossecxml.Element) {
@@ -146,7 +146,7 @@ func directories(b *budget, into *object, option *ossecxml.Element) {
 
 // commaLists converts an option to an object of its children. A text with commas
 // becomes a list.
-func parts(b *budget, into *object, option *ossecxml.Element) {
+func commaLists(b *budget, into *object, option *ossecxml.Element) {
 	if len(option.Children) == 0 {
 		return
 	}
@@ -173,7 +173,7 @@ func provider(_ *budget, into *object, option *ossecxml.Element) {
 }
 
 // maxParts limits the number of values that splitting at commas may create in one file.
-const mostParts = 200_000
+const maxParts = 200_000
 
 // budget is the remainder of maxParts. It is negative once the limit is exceeded.
 type budget int

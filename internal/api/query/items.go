@@ -30,25 +30,25 @@ func Items(r *Request, items []json.RawMessage, rules Rules) (page []json.RawMes
 	if err := rules.check(r); err != nil {
 		return nil, 0, err
 	}
-	items, err = rules.arranged(r, items)
+	items, err = rules.sortAndFilter(r, items)
 	if err != nil {
 		return nil, 0, err
 	}
 	if r.Distinct {
-		if items, err = selected(items, r.Select, nil); err != nil {
+		if items, err = selectFields(items, r.Select, nil); err != nil {
 			return nil, 0, err
 		}
 		items = distinct(items)
-		page, total = r.cut(items)
+		page, total = r.paginate(items)
 		return page, total, nil
 	}
-	page, total = r.cut(items)
-	page, err = selected(page, r.Select, rules.Always)
+	page, total = r.paginate(items)
+	page, err = selectFields(page, r.Select, rules.Always)
 	return page, total, err
 }
 
 // paginate applies the offset and the limit to items.
-func (r *Request) cut(items []json.RawMessage) (page []json.RawMessage, total int) {
+func (r *Request) paginate(items []json.RawMessage) (page []json.RawMessage, total int) {
 	page = items[min(r.Offset, len(items)):]
 	if r.Limit > 0 {
 		page = page[:min(r.Limit, len(page))]
@@ -86,7 +86,7 @@ func (rules Rules) check(r *Request) error {
 
 // sortAndFilter sorts the items and drops those that don't match the search or the
 // query. It doesn't modify items.
-func (rules *Rules) arranged(r *Request, items []json.RawMessage) ([]json.RawMessage, error) {
+func (rules *Rules) sortAndFilter(r *Request, items []json.RawMessage) ([]json.RawMessage, error) {
 	var keep func(any) bool
 	if r.Q != "" {
 		var err error
@@ -118,7 +118,7 @@ func (rules *Rules) arranged(r *Request, items []json.RawMessage) ([]json.RawMes
 		for i := range list {
 			keys[i] = sortKey(list[i].value, r.Sort.Fields)
 		}
-		order := sorted(keys, r.Sort)
+		order := sortOrder(keys, r.Sort)
 		moved := make([]item, len(list))
 		for i, from := range order {
 			moved[i] = list[from]
@@ -190,7 +190,7 @@ func leafText(v any) string {
 
 // selectFields reduces each item to the named members, in the order of names, followed
 // by those in always. If names is nil, it returns items unchanged.
-func selected(items []json.RawMessage, names, always []string) ([]json.RawMessage, error) {
+func selectFields(items []json.RawMessage, names, always []string) ([]json.RawMessage, error) {
 	if names == nil {
 		return items, nil
 	}

@@ -100,7 +100,7 @@ func TestItems_Texts(t *testing.T) {
 	}
 }
 
-func TestItems_Wrong(t *testing.T) {
+func TestItems_Errors(t *testing.T) {
 	rules := Rules{Sort: []string{"name"}, Select: []string{"name", "of"}, Always: []string{"name"}}
 	for _, c := range []struct {
 		request Request

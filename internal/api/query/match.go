@@ -17,7 +17,7 @@ func matcher(text string) (func(item any) bool, error) {
 	if err != nil {
 		return nil, err
 	}
-	alternatives := flat(n)
+	alternatives := flatten(n)
 	return func(item any) bool {
 		return slices.ContainsFunc(alternatives, func(row []*Clause) bool {
 			return !slices.ContainsFunc(row, func(c *Clause) bool { return !matches(item, c.Field, c) })
@@ -27,12 +27,12 @@ func matcher(text string) (func(item any) bool, error) {
 
 // flatten returns the alternatives of n as if the query had no parentheses. Each
 // alternative is a list of clauses that must all hold.
-func flat(n Node) (alternatives [][]*Clause) {
+func flatten(n Node) (alternatives [][]*Clause) {
 	if n.Clause != nil {
 		return [][]*Clause{{n.Clause}}
 	}
 	for _, p := range n.Parts {
-		inner := flat(p)
+		inner := flatten(p)
 		if n.Or || len(alternatives) == 0 {
 			alternatives = append(alternatives, inner...)
 			continue
@@ -77,25 +77,25 @@ func holds(v any, c *Clause) bool {
 	if _, ok := v.(json.Number); ok {
 		own, _ := parseNumber(text)
 		wanted, ok := parseNumber(c.Value)
-		return ok && c.Op.says(own.compare(wanted))
+		return ok && c.Op.accepts(own.compare(wanted))
 	}
 	if c.Op == Less || c.Op == Greater {
 		own, isNumber := dotted.Parse(text)
 		if wanted, ok := dotted.Parse(c.Value); ok && isNumber {
-			return c.Op.says(own.Compare(wanted))
+			return c.Op.accepts(own.Compare(wanted))
 		}
 	}
 	if wanted, ok := date(c.Value); ok {
 		if own, ok := date(text); ok {
-			return c.Op.says(own.Compare(wanted))
+			return c.Op.accepts(own.Compare(wanted))
 		}
 	}
-	return c.Op.says(cmp.Compare(text, c.Value))
+	return c.Op.accepts(cmp.Compare(text, c.Value))
 }
 
 // accepts reports whether the result c of a three-way comparison satisfies the
 // operator.
-func (o Op) says(c int) bool {
+func (o Op) accepts(c int) bool {
 	switch o {
 	case Equal:
 		return c == 0

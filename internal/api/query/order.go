@@ -31,13 +31,13 @@ func sortKey(item any, fields []string) []any {
 // types differ, it only moves items without a key to the front, or to the back for a
 // descending order. As in Wazuh, comparison ignores case unless the items are plain
 // strings.
-func sorted(keys [][]any, by *Sort) []int {
+func sortOrder(keys [][]any, by *Sort) []int {
 	descending := by.descending()
 	order := make([]int, len(keys))
 	for i := range order {
 		order[i] = i
 	}
-	if !alike(keys) {
+	if !canCompare(keys) {
 		slices.SortStableFunc(order, func(a, b int) int {
 			c := cmp.Compare(presence(keys[a]), presence(keys[b]))
 			if descending {
@@ -49,7 +49,7 @@ func sorted(keys [][]any, by *Sort) []int {
 	}
 	for _, key := range keys {
 		for i, v := range key {
-			key[i] = inOrder(v, len(by.Fields) > 0)
+			key[i] = sortValue(v, len(by.Fields) > 0)
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
@@ -76,7 +76,7 @@ func presence(key []any) int {
 
 // canCompare reports whether no key is missing and each field has the same scalar type
 // in all keys.
-func alike(keys [][]any) bool {
+func canCompare(keys [][]any) bool {
 	for _, key := range keys {
 		if key == nil {
 			return false
@@ -111,7 +111,7 @@ func kindOf(v any) int {
 
 // sortValue converts v to a number or a string for compareLeaves. If fold is set, the
 // string is in lower case.
-func inOrder(v any, fold bool) any {
+func sortValue(v any, fold bool) any {
 	if n, ok := v.(json.Number); ok {
 		parsed, _ := parseNumber(n.String()) // always a number; overflow yields an infinity
 		return parsed

@@ -53,11 +53,11 @@ type Node struct {
 func Parse(text string) (Node, error) {
 	p := parser{text: text, rest: text}
 	if len(text) > maxQuery || !utf8.ValidString(text) {
-		return Node{}, p.wrong()
+		return Node{}, p.syntaxError()
 	}
 	n, err := p.query(0)
 	if err == nil && p.rest != "" {
-		err = p.wrong()
+		err = p.syntaxError()
 	}
 	return n, err
 }
@@ -67,7 +67,7 @@ type parser struct {
 	clauses    int
 }
 
-func (p *parser) wrong() error { return fault.New(fault.BadQuery, clip(p.text)) }
+func (p *parser) syntaxError() error { return fault.New(fault.BadQuery, clip(p.text)) }
 
 // query parses alternatives separated by ",", each a list of clauses joined by ";".
 func (p *parser) query(depth int) (Node, error) {
@@ -104,16 +104,16 @@ func (p *parser) take(sign string) (ok bool) {
 func (p *parser) clause(depth int) (Node, error) {
 	if p.take("(") {
 		if depth == maxDepth {
-			return Node{}, p.wrong()
+			return Node{}, p.syntaxError()
 		}
 		n, err := p.query(depth + 1)
 		if err == nil && !p.take(")") {
-			err = p.wrong()
+			err = p.syntaxError()
 		}
 		return n, err
 	}
 	if p.clauses++; p.clauses > maxClauses {
-		return Node{}, p.wrong()
+		return Node{}, p.syntaxError()
 	}
 	var c Clause
 	c.Field, p.rest = split(p.rest, func(r rune) bool { return isWord(r) || r == '.' })
@@ -123,7 +123,7 @@ func (p *parser) clause(depth int) (Node, error) {
 		op, p.rest = op[:2], op[2:]+p.rest
 	}
 	if c.Field == "" || op == "" || !p.value(&c, depth) {
-		return Node{}, p.wrong()
+		return Node{}, p.syntaxError()
 	}
 	switch c.Op = Op(op); c.Op {
 	case Equal, Unequal, Less, Greater, Contains:

@@ -10,7 +10,7 @@ import (
 )
 
 // describe formats a parsed query with explicit parentheses.
-func written(n Node) string {
+func describe(n Node) string {
 	if n.Clause != nil {
 		return fmt.Sprintf("%s %s %q", n.Clause.Field, n.Clause.Op, n.Clause.Value)
 	}
@@ -20,7 +20,7 @@ func written(n Node) string {
 	}
 	parts := make([]string, len(n.Parts))
 	for i, p := range n.Parts {
-		parts[i] = written(p)
+		parts[i] = describe(p)
 	}
 	return "(" + strings.Join(parts, word) + ")"
 }
@@ -45,13 +45,13 @@ func TestParse(t *testing.T) {
 		n, err := Parse(text)
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
-		} else if got := written(n); got != want {
+		} else if got := describe(n); got != want {
 			t.Errorf("%s\nis  %s\nnot %s", text, got, want)
 		}
 	}
 }
 
-func TestParse_Wrong(t *testing.T) {
+func TestParse_Errors(t *testing.T) {
 	for text, want := range map[string]fault.Code{
 		"zzz": fault.BadQuery, "": fault.BadQuery, "=": fault.BadQuery, "a=": fault.BadQuery, "=b": fault.BadQuery,
 		"a=1;": fault.BadQuery, ";a=1": fault.BadQuery, "a=1,,b=2": fault.BadQuery, "(a=1": fault.BadQuery, "a=1)x": fault.BadQuery,
@@ -82,8 +82,8 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		again, err := Parse(source(n))
-		if err != nil || written(again) != written(n) {
-			t.Fatalf("%q is %s, written again %q it is %s (%v)", text, written(n), source(n), written(again), err)
+		if err != nil || describe(again) != describe(n) {
+			t.Fatalf("%q is %s, written again %q it is %s (%v)", text, describe(n), source(n), describe(again), err)
 		}
 		w := animals.Where()
 		if err := w.Q(text); err == nil && strings.Count(w.String(), "?") != len(w.Args()) {

@@ -17,7 +17,7 @@ func TestPlain(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
-			if got := ask(t, db, s); got != want {
+			if got := firstColumn(t, db, s); got != want {
 				t.Errorf("%s, plain %t: got %s, want %s", name, plain, got, want)
 			}
 			if plain && (strings.Contains(s.SQL, "json") || strings.Contains(s.SQL, "concat_ws")) {

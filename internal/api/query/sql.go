@@ -17,10 +17,10 @@ type Kind int
 
 // Kinds of fields.
 const (
-	Text   Kind = iota // compared without regard to case
-	Number             // integer
-	Moment             // Unix time, compared with dates or with durations such as 7d
-	Names              // comma-separated list of names
+	Text      Kind = iota // compared without regard to case
+	Number                // integer
+	Timestamp             // Unix time, compared with dates or with durations such as 7d
+	Names                 // comma-separated list of names
 )
 
 // Null is the query value that matches SQL NULL.
@@ -39,10 +39,10 @@ type Field struct {
 
 // Table describes a table of the agent database for the API.
 type Table struct {
-	From    string // content of the FROM clause
-	Key     string // name of the field that identifies a row and gives the default order
-	Fields  []Field
-	Moments string // SQL condition added to comparisons of a Timestamp with a date or a duration
+	From            string // content of the FROM clause
+	Key             string // name of the field that identifies a row and gives the default order
+	Fields          []Field
+	TimestampFilter string // SQL condition added to comparisons of a Timestamp with a date or a duration
 
 	// Plain restricts statements to SQL that old SQLite versions without JSON functions
 	// support. Such statements are longer.
@@ -90,16 +90,16 @@ func (w *Where) And(condition string, args ...any) *Where {
 func (w *Where) Empty() bool { return len(w.terms) == 0 }
 
 // In requires column to hold one of the numbers.
-func (w *Where) In(column string, numbers []int64) error { return w.among(column+" IN ", numbers) }
+func (w *Where) In(column string, numbers []int64) error { return w.addIn(column+" IN ", numbers) }
 
 // NotIn requires column to hold none of the numbers.
 func (w *Where) NotIn(column string, numbers []int64) error {
-	return w.among(column+" NOT IN ", numbers)
+	return w.addIn(column+" NOT IN ", numbers)
 }
 
-func (w *Where) among(test string, numbers []int64) error {
+func (w *Where) addIn(test string, numbers []int64) error {
 	if w.t.Plain {
-		w.And(test + "(" + listOf(numbers, ",") + ")")
+		w.And(test + "(" + joinNumbers(numbers, ",") + ")")
 		return nil
 	}
 	list, err := json.Marshal(append([]int64{}, numbers...))
@@ -111,7 +111,7 @@ func (w *Where) among(test string, numbers []int64) error {
 }
 
 // joinNumbers formats numbers with a separator between them.
-func listOf(numbers []int64, between string) string {
+func joinNumbers(numbers []int64, between string) string {
 	var list []byte
 	for i, n := range numbers {
 		if i > 0 {
@@ -221,8 +221,8 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 		return f.Column + " IS NOT NULL", nil
 	}
 	switch {
-	case f.Kind == Moment:
-		return w.moment(f, c)
+	case f.Kind == Timestamp:
+		return w.timestamp(f, c)
 	case f.Kind == Names && c.Op != Contains:
 		if c.Op == Less || c.Op == Greater {
 			return "", fault.New(fault.BadOperator, string(c.Op))
@@ -249,7 +249,7 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 // timestamp returns the SQL for a clause on a Timestamp. A duration such as 7d is
 // compared with the age of the timestamp: "<" and "=" mean younger, ">" and "!=" older.
 // A date is compared with the timestamp itself.
-func (w *Where) moment(f *Field, c Clause) (string, error) {
+func (w *Where) timestamp(f *Field, c Clause) (string, error) {
 	if c.Op == Contains {
 		return "", fault.New(fault.BadOperator, string(c.Op))
 	}
@@ -258,8 +258,8 @@ func (w *Where) moment(f *Field, c Clause) (string, error) {
 		return f.Column + " " + string(c.Op) + " ?", nil
 	}
 	also := " AND " + f.Column + " > 0" // 0 means never, not 1970
-	if w.t.Moments != "" {
-		also += " AND " + w.t.Moments
+	if w.t.TimestampFilter != "" {
+		also += " AND " + w.t.TimestampFilter
 	}
 	if seconds, ok := Span(c.Value); ok {
 		w.args = append(w.args, w.t.now().Unix()-seconds)

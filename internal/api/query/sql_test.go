@@ -13,13 +13,13 @@ import (
 
 // animals is the table that the tests query.
 var animals = &Table{
-	From: "animal", Key: "id", Moments: "id <> 0",
+	From: "animal", Key: "id", TimestampFilter: "id <> 0",
 	Fields: []Field{
 		{Name: "id", Column: "id", Kind: Number},
 		{Name: "name", Column: "name"},
 		{Name: "legs", Column: "legs", Kind: Number},
 		{Name: "size", Column: "size", Order: []string{"CAST(size AS INTEGER)"}},
-		{Name: "born", Column: "born", Kind: Moment},
+		{Name: "born", Column: "born", Kind: Timestamp},
 		{Name: "herd", Column: "herd", Kind: Names},
 		{Name: "secret", Column: "secret", Hidden: true},
 	},
@@ -51,7 +51,7 @@ func animalDB(t *testing.T) *sqlitedb.DB {
 }
 
 // firstColumn runs s and returns the first column of all rows, joined by spaces.
-func ask(t *testing.T, db *sqlitedb.DB, s Statement) string {
+func firstColumn(t *testing.T, db *sqlitedb.DB, s Statement) string {
 	t.Helper()
 	var got []string
 	err := db.Read(t.Context(), func(c *sqlitedb.Conn) error {
@@ -113,13 +113,13 @@ func TestWhere_Q(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := ask(t, db, s); got != want {
+		if got := firstColumn(t, db, s); got != want {
 			t.Errorf("%s: %q, want %q (%s)", q, got, want, s.SQL)
 		}
 	}
 }
 
-func TestWhere_Wrong(t *testing.T) {
+func TestWhere_Errors(t *testing.T) {
 	for q, want := range map[string]fault.Code{
 		"nobody=1": fault.BadQueryField, "secret~a": fault.BadQueryField, "herd<x": fault.BadOperator, "born~1": fault.BadOperator,
 		"born>yesterday": fault.BadDate, "born>2021-13-01": fault.BadDate, "zzz": fault.BadQuery,
@@ -157,7 +157,7 @@ func TestWhere_Filter(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := ask(t, db, s); got != c.want {
+		if got := firstColumn(t, db, s); got != c.want {
 			t.Errorf("%s %v: %q, want %q", c.field, c.values, got, c.want)
 		}
 	}
@@ -183,7 +183,7 @@ func TestWhere_Search(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := ask(t, db, s); got != c.want {
+		if got := firstColumn(t, db, s); got != c.want {
 			t.Errorf("%+v: %q, want %q", c.search, got, c.want)
 		}
 	}
@@ -205,7 +205,7 @@ func TestTable_Order(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := ask(t, db, s); got != c.want {
+		if got := firstColumn(t, db, s); got != c.want {
 			t.Errorf("%+v: %q, want %q", c.sort, got, c.want)
 		}
 	}
@@ -226,7 +226,7 @@ func TestTable_RowsOf(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := ask(t, db, s), "Cat Ant o'duck Keeper"; got != want {
+	if got, want := firstColumn(t, db, s), "Cat Ant o'duck Keeper"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
@@ -243,10 +243,10 @@ func TestTable_Distinct(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := ask(t, db, s), "4 2"; got != want {
+	if got, want := firstColumn(t, db, s), "4 2"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if got, want := ask(t, db, w.Count(fields)), "3"; got != want {
+	if got, want := firstColumn(t, db, w.Count(fields)), "3"; got != want {
 		t.Errorf("counted %q, want %q", got, want)
 	}
 	if _, err := animals.Selected([]string{"name", "secret"}, nil); !errors.Is(err, fault.New(fault.BadSelect, nil)) {
@@ -264,7 +264,7 @@ func TestWhere_Groups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := ask(t, db, s), "2 6 4"; got != want { // ordered by the smallest key of each group
+	if got, want := firstColumn(t, db, s), "2 6 4"; got != want { // ordered by the smallest key of each group
 		t.Errorf("%q, want %q", got, want)
 	}
 }

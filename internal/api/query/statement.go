@@ -28,7 +28,7 @@ func (w *Where) Search(s *Search) {
 			others = append(others, f.Column)
 		}
 	}
-	term = "(" + term + "instr(lower(" + w.t.all(others) + "), lower(?)) > 0)"
+	term = "(" + term + "instr(lower(" + w.t.concat(others) + "), lower(?)) > 0)"
 	w.args = append(w.args, s.Value)
 	if s.Negated {
 		term = "(NOT " + term + ")"
@@ -37,7 +37,7 @@ func (w *Where) Search(s *Search) {
 }
 
 // concat returns SQL that concatenates columns[1:], with columns[0] as the separator.
-func (t *Table) all(columns []string) string {
+func (t *Table) concat(columns []string) string {
 	if !t.Plain {
 		return "concat_ws(" + strings.Join(columns, ", ") + ")"
 	}
@@ -90,7 +90,7 @@ func (w *Where) Keys(r *Request) (Statement, error) {
 // RowsOf returns a statement that selects fields of the rows with the given keys, in
 // the order of keys.
 func (t *Table) RowsOf(keys []int64, fields []*Field) (Statement, error) {
-	wanted, args, err := t.wanted(keys)
+	wanted, args, err := t.keyTable(keys)
 	// SQLite never reorders a CROSS JOIN, so the rows keep the order of keys.
 	return Statement{
 		"SELECT " + columns(fields) + " FROM " + wanted + " CROSS JOIN " + t.From +
@@ -100,12 +100,12 @@ func (t *Table) RowsOf(keys []int64, fields []*Field) (Statement, error) {
 }
 
 // keyTable returns a subquery that yields keys, in order, in the column "wanted".
-func (t *Table) wanted(keys []int64) (table string, args []any, err error) {
+func (t *Table) keyTable(keys []int64) (table string, args []any, err error) {
 	switch {
 	case t.Plain && len(keys) == 0:
 		return "(SELECT NULL AS wanted WHERE 0)", nil, nil
 	case t.Plain:
-		return "(SELECT column1 AS wanted FROM (VALUES (" + listOf(keys, "),(") + ")))", nil, nil
+		return "(SELECT column1 AS wanted FROM (VALUES (" + joinNumbers(keys, "),(") + ")))", nil, nil
 	}
 	list, err := json.Marshal(append([]int64{}, keys...))
 	return "(SELECT value AS wanted FROM json_each(?))", []any{string(list)}, err
@@ -121,13 +121,13 @@ func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 	s := Statement{"SELECT ", w.args, len(fields)}
 	if r.Distinct {
 		s.SQL += "DISTINCT "
-		order = onlyOf(order, fields)
+		order = onlySelected(order, fields)
 	}
 	s.SQL += columns(fields) + " FROM " + w.t.From + w.String()
 	if order != nil {
 		s.SQL += " ORDER BY " + strings.Join(expressions(order, r.Sort), ", ")
 	}
-	s.SQL += r.piece()
+	s.SQL += r.limitClause()
 	return s, nil
 }
 
@@ -150,14 +150,14 @@ func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 	by := columns(fields)
 	return Statement{
 		"SELECT " + by + ", count(*) FROM " + w.t.From + w.String() + " GROUP BY " + by +
-			" ORDER BY " + strings.Join(expressions(order, r.Sort), ", ") + r.piece(),
+			" ORDER BY " + strings.Join(expressions(order, r.Sort), ", ") + r.limitClause(),
 		w.args, len(fields) + 1,
 	}, nil
 }
 
 // limitClause returns LIMIT and OFFSET. The numbers are literals, because SQLite
 // prepares a statement a second time if its limit is a bound parameter.
-func (r *Request) piece() string {
+func (r *Request) limitClause() string {
 	limit := -1
 	if r.Limit > 0 {
 		limit = r.Limit
@@ -202,7 +202,7 @@ func (t *Table) badSort(wrong []string) error {
 
 // onlySelected drops the sort fields that aren't selected, because DISTINCT rows can't
 // be sorted by other fields.
-func onlyOf(order, selected []*Field) (kept []*Field) {
+func onlySelected(order, selected []*Field) (kept []*Field) {
 	for _, f := range order {
 		if slices.Contains(selected, f) {
 			kept = append(kept, f)
@@ -240,7 +240,7 @@ func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 		}
 	}
 	if wrong != nil {
-		return nil, fault.New(fault.BadSelect, "Allowed select fields: "+strings.Join(t.shown(), ", ")+". Fields "+clip(strings.Join(wrong, ", ")))
+		return nil, fault.New(fault.BadSelect, "Allowed select fields: "+strings.Join(t.visibleNames(), ", ")+". Fields "+clip(strings.Join(wrong, ", ")))
 	}
 	for i := range t.Fields {
 		f := &t.Fields[i]
@@ -251,7 +251,7 @@ func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 	return fields, nil
 }
 
-func (t *Table) shown() (names []string) {
+func (t *Table) visibleNames() (names []string) {
 	for _, f := range t.Fields {
 		if !f.Hidden {
 			names = append(names, f.Name)

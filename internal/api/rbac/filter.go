@@ -30,7 +30,7 @@ func (p Permissions) Allows(action, resource string) bool {
 }
 
 // Query asks on which of several resources an action is allowed.
-type Ask struct {
+type Query struct {
 	// Action is the action, such as "agent:restart".
 	Action string
 	// Type is the type of the resources, such as "agent:id".
@@ -61,7 +61,7 @@ func (v Verdict) Refused() bool { return len(v.Allowed) == 0 && len(v.Denied) > 
 
 // Filter splits resources into allowed and denied ones. It fails only if All or Members
 // does.
-func (p Permissions) Filter(ask Ask) (Verdict, error) {
+func (p Permissions) Filter(ask Query) (Verdict, error) {
 	resources := ask.Named
 	if resources == nil {
 		var err error
@@ -93,23 +93,23 @@ func (p Permissions) Filter(ask Ask) (Verdict, error) {
 // rules indexes the entries of one action, to check many resources quickly. The last
 // matching entry decides.
 type rules struct {
-	kind    string
-	unnamed bool // result if no entry matches
-	entries []entry
-	last    map[string]int // by resource: index of the last entry that names it or its group
-	any     int            // index of the last wildcard entry, or -1
-	joined  []int          // indices of the entries with '&'
-	groups  map[string]map[string]struct{}
-	members func(group string) ([]string, error)
+	kind      string
+	byDefault bool // result if no entry matches
+	entries   []entry
+	last      map[string]int // by resource: index of the last entry that names it or its group
+	wildcard  int            // index of the last wildcard entry, or -1
+	joined    []int          // indices of the entries with '&'
+	groups    map[string]map[string]struct{}
+	members   func(group string) ([]string, error)
 }
 
-func (p Permissions) rules(ask Ask) (*rules, error) {
+func (p Permissions) rules(ask Query) (*rules, error) {
 	r := &rules{
-		kind: ask.Type, unnamed: p.mode == Black, entries: p.entries(ask.Action), any: -1,
+		kind: ask.Type, byDefault: p.mode == Black, entries: p.entries(ask.Action), wildcard: -1,
 		last: map[string]int{}, groups: map[string]map[string]struct{}{}, members: ask.Members,
 	}
 	for i, e := range r.entries {
-		if err := r.place(i, e.resource); err != nil {
+		if err := r.index(i, e.resource); err != nil {
 			return nil, err
 		}
 	}
@@ -117,7 +117,7 @@ func (p Permissions) rules(ask Ask) (*rules, error) {
 }
 
 // index adds entry i to the index.
-func (r *rules) place(i int, resource string) error {
+func (r *rules) index(i int, resource string) error {
 	if strings.Contains(resource, "&") {
 		r.joined = append(r.joined, i)
 		for part := range strings.SplitSeq(resource, "&") {
@@ -129,7 +129,7 @@ func (r *rules) place(i int, resource string) error {
 	}
 	switch kind, value := split(resource); {
 	case kind == r.kind && value == "*":
-		r.any = i
+		r.wildcard = i
 	case kind == r.kind:
 		r.last[value] = i
 	default:
@@ -164,7 +164,7 @@ func (r *rules) group(resource string) (map[string]struct{}, error) {
 }
 
 func (r *rules) allow(id string) bool {
-	best := r.any
+	best := r.wildcard
 	if i, ok := r.last[id]; ok {
 		best = max(best, i)
 	}
@@ -177,7 +177,7 @@ func (r *rules) allow(id string) bool {
 		}
 	}
 	if best < 0 {
-		return r.unnamed
+		return r.byDefault
 	}
 	return r.entries[best].allows()
 }

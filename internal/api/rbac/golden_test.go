@@ -64,7 +64,7 @@ func TestFilter_Recorded(t *testing.T) {
 		for _, id := range list {
 			ids = append(ids, id.(string))
 		}
-		verdict, err := must(t, string(r.Options.Permissions)).Filter(Ask{Action: read.action, Type: read.kind, Named: ids})
+		verdict, err := mustParse(t, string(r.Options.Permissions)).Filter(Query{Action: read.action, Type: read.kind, Named: ids})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-func TestParse_AndBack(t *testing.T) {
+func TestParse_RoundTrip(t *testing.T) {
 	const text = `{"rbac_mode": "white", "agent:restart": {"agent:id:008": "allow", "agent:id:001": "deny"}, "cluster:read": {"node:id:w3": "allow"}}`
 	p, err := Parse(json.RawMessage(text))
 	if err != nil {
@@ -28,7 +28,7 @@ func TestParse_AndBack(t *testing.T) {
 	}
 }
 
-func TestParse_NothingIsEverything(t *testing.T) {
+func TestParse_EmptyAllowsAll(t *testing.T) {
 	for _, text := range []string{"", "null", " null\n", `{"rbac_mode": "black"}`} {
 		p, err := Parse(json.RawMessage(text))
 		if err != nil || !p.Allows("agent:read", "agent:id:001") || string(p.JSON()) != `{"rbac_mode": "black"}` {
@@ -80,7 +80,7 @@ func TestParse_Refused(t *testing.T) {
 	}
 }
 
-func must(t testing.TB, text string) Permissions {
+func mustParse(t testing.TB, text string) Permissions {
 	t.Helper()
 	p, err := Parse(json.RawMessage(text))
 	if err != nil {
@@ -114,7 +114,7 @@ func TestAllows(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			if got := must(t, tc.permissions).Allows("x:y", tc.resource); got != tc.want {
+			if got := mustParse(t, tc.permissions).Allows("x:y", tc.resource); got != tc.want {
 				t.Errorf("got %v", got)
 			}
 		})
@@ -167,7 +167,7 @@ func TestFilter(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			got, err := must(t, tc.permissions).Filter(Ask{Action: "agent:read", Type: "agent:id", Named: tc.named, All: everyone, Members: web})
+			got, err := mustParse(t, tc.permissions).Filter(Query{Action: "agent:read", Type: "agent:id", Named: tc.named, All: everyone, Members: web})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -181,10 +181,10 @@ func TestFilter(t *testing.T) {
 	}
 }
 
-func TestFilter_TellsWhatCouldNotBeListed(t *testing.T) {
+func TestFilter_ReturnsListErrors(t *testing.T) {
 	broken := func() ([]string, error) { return nil, errors.New("the disk is gone") }
-	p := must(t, `{"rbac_mode": "white", "a:b": {"agent:group:web": "allow", "agent:id:1&agent:group:db": "allow"}}`)
-	for _, ask := range []Ask{
+	p := mustParse(t, `{"rbac_mode": "white", "a:b": {"agent:group:web": "allow", "agent:id:1&agent:group:db": "allow"}}`)
+	for _, ask := range []Query{
 		{Action: "a:b", Type: "agent:id", All: broken},
 		{Action: "a:b", Type: "agent:id", Named: []string{"001"}, Members: func(string) ([]string, error) { return broken() }},
 		{Action: "a:b", Type: "agent:id", Named: []string{"001"}, Members: func(group string) ([]string, error) {
@@ -214,7 +214,7 @@ func TestFilter_OneByOne(t *testing.T) {
 			entries = append(entries, entry{r, rapid.SampledFrom([]string{"allow", "deny"}).Draw(t, "effect")})
 		}
 		p.actions = []action{{"agent:read", entries}}
-		got, err := p.Filter(Ask{Action: "agent:read", Type: "agent:id", All: everyone, Members: web})
+		got, err := p.Filter(Query{Action: "agent:read", Type: "agent:id", All: everyone, Members: web})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -236,7 +236,7 @@ func TestFilter_OneByOne(t *testing.T) {
 	})
 }
 
-func TestDenied_AsThePeersKnowIt(t *testing.T) {
+func TestDenied_WireFormat(t *testing.T) {
 	const want = `{"__wazuh_exception__": {"__class__": "WazuhPermissionError", "__object__": {"type": "about:blank", ` +
 		`"title": "Permission Denied", "code": 4000, "extra_message": "Resource type: node:id", "extra_remediation": null, ` +
 		`"cmd_error": false, "dapi_errors": {}, "ids": ["w4"]}}}`

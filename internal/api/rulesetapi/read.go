@@ -74,7 +74,7 @@ func (a *fileArgs) wants(f file) bool {
 // readable leaves of the files those that the user may read. Files that he named
 // and may not read fail; when nothing remains, that is the error.
 func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named texts) ([]file, error) {
-	ask := rbac.Ask{
+	ask := rbac.Query{
 		Action: k.action + ":read", Type: k.resource, Named: named,
 		All: func() ([]string, error) {
 			names := make([]string, len(files))

@@ -12,25 +12,25 @@ import (
 )
 
 // askResult is the result and duration of a background request.
-type asked struct {
+type askResult struct {
 	answer []byte
 	err    error
 	took   time.Duration
 }
 
 // askAsync runs ask in a goroutine and returns a channel for its result.
-func aside(ask func() ([]byte, error)) <-chan asked {
-	done := make(chan asked, 1)
+func askAsync(ask func() ([]byte, error)) <-chan askResult {
+	done := make(chan askResult, 1)
 	began := time.Now()
 	go func() {
 		answer, err := ask()
-		done <- asked{answer, err, time.Since(began)}
+		done <- askResult{answer, err, time.Since(began)}
 	}()
 	return done
 }
 
 // checkIdle checks that the engine has released all requests, slots and answers.
-func (e *engine) owesNothing(t *testing.T) {
+func (e *engine) checkIdle(t *testing.T) {
 	t.Helper()
 	synctest.Wait()
 	if open := e.gate.Total(); open.Requests != 0 || open.Bytes != 0 {
@@ -55,36 +55,36 @@ func TestCut(t *testing.T) {
 	}{
 		"worker to master": {
 			func(w *world) ([]byte, error) {
-				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9}`, LocalMaster, everybody}.JSON())
+				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9}`, LocalMaster, allNodes}.JSON())
 			}, "w3", fault.NotConnected, "m3",
 		},
 		"master to worker, forwarded": {
 			func(w *world) ([]byte, error) {
-				return w.AskNode(w.t.Context(), "7", "w4", ask{"test.sleep", `{"seconds": 9}`, LocalAny, everybody}.JSON())
+				return w.AskNode(w.t.Context(), "7", "w4", ask{"test.sleep", `{"seconds": 9}`, LocalAny, allNodes}.JSON())
 			}, "w4", fault.UnknownNode, "w4",
 		},
 		"master to worker, routed": {
 			func(w *world) ([]byte, error) {
-				return w.Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, everybody}.JSON())
+				return w.Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
 			}, "w4", fault.UnknownNode, "w4",
 		},
 		"worker to worker, the asker": {
 			func(w *world) ([]byte, error) {
-				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, everybody}.JSON())
+				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
 			}, "w3", fault.NotConnected, "w4",
 		},
 		"worker to worker, the answerer": {
 			func(w *world) ([]byte, error) {
-				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, everybody}.JSON())
+				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
 			}, "w4", fault.UnknownNode, "w4",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			both(t, func(t *testing.T, plain bool) {
+			forBothPeers(t, func(t *testing.T, plain bool) {
 				w := newWorld(t, nil)
 				w.join("w3", plain, nil)
 				w.join("w4", plain, nil)
-				done := aside(func() ([]byte, error) { return c.ask(w) })
+				done := askAsync(func() ([]byte, error) { return c.ask(w) })
 				time.Sleep(2 * time.Second)
 				if n := sleeping.of(c.ran); n != 1 {
 					t.Fatalf("%s runs %d", c.ran, n)
@@ -111,7 +111,7 @@ func TestCut(t *testing.T) {
 				}
 				time.Sleep(10 * time.Second)
 				for _, n := range []*engine{w.engine, w.workers["w3"].engine, w.workers["w4"].engine} {
-					n.owesNothing(t)
+					n.checkIdle(t)
 				}
 			})
 		})
@@ -120,13 +120,13 @@ func TestCut(t *testing.T) {
 
 // When the asker cancels, the work stops on all nodes.
 func TestAskerGone(t *testing.T) {
-	both(t, func(t *testing.T, plain bool) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w4 := w.join("w4", plain, nil)
 		ctx, leave := context.WithCancel(t.Context())
-		done := aside(func() ([]byte, error) {
-			return w3.Ask(ctx, "7", ask{"test.sleep", `{"seconds": 9, "node_list": ["m3", "w4"]}`, DistributedMaster, everybody}.JSON())
+		done := askAsync(func() ([]byte, error) {
+			return w3.Ask(ctx, "7", ask{"test.sleep", `{"seconds": 9, "node_list": ["m3", "w4"]}`, DistributedMaster, allNodes}.JSON())
 		})
 		time.Sleep(time.Second)
 		if sleeping.of("m3") != 1 || sleeping.of("w4") != 1 {
@@ -147,7 +147,7 @@ func TestAskerGone(t *testing.T) {
 			t.Errorf("%d still run", running)
 		}
 		for _, n := range []*engine{w.engine, w3.engine, w4.engine} {
-			n.owesNothing(t)
+			n.checkIdle(t)
 		}
 	})
 }
@@ -158,9 +158,9 @@ func TestDeadlineTravels(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Timeout = 30 * time.Second })
 		w3 := w.join("w3", false, nil)
 		w.join("w4", false, func(c *Config) { c.Timeout = time.Hour })
-		done := aside(func() ([]byte, error) {
+		done := askAsync(func() ([]byte, error) {
 			return w3.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 500, "node_id": "w4"}`, DistributedMaster,
-				everybody + `, "wait_for_complete": true`}.JSON())
+				allNodes + `, "wait_for_complete": true`}.JSON())
 		})
 		time.Sleep(29 * time.Second)
 		if n := sleeping.of("w4"); n != 1 {
@@ -199,7 +199,7 @@ func TestLateAnswer(t *testing.T) {
 		if _, err := far.Request(t.Context(), "dapi_err", []byte(id+" too late")); !fault.Has(err, fault.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
-		w.owesNothing(t)
+		w.checkIdle(t)
 	})
 }
 
@@ -230,7 +230,7 @@ func TestErrorOfANode(t *testing.T) {
 			string(fault.New(fault.NodeAbsent, nil).JSON()):      fault.NodeAbsent,
 			string(fault.New(fault.DatabaseRead, "gone").JSON()): fault.DatabaseRead,
 		} {
-			done := aside(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
+			done := askAsync(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
 			id := idOf(<-requests)
 			if _, err := far.Request(t.Context(), "dapi_err", []byte(id+" "+text)); err != nil {
 				t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 // cluster key could run arbitrary code. Therefore only functions of the API are
 // allowed, and arguments must not contain markers that the framework turns into
 // objects.
-func screen(request []byte) error {
+func checkRequest(request []byte) error {
 	var r struct {
 		Function result.Callable `json:"f"`
 		Args     any             `json:"f_kwargs"`
@@ -22,7 +22,7 @@ func screen(request []byte) error {
 	if err := json.Unmarshal(request, &r); err != nil {
 		return fault.Wrap(fault.NotJSON, nil, err)
 	}
-	names, known := handed()[r.Function.Module]
+	names, known := allowedFunctions()[r.Function.Module]
 	if !known || !slices.Contains(strings.Fields(names), r.Function.Qualname) || r.Function.Name != r.Function.Qualname {
 		return fault.New(fault.Unspecified, "the function "+r.Function.Key()+" is not there on this node")
 	}
@@ -49,7 +49,7 @@ func hasObject(v any) bool {
 }
 
 // allowedFunctions returns the functions of Wazuh's API by module, separated by spaces.
-func handed() map[string]string {
+func allowedFunctions() map[string]string {
 	return map[string]string{
 		"api.authentication":         "check_token check_user_master get_security_conf",
 		"wazuh.rbac.preprocessor":    "get_permissions",

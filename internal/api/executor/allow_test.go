@@ -9,7 +9,7 @@ import (
 )
 
 // Only API functions with plain JSON arguments reach the program.
-func TestScreen(t *testing.T) {
+func TestCheckRequest(t *testing.T) {
 	f := func(module, name, qualified, args string) string {
 		return fmt.Sprintf(`{"f": {"__callable__": {"__name__": %q, "__module__": %q, "__qualname__": %q, "__type__": "function"}}, "f_kwargs": %s}`,
 			name, module, qualified, args)
@@ -33,7 +33,7 @@ func TestScreen(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			err := screen([]byte(tc.request))
+			err := checkRequest([]byte(tc.request))
 			if tc.code == 0 && err != nil || tc.code != 0 && !fault.Has(err, tc.code) {
 				t.Error(err)
 			}
@@ -41,8 +41,8 @@ func TestScreen(t *testing.T) {
 	}
 }
 
-func TestHanded_NamesOnce(t *testing.T) {
-	for module, names := range handed() {
+func TestAllowedFunctions_NoDuplicates(t *testing.T) {
+	for module, names := range allowedFunctions() {
 		seen := map[string]bool{}
 		for name := range strings.FieldsSeq(names) {
 			if seen[name] {

@@ -10,7 +10,7 @@ import (
 // makeRoom closes the connection that has been idle longest, so that idle clients can't
 // lock others out. It reports whether it found one to close.
 func (s *Server) makeRoom() bool {
-	c := s.mostSilent(time.Now())
+	c := s.longestIdle(time.Now())
 	limit := slog.Int("limit", s.o.Connections)
 	if c == nil {
 		s.full.Fail(s.log, slog.LevelWarn, "Too many local connections, closing the new ones.", limit)
@@ -26,7 +26,7 @@ func (s *Server) makeRoom() bool {
 
 // longestIdle returns the client that has been idle longest, or nil if none has been
 // idle for Options.Silent.
-func (s *Server) mostSilent(now time.Time) (found *conn) {
+func (s *Server) longestIdle(now time.Time) (found *conn) {
 	longest := now.Add(-s.o.Silent)
 	s.each(func(c *conn) {
 		if since, ok := c.silentSince(); ok && !since.After(longest) {
@@ -37,7 +37,7 @@ func (s *Server) mostSilent(now time.Time) (found *conn) {
 }
 
 // closeIdle periodically closes clients that have been idle for Options.Idle.
-func (s *Server) watch() {
+func (s *Server) closeIdle() {
 	log := s.log.With(logging.Task("Keep alive"))
 	tick := time.NewTicker(s.o.Idle / 2)
 	defer tick.Stop()

@@ -24,7 +24,7 @@ const (
 // Main converts ossec.conf. Sections keep the order of their first occurrence. It
 // returns fault.UnknownComponent if the file can't be converted.
 func Main(roots []*ossecxml.Element) (result.Object, error) {
-	sections, left := new(object), budget(mostParts)
+	sections, left := new(object), budget(maxParts)
 	for _, root := range roots {
 		if root.Name != mainRoot {
 			continue
@@ -42,7 +42,7 @@ func Main(roots []*ossecxml.Element) (result.Object, error) {
 func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
 	type block struct{ filters, config *object }
 	var blocks []block
-	places, left := map[string]int{}, budget(mostParts)
+	places, left := map[string]int{}, budget(maxParts)
 	for _, root := range roots {
 		if root.Name != agentRoot {
 			continue
@@ -97,7 +97,7 @@ func convert(left *budget, sections *object, root *ossecxml.Element) error {
 			addSection(left, sections, name, rule, e)
 		}
 		if *left < 0 {
-			return fault.New(fault.UnknownComponent, fmt.Sprintf("lists of more than %d parts", mostParts))
+			return fault.New(fault.UnknownComponent, fmt.Sprintf("lists of more than %d parts", maxParts))
 		}
 	}
 	return nil
@@ -124,7 +124,7 @@ func addSection(left *budget, sections *object, name string, rule sectionRule, e
 // addOption adds an option to its section. A repeated option replaces the earlier value
 // unless it is a list. Empty options are ignored.
 func addOption(left *budget, into *object, section string, rule sectionRule, option *ossecxml.Element) {
-	if read := specials[section+"/"+option.Name]; read != nil {
+	if read := converters[section+"/"+option.Name]; read != nil {
 		read(left, into, option)
 		return
 	}

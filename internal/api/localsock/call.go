@@ -14,38 +14,38 @@ import (
 
 // clientCall is the state of one Client.Call, which reads the connection until the
 // result arrives.
-type wait struct {
-	c       *Client
-	command string
-	counter uint32 // number of the request
-	echo    uint32 // number of the last echo-c
-	later   bool   // the result arrives as a separate request from the node
-	replied bool
+type clientCall struct {
+	c        *Client
+	command  string
+	counter  uint32 // number of the request
+	echo     uint32 // number of the last echo-c
+	deferred bool   // the result arrives as a separate request from the node
+	replied  bool
 
-	began time.Time
-	due   time.Time // deadline of the current step
-	next  time.Time // when to send the next echo-c
+	began    time.Time
+	due      time.Time // deadline of the current step
+	nextEcho time.Time // when to send the next echo-c
 
 	done   bool
 	result []byte
 	err    error
 }
 
-func newWait(c *Client, command string) wait {
-	w := wait{c: c, command: command, began: time.Now()}
-	w.next = w.began.Add(c.o.KeepAlive)
+func newCall(c *Client, command string) clientCall {
+	w := clientCall{c: c, command: command, began: time.Now()}
+	w.nextEcho = w.began.Add(c.o.KeepAlive)
 	switch command {
 	case cmdDAPI, cmdForward, cmdFile, cmdAsync, cmdSync:
-		w.later = true // even if no first reply arrives
+		w.deferred = true // even if no first reply arrives
 	}
 	w.due = w.began.Add(c.o.ReplyTime)
-	if w.later {
+	if w.deferred {
 		w.due = w.began.Add(c.o.ResultTime)
 	}
 	return w
 }
 
-func (w *wait) run(payload []byte) ([]byte, error) {
+func (w *clientCall) run(payload []byte) ([]byte, error) {
 	w.counter = w.c.counter()
 	if err := w.c.write(wire.Frame{Counter: w.counter, Command: w.command, Payload: payload}); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func (w *wait) run(payload []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		w.take(f)
+		w.handle(f)
 	}
 	_ = w.c.flush() // we have the result, even if our last reply gets lost
 	return w.result, w.err
@@ -63,7 +63,7 @@ func (w *wait) run(payload []byte) ([]byte, error) {
 
 // read returns the next frame. Before blocking it flushes buffered replies, and while
 // it waits it sends keep-alives.
-func (w *wait) read() (wire.Frame, error) {
+func (w *clientCall) read() (wire.Frame, error) {
 	if w.c.in.dec.Ready() {
 		return w.c.in.dec.Next()
 	}
@@ -72,8 +72,8 @@ func (w *wait) read() (wire.Frame, error) {
 	}
 	for {
 		wake := w.due
-		if w.next.Before(wake) {
-			wake = w.next
+		if w.nextEcho.Before(wake) {
+			wake = w.nextEcho
 		}
 		if err := w.c.conn.SetReadDeadline(wake); err != nil {
 			return wire.Frame{}, err
@@ -86,10 +86,10 @@ func (w *wait) read() (wire.Frame, error) {
 			return wire.Frame{}, err
 		case !now.Before(w.due):
 			return wire.Frame{}, fault.New(fault.RequestTimeout, w.command)
-		case now.Before(w.next): // timed out in the middle of a frame
+		case now.Before(w.nextEcho): // timed out in the middle of a frame
 			return wire.Frame{}, err
 		}
-		w.next = w.next.Add(w.c.o.KeepAlive)
+		w.nextEcho = w.nextEcho.Add(w.c.o.KeepAlive)
 		w.echo = w.c.counter()
 		if err := w.c.write(wire.Frame{Counter: w.echo, Command: cmdEcho, Payload: []byte("keepalive")}); err != nil {
 			return wire.Frame{}, err
@@ -98,7 +98,7 @@ func (w *wait) read() (wire.Frame, error) {
 }
 
 // handle handles one frame from the node.
-func (w *wait) take(f wire.Frame) {
+func (w *clientCall) handle(f wire.Frame) {
 	if session.IsReply(f.Command) {
 		switch {
 		case f.Counter == w.counter && !w.replied:
@@ -112,19 +112,19 @@ func (w *wait) take(f wire.Frame) {
 	if err != nil {
 		reply = session.ErrorReply(err)
 	}
-	w.c.keep(wire.Frame{Counter: f.Counter, Command: reply.Command, Payload: reply.Payload})
+	w.c.buffer(wire.Frame{Counter: f.Counter, Command: reply.Command, Payload: reply.Payload})
 }
 
 // reply handles the first reply to the request.
-func (w *wait) reply(f wire.Frame) {
+func (w *clientCall) reply(f wire.Frame) {
 	w.replied = true
 	switch {
 	case f.Command == nameErr:
 		w.finish(nil, fault.Parse(f.Payload))
-	case w.later:
+	case w.deferred:
 	case string(f.Payload) == textRelayed:
-		w.later, w.due = true, w.began.Add(w.c.o.ResultTime)
-	case string(f.Payload) == textNobody:
+		w.deferred, w.due = true, w.began.Add(w.c.o.ResultTime)
+	case string(f.Payload) == textNoWorkers:
 		w.finish(nil, nil)
 	default:
 		w.finish(f.Payload, nil)
@@ -133,12 +133,12 @@ func (w *wait) reply(f wire.Frame) {
 
 // request handles a request from the node (docs/local.md §3). Most of these carry the
 // result.
-func (w *wait) request(f wire.Frame) (session.Reply, error) {
+func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 	switch f.Command {
 	case cmdNewString, cmdStringUpdate, cmdStringError:
 		r, err := w.c.takeString(f)
 		w.c.in.dec.Recycle(f.Payload) // the string store has copied it
-		if err != nil && w.later {    // the result can't arrive any more
+		if err != nil && w.deferred { // the result can't arrive any more
 			w.done, w.err = true, fmt.Errorf("take the result: %w", err)
 		}
 		return r, err
@@ -147,10 +147,10 @@ func (w *wait) request(f wire.Frame) (session.Reply, error) {
 		if err != nil {
 			return session.Reply{}, err
 		}
-		w.finish(raise(data))
+		w.finish(splitError(data))
 		return session.OK("Distributed api response received"), nil
 	case cmdControlResult:
-		w.finish(raise(f.Payload))
+		w.finish(splitError(f.Payload))
 		return session.OK("Response received"), nil
 	case cmdAPIError:
 		w.finish(nil, fault.Parse(f.Payload))
@@ -168,8 +168,8 @@ func (w *wait) request(f wire.Frame) (session.Reply, error) {
 }
 
 // finish completes the call. Only the first result counts.
-func (w *wait) finish(result []byte, err *fault.Error) {
-	if w.done || !w.later && !w.replied {
+func (w *clientCall) finish(result []byte, err *fault.Error) {
+	if w.done || !w.deferred && !w.replied {
 		return // doesn't belong to this call
 	}
 	w.done, w.result = true, result
@@ -179,7 +179,7 @@ func (w *wait) finish(result []byte, err *fault.Error) {
 }
 
 // splitError returns data as an error if it is error JSON, and as a result otherwise.
-func raise(data []byte) ([]byte, *fault.Error) {
+func splitError(data []byte) ([]byte, *fault.Error) {
 	if bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte(`{"__wazuh_exception__"`)) {
 		return nil, fault.Parse(data)
 	}
