@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -49,7 +50,7 @@ type Applied struct {
 func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, error) {
 	a := &application{
 		Tree: s.tree, stage: s, ctx: ctx, extra: d.Extra, handled: make([]bool, len(d.Extra)),
-		roots: map[string]*itemDir{}, parent: -1, emptied: map[string]manifest.Item{},
+		itemDirs: map[string]*os.Root{}, emptied: map[string]manifest.Item{},
 	}
 	defer a.close()
 	defer s.tree.hear() // the watch tells of it only later
@@ -70,16 +71,10 @@ type application struct {
 	handled []bool         // extra entries that are dealt with
 	extraAt map[string]int // index by path, made when first needed
 
-	roots      map[string]*itemDir // by item key
-	parent     int                 // the directory used last, -1 = none
+	itemDirs   map[string]*os.Root // by item key
+	parent     *dirHandle          // the directory used last, or nil
 	parentPath string
 	emptied    map[string]manifest.Item // directories that files were removed from
-}
-
-// itemDir is an item's own directory, or why it cannot be opened.
-type itemDir struct {
-	file *os.File
-	err  error
 }
 
 // placing is one file that is to get its staged content.
@@ -88,6 +83,10 @@ type placing struct {
 	class  string
 	item   manifest.Item
 	member *member
+	// temporary is the name of a copy beside the destination, or "" while the file is in
+	// the stage. stamp is the stamp of that copy or of the staged file.
+	temporary string
+	stamp     stamp
 }
 
 func (a *application) run(d manifest.Difference) error {
@@ -147,7 +146,7 @@ func (a *application) verify(class string, entries []manifest.Entry) []placing {
 			a.problem(class, e.Path, manifest.ErrDuplicatePath)
 		default:
 			m.claimed = true
-			list = append(list, placing{entry: e, class: class, item: item, member: m})
+			list = append(list, placing{entry: e, class: class, item: item, member: m, stamp: m.stamp})
 		}
 	}
 	return list
@@ -175,20 +174,16 @@ func (a *application) syncStage(missing, shared []placing) error {
 	if count == 0 {
 		return nil
 	}
-	dir := int(a.stage.dir.Fd())
 	if count > fewFiles {
-		return syncFileSystem(dir)
+		return syncFileSystem(a.stage.dir.fd())
 	}
-	for _, list := range [][]placing{missing, shared} {
-		for _, p := range list {
-			fd, err := openat(dir, p.member.name, openFileFlags|unix.O_NOFOLLOW, 0)
-			if err != nil {
-				return err
-			}
-			err = retry(func() error { return unix.Fsync(fd) })
-			if err := cmp.Or(err, unix.Close(fd)); err != nil {
-				return err
-			}
+	for _, p := range slices.Concat(missing, shared) {
+		f, err := a.stage.dir.Open(p.member.name)
+		if err == nil {
+			err = cmp.Or(f.Sync(), f.Close())
+		}
+		if err != nil {
+			return withoutPath(err)
 		}
 	}
 	return nil
@@ -198,7 +193,7 @@ func (a *application) syncStage(missing, shared []placing) error {
 func (a *application) place(list []placing) error {
 	var across []placing
 	for _, p := range list {
-		err := a.install(p, int(a.stage.dir.Fd()), p.member.name, p.member.stamp)
+		err := a.install(p)
 		switch {
 		case isKind(err, unix.EXDEV):
 			across = append(across, p)
@@ -209,20 +204,12 @@ func (a *application) place(list []placing) error {
 	return a.placeAcross(across)
 }
 
-// install renames a durable file into its place. was is its state before.
-func (a *application) install(p placing, dirfd int, name string, was stamp) error {
-	parent, err := a.openParent(p.item, p.entry.Path, true)
-	if err != nil {
-		return err
-	}
-	base := lastName(p.entry.Path)
-	err = unix.Renameat(dirfd, name, parent, base)
+// install renames a durable file to its destination.
+func (a *application) install(p placing) error {
+	err := a.rename(p)
 	if isKind(err, unix.EISDIR, unix.ENOTEMPTY, unix.EEXIST) {
-		if err := a.clearDirectory(parent, p.entry.Path); err != nil {
-			return err
-		}
-		if parent, err = a.openParent(p.item, p.entry.Path, true); err == nil {
-			err = unix.Renameat(dirfd, name, parent, base)
+		if err = a.clearDirectory(p.item, p.entry.Path); err == nil {
+			err = a.rename(p)
 		}
 	}
 	if err != nil {
@@ -236,21 +223,35 @@ func (a *application) install(p placing, dirfd int, name string, was stamp) erro
 	// Renaming changes the ctime only: if nothing else changed, the content is
 	// the one that was hashed, and the next scan need not read it.
 	var st unix.Stat_t
-	if fstatat(parent, base, &st, unix.AT_SYMLINK_NOFOLLOW) == nil {
+	if fstatat(a.parent.fd(), lastName(p.entry.Path), &st, unix.AT_SYMLINK_NOFOLLOW) == nil {
 		is := stampOf(&st)
-		was.ctime = is.ctime
-		if is == was {
+		p.stamp.ctime = is.ctime
+		if is == p.stamp {
 			a.remember(is, p.entry.Digest)
 		}
 	}
 	return nil
 }
 
+// rename moves the staged file or its copy to the destination, and leaves that directory
+// open as a.parent. os.Root can't rename from one root into another.
+func (a *application) rename(p placing) error {
+	parent, err := a.openParent(p.item, p.entry.Path, true)
+	if err != nil {
+		return err
+	}
+	from, name := a.stage.dir, p.member.name
+	if p.temporary != "" {
+		from, name = parent, p.temporary
+	}
+	return unix.Renameat(from.fd(), name, parent.fd(), lastName(p.entry.Path))
+}
+
 func (a *application) close() {
 	a.closeParent()
-	for _, root := range a.roots {
-		if root.file != nil {
-			root.file.Close()
+	for _, dir := range a.itemDirs {
+		if dir != nil {
+			dir.Close()
 		}
 	}
 }

@@ -2,7 +2,9 @@ package filetree
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -83,6 +85,26 @@ func BenchmarkHash20MiB(b *testing.B) {
 		tree := h.open(func(o *Options) { o.CacheFile = "" })
 		scan(b, tree)
 		tree.Close()
+	}
+}
+
+// BenchmarkOpenFile10k reads a large tree as a master does for a first synchronisation.
+func BenchmarkOpenFile10k(b *testing.B) {
+	h := newHome(b)
+	manyFiles(h, large)
+	tree := h.open()
+	entries := scan(b, tree).Manifest.Entries()
+	for b.Loop() {
+		for _, e := range entries {
+			f, err := tree.OpenFile(e.Path)
+			if err != nil {
+				b.Fatal(err)
+			}
+			_, err = io.Copy(io.Discard, f)
+			if err := errors.Join(err, f.Close()); err != nil {
+				b.Fatal(err)
+			}
+		}
 	}
 }
 

@@ -102,7 +102,7 @@ func (t *Tree) replaceCache() error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(writeCache(f, t.settledFiles()), t.own(int(f.Fd())), f.Close())
+	err = errors.Join(writeCache(f, t.settledFiles()), t.own(f), f.Close())
 	if err == nil {
 		err = dir.Rename(temporary, name)
 	}

@@ -36,7 +36,7 @@ func (t *Tree) OpenFile(path string) (io.ReadCloser, error) {
 }
 
 // content reads an open file. An os.File takes three more system calls, which
-// counts when ten thousand small files are read.
+// counts when ten thousand small files are read (BenchmarkOpenFile10k).
 type content struct {
 	fd   int // -1 when closed
 	left int64

@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strings"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/atomicfile"
@@ -31,16 +32,37 @@ func (a *application) removeExtra(i int) {
 	}
 	parent, err := a.openParent(item, e.Path, false)
 	if err == nil {
-		err = unix.Unlinkat(parent, lastName(e.Path), 0)
+		err = unlink(parent.Root, lastName(e.Path))
 	}
 	switch {
 	case err == nil:
 		a.done.Removed++
-	case errors.Is(err, fs.ErrNotExist), isKind(err, unix.ENOTDIR, unix.ELOOP, unix.EISDIR):
+	case errors.Is(err, fs.ErrNotExist), isKind(err, syscall.ENOTDIR, syscall.EISDIR):
 		// There is no such file.
 	default:
 		a.problem(ClassExtra, e.Path, err)
 	}
+}
+
+// extraIndex finds the extra entry of a path that is still to be removed.
+func (a *application) extraIndex(path string) (int, bool) {
+	if a.extraAt == nil {
+		a.extraAt = make(map[string]int, len(a.extra))
+		for i := range a.extra {
+			a.extraAt[a.extra[i].Path] = i
+		}
+	}
+	i, ok := a.extraAt[path]
+	return i, ok && !a.handled[i]
+}
+
+// unlink removes a file, link or special file. Unlike os.Root.Remove, it refuses an
+// empty directory, with EISDIR.
+func unlink(dir *os.Root, name string) error {
+	if info, err := dir.Lstat(name); err == nil && info.IsDir() {
+		return syscall.EISDIR
+	}
+	return withoutPath(dir.Remove(name))
 }
 
 // prune removes the directories that were emptied, deepest first, and those
@@ -66,12 +88,11 @@ func (a *application) removeEmpty(item manifest.Item, dir string) bool {
 	if err != nil {
 		return false
 	}
-	name := lastName(dir)
-	err = unix.Unlinkat(parent, name, unix.AT_REMOVEDIR)
-	if isKind(err, unix.ENOTEMPTY, unix.EEXIST) && a.onlyExcluded(parent, name) {
-		err = a.hollow(parent, name, true, 0)
+	if !a.onlyExcluded(parent.Root, lastName(dir)) {
+		return false
 	}
-	if err != nil && !isKind(err, unix.ENOTEMPTY, unix.EEXIST, unix.ENOENT, unix.ENOTDIR) {
+	err = a.hollow(parent.Root, lastName(dir), true, 0)
+	if err != nil && !errors.Is(err, ErrInTheWay) && !isKind(err, syscall.ENOTEMPTY, syscall.EEXIST, syscall.ENOENT, syscall.ENOTDIR) {
 		a.log.Warn("An emptied directory stays.", "directory", dir, "error", err)
 	}
 	return err == nil
@@ -85,18 +106,56 @@ func (a *application) holdsItem(dir string) bool {
 }
 
 // onlyExcluded tells whether a directory holds nothing but excluded files.
-func (a *application) onlyExcluded(parent int, name string) bool {
-	fd, err := openat(parent, name, openDirFlags, 0)
+func (a *application) onlyExcluded(parent *os.Root, name string) bool {
+	dir, err := openSubdir(parent, name)
 	if err != nil {
 		return false
 	}
-	defer unix.Close(fd)
-	names, err := readNames(fd, make([]byte, 8<<10))
-	return err == nil && !slices.ContainsFunc(names, func(name string) bool {
-		var st unix.Stat_t
-		return !slices.Contains(a.opts.Items.ExcludedFiles, name) ||
-			fstatat(fd, name, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || st.Mode&unix.S_IFMT == unix.S_IFDIR
+	defer dir.Close()
+	f, err := dir.Open(".")
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	// One entry more than there are excluded names settles it, however many follow.
+	entries, err := f.ReadDir(len(a.opts.Items.ExcludedFiles) + 1)
+	return errors.Is(err, io.EOF) || err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return e.IsDir() || !slices.Contains(a.opts.Items.ExcludedFiles, e.Name())
 	})
+}
+
+// hollow checks that a directory holds nothing but directories, excluded files,
+// and what is no regular file, or removes it with those.
+func (a *application) hollow(parent *os.Root, name string, remove bool, depth int) error {
+	if depth > maxDepth {
+		return ErrTooDeep
+	}
+	dir, err := openSubdir(parent, name)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	entries, err := fs.ReadDir(dir.FS(), ".")
+	if err != nil {
+		return withoutPath(err)
+	}
+	for _, e := range entries {
+		switch {
+		case e.IsDir():
+			err = a.hollow(dir, e.Name(), remove, depth+1)
+		case e.Type().IsRegular() && !slices.Contains(a.opts.Items.ExcludedFiles, e.Name()):
+			err = fmt.Errorf("%w: %q", ErrInTheWay, e.Name())
+		case remove:
+			err = withoutPath(dir.Remove(e.Name()))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !remove {
+		return nil
+	}
+	return withoutPath(parent.Remove(name))
 }
 
 // temporaryName is the name that a file has beside its place until it is

@@ -9,13 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"golang.org/x/sys/unix"
-
 	"testudo/internal/files/manifest"
 )
-
-// dirMode is the mode of every directory that is created.
-const dirMode = 0o770
 
 // Stage holds contents that came from a master until Apply puts them into their
 // places. One goroutine at a time may use it. How many and how large they are is
@@ -24,7 +19,7 @@ type Stage struct {
 	tree    *Tree
 	parent  *os.Root // the directory that it is in
 	name    string
-	dir     *os.File
+	dir     *dirHandle
 	members map[string]*member
 	count   int
 }
@@ -47,18 +42,9 @@ func (t *Tree) NewStage(dir string) (*Stage, error) {
 		err = s.open(filepath.Join(t.home, filepath.Dir(dir)))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("making a stage in %s: %w", filepath.Dir(dir), nameless(err))
+		return nil, fmt.Errorf("making a stage in %s: %w", filepath.Dir(dir), withoutPath(err))
 	}
 	return s, nil
-}
-
-// nameless is an error without the name of a stage, which no two share: who logs it
-// must see that it is the same again.
-func nameless(err error) error {
-	if p, ok := errors.AsType[*fs.PathError](err); ok {
-		return p.Err
-	}
-	return err
 }
 
 // open makes the stage in the directory parent. When it fails it leaves nothing
@@ -68,19 +54,17 @@ func (s *Stage) open(parent string) error {
 	if err != nil {
 		return err
 	}
-	if err := root.Mkdir(s.name, dirMode); err != nil {
+	if err := s.tree.makeDir(root, s.name); err != nil {
 		return errors.Join(err, root.Close())
 	}
-	f, err := root.Open(s.name)
+	dir, err := openSubdir(root, s.name)
 	if err == nil {
-		if err = s.tree.finishDir(int(f.Fd())); err != nil {
-			err = errors.Join(err, f.Close())
-		}
+		s.dir, err = newDirHandle(dir)
 	}
 	if err != nil {
 		return errors.Join(err, root.Remove(s.name), root.Close())
 	}
-	s.parent, s.dir = root, f
+	s.parent = root
 	return nil
 }
 
@@ -100,15 +84,6 @@ func openOrMake(dir string) (*os.Root, error) {
 		return nil, err
 	}
 	return above.OpenRoot(filepath.Base(dir))
-}
-
-// finishDir gives a new directory its mode, whatever the process's mask, and its
-// owner.
-func (t *Tree) finishDir(fd int) error {
-	if err := unix.Fchmod(fd, dirMode); err != nil {
-		return err
-	}
-	return t.own(fd)
 }
 
 // Put stages the content of one file and returns its length. A content put for
@@ -138,42 +113,26 @@ func (s *Stage) Put(path string, r io.Reader) (int64, error) {
 // write makes the member's file, with the mode and owner that it is to have in
 // its place. When it fails it leaves nothing behind.
 func (s *Stage) write(m *member, item manifest.Item, r io.Reader) (n int64, err error) {
-	const flags = unix.O_WRONLY | unix.O_CREAT | unix.O_EXCL | unix.O_NOFOLLOW | unix.O_CLOEXEC
-	fd, err := openat(int(s.dir.Fd()), m.name, flags, 0o600)
+	m.stamp, err = s.tree.createFile(s.dir.Root, m.name, item.Mode, func(f *os.File) (err error) {
+		n, err = s.copy(m, f, r)
+		return err
+	})
 	if err != nil {
-		return 0, err
+		_ = s.remove(m) // it may not exist; Close removes the rest
 	}
-	defer func() {
-		err = errors.Join(err, unix.Close(fd))
-		if err != nil {
-			err = errors.Join(err, s.remove(m))
-		}
-	}()
-	if n, err = s.copy(m, fd, r); err != nil {
-		return n, err
-	}
-	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
-		return n, err
-	}
-	// What follows changes the ctime only, as does the renaming.
-	m.stamp = stampOf(&st)
-	if err := unix.Fchmod(fd, uint32(item.Mode.Perm())); err != nil {
-		return n, err
-	}
-	return n, s.tree.ownAs(fd, &st)
+	return n, err
 }
 
-// copy writes the content to fd and hashes it on the way.
-func (s *Stage) copy(m *member, fd int, r io.Reader) (n int64, err error) {
+// copy writes the content to f and hashes it on the way.
+func (s *Stage) copy(m *member, f *os.File, r io.Reader) (n int64, err error) {
 	block := s.tree.newReading()
 	defer s.tree.endReading(block)
 	block.hasher.Reset()
 	for {
 		filled, err := fill(r, block.block)
 		_, _ = block.hasher.Write(block.block[:filled])
-		if werr := writeAll(fd, block.block[:filled]); werr != nil {
-			return n, fmt.Errorf("writing: %w", werr)
+		if _, werr := f.Write(block.block[:filled]); werr != nil {
+			return n, fmt.Errorf("writing: %w", withoutPath(werr))
 		}
 		n += int64(filled)
 		if err == io.EOF { //nolint:errorlint // an EOF inside another error is no end
@@ -203,7 +162,7 @@ func fill(r io.Reader, p []byte) (n int, err error) {
 }
 
 func (s *Stage) remove(m *member) error {
-	return unix.Unlinkat(int(s.dir.Fd()), m.name, 0)
+	return withoutPath(s.dir.Remove(m.name))
 }
 
 // Close removes the stage and what is left in it.
@@ -211,20 +170,6 @@ func (s *Stage) Close() error {
 	err := errors.Join(s.dir.Close(), s.parent.RemoveAll(s.name), s.parent.Close())
 	if err != nil {
 		return fmt.Errorf("removing the stage %q: %w", s.name, err)
-	}
-	return nil
-}
-
-func writeAll(fd int, p []byte) error {
-	for len(p) > 0 {
-		n, err := unix.Write(fd, p)
-		if err == unix.EINTR {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		p = p[n:]
 	}
 	return nil
 }

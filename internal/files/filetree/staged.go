@@ -31,5 +31,5 @@ func (s *Stage) Open(path string) (io.ReadCloser, error) {
 	if m == nil {
 		return nil, fs.ErrNotExist
 	}
-	return s.parent.Open(s.name + "/" + m.name)
+	return s.dir.Open(m.name)
 }

@@ -10,6 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Scans and OpenFile use descriptors directly, where Apply uses os.Root. They must follow
+// a link to a file outside the home, which os.Root refuses. They are also faster: os.Root
+// adds a third to each lstat (BenchmarkScanUnchanged10k) and half to each small file
+// that is read (BenchmarkScanNew10k, BenchmarkOpenFile10k).
 const (
 	openDirFlags  = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC
 	openFileFlags = unix.O_RDONLY | unix.O_NONBLOCK | unix.O_NOCTTY | unix.O_CLOEXEC

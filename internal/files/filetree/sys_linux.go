@@ -12,6 +12,7 @@ type noBeneath struct{ missing atomic.Bool }
 
 // openBeneath opens a path below a directory in one call, through no symbolic
 // link at all. ok is false when that cannot be: then the path has to be walked.
+// Walking takes twice as long in BenchmarkOpenFile10k.
 func (n *noBeneath) openBeneath(dirfd int, path string, flags int) (fd int, ok bool) {
 	if n.missing.Load() {
 		return -1, false

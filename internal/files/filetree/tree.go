@@ -22,8 +22,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/steady"
@@ -196,33 +194,6 @@ func (t *Tree) recall(s stamp) (manifest.Digest, bool) {
 	defer t.knownMu.Unlock()
 	d, ok := t.known[s]
 	return d, ok
-}
-
-// own gives the open file or directory to the owner of Options.
-func (t *Tree) own(fd int) error {
-	if t.opts.UID <= 0 && t.opts.GID <= 0 {
-		return nil
-	}
-	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
-		return err
-	}
-	return t.ownAs(fd, &st)
-}
-
-// ownAs is own for a file whose state is known.
-func (t *Tree) ownAs(fd int, st *unix.Stat_t) error {
-	uid, gid := t.opts.UID, t.opts.GID
-	if uid <= 0 || uid == int(st.Uid) {
-		uid = -1
-	}
-	if gid <= 0 || gid == int(st.Gid) {
-		gid = -1
-	}
-	if uid == -1 && gid == -1 {
-		return nil
-	}
-	return unix.Fchown(fd, uid, gid)
 }
 
 // printable returns a path as it can be shown and sent.

@@ -1,0 +1,83 @@
+package filetree
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/platform/confine"
+)
+
+// dirMode is the mode of every directory that is created.
+const dirMode = 0o770
+
+// makeDir creates a directory with dirMode, regardless of the umask, and the owner from
+// Options. If it can't set them, it removes the directory again.
+func (t *Tree) makeDir(parent confine.Dir, name string) error {
+	if err := parent.Mkdir(name, dirMode); err != nil {
+		return err
+	}
+	dir, err := parent.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err == nil {
+		err = errors.Join(dir.Chmod(dirMode), t.own(dir), dir.Close())
+	}
+	if err != nil {
+		return errors.Join(err, parent.Remove(name))
+	}
+	return nil
+}
+
+// createFile creates a new file in dir, lets write fill it, and sets its mode and owner.
+// It returns the file's stamp. After an error the caller must remove the file.
+func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write func(*os.File) error) (_ stamp, err error) {
+	// O_NONBLOCK saves the four fcntl calls that package os makes otherwise.
+	f, err := dir.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, 0o600)
+	if err != nil {
+		return stamp{}, withoutPath(err)
+	}
+	defer func() { err = errors.Join(err, withoutPath(f.Close())) }()
+	if err := write(f); err != nil {
+		return stamp{}, err
+	}
+	if err := errors.Join(withoutPath(f.Chmod(mode.Perm())), t.own(f)); err != nil {
+		return stamp{}, err
+	}
+	var st unix.Stat_t
+	err = unix.Fstat(int(f.Fd()), &st)
+	return stampOf(&st), err
+}
+
+// own gives an open file or directory to the owner from Options.
+func (t *Tree) own(f *os.File) error {
+	if t.opts.UID <= 0 && t.opts.GID <= 0 {
+		return nil
+	}
+	var st unix.Stat_t
+	if err := unix.Fstat(int(f.Fd()), &st); err != nil {
+		return err
+	}
+	uid, gid := t.opts.UID, t.opts.GID
+	if uid <= 0 || uid == int(st.Uid) {
+		uid = -1
+	}
+	if gid <= 0 || gid == int(st.Gid) {
+		gid = -1
+	}
+	if uid == -1 && gid == -1 {
+		return nil
+	}
+	return withoutPath(f.Chown(uid, gid))
+}
+
+// withoutPath returns the cause of an *fs.PathError, and other errors unchanged. Callers
+// name the synchronised file themselves. The path of a stage differs every time, so it
+// would keep the log from recognising a repeated failure.
+func withoutPath(err error) error {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
+		return p.Err
+	}
+	return err
+}
