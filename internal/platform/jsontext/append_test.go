@@ -1,0 +1,104 @@
+package jsontext
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+func TestAppend_Strings(t *testing.T) {
+	const common = `"\"\\/\b\f\n\r\t\u0001\u001f<&>"`
+	for _, c := range []struct{ in, ascii, utf8, raw string }{
+		{"", `""`, `""`, `""`},
+		{"\"\\/\b\f\n\r\t\x01\x1f<&>", common, common, common},
+		{"a\x00b", `"a\u0000b"`, `"a\u0000b"`, `"a\u0000b"`},
+		{"\x7f", `"\u007f"`, "\"\x7f\"", "\"\x7f\""},
+		{"ä🐢", `"\u00e4\ud83d\udc22"`, `"ä🐢"`, `"ä🐢"`},
+		{"\u2028\ufffd", `"\u2028\ufffd"`, "\"\\u2028\ufffd\"", "\"\u2028\ufffd\""},
+		{"\xff\xc3", `"\ufffd\ufffd"`, `"\ufffd\ufffd"`, "\"\xff\xc3\""},
+	} {
+		got := [...]string{string(AppendASCII(nil, c.in)), string(AppendUTF8(nil, c.in)), string(AppendRaw(nil, c.in))}
+		if want := [...]string{c.ascii, c.utf8, c.raw}; got != want {
+			t.Errorf("%q: got %q, want %q", c.in, got, want)
+		}
+	}
+}
+
+func TestAppendCString_StopsAtNUL(t *testing.T) {
+	for in, want := range map[string]string{"ab": `"ab"`, "a\n\x00b\x00": `"a\n"`, "\x00": `""`} {
+		if got := string(AppendCString(nil, in)); got != want {
+			t.Errorf("%q: got %s, want %s", in, got, want)
+		}
+	}
+}
+
+func TestAppendFloat(t *testing.T) {
+	for _, c := range []struct {
+		in   float64
+		want string
+	}{
+		{0, "0"}, {math.Copysign(0, -1), "-0"}, {-12, "-12"}, {1e15 - 1, "999999999999999"}, {1e15, "1e+15"}, {1e-7, "1e-07"},
+		{0.30000000000000004, "0.3"}, {math.Pi, "3.1415926535897931"}, {math.Inf(1), "null"}, {math.NaN(), "null"},
+	} {
+		if got := string(AppendFloat([]byte("x"), c.in)); got != "x"+c.want {
+			t.Errorf("%v: got %s, want x%s", c.in, got, c.want)
+		}
+	}
+}
+
+func TestAppendArray(t *testing.T) {
+	got := AppendArray(AppendArray(nil, nil, strconv.AppendBool), []bool{true, false}, strconv.AppendBool)
+	if string(got) != "[][true, false]" {
+		t.Errorf("got %s", got)
+	}
+}
+
+// TestPlainPrefix_EveryByteAtEveryOffset covers both the word loop and the byte loop.
+func TestPlainPrefix_EveryByteAtEveryOffset(t *testing.T) {
+	const length = 19
+	for _, filler := range []byte{' ', '#', ']', '~'} {
+		for offset := range length {
+			for c := range 256 {
+				text := bytes.Repeat([]byte{filler}, length)
+				text[offset] = byte(c)
+				special := c < ' ' || c == '"' || c == '\\'
+				for mask, stops := range map[uint64]bool{anyByte: special, onlyASCII: special || c >= del} {
+					if got := plainPrefix(text, mask); stops && got != offset || !stops && got != length {
+						t.Fatalf("%q with mask %x: got %d", text, mask, got)
+					}
+				}
+			}
+		}
+	}
+}
+
+// FuzzAppend checks that AppendUTF8 writes the same bytes as encoding/json, and that
+// encoding/json decodes all three forms to the same string.
+func FuzzAppend(f *testing.F) {
+	f.Add("a plain text of some length")
+	f.Add("\"\\\x00\n\x7f<ä🐢\u2029\ufffd\xff\xed\xa0\x80")
+	f.Fuzz(func(t *testing.T, in string) {
+		var want strings.Builder
+		encoder := json.NewEncoder(&want)
+		encoder.SetEscapeHTML(false)
+		if err := encoder.Encode(in); err != nil || string(AppendUTF8(nil, []byte(in)))+"\n" != want.String() {
+			t.Fatalf("got %s, want %s (%v)", AppendUTF8(nil, in), &want, err)
+		}
+		ascii, raw := AppendASCII(nil, in), AppendRaw(nil, in)
+		for _, out := range [][]byte{ascii, raw} {
+			var got string
+			if err := json.Unmarshal(out, &got); err != nil || got != string([]rune(in)) {
+				t.Fatalf("%s decodes to %q (%v)", out, got, err)
+			}
+		}
+		if bytes.ContainsFunc(ascii, func(r rune) bool { return r < ' ' || r > '~' }) {
+			t.Fatalf("%q is not printable ASCII", ascii)
+		}
+		if IsPlain(in) != (len(raw) == len(in)+2) || IsPlainASCII(in) != (len(ascii) == len(in)+2) {
+			t.Fatal("IsPlain or IsPlainASCII disagrees with the Append functions")
+		}
+	})
+}

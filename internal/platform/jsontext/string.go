@@ -1,0 +1,167 @@
+package jsontext
+
+import (
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// unitLength is the length of the escape \uXXXX, which holds one UTF-16 code unit.
+const unitLength = 6
+
+// RawString consumes a string. It returns the undecoded text between the quotes, and
+// whether that text contains an escape.
+func (s *Scanner[T]) RawString() (raw T, escaped bool) {
+	if !s.accept('"') {
+		s.Expected("a text")
+		return raw, false
+	}
+	for n := 0; ; {
+		rest := s.text[s.pos:]
+		n += plainPrefix(rest[n:], anyByte)
+		if n < len(rest) && rest[n] == '"' {
+			s.pos += n + 1
+			return rest[:n], escaped
+		}
+		if len(rest)-n < unitLength && s.fill() {
+			continue
+		}
+		switch rest = s.text[s.pos:]; { // fill may have moved the text
+		case n < len(rest) && rest[n] < ' ' && s.dialect == Lenient:
+			n++
+		case n+1 < len(rest) && rest[n] == '\\' && (s.dialect != Strict || isEscape(rest[n:])):
+			n, escaped = n+2, true
+		default:
+			s.pos += n
+			s.failInString()
+			return raw, false
+		}
+	}
+}
+
+// String consumes a string and returns it decoded, as AppendString does. It allocates
+// only if the string contains an escape.
+func (s *Scanner[T]) String() T {
+	raw, escaped := s.RawString()
+	if !escaped {
+		return raw
+	}
+	s.pos -= len(raw) + len(`"`)
+	return T(s.appendContent(make([]byte, 0, len(raw))))
+}
+
+// AppendString consumes a string and appends it to dst, decoded. An unpaired surrogate
+// becomes U+FFFD, and any other invalid escape is an error in every dialect.
+//
+// The result is never longer than the input, so passing s.Rest()[:0] decodes a byte
+// slice in place.
+func (s *Scanner[T]) AppendString(dst []byte) []byte {
+	if !s.accept('"') {
+		s.Expected("a text")
+		return dst
+	}
+	return s.appendContent(dst)
+}
+
+// appendContent is AppendString after the opening quote.
+func (s *Scanner[T]) appendContent(dst []byte) []byte {
+	for {
+		var rest T
+		dst, rest = unescape(dst, s.text[s.pos:], s.dialect != Lenient)
+		s.pos = len(s.text) - len(rest)
+		switch {
+		case len(rest) > 0 && rest[0] == '"':
+			s.pos++
+			return dst
+		case len(rest) < 2*unitLength && s.fill():
+		case codeUnit(s.Rest()) >= 0: // an unpaired surrogate
+			dst = utf8.AppendRune(dst, utf8.RuneError)
+			s.pos += unitLength
+		default:
+			s.failInString()
+			return dst
+		}
+	}
+}
+
+// failInString records why a string cannot continue at the current position.
+func (s *Scanner[T]) failInString() {
+	switch rest := s.text[s.pos:]; {
+	case len(rest) > 0 && rest[0] != '\\':
+		s.Expected("no control character")
+	case len(rest) < 2:
+		s.Expected("the end of a text")
+	case rest[1] == 'u':
+		s.Expected("four hexadecimal digits")
+	default:
+		s.Expected("an escape")
+	}
+}
+
+// Unescape decodes a result of RawString and appends it to dst. It stops at an invalid
+// escape, an unpaired surrogate or an unescaped quote and returns the text from there
+// on, so that the caller can apply its own rule. If it decodes everything, rest is empty.
+func Unescape[T Text](dst []byte, raw T) (out []byte, rest T) { return unescape(dst, raw, false) }
+
+// unescaped maps the letter of a two-character escape to its character.
+var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
+
+func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest T) {
+	for i := 0; i < len(text); {
+		switch c := text[i]; {
+		case c == '"' || c < ' ' && stopAtControl:
+			return dst, text[i:]
+		case c != '\\':
+			dst = append(dst, c)
+			i++
+		case i+1 < len(text) && unescaped[text[i+1]] != 0:
+			dst = append(dst, unescaped[text[i+1]])
+			i += 2
+		default:
+			r, size := escapedRune(text[i:])
+			if size == 0 {
+				return dst, text[i:]
+			}
+			dst = utf8.AppendRune(dst, r)
+			i += size
+		}
+	}
+	return dst, rest
+}
+
+// isEscape reports whether text, a backslash and at least one more byte, starts with a
+// valid escape.
+func isEscape[T Text](text T) bool { return unescaped[text[1]] != 0 || codeUnit(text) >= 0 }
+
+// escapedRune decodes the \uXXXX escape or surrogate pair at the start of text. The size
+// is 0 if there is neither, or if the surrogate is unpaired.
+func escapedRune[T Text](text T) (r rune, size int) {
+	switch r = codeUnit(text); {
+	case r < 0:
+		return 0, 0
+	case !utf16.IsSurrogate(r):
+		return r, unitLength
+	}
+	if r = utf16.DecodeRune(r, codeUnit(text[unitLength:])); r == utf8.RuneError {
+		return 0, 0
+	}
+	return r, 2 * unitLength
+}
+
+// codeUnit returns the value of the \uXXXX escape at the start of text, or -1.
+func codeUnit[T Text](text T) rune {
+	if len(text) < unitLength || text[0] != '\\' || text[1] != 'u' {
+		return -1
+	}
+	var unit rune
+	for i := 2; i < unitLength; i++ {
+		switch c, lower := text[i], text[i]|0x20; {
+		case isDigit(c):
+			unit = unit<<4 | rune(c-'0')
+		case 'a' <= lower && lower <= 'f':
+			unit = unit<<4 | rune(lower-'a'+10)
+		default:
+			return -1
+		}
+	}
+	return unit
+}
