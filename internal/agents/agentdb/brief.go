@@ -97,7 +97,7 @@ func (r *report) print(d *dueAgent, text []byte) {
 	if !r.printed {
 		return
 	}
-	scan := scanner{text: string(text), sound: true}
+	scan := newScanner(string(text))
 	if scan.infoRow(&r.row) {
 		d.print = r.row.fingerprint()
 	}

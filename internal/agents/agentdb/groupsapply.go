@@ -59,71 +59,60 @@ func (s *Store) SetSyncGroups(ctx context.Context, list []byte) error {
 
 // readAssignments reads a message.
 func readAssignments(text string) ([]assignment, error) {
-	sc := &scanner{text: text}
+	sc := newScanner(text)
 	known := map[string]*groupList{}
 	var all []assignment
-	ok := sc.array(maxDepth, func() bool {
-		a, ok := sc.assignment(known)
-		all = append(all, a)
-		return ok
-	})
-	if !ok || sc.peek() != 0 || sc.at != len(text) {
+	for sc.Enter('['); sc.More(']'); {
+		all = append(all, sc.assignment(known))
+	}
+	if sc.End() != nil {
 		return nil, fmt.Errorf("list of groups: %w", ErrSyntax)
 	}
 	return all, nil
 }
 
 // assignment reads one element. Lists that are written the same are read once.
-func (s *scanner) assignment(known map[string]*groupList) (a assignment, ok bool) {
-	if s.peek() != '{' {
-		return a, s.skip(maxDepth - 1)
+func (s *scanner) assignment(known map[string]*groupList) (a assignment) {
+	if s.Peek() != '{' {
+		s.Skip(maxDepth - 1)
+		return a
 	}
-	numeric, seen := false, false
-	ok = s.object(maxDepth-1, func(name string) bool {
-		switch {
+	numeric := false
+	for s.Enter('{'); s.More('}'); {
+		switch name := s.Key(); {
 		case name == "id" && !numeric:
-			var v value
-			ok := s.value(&v, maxDepth-2)
+			v := s.value(maxDepth - 2)
 			a.id, numeric = agent.ID(v.number), v.kind == number
-			return ok
-		case name == "groups" && !seen && s.peek() == '[':
-			seen = true
-			start := s.at
-			if !s.skip(maxDepth - 2) {
-				return false
-			}
-			a.list = known[s.text[start:s.at]]
-			if a.list == nil {
-				a.list = readGroupList(s.text[start:s.at])
+		case name == "groups" && a.list == nil && s.Peek() == '[':
+			list := s.Value(maxDepth - 2)
+			if a.list = known[list]; a.list == nil {
+				a.list = readGroupList(list)
 				if len(known) < maxLists {
-					known[s.text[start:s.at]] = a.list
+					known[list] = a.list
 				}
 			}
-			return true
 		default:
-			return s.skip(maxDepth - 2)
+			s.Skip(maxDepth - 2)
 		}
-	})
+	}
 	if !numeric {
 		a.list = nil
 	}
-	return a, ok
+	return a
 }
 
-// readGroupList reads an array that skip has accepted.
+// readGroupList reads an array of group names.
 func readGroupList(text string) *groupList {
 	l := &groupList{}
-	s := &scanner{text: text}
-	s.array(maxDepth, func() bool {
-		var v value
-		ok := s.value(&v, maxDepth-1)
+	s := newScanner(text)
+	for s.Enter('['); s.More(']'); {
+		v := s.value(maxDepth - 1)
 		// What is no text is like the name of a group that does not exist.
 		l.names = append(l.names, v.text)
 		if v.text != "" && agent.CheckGroupName(v.text) != nil {
 			l.bad = "illegal name of a group"
 		}
-		return ok
-	})
+	}
 	if len(l.names) > agent.MaxGroups {
 		l.bad = "too many groups"
 	}

@@ -113,40 +113,43 @@ func (r *infoRow) reset() {
 // counts.
 func (s *scanner) infoRow(r *infoRow) bool {
 	r.reset()
-	if s.peek() != '{' {
-		return s.skip(maxDepth)
+	if s.Peek() != '{' {
+		s.Skip(maxDepth)
+		return s.OK()
 	}
 	var seen [allColumns]bool
 	seenID, seenLabels := false, false
-	return s.object(maxDepth, func(name string) bool {
-		if col := columnOf(name); col >= 0 && !seen[col] {
-			seen[col] = true
-			return s.value(&r.columns[col], maxDepth)
-		}
-		switch {
+	for s.Enter('{'); s.More('}'); {
+		name := s.Key()
+		switch col := columnOf(name); {
+		case col >= 0 && !seen[col]:
+			seen[col], r.columns[col] = true, s.value(maxDepth)
 		case name == "id" && !seenID:
-			seenID = true
-			return s.value(&r.id, maxDepth)
-		case name == "labels" && !seenLabels:
-			seenLabels = true
-			if r.hasLabels = s.peek() == '['; r.hasLabels {
-				return s.array(maxDepth, func() bool { return s.label(r) })
+			seenID, r.id = true, s.value(maxDepth)
+		case name == "labels" && !seenLabels && s.Peek() == '[':
+			seenLabels, r.hasLabels = true, true
+			for s.Enter('['); s.More(']'); {
+				s.label(r)
 			}
+		default:
+			seenLabels = seenLabels || name == "labels"
+			s.Skip(maxDepth)
 		}
-		return s.skip(maxDepth)
-	})
+	}
+	return s.OK()
 }
 
 // label reads one label and keeps it if it is complete.
-func (s *scanner) label(r *infoRow) bool {
-	if s.peek() != '{' {
-		return s.skip(maxDepth)
+func (s *scanner) label(r *infoRow) {
+	if s.Peek() != '{' {
+		s.Skip(maxDepth)
+		return
 	}
 	var parts [3]value
 	var seen [3]bool
-	ok := s.object(maxDepth, func(name string) bool {
+	for s.Enter('{'); s.More('}'); {
 		i := -1
-		switch name {
+		switch s.Key() {
 		case "id":
 			i = 0
 		case "key":
@@ -155,15 +158,14 @@ func (s *scanner) label(r *infoRow) bool {
 			i = 2
 		}
 		if i < 0 || seen[i] {
-			return s.skip(maxDepth)
+			s.Skip(maxDepth)
+			continue
 		}
-		seen[i] = true
-		return s.value(&parts[i], maxDepth)
-	})
-	if ok && parts[0].kind == number && parts[1].kind == text && parts[2].kind == text {
+		seen[i], parts[i] = true, s.value(maxDepth)
+	}
+	if parts[0].kind == number && parts[1].kind == text && parts[2].kind == text {
 		r.labels = append(r.labels, label{id: parts[0].number, key: parts[1].text, value: parts[2].text})
 	}
-	return ok
 }
 
 // bind sets a parameter to a value.

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
 )
 
 // SetSyncInfo takes in a report: a JSON array of agents as SyncInfo makes it
@@ -46,34 +47,30 @@ func (e UnknownAgentError) Unwrap() error { return e.error }
 type admission func(t *tx, ours record, r *infoRow) bool
 
 func (s *Store) setReport(ctx context.Context, array []byte, admit admission) error {
-	scan := scanner{text: string(array)}
-	if !scan.skip(maxDepth) || scan.peek() != 0 || scan.at != len(scan.text) {
+	scan := newScanner(string(array))
+	if jsontext.Validate(scan.Rest(), maxDepth) != nil {
 		return ErrSyntax
 	}
-	scan = scanner{text: scan.text, sound: true}
-	if scan.peek() != '[' {
+	if scan.Peek() != '[' {
 		return nil
 	}
 	rows, giveBack := s.someRows()
 	defer giveBack()
 	var failed, unknown error
-	flush := func() bool {
+	flush := func() {
 		if len(rows) > 0 {
 			failed = s.write(ctx, false, func(t *tx) error { return t.setInfo(rows, admit, &unknown) })
 		}
 		rows = rows[:0]
-		return failed == nil
 	}
-	done := scan.array(maxDepth, func() bool {
+	for scan.Enter('['); failed == nil && scan.More(']'); {
 		rows = rows[:len(rows)+1]
-		if !scan.infoRow(&rows[len(rows)-1]) {
-			return false
+		scan.infoRow(&rows[len(rows)-1]) // cannot fail: the text is valid
+		if len(rows) == cap(rows) {
+			flush()
 		}
-		return len(rows) < cap(rows) || flush()
-	})
-	if done {
-		flush()
 	}
+	flush()
 	return cmp.Or(failed, unknown)
 }
 

@@ -263,17 +263,18 @@ func FuzzScanner(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, input string) {
-		s := scanner{text: input}
-		got := s.skip(1000) && s.peek() == 0 && s.at == len(input)
+		s := newScanner(input)
+		s.Skip(1000)
+		got := s.End() == nil
 		if want := json.Valid([]byte(input)); got != want {
 			t.Fatalf("%q: JSON is %v, want %v", input, got, want)
 		}
 		if !got {
 			return
 		}
-		s = scanner{text: input, sound: true}
-		var v value
-		if !s.value(&v, 1000) {
+		s = newScanner(input)
+		v := s.value(1000)
+		if !s.OK() {
 			t.Fatalf("%q is not read again", input)
 		}
 		var want any
@@ -296,9 +297,15 @@ func FuzzScanner(f *testing.F) {
 				t.Fatalf("%q is a %d", input, v.kind)
 			}
 		}
-		s = scanner{text: input, sound: true}
+		s = newScanner(input)
 		var r infoRow
-		if s.peek() == '[' && !s.array(maxDepth, func() bool { return s.infoRow(&r) }) && depthOf(input) < maxDepth-2 {
+		if s.Peek() != '[' {
+			return
+		}
+		for s.Enter('['); s.More(']'); {
+			s.infoRow(&r)
+		}
+		if !s.OK() && depthOf(input) < maxDepth-2 {
 			t.Fatalf("%q is no report", input)
 		}
 	})
