@@ -7,8 +7,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// A worker that was away while a change was taken for sent gets everything at
-// once when it is back.
+// A worker that was away while a change was confirmed gets a full sync as soon as it
+// returns.
 func TestMaster_WorkerThatWasAway(t *testing.T) {
 	for name, change := range map[string]func(src *source){
 		"a checksum tells":    func(src *source) { src.set(1, "web") },
@@ -28,7 +28,7 @@ func TestMaster_WorkerThatWasAway(t *testing.T) {
 				stop()
 				_, _, again := pairtest.Connect(t, "w2", true, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
 				pairtest.Quiet(15 * time.Second)
-				if src.full != 0 { // it has missed nothing
+				if src.full != 0 { // the worker has missed nothing
 					t.Errorf("everything was read %d times", src.full)
 				}
 				again()
@@ -50,8 +50,8 @@ func TestMaster_WorkerThatWasAway(t *testing.T) {
 	}
 }
 
-// A worker that the master has not had before, and that has missed something since
-// the master's start, gets everything once for both reasons.
+// A worker that is new to the master and has also missed changes gets only one full
+// sync.
 func TestMaster_StrangerThatHasMissedSomething(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, late := newSource(), newSink(1)
@@ -70,8 +70,8 @@ func TestMaster_StrangerThatHasMissedSomething(t *testing.T) {
 	})
 }
 
-// A worker that comes while a change is still on its way to others gets it with
-// the next message, before it counts as sent.
+// A worker that connects while a change is unconfirmed gets it with the next message,
+// before the change counts as sent.
 func TestMaster_WorkerThatComesBetween(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, slow, comes := newSource(), newSink(1), newSink(1)
@@ -93,7 +93,7 @@ func TestMaster_WorkerThatComesBetween(t *testing.T) {
 	})
 }
 
-// What is remembered of workers that are gone is bounded.
+// The master remembers a bounded number of disconnected workers.
 func TestMaster_RemembersSoManyWorkers(t *testing.T) {
 	m := NewMaster(MasterConfig{}, newSource())
 	inBubble(t, func(t *testing.T) {

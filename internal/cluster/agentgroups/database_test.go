@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// The databases of this node are what both exchanges work on.
+// agentdb.Store serves both ends of both exchanges.
 var (
 	_ Source           = (*agentdb.Store)(nil)
 	_ Sink             = (*agentdb.Store)(nil)
@@ -55,7 +55,7 @@ func newDatabase(t *testing.T, n int, master bool) *agentdb.Store {
 	return s
 }
 
-// assign changes groups as an administrator does, on the master.
+// assign overrides the groups of an agent.
 func assign(t *testing.T, s *agentdb.Store, sync string, id agent.ID, groups ...string) {
 	t.Helper()
 	err := s.SetGroups(t.Context(), agentdb.GroupChange{
@@ -94,8 +94,8 @@ func sameGroups(t *testing.T, master, worker *agentdb.Store, n int) {
 	}
 }
 
-// Both exchanges between the databases of real nodes, with groups changed
-// behind a worker's back.
+// Both exchanges converge on real databases, even after a worker's groups were changed
+// locally.
 func TestDatabases_AgreeInBothDirections(t *testing.T) {
 	const n = 300
 	for _, plain := range []bool{true, false} {
@@ -136,7 +136,7 @@ func TestDatabases_AgreeInBothDirections(t *testing.T) {
 	}
 }
 
-// report is what an agent's keep-alive brings.
+// report returns the data that an agent's keep-alive stores.
 func report(id agent.ID, node string) agentdb.Data {
 	p := func(text string) *string { return &text }
 	return agentdb.Data{

@@ -11,17 +11,17 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// mostNamed is how many agents with other groups are named in the log.
+// maxNamed is how many agents with differing groups one log line names.
 const mostNamed = 20
 
-// difference is what was found different between the master's groups and ours.
+// difference lists the agents whose groups on this worker differ from the master's.
 type difference struct {
 	count      int
 	named      []string
-	incomplete bool // not everything could be compared
+	incomplete bool // some chunks could not be compared
 }
 
-// entry is one agent in a chunk.
+// entry is one agent with its groups, as it appears in a chunk.
 type entry struct {
 	ID     agent.ID `json:"id"`
 	Groups []string `json:"groups"`
@@ -35,7 +35,7 @@ func idsOf(all []entry) []agent.ID {
 	return ids
 }
 
-// add compares a list of the master's with our database.
+// add compares a JSON list of the master's assignments with our database.
 func (d *difference) add(ctx context.Context, sink Sink, data []byte) error {
 	var theirs []entry
 	err := json.Unmarshal(data, &theirs)
@@ -73,7 +73,7 @@ func list(groups []string) string {
 	return logging.Quote(strings.Join(groups, ","))
 }
 
-// String is the line that names the agents.
+// String returns the log line that names the agents.
 func (d *difference) String() string {
 	text := fmt.Sprintf("Groups of %d agents were not the master's: %s", d.count, strings.Join(d.named, "; "))
 	if d.count > len(d.named) {

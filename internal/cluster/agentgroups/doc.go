@@ -1,10 +1,9 @@
-// Package agentgroups brings the groups of all agents from the master to the
+// Package agentgroups copies the group assignments of all agents from the master to the
 // workers (docs/agentsync.md §8).
 //
-// worker.go and master.go are the two ends of the conversation; read side by
-// side they tell all of it. send.go is the master's way to one worker, full.go
-// the answer to a worker whose groups have another checksum. waiting.go keeps
-// assignments that arrive before their agent or group.
+// master.go and worker.go are the two ends of the exchange. send.go sends changes to
+// one worker. full.go sends all assignments, a "full sync", to a worker whose checksum
+// differs. waiting.go keeps assignments that arrive before their agent or group.
 package agentgroups
 
 import (
@@ -14,7 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Commands of the exchange: what has changed, and everything.
+// Commands for sending changes, and for a full sync.
 const (
 	cmdChanges       = "syn_g_m_w"
 	cmdChangesDone   = "syn_w_g_e"
@@ -37,34 +36,35 @@ const (
 const (
 	what = "agent-groups"
 
-	// setCommand and payload are what the original runs for each chunk.
+	// setCommand and payload name the wazuh-db command that a 4.7.5 node runs for each
+	// chunk.
 	setCommand = "global set-agent-groups"
 	payload    = `{"mode": "override", "sync_status": "synced"}`
 )
 
-// Status is how one of the two sendings to a worker stands, for overviews
+// Status describes the latest transfer of changes, or the latest full sync
 // (docs/agentsync.md §10).
 type Status struct {
-	Started time.Time // of the last one; zero when there was none
-	Ended   time.Time // when its result came; zero while it has not
-	Chunks  int       // stored then
+	Started time.Time // zero if there was none
+	Ended   time.Time // when its result arrived; zero until then
+	Chunks  int       // number of chunks stored
 }
 
 // Source is the master's database.
 type Source interface {
-	// PendingGroups returns the groups of all agents that have changed since
-	// they were last confirmed, and the checksum of all groups with the last
-	// chunk: [{"data":[{"id":1,"groups":["default"]}],"hash":"…"}]. confirm
-	// takes down that the workers have them, as far as they have not changed
-	// since; until then they are pending.
+	// PendingGroups returns the groups of all agents with unconfirmed changes. The last
+	// chunk includes the checksum of all groups:
+	// [{"data":[{"id":1,"groups":["default"]}],"hash":"…"}]. Call confirm when the
+	// workers have stored the chunks; agents that have changed again since stay
+	// pending.
 	PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error)
-	// AllGroups computes the checksums anew and returns the groups of all
-	// agents, without a checksum.
+	// AllGroups recomputes the checksums and returns the groups of all agents, without
+	// a checksum.
 	AllGroups(ctx context.Context) (chunks [][]byte, err error)
 }
 
-// Changer is a Source that says when something has changed. Changed's channel
-// gets a value soon after; one value may stand for many changes.
+// Changer is implemented by a Source that signals its changes. One value on the channel
+// may stand for many changes.
 type Changer interface {
 	Changed() <-chan struct{}
 }
@@ -74,10 +74,11 @@ type Sink interface {
 	// SetSyncGroups replaces the groups of the agents in a JSON list of
 	// {"id":1,"groups":["default"]}.
 	SetSyncGroups(ctx context.Context, list []byte) error
-	// GroupsHash is the checksum of all groups; there may be none.
+	// GroupsHash returns the checksum of all groups. ok is false if no agent has a
+	// group.
 	GroupsHash(ctx context.Context) (hash string, ok bool, err error)
 	RecalculateGroupHashes(ctx context.Context) error
 	GroupNames(ctx context.Context) ([]string, error)
-	// GroupsOf gives the groups of those of the agents that the database knows.
+	// GroupsOf returns the groups of the given agents. It omits unknown agents.
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }

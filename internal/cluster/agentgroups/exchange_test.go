@@ -57,7 +57,7 @@ func TestExchange_ChangesReachTheWorkers(t *testing.T) {
 				pairtest.Quiet(2 * time.Second)
 				a.same(t, src)
 				b.same(t, src)
-				read := 0 // a Testudo worker that is new to us gets everything first
+				read := 0 // a new Testudo worker first gets a full sync
 				if !plain {
 					read = 1
 				}
@@ -72,7 +72,7 @@ func TestExchange_ChangesReachTheWorkers(t *testing.T) {
 				src.set(3, "db")
 				pairtest.Quiet(10 * time.Second)
 				a.same(t, src)
-				pairtest.Quiet(10 * time.Second) // a message comes without changes, for the checksum
+				pairtest.Quiet(10 * time.Second) // the next message carries only the checksum
 				if n := worker.Log.Count("The checksum of both databases match. "); n != 4-read || a.sets != 3 || src.full != read {
 					t.Errorf("%d checksums compared, %d lists stored, everything read %d times", n, a.sets, src.full)
 				}
@@ -129,7 +129,7 @@ func TestMaster_WaitsForAllWorkers(t *testing.T) {
 	})
 }
 
-// A worker that keeps failing keeps no change from being taken for sent.
+// A worker that keeps failing does not stop changes from being confirmed.
 func TestMaster_DoesNotWaitForEver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, good, bad := newSource(), newSink(1), newSink(1)
@@ -154,8 +154,8 @@ func TestMaster_DoesNotWaitForEver(t *testing.T) {
 	})
 }
 
-// While a worker is slow only the newest message waits for it, and it holds the
-// changes of those it replaced.
+// For a slow worker only the newest message is queued. It includes the changes of the
+// messages it replaced.
 func TestMaster_SlowWorker(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, slow, quick := newSource(), newSink(1, 2, 3, 4, 5, 6), newSink(1, 2, 3, 4, 5, 6)
@@ -176,7 +176,8 @@ func TestMaster_SlowWorker(t *testing.T) {
 	})
 }
 
-// What would only wait is not even made, and comes as soon as a worker is free.
+// The master builds no message while all workers are busy, and builds one as soon as a
+// worker is free.
 func TestMaster_MakesNothingForBusyWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, slow := newSource(), newSink(1, 2)
@@ -233,13 +234,13 @@ func TestExchange_MismatchAndEverything(t *testing.T) {
 		dst.set(2, "default")
 		pairtest.Quiet(10 * time.Second)
 		worker.Log.Want(t, "The checksum of both databases match. Counter reset.")
-		dst.set(9, "default") // an agent that the master has not
+		dst.set(9, "default") // an agent that the master doesn't know
 		pairtest.Quiet(30 * time.Second)
 		worker.Log.Want(t, "No agent of the master's had other groups here, but the checksums differ: this node has agents that the master has not.")
 	})
 }
 
-// A worker that asks all the time gets everything once in an interval.
+// A worker gets at most one full sync per interval, however often it asks.
 func TestMaster_EverythingAtMostOnceInAnInterval(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src := newSource()
@@ -271,7 +272,7 @@ func TestMaster_EverythingAtMostOnceInAnInterval(t *testing.T) {
 	})
 }
 
-// Workers that ask at the same time share what is read once.
+// Workers that ask at the same time share one database read.
 func TestMaster_EverythingIsReadOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src := newSource()
@@ -319,12 +320,13 @@ func TestExchange_EarlyBetweenTestudoNodes(t *testing.T) {
 	})
 }
 
-// byHand makes a master's end that gives the worker's reports and requests.
+// fakeMaster returns a master's end that sends the worker's results and requests to
+// done.
 func byHand(done chan<- string) func(*pairtest.End) {
 	return pairtest.ByHand(done, cmdChangesDone, cmdChangesFailed, cmdFullDone, cmdFullFailed, cmdAsk)
 }
 
-// hand sends a message.
+// sendMessage sends text to the worker as a message with the given command.
 func hand(t *testing.T, e *pairtest.End, command, text string) error {
 	t.Helper()
 	id := e.SendText(t, text)
@@ -370,8 +372,8 @@ func TestWorker_StringsThatAreNone(t *testing.T) {
 	})
 }
 
-// Messages for which there is no room are refused, and what a 4.7.5 master then
-// takes for stored is asked for.
+// A worker with a full queue refuses messages. It then asks for a full sync, because a
+// 4.7.5 master would not resend them.
 func TestWorker_Bounds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		done := make(chan string, 99)

@@ -13,31 +13,32 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// fullData is what workers get that ask for everything, kept for a moment for
-// those that ask at the same time.
+// fullCache briefly keeps the data of a full sync, so that workers that ask at the same
+// time share one database read.
 type fullData struct {
-	mu  sync.Mutex // held while it is read
+	mu  sync.Mutex // held while the database is read
 	now *everything
 }
 
-// everything is a string with the groups of all agents.
+// fullSync is the encoded groups of all agents.
 type everything struct {
-	number uint64 // of the last message before it was read
-	data   uint64 // of the last message with changes before that
+	number uint64 // the last message made before the read
+	data   uint64 // the last message with changes made before the read
 	text   []byte // nil when there are no agents
 	chunks int
 	read   time.Time
 }
 
-// forget drops what nobody has asked for lately.
+// forget empties the cache, unless a read is in progress.
 func (f *fullData) forget() {
-	if f.mu.TryLock() { // else it is in use
+	if f.mu.TryLock() {
 		f.now = nil
 		f.mu.Unlock()
 	}
 }
 
-// readFull gives the groups of all agents, as read now or since the last change.
+// readFull returns the groups of all agents. It uses the cache if that is younger than
+// the interval and no changes were sent since.
 func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*everything, error) {
 	m.full.mu.Lock()
 	defer m.full.mu.Unlock()
@@ -61,7 +62,7 @@ func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*everything, e
 	return e, nil
 }
 
-// sendFull gives the worker the groups of all agents.
+// sendFull sends the groups of all agents to the worker.
 func (c *sending) sendFull(ctx context.Context) {
 	log := c.s.Log().With(logging.Task(taskSendFull))
 	log.Info("Starting.")
@@ -87,7 +88,7 @@ func (c *sending) sendFull(ctx context.Context) {
 	c.full.Ended, c.full.Chunks = time.Now(), r.Chunks
 	c.stored = [sha256.Size]byte{}
 	if c.next != nil && c.next.number <= all.number {
-		c.next = nil // older than what the worker has now
+		c.next = nil // the full sync was newer
 	}
 	if ok {
 		c.has, c.failures, c.owed, c.stranger = max(c.has, all.number), 0, 0, false

@@ -18,28 +18,27 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// MasterConfig is what the master's end needs.
+// MasterConfig configures a Master.
 type MasterConfig struct {
-	StartDelay time.Duration // before the first message that is not early (agent_group_start_delay)
+	StartDelay time.Duration // before the first periodic message (agent_group_start_delay)
 	Interval   time.Duration // between messages (sync_agent_groups); 0 means 10 s
-	// Early is the shortest time between two messages when the Source says that
-	// something has changed. Only Testudo workers get these. 0 waits for the
-	// interval.
+	// Early is the shortest time between two messages that a change in the Source
+	// triggers. Only Testudo workers get such messages. 0 disables them.
 	Early time.Duration
-	// Patience is how long a worker may take for one message; 0 means 2 minutes.
+	// Patience is how long a worker may take to store one message; 0 means 2 minutes.
 	Patience time.Duration
 
 	Log *slog.Logger
 }
 
 const (
-	// mostFailures is how often a worker may fail to store a message before it
-	// is no longer waited for. Its checksum tells it then what it lacks.
+	// maxFailures is how many messages in a row a worker may fail to store before the
+	// master stops waiting for it. The checksum later reveals the gap.
 	mostFailures = 3
-	// mostAway is how many workers are remembered that are not connected.
+	// maxAway is how many disconnected workers the master remembers.
 	mostAway = 1024
-	// mostOpen is how many messages are remembered that not every worker has
-	// confirmed. What is forgotten is in later messages.
+	// maxOpen is how many unconfirmed messages the master tracks. Dropping one loses
+	// nothing, because later messages repeat its changes.
 	mostOpen = 16
 )
 
@@ -47,39 +46,39 @@ const (
 type Master struct {
 	cfg      MasterConfig
 	src      Source
-	progress chan struct{} // poked when a worker has confirmed, failed or gone
+	progress chan struct{} // signalled when a worker confirms, fails or disconnects
 	full     fullData
 	source   logging.Recurring
 	unmarked logging.Recurring
 
 	mu      sync.Mutex
-	workers map[*sending]struct{} // connected ones
-	number  uint64                // of the last message
-	data    uint64                // of the last message with changes
-	settled uint64                // of the newest message that was confirmed
-	away    map[string]uint64     // by name, the newest message that a worker had stored when it left
-	open    []unconfirmed         // by number
+	workers map[*sending]struct{} // connected workers
+	number  uint64                // number of the last message
+	data    uint64                // number of the last message with changes
+	settled uint64                // number of the newest confirmed message
+	away    map[string]uint64     // for each disconnected worker, the newest message it had stored
+	open    []unconfirmed         // oldest first
 }
 
-// message is one state of the master's changes, for all workers.
+// message holds the master's pending changes at one moment. All workers get the same
+// message.
 type message struct {
 	number uint64
-	text   []byte // with all changes
+	text   []byte // the changes and the checksum
 	chunks int
-	bare   []byte            // with the checksum only; nil when there is none
-	digest [sha256.Size]byte // of the changes; zero without any
+	bare   []byte            // the checksum alone; nil if there is none
+	digest [sha256.Size]byte // of the changes; zero if there are none
 }
 
-// unconfirmed is a message that has not reached all workers that were connected
-// when it was made. Every later message holds its changes too, in their newest
-// form, as long as it is not confirmed.
+// unconfirmed is a message that some of its workers have not stored yet. Until they
+// have, every later message repeats its changes in their newest form.
 type unconfirmed struct {
 	number  uint64
 	workers []*sending
 	confirm func(context.Context) error
 }
 
-// NewMaster returns the master's end over its database.
+// NewMaster returns a Master that reads the groups from src.
 func NewMaster(cfg MasterConfig, src Source) *Master {
 	cfg.Interval = cmp.Or(cfg.Interval, 10*time.Second)
 	cfg.Patience = cmp.Or(cfg.Patience, 2*time.Minute)
@@ -89,7 +88,7 @@ func NewMaster(cfg MasterConfig, src Source) *Master {
 	return &Master{cfg: cfg, src: src, progress: make(chan struct{}, 1), workers: make(map[*sending]struct{}), away: make(map[string]uint64)}
 }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := newSending(m, s)
 	mux.Handle(cmdChangesDone, c.changes.HandleDone)
@@ -129,11 +128,10 @@ func (m *Master) find(worker string) *sending {
 	return nil
 }
 
-// arrived makes a worker known. One that was away while a change was taken for
-// sent gets everything: the checksum would mostly, but not always, tell that it
-// lacks something, and only after several messages. What happened before our
-// start we do not know: a Testudo worker gets everything then, a 4.7.5 worker is
-// left to the checksum.
+// arrived registers a connected worker. If changes were confirmed while the worker was
+// away, it gets a full sync: the checksum takes several messages to reveal a gap, and
+// can miss one. A worker that this process has never seen gets a full sync if it is a
+// Testudo node; a 4.7.5 worker relies on the checksum.
 func (m *Master) arrived(c *sending) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -141,7 +139,7 @@ func (m *Master) arrived(c *sending) {
 	had, known := m.away[c.s.Name()]
 	c.met(known, had < m.settled)
 	delete(m.away, c.s.Name())
-	for i := range m.open { // what is not confirmed yet comes with the next message
+	for i := range m.open { // the next message brings it the unconfirmed changes
 		m.open[i].workers = append(slices.Clip(m.open[i].workers), c)
 	}
 }
@@ -156,7 +154,7 @@ func (m *Master) left(c *sending) {
 	wakeup.Notify(m.progress)
 }
 
-// settledAfter says whether a later message has been confirmed.
+// settledAfter reports whether a message later than number has been confirmed.
 func (m *Master) settledAfter(number uint64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -173,7 +171,7 @@ func (m *Master) connected() []*sending {
 	return list
 }
 
-// Run sends what has changed, each interval and soon after a change, until ctx
+// Run sends the pending changes every interval, and soon after a change, until ctx
 // ends.
 func (m *Master) Run(ctx context.Context) error {
 	log := m.cfg.Log.With(logging.Task(taskLocal))
@@ -186,7 +184,7 @@ func (m *Master) Run(ctx context.Context) error {
 	defer turn.Stop()
 	defer early.Stop()
 	early.Stop()
-	last, due := time.Now(), false // due: early runs
+	last, due := time.Now(), false // due: the early timer is running
 	var late lateRound
 	for {
 		select {
@@ -215,27 +213,26 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 }
 
-// lateRound is a round that waits for a worker to be free.
+// lateRound is a round that was postponed because all workers were busy.
 type lateRound struct {
 	waits bool
-	early bool // all that wait are
+	early bool // all postponed rounds were early ones
 }
 
-// is takes down what became of a round.
+// record notes whether a round was done or postponed.
 func (l *lateRound) is(done, early bool) {
 	switch {
 	case !done:
 		l.waits, l.early = true, early && (l.early || !l.waits)
-	case early && !l.early: // does not stand for one that waits for all workers
+	case early && !l.early: // an early round can't replace a postponed periodic one
 	default:
 		l.waits = false
 	}
 }
 
-// round makes a message and gives it to the workers; an early one only to those
-// that are Testudo nodes. It is not done, and to be done when a worker has become
-// free, while all are busy: a message may be large, and would have to wait until a
-// newer one took its place.
+// round builds a message and offers it to the workers, or only to the Testudo workers
+// if early is set. If all workers are busy it returns false and builds nothing: a
+// message can be large, and a newer one would replace it anyway.
 func (m *Master) round(ctx context.Context, log *slog.Logger, early bool) (done bool) {
 	m.confirm(ctx, log)
 	workers := m.connected()
@@ -274,15 +271,15 @@ func (m *Master) round(ctx context.Context, log *slog.Logger, early bool) (done 
 	return true
 }
 
-// isNothing tells chunks that are not worth a message: no agent, no checksum.
+// isEmptyChunk reports whether a chunk has neither agents nor a checksum.
 func isNothing(chunk []byte) bool {
 	return string(chunk) == "[]" || string(chunk) == `[{"data":[]}]`
 }
 
-// noAgents is the beginning of a chunk that holds the checksum only.
+// noAgents is the start of a chunk without agents.
 const noAgents = `[{"data":[]`
 
-// message makes the message that all workers get.
+// message builds the next message, and tracks it as unconfirmed if it has changes.
 func (m *Master) message(list [][]byte, confirm func(context.Context) error, workers []*sending) *message {
 	msg := &message{text: chunks.Encode(setCommand, payload, list), chunks: len(list)}
 	last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1]))
@@ -311,15 +308,15 @@ func (m *Master) message(list [][]byte, confirm func(context.Context) error, wor
 	if changes {
 		m.data = msg.number
 		m.open = append(m.open, unconfirmed{msg.number, workers, confirm})
-		if len(m.open) > mostOpen { // the oldest is the nearest to its end
+		if len(m.open) > mostOpen { // keep the oldest, which will be confirmed first
 			m.open = slices.Delete(m.open, 1, 2)
 		}
 	}
 	return msg
 }
 
-// confirm takes down the newest message that has reached every worker for which
-// it was made, and with it those before.
+// confirm finds the newest message that all of its workers have stored, and marks its
+// changes as sent. That also settles all earlier messages.
 func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 	m.mu.Lock()
 	var done *unconfirmed
@@ -335,7 +332,7 @@ func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 		return
 	}
 	if err := done.confirm(ctx); err != nil {
-		if ctx.Err() == nil { // they stay pending, and are sent again
+		if ctx.Err() == nil { // the changes stay pending and are sent again
 			m.unmarked.Fail(log, slog.LevelError, "Could not take down that the workers have the groups: "+logging.Quote(err.Error()))
 		}
 		return
@@ -343,9 +340,9 @@ func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 	m.unmarked.Recovered(log, "What the workers have is taken down again.")
 }
 
-// reachedLocked says whether every worker of a message that is still connected,
-// and at least one, has stored it. A worker that keeps failing is not waited
-// for, nor is one that is gone: they catch up by the checksum.
+// reachedLocked reports whether all workers of a message, and at least one, have stored
+// it. It ignores workers that have disconnected or keep failing; they catch up through
+// the checksum.
 func (m *Master) reachedLocked(u unconfirmed) bool {
 	reached := false
 	for _, c := range u.workers {

@@ -24,14 +24,14 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// life is what is known of an agent's connection.
+// keepAlive is the last keep-alive of an agent.
 type life struct {
 	ID    agent.ID `json:"id"`
 	Node  string   `json:"node_name"`
-	Alive int64    `json:"last_keepalive"` // nanoseconds here: all differ
+	Alive int64    `json:"last_keepalive"` // in nanoseconds, so that all values differ
 }
 
-// heard is what the master's database has of all agents' lives.
+// masterKeepAlives is the master's table of keep-alives.
 type heard struct {
 	mu    sync.Mutex
 	lives map[agent.ID]life
@@ -52,10 +52,10 @@ func (h *heard) SetSyncInfo(_ context.Context, list []byte) error {
 	return nil
 }
 
-// hears is the same in a worker's database.
+// workerKeepAlives is a worker's table of keep-alives.
 type hears struct {
 	master *heard
-	lost   []string // changes that were confirmed and are not there
+	lost   []string // changes that were confirmed but are missing on the master
 
 	mu      sync.Mutex
 	lives   map[agent.ID]life
@@ -119,7 +119,7 @@ func (h *hears) confirm(arrived func() []agent.ID) {
 	}
 }
 
-// process is a node that runs, stops and runs again. Its databases stay.
+// process is a node that can be stopped and started. Its databases survive.
 type process struct {
 	start  func(ctx context.Context, run func(func(context.Context) error))
 	cancel context.CancelFunc
@@ -154,7 +154,7 @@ type modelWorker struct {
 	groups *sink
 	lives  *hears
 	faults *faultnet.Control
-	lags   []func() // changes of its agents that it has not heard of yet
+	lags   []func() // added and removed agents that have not reached it yet
 }
 
 // model is a master and three workers with databases in memory.
@@ -167,7 +167,7 @@ type model struct {
 	lives   *heard
 	master  process
 
-	restarted bool // the master has been
+	restarted bool // the master has been restarted
 	workers   []*modelWorker
 	agents    []agent.ID
 	last      agent.ID
@@ -232,7 +232,7 @@ func (m *model) anyGroups() []string {
 	return all[:m.IntN(4)]
 }
 
-// step is one thing that happens.
+// step makes one random change or fault.
 func (m *model) step() {
 	if len(m.agents) == 0 {
 		m.enrol()
@@ -242,7 +242,7 @@ func (m *model) step() {
 	switch n := m.IntN(100); {
 	case n < 20:
 		m.enrol()
-	case n < 45: // a keep-alive, here or there
+	case n < 45: // a keep-alive at any worker
 		w.groups.mu.Lock()
 		_, known := w.groups.groups[id]
 		w.groups.mu.Unlock()
@@ -253,11 +253,11 @@ func (m *model) step() {
 		m.groups.set(id, m.anyGroups()...)
 	case n < 74:
 		m.remove(id)
-	case n < 77: // behind the master's back
+	case n < 77: // a local change that the master doesn't know
 		w.groups.mu.Lock()
 		if _, known := w.groups.groups[id]; known {
-			// Never a group of the master's: the checksum does not say which
-			// agent has which groups, so that two exchanged ones look right.
+			// Use a group that the master never assigns. The checksum does not cover
+			// agent ids, so it would miss two agents with swapped groups.
 			w.groups.groups[id] = []string{"odd"}
 		}
 		w.groups.mu.Unlock()
@@ -275,7 +275,7 @@ func (m *model) step() {
 	}
 }
 
-// enrol makes an agent known to the master, and later to the workers.
+// enrol adds an agent to the master at once, and to the workers later.
 func (m *model) enrol() {
 	m.last++
 	id := m.last
@@ -300,7 +300,7 @@ func (m *model) remove(id agent.ID) {
 	}
 }
 
-// tell lets a worker hear of agents that came and went.
+// catchUp applies up to n of the worker's pending agent additions and removals.
 func (w *modelWorker) tell(n int) {
 	for ; n > 0 && len(w.lags) > 0; n-- {
 		w.lags[0]()
@@ -315,12 +315,12 @@ func (m *model) heal() {
 	}
 }
 
-// wrong says what is not as it should be once everything has come to rest.
+// differences lists where the databases disagree.
 func (m *model) wrong() (what []string) {
 	for _, w := range m.workers {
 		differs := w.groups.differs(m.groups)
 		if m.restarted && w.plain && w.groups.checksum() == m.groups.checksum() {
-			differs = nil // nobody can tell that it missed something before
+			differs = nil // the checksum can't reveal changes missed before the restart
 		}
 		for _, d := range differs {
 			what = append(what, w.name+": "+d)
@@ -355,8 +355,8 @@ func (m *model) end() {
 	m.master.down()
 }
 
-// Whatever happens on the way, in the end all databases agree and nothing that
-// was confirmed is lost. TESTUDO_SEEDS is how many histories are tried.
+// After any sequence of faults, all databases converge and no confirmed change is lost.
+// TESTUDO_SEEDS sets the number of random histories.
 func TestModel_AllDatabasesAgree(t *testing.T) {
 	seeds := 1000
 	if n, err := strconv.Atoi(os.Getenv("TESTUDO_SEEDS")); err == nil {

@@ -19,8 +19,7 @@ import (
 
 func inBubble(t *testing.T, f func(t *testing.T)) { t.Helper(); synctest.Test(t, f) }
 
-// groupsOf is the groups of all agents of a fake database, with what the
-// original derives from them.
+// groupsOf maps the agents of a fake database to their groups.
 type groupsOf map[agent.ID][]string
 
 func (g groupsOf) ids() []agent.ID {
@@ -32,7 +31,7 @@ func (g groupsOf) ids() []agent.ID {
 	return ids
 }
 
-// hash is empty when no agent has a group.
+// hash returns the checksum as Wazuh computes it, or "" if no agent has a group.
 func (g groupsOf) hash() string {
 	h, any := sha1.New(), false
 	for _, id := range g.ids() {
@@ -47,7 +46,7 @@ func (g groupsOf) hash() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// list writes agents as chunks of at most perChunk.
+// list encodes agents as chunks of at most perChunk agents.
 func (g groupsOf) list(ids []agent.ID, perChunk int) (list [][]byte) {
 	for some := range slices.Chunk(ids, perChunk) {
 		rows := make([]entry, 0, len(some))
@@ -69,8 +68,8 @@ type source struct {
 	pending  pairtest.Pending[agent.ID]
 	perChunk int
 	err      error
-	full     int // times that everything was read
-	looks    int // times that changes were
+	full     int // calls of AllGroups
+	looks    int // calls of PendingGroups
 	changed  chan struct{}
 }
 
@@ -153,12 +152,11 @@ func (s *source) AllGroups(context.Context) ([][]byte, error) {
 	return s.groups.list(s.groups.ids(), s.perChunk), nil
 }
 
-// sink is a worker's database in memory. It knows the agents that have an
-// entry.
+// sink is a worker's database in memory. It knows only the agents in its map.
 type sink struct {
 	mu     sync.Mutex
 	groups groupsOf
-	sets   int // lists that were stored
+	sets   int // successful calls of SetSyncGroups
 	recalc int
 	err    error
 	slow   time.Duration
@@ -237,7 +235,7 @@ func (s *sink) GroupsOf(_ context.Context, ids []agent.ID) (map[agent.ID][]strin
 	return found, s.err
 }
 
-// set changes groups behind the master's back, or makes an agent known.
+// set adds an agent, or changes its groups without the master's knowledge.
 func (s *sink) set(id agent.ID, groups ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -250,7 +248,7 @@ func (s *sink) remove(id agent.ID) {
 	delete(s.groups, id)
 }
 
-// differs says where a worker's groups are not the master's.
+// differs lists the agents whose groups differ from the master's.
 func (s *sink) differs(src *source) (what []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

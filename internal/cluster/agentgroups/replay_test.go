@@ -17,9 +17,8 @@ import (
 
 func newAgent(id int) agent.ID { return agent.ID(id) }
 
-// groupStrings are the recorded messages of the exchange in their order: the
-// text of a string stands in the place of its id. The test is skipped by name
-// where the recording is absent.
+// groupStrings returns the recorded messages of the exchange in order, with each string
+// id replaced by the string's text. It skips the test if the recording is absent.
 func groupStrings(t *testing.T) (list []pairtest.Recorded) {
 	t.Helper()
 	strs := map[string]string{}
@@ -38,7 +37,7 @@ func groupStrings(t *testing.T) (list []pairtest.Recorded) {
 	return list
 }
 
-// recordedAgents are the groups of the agents in a recorded string.
+// recordedAgents returns the assignments and the checksum in a recorded string.
 func recordedAgents(t *testing.T, text string) (agents []entry, hash string) {
 	t.Helper()
 	str, err := chunks.Decode([]byte(text))
@@ -59,9 +58,8 @@ func recordedAgents(t *testing.T, text string) (agents []entry, hash string) {
 	return agents, hash
 }
 
-// The master's half of the recording, played to our worker: the same reports,
-// and after the groups were changed behind its back the same request for
-// everything.
+// Replays the recorded master to our worker. The worker must send the same results, and
+// the same request for a full sync after its groups were changed locally.
 func TestRecording_MasterToOurWorker(t *testing.T) {
 	frames := groupStrings(t)
 	inBubble(t, func(t *testing.T) {
@@ -86,7 +84,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 				}
 				continue
 			}
-			if f.At > 70 && seen[cmdFull] == 0 && seen["broken"] == 0 { // then it was done to the real one
+			if f.At > 70 && seen[cmdFull] == 0 && seen["broken"] == 0 { // the recorded worker's groups were changed at this point
 				seen["broken"]++
 				dst.set(agents[0].ID, "web")
 			}
@@ -102,7 +100,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 	})
 }
 
-// untimed is a report without the time it took.
+// untimed returns a result without its duration.
 func untimed(t *testing.T, report string) string {
 	t.Helper()
 	command, text, _ := strings.Cut(report, " ")
@@ -114,8 +112,8 @@ func untimed(t *testing.T, report string) string {
 	return command + " " + string(r.JSON())
 }
 
-// The worker's half of the recording, played to our master, which has the same
-// groups: it sends the same bytes.
+// Replays the recorded worker to our master. With the same groups, our master must send
+// the same bytes as the recorded one.
 func TestRecording_WorkerToOurMaster(t *testing.T) {
 	frames := groupStrings(t)
 	inBubble(t, func(t *testing.T) {

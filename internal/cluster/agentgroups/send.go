@@ -15,9 +15,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// sending is the conversation with one worker. It gets one message at a time;
-// of those that come up meanwhile only the newest is kept, since it holds all
-// changes of the others that are not confirmed.
+// workerLink sends messages to one worker, one at a time. While it is busy it keeps
+// only the newest message, which includes all unconfirmed changes.
 type sending struct {
 	m          *Master
 	s          *session.Session
@@ -29,14 +28,14 @@ type sending struct {
 	problem    status.Tracker
 
 	mu       sync.Mutex
-	busy     bool // something is on its way
+	busy     bool // a transfer is in progress
 	next     *message
-	wanted   bool              // the worker has asked for everything
-	owed     int               // tries left to give it everything, because it has missed something
-	stranger bool              // this master has not had it before
-	lastFull time.Time         // it got everything
-	has      uint64            // number of the newest message that it has stored
-	stored   [sha256.Size]byte // digest of the changes it has stored last
+	wanted   bool              // the worker has asked for a full sync
+	owed     int               // attempts left at a full sync, after the worker missed changes
+	stranger bool              // this process has not seen the worker before
+	lastFull time.Time         // start of the last full sync
+	has      uint64            // number of the newest message that the worker has stored
+	stored   [sha256.Size]byte // digest of the changes that the worker stored last
 	failures int               // in a row
 	last     Status
 	full     Status
@@ -51,16 +50,16 @@ func newSending(m *Master, s *session.Session) *sending {
 
 func (c *sending) isTestudo() bool { return c.s.PeerHas(session.FeatureAgents) }
 
-// confirmed says whether the worker has stored a message, and whether it fails
-// so often that nobody waits for it.
+// confirmed reports whether the worker has stored a message, and whether it has failed
+// too often to be waited for.
 func (c *sending) confirmed(number uint64) (has, behind bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.has >= number, c.failures >= mostFailures
 }
 
-// newest is the number of the newest message that the worker has stored. What
-// it is owed it has not.
+// newest returns the number of the newest message that the worker has stored, or 0 if
+// it needs a full sync.
 func (c *sending) newest() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -70,8 +69,8 @@ func (c *sending) newest() uint64 {
 	return c.has
 }
 
-// met takes down what is known of a worker that has just connected: nothing, or
-// whether it has missed something.
+// setHistory records whether the master has seen this worker before, and whether the
+// worker has missed changes.
 func (c *sending) met(known, missed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -93,7 +92,7 @@ func (c *sending) isBehind() bool {
 	return c.failures >= mostFailures
 }
 
-// offer replaces the message that waits.
+// offer queues msg, replacing any queued message.
 func (c *sending) offer(msg *message) {
 	c.mu.Lock()
 	c.next = msg
@@ -101,7 +100,7 @@ func (c *sending) offer(msg *message) {
 	wakeup.Notify(c.wake)
 }
 
-// asked is the worker's request for everything.
+// handleAsk handles the worker's request for a full sync.
 func (c *sending) asked(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	c.wanted = true
@@ -110,7 +109,7 @@ func (c *sending) asked(context.Context, *session.Session, []byte) (session.Repl
 	return session.OK("All agent-groups follow"), nil
 }
 
-// run sends one message after the other while the session lives.
+// run sends messages until the session ends.
 func (c *sending) run(ctx context.Context) {
 	c.m.arrived(c)
 	defer c.m.left(c)
@@ -136,7 +135,7 @@ func (c *sending) run(ctx context.Context) {
 	}
 }
 
-// done says that the worker is free again.
+// done marks the worker as free.
 func (c *sending) done() {
 	c.mu.Lock()
 	c.busy = false
@@ -144,8 +143,8 @@ func (c *sending) done() {
 	wakeup.Notify(c.m.progress)
 }
 
-// take gives what is to be sent next, or how long to wait. Everything is sent
-// at most once in an interval.
+// take returns the next message, or that a full sync is due, or how long to wait. It
+// allows at most one full sync per interval.
 func (c *sending) take() (msg *message, full bool, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -164,7 +163,7 @@ func (c *sending) take() (msg *message, full bool, wait time.Duration) {
 	return msg, false, wait
 }
 
-// send gives the worker a message and waits for what becomes of it.
+// send sends a message to the worker and waits for the result.
 func (c *sending) send(ctx context.Context, msg *message) {
 	log := c.s.Log().With(logging.Task(taskSend))
 	log.Info("Starting.")
@@ -172,7 +171,7 @@ func (c *sending) send(ctx context.Context, msg *message) {
 	c.last = Status{Started: time.Now()}
 	text, n := msg.text, msg.chunks
 	if c.stored == msg.digest && msg.bare != nil && msg.digest != [sha256.Size]byte{} {
-		text, n = msg.bare, 1 // it has these changes already; others have not
+		text, n = msg.bare, 1 // the worker has these changes; they are repeated for other workers
 	}
 	c.mu.Unlock()
 	log.Debug("Sending chunks.")
@@ -180,7 +179,7 @@ func (c *sending) send(ctx context.Context, msg *message) {
 	if ctx.Err() != nil {
 		return
 	}
-	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // it was not waited for
+	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // the master went on without this worker
 	c.mu.Lock()
 	c.last.Ended, c.last.Chunks = time.Now(), r.Chunks
 	if ok {
@@ -199,10 +198,10 @@ func (c *sending) send(ctx context.Context, msg *message) {
 	}
 }
 
-// hand sends a string and logs what became of it. ok says that all of it is
-// stored.
+// transfer sends text, waits for the result and logs it. ok is true if the worker
+// stored all n chunks.
 func (c *sending) hand(ctx context.Context, log *slog.Logger, box *chunks.Outbox, text []byte, n int) (r chunks.Result, ok bool) {
-	box.Forget() // they go one after the other
+	box.Forget() // only one transfer runs at a time
 	sent, err := box.Send(ctx, c.s, text)
 	if err == nil {
 		r, err = sent.Wait(ctx, c.m.cfg.Patience)

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// fileDelay is how long the agents and groups of two healthy nodes may differ: files
-	// travel apart from assignments, and a master keeps an agent without a key for up to
-	// two minutes.
+	// fileDelay is how long the agents and groups of two healthy nodes may differ.
+	// Files travel separately from assignments, and a master keeps an agent without a
+	// key for up to two minutes.
 	fileDelay = 3 * time.Minute
 	// retryPause is the shortest time between two attempts to store waiting assignments.
 	retryPause = 200 * time.Millisecond
@@ -26,19 +26,20 @@ const (
 	maxWaiting = 64 << 20
 	// retryAgents is how many assignments are looked up at once.
 	retryAgents = 1000
-	// listBytes is about the size of a list for the database, whose socket takes 64 KiB.
+	// listBytes is the approximate size of one list sent to the database, whose socket
+	// accepts 64 KiB.
 	listBytes = 24 << 10
 )
 
-// waitingRoom stores the master's assignments. It keeps an assignment that has overtaken
-// the agent's key or the group's directory until the database has both. After fileDelay
-// it drops the assignment, and the checksum tells if something is missing.
+// waitingRoom stores the master's assignments in the database. An assignment that
+// arrives before the agent's key or the group's directory waits until the database has
+// both. After fileDelay it is dropped; the checksum then reveals any gap.
 type waitingRoom struct {
 	sink Sink
 	most int           // bytes
-	wake chan struct{} // poked while assignments wait
+	wake chan struct{} // signalled while assignments wait
 
-	mu      sync.Mutex // held while assignments are stored, so that the newest stays
+	mu      sync.Mutex // held while storing, so that a retry can't overwrite a newer assignment
 	waiting map[agent.ID]waiter
 	bytes   int
 }
@@ -158,7 +159,8 @@ func (r *waitingRoom) write(ctx context.Context, all []entry) error {
 	return nil
 }
 
-// run retries until ctx ends, and spends at most a tenth of the time on that.
+// run retries the waiting assignments until ctx ends. It spends at most a tenth of its
+// time on them.
 func (r *waitingRoom) run(ctx context.Context, log *slog.Logger) {
 	for pause := retryPause; ; {
 		select {

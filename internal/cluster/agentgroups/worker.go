@@ -17,16 +17,16 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// WorkerConfig is what the worker's end needs.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	Timeout time.Duration // for the chunks of one message (timeout_agent_groups); 0 means 40 s
-	// Mismatches is how many times in a row the checksums may differ before
-	// everything is asked for (agent_groups_mismatch_limit); 0 means 5.
+	// Mismatches is how many times in a row the checksums may differ before the worker
+	// asks for a full sync (agent_groups_mismatch_limit); 0 means 5.
 	Mismatches int
 }
 
-// maxStrings is how many messages may wait. A 4.7.5 master takes all it sends
-// for stored, so a slow database must not make it lose any at once.
+// maxStrings is how many messages may be queued. A 4.7.5 master never resends a
+// message, so the queue must absorb a slow database.
 const maxStrings = 4
 
 // Worker is the worker's end of the exchange.
@@ -40,7 +40,7 @@ type Worker struct {
 	full    Status
 }
 
-// NewWorker returns the worker's end over its database.
+// NewWorker returns a Worker that stores the groups in sink.
 func NewWorker(cfg WorkerConfig, sink Sink) *Worker {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Mismatches = cmp.Or(cfg.Mismatches, 5)
@@ -49,32 +49,32 @@ func NewWorker(cfg WorkerConfig, sink Sink) *Worker {
 	}}
 }
 
-// Status is how the last receptions went: of changes, and of everything.
+// Status returns the latest transfer of changes and the latest full sync.
 func (w *Worker) Status() (changes, full Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.changes, w.full
 }
 
-// applying is the conversation with one master. Its messages are worked on one
-// after the other, and what is not guarded belongs to that work.
+// masterLink is the worker's state for one session. Messages are processed one at a
+// time, so the fields need no lock.
 type applying struct {
 	w     *Worker
 	s     *session.Session
 	inbox chunks.Inbox
 
-	masters   chunks.Groups // checksum of the message being worked on
-	different int           // checksums in a row that were
-	refused   int           // of inbox, as far as that has been acted upon
-	asked     bool          // everything has been asked for
+	masters   chunks.Groups // the checksum in the current message
+	different int           // checksum mismatches in a row
+	refused   int           // inbox.Refused() when last checked
+	asked     bool          // a full sync has been requested
 	ours      string        // our checksum at the last mismatch
-	unchanged time.Time     // since when it has neither changed nor matched
-	theirs    string        // the master's checksum then
+	unchanged time.Time     // since when our checksum has neither changed nor matched
+	theirs    string        // the master's checksum at the last mismatch
 	calm      int           // mismatches in a row of these two checksums, while no assignment waited
-	diff      difference    // found in everything
+	diff      difference    // found during the last full sync
 }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &applying{w: w, s: s, inbox: chunks.Inbox{Most: maxStrings}}
 	mux.Handle(cmdChanges, c.inbox.Handle(chunks.Kind{
@@ -91,7 +91,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // storeChanges stores the chunks of a message.
 func (c *applying) storeChanges(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	c.masters = chunks.Groups{}
-	if len(list) > 0 { // the checksum counts, whatever becomes of the chunks
+	if len(list) > 0 { // use the checksum even if storing fails
 		if last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1])); err == nil {
 			c.masters = last
 		}
@@ -99,21 +99,21 @@ func (c *applying) storeChanges(ctx context.Context, log *slog.Logger, list [][]
 	return c.store(ctx, log, list, c.w.room.store)
 }
 
-// store stores chunks by set, which gets the list of agents of each.
+// store calls set with the list of agents in each chunk.
 func (c *applying) store(ctx context.Context, log *slog.Logger, list [][]byte, set func(context.Context, []byte) error) (chunks.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.w.cfg.Timeout)
 	defer cancel()
 	return chunks.Store(ctx, log, what, list, func(ctx context.Context, chunk []byte) error {
 		g, err := chunks.ParseGroups(chunk)
 		if err != nil || string(g.Data) == "[]" {
-			return err // a message with the checksum only is the usual one
+			return err // most messages carry only the checksum
 		}
 		return set(ctx, g.Data)
 	})
 }
 
-// compare compares our checksum with the master's. When they have differed for
-// too long everything is asked for.
+// compare compares our checksum with the master's, and asks for a full sync after too
+// many mismatches.
 func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
 	c.w.mu.Lock()
 	c.w.changes = Status{Started: began, Ended: time.Now(), Chunks: r.Chunks}
@@ -144,7 +144,7 @@ func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Tim
 		log.Debug(fmt.Sprintf("The checksum of master (%s) and worker (%s) are different.", shown(c.masters.Hash), shown(ours)))
 	}
 	c.noteMismatch(ours)
-	if refused := c.inbox.Refused(); refused > c.refused { // of what we refuse a 4.7.5 master sends nothing again
+	if refused := c.inbox.Refused(); refused > c.refused { // a 4.7.5 master does not resend messages that we refused
 		c.refused, c.different = refused, max(c.different, c.w.cfg.Mismatches)
 	}
 	log.Debug(fmt.Sprintf("Checksum comparison failed (%d/%d).", c.different, c.w.cfg.Mismatches))
@@ -165,7 +165,7 @@ func (c *applying) noteMismatch(ours string) {
 	c.different++
 }
 
-// shown is a checksum in the log.
+// formatHash formats a checksum for the log.
 func shown(hash string) string {
 	if hash == "" {
 		return "None"
@@ -173,7 +173,7 @@ func shown(hash string) string {
 	return logging.Quote(hash)
 }
 
-// ask asks the master for everything.
+// ask requests a full sync.
 func (c *applying) ask(ctx context.Context, log *slog.Logger) {
 	c.different = 0
 	if _, err := c.s.Request(ctx, cmdAsk, nil); err != nil {
@@ -186,7 +186,7 @@ func (c *applying) ask(ctx context.Context, log *slog.Logger) {
 	log.Info("Sent request to obtain all agent-groups information from the master node.")
 }
 
-// storeAll stores the groups of all agents, and finds out which were different.
+// storeAll stores a full sync, and records which agents had different groups.
 func (c *applying) storeAll(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	c.diff = difference{}
 	return c.store(ctx, log, list, func(ctx context.Context, data []byte) error {
@@ -197,7 +197,7 @@ func (c *applying) storeAll(ctx context.Context, log *slog.Logger, list [][]byte
 	})
 }
 
-// explain says which agents had other groups than on the master.
+// explain logs the agents whose groups differed from the master's.
 func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
 	c.w.mu.Lock()
 	c.w.full = Status{Started: began, Ended: time.Now(), Chunks: r.Chunks}
@@ -205,7 +205,8 @@ func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Tim
 	if c.diff.incomplete || len(r.Errors) > 0 && c.diff.count == 0 {
 		return
 	}
-	// Differences are usual after a start or an absence, and while agents come and go.
+	// Differences are normal after a start or a disconnection, and while agents are
+	// added or removed.
 	level := slog.LevelInfo
 	unexplained := c.diff.count > 0 && c.calm >= c.w.cfg.Mismatches
 	if c.asked && (unexplained || time.Since(c.unchanged) > fileDelay) {
@@ -220,7 +221,7 @@ func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Tim
 	c.asked = false
 }
 
-// recalculate computes the checksums anew from the groups.
+// recalculate recomputes the checksums from the stored groups.
 func (c *applying) recalculate(ctx context.Context, log *slog.Logger, _ chunks.Result) {
 	log.Debug("Recalculating agent-group hash.")
 	if err := c.w.sink.RecalculateGroupHashes(ctx); err != nil && ctx.Err() == nil {

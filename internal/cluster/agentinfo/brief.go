@@ -12,34 +12,34 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// wholeAgents is how many agents that go whole are read at once: some 3 MB, while
-// as many are on their way and as many are stored.
+// wholeAgents is how many complete agent rows are read at once, about 3 MB. Up to three
+// such batches are in memory: one being read, one sent and one stored.
 const wholeAgents = 4000
 
-// errNotBrief is the end of an exchange whose master takes no agents in brief.
+// errNotBrief is returned when the master does not accept brief rows.
 var errNotBrief = errors.New("the master takes no agents in brief")
 
-// portion is a part of what is to be sent.
+// portion is one batch of agents read from the database.
 type portion struct {
 	chunks  [][]byte
 	last    agent.ID
 	confirm func(ctx context.Context, whole []agent.ID) error
 
-	open   int  // strings without a result
-	failed bool // one of them was not stored
+	open   int  // strings sent whose result is outstanding
+	failed bool // the master failed to store one of the strings
 	whole  []agent.ID
 }
 
-// flow is one kind of strings.
+// flow describes how to send one form of rows, brief or complete.
 type flow struct {
-	command, text string // that names a string; that stands in it
+	command, text string // the cluster command, and the database command inside the string
 	next          func(ctx context.Context, after agent.ID) (*portion, error)
 }
 
-// sendBoth sends what the master need not have whole in brief, and then the rest,
-// with what the master has asked for. It is errNotBrief when the master cannot
-// take, or not store, the former: then everything goes whole for the rest of the
-// session.
+// sendBoth first sends brief rows, which hold only the fields that change often. Then
+// it sends complete rows for the other agents, and for those that the master asked for.
+// If the master can't accept or store brief rows, it returns errNotBrief, and the
+// session uses only complete rows from then on.
 func (c *reporting) sendBoth(ctx context.Context, log *slog.Logger, total *chunks.Result) error {
 	err := c.stream(ctx, log, total, flow{cmdBrief, briefCommand, func(ctx context.Context, after agent.ID) (*portion, error) {
 		list, last, confirm, err := c.brief.PendingBrief(ctx, after, c.w.cfg.Agents)
@@ -68,16 +68,16 @@ func (c *reporting) sendBoth(ctx context.Context, log *slog.Logger, total *chunk
 	return err
 }
 
-// sentPart is a string on its way, with so many chunks of a portion.
+// sentPart is a string that awaits its result, with the number of its chunks.
 type sentPart struct {
 	sent   *chunks.Sent
 	chunks int
 	of     *portion
 }
 
-// stream sends portion after portion: one is read while the one before is on its
-// way and another is stored. What the master has not stored of a portion keeps the
-// others not back; the end is then ErrFewer.
+// stream sends all portions in a pipeline: it reads one while the previous ones are
+// sent and stored. If the master fails to store a portion, stream goes on with the
+// others and then returns chunks.ErrFewer.
 func (c *reporting) stream(ctx context.Context, log *slog.Logger, total *chunks.Result, f flow) error {
 	var open []sentPart
 	var fewer error

@@ -10,8 +10,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// briefSource is a source for whom agents in brief are a list of one byte
-// an agent: its id.
+// briefSource is a source whose brief rows are one byte each: the agent's id.
 type briefSource struct {
 	*source
 	brief []byte

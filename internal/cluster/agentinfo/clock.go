@@ -9,8 +9,8 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// leastLead is the smallest difference between two clocks that is corrected. Tokens
-// carry whole seconds, and a request takes its time.
+// minLead is the smallest clock difference that is corrected. Smaller ones can't be
+// measured, because tokens carry whole seconds and requests take time.
 const leastLead = 3 * time.Second
 
 // clockPayload returns the payload of a request for permission: the worker's clock in
@@ -22,8 +22,8 @@ func clockPayload(s *session.Session) []byte {
 	return strconv.AppendInt(nil, time.Now().UnixMilli(), 10)
 }
 
-// measureLead returns how far the clock of a worker that asks for permission is ahead of
-// ours; 0 if neither the payload nor a token tells.
+// measureLead returns how far a worker's clock is ahead of ours, from its request for
+// permission. It returns 0 if neither the payload nor a token has a time.
 func measureLead(s *session.Session, payload []byte) time.Duration {
 	if millis, err := strconv.ParseInt(string(payload), 10, 64); err == nil {
 		return time.Until(time.UnixMilli(millis))
@@ -45,15 +45,15 @@ func (c *workerClock) lead() int64 {
 	return int64(slices.Max(*c).Round(time.Second) / time.Second)
 }
 
-// The groups of these expressions are the times in a chunk of whole agents, and in one of
-// agents in brief (docs/extensions.md).
+// These expressions capture the timestamps in a chunk of complete rows and in a chunk
+// of brief rows (docs/extensions.md).
 var (
 	wholeTimes = regexp.MustCompile(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
 	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)
 )
 
-// toOwnClock returns the chunk with lead taken off its times, none of which is then
-// after now. 0 stands for no time, and stays.
+// toOwnClock returns the chunk with lead subtracted from its timestamps, capped at the
+// current time. A timestamp of 0 means "never" and is kept.
 func toOwnClock(chunk []byte, times *regexp.Regexp, lead int64) []byte {
 	if lead == 0 {
 		return chunk

@@ -1,10 +1,9 @@
-// Package agentinfo brings what workers know of their agents to the master:
-// who is connected where, since when, with which version (docs/agentsync.md §7).
+// Package agentinfo reports the state of agents from the workers to the master: which
+// agent is connected where, since when, and with which version (docs/agentsync.md §7).
 //
-// worker.go and master.go are the two ends of the conversation; read side by
-// side they tell all of it. The worker sends what has changed in its database,
-// the master stores it in its own. A change counts as sent only when the
-// master has said that it is stored.
+// worker.go and master.go are the two ends of the exchange. The worker sends the
+// changed rows of its database, and the master stores them in its own. A change counts
+// as sent only after the master has confirmed it.
 package agentinfo
 
 import (
@@ -21,38 +20,38 @@ const (
 	cmdString     = "syn_a_w_m"
 	cmdDone       = "syn_m_a_e"
 	cmdFailed     = "syn_m_a_err"
-	cmdBrief      = "t_ag_brief" // names a string of agents in brief (docs/extensions.md)
+	cmdBrief      = "t_ag_brief" // like cmdString, for brief rows (docs/extensions.md)
 )
 
 const (
 	task = "Agent-info sync" // tag of the log lines
 	what = "agent-info"
 
-	// setCommand is what the original runs for each chunk.
+	// setCommand is the wazuh-db command that a 4.7.5 master runs for each chunk.
 	setCommand = "global sync-agent-info-set"
 	payload    = "{}"
 
-	// briefCommand stands in strings of agents in brief.
+	// briefCommand replaces setCommand in strings of brief rows.
 	briefCommand = "testudo agents brief"
 )
 
-// Status is how the exchange stands, for overviews (docs/agentsync.md §10).
+// Status describes the exchange with one worker (docs/agentsync.md §10).
 type Status struct {
-	Free    bool      // no string of the worker's is being worked on
+	Free    bool      // no transfer is in progress
 	Started time.Time // of the last finished exchange; zero when there was none
 	Ended   time.Time
-	Chunks  int // stored then
+	Chunks  int // number of chunks stored in that exchange
 
 	Problem status.Problem // on a master: failures to store the worker's strings
 }
 
 // Source is the worker's database.
 type Source interface {
-	// ReportAll marks all agents that report to the node as to be sent.
+	// ReportAll marks all agents of the node as pending.
 	ReportAll(ctx context.Context, node string) error
-	// PendingInfo returns what is to be sent of at most max agents, as JSON
-	// lists of some 64 kB. confirm takes down that it has been stored by the
-	// master, as far as it has not changed since; until then it is to be sent.
+	// PendingInfo returns the rows of at most max pending agents, as JSON lists of
+	// about 64 kB. Call confirm when the master has stored them; agents that have
+	// changed again since stay pending.
 	PendingInfo(ctx context.Context, max int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error)
 }
 
@@ -62,29 +61,29 @@ type Sink interface {
 	SetSyncInfo(ctx context.Context, list []byte) error
 }
 
-// BriefSource is a Source that can also report agents in brief, of which the
-// master has all but what changes often.
+// BriefSource is a Source that can also send brief rows. A brief row holds only the
+// fields that change often, for an agent whose other fields the master already has.
 type BriefSource interface {
 	Source
-	// PendingBrief returns agents above an id, at most max, that can be reported
-	// in brief; nil when there are none. last is the highest of them. confirm
-	// takes down that the master has them, except for those it wants whole.
+	// PendingBrief returns the brief rows of at most max pending agents with ids above
+	// after, or nil if there are none. last is the highest id returned. confirm marks
+	// them as sent, except for the agents whose complete row the master wants.
 	PendingBrief(ctx context.Context, after agent.ID, max int) (list []byte, last agent.ID, confirm func(ctx context.Context, whole []agent.ID) error, err error)
-	// PendingWhole returns other agents above an id in the same way, as
-	// PendingInfo does.
+	// PendingWhole is like PendingBrief for the agents that need a complete row. It
+	// encodes them as PendingInfo does.
 	PendingWhole(ctx context.Context, after agent.ID, max int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error)
 }
 
-// BriefSink is a Sink that takes such agents.
+// BriefSink is a Sink that accepts brief rows.
 type BriefSink interface {
 	Sink
-	// SetBrief stores what PendingBrief has given and returns the agents that it
-	// wants whole.
+	// SetBrief stores a list from PendingBrief, and returns the agents for which it
+	// needs a complete row.
 	SetBrief(ctx context.Context, list []byte) (whole []agent.ID, err error)
 }
 
-// Changer is a Source that says when something has changed. Changed's channel
-// gets a value soon after; one value may stand for many changes.
+// Changer is implemented by a Source that signals its changes. One value on the channel
+// may stand for many changes.
 type Changer interface {
 	Changed() <-chan struct{}
 }

@@ -46,7 +46,7 @@ func TestExchange_AllAgentsReachTheMaster(t *testing.T) {
 	}
 }
 
-// A database that does not let all agents be marked keeps no change back.
+// Changed agents are still sent if the database refuses to mark all agents.
 func TestExchange_AllAreNotMarked(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(3), newSink()
@@ -61,8 +61,8 @@ func TestExchange_AllAreNotMarked(t *testing.T) {
 	})
 }
 
-// A master that cannot store a chunk gets all of it again, and what it cannot
-// store keeps nothing else back.
+// If the master can't store a chunk, the whole batch is sent again. The bad chunk does
+// not block other agents.
 func TestExchange_PartlyStored(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(1000), newSink()
@@ -135,8 +135,8 @@ func TestExchange_DatabaseOfTheWorkerIsAway(t *testing.T) {
 	})
 }
 
-// The chunks of one string have a time together; what is left then is not
-// stored, and the worker learns how many were.
+// All chunks of a string share one timeout. Later chunks are not stored, and the worker
+// learns how many were.
 func TestExchange_SlowDatabase(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(100), newSink()
@@ -157,7 +157,7 @@ func TestExchange_SlowDatabase(t *testing.T) {
 	})
 }
 
-// What was under way when the connection ended is sent again by the next one.
+// Agents in flight when the connection ends are sent again in the next session.
 func TestExchange_ConnectionEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(100), newSink()
@@ -190,7 +190,7 @@ func TestExchange_EarlyBetweenTestudoNodes(t *testing.T) {
 				w := NewWorker(WorkerConfig{Node: "w1", Early: time.Second}, src)
 				pairtest.Connect(t, "w1", plain, pairtest.Of(NewMaster(MasterConfig{}, dst).Offer), pairtest.Of(w.Offer))
 				pairtest.Quiet(3 * time.Second)
-				for range 100 { // more often than it is sent
+				for range 100 { // changes come faster than they are sent
 					src.set(state{ID: 2, Alive: time.Now().Unix()})
 					pairtest.Quiet(20 * time.Millisecond)
 				}
@@ -245,7 +245,7 @@ func TestHostile_Row19_StringsThatAreNone(t *testing.T) {
 	})
 }
 
-// What a worker can make us keep is bounded.
+// The master queues a bounded number of strings and bytes.
 func TestMaster_Bounds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		done := make(chan string, 9)
@@ -277,7 +277,7 @@ func TestMaster_Bounds(t *testing.T) {
 	})
 }
 
-// A 4.7.5 worker sends everything in one string, and that may be 60 MB.
+// A 4.7.5 worker sends all agents in one string, which may reach 60 MB.
 func TestMaster_LargeString(t *testing.T) {
 	done := make(chan string, 1)
 	dst := new(collected)
@@ -294,14 +294,14 @@ func TestMaster_LargeString(t *testing.T) {
 	}
 }
 
-// strict is a 4.7.5 master: one string at a time, each with permission.
+// strict is a fake 4.7.5 master. It requires permission before each string.
 type strict struct {
 	mu      sync.Mutex
 	granted bool
 	wrong   []string
 	strings int
 	slow    time.Duration
-	refuse  int // times that permission is refused after a string
+	refuse  int // how often to refuse permission after each string
 	refused int
 }
 
@@ -355,7 +355,7 @@ func TestWorker_KeepsTheOriginalsRules(t *testing.T) {
 	})
 }
 
-// A master that never reports a result has stored nothing, as far as we know.
+// Agents stay pending if the master never sends a result.
 func TestWorker_NoResult(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, m := newSource(3), &strict{slow: 4 * time.Minute}

@@ -13,24 +13,25 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// MasterConfig is what the master's end needs.
+// MasterConfig configures a Master.
 type MasterConfig struct {
 	Timeout time.Duration // for the chunks of one string (timeout_agent_info); 0 means 40 s
 
-	// Writing is how many workers' strings are stored at once; 0 means 2. The
-	// database has one writer, so more only take memory.
+	// Writing is how many strings are stored at once; 0 means 2. The database has one
+	// writer, so a higher number only uses more memory.
 	Writing int
-	// Bytes bounds the strings of all workers that wait for that. Beyond it no
-	// worker gets permission to send. 0 means 256 MiB.
+	// Bytes bounds the total size of all workers' queued strings. Above it, no worker
+	// gets permission to send. 0 means 256 MiB.
 	Bytes int64
 }
 
 const (
-	// overlap is how many strings a Testudo worker has on the way: the second
-	// travels while the first is stored.
+	// overlap is how many strings a Testudo worker may have in flight: it sends the
+	// second while the first is stored.
 	overlap = 2
-	// maxStrings is how many strings of one worker may wait or be stored: one
-	// more, since a worker knows of a result before we know that it does.
+	// maxStrings is how many strings of one worker may be open. It exceeds overlap
+	// because the worker can send a new string before we have closed the one whose
+	// result it just got.
 	maxStrings = overlap + 1
 )
 
@@ -38,20 +39,21 @@ const (
 type Master struct {
 	cfg     MasterConfig
 	sink    Sink
-	writing chan struct{} // holds a value for each string being stored
+	writing chan struct{} // semaphore for the strings being stored
 
 	mu      sync.Mutex
-	workers map[string]*receiving // connected ones, by name
+	workers map[string]*receiving // connected workers, by name
 }
 
-// NewMaster returns the master's end over its database.
+// NewMaster returns a Master that stores the agents in sink.
 func NewMaster(cfg MasterConfig, sink Sink) *Master {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Bytes = cmp.Or(cfg.Bytes, 256<<20)
 	return &Master{cfg: cfg, sink: sink, writing: make(chan struct{}, cmp.Or(cfg.Writing, 2)), workers: make(map[string]*receiving)}
 }
 
-// Status is how the exchange with a connected worker stands.
+// Status returns the state of the exchange with a worker, and false if the worker is
+// not connected.
 func (m *Master) Status(worker string) (Status, bool) {
 	m.mu.Lock()
 	c := m.workers[worker]
@@ -67,7 +69,7 @@ func (m *Master) Status(worker string) (Status, bool) {
 	return last, true
 }
 
-// held is the size of all strings that wait or are being stored.
+// held returns the total size of all queued strings and those being stored.
 func (m *Master) held() (bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -78,7 +80,7 @@ func (m *Master) held() (bytes int64) {
 	return bytes
 }
 
-// receiving is the conversation with one worker.
+// workerLink is the master's state for one worker's session.
 type receiving struct {
 	m     *Master
 	s     *session.Session
@@ -91,7 +93,7 @@ type receiving struct {
 	clock workerClock
 }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &receiving{m: m, s: s, inbox: chunks.Inbox{Most: maxStrings}}
 	mux.Handle(cmdPermission, c.permission)
@@ -111,7 +113,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// storeBrief is store for agents in brief.
+// storeBrief is like store, for brief rows.
 func (c *receiving) storeBrief(ctx context.Context, log *slog.Logger, sink BriefSink, list [][]byte) (chunks.Result, error) {
 	var whole []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
@@ -123,7 +125,7 @@ func (c *receiving) storeBrief(ctx context.Context, log *slog.Logger, sink Brief
 	return r, err
 }
 
-// run makes the worker known while its session lives.
+// run keeps the worker registered until its session ends.
 func (c *receiving) run(ctx context.Context) {
 	name := c.s.Name()
 	c.m.mu.Lock()
@@ -137,8 +139,9 @@ func (c *receiving) run(ctx context.Context) {
 	}
 }
 
-// permission answers whether the worker may send: when nothing of it is being
-// stored, and not too much of the others waits. The request also shows the worker's clock.
+// permission handles a worker's request to send. It says yes if none of the worker's
+// strings is open and the total is below MasterConfig.Bytes. It also measures the
+// worker's clock.
 func (c *receiving) permission(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	c.mu.Lock()
 	c.clock.add(measureLead(s, payload))

@@ -31,9 +31,9 @@ type source struct {
 	pending  pairtest.Pending[int]
 	perChunk int
 	err      error
-	refuses  error // of ReportAll
+	refuses  error // returned by ReportAll
 	reported int
-	read     []int // agents in each reading
+	read     []int // size of each batch read
 	changed  chan struct{}
 }
 
@@ -118,7 +118,7 @@ type sink struct {
 	mu     sync.Mutex
 	agents map[int]state
 	stored int
-	bad    func(state) error // an agent that cannot be stored
+	bad    func(state) error // returns an error for an agent that can't be stored
 	slow   time.Duration
 }
 

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// collected takes what is stored, as it comes.
+// collected is a Sink that records the lists it gets.
 type collected struct{ lists []string }
 
 func (c *collected) SetSyncInfo(_ context.Context, list []byte) error {
@@ -21,7 +21,7 @@ func (c *collected) SetSyncInfo(_ context.Context, list []byte) error {
 	return nil
 }
 
-// The worker's half of the recording, played to our master.
+// Replays the recorded worker to our master.
 func TestRecording_WorkerToOurMaster(t *testing.T) {
 	frames := pairtest.Recording(t)
 	inBubble(t, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 				if err != nil || theirErr != nil || got.Chunks != theirs.Chunks || len(got.Errors) != 0 || got.String != "" {
 					t.Errorf("result %+v, %v, recorded %+v, %v", got, err, theirs, theirErr)
 				}
-				synctest.Wait() // they were a moment apart
+				synctest.Wait() // the recorded frames had a pause here
 			}
 		}
 		str, err := chunks.Decode([]byte(want))
@@ -63,7 +63,7 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 	})
 }
 
-// once is a database in which the chunks wait.
+// fixedSource is a Source that returns the same chunks until they are confirmed.
 type once struct {
 	list      [][]byte
 	confirmed int
@@ -75,8 +75,8 @@ func (o *once) PendingInfo(context.Context, int) ([][]byte, bool, func(context.C
 	return o.list, false, func(context.Context) error { o.list = nil; o.confirmed++; return nil }, nil
 }
 
-// The master's half of the recording, played to our worker, which has the same
-// agents: it sends the same bytes.
+// Replays the recorded master to our worker. With the same agents, our worker must send
+// the same bytes as the recorded one.
 func TestRecording_MasterToOurWorker(t *testing.T) {
 	frames := pairtest.Recording(t)
 	inBubble(t, func(t *testing.T) {

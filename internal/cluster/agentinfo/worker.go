@@ -15,32 +15,32 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// WorkerConfig is what the worker's end needs.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	Node     string        // our own name, to which the agents report
+	Node     string        // this node's name
 	Interval time.Duration // between exchanges (sync_agent_info); 0 means 10 s
-	// Early is the shortest time between two exchanges with a Testudo master
-	// when the Source says that something has changed; 0 waits for the interval.
+	// Early is the shortest time between two exchanges that a change in the Source
+	// triggers. It applies only with a Testudo master; 0 disables them.
 	Early time.Duration
-	// Patience is how long the master may take for one string; 0 means 3 minutes.
+	// Patience is how long the master may take to store one string; 0 means 3 minutes.
 	Patience time.Duration
 
-	Agents int // read at once; 0 means 20,000
-	Bytes  int // of chunks in one string, roughly; 0 means 4 MiB
+	Agents int // agents read at once; 0 means 20,000
+	Bytes  int // approximate size of one string; 0 means 4 MiB
 }
 
 const (
-	// mostAhead is how far reading goes beyond WorkerConfig.Agents, as a
-	// factor, while the master does not store all that it gets.
+	// maxAhead is the largest factor by which the batch size grows beyond
+	// WorkerConfig.Agents while the master fails to store some agents.
 	mostAhead = 16
 
-	// A 4.7.5 master that has just reported a result may need a moment until
-	// it gives the next permission.
+	// After sending a result, a 4.7.5 master may need a moment before it gives
+	// permission again.
 	permissionTries = 20
 	permissionPause = 100 * time.Millisecond
 )
 
-// errNoPermission is the end of an exchange whose master wants no more now.
+// errNoPermission is returned when the master refuses further strings in this exchange.
 var errNoPermission = errors.New("no permission for the rest")
 
 // Worker is the worker's end of the exchange.
@@ -48,7 +48,7 @@ type Worker struct {
 	cfg WorkerConfig
 	src Source
 
-	ahead    int // factor of cfg.Agents; belongs to the session's run
+	ahead    int // multiplies cfg.Agents; used only by the current session
 	failed   logging.Recurring
 	source   logging.Recurring
 	partial  logging.Recurring
@@ -58,7 +58,7 @@ type Worker struct {
 	last Status
 }
 
-// NewWorker returns the worker's end over its database.
+// NewWorker returns a Worker that reads the agents from src.
 func NewWorker(cfg WorkerConfig, src Source) *Worker {
 	cfg.Interval = cmp.Or(cfg.Interval, 10*time.Second)
 	cfg.Patience = cmp.Or(cfg.Patience, 3*time.Minute)
@@ -67,24 +67,24 @@ func NewWorker(cfg WorkerConfig, src Source) *Worker {
 	return &Worker{cfg: cfg, src: src, ahead: 1, last: Status{Free: true}}
 }
 
-// Status is how the exchange stands.
+// Status returns the state of the exchange.
 func (w *Worker) Status() Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.last
 }
 
-// reporting is the conversation with one master.
+// masterLink is the worker's state for one session.
 type reporting struct {
 	w      *Worker
 	s      *session.Session
 	outbox chunks.Outbox
-	all    bool // everything has been marked as to be sent
+	all    bool // all agents have been marked as pending
 
-	brief BriefSource // nil when nothing is sent in brief
+	brief BriefSource // nil if brief rows are not used
 }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &reporting{w: w, s: s, outbox: chunks.Outbox{Command: cmdString}}
 	c.brief, _ = w.src.(BriefSource)
@@ -93,8 +93,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// run sends at once, each interval, and with a Testudo master soon after a
-// change.
+// run starts an exchange at once and then every interval. With a Testudo master it also
+// starts one soon after a change.
 func (c *reporting) run(ctx context.Context) {
 	cfg := c.w.cfg
 	var changed <-chan struct{}
@@ -121,7 +121,7 @@ func (c *reporting) run(ctx context.Context) {
 	}
 }
 
-// round is one exchange: everything that is to be sent.
+// round runs one exchange, which sends all pending agents.
 func (c *reporting) round(ctx context.Context) {
 	log := c.s.Log().With(logging.Task(task))
 	if !c.all && !c.markAll(ctx, log) {
@@ -133,7 +133,7 @@ func (c *reporting) round(ctx context.Context) {
 		}
 		return
 	}
-	c.outbox.Forget() // a master that lets us send works on nothing of ours
+	c.outbox.Forget() // permission means that the master has none of our strings open
 	log.Info("Starting.")
 	began := time.Now()
 	c.w.set(func(s *Status) { s.Free = false })
@@ -156,9 +156,9 @@ func (c *reporting) round(ctx context.Context) {
 	}
 }
 
-// markAll marks all agents as to be sent; false when the database cannot be asked.
-// One that refuses, as one may that takes no statements that write, still tells
-// what has changed, and is asked again the next time.
+// markAll marks all agents as pending, and returns false if the database is
+// unreachable. A database that refuses the statement, for example because SQL writes
+// are disabled, still reports changed agents; markAll tries again in the next round.
 func (c *reporting) markAll(ctx context.Context, log *slog.Logger) bool {
 	err := c.w.src.ReportAll(ctx, c.w.cfg.Node)
 	refused, ok := errors.AsType[*fault.Error](err)
@@ -187,7 +187,7 @@ func (c *reporting) sourceFailed(ctx context.Context, log *slog.Logger, err erro
 	}
 }
 
-// explain logs why an exchange did not come to its end.
+// explain logs why an exchange was incomplete.
 func (c *reporting) explain(log *slog.Logger, err error) {
 	var peer *chunks.PeerError
 	switch {
@@ -203,7 +203,7 @@ func (c *reporting) explain(log *slog.Logger, err error) {
 	}
 }
 
-// permitted asks the master whether we may send.
+// permitted asks the master for permission to send.
 func (c *reporting) permitted(ctx context.Context, log *slog.Logger) (bool, error) {
 	answer, err := c.s.Request(ctx, cmdPermission, clockPayload(c.s))
 	switch {
@@ -217,7 +217,7 @@ func (c *reporting) permitted(ctx context.Context, log *slog.Logger) (bool, erro
 	return true, nil
 }
 
-// sendAll reads and sends until nothing is left to send.
+// sendAll sends batches until no agent is pending.
 func (c *reporting) sendAll(ctx context.Context, log *slog.Logger) (total chunks.Result, err error) {
 	if c.brief != nil && c.s.PeerHas(session.FeatureAgents) {
 		if err := c.sendBoth(ctx, log, &total); !errors.Is(err, errNotBrief) {
@@ -240,8 +240,8 @@ func (c *reporting) sendAll(ctx context.Context, log *slog.Logger) (total chunks
 		}
 		err = c.send(ctx, log, list, &first, &total)
 		if errors.Is(err, chunks.ErrFewer) {
-			// What the master cannot store stays at the head of what is to be
-			// sent. The next time more is read, so that it keeps nothing back.
+			// Agents that the master can't store stay at the head of the queue. Read a
+			// larger batch next time, so that they don't block the others.
 			c.w.ahead = min(c.w.ahead*2, mostAhead)
 		}
 		if err != nil {
@@ -257,9 +257,9 @@ func (c *reporting) sendAll(ctx context.Context, log *slog.Logger) (total chunks
 	return total, nil
 }
 
-// send sends chunks in strings of bounded size and waits for their results. A
-// Testudo master gets the next string while it works on the one before. A
-// 4.7.5 master is asked for permission each time.
+// send sends chunks in strings of bounded size and waits for the results. A Testudo
+// master gets the next string while it stores the previous one. A 4.7.5 master is asked
+// for permission before each string.
 func (c *reporting) send(ctx context.Context, log *slog.Logger, list [][]byte, first *bool, total *chunks.Result) error {
 	log.Debug("Sending chunks.")
 	window, fewer := 1, error(nil)
@@ -307,13 +307,14 @@ func (c *reporting) send(ctx context.Context, log *slog.Logger, list [][]byte, f
 	return fewer
 }
 
-// part is a string on its way, with so many chunks.
+// part is a string that awaits its result, with the number of its chunks.
 type part struct {
 	sent   *chunks.Sent
 	chunks int
 }
 
-// again waits for another permission.
+// awaitPermission asks for permission until the master gives it, at most
+// permissionTries times.
 func (c *reporting) again(ctx context.Context, log *slog.Logger) error {
 	for range permissionTries {
 		granted, err := c.permitted(ctx, log)
@@ -329,7 +330,7 @@ func (c *reporting) again(ctx context.Context, log *slog.Logger) error {
 	return errNoPermission
 }
 
-// fit is how many chunks go into a string of so many bytes, at least one.
+// fit returns how many chunks fit into the given number of bytes, but at least one.
 func fit(list [][]byte, bytes int) (n int) {
 	for _, c := range list {
 		if bytes -= len(c); bytes < 0 && n > 0 {

@@ -8,13 +8,12 @@ import (
 	"testudo/internal/platform/admit"
 )
 
-// AdmissionLimits bound how many connections a master keeps. Strangers are
-// connections whose hello has not been accepted yet; many workers may stand
-// behind one address.
+// AdmissionLimits bounds the connections of a master. A stranger is a connection whose
+// hello has not been accepted yet. Many workers may share one address.
 type AdmissionLimits struct {
-	Connections         int // in all
-	PerAddress          int // of one address
-	StrangersPerAddress int // of one address, before their hello
+	Connections         int // in total
+	PerAddress          int // from one address
+	StrangersPerAddress int // from one address, before their hello is accepted
 }
 
 // limitConnections names the limit that all addresses share.
@@ -31,8 +30,8 @@ type admission struct {
 
 type addressCount struct{ all, strangers int }
 
-// enter admits a stranger, or says which limit keeps it out. hangUp must make
-// the connection leave.
+// enter admits a new connection, or returns the name of the limit that it would exceed.
+// hangUp must lead to a call of leave.
 func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 	key := hostOf(addr)
 	a.mu.Lock()
@@ -59,9 +58,9 @@ func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 	return v, ""
 }
 
-// evict closes the oldest silent connection that counts against the limit that
-// keeps addr out, and waits until it has left. It returns that connection, or nil
-// if none is silent.
+// evict closes the oldest connection without a hello that counts against the given
+// limit for addr, and waits until it has left. It returns that connection, or nil if
+// there is none.
 func (a *admission) evict(addr net.Addr, limit string) *visitor {
 	key := hostOf(addr)
 	oldest, ok := a.conns.Evict(func(v *visitor, _ time.Time) bool { return limit == limitConnections || v.key == key })
@@ -83,10 +82,11 @@ type visitor struct {
 	gone      chan struct{} // closed by leave
 }
 
-// protect exempts the connection from eviction. It returns false if that is too late.
+// protect exempts the connection from eviction. It returns false if the connection has
+// already been evicted.
 func (v *visitor) protect() bool { return v.admission.conns.MarkBusy(v) }
 
-// known marks the connection as one whose hello was accepted.
+// known records that the connection's hello was accepted.
 func (v *visitor) known() {
 	v.admission.mu.Lock()
 	defer v.admission.mu.Unlock()

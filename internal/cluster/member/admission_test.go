@@ -46,8 +46,8 @@ func TestAdmission_Limits(t *testing.T) {
 	enter("c", "connections")
 }
 
-// Whatever comes and goes, the counts are those of who is there, and of nobody
-// nothing is kept.
+// After any sequence of connections, the counts match the open ones, and no entry
+// remains for an address without any.
 func TestAdmission_CountsWhoIsThere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := admission{limits: AdmissionLimits{Connections: 12, PerAddress: 5, StrangersPerAddress: 3}}
@@ -87,8 +87,8 @@ func TestAdmission_CountsWhoIsThere(t *testing.T) {
 	})
 }
 
-// Many workers behind one address are fine, also when all come at once; the
-// limit on strangers is for those who say nothing.
+// Many workers may connect from one address at the same time. The limit on strangers
+// only delays them.
 func TestMaster_ManyWorkersBehindOneAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -96,7 +96,7 @@ func TestMaster_ManyWorkersBehindOneAddress(t *testing.T) {
 		for i := range 150 {
 			all.Go(func() {
 				for !w.comes(fmt.Sprintf("w%d", i), "192.0.2.1") {
-					time.Sleep(time.Second) // as a worker does that was turned away
+					time.Sleep(time.Second) // a refused worker retries
 				}
 			})
 		}
@@ -107,7 +107,7 @@ func TestMaster_ManyWorkersBehindOneAddress(t *testing.T) {
 	})
 }
 
-// comes tries to join, and says whether it was welcomed.
+// tryJoin connects as a worker and reports whether the master accepted it.
 func (w *world) comes(name, from string) bool {
 	conn, err := w.network.Host(from).DialContext(w.t.Context(), "tcp", masterAddress)
 	if err != nil {
@@ -125,7 +125,8 @@ func (w *world) comes(name, from string) bool {
 	return err == nil
 }
 
-// At each limit the oldest silent connection makes room. Workers never do.
+// At each limit the master evicts the oldest connection without a hello, never a
+// worker.
 func TestMaster_SilentConnectionsMakeRoom(t *testing.T) {
 	for limit, c := range map[string]struct {
 		limits AdmissionLimits
@@ -164,7 +165,7 @@ func TestMaster_TurnsAwayTooMany(t *testing.T) {
 	})
 }
 
-// flaky is a listener that fails now and then, as with too many open files.
+// flaky is a listener whose first calls of Accept fail.
 type flaky struct {
 	net.Listener
 	failures int
@@ -204,7 +205,7 @@ func TestMaster_AcceptFails(t *testing.T) {
 		if n := w.lines.Count("too many open files"); n != 1 {
 			t.Errorf("%d lines", n)
 		}
-		// A listener that is gone for good ends the master.
+		// Serve returns when its listener is closed.
 		_ = inner.Close()
 		g.Close()
 		if err := <-served; !errors.Is(err, net.ErrClosed) {

@@ -1,9 +1,8 @@
-// Package member makes a node one among nodes: the master's registry of its
-// workers and the way they are admitted, and a worker's search for its master
-// (docs/wire.md §6 to §8).
+// Package member manages cluster membership: a master admits and registers its workers,
+// and a worker connects and reconnects to its master (docs/wire.md §6 to §8).
 //
-// What the nodes say to one another once they are connected is up to the
-// exchanges, which this package knows only by the Exchange interface.
+// The messages of an established session belong to the exchanges, which this package
+// knows only through the Exchange interface.
 package member
 
 import (
@@ -12,11 +11,11 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// Exchange is one conversation between master and worker, such as integrity.
+// Exchange is one protocol between master and worker, such as file synchronisation.
 type Exchange interface {
-	// Offer registers the commands of this node's end for one session. The
-	// returned work, which may be nil, runs as a task of the session from the
-	// moment both ends have introduced themselves.
+	// Offer registers this node's command handlers for one session. The returned
+	// function, if not nil, runs as a task of the session once the handshake is
+	// complete.
 	Offer(s *session.Session, mux *session.Mux) (work func(ctx context.Context))
 }
 

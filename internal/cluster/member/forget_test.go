@@ -42,8 +42,8 @@ func TestMaster_Forget(t *testing.T) {
 	})
 }
 
-// A node with another key is reported for as long as it tries. Neither port scans
-// nor other workers at its address change that.
+// A node with a wrong key is reported while it keeps trying. Port scans and other
+// workers at its address don't displace it.
 func TestMaster_Undecryptable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

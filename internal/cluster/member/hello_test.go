@@ -49,7 +49,7 @@ func TestMaster_Welcome(t *testing.T) {
 	})
 }
 
-// refusal is a hello and its answer.
+// refusal is an invalid hello and the expected error.
 type refusal struct {
 	name, hello string
 	code        fault.Code
@@ -99,8 +99,8 @@ func TestMaster_RefusesHello(t *testing.T) {
 	})
 }
 
-// The master's own name is said to be that even when it could not be a
-// worker's.
+// A hello with the master's own name gets error 3029, even if that name is invalid for
+// a worker.
 func TestMaster_OwnNameOfAnyForm(t *testing.T) {
 	for _, own := range []string{"master", "node01", "c-internal.sock"} {
 		w := newWorld(t, func(c *MasterConfig) { c.NodeName = own })
@@ -134,18 +134,18 @@ func TestMaster_Handshake(t *testing.T) {
 			if !strings.Contains(w.lines.String(), c.log) || !strings.Contains(w.lines.String(), "address=10.0.0.3") {
 				t.Errorf("%s: log:\n%s", name, w.lines)
 			}
-			w.join("w1") // nothing has suffered
+			w.join("w1") // the master still accepts workers
 		})
 	}
 }
 
-// What a stranger sends is escaped once in the log, so that it can be read there.
+// Bytes from an unknown peer are escaped exactly once in the log.
 func TestMaster_HandshakeInTheLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var out bytes.Buffer
 		w := newWorld(t, func(c *MasterConfig) { c.Log = slog.New(logging.NewHandler(&out, slog.LevelInfo, false)) })
 		g := w.dial("10.0.0.3")
-		g.Raw([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n")) // a length far too large
+		g.Raw([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n")) // parsed as a huge frame length
 		g.WantClosed()
 		g = w.dial("10.0.0.4")
 		g.Send(1, "a\x01\\", "") // another command than hello
@@ -155,7 +155,7 @@ func TestMaster_HandshakeInTheLog(t *testing.T) {
 		if err := <-w.served; err != nil {
 			t.Fatal(err)
 		}
-		w.served <- nil // for the end of the world
+		w.served <- nil // for the cleanup
 		for _, want := range []string{
 			`detail="frame 'TP/1.1\r\nHos' of `, `detail="first command is 'a\x01\\': no hello"`,
 		} {
@@ -171,8 +171,8 @@ func TestMaster_Stops(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		guests := []*peertest.Peer{w.join("w1"), w.dial("10.0.0.3"), w.dial("10.0.0.4"), w.dial("10.0.0.5")}
-		guests[1].Send(1, "hello", "w1 wazuh worker 4.7.5") // is probing
-		guests[2].Send(1, "hello", "w2 other worker 4.7.5") // is being refused
+		guests[1].Send(1, "hello", "w1 wazuh worker 4.7.5") // makes the master probe w1
+		guests[2].Send(1, "hello", "w2 other worker 4.7.5") // gets refused
 		synctest.Wait()
 		began := time.Now()
 		w.stop()
@@ -182,7 +182,7 @@ func TestMaster_Stops(t *testing.T) {
 		}
 		w.served <- nil // for the cleanup
 		for _, g := range guests {
-			for { // what was sent before may still be read
+			for { // skip frames sent before the close
 				if _, err := g.Dec.Next(); err != nil {
 					break
 				}

@@ -1,8 +1,8 @@
 package member
 
-// What a hostile or broken peer can do before and with its hello, and with
-// commands of parts this node does not have: the rows of docs/wire.md §11 by
-// their number. Frames, strings and files are tested in package session.
+// These tests play a hostile or broken peer during the handshake, and with commands
+// that the node has no handler for. Their names give the row in docs/wire.md §11.
+// Package session tests frames, strings and files.
 
 import (
 	"context"
@@ -42,7 +42,7 @@ func TestHostile_Row03_ConnectionsAreBounded(t *testing.T) {
 		w.dial("192.0.2.3")
 		synctest.Wait()
 		w.dial("192.0.2.4").WantClosed()
-		time.Sleep(31 * time.Second) // the strangers are gone
+		time.Sleep(31 * time.Second) // the connections without a hello time out
 		w.dial("192.0.2.4").OK("hello", "late wazuh worker 4.7.5")
 	})
 }
@@ -71,7 +71,7 @@ func TestHostile_Row05_RefusedHelloLeavesNoName(t *testing.T) {
 			if len(w.Members()) != 0 {
 				t.Errorf("%s: members %v", hello, w.Members())
 			}
-			w.join("w1").Close() // while the refused one is still open
+			w.join("w1").Close() // while the refused connection is still open
 			synctest.Wait()
 			g.WantClosed()
 		}
@@ -121,8 +121,8 @@ func TestHostile_Row07_NamesAreChecked(t *testing.T) {
 // request is a command with its argument.
 type request struct{ command, payload string }
 
-// refusesAll wants commands of a part this node does not have to be refused,
-// however often they come, with nothing that grows and the others served.
+// refusesAll checks that the master refuses the requests any number of times, logs no
+// error and keeps serving other workers.
 func refusesAll(t *testing.T, requests ...request) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -213,7 +213,7 @@ func TestHostile_Row32_LogIsNotForged(t *testing.T) {
 	})
 }
 
-// Strangers without the key cannot fill the log, whatever they send.
+// Peers without the key can't fill the log.
 func TestHostile_Row32_StrangersDoNotFillTheLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -232,8 +232,8 @@ func TestHostile_Row32_StrangersDoNotFillTheLog(t *testing.T) {
 	})
 }
 
-// TLS is not spoken: its first bytes are no frame (row 34: the original's TLS
-// verifies nothing, so it would protect nothing).
+// The master refuses a TLS handshake. Wazuh's TLS mode verifies no certificates, so
+// supporting it would protect nothing.
 func TestHostile_Row34_NoTLS(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -246,8 +246,8 @@ func TestHostile_Row34_NoTLS(t *testing.T) {
 	})
 }
 
-// All trust rests on the key (row 35): without it nothing is answered, and with
-// it a live worker still keeps its name.
+// A peer without the key gets no reply. A peer with the key can't take the name of a
+// live worker.
 func TestHostile_Row35_KeyHolders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -267,7 +267,7 @@ func TestHostile_Row35_KeyHolders(t *testing.T) {
 	})
 }
 
-// A recorded connection is not taken for the worker when the policy is on.
+// With TokenAge set, a replayed hello is refused.
 func TestHostile_Row21_RecordedHello(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *MasterConfig) { c.Session.Limits.TokenAge = 5 * time.Minute })
@@ -285,7 +285,7 @@ func TestHostile_Row21_RecordedHello(t *testing.T) {
 			t.Fatal(err)
 		}
 		again.WantClosed()
-		time.Sleep(time.Hour) // those who are no recordings are well
+		time.Sleep(time.Hour) // the real worker stays connected
 		if worker.Connected().IsZero() || worker.lines.Count("Successfully connected") != 1 {
 			t.Errorf("log:\n%s", worker.lines)
 		}

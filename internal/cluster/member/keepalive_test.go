@@ -11,13 +11,13 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// fakeMaster is a listener that a test answers by hand.
+// fakeMaster accepts connections and hands them to the test.
 type fakeMaster struct {
 	t       *testing.T
 	arrived chan *peertest.Peer
 }
 
-// newFakeMaster listens where workers of the test look for their master.
+// newFakeMaster listens at the address that the test's workers dial.
 func newFakeMaster(t *testing.T, w *world) *fakeMaster {
 	t.Helper()
 	m := &fakeMaster{t: t, arrived: make(chan *peertest.Peer, 100)}
@@ -47,7 +47,7 @@ func (m *fakeMaster) welcome() *peertest.Peer {
 	return g
 }
 
-// A world without a master of ours.
+// newWorldWithoutMaster returns a world whose master has been stopped.
 func newWorldOf(t *testing.T) *world {
 	w := newWorld(t, nil)
 	w.stop()
@@ -56,7 +56,7 @@ func newWorldOf(t *testing.T) *world {
 	return w
 }
 
-// The master closes whom it has not heard of for long, and only them.
+// The master disconnects silent workers, and only those.
 func TestKeepAlive_MasterClosesSilentWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *MasterConfig) { c.CheckEvery, c.MaxSilence = time.Minute, 2*time.Minute })
@@ -82,7 +82,7 @@ func TestKeepAlive_MasterClosesSilentWorkers(t *testing.T) {
 	})
 }
 
-// A half-open worker goes, too: there is nobody to tell.
+// The master also drops a worker behind a network partition.
 func TestKeepAlive_HalfOpenWorker(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -146,12 +146,12 @@ func TestKeepAlive_WorkerClosesAfterFailures(t *testing.T) {
 			if !worker.Connected().IsZero() {
 				t.Errorf("%s: still connected", name)
 			}
-			master.welcome() // it comes back
+			master.welcome() // the worker reconnects
 		})
 	}
 }
 
-// One failure in between is forgiven.
+// A single failed keep-alive does not end the session.
 func TestKeepAlive_OneFailureIsForgiven(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorldOf(t)

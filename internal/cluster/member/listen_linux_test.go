@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// 0.0.0.0 is every address, also of IPv6. The test has a network of its own, so that
-// nobody else reaches the port.
+// Listening at 0.0.0.0 also accepts IPv6. The test runs in its own network namespace,
+// so that the port is not exposed.
 func TestListen_Everywhere(t *testing.T) {
-	runtime.LockOSThread() // for good: the thread ends with the test
+	runtime.LockOSThread() // never unlocked: the thread ends with the test
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Skip("no network of its own: " + err.Error())
 	}

@@ -20,17 +20,17 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// MasterConfig is what a master needs to admit workers.
+// MasterConfig configures a Master.
 type MasterConfig struct {
 	NodeName string
 	Cluster  string
-	Version  string // presented and demanded
+	Version  string // workers must have the same version
 	Session  session.Config
 	Limits   AdmissionLimits
 
 	CheckEvery   time.Duration // period of the keep-alive check; 0 means a minute
-	MaxSilence   time.Duration // a worker not heard of for longer is closed; 0 means two minutes
-	ProbeTimeout time.Duration // for the old connection of a worker that comes back; 0 means 5 s
+	MaxSilence   time.Duration // a worker that is silent for longer is disconnected; 0 means two minutes
+	ProbeTimeout time.Duration // for probing the old connection when a worker reconnects; 0 means 5 s
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -71,15 +71,15 @@ func orDefault(d, otherwise time.Duration) time.Duration {
 	return d
 }
 
-// shareTokens makes all connections of a node remember tokens together: one
-// that was recorded on one of them may be played back on another.
+// shareTokens gives all connections of a node one replay cache, because a token
+// recorded on one connection can be replayed on another.
 func shareTokens(cfg *session.Config) {
 	if cfg.Tokens == nil {
 		cfg.Tokens = wire.NewTokenPolicy(cfg.Limits.TokenAge)
 	}
 }
 
-// Members lists the connected workers in the order of their connection.
+// Members returns the connected workers, in the order in which they connected.
 func (m *Master) Members() []Member { return m.members.list() }
 
 // Serve accepts workers until ctx ends, then closes their sessions and waits
@@ -107,7 +107,7 @@ func (m *Master) Serve(ctx context.Context, ln net.Listener) error {
 			return nil
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("accept workers: %w", err)
-		case err != nil: // such as too many open files: shed load and go on
+		case err != nil: // for example, too many open files: pause and go on
 			m.strangers.Log(m.cfg.Log, slog.LevelError, "Error accepting a connection: "+err.Error())
 			wait(ctx, pause.NextBackOff())
 			continue
@@ -122,8 +122,9 @@ func (m *Master) Serve(ctx context.Context, ln net.Listener) error {
 	}
 }
 
-// admit counts a connection in. At a limit the oldest silent connection makes room;
-// if there is none, admit closes the new one and returns nil.
+// admit applies the admission limits to a new connection. At a limit it evicts the
+// oldest connection without a hello; if there is none, it closes the new one and
+// returns nil.
 func (m *Master) admit(conn net.Conn) *visitor {
 	hangUp := func() { _ = conn.Close() }
 	for {
@@ -145,7 +146,7 @@ func (m *Master) admit(conn net.Conn) *visitor {
 
 func address(conn net.Conn) slog.Attr { return slog.String("address", hostOf(conn.RemoteAddr())) }
 
-// serveConn is the life of one connection.
+// serveConn runs the handshake of a connection and, if it succeeds, the session.
 func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	stranger := m.cfg.Log.With(logging.Tag("Worker"))
 	s := session.New(conn, m.cfg.Session)
@@ -156,7 +157,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 		return
 	}
 	if isClosed(err) {
-		// So do load balancers and doctors, who only see whether somebody listens.
+		// This is normal for health checks of load balancers and of testudo doctor.
 		stranger.Debug("A connection was closed before it said anything.", address(conn))
 		return
 	}
@@ -189,7 +190,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	m.serveMember(ctx, w, h)
 }
 
-// serveMember is the life of an accepted worker's session.
+// serveMember runs the session of an accepted worker.
 func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	s := w.session
 	mux := session.NewMux()
@@ -197,7 +198,7 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	work := offerAll(m.exchanges, s, mux)
 	s.Establish(h, mux, m.memberLog(h.Name))
 	if err := s.Welcome(h); err != nil {
-		s.Close(err) // Run then only clears up
+		s.Close(err) // Run then only cleans up
 	}
 	for _, task := range work {
 		s.Go(task)
@@ -219,9 +220,9 @@ func (m *Master) memberLog(name string) *slog.Logger {
 	return m.cfg.Log.With(logging.Tag("Worker " + name))
 }
 
-// register enters a worker under its name. When the name is in use the old
-// connection is probed: one that answers keeps the name, one that does not
-// within ProbeTimeout gives it up (docs/wire.md §8).
+// register adds a worker to the registry. If its name is in use, register probes the
+// old connection, which keeps the name if it answers within ProbeTimeout and is closed
+// otherwise (docs/wire.md §8).
 func (m *Master) register(ctx context.Context, h session.Hello, s *session.Session) (*member, error) {
 	w := newMember(h, s)
 	for {
@@ -272,7 +273,7 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// pairOf writes an address as the original's log does: ('127.0.0.1', 1516).
+// pairOf formats an address as Wazuh's log does: ('127.0.0.1', 1516).
 func pairOf(addr net.Addr) string {
 	host, port, err := net.SplitHostPort(addr.String())
 	if err != nil {
@@ -281,8 +282,8 @@ func pairOf(addr net.Addr) string {
 	return "('" + host + "', " + port + ")"
 }
 
-// everywhere is a listener for IPv4 and IPv6 that goes by the name 0.0.0.0, which
-// the configuration and the log of the original have.
+// dualStack is a listener for IPv4 and IPv6 that reports its address as 0.0.0.0, as
+// Wazuh's configuration and log do.
 type everywhere struct {
 	net.Listener
 	addr net.Addr
@@ -290,8 +291,8 @@ type everywhere struct {
 
 func (l everywhere) Addr() net.Addr { return l.addr }
 
-// Listen opens the master's port with the keep-alive settings of connections. At
-// 0.0.0.0 it takes IPv6, too, unlike the original: some workers have nothing else.
+// Listen opens the master's port, with TCP keep-alives. Unlike in Wazuh, 0.0.0.0 also
+// accepts IPv6, because some workers have no IPv4 address.
 func Listen(ctx context.Context, address string) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAliveConfig: keepAlive, Control: controlSocket}
 	ln, err := lc.Listen(ctx, "tcp", address)

@@ -17,7 +17,7 @@ var (
 	errSilent   = errors.New("no keep-alives")
 )
 
-// Member is what the master knows of a connected worker.
+// Member describes a connected worker.
 type Member struct {
 	Name          string
 	Type          string
@@ -37,12 +37,12 @@ type member struct {
 	echoed    atomic.Int64  // unix nanoseconds of the last echo-c
 	gone      chan struct{} // closed when the name is free again
 
-	probe   sync.Mutex // one probe at a time
+	probe   sync.Mutex // guards probing
 	probing *probe
 }
 
-// probe is one question to an old connection; newcomers of the same moment
-// share its answer.
+// probe is a liveness check of an old connection. Concurrent new connections with the
+// same name share its result.
 type probe struct {
 	done  chan struct{}
 	alive bool
@@ -57,11 +57,11 @@ func (w *member) keepAlive(_ context.Context, _ *session.Session, payload []byte
 	return session.Reply{Command: "ok-m", Payload: payload}, nil
 }
 
-// lastHeard is the last sign of life. Any frame counts, so that a worker that
-// is busy sending is not taken for dead.
+// lastHeard returns when the worker last sent a frame. Any frame counts, so that a
+// worker that is busy sending is not considered dead.
 func (w *member) lastHeard() time.Time { return w.session.LastHeard() }
 
-// alive asks the worker whether it still is.
+// alive reports whether the worker answers a keep-alive within limit.
 func (w *member) alive(ctx context.Context, limit time.Duration) bool {
 	w.probe.Lock()
 	p := w.probing
@@ -77,7 +77,7 @@ func (w *member) alive(ctx context.Context, limit time.Duration) bool {
 	case <-w.session.Done():
 		return false
 	case <-ctx.Done():
-		return true // nothing is decided while we are stopping
+		return true // don't replace a connection during shutdown
 	}
 }
 
@@ -100,7 +100,8 @@ type registry struct {
 	order  []*member
 }
 
-// add enters a worker and returns nil, or returns the one that has its name.
+// add registers w and returns nil. If the name is in use, it returns the existing
+// member instead.
 func (r *registry) add(w *member) *member {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// mostRemembered bounds each kind of thing that a master remembers of those
-	// who are not connected: what is oldest makes room.
+	// maxRemembered bounds each table of disconnected and refused peers. A full table
+	// drops its oldest entry.
 	mostRemembered = 256
 
 	// retryWindow is how long a refused or undecryptable peer is reported after its
@@ -26,37 +26,36 @@ const (
 	retryWindow = time.Minute
 )
 
-// Departure is how a worker's last session ended.
+// Departure describes how a worker's last session ended.
 type Departure struct {
 	Name, Version, Address string
 	Connected, Ended       time.Time
-	Reason                 string       // a few words
-	Fault                  *fault.Error // its number, where it has one
+	Reason                 string       // short text for operators
+	Fault                  *fault.Error // nil if the cause has no error number
 	BeforeStart            bool         // the session was with an earlier process: Ended is the last recorded contact, Reason is empty
 }
 
-// Refusal is what became of a hello that the master did not accept.
+// Refusal describes a hello that the master refused.
 type Refusal struct {
 	Name, Address string
-	Cluster       string // that it claimed to belong to
-	Version       string // that it presented
+	Cluster       string // as sent in the hello
+	Version       string // as sent in the hello
 	Since, Last   time.Time
 	Times         int
 	Fault         *fault.Error
 }
 
-// Stranger is an address whose connections ended before a hello that could be
-// read.
+// Stranger is an address whose connections ended without a readable hello.
 type Stranger struct {
 	Address     string
 	Since, Last time.Time
 	Times       int
 	Reason      string
-	Fault       *fault.Error // its number, where it has one
-	WrongClock  bool         // the time of its token is outside session.Limits.TokenAge
+	Fault       *fault.Error // nil if the cause has no error number
+	WrongClock  bool         // the token's time is outside session.Limits.TokenAge
 }
 
-// memory is what a master remembers of those who are not connected.
+// history records the master's disconnected and refused peers.
 type memory struct {
 	mu        sync.Mutex
 	departed  map[string]Departure
@@ -74,8 +73,8 @@ func newMemory() memory {
 	}
 }
 
-// Departed is how the last session of a worker that is not connected ended, as
-// far as this process remembers. ok is false for one that is connected.
+// Departed returns how a worker's last session ended. ok is false if the worker is
+// connected or unknown.
 func (m *Master) Departed(name string) (d Departure, ok bool) {
 	if m.members.has(name) {
 		return Departure{}, false
@@ -86,7 +85,7 @@ func (m *Master) Departed(name string) (d Departure, ok bool) {
 	return d, ok
 }
 
-// Absent lists the workers that were connected and are not, by name.
+// Absent returns the known workers that are not connected, sorted by name.
 func (m *Master) Absent() []Departure {
 	m.memory.mu.Lock()
 	list := slices.Collect(maps.Values(m.memory.departed))
@@ -96,8 +95,7 @@ func (m *Master) Absent() []Departure {
 	return list
 }
 
-// Refused is the last hello under a name that was not accepted, since the last
-// one that was.
+// Refused returns the last refused hello with this name. An accepted hello clears it.
 func (m *Master) Refused(name string) (r Refusal, ok bool) {
 	m.memory.mu.Lock()
 	defer m.memory.mu.Unlock()
@@ -113,8 +111,7 @@ func (m *Master) Refusals() []Refusal {
 	return slices.SortedFunc(maps.Values(m.memory.refused), func(a, b Refusal) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// Strangers lists the addresses whose connections brought no hello at all, the
-// last one first.
+// Strangers returns the addresses whose connections sent no hello, most recent first.
 func (m *Master) Strangers() []Stranger {
 	m.memory.mu.Lock()
 	defer m.memory.mu.Unlock()
@@ -139,7 +136,7 @@ func (m *memory) expireLocked() {
 	maps.DeleteFunc(m.undecryptable, func(_ string, s Stranger) bool { return s.Last.Before(limit) })
 }
 
-// left takes down how a worker's session ended.
+// left records how a worker's session ended.
 func (m *memory) left(w *member, err error, silence time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -164,7 +161,7 @@ func (m *memory) departLocked(d Departure) {
 	m.departed[d.Name] = d
 }
 
-// welcome forgets that a worker was absent or refused, now that it is accepted.
+// welcome clears the departure and the refusal of a worker that has been accepted.
 func (m *memory) welcome(w *member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -185,7 +182,7 @@ func (m *memory) clearLocked(name, address string) {
 	delete(m.undecryptable, address)
 }
 
-// refuse takes down a hello that is not accepted.
+// refuse records a refused hello.
 func (m *memory) refuse(h session.Hello, address string, err error) {
 	name := shortened(h.Name)
 	m.mu.Lock()
@@ -221,7 +218,8 @@ func (m *memory) stranger(address string, err error) {
 	table[address] = s
 }
 
-// room makes room for a key in a table that is full: what is oldest goes.
+// evictOldest deletes the oldest entry of a full table, unless the table already has
+// key.
 func room[T any](table map[string]T, key string, at func(T) time.Time) {
 	if _, there := table[key]; there || len(table) < mostRemembered {
 		return
@@ -235,10 +233,10 @@ func room[T any](table map[string]T, key string, at func(T) time.Time) {
 	delete(table, oldest)
 }
 
-// shortened bounds what a stranger says of itself.
+// shortened cuts a text from an unverified peer to 128 bytes.
 func shortened(text string) string { return text[:min(len(text), 128)] }
 
-// numbered is the number of an error, if it has one.
+// numbered returns the numbered error for err, or nil if it has none.
 func numbered(err error) *fault.Error {
 	var refused *wire.RefusedError
 	if errors.As(err, &refused) && refused.Reason == wire.ReasonToken {

@@ -95,7 +95,7 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 	})
 }
 
-// Whoever comes, the memory keeps a bound, and the oldest makes room.
+// Each table of the history is bounded and drops its oldest entry.
 func TestMemory_Bound(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := newMemory()

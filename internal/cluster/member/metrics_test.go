@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// What comes and goes is counted, with the reasons of what was refused.
+// The metrics count sessions, frames and refusals with their reasons.
 func TestMaster_Metrics(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		set := status.NewRegistry("testudo")
@@ -31,7 +31,7 @@ func TestMaster_Metrics(t *testing.T) {
 		other.WantClosed()
 		late := w.dial("10.0.0.4")
 		synctest.Wait()
-		w.dial("10.0.0.4").WantClosed() // one stranger an address
+		w.dial("10.0.0.4").WantClosed() // only one stranger per address is allowed
 		late.WantClosed()
 		broken := w.dial("10.0.0.5")
 		if _, err := broken.Conn.Write(make([]byte, 20)); err != nil {
@@ -60,7 +60,8 @@ func TestMaster_Metrics(t *testing.T) {
 	})
 }
 
-// A worker's series end with its session, also one that its last task sets.
+// A worker's metric series are removed with its session, even one that a task sets
+// during shutdown.
 func TestMaster_RemovesSeriesOfGoneWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		set := status.NewRegistry("testudo")

@@ -19,10 +19,10 @@ func CheckName(name string) error {
 	return nil
 }
 
-// check compares a hello with what this master is (docs/wire.md §6), in the
-// order of the original but for the question whether the name is in use. Of a
-// name in use that, too, is said first; only a hello that is right otherwise
-// gets the old connection probed.
+// check validates a hello against the master's configuration, in the same order as
+// Wazuh (docs/wire.md §6). Wazuh reports a name in use before a wrong cluster or
+// version, so check does too. For a hello that is otherwise valid, register decides by
+// probing the old connection.
 func (m *Master) check(h session.Hello) error {
 	if h.Name == m.cfg.NodeName {
 		return fault.New(fault.SameAsMaster, nil)

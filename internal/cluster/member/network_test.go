@@ -16,7 +16,7 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// onSockets starts a master on a real socket and gives its port.
+// onSockets starts a master on a real socket and returns its port.
 func onSockets(t *testing.T, host string, change func(*MasterConfig)) (*Master, *peertest.Lines, int) {
 	t.Helper()
 	log := peertest.NewLines()
@@ -82,7 +82,7 @@ func TestListen_InUse(t *testing.T) {
 	}
 }
 
-// Over real sockets the refused worker gets the answer, not a reset.
+// On real sockets, a refused worker gets the error reply and not a TCP reset.
 func TestNetwork_RefusedWorkerGetsTheAnswer(t *testing.T) {
 	_, _, port := onSockets(t, "127.0.0.1", nil)
 	for range 20 {
@@ -96,7 +96,7 @@ func TestNetwork_RefusedWorkerGetsTheAnswer(t *testing.T) {
 	}
 }
 
-// zeros writes so many bytes.
+// zeros returns a function that writes n zero bytes.
 func zeros(n int) func(io.Writer) error {
 	return func(w io.Writer) error {
 		block := make([]byte, 64<<10)
@@ -109,7 +109,7 @@ func zeros(n int) func(io.Writer) error {
 	}
 }
 
-// A package crosses real sockets.
+// A 20 MiB package arrives over real sockets.
 func TestNetwork_Package(t *testing.T) {
 	arrived := make(chan int64, 1)
 	receive := exchangeFunc(func(_ *session.Session, mux *session.Mux) func(context.Context) {

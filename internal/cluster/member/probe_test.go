@@ -10,7 +10,7 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-// A live worker keeps its name: whoever comes with it is refused and told so.
+// A live worker keeps its name, and a second connection with that name is refused.
 func TestProbe_LiveWorkerKeepsItsName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -60,7 +60,7 @@ func TestProbe_OldConnectionHangs(t *testing.T) {
 	})
 }
 
-// While the old connection is being probed it may end by itself.
+// If the old connection closes during the probe, the new one is accepted at once.
 func TestProbe_OldConnectionEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *MasterConfig) { c.ProbeTimeout = time.Hour })
@@ -75,8 +75,8 @@ func TestProbe_OldConnectionEnds(t *testing.T) {
 	})
 }
 
-// Of many newcomers at once exactly one takes the place of a dead connection,
-// and none that of a live one; the old one is asked once for all of them.
+// Of many simultaneous connections with one name, exactly one replaces a dead worker
+// and none replaces a live one. They share one probe.
 func TestProbe_ManyNewcomers(t *testing.T) {
 	for name, c := range map[string]struct {
 		alive bool
@@ -95,7 +95,7 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 						switch f.Command {
 						case "ok":
 							welcomed.Add(1)
-						case "echo-m": // it has won and is asked itself
+						case "echo-m": // the winner is probed in turn
 							newcomer.Send(f.Counter, "ok-c", "keepalive")
 						}
 					}
@@ -114,7 +114,7 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 				t.Errorf("%s: members %q", name, w.names())
 			}
 			if c.alive {
-				old.Quiet(time.Minute) // it was asked once
+				old.Quiet(time.Minute) // there is no second probe
 			}
 			w.stop()
 			all.Wait()
@@ -153,7 +153,7 @@ func TestProbe_TwoLiveWorkersOfOneName(t *testing.T) {
 	})
 }
 
-// A worker whose network was cut without a word comes back at once.
+// A worker reconnects promptly after a silent network partition.
 func TestProbe_WorkerComesBackAfterAPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -167,7 +167,8 @@ func TestProbe_WorkerComesBackAfterAPartition(t *testing.T) {
 		for worker.Connected().Before(cut) {
 			time.Sleep(time.Second)
 		}
-		// A keep-alive each minute, two that fail, a pause, a probe.
+		// The bound adds up: one keep-alive period, two timeouts, a retry pause and a
+		// probe.
 		if took := time.Since(cut); took > time.Minute+2*20*time.Second+10*time.Second+5*time.Second {
 			t.Errorf("came back after %v", took)
 		}

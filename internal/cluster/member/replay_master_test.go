@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recordedIntegrity answers as the master of the recordings did.
+// recordedIntegrity returns an exchange that answers like the recorded master.
 func recordedIntegrity(packages *int) Exchange {
 	return exchangeFunc(func(_ *session.Session, mux *session.Mux) func(context.Context) {
 		mux.Handle("syn_i_w_m_p", func(context.Context, *session.Session, []byte) (session.Reply, error) {
@@ -30,13 +30,13 @@ func recordedIntegrity(packages *int) Exchange {
 	})
 }
 
-// notOurs are the recorded commands of exchanges that these nodes are not given.
+// notOurs lists the recorded commands of exchanges that the test nodes don't have.
 var notOurs = map[string]bool{
 	"dapi": true, "dapi_res": true, "dapi_err": true, "get_nodes": true, "get_health": true, "sendsync": true, "sendsyn_res": true, "sendsyn_err": true,
 	"syn_a_w_m_p": true, "syn_a_w_m": true, "syn_g_m_w": true, "syn_g_m_w_c": true, "syn_w_g_c": true, "syn_w_g_e": true, "syn_wgc_e": true, "syn_m_a_e": true,
 }
 
-// compare checks one answer of a node of ours against the recording.
+// compare plays one recorded request and checks our answer against the recorded one.
 func (r *replay) compare(pair [2]*recorded, worker string) {
 	r.t.Helper()
 	request, recordedAnswer := pair[0], pair[1]
@@ -53,12 +53,12 @@ func (r *replay) compare(pair [2]*recorded, worker string) {
 	}
 }
 
-// newRecordedWorld is a world with the key and the master of the recordings.
+// newRecordedWorld returns a world whose master has the key of the recordings.
 func newRecordedWorld(t *testing.T, packages *int) *world {
 	return newWorld(t, func(c *MasterConfig) { c.Session.Key = goldenKey(t) }, recordedIntegrity(packages))
 }
 
-// Whole connections of real workers, played to our master.
+// Replays whole connections of real workers to our master.
 func TestRecording_WorkerToOurMaster(t *testing.T) {
 	for _, base := range recordings(t, "cluster") {
 		t.Run(filepath.Base(base), func(t *testing.T) {
@@ -81,8 +81,8 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 	}
 }
 
-// The hand-written clients that provoke errors, played to our master. Where
-// ours does better than the original, it closes after the first refusal.
+// Replays recordings of clients that provoke errors. Unlike Wazuh, our master closes
+// the connection after a refused hello.
 func TestRecording_ErrorsAtOurMaster(t *testing.T) {
 	for _, base := range recordings(t, "cluster-errors") {
 		name := filepath.Base(base)
@@ -101,7 +101,7 @@ func TestRecording_ErrorsAtOurMaster(t *testing.T) {
 	}
 }
 
-// playErrors plays requests until the first that ends a connection with us.
+// playErrors plays requests until one of them makes our master close the connection.
 func playErrors(r *replay, base string) {
 	requests := r.requests()
 	first := requests[0][0]
@@ -126,7 +126,7 @@ func playErrors(r *replay, base string) {
 	r.guest.OK("echo", "still there")
 }
 
-// playChunks sends the bytes as they were seen, with pauses between.
+// playChunks sends the recorded TCP segments, with pauses between them.
 func playChunks(r *replay, base string) {
 	stream, index := recording.Read(r.t, base+".c2s.bin"), recording.Read(r.t, base+".chunks.jsonl")
 	chunks := 0

@@ -19,12 +19,12 @@ import (
 type recorded struct {
 	wire.Frame
 	towardsMaster bool
-	raw           []byte // as it travelled
-	bad           bool   // its payload could not be opened
+	raw           []byte // the encoded frame
+	bad           bool   // the payload could not be decrypted
 }
 
-// recordings lists the connections of a folder; the test is skipped by name
-// where they are absent.
+// recordings lists the recorded connections in a folder. It skips the test if they are
+// absent.
 func recordings(t *testing.T, folder string) []string {
 	t.Helper()
 	list := recording.Glob(t, "golden/"+folder+"/*.c2s.bin")
@@ -79,7 +79,7 @@ type replay struct {
 	guest      *peertest.Peer
 	frames     []recorded
 	fromWorker bool              // which side is played
-	learned    map[string]string // task and string ids of the recording, and ours
+	learned    map[string]string // maps recorded task and string ids to ours
 	seen       map[string]int    // requests played, by command
 }
 
@@ -88,8 +88,7 @@ func newReplay(t *testing.T, g *peertest.Peer, base string, fromWorker bool) *re
 	return &replay{t: t, guest: g, frames: readRecording(t, base), fromWorker: fromWorker, learned: map[string]string{}, seen: map[string]int{}}
 }
 
-// requests gives the played side's requests with their recorded answers, which
-// are missing where the recording ended before.
+// requests returns the played side's requests, each with its recorded answer or nil.
 func (r *replay) requests() (list [][2]*recorded) {
 	for i := range r.frames {
 		f := &r.frames[i]
@@ -107,8 +106,8 @@ func (r *replay) requests() (list [][2]*recorded) {
 	return list
 }
 
-// play sends a recorded request: byte for byte when it names nothing that the
-// recorded peer chose, else sealed anew with our own ids.
+// play sends a recorded request and returns the answer. If the request contains an id,
+// play substitutes ours; otherwise it sends the recorded bytes.
 func (r *replay) play(f *recorded) (answer wire.Frame) {
 	r.t.Helper()
 	id, _, _ := strings.Cut(string(f.Payload), " ")
@@ -120,7 +119,7 @@ func (r *replay) play(f *recorded) (answer wire.Frame) {
 		r.t.Fatalf("play %s: %v", f.Command, err)
 	}
 	r.seen[f.Command]++
-	defer synctest.Wait() // the recorded sides were seconds apart, too
+	defer synctest.Wait() // the recorded frames were seconds apart
 	for {
 		a := r.guest.Next()
 		if a.Counter == f.Counter && peertest.IsReply(a.Command) {
@@ -135,8 +134,8 @@ var (
 	sidText  = regexp.MustCompile(`^[0-9]{1,10}$`)
 )
 
-// same compares our answer to a request with the recorded one, where both are
-// to be the same; ids are learned.
+// same compares our answer with the recorded one. If the answer is a new id, it stores
+// the mapping instead.
 func (r *replay) same(request, want *recorded, got wire.Frame) {
 	r.t.Helper()
 	text := string(got.Payload)
@@ -163,8 +162,8 @@ func (r *replay) same(request, want *recorded, got wire.Frame) {
 	}
 }
 
-// sameText compares the payloads of two answers. Of code 1000 the reason's
-// wording depends on the interpreter.
+// sameText compares the payloads of two answers. It ignores the message of error 1000,
+// which comes from the Python interpreter.
 func sameText(name, got, want string) bool {
 	if got == want {
 		return true
@@ -176,8 +175,7 @@ func sameText(name, got, want string) bool {
 	return a.Code == fault.Unspecified && b.Code == a.Code && a.Class == b.Class
 }
 
-// refusedOnly wants an answer of ours that says the command is unknown, for
-// commands of the recording that belong to parts this node has not.
+// refusedOnly checks that our node answered "unknown command".
 func (r *replay) refusedOnly(request *recorded, got wire.Frame) {
 	r.t.Helper()
 	if want := "unknown command 'b'" + request.Command + "''"; got.Command != "err" || string(got.Payload) != want {
@@ -185,8 +183,8 @@ func (r *replay) refusedOnly(request *recorded, got wire.Frame) {
 	}
 }
 
-// outside says whether a file command of the recording names a path that only
-// the original takes.
+// outside reports whether a recorded file command names a path outside the worker's
+// directory, which only Wazuh accepts.
 func outside(request *recorded, worker string) bool {
 	switch request.Command {
 	case "new_file", "file_upd", "file_end":
@@ -195,7 +193,7 @@ func outside(request *recorded, worker string) bool {
 	return false
 }
 
-// wantEnd wants the connection to be closed, after whatever was on its way.
+// wantEnd reads the remaining frames and checks that the connection closes.
 func (r *replay) wantEnd() {
 	r.t.Helper()
 	for {

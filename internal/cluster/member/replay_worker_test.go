@@ -11,7 +11,7 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// recordedFiles takes packages as the worker of the recordings did.
+// recordedFiles returns an exchange that accepts packages like the recorded worker.
 func recordedFiles(packages *int) Exchange {
 	return exchangeFunc(func(_ *session.Session, mux *session.Mux) func(context.Context) {
 		mux.Handle("syn_m_c_ok", func(context.Context, *session.Session, []byte) (session.Reply, error) {
@@ -27,8 +27,7 @@ func recordedFiles(packages *int) Exchange {
 	})
 }
 
-// Whole connections of a real master, played to our worker by a master that
-// sends what the real one sent.
+// Replays whole connections of a real master to our worker.
 func TestRecording_MasterToOurWorker(t *testing.T) {
 	for _, base := range recordings(t, "cluster") {
 		t.Run(filepath.Base(base), func(t *testing.T) {
@@ -55,8 +54,8 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 	}
 }
 
-// welcome answers our worker's hello as the real master answered the real
-// worker's, which must have been the same.
+// welcome checks that our worker's hello equals the recorded one, and sends the
+// recorded answer.
 func (r *replay) welcome() {
 	r.t.Helper()
 	var hello, answer *recorded
@@ -76,8 +75,8 @@ func (r *replay) welcome() {
 	r.guest.Reply("testudo", "err", "unknown command 'b'testudo''")
 }
 
-// A real master's refusals, played to our worker: each is logged with its true
-// reason, and the worker tries again.
+// Replays a real master's refusals to our worker, which must log the reason and try
+// again.
 func TestRecording_RefusalsOfARealMaster(t *testing.T) {
 	want := map[string]string{
 		"02": "Could not connect to master: Error 3028 - Worker node ID already exists: w2.",
@@ -109,7 +108,7 @@ func TestRecording_RefusalsOfARealMaster(t *testing.T) {
 				if strings.Contains(base, "wrong-key") {
 					g.Close()
 				} else {
-					g.WantClosed() // the worker does, the real master does not
+					g.WantClosed() // our worker closes; a real master would not
 				}
 				synctest.Wait()
 				worker.lines.Want(t, text)

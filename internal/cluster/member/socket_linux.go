@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepAlive notices a peer that has gone without a word within a minute.
+// keepAlive makes TCP detect a vanished peer within a minute.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 10 * time.Second, Count: 4}
 
-// unackedLimit ends a connection whose peer acknowledges nothing of what we
-// send, in milliseconds.
+// unackedLimit is TCP_USER_TIMEOUT in milliseconds: how long sent data may stay
+// unacknowledged.
 const unackedLimit = 60_000
 
 func controlSocket(_, _ string, c syscall.RawConn) error {

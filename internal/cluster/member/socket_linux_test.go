@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// accepted is one connection by way of the master's own listener.
+// accepted returns both ends of a connection made through Listen.
 func accepted(t *testing.T) (near, far *net.TCPConn) {
 	t.Helper()
 	listener, err := Listen(t.Context(), "127.0.0.1:0")
@@ -48,7 +48,7 @@ func option(t *testing.T, conn *net.TCPConn, level, name int) int {
 	return value
 }
 
-// Both ends of a connection notice a peer that is gone without a word.
+// Both ends set the socket options that detect a vanished peer.
 func TestNetwork_SocketOptions(t *testing.T) {
 	near, far := accepted(t)
 	for name, conn := range map[string]*net.TCPConn{"accepted": near, "connected": far} {
@@ -81,7 +81,7 @@ func TestHostile_Row37_SocketsAreNotInherited(t *testing.T) {
 	}
 }
 
-// Even when somebody else holds the socket, a close reaches the peer.
+// Close reaches the peer even if another descriptor of the socket stays open.
 func TestHostile_Row37_CloseReachesThePeer(t *testing.T) {
 	near, far := accepted(t)
 	inherited, err := near.File() // as a child process would have it

@@ -14,9 +14,9 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// connectionText is the text of a connection's error, the original's where it
-// has one: a bad token is error 3025. The text is the same each time the same
-// thing happens: it has no port numbers in it and nothing a stranger chose.
+// connectionText describes a connection's error, in Wazuh's words where it has any: a
+// bad token is error 3025. The text contains no port number and no data from the peer,
+// so the log can recognise repetitions.
 func connectionText(err error) string {
 	var refused *wire.RefusedError
 	var system syscall.Errno
@@ -37,8 +37,8 @@ func connectionText(err error) string {
 	return logging.Quote(err.Error())
 }
 
-// dialLine is the line about a failed try to connect. That nobody listens needs
-// no further word, as in the original.
+// dialLine returns the log line for a failed connection attempt. As in Wazuh, it gives
+// no reason for a refused connection.
 func dialLine(err error, again time.Duration) string {
 	why := ""
 	if !errors.Is(err, syscall.ECONNREFUSED) {
@@ -47,7 +47,8 @@ func dialLine(err error, again time.Duration) string {
 	return fmt.Sprintf("Could not connect to master%s. Trying again in %.0f seconds.", why, again.Seconds())
 }
 
-// dialText is the text of a failed try to connect, likewise the same each time.
+// dialText describes a failed connection attempt. The same cause always gives the same
+// text.
 func dialText(err error) string {
 	var name *net.DNSError
 	var network net.Error
@@ -65,7 +66,7 @@ func dialText(err error) string {
 	return logging.Quote(err.Error())
 }
 
-// isClosed says whether the peer ended the connection, in good order or not.
+// isClosed reports whether err means that the peer closed or reset the connection.
 func isClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// WorkerConfig is what a worker needs to find its master.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	Hello   session.Hello
 	Master  string // host name or address
@@ -28,7 +28,7 @@ type WorkerConfig struct {
 	MaxFailed int           // keep-alives that may fail in a row, at least 1
 	Retry     time.Duration // longest pause before connecting again; 0 means 10 s
 
-	// Plain keeps to the 4.7.5 protocol even with a Testudo master.
+	// Plain disables the Testudo extensions, even with a Testudo master.
 	Plain bool
 
 	// Dial replaces the network, in tests.
@@ -38,15 +38,15 @@ type WorkerConfig struct {
 	Metrics *status.Registry
 }
 
-// Worker keeps a session with its master.
+// Worker maintains a session with the master.
 type Worker struct {
 	cfg       WorkerConfig
 	exchanges []Exchange
 	trouble   logging.Recurring
 	problem   status.Tracker
-	connected atomic.Int64 // unix nanoseconds since when, 0 when not
+	connected atomic.Int64 // start of the session in Unix nanoseconds; 0 if not connected
 
-	masterLeft time.Time // when the master last closed a session; belongs to Run
+	masterLeft time.Time // when the master last closed a session; used only by Run
 }
 
 // NewWorker returns a worker that offers the exchanges to its master.
@@ -67,8 +67,7 @@ func NewWorker(cfg WorkerConfig, exchanges ...Exchange) *Worker {
 	return &Worker{cfg: cfg, exchanges: exchanges}
 }
 
-// Connected is since when the worker has a master; the zero time when it has
-// none.
+// Connected returns when the current session began, or the zero time if there is none.
 func (w *Worker) Connected() time.Time {
 	if at := w.connected.Load(); at != 0 {
 		return time.Unix(0, at)
@@ -76,14 +75,14 @@ func (w *Worker) Connected() time.Time {
 	return time.Time{}
 }
 
-// Run connects, and connects again when the session ends, until ctx ends. The
-// pause grows from a tenth of Retry to between a third and all of it, by
-// chance, so that many workers do not come back as one. It starts anew after a
-// session that lasted at least Retry.
+// Run connects to the master, and reconnects whenever the session ends, until ctx ends.
+// The pause between attempts grows from a tenth of Retry to a random time between a
+// third of Retry and Retry, so that workers don't all return at once. A session that
+// lasts at least Retry resets the pause.
 func (w *Worker) Run(ctx context.Context) error {
 	pause := backoff.NewExponentialBackOff()
 	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
-	pause.MaxInterval = w.cfg.Retry * 2 / 3 // half of it is added or taken away
+	pause.MaxInterval = w.cfg.Retry * 2 / 3 // the jitter is ±50 %
 	pause.Reset()
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -99,13 +98,13 @@ func (w *Worker) Run(ctx context.Context) error {
 // attempt is one connection to the master. Its fields are written by a task of
 // the session and read when the session has ended.
 type attempt struct {
-	accepted chan struct{} // closed when both ends know each other
+	accepted chan struct{} // closed when the handshake is complete
 	welcome  bool          // the master has accepted our hello
-	refused  error         // why not, when it answered
+	refused  error         // the error of a refused or unanswered hello
 }
 
-// connect is one try: it returns when the session has ended, and says whether
-// the master had accepted us.
+// connect makes one attempt and returns when its session has ended. It reports whether
+// the master accepted the hello.
 func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	log := w.cfg.Log
 	address := w.MasterAddress()
@@ -151,7 +150,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	return try.welcome
 }
 
-// introduce says hello, and finds out what kind of node the master is.
+// introduce sends the hello, and finds out whether the master is a Testudo node.
 func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt) error {
 	if err := s.SayHello(ctx, w.cfg.Hello); err != nil {
 		if !errors.Is(err, session.ErrClosed) {
@@ -170,8 +169,8 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 	return s.Introduce(ctx)
 }
 
-// keepAlive proves to both ends that the session lives. A failed one is tried
-// again at once.
+// keepAlive sends periodic keep-alives and retries a failed one at once. It closes the
+// session after MaxFailed failures in a row.
 func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
 	log := w.cfg.Log.With(logging.Task("Keep Alive"))
 	failed := 0
@@ -201,7 +200,7 @@ func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
 	}
 }
 
-// explain logs why a session has ended, in words an operator can act upon.
+// explain logs why a session ended, with a hint for the operator.
 func (w *Worker) explain(err error, try *attempt) {
 	log := w.cfg.Log
 	var remote *session.RemoteError
@@ -237,7 +236,7 @@ func (w *Worker) unreachable(line string, detail slog.Attr) {
 	w.trouble.Fail(w.cfg.Log, slog.LevelError, line, detail)
 }
 
-// hint says what to do about a refused hello.
+// hint returns advice for a refused hello, as log attributes.
 func hint(f *fault.Error, h session.Hello) []slog.Attr {
 	switch f.Code {
 	case fault.DuplicateName:

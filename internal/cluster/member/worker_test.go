@@ -50,7 +50,7 @@ func TestWorker_Connects(t *testing.T) {
 	})
 }
 
-// Plain keeps to the 4.7.5 protocol.
+// With Plain set, the worker does not introduce itself as a Testudo node.
 func TestWorker_Plain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -62,8 +62,7 @@ func TestWorker_Plain(t *testing.T) {
 	})
 }
 
-// A worker says why its master does not take it, in words one can act upon,
-// once and not at each try.
+// A refused worker logs the reason and a hint once, not at every attempt.
 func TestWorker_SaysTheTrueReason(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*WorkerConfig)
@@ -102,7 +101,7 @@ func TestWorker_SaysTheTrueReason(t *testing.T) {
 	}
 }
 
-// A master that answers and closes in one breath has still said why.
+// The worker logs the reason even if the master closes right after sending it.
 func TestWorker_ReasonBeforeTheClose(t *testing.T) {
 	for range 50 {
 		inBubble(t, func(t *testing.T) {
@@ -133,7 +132,7 @@ func TestWorker_HelloIsNotAnswered(t *testing.T) {
 		}
 		synctest.Wait()
 		worker.lines.Want(t, "Could not connect to master: Error 3020 - ", "does not answer hello")
-		<-master.arrived // and tries again
+		<-master.arrived // the worker tries again
 	})
 }
 
@@ -182,7 +181,7 @@ func TestWorker_BackOff(t *testing.T) {
 	})
 }
 
-// A session that lasted starts the pauses anew; one that did not, does not.
+// Only a long session resets the back-off.
 func TestWorker_BackOffAfterASession(t *testing.T) {
 	for name, c := range map[string]struct {
 		lasts       time.Duration
@@ -240,7 +239,7 @@ func TestWorker_ComesBackAfterEveryEnd(t *testing.T) {
 	})
 }
 
-// A network of long ways is slow, not broken.
+// High latency does not break the session.
 func TestWorker_DelayedConnection(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -260,7 +259,7 @@ func TestWorker_DelayedConnection(t *testing.T) {
 	})
 }
 
-// It stops at once, whatever it is doing.
+// Run returns at once in every state when its context ends.
 func TestWorker_Stops(t *testing.T) {
 	for name, dial := range map[string]faultnet.DialFunc{
 		"connecting": func(ctx context.Context, _, _ string) (net.Conn, error) { <-ctx.Done(); return nil, ctx.Err() },

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// inBubble runs a test with its own time.
+// inBubble runs a test in virtual time.
 func inBubble(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	synctest.Test(t, test)
@@ -81,7 +81,7 @@ func newWorld(t *testing.T, change func(*MasterConfig), exchanges ...Exchange) *
 	return w
 }
 
-// dial connects from an address.
+// dial connects to the master from the given host.
 func (w *world) dial(host string) *peertest.Peer {
 	w.t.Helper()
 	conn, err := w.network.Host(host).DialContext(w.t.Context(), "tcp", masterAddress)
@@ -91,7 +91,7 @@ func (w *world) dial(host string) *peertest.Peer {
 	return peertest.New(w.t, conn)
 }
 
-// join connects and is welcomed.
+// join connects as a scripted worker and completes the hello.
 func (w *world) join(name string) *peertest.Peer {
 	w.t.Helper()
 	g := w.dial("10.0.0.2")
@@ -109,7 +109,7 @@ func (w *world) names() string {
 	return strings.Join(names, " ")
 }
 
-// settler is a worker of ours on the network.
+// testWorker is a real Worker on the test network.
 type settler struct {
 	*Worker
 	lines *peertest.Lines
@@ -117,7 +117,7 @@ type settler struct {
 	ended chan error
 }
 
-// settle runs a worker until the test's end.
+// startWorker runs a worker until the test ends.
 func (w *world) settle(name string, change func(*WorkerConfig), exchanges ...Exchange) *settler {
 	w.t.Helper()
 	return settle(w.t, w.network.Host("10.0.0.2").DialContext, name, change, exchanges...)
@@ -150,7 +150,7 @@ func settle(t *testing.T, dial faultnet.DialFunc, name string, change func(*Work
 	return s
 }
 
-// exchangeFunc is an Exchange of a function.
+// exchangeFunc adapts a function to the Exchange interface.
 type exchangeFunc func(s *session.Session, mux *session.Mux) func(context.Context)
 
 func (f exchangeFunc) Offer(s *session.Session, mux *session.Mux) func(context.Context) {

@@ -17,12 +17,13 @@ const (
 	// command carries a batch to the master.
 	command = "t_sightings"
 
-	// clockPeriod is how often an idle worker shows its clock, in an empty batch.
+	// clockPeriod is how often an idle worker sends an empty batch, so that the master
+	// can measure its clock.
 	clockPeriod = time.Minute
 
 	// maxBatchBytes bounds the records of a batch, and so a single record.
 	maxBatchBytes = 1 << 20
-	// maxBatchRecords bounds their number.
+	// maxBatchRecords bounds the number of records in a batch.
 	maxBatchRecords = 4096
 	// headerBytes is the size of a batch's id and time.
 	headerBytes = 16

@@ -14,10 +14,10 @@ import (
 // returns an error, it has counted none of them.
 type Counter func(records [][]byte, skew time.Duration) error
 
-// maxWorkers bounds the names for which the master knows the last batch.
+// maxWorkers bounds the number of workers whose last batch id the master remembers.
 const maxWorkers = 4096
 
-// Master is the master's end.
+// Master is the master's end of the exchange.
 type Master struct {
 	count Counter
 
@@ -25,7 +25,7 @@ type Master struct {
 	lastBatch map[string]uint64 // by the worker's name
 }
 
-// NewMaster returns the master's end.
+// NewMaster returns a Master that passes the records to count.
 func NewMaster(count Counter) *Master {
 	return &Master{count: count, lastBatch: make(map[string]uint64)}
 }
@@ -57,7 +57,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// take counts a batch, unless it is the worker's last one again.
+// take counts a batch, unless it repeats the worker's previous batch.
 func (m *Master) take(worker string, b *batch, skew time.Duration) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

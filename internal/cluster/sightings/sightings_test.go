@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// pair is both ends, with the records that the master has counted.
+// pair holds a master, a worker and the records that the master has counted.
 type pair struct {
 	t      *testing.T
 	master *Master

@@ -18,16 +18,16 @@ import (
 const (
 	// maxQueueBytes bounds the records that wait for the master.
 	maxQueueBytes = 16 << 20
-	// retryTime is the pause after a batch that the master didn't take.
+	// retryTime is the pause after a batch that the master didn't accept.
 	retryTime = time.Second
-	// gatherTime is how long records gather before an idle worker sends them.
+	// gatherTime is how long an idle worker collects records before it sends them.
 	gatherTime = 10 * time.Millisecond
 
 	// notCounted is the condition of a worker whose events the master doesn't count.
 	notCounted = "cluster-correlation-incomplete"
 )
 
-// Worker is the worker's end.
+// Worker is the worker's end of the exchange.
 type Worker struct {
 	board    *status.Board
 	log      *slog.Logger
@@ -44,7 +44,7 @@ type Worker struct {
 	sent, dropped atomic.Uint64
 }
 
-// NewWorker returns the worker's end.
+// NewWorker returns a Worker with an empty queue.
 func NewWorker(board *status.Board, log *slog.Logger) *Worker {
 	return &Worker{board: board, log: log, arrived: make(chan struct{}, 1)}
 }
@@ -80,7 +80,7 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 			w.fail("the master doesn't offer it", "Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
 			return
 		}
-		for more := true; more; more = w.fill(ctx) { // the first batch may be empty: it shows our clock
+		for more := true; more; more = w.fill(ctx) { // the first batch is sent even if empty, to report our clock
 			if err := w.deliver(ctx, s); err != nil && ctx.Err() == nil {
 				w.fail(logging.Quote(err.Error()), "See 'testudo ctl why' on the master. This node tries again by itself.")
 				pause(ctx, retryTime)

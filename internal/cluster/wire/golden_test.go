@@ -31,7 +31,7 @@ type recorded struct {
 	Base64     string `json:"payload_base64"`
 	Bad        string `json:"decrypt_error"`
 
-	// of divided/divided.jsonl
+	// These fields occur only in divided/divided.jsonl.
 	SHA256       string `json:"sha256"`
 	Complete     bool   `json:"complete"`
 	Joined       uint32 `json:"joined_counter"`
@@ -39,8 +39,8 @@ type recorded struct {
 	PlaintextLen int    `json:"plaintext_len"`
 }
 
-// field is the command's name as AppendFrame takes it to make the same field,
-// spaces at its end included.
+// field returns the command name that makes AppendFrame reproduce the recorded header,
+// including trailing spaces.
 func (r recorded) field() string { return r.CommandRaw[:strings.LastIndexByte(r.CommandRaw, ' ')] }
 
 func (r recorded) sealer(t *testing.T, k *Key) func(dst, clear []byte) []byte {
@@ -69,8 +69,8 @@ func goldenKey(t *testing.T) *Key {
 	return newKey(t, strings.TrimSpace(string(recording.Read(t, "golden/key.txt"))))
 }
 
-// Each recorded byte is decoded to the recorded message, and sealed again to
-// the recorded byte.
+// Each recorded frame decodes to the recorded message, and encodes back to the same
+// bytes.
 func TestRecordings(t *testing.T) {
 	k := goldenKey(t)
 	for _, stream := range recording.Glob(t, "golden/cluster*/*.bin") {
@@ -115,8 +115,8 @@ func replay(t *testing.T, k *Key, sent []byte, dir string, records []recorded) {
 	}
 }
 
-// The divided messages: 5,300,000 bytes sealed again to the recorded token and
-// cut to the recorded frames.
+// Encoding a 5,300,000-byte message reproduces the recorded token and its division into
+// frames.
 func TestRecordings_Divided(t *testing.T) {
 	k := goldenKey(t)
 	records := recording.Lines[recorded](t, "golden/divided/divided.jsonl")

@@ -83,7 +83,7 @@ func TestKey_NeverPrinted(t *testing.T) {
 	}
 }
 
-// Every length around the borders of blocks and steps.
+// Round trips succeed for every length near a block or step boundary.
 func TestKey_OpensWhatItSeals(t *testing.T) {
 	k := newKey(t, exampleKey)
 	payload := make([]byte, 3*step)

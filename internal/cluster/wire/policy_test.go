@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// sealedAt is a frame whose token was made at a time with a given start.
+// sealedAt returns a frame whose token has the given time and IV.
 func sealedAt(k *Key, at time.Time, start uint32) []byte {
 	var iv [16]byte
 	binary.BigEndian.PutUint32(iv[:], start)
@@ -18,7 +18,8 @@ func sealedAt(k *Key, at time.Time, start uint32) []byte {
 	return []byte(raw(1, "echo-c", string(token), false))
 }
 
-// nextWith reads one message under a policy and gives the reason of refusal.
+// nextWith reads one message under a policy, and returns the reason of its refusal or
+// "".
 func nextWith(t *testing.T, k *Key, p *TokenPolicy, sent []byte) string {
 	t.Helper()
 	d := NewDecoder(bytes.NewReader(slices.Clone(sent)), k, DefaultLimits())
@@ -71,11 +72,11 @@ func TestTokenPolicy_Repetition(t *testing.T) {
 	k := newKey(t, exampleKey)
 	synctest.Test(t, func(t *testing.T) {
 		p := NewTokenPolicy(time.Minute)
-		sent := sealedAt(k, time.Now().Add(time.Minute), 7) // a clock ahead
+		sent := sealedAt(k, time.Now().Add(time.Minute), 7) // the sender's clock is ahead
 		if got := nextWith(t, k, p, sent); got != "" {
 			t.Fatalf("first time: %q", got)
 		}
-		for i := range uint32(12) { // on connections of their own, until it is too old
+		for i := range uint32(12) { // replay it on new connections until it is too old
 			if got := nextWith(t, k, p, sent); got != ReasonTokenAgain {
 				t.Errorf("after %v: %q, want %q", time.Duration(i)*10*time.Second, got, ReasonTokenAgain)
 			}

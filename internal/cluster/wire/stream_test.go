@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// sealedPair gives the two ends of one direction.
+// sealedPair returns the sending and the receiving stream of one direction.
 func sealedPair(t testing.TB, worker, master byte) (seals, opens *Stream) {
 	t.Helper()
 	for _, s := range []**Stream{&seals, &opens} {
@@ -58,7 +58,7 @@ func TestStream_SealedAmongTokens(t *testing.T) {
 	}
 }
 
-// What is not the next frame as it was sealed ends the connection.
+// A replayed, dropped or altered sealed frame is refused.
 func TestStream_Refused(t *testing.T) {
 	for name, alter := range map[string]func(first, second []byte) []byte{
 		"repeated":          func(first, _ []byte) []byte { return append(bytes.Clone(first), first...) },
@@ -109,7 +109,7 @@ func refused(t *testing.T, wire []byte, opens *Stream) {
 	}
 }
 
-// To a peer that has agreed on nothing the flag means nothing.
+// The sealed flag is ignored unless sealing was negotiated.
 func TestStream_NotAgreed(t *testing.T) {
 	k, err := NewKey("0123456789abcdef0123456789ABCDEF")
 	if err != nil {
