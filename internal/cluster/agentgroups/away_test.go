@@ -94,16 +94,16 @@ func TestMaster_WorkerThatComesBetween(t *testing.T) {
 }
 
 // The master remembers a bounded number of disconnected workers.
-func TestMaster_RemembersSoManyWorkers(t *testing.T) {
+func TestMaster_BoundsDisconnectedWorkers(t *testing.T) {
 	m := NewMaster(MasterConfig{}, newSource())
 	inBubble(t, func(t *testing.T) {
-		for i := range mostAway {
+		for i := range maxAway {
 			m.away["gone "+string(rune(i+256))] = 1
 		}
 		_, _, stop := pairtest.Connect(t, "w1", true, pairtest.Of(m.Offer), pairtest.Of(NewWorker(WorkerConfig{}, newSink()).Offer))
 		pairtest.Quiet(time.Second)
 		stop()
-		if len(m.away) != mostAway || len(m.workers) != 0 {
+		if len(m.away) != maxAway || len(m.workers) != 0 {
 			t.Errorf("%d remembered, %d connected", len(m.away), len(m.workers))
 		}
 	})

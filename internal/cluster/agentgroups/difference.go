@@ -12,7 +12,7 @@ import (
 )
 
 // maxNamed is how many agents with differing groups one log line names.
-const mostNamed = 20
+const maxNamed = 20
 
 // difference lists the agents whose groups on this worker differ from the master's.
 type difference struct {
@@ -54,7 +54,7 @@ func (d *difference) add(ctx context.Context, sink Sink, data []byte) error {
 		if known && slices.Equal(groups, e.Groups) {
 			continue
 		}
-		if d.count++; d.count > mostNamed {
+		if d.count++; d.count > maxNamed {
 			continue
 		}
 		was := "unknown here"

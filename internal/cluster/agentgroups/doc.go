@@ -34,7 +34,7 @@ const (
 )
 
 const (
-	what = "agent-groups"
+	exchangeName = "agent-groups"
 
 	// setCommand and payload name the wazuh-db command that a 4.7.5 node runs for each
 	// chunk.

@@ -203,7 +203,7 @@ func TestMaster_MakesNothingForBusyWorkers(t *testing.T) {
 	})
 }
 
-func TestExchange_MismatchAndEverything(t *testing.T) {
+func TestExchange_MismatchLeadsToFullSync(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(), newSink(1, 2, 3, 4)
 		for id := range dst.groups {
@@ -241,7 +241,7 @@ func TestExchange_MismatchAndEverything(t *testing.T) {
 }
 
 // A worker gets at most one full sync per interval, however often it asks.
-func TestMaster_EverythingAtMostOnceInAnInterval(t *testing.T) {
+func TestMaster_OneFullSyncPerInterval(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src := newSource()
 		src.set(1, "default")
@@ -273,7 +273,7 @@ func TestMaster_EverythingAtMostOnceInAnInterval(t *testing.T) {
 }
 
 // Workers that ask at the same time share one database read.
-func TestMaster_EverythingIsReadOnce(t *testing.T) {
+func TestMaster_FullSyncIsReadOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src := newSource()
 		src.set(1, "default")
@@ -322,12 +322,12 @@ func TestExchange_EarlyBetweenTestudoNodes(t *testing.T) {
 
 // fakeMaster returns a master's end that sends the worker's results and requests to
 // done.
-func byHand(done chan<- string) func(*pairtest.End) {
+func fakeMaster(done chan<- string) func(*pairtest.End) {
 	return pairtest.ByHand(done, cmdChangesDone, cmdChangesFailed, cmdFullDone, cmdFullFailed, cmdAsk)
 }
 
 // sendMessage sends text to the worker as a message with the given command.
-func hand(t *testing.T, e *pairtest.End, command, text string) error {
+func sendMessage(t *testing.T, e *pairtest.End, command, text string) error {
 	t.Helper()
 	id := e.SendText(t, text)
 	answer, err := e.Request(t.Context(), command, []byte(id))
@@ -337,11 +337,11 @@ func hand(t *testing.T, e *pairtest.End, command, text string) error {
 	return err
 }
 
-func TestWorker_StringsThatAreNone(t *testing.T) {
+func TestWorker_InvalidStrings(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		done := make(chan string, 9)
 		dst := newSink(1)
-		master, worker, _ := pairtest.Connect(t, "w1", true, byHand(done), pairtest.Of(NewWorker(WorkerConfig{}, dst).Offer))
+		master, worker, _ := pairtest.Connect(t, "w1", true, fakeMaster(done), pairtest.Of(NewWorker(WorkerConfig{}, dst).Offer))
 		for _, c := range []struct{ command, text, want, log string }{
 			{cmdChanges, "nonsense", "syn_w_g_err error while trying to load JSON: ", "Error 3036"},
 			{cmdFull, "nonsense", "syn_wgc_err error while trying to load JSON: ", "Error 3036"},
@@ -350,7 +350,7 @@ func TestWorker_StringsThatAreNone(t *testing.T) {
 				`syn_w_g_e {"updated_chunks": 1, "error_messages": ["Expecting a list: char 0", "the chunk has no 'data'"], `, "There were 2 chunks with errors"},
 			{cmdChanges, string(chunks.Encode("global sql DELETE FROM agent", payload, nil)), `syn_w_g_e {"updated_chunks": 0, `, "The peer names another database command than ours"},
 		} {
-			if err := hand(t, master, c.command, c.text); err != nil {
+			if err := sendMessage(t, master, c.command, c.text); err != nil {
 				t.Error(err)
 			}
 			if got := <-done; !strings.HasPrefix(got, c.want) {
@@ -363,7 +363,7 @@ func TestWorker_StringsThatAreNone(t *testing.T) {
 			t.Error("the good chunk is not stored")
 		}
 		dst.err = fault.New(fault.DatabaseUnreachable, nil)
-		if err := hand(t, master, cmdChanges, string(chunks.Encode(setCommand, payload, [][]byte{[]byte(`[{"data":[{"id":1,"groups":["a"]}]}]`)}))); err != nil {
+		if err := sendMessage(t, master, cmdChanges, string(chunks.Encode(setCommand, payload, [][]byte{[]byte(`[{"data":[{"id":1,"groups":["a"]}]}]`)}))); err != nil {
 			t.Error(err)
 		}
 		if got := <-done; !strings.HasPrefix(got, "syn_w_g_err error processing agent-groups chunks in process pool: Error 2005 - ") {
@@ -379,10 +379,10 @@ func TestWorker_Bounds(t *testing.T) {
 		done := make(chan string, 99)
 		dst := newSink(1)
 		dst.slow = 30 * time.Second
-		master, _, _ := pairtest.Connect(t, "w1", true, byHand(done), pairtest.Of(NewWorker(WorkerConfig{}, dst).Offer))
+		master, _, _ := pairtest.Connect(t, "w1", true, fakeMaster(done), pairtest.Of(NewWorker(WorkerConfig{}, dst).Offer))
 		text := string(chunks.Encode(setCommand, payload, [][]byte{[]byte(`[{"data":[{"id":1,"groups":["a"]}],"hash":"00"}]`)}))
 		for i := range 7 {
-			if err := hand(t, master, cmdChanges, text); (err == nil) != (i < maxStrings) {
+			if err := sendMessage(t, master, cmdChanges, text); (err == nil) != (i < maxStrings) {
 				t.Errorf("message %d: %v", i, err)
 			}
 		}

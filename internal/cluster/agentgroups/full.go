@@ -15,37 +15,37 @@ import (
 
 // fullCache briefly keeps the data of a full sync, so that workers that ask at the same
 // time share one database read.
-type fullData struct {
-	mu  sync.Mutex // held while the database is read
-	now *everything
+type fullCache struct {
+	mu     sync.Mutex // held while the database is read
+	cached *fullSync
 }
 
 // fullSync is the encoded groups of all agents.
-type everything struct {
-	number uint64 // the last message made before the read
-	data   uint64 // the last message with changes made before the read
-	text   []byte // nil when there are no agents
-	chunks int
-	read   time.Time
+type fullSync struct {
+	number     uint64 // the last message made before the read
+	lastChange uint64 // the last message with changes made before the read
+	text       []byte // nil when there are no agents
+	chunks     int
+	read       time.Time
 }
 
 // forget empties the cache, unless a read is in progress.
-func (f *fullData) forget() {
+func (f *fullCache) forget() {
 	if f.mu.TryLock() {
-		f.now = nil
+		f.cached = nil
 		f.mu.Unlock()
 	}
 }
 
 // readFull returns the groups of all agents. It uses the cache if that is younger than
 // the interval and no changes were sent since.
-func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*everything, error) {
+func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*fullSync, error) {
 	m.full.mu.Lock()
 	defer m.full.mu.Unlock()
 	m.mu.Lock()
-	e := &everything{number: m.number, data: m.data, read: time.Now()}
+	e := &fullSync{number: m.number, lastChange: m.lastChange, read: time.Now()}
 	m.mu.Unlock()
-	if now := m.full.now; now != nil && now.data == e.data && time.Since(now.read) < m.cfg.Interval {
+	if now := m.full.cached; now != nil && now.lastChange == e.lastChange && time.Since(now.read) < m.cfg.Interval {
 		return now, nil
 	}
 	log.Debug("Recalculating agent-group hash.")
@@ -53,22 +53,22 @@ func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*everything, e
 	if err != nil {
 		return nil, err
 	}
-	list = slices.DeleteFunc(list, isNothing)
+	list = slices.DeleteFunc(list, isEmptyChunk)
 	if e.chunks = len(list); e.chunks > 0 {
 		e.text = chunks.Encode(setCommand, payload, list)
 	}
 	log.Debug(fmt.Sprintf("Obtained %d chunks of data in %.3fs.", e.chunks, time.Since(e.read).Seconds()))
-	m.full.now = e
+	m.full.cached = e
 	return e, nil
 }
 
 // sendFull sends the groups of all agents to the worker.
-func (c *sending) sendFull(ctx context.Context) {
+func (c *workerLink) sendFull(ctx context.Context) {
 	log := c.s.Log().With(logging.Task(taskSendFull))
 	log.Info("Starting.")
 	began := time.Now()
 	c.mu.Lock()
-	c.full, c.lastFull, c.owed = Status{Started: began}, began, max(c.owed-1, 0)
+	c.full, c.lastFull, c.fullTries = Status{Started: began}, began, max(c.fullTries-1, 0)
 	c.mu.Unlock()
 	all, err := c.m.readFull(ctx, log)
 	if ctx.Err() != nil {
@@ -82,15 +82,15 @@ func (c *sending) sendFull(ctx context.Context) {
 		return
 	}
 	log.Debug("Sending chunks.")
-	r, ok := c.hand(ctx, log, &c.everything, all.text, all.chunks)
+	r, ok := c.transfer(ctx, log, &c.fullOutbox, all.text, all.chunks)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.full.Ended, c.full.Chunks = time.Now(), r.Chunks
-	c.stored = [sha256.Size]byte{}
+	c.storedDigest = [sha256.Size]byte{}
 	if c.next != nil && c.next.number <= all.number {
 		c.next = nil // the full sync was newer
 	}
 	if ok {
-		c.has, c.failures, c.owed, c.stranger = max(c.has, all.number), 0, 0, false
+		c.lastStored, c.failures, c.fullTries, c.isNew = max(c.lastStored, all.number), 0, 0, false
 	}
 }

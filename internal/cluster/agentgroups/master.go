@@ -34,12 +34,12 @@ type MasterConfig struct {
 const (
 	// maxFailures is how many messages in a row a worker may fail to store before the
 	// master stops waiting for it. The checksum later reveals the gap.
-	mostFailures = 3
+	maxFailures = 3
 	// maxAway is how many disconnected workers the master remembers.
-	mostAway = 1024
+	maxAway = 1024
 	// maxOpen is how many unconfirmed messages the master tracks. Dropping one loses
 	// nothing, because later messages repeat its changes.
-	mostOpen = 16
+	maxOpen = 16
 )
 
 // Master is the master's end of the exchange.
@@ -47,34 +47,34 @@ type Master struct {
 	cfg      MasterConfig
 	src      Source
 	progress chan struct{} // signalled when a worker confirms, fails or disconnects
-	full     fullData
+	full     fullCache
 	source   logging.Recurring
 	unmarked logging.Recurring
 
-	mu      sync.Mutex
-	workers map[*sending]struct{} // connected workers
-	number  uint64                // number of the last message
-	data    uint64                // number of the last message with changes
-	settled uint64                // number of the newest confirmed message
-	away    map[string]uint64     // for each disconnected worker, the newest message it had stored
-	open    []unconfirmed         // oldest first
+	mu         sync.Mutex
+	workers    map[*workerLink]struct{} // connected workers
+	number     uint64                   // number of the last message
+	lastChange uint64                   // number of the last message with changes
+	settled    uint64                   // number of the newest confirmed message
+	away       map[string]uint64        // for each disconnected worker, the newest message it had stored
+	open       []unconfirmed            // oldest first
 }
 
 // message holds the master's pending changes at one moment. All workers get the same
 // message.
 type message struct {
-	number uint64
-	text   []byte // the changes and the checksum
-	chunks int
-	bare   []byte            // the checksum alone; nil if there is none
-	digest [sha256.Size]byte // of the changes; zero if there are none
+	number       uint64
+	text         []byte // the changes and the checksum
+	chunks       int
+	checksumOnly []byte            // the checksum alone; nil if there is none
+	digest       [sha256.Size]byte // of the changes; zero if there are none
 }
 
 // unconfirmed is a message that some of its workers have not stored yet. Until they
 // have, every later message repeats its changes in their newest form.
 type unconfirmed struct {
 	number  uint64
-	workers []*sending
+	workers []*workerLink
 	confirm func(context.Context) error
 }
 
@@ -85,17 +85,17 @@ func NewMaster(cfg MasterConfig, src Source) *Master {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Master{cfg: cfg, src: src, progress: make(chan struct{}, 1), workers: make(map[*sending]struct{}), away: make(map[string]uint64)}
+	return &Master{cfg: cfg, src: src, progress: make(chan struct{}, 1), workers: make(map[*workerLink]struct{}), away: make(map[string]uint64)}
 }
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := newSending(m, s)
-	mux.Handle(cmdChangesDone, c.changes.HandleDone)
-	mux.Handle(cmdChangesFailed, c.changes.HandleFailed)
-	mux.Handle(cmdFullDone, c.everything.HandleDone)
-	mux.Handle(cmdFullFailed, c.everything.HandleFailed)
-	mux.Handle(cmdAsk, c.asked)
+	c := newWorkerLink(m, s)
+	mux.Handle(cmdChangesDone, c.changesOutbox.HandleDone)
+	mux.Handle(cmdChangesFailed, c.changesOutbox.HandleFailed)
+	mux.Handle(cmdFullDone, c.fullOutbox.HandleDone)
+	mux.Handle(cmdFullFailed, c.fullOutbox.HandleFailed)
+	mux.Handle(cmdAsk, c.handleAsk)
 	return c.run
 }
 
@@ -117,7 +117,7 @@ func (m *Master) Status(worker string) (WorkerStatus, bool) {
 	return WorkerStatus{Changes: c.last, Full: c.full, Problem: c.problem.Problem()}, true
 }
 
-func (m *Master) find(worker string) *sending {
+func (m *Master) find(worker string) *workerLink {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for c := range m.workers {
@@ -132,23 +132,23 @@ func (m *Master) find(worker string) *sending {
 // away, it gets a full sync: the checksum takes several messages to reveal a gap, and
 // can miss one. A worker that this process has never seen gets a full sync if it is a
 // Testudo node; a 4.7.5 worker relies on the checksum.
-func (m *Master) arrived(c *sending) {
+func (m *Master) arrived(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.workers[c] = struct{}{}
 	had, known := m.away[c.s.Name()]
-	c.met(known, had < m.settled)
+	c.setHistory(known, had < m.settled)
 	delete(m.away, c.s.Name())
 	for i := range m.open { // the next message brings it the unconfirmed changes
 		m.open[i].workers = append(slices.Clip(m.open[i].workers), c)
 	}
 }
 
-func (m *Master) left(c *sending) {
+func (m *Master) left(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.workers, c)
-	if len(m.away) < mostAway {
+	if len(m.away) < maxAway {
 		m.away[c.s.Name()] = c.newest()
 	}
 	wakeup.Notify(m.progress)
@@ -161,10 +161,10 @@ func (m *Master) settledAfter(number uint64) bool {
 	return m.settled > number
 }
 
-func (m *Master) connected() []*sending {
+func (m *Master) connected() []*workerLink {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	list := make([]*sending, 0, len(m.workers))
+	list := make([]*workerLink, 0, len(m.workers))
 	for c := range m.workers {
 		list = append(list, c)
 	}
@@ -190,7 +190,7 @@ func (m *Master) Run(ctx context.Context) error {
 		select {
 		case <-turn.C:
 			m.full.forget()
-			late.is(m.round(ctx, log, false), false)
+			late.record(m.round(ctx, log, false), false)
 			turn.Reset(m.cfg.Interval)
 			last = time.Now()
 		case <-changed:
@@ -200,12 +200,12 @@ func (m *Master) Run(ctx context.Context) error {
 			}
 		case <-early.C:
 			due = false
-			late.is(m.round(ctx, log, true), true)
+			late.record(m.round(ctx, log, true), true)
 			last = time.Now()
 		case <-m.progress:
 			m.confirm(ctx, log)
 			if late.waits {
-				late.is(m.round(ctx, log, late.early), late.early)
+				late.record(m.round(ctx, log, late.early), late.early)
 			}
 		case <-ctx.Done():
 			return nil
@@ -220,7 +220,7 @@ type lateRound struct {
 }
 
 // record notes whether a round was done or postponed.
-func (l *lateRound) is(done, early bool) {
+func (l *lateRound) record(done, early bool) {
 	switch {
 	case !done:
 		l.waits, l.early = true, early && (l.early || !l.waits)
@@ -236,10 +236,10 @@ func (l *lateRound) is(done, early bool) {
 func (m *Master) round(ctx context.Context, log *slog.Logger, early bool) (done bool) {
 	m.confirm(ctx, log)
 	workers := m.connected()
-	if early && !slices.ContainsFunc(workers, (*sending).isTestudo) {
+	if early && !slices.ContainsFunc(workers, (*workerLink).isTestudo) {
 		return true
 	}
-	if len(workers) > 0 && !slices.ContainsFunc(workers, (*sending).isFree) {
+	if len(workers) > 0 && !slices.ContainsFunc(workers, (*workerLink).isFree) {
 		return false
 	}
 	log.Info("Starting.")
@@ -256,7 +256,7 @@ func (m *Master) round(ctx context.Context, log *slog.Logger, early bool) (done 
 		m.source.Fail(log, slog.LevelError, "Could not obtain data from wazuh-db: "+logging.Quote(err.Error()))
 	} else {
 		m.source.Recovered(log, "The agent database can be read again.")
-		list = slices.DeleteFunc(list, isNothing)
+		list = slices.DeleteFunc(list, isEmptyChunk)
 		log.Debug(fmt.Sprintf("Obtained %d chunks of data in %.3fs.", len(list), time.Since(began).Seconds()))
 	}
 	if len(list) > 0 {
@@ -272,7 +272,7 @@ func (m *Master) round(ctx context.Context, log *slog.Logger, early bool) (done 
 }
 
 // isEmptyChunk reports whether a chunk has neither agents nor a checksum.
-func isNothing(chunk []byte) bool {
+func isEmptyChunk(chunk []byte) bool {
 	return string(chunk) == "[]" || string(chunk) == `[{"data":[]}]`
 }
 
@@ -280,7 +280,7 @@ func isNothing(chunk []byte) bool {
 const noAgents = `[{"data":[]`
 
 // message builds the next message, and tracks it as unconfirmed if it has changes.
-func (m *Master) message(list [][]byte, confirm func(context.Context) error, workers []*sending) *message {
+func (m *Master) message(list [][]byte, confirm func(context.Context) error, workers []*workerLink) *message {
 	msg := &message{text: chunks.Encode(setCommand, payload, list), chunks: len(list)}
 	last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1]))
 	if err == nil && last.HasHash {
@@ -288,7 +288,7 @@ func (m *Master) message(list [][]byte, confirm func(context.Context) error, wor
 		if last.Hash != "" {
 			hash = `"` + last.Hash + `"`
 		}
-		msg.bare = chunks.Encode(setCommand, payload, [][]byte{[]byte(noAgents + `,"hash":` + hash + `}]`)})
+		msg.checksumOnly = chunks.Encode(setCommand, payload, [][]byte{[]byte(noAgents + `,"hash":` + hash + `}]`)})
 		list = slices.Clone(list)
 		list[len(list)-1] = last.Data
 	}
@@ -306,9 +306,9 @@ func (m *Master) message(list [][]byte, confirm func(context.Context) error, wor
 	m.number++
 	msg.number = m.number
 	if changes {
-		m.data = msg.number
+		m.lastChange = msg.number
 		m.open = append(m.open, unconfirmed{msg.number, workers, confirm})
-		if len(m.open) > mostOpen { // keep the oldest, which will be confirmed first
+		if len(m.open) > maxOpen { // keep the oldest, which will be confirmed first
 			m.open = slices.Delete(m.open, 1, 2)
 		}
 	}

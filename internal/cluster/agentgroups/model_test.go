@@ -25,20 +25,20 @@ import (
 )
 
 // keepAlive is the last keep-alive of an agent.
-type life struct {
+type keepAlive struct {
 	ID    agent.ID `json:"id"`
 	Node  string   `json:"node_name"`
 	Alive int64    `json:"last_keepalive"` // in nanoseconds, so that all values differ
 }
 
 // masterKeepAlives is the master's table of keep-alives.
-type heard struct {
+type masterKeepAlives struct {
 	mu    sync.Mutex
-	lives map[agent.ID]life
+	lives map[agent.ID]keepAlive
 }
 
-func (h *heard) SetSyncInfo(_ context.Context, list []byte) error {
-	var rows []life
+func (h *masterKeepAlives) SetSyncInfo(_ context.Context, list []byte) error {
+	var rows []keepAlive
 	if err := json.Unmarshal(list, &rows); err != nil {
 		return err
 	}
@@ -53,30 +53,30 @@ func (h *heard) SetSyncInfo(_ context.Context, list []byte) error {
 }
 
 // workerKeepAlives is a worker's table of keep-alives.
-type hears struct {
-	master *heard
+type workerKeepAlives struct {
+	master *masterKeepAlives
 	lost   []string // changes that were confirmed but are missing on the master
 
 	mu      sync.Mutex
-	lives   map[agent.ID]life
+	lives   map[agent.ID]keepAlive
 	pending pairtest.Pending[agent.ID]
 }
 
-func (h *hears) set(l life) {
+func (h *workerKeepAlives) set(l keepAlive) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.lives[l.ID] = l
 	h.pending.Change(l.ID)
 }
 
-func (h *hears) remove(id agent.ID) {
+func (h *workerKeepAlives) remove(id agent.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.lives, id)
 	h.pending.Remove(id)
 }
 
-func (h *hears) ReportAll(context.Context, string) error {
+func (h *workerKeepAlives) ReportAll(context.Context, string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for id := range h.lives {
@@ -85,7 +85,7 @@ func (h *hears) ReportAll(context.Context, string) error {
 	return nil
 }
 
-func (h *hears) PendingInfo(_ context.Context, most int) ([][]byte, bool, func(context.Context) error, error) {
+func (h *workerKeepAlives) PendingInfo(_ context.Context, most int) ([][]byte, bool, func(context.Context) error, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	ids := h.pending.Keys()
@@ -94,7 +94,7 @@ func (h *hears) PendingInfo(_ context.Context, most int) ([][]byte, bool, func(c
 	arrived := h.pending.Take(ids)
 	var list [][]byte
 	for some := range slices.Chunk(ids, 2) {
-		var rows []life
+		var rows []keepAlive
 		for _, id := range some {
 			rows = append(rows, h.lives[id])
 		}
@@ -107,7 +107,7 @@ func (h *hears) PendingInfo(_ context.Context, most int) ([][]byte, bool, func(c
 	return list, more, func(context.Context) error { h.confirm(arrived); return nil }, nil
 }
 
-func (h *hears) confirm(arrived func() []agent.ID) {
+func (h *workerKeepAlives) confirm(arrived func() []agent.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.master.mu.Lock()
@@ -152,7 +152,7 @@ type modelWorker struct {
 	name   string
 	plain  bool // speaks 4.7.5 only
 	groups *sink
-	lives  *hears
+	lives  *workerKeepAlives
 	faults *faultnet.Control
 	lags   []func() // added and removed agents that have not reached it yet
 }
@@ -164,7 +164,7 @@ type model struct {
 	key     *wire.Key
 	network *memnet.Network
 	groups  *source
-	lives   *heard
+	lives   *masterKeepAlives
 	master  process
 
 	restarted bool // the master has been restarted
@@ -180,7 +180,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	}
 	m := &model{
 		Rand: rand.New(rand.NewPCG(seed, 0)), t: t, key: key, network: memnet.New(),
-		groups: newSource(), lives: &heard{lives: map[agent.ID]life{}},
+		groups: newSource(), lives: &masterKeepAlives{lives: map[agent.ID]keepAlive{}},
 	}
 	early := time.Duration(m.IntN(2)) * time.Second
 	m.master.start = func(_ context.Context, run func(func(context.Context) error)) {
@@ -208,7 +208,7 @@ func newModel(t *testing.T, seed uint64) *model {
 func (m *model) worker(name string, plain bool, early time.Duration) *modelWorker {
 	w := &modelWorker{
 		name: name, plain: plain, groups: newSink(), faults: faultnet.New(),
-		lives: &hears{master: m.lives, lives: map[agent.ID]life{}},
+		lives: &workerKeepAlives{master: m.lives, lives: map[agent.ID]keepAlive{}},
 	}
 	dial := w.faults.Dialer(m.network.Host("10.0.1." + name).DialContext)
 	w.start = func(_ context.Context, run func(func(context.Context) error)) {
@@ -247,7 +247,7 @@ func (m *model) step() {
 		_, known := w.groups.groups[id]
 		w.groups.mu.Unlock()
 		if known {
-			w.lives.set(life{id, w.name, time.Now().UnixNano() + m.Int64N(1000)})
+			w.lives.set(keepAlive{id, w.name, time.Now().UnixNano() + m.Int64N(1000)})
 		}
 	case n < 70:
 		m.groups.set(id, m.anyGroups()...)
@@ -281,7 +281,7 @@ func (m *model) enrol() {
 	id := m.last
 	m.agents = append(m.agents, id)
 	m.lives.mu.Lock()
-	m.lives.lives[id] = life{ID: id}
+	m.lives.lives[id] = keepAlive{ID: id}
 	m.lives.mu.Unlock()
 	m.groups.set(id, "default")
 	for _, w := range m.workers {
@@ -301,7 +301,7 @@ func (m *model) remove(id agent.ID) {
 }
 
 // catchUp applies up to n of the worker's pending agent additions and removals.
-func (w *modelWorker) tell(n int) {
+func (w *modelWorker) catchUp(n int) {
 	for ; n > 0 && len(w.lags) > 0; n-- {
 		w.lags[0]()
 		w.lags = w.lags[1:]
@@ -316,7 +316,7 @@ func (m *model) heal() {
 }
 
 // differences lists where the databases disagree.
-func (m *model) wrong() (what []string) {
+func (m *model) differences() (what []string) {
 	for _, w := range m.workers {
 		differs := w.groups.differs(m.groups)
 		if m.restarted && w.plain && w.groups.checksum() == m.groups.checksum() {
@@ -378,17 +378,17 @@ func history(t *testing.T, seed uint64) {
 	for range 60 {
 		time.Sleep(time.Duration(m.IntN(4000)) * time.Millisecond)
 		m.step()
-		m.anyWorker().tell(m.IntN(3))
+		m.anyWorker().catchUp(m.IntN(3))
 	}
 	m.heal()
 	for _, w := range m.workers {
-		w.tell(len(w.lags))
+		w.catchUp(len(w.lags))
 	}
 	for range 15 * 60 {
 		time.Sleep(time.Second)
-		if len(m.wrong()) == 0 {
+		if len(m.differences()) == 0 {
 			return
 		}
 	}
-	t.Errorf("after 15 minutes: %v", m.wrong())
+	t.Errorf("after 15 minutes: %v", m.differences())
 }

@@ -69,7 +69,7 @@ type source struct {
 	perChunk int
 	err      error
 	full     int // calls of AllGroups
-	looks    int // calls of PendingGroups
+	reads    int // calls of PendingGroups
 	changed  chan struct{}
 }
 
@@ -104,7 +104,7 @@ func (s *source) left() int {
 func (s *source) made() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.looks
+	return s.reads
 }
 
 func (s *source) checksum() string {
@@ -121,7 +121,7 @@ func (s *source) PendingGroups(context.Context) ([][]byte, func(context.Context)
 	if s.err != nil {
 		return nil, nil, s.err
 	}
-	s.looks++
+	s.reads++
 	ids := s.pending.Keys()
 	list := s.groups.list(ids, s.perChunk)
 	if len(list) == 0 {

@@ -69,7 +69,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 		for _, a := range agents {
 			dst.set(a.ID)
 		}
-		master, worker, _ := pairtest.Connect(t, "w1", true, byHand(done), pairtest.Of(NewWorker(WorkerConfig{Mismatches: 2}, dst).Offer))
+		master, worker, _ := pairtest.Connect(t, "w1", true, fakeMaster(done), pairtest.Of(NewWorker(WorkerConfig{Mismatches: 2}, dst).Offer))
 		seen := map[string]int{}
 		for i, f := range frames {
 			seen[f.Command]++
@@ -88,7 +88,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 				seen["broken"]++
 				dst.set(agents[0].ID, "web")
 			}
-			if err := hand(t, master, f.Command, f.Text); err != nil {
+			if err := sendMessage(t, master, f.Command, f.Text); err != nil {
 				t.Errorf("%d: %v", i, err)
 			}
 			synctest.Wait()

@@ -17,83 +17,83 @@ import (
 
 // workerLink sends messages to one worker, one at a time. While it is busy it keeps
 // only the newest message, which includes all unconfirmed changes.
-type sending struct {
-	m          *Master
-	s          *session.Session
-	changes    chunks.Outbox
-	everything chunks.Outbox
-	wake       chan struct{}
-	failed     logging.Recurring
-	partial    logging.Recurring
-	problem    status.Tracker
+type workerLink struct {
+	m             *Master
+	s             *session.Session
+	changesOutbox chunks.Outbox
+	fullOutbox    chunks.Outbox
+	wake          chan struct{}
+	failed        logging.Recurring
+	partial       logging.Recurring
+	problem       status.Tracker
 
-	mu       sync.Mutex
-	busy     bool // a transfer is in progress
-	next     *message
-	wanted   bool              // the worker has asked for a full sync
-	owed     int               // attempts left at a full sync, after the worker missed changes
-	stranger bool              // this process has not seen the worker before
-	lastFull time.Time         // start of the last full sync
-	has      uint64            // number of the newest message that the worker has stored
-	stored   [sha256.Size]byte // digest of the changes that the worker stored last
-	failures int               // in a row
-	last     Status
-	full     Status
+	mu            sync.Mutex
+	busy          bool // a transfer is in progress
+	next          *message
+	fullRequested bool              // the worker has asked for a full sync
+	fullTries     int               // attempts left at a full sync, after the worker missed changes
+	isNew         bool              // this process has not seen the worker before
+	lastFull      time.Time         // start of the last full sync
+	lastStored    uint64            // number of the newest message that the worker has stored
+	storedDigest  [sha256.Size]byte // digest of the changes that the worker stored last
+	failures      int               // in a row
+	last          Status
+	full          Status
 }
 
-func newSending(m *Master, s *session.Session) *sending {
-	return &sending{
+func newWorkerLink(m *Master, s *session.Session) *workerLink {
+	return &workerLink{
 		m: m, s: s, wake: make(chan struct{}, 1),
-		changes: chunks.Outbox{Command: cmdChanges}, everything: chunks.Outbox{Command: cmdFull},
+		changesOutbox: chunks.Outbox{Command: cmdChanges}, fullOutbox: chunks.Outbox{Command: cmdFull},
 	}
 }
 
-func (c *sending) isTestudo() bool { return c.s.PeerHas(session.FeatureAgents) }
+func (c *workerLink) isTestudo() bool { return c.s.PeerHas(session.FeatureAgents) }
 
 // confirmed reports whether the worker has stored a message, and whether it has failed
 // too often to be waited for.
-func (c *sending) confirmed(number uint64) (has, behind bool) {
+func (c *workerLink) confirmed(number uint64) (has, behind bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.has >= number, c.failures >= mostFailures
+	return c.lastStored >= number, c.failures >= maxFailures
 }
 
 // newest returns the number of the newest message that the worker has stored, or 0 if
 // it needs a full sync.
-func (c *sending) newest() uint64 {
+func (c *workerLink) newest() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.owed > 0 {
+	if c.fullTries > 0 {
 		return 0
 	}
-	return c.has
+	return c.lastStored
 }
 
 // setHistory records whether the master has seen this worker before, and whether the
 // worker has missed changes.
-func (c *sending) met(known, missed bool) {
+func (c *workerLink) setHistory(known, missed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.stranger = !known
+	c.isNew = !known
 	if missed {
-		c.owed = mostFailures
+		c.fullTries = maxFailures
 	}
 }
 
-func (c *sending) isFree() bool {
+func (c *workerLink) isFree() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.busy
 }
 
-func (c *sending) isBehind() bool {
+func (c *workerLink) isBehind() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.failures >= mostFailures
+	return c.failures >= maxFailures
 }
 
 // offer queues msg, replacing any queued message.
-func (c *sending) offer(msg *message) {
+func (c *workerLink) offer(msg *message) {
 	c.mu.Lock()
 	c.next = msg
 	c.mu.Unlock()
@@ -101,16 +101,16 @@ func (c *sending) offer(msg *message) {
 }
 
 // handleAsk handles the worker's request for a full sync.
-func (c *sending) asked(context.Context, *session.Session, []byte) (session.Reply, error) {
+func (c *workerLink) handleAsk(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
-	c.wanted = true
+	c.fullRequested = true
 	c.mu.Unlock()
 	wakeup.Notify(c.wake)
 	return session.OK("All agent-groups follow"), nil
 }
 
 // run sends messages until the session ends.
-func (c *sending) run(ctx context.Context) {
+func (c *workerLink) run(ctx context.Context) {
 	c.m.arrived(c)
 	defer c.m.left(c)
 	later := time.NewTimer(time.Hour)
@@ -136,7 +136,7 @@ func (c *sending) run(ctx context.Context) {
 }
 
 // done marks the worker as free.
-func (c *sending) done() {
+func (c *workerLink) done() {
 	c.mu.Lock()
 	c.busy = false
 	c.mu.Unlock()
@@ -145,16 +145,16 @@ func (c *sending) done() {
 
 // take returns the next message, or that a full sync is due, or how long to wait. It
 // allows at most one full sync per interval.
-func (c *sending) take() (msg *message, full bool, wait time.Duration) {
+func (c *workerLink) take() (msg *message, full bool, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wait = time.Hour
-	if c.stranger && c.next != nil && c.isTestudo() {
-		c.stranger, c.owed = false, mostFailures
+	if c.isNew && c.next != nil && c.isTestudo() {
+		c.isNew, c.fullTries = false, maxFailures
 	}
-	if c.wanted || c.owed > 0 {
+	if c.fullRequested || c.fullTries > 0 {
 		if wait = c.m.cfg.Interval - time.Since(c.lastFull); wait <= 0 {
-			c.wanted, c.busy = false, true
+			c.fullRequested, c.busy = false, true
 			return nil, true, 0
 		}
 	}
@@ -164,18 +164,18 @@ func (c *sending) take() (msg *message, full bool, wait time.Duration) {
 }
 
 // send sends a message to the worker and waits for the result.
-func (c *sending) send(ctx context.Context, msg *message) {
+func (c *workerLink) send(ctx context.Context, msg *message) {
 	log := c.s.Log().With(logging.Task(taskSend))
 	log.Info("Starting.")
 	c.mu.Lock()
 	c.last = Status{Started: time.Now()}
 	text, n := msg.text, msg.chunks
-	if c.stored == msg.digest && msg.bare != nil && msg.digest != [sha256.Size]byte{} {
-		text, n = msg.bare, 1 // the worker has these changes; they are repeated for other workers
+	if c.storedDigest == msg.digest && msg.checksumOnly != nil && msg.digest != [sha256.Size]byte{} {
+		text, n = msg.checksumOnly, 1 // the worker has these changes; they are repeated for other workers
 	}
 	c.mu.Unlock()
 	log.Debug("Sending chunks.")
-	r, ok := c.hand(ctx, log, &c.changes, text, n)
+	r, ok := c.transfer(ctx, log, &c.changesOutbox, text, n)
 	if ctx.Err() != nil {
 		return
 	}
@@ -184,23 +184,23 @@ func (c *sending) send(ctx context.Context, msg *message) {
 	c.last.Ended, c.last.Chunks = time.Now(), r.Chunks
 	if ok {
 		if missed {
-			c.owed = mostFailures
+			c.fullTries = maxFailures
 		}
-		c.has, c.stored, c.failures = max(c.has, msg.number), msg.digest, 0
+		c.lastStored, c.storedDigest, c.failures = max(c.lastStored, msg.number), msg.digest, 0
 	} else {
-		c.stored = [sha256.Size]byte{}
+		c.storedDigest = [sha256.Size]byte{}
 		c.failures++
 	}
 	failures := c.failures
 	c.mu.Unlock()
-	if failures == mostFailures {
+	if failures == maxFailures {
 		log.Warn("The worker does not store what it is sent; it is no longer waited for.")
 	}
 }
 
 // transfer sends text, waits for the result and logs it. ok is true if the worker
 // stored all n chunks.
-func (c *sending) hand(ctx context.Context, log *slog.Logger, box *chunks.Outbox, text []byte, n int) (r chunks.Result, ok bool) {
+func (c *workerLink) transfer(ctx context.Context, log *slog.Logger, box *chunks.Outbox, text []byte, n int) (r chunks.Result, ok bool) {
 	box.Forget() // only one transfer runs at a time
 	sent, err := box.Send(ctx, c.s, text)
 	if err == nil {

@@ -35,9 +35,9 @@ const (
 // arrives before the agent's key or the group's directory waits until the database has
 // both. After fileDelay it is dropped; the checksum then reveals any gap.
 type waitingRoom struct {
-	sink Sink
-	most int           // bytes
-	wake chan struct{} // signalled while assignments wait
+	sink     Sink
+	maxBytes int           // bytes
+	wake     chan struct{} // signalled while assignments wait
 
 	mu      sync.Mutex // held while storing, so that a retry can't overwrite a newer assignment
 	waiting map[agent.ID]waiter
@@ -78,7 +78,7 @@ func (r *waitingRoom) store(ctx context.Context, list []byte) error {
 		return err
 	}
 	for _, e := range early {
-		if r.bytes+e.size() > r.most {
+		if r.bytes+e.size() > r.maxBytes {
 			return failed
 		}
 		r.dropLocked(e.ID)

@@ -25,7 +25,7 @@ func TestWorker_AssignmentsOvertakeFiles(t *testing.T) {
 		if room.store(ctx, []byte(`[{"id":1,"groups":["a/b"]}]`)) == nil {
 			t.Error("an illegal name is no error")
 		}
-		room.most = room.bytes
+		room.maxBytes = room.bytes
 		if room.store(ctx, []byte(`[{"id":5,"groups":["web"]}]`)) == nil {
 			t.Error("a full room takes more")
 		}

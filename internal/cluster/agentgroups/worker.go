@@ -45,7 +45,7 @@ func NewWorker(cfg WorkerConfig, sink Sink) *Worker {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Mismatches = cmp.Or(cfg.Mismatches, 5)
 	return &Worker{cfg: cfg, sink: sink, room: waitingRoom{
-		sink: sink, most: maxWaiting, wake: make(chan struct{}, 1), waiting: map[agent.ID]waiter{},
+		sink: sink, maxBytes: maxWaiting, wake: make(chan struct{}, 1), waiting: map[agent.ID]waiter{},
 	}}
 }
 
@@ -58,52 +58,52 @@ func (w *Worker) Status() (changes, full Status) {
 
 // masterLink is the worker's state for one session. Messages are processed one at a
 // time, so the fields need no lock.
-type applying struct {
+type masterLink struct {
 	w     *Worker
 	s     *session.Session
 	inbox chunks.Inbox
 
-	masters   chunks.Groups // the checksum in the current message
-	different int           // checksum mismatches in a row
-	refused   int           // inbox.Refused() when last checked
-	asked     bool          // a full sync has been requested
-	ours      string        // our checksum at the last mismatch
-	unchanged time.Time     // since when our checksum has neither changed nor matched
-	theirs    string        // the master's checksum at the last mismatch
-	calm      int           // mismatches in a row of these two checksums, while no assignment waited
-	diff      difference    // found during the last full sync
+	masterSum        chunks.Groups // the checksum in the current message
+	mismatches       int           // checksum mismatches in a row
+	refused          int           // inbox.Refused() when last checked
+	asked            bool          // a full sync has been requested
+	ours             string        // our checksum at the last mismatch
+	unchanged        time.Time     // since when our checksum has neither changed nor matched
+	theirs           string        // the master's checksum at the last mismatch
+	stableMismatches int           // mismatches in a row of these two checksums, while no assignment waited
+	diff             difference    // found during the last full sync
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &applying{w: w, s: s, inbox: chunks.Inbox{Most: maxStrings}}
+	c := &masterLink{w: w, s: s, inbox: chunks.Inbox{Most: maxStrings}}
 	mux.Handle(cmdChanges, c.inbox.Handle(chunks.Kind{
-		What: what, Task: taskRecv, Command: setCommand, Done: cmdChangesDone, Failed: cmdChangesFailed,
+		What: exchangeName, Task: taskRecv, Command: setCommand, Done: cmdChangesDone, Failed: cmdChangesFailed,
 		Store: c.storeChanges, After: c.compare,
 	}))
 	mux.Handle(cmdFull, c.inbox.Handle(chunks.Kind{
-		What: what, Task: taskRecvFull, Command: setCommand, Done: cmdFullDone, Failed: cmdFullFailed,
+		What: exchangeName, Task: taskRecvFull, Command: setCommand, Done: cmdFullDone, Failed: cmdFullFailed,
 		Store: c.storeAll, After: c.explain, Finally: c.recalculate,
 	}))
 	return func(ctx context.Context) { w.room.run(ctx, s.Log().With(logging.Task(taskRecv))) }
 }
 
 // storeChanges stores the chunks of a message.
-func (c *applying) storeChanges(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
-	c.masters = chunks.Groups{}
+func (c *masterLink) storeChanges(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
+	c.masterSum = chunks.Groups{}
 	if len(list) > 0 { // use the checksum even if storing fails
 		if last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1])); err == nil {
-			c.masters = last
+			c.masterSum = last
 		}
 	}
 	return c.store(ctx, log, list, c.w.room.store)
 }
 
 // store calls set with the list of agents in each chunk.
-func (c *applying) store(ctx context.Context, log *slog.Logger, list [][]byte, set func(context.Context, []byte) error) (chunks.Result, error) {
+func (c *masterLink) store(ctx context.Context, log *slog.Logger, list [][]byte, set func(context.Context, []byte) error) (chunks.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.w.cfg.Timeout)
 	defer cancel()
-	return chunks.Store(ctx, log, what, list, func(ctx context.Context, chunk []byte) error {
+	return chunks.Store(ctx, log, exchangeName, list, func(ctx context.Context, chunk []byte) error {
 		g, err := chunks.ParseGroups(chunk)
 		if err != nil || string(g.Data) == "[]" {
 			return err // most messages carry only the checksum
@@ -114,11 +114,11 @@ func (c *applying) store(ctx context.Context, log *slog.Logger, list [][]byte, s
 
 // compare compares our checksum with the master's, and asks for a full sync after too
 // many mismatches.
-func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
+func (c *masterLink) compare(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
 	c.w.mu.Lock()
 	c.w.changes = Status{Started: began, Ended: time.Now(), Chunks: r.Chunks}
 	c.w.mu.Unlock()
-	if !c.masters.HasHash {
+	if !c.masterSum.HasHash {
 		return
 	}
 	asked := time.Now()
@@ -131,42 +131,42 @@ func (c *applying) compare(ctx context.Context, log *slog.Logger, began time.Tim
 	default:
 		log.Debug(fmt.Sprintf("Obtained 1 chunks of data in %.3fs.", time.Since(asked).Seconds()))
 	}
-	if err == nil && ours == c.masters.Hash {
+	if err == nil && ours == c.masterSum.Hash {
 		reset := ""
-		if c.different > 0 {
+		if c.mismatches > 0 {
 			reset = "Counter reset."
 		}
 		log.Debug("The checksum of both databases match. " + reset)
-		c.different, c.asked, c.unchanged = 0, false, time.Time{}
+		c.mismatches, c.asked, c.unchanged = 0, false, time.Time{}
 		return
 	}
 	if err == nil {
-		log.Debug(fmt.Sprintf("The checksum of master (%s) and worker (%s) are different.", shown(c.masters.Hash), shown(ours)))
+		log.Debug(fmt.Sprintf("The checksum of master (%s) and worker (%s) are different.", formatHash(c.masterSum.Hash), formatHash(ours)))
 	}
 	c.noteMismatch(ours)
 	if refused := c.inbox.Refused(); refused > c.refused { // a 4.7.5 master does not resend messages that we refused
-		c.refused, c.different = refused, max(c.different, c.w.cfg.Mismatches)
+		c.refused, c.mismatches = refused, max(c.mismatches, c.w.cfg.Mismatches)
 	}
-	log.Debug(fmt.Sprintf("Checksum comparison failed (%d/%d).", c.different, c.w.cfg.Mismatches))
-	if c.different >= c.w.cfg.Mismatches {
+	log.Debug(fmt.Sprintf("Checksum comparison failed (%d/%d).", c.mismatches, c.w.cfg.Mismatches))
+	if c.mismatches >= c.w.cfg.Mismatches {
 		c.ask(ctx, log)
 	}
 }
 
 // noteMismatch counts a mismatch and records whether anything has changed since the last.
-func (c *applying) noteMismatch(ours string) {
+func (c *masterLink) noteMismatch(ours string) {
 	if c.unchanged.IsZero() || ours != c.ours {
-		c.ours, c.unchanged, c.calm = ours, time.Now(), 0
+		c.ours, c.unchanged, c.stableMismatches = ours, time.Now(), 0
 	}
-	if c.theirs != c.masters.Hash || !c.w.room.isEmpty() {
-		c.theirs, c.calm = c.masters.Hash, 0
+	if c.theirs != c.masterSum.Hash || !c.w.room.isEmpty() {
+		c.theirs, c.stableMismatches = c.masterSum.Hash, 0
 	}
-	c.calm++
-	c.different++
+	c.stableMismatches++
+	c.mismatches++
 }
 
 // formatHash formats a checksum for the log.
-func shown(hash string) string {
+func formatHash(hash string) string {
 	if hash == "" {
 		return "None"
 	}
@@ -174,8 +174,8 @@ func shown(hash string) string {
 }
 
 // ask requests a full sync.
-func (c *applying) ask(ctx context.Context, log *slog.Logger) {
-	c.different = 0
+func (c *masterLink) ask(ctx context.Context, log *slog.Logger) {
+	c.mismatches = 0
 	if _, err := c.s.Request(ctx, cmdAsk, nil); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
 			log.Error("Error asking for all agent-groups information: " + logging.Quote(err.Error()))
@@ -187,7 +187,7 @@ func (c *applying) ask(ctx context.Context, log *slog.Logger) {
 }
 
 // storeAll stores a full sync, and records which agents had different groups.
-func (c *applying) storeAll(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
+func (c *masterLink) storeAll(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	c.diff = difference{}
 	return c.store(ctx, log, list, func(ctx context.Context, data []byte) error {
 		if err := c.diff.add(ctx, c.w.sink, data); err != nil && ctx.Err() == nil {
@@ -198,7 +198,7 @@ func (c *applying) storeAll(ctx context.Context, log *slog.Logger, list [][]byte
 }
 
 // explain logs the agents whose groups differed from the master's.
-func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
+func (c *masterLink) explain(ctx context.Context, log *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
 	c.w.mu.Lock()
 	c.w.full = Status{Started: began, Ended: time.Now(), Chunks: r.Chunks}
 	c.w.mu.Unlock()
@@ -208,7 +208,7 @@ func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Tim
 	// Differences are normal after a start or a disconnection, and while agents are
 	// added or removed.
 	level := slog.LevelInfo
-	unexplained := c.diff.count > 0 && c.calm >= c.w.cfg.Mismatches
+	unexplained := c.diff.count > 0 && c.stableMismatches >= c.w.cfg.Mismatches
 	if c.asked && (unexplained || time.Since(c.unchanged) > fileDelay) {
 		level = slog.LevelWarn
 	}
@@ -222,7 +222,7 @@ func (c *applying) explain(ctx context.Context, log *slog.Logger, began time.Tim
 }
 
 // recalculate recomputes the checksums from the stored groups.
-func (c *applying) recalculate(ctx context.Context, log *slog.Logger, _ chunks.Result) {
+func (c *masterLink) recalculate(ctx context.Context, log *slog.Logger, _ chunks.Result) {
 	log.Debug("Recalculating agent-group hash.")
 	if err := c.w.sink.RecalculateGroupHashes(ctx); err != nil && ctx.Err() == nil {
 		f := fault.From(err)

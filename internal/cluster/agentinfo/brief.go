@@ -40,7 +40,7 @@ type flow struct {
 // it sends complete rows for the other agents, and for those that the master asked for.
 // If the master can't accept or store brief rows, it returns errNotBrief, and the
 // session uses only complete rows from then on.
-func (c *reporting) sendBoth(ctx context.Context, log *slog.Logger, total *chunks.Result) error {
+func (c *masterLink) sendBoth(ctx context.Context, log *slog.Logger, total *chunks.Result) error {
 	err := c.stream(ctx, log, total, flow{cmdBrief, briefCommand, func(ctx context.Context, after agent.ID) (*portion, error) {
 		list, last, confirm, err := c.brief.PendingBrief(ctx, after, c.w.cfg.Agents)
 		if len(list) == 0 || err != nil {
@@ -78,7 +78,7 @@ type sentPart struct {
 // stream sends all portions in a pipeline: it reads one while the previous ones are
 // sent and stored. If the master fails to store a portion, stream goes on with the
 // others and then returns chunks.ErrFewer.
-func (c *reporting) stream(ctx context.Context, log *slog.Logger, total *chunks.Result, f flow) error {
+func (c *masterLink) stream(ctx context.Context, log *slog.Logger, total *chunks.Result, f flow) error {
 	var open []sentPart
 	var fewer error
 	collect := func() error {

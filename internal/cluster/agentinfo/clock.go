@@ -11,7 +11,7 @@ import (
 
 // minLead is the smallest clock difference that is corrected. Smaller ones can't be
 // measured, because tokens carry whole seconds and requests take time.
-const leastLead = 3 * time.Second
+const minLead = 3 * time.Second
 
 // clockPayload returns the payload of a request for permission: the worker's clock in
 // milliseconds for a Testudo master, since sealed frames carry no time.
@@ -39,7 +39,7 @@ func (c *workerClock) add(lead time.Duration) { *c = append((*c)[max(len(*c)-1, 
 
 // lead returns how many seconds the worker's clock is ahead of ours.
 func (c *workerClock) lead() int64 {
-	if len(*c) == 0 || slices.Max(*c).Abs() < leastLead {
+	if len(*c) == 0 || slices.Max(*c).Abs() < minLead {
 		return 0
 	}
 	return int64(slices.Max(*c).Round(time.Second) / time.Second)

@@ -24,8 +24,8 @@ const (
 )
 
 const (
-	task = "Agent-info sync" // tag of the log lines
-	what = "agent-info"
+	task         = "Agent-info sync" // tag of the log lines
+	exchangeName = "agent-info"
 
 	// setCommand is the wazuh-db command that a 4.7.5 master runs for each chunk.
 	setCommand = "global sync-agent-info-set"

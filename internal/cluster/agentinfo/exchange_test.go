@@ -214,7 +214,7 @@ func request(t *testing.T, e *pairtest.End, command, payload string) string {
 	return string(answer)
 }
 
-func TestHostile_Row19_StringsThatAreNone(t *testing.T) {
+func TestHostile_Row19_InvalidStrings(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		done := make(chan string, 9)
 		master, worker, _ := pairtest.Connect(t, "w1", true, pairtest.Of(NewMaster(MasterConfig{}, newSink()).Offer), pairtest.ByHand(done, cmdDone, cmdFailed))

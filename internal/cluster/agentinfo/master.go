@@ -42,14 +42,14 @@ type Master struct {
 	writing chan struct{} // semaphore for the strings being stored
 
 	mu      sync.Mutex
-	workers map[string]*receiving // connected workers, by name
+	workers map[string]*workerLink // connected workers, by name
 }
 
 // NewMaster returns a Master that stores the agents in sink.
 func NewMaster(cfg MasterConfig, sink Sink) *Master {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Bytes = cmp.Or(cfg.Bytes, 256<<20)
-	return &Master{cfg: cfg, sink: sink, writing: make(chan struct{}, cmp.Or(cfg.Writing, 2)), workers: make(map[string]*receiving)}
+	return &Master{cfg: cfg, sink: sink, writing: make(chan struct{}, cmp.Or(cfg.Writing, 2)), workers: make(map[string]*workerLink)}
 }
 
 // Status returns the state of the exchange with a worker, and false if the worker is
@@ -81,7 +81,7 @@ func (m *Master) held() (bytes int64) {
 }
 
 // workerLink is the master's state for one worker's session.
-type receiving struct {
+type workerLink struct {
 	m     *Master
 	s     *session.Session
 	inbox chunks.Inbox
@@ -95,15 +95,15 @@ type receiving struct {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &receiving{m: m, s: s, inbox: chunks.Inbox{Most: maxStrings}}
+	c := &workerLink{m: m, s: s, inbox: chunks.Inbox{Most: maxStrings}}
 	mux.Handle(cmdPermission, c.permission)
 	mux.Handle(cmdString, c.inbox.Handle(chunks.Kind{
-		What: what, Task: task, Command: setCommand, Done: cmdDone, Failed: cmdFailed,
+		What: exchangeName, Task: task, Command: setCommand, Done: cmdDone, Failed: cmdFailed,
 		Store: c.store, After: c.finished,
 	}))
 	if sink, ok := m.sink.(BriefSink); ok {
 		mux.Handle(cmdBrief, c.inbox.Handle(chunks.Kind{
-			What: what, Task: task, Command: briefCommand, Done: cmdDone, Failed: cmdFailed,
+			What: exchangeName, Task: task, Command: briefCommand, Done: cmdDone, Failed: cmdFailed,
 			Store: func(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 				return c.storeBrief(ctx, log, sink, list)
 			},
@@ -114,7 +114,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 }
 
 // storeBrief is like store, for brief rows.
-func (c *receiving) storeBrief(ctx context.Context, log *slog.Logger, sink BriefSink, list [][]byte) (chunks.Result, error) {
+func (c *workerLink) storeBrief(ctx context.Context, log *slog.Logger, sink BriefSink, list [][]byte) (chunks.Result, error) {
 	var whole []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
 		some, err := sink.SetBrief(ctx, toOwnClock(chunk, briefTimes, c.lead()))
@@ -126,7 +126,7 @@ func (c *receiving) storeBrief(ctx context.Context, log *slog.Logger, sink Brief
 }
 
 // run keeps the worker registered until its session ends.
-func (c *receiving) run(ctx context.Context) {
+func (c *workerLink) run(ctx context.Context) {
 	name := c.s.Name()
 	c.m.mu.Lock()
 	c.m.workers[name] = c
@@ -142,7 +142,7 @@ func (c *receiving) run(ctx context.Context) {
 // permission handles a worker's request to send. It says yes if none of the worker's
 // strings is open and the total is below MasterConfig.Bytes. It also measures the
 // worker's clock.
-func (c *receiving) permission(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+func (c *workerLink) permission(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	c.mu.Lock()
 	c.clock.add(measureLead(s, payload))
 	c.mu.Unlock()
@@ -153,20 +153,20 @@ func (c *receiving) permission(_ context.Context, s *session.Session, payload []
 }
 
 // store writes the chunks of one string into the database.
-func (c *receiving) store(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
+func (c *workerLink) store(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	return c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
 		return c.m.sink.SetSyncInfo(ctx, toOwnClock(chunk, wholeTimes, c.lead()))
 	})
 }
 
 // lead returns how many seconds the worker's clock is ahead of ours.
-func (c *receiving) lead() int64 {
+func (c *workerLink) lead() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.clock.lead()
 }
 
-func (c *receiving) storeWith(ctx context.Context, log *slog.Logger, list [][]byte, put func(context.Context, []byte) error) (chunks.Result, error) {
+func (c *workerLink) storeWith(ctx context.Context, log *slog.Logger, list [][]byte, put func(context.Context, []byte) error) (chunks.Result, error) {
 	select {
 	case c.m.writing <- struct{}{}:
 		defer func() { <-c.m.writing }()
@@ -175,12 +175,12 @@ func (c *receiving) storeWith(ctx context.Context, log *slog.Logger, list [][]by
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
 	defer cancel()
-	r, err := chunks.Store(ctx, log, what, list, put)
+	r, err := chunks.Store(ctx, log, exchangeName, list, put)
 	c.problem.Record(chunks.Failure(r, err, len(list)))
 	return r, err
 }
 
-func (c *receiving) finished(_ context.Context, _ *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
+func (c *workerLink) finished(_ context.Context, _ *slog.Logger, began time.Time, _ [][]byte, r chunks.Result) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = Status{Started: began, Ended: time.Now(), Chunks: r.Chunks}

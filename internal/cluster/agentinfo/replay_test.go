@@ -64,14 +64,14 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 }
 
 // fixedSource is a Source that returns the same chunks until they are confirmed.
-type once struct {
+type fixedSource struct {
 	list      [][]byte
 	confirmed int
 }
 
-func (o *once) ReportAll(context.Context, string) error { return nil }
+func (o *fixedSource) ReportAll(context.Context, string) error { return nil }
 
-func (o *once) PendingInfo(context.Context, int) ([][]byte, bool, func(context.Context) error, error) {
+func (o *fixedSource) PendingInfo(context.Context, int) ([][]byte, bool, func(context.Context) error, error) {
 	return o.list, false, func(context.Context) error { o.list = nil; o.confirmed++; return nil }, nil
 }
 
@@ -96,7 +96,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		src := &once{list: str.Chunks}
+		src := &fixedSource{list: str.Chunks}
 		var strings []string
 		asked := 0
 		w := NewWorker(WorkerConfig{Node: "w1"}, src)

@@ -32,7 +32,7 @@ type WorkerConfig struct {
 const (
 	// maxAhead is the largest factor by which the batch size grows beyond
 	// WorkerConfig.Agents while the master fails to store some agents.
-	mostAhead = 16
+	maxAhead = 16
 
 	// After sending a result, a 4.7.5 master may need a moment before it gives
 	// permission again.
@@ -75,18 +75,18 @@ func (w *Worker) Status() Status {
 }
 
 // masterLink is the worker's state for one session.
-type reporting struct {
-	w      *Worker
-	s      *session.Session
-	outbox chunks.Outbox
-	all    bool // all agents have been marked as pending
+type masterLink struct {
+	w         *Worker
+	s         *session.Session
+	outbox    chunks.Outbox
+	allMarked bool // all agents have been marked as pending
 
 	brief BriefSource // nil if brief rows are not used
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &reporting{w: w, s: s, outbox: chunks.Outbox{Command: cmdString}}
+	c := &masterLink{w: w, s: s, outbox: chunks.Outbox{Command: cmdString}}
 	c.brief, _ = w.src.(BriefSource)
 	mux.Handle(cmdDone, c.outbox.HandleDone)
 	mux.Handle(cmdFailed, c.outbox.HandleFailed)
@@ -95,7 +95,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // run starts an exchange at once and then every interval. With a Testudo master it also
 // starts one soon after a change.
-func (c *reporting) run(ctx context.Context) {
+func (c *masterLink) run(ctx context.Context) {
 	cfg := c.w.cfg
 	var changed <-chan struct{}
 	if src, ok := c.w.src.(Changer); ok && cfg.Early > 0 && c.s.PeerHas(session.FeatureAgents) {
@@ -122,9 +122,9 @@ func (c *reporting) run(ctx context.Context) {
 }
 
 // round runs one exchange, which sends all pending agents.
-func (c *reporting) round(ctx context.Context) {
+func (c *masterLink) round(ctx context.Context) {
 	log := c.s.Log().With(logging.Task(task))
-	if !c.all && !c.markAll(ctx, log) {
+	if !c.allMarked && !c.markAll(ctx, log) {
 		return
 	}
 	if granted, err := c.permitted(ctx, log); err != nil || !granted {
@@ -159,12 +159,12 @@ func (c *reporting) round(ctx context.Context) {
 // markAll marks all agents as pending, and returns false if the database is
 // unreachable. A database that refuses the statement, for example because SQL writes
 // are disabled, still reports changed agents; markAll tries again in the next round.
-func (c *reporting) markAll(ctx context.Context, log *slog.Logger) bool {
+func (c *masterLink) markAll(ctx context.Context, log *slog.Logger) bool {
 	err := c.w.src.ReportAll(ctx, c.w.cfg.Node)
 	refused, ok := errors.AsType[*fault.Error](err)
 	switch {
 	case err == nil:
-		c.all = true
+		c.allMarked = true
 		c.w.unmarked.Recovered(log, "All agents are reported again.")
 	case ok && refused.Code == fault.DatabaseRefused:
 		c.w.unmarked.Fail(log, slog.LevelWarn, "The agent database refuses to report all agents; only those that change are reported.", slog.String("error", logging.Cut(err.Error())))
@@ -181,14 +181,14 @@ func (w *Worker) set(change func(*Status)) {
 	change(&w.last)
 }
 
-func (c *reporting) sourceFailed(ctx context.Context, log *slog.Logger, err error) {
+func (c *masterLink) sourceFailed(ctx context.Context, log *slog.Logger, err error) {
 	if ctx.Err() == nil {
 		c.w.source.Fail(log, slog.LevelError, "Could not obtain data from wazuh-db: "+logging.Quote(err.Error()))
 	}
 }
 
 // explain logs why an exchange was incomplete.
-func (c *reporting) explain(log *slog.Logger, err error) {
+func (c *masterLink) explain(log *slog.Logger, err error) {
 	var peer *chunks.PeerError
 	switch {
 	case err == nil, errors.Is(err, session.ErrClosed):
@@ -204,7 +204,7 @@ func (c *reporting) explain(log *slog.Logger, err error) {
 }
 
 // permitted asks the master for permission to send.
-func (c *reporting) permitted(ctx context.Context, log *slog.Logger) (bool, error) {
+func (c *masterLink) permitted(ctx context.Context, log *slog.Logger) (bool, error) {
 	answer, err := c.s.Request(ctx, cmdPermission, clockPayload(c.s))
 	switch {
 	case err != nil:
@@ -218,7 +218,7 @@ func (c *reporting) permitted(ctx context.Context, log *slog.Logger) (bool, erro
 }
 
 // sendAll sends batches until no agent is pending.
-func (c *reporting) sendAll(ctx context.Context, log *slog.Logger) (total chunks.Result, err error) {
+func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunks.Result, err error) {
 	if c.brief != nil && c.s.PeerHas(session.FeatureAgents) {
 		if err := c.sendBoth(ctx, log, &total); !errors.Is(err, errNotBrief) {
 			return total, err
@@ -242,7 +242,7 @@ func (c *reporting) sendAll(ctx context.Context, log *slog.Logger) (total chunks
 		if errors.Is(err, chunks.ErrFewer) {
 			// Agents that the master can't store stay at the head of the queue. Read a
 			// larger batch next time, so that they don't block the others.
-			c.w.ahead = min(c.w.ahead*2, mostAhead)
+			c.w.ahead = min(c.w.ahead*2, maxAhead)
 		}
 		if err != nil {
 			return total, err
@@ -260,7 +260,7 @@ func (c *reporting) sendAll(ctx context.Context, log *slog.Logger) (total chunks
 // send sends chunks in strings of bounded size and waits for the results. A Testudo
 // master gets the next string while it stores the previous one. A 4.7.5 master is asked
 // for permission before each string.
-func (c *reporting) send(ctx context.Context, log *slog.Logger, list [][]byte, first *bool, total *chunks.Result) error {
+func (c *masterLink) send(ctx context.Context, log *slog.Logger, list [][]byte, first *bool, total *chunks.Result) error {
 	log.Debug("Sending chunks.")
 	window, fewer := 1, error(nil)
 	testudo := c.s.PeerHas(session.FeatureAgents)
@@ -286,7 +286,7 @@ func (c *reporting) send(ctx context.Context, log *slog.Logger, list [][]byte, f
 			}
 		}
 		if !*first && !testudo {
-			if err := c.again(ctx, log); err != nil {
+			if err := c.awaitPermission(ctx, log); err != nil {
 				return err
 			}
 		}
@@ -315,7 +315,7 @@ type part struct {
 
 // awaitPermission asks for permission until the master gives it, at most
 // permissionTries times.
-func (c *reporting) again(ctx context.Context, log *slog.Logger) error {
+func (c *masterLink) awaitPermission(ctx context.Context, log *slog.Logger) error {
 	for range permissionTries {
 		granted, err := c.permitted(ctx, log)
 		if granted || err != nil {

@@ -95,7 +95,7 @@ func TestMaster_ManyWorkersBehindOneAddress(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range 150 {
 			all.Go(func() {
-				for !w.comes(fmt.Sprintf("w%d", i), "192.0.2.1") {
+				for !w.tryJoin(fmt.Sprintf("w%d", i), "192.0.2.1") {
 					time.Sleep(time.Second) // a refused worker retries
 				}
 			})
@@ -108,7 +108,7 @@ func TestMaster_ManyWorkersBehindOneAddress(t *testing.T) {
 }
 
 // tryJoin connects as a worker and reports whether the master accepted it.
-func (w *world) comes(name, from string) bool {
+func (w *world) tryJoin(name, from string) bool {
 	conn, err := w.network.Host(from).DialContext(w.t.Context(), "tcp", masterAddress)
 	if err != nil {
 		w.t.Error(err)

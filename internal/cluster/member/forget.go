@@ -11,12 +11,12 @@ var ErrConnected = errors.New("the worker is connected")
 // Expect records the workers of an earlier process as absent until they connect.
 // Call it before Serve.
 func (m *Master) Expect(workers []Departure) {
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
 	oldestFirst := func(a, b Departure) int { return a.Ended.Compare(b.Ended) }
 	for _, d := range slices.SortedFunc(slices.Values(workers), oldestFirst) {
 		d.BeforeStart = true
-		m.memory.departLocked(d)
+		m.history.departLocked(d)
 	}
 }
 
@@ -32,8 +32,8 @@ func (m *Master) Forget(name string, erase func() error) error {
 	if err := erase(); err != nil {
 		return err
 	}
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	m.memory.clearLocked(name, m.memory.departed[name].Address)
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	m.history.clearLocked(name, m.history.departed[name].Address)
 	return nil
 }

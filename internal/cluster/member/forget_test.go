@@ -13,12 +13,12 @@ import (
 
 func TestMaster_ExpectKeepsTheNewest(t *testing.T) {
 	var workers []Departure
-	for i := range 2 * mostRemembered {
+	for i := range 2 * maxRemembered {
 		workers = append(workers, Departure{Name: fmt.Sprint("w", i), Ended: time.Unix(int64(1000-i), 0)})
 	}
 	m := NewMaster(MasterConfig{})
 	m.Expect(workers)
-	if absent := m.Absent(); len(absent) != mostRemembered || absent[0].Name != "w0" || !absent[0].BeforeStart {
+	if absent := m.Absent(); len(absent) != maxRemembered || absent[0].Name != "w0" || !absent[0].BeforeStart {
 		t.Errorf("%d absent, first %+v", len(absent), absent[0])
 	}
 }
@@ -55,7 +55,7 @@ func TestMaster_Undecryptable(t *testing.T) {
 		synctest.Wait()
 		w.join("w1")
 		probes := []string{"GET / HTTP/1.1\r\nHost: x\r\n\r\n", string(make([]byte, 64)), "\r\n"}
-		for i := range 2 * mostRemembered {
+		for i := range 2 * maxRemembered {
 			scan := w.dial(fmt.Sprintf("10.0.%d.%d", i/200, i%200))
 			scan.Raw([]byte(probes[i%len(probes)]))
 			scan.Close()

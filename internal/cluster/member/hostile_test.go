@@ -251,7 +251,7 @@ func TestHostile_Row34_NoTLS(t *testing.T) {
 func TestHostile_Row35_KeyHolders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		worker := w.settle("w1", nil)
+		worker := w.startWorker("w1", nil)
 		synctest.Wait()
 		since := worker.Connected()
 		stranger := w.dial("10.0.0.3")
@@ -271,7 +271,7 @@ func TestHostile_Row35_KeyHolders(t *testing.T) {
 func TestHostile_Row21_RecordedHello(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *MasterConfig) { c.Session.Limits.TokenAge = 5 * time.Minute })
-		worker := w.settle("w1", func(c *WorkerConfig) { c.Session.Limits.TokenAge = 5 * time.Minute })
+		worker := w.startWorker("w1", func(c *WorkerConfig) { c.Session.Limits.TokenAge = 5 * time.Minute })
 		g := w.dial("10.0.0.3")
 		recording := g.Frame(1, "hello", "w2 wazuh worker 4.7.5")
 		if _, err := g.Conn.Write(recording); err != nil {

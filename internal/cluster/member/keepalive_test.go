@@ -48,7 +48,7 @@ func (m *fakeMaster) welcome() *peertest.Peer {
 }
 
 // newWorldWithoutMaster returns a world whose master has been stopped.
-func newWorldOf(t *testing.T) *world {
+func newWorldWithoutMaster(t *testing.T) *world {
 	w := newWorld(t, nil)
 	w.stop()
 	<-w.served
@@ -88,7 +88,7 @@ func TestKeepAlive_HalfOpenWorker(t *testing.T) {
 		w := newWorld(t, nil)
 		faults := faultnet.New()
 		defer faults.Close()
-		settle(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
+		startWorker(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
 		time.Sleep(time.Minute)
 		if w.names() != "w1" {
 			t.Fatalf("members %q", w.names())
@@ -103,9 +103,9 @@ func TestKeepAlive_HalfOpenWorker(t *testing.T) {
 
 func TestKeepAlive_WorkerAsksEachMinute(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		w := newWorldOf(t)
+		w := newWorldWithoutMaster(t)
 		master := newFakeMaster(t, w)
-		worker := w.settle("w1", nil)
+		worker := w.startWorker("w1", nil)
 		g := master.welcome()
 		for range 3 {
 			began := time.Now()
@@ -129,9 +129,9 @@ func TestKeepAlive_WorkerClosesAfterFailures(t *testing.T) {
 		"refused":   {func(g *peertest.Peer, counter uint32) { g.Send(counter, "err", "no") }, time.Minute},
 	} {
 		inBubble(t, func(t *testing.T) {
-			w := newWorldOf(t)
+			w := newWorldWithoutMaster(t)
 			master := newFakeMaster(t, w)
-			worker := w.settle("w1", nil)
+			worker := w.startWorker("w1", nil)
 			g := master.welcome()
 			began, asked := time.Now(), 0
 			for f, err := g.Dec.Next(); err == nil; f, err = g.Dec.Next() {
@@ -154,9 +154,9 @@ func TestKeepAlive_WorkerClosesAfterFailures(t *testing.T) {
 // A single failed keep-alive does not end the session.
 func TestKeepAlive_OneFailureIsForgiven(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		w := newWorldOf(t)
+		w := newWorldWithoutMaster(t)
 		master := newFakeMaster(t, w)
-		w.settle("w1", nil)
+		w.startWorker("w1", nil)
 		g := master.welcome()
 		for range 5 {
 			g.Reply("echo-c", "err", "busy")
@@ -175,9 +175,9 @@ func TestKeepAlive_OvertakesATransfer(t *testing.T) {
 				}
 			}
 		})
-		w := newWorldOf(t)
+		w := newWorldWithoutMaster(t)
 		master := newFakeMaster(t, w)
-		worker := w.settle("w1", func(c *WorkerConfig) { c.Session.RequestTimeout = time.Hour }, bulk, bulk, bulk, bulk)
+		worker := w.startWorker("w1", func(c *WorkerConfig) { c.Session.RequestTimeout = time.Hour }, bulk, bulk, bulk, bulk)
 		g := master.welcome()
 		behind, asked := 0, 0
 		for asked < 3 {

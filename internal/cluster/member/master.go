@@ -43,7 +43,7 @@ type Master struct {
 	admission admission
 	strangers logging.Refusals
 	members   registry
-	memory    memory
+	history   history
 }
 
 // NewMaster returns a master that offers the exchanges to each worker.
@@ -60,7 +60,7 @@ func NewMaster(cfg MasterConfig, exchanges ...Exchange) *Master {
 		exchanges: exchanges,
 		admission: admission{limits: cfg.Limits},
 		members:   registry{byName: make(map[string]*member)},
-		memory:    newMemory(),
+		history:   newHistory(),
 	}
 }
 
@@ -164,7 +164,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	if err != nil && !session.IsHelloFields(err) {
 		m.cfg.Metrics.Inc(refusedTotal, "handshake")
 		if ctx.Err() == nil {
-			m.memory.stranger(hostOf(conn.RemoteAddr()), err)
+			m.history.stranger(hostOf(conn.RemoteAddr()), err)
 			m.strangers.Log(stranger, slog.LevelError, "Error during handshake with incoming connection: "+connectionText(err)+".",
 				address(conn), slog.String("detail", logging.Cut(err.Error())))
 		}
@@ -180,13 +180,13 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	}
 	if err != nil {
 		m.cfg.Metrics.Inc(refusedTotal, "hello")
-		m.memory.refuse(h, hostOf(conn.RemoteAddr()), err)
+		m.history.refuse(h, hostOf(conn.RemoteAddr()), err)
 		m.strangers.Log(stranger, slog.LevelError, "Internal error processing request 'b'hello'': "+logging.Quote(fault.From(err).Error()), address(conn))
 		s.Refuse(h, err)
 		return
 	}
 	v.known()
-	m.memory.welcome(w)
+	m.history.welcome(w)
 	m.serveMember(ctx, w, h)
 }
 
@@ -204,7 +204,7 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 		s.Go(task)
 	}
 	err := s.Run(ctx)
-	m.memory.left(w, err, m.cfg.MaxSilence)
+	m.history.left(w, err, m.cfg.MaxSilence)
 	m.cfg.Metrics.Delete(workerLag, h.Name) // after the last task that could call RecordLag
 	m.cfg.Metrics.Delete(workerInStep, h.Name)
 	m.members.remove(w)
@@ -284,12 +284,12 @@ func pairOf(addr net.Addr) string {
 
 // dualStack is a listener for IPv4 and IPv6 that reports its address as 0.0.0.0, as
 // Wazuh's configuration and log do.
-type everywhere struct {
+type dualStack struct {
 	net.Listener
 	addr net.Addr
 }
 
-func (l everywhere) Addr() net.Addr { return l.addr }
+func (l dualStack) Addr() net.Addr { return l.addr }
 
 // Listen opens the master's port, with TCP keep-alives. Unlike in Wazuh, 0.0.0.0 also
 // accepts IPv6, because some workers have no IPv4 address.
@@ -305,7 +305,7 @@ func Listen(ctx context.Context, address string) (net.Listener, error) {
 	}
 	at, err := netip.ParseAddrPort(address)
 	if tcp, ok := ln.Addr().(*net.TCPAddr); ok && err == nil && at.Addr() == netip.IPv4Unspecified() {
-		return everywhere{ln, &net.TCPAddr{IP: net.IPv4zero, Port: tcp.Port}}, nil
+		return dualStack{ln, &net.TCPAddr{IP: net.IPv4zero, Port: tcp.Port}}, nil
 	}
 	return ln, nil
 }

@@ -58,7 +58,7 @@ func TestNetwork_Families(t *testing.T) {
 			work := exchangeFunc(func(*session.Session, *session.Mux) func(context.Context) {
 				return func(ctx context.Context) { close(connected); <-ctx.Done() }
 			})
-			settle(t, nil, "w1", func(w *WorkerConfig) { w.Master, w.Port, w.Dial = c.master, port, nil }, work)
+			startWorker(t, nil, "w1", func(w *WorkerConfig) { w.Master, w.Port, w.Dial = c.master, port, nil }, work)
 			<-connected
 			list := m.Members()
 			if len(list) != 1 || net.ParseIP(list[0].Address) == nil {
@@ -148,7 +148,7 @@ func TestNetwork_Package(t *testing.T) {
 			}
 		}
 	})
-	settle(t, nil, "w1", func(w *WorkerConfig) {
+	startWorker(t, nil, "w1", func(w *WorkerConfig) {
 		w.Master, w.Port, w.Dial = "127.0.0.1", listener.Addr().(*net.TCPAddr).Port, nil
 	}, send)
 	if got := <-arrived; got != size {

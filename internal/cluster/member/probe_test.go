@@ -126,10 +126,10 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 func TestProbe_TwoLiveWorkersOfOneName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		first := w.settle("w1", nil)
+		first := w.startWorker("w1", nil)
 		synctest.Wait()
 		since := first.Connected()
-		second := w.settle("w1", nil)
+		second := w.startWorker("w1", nil)
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if since.IsZero() || first.Connected() != since {
@@ -159,7 +159,7 @@ func TestProbe_WorkerComesBackAfterAPartition(t *testing.T) {
 		w := newWorld(t, nil)
 		faults := faultnet.New()
 		defer faults.Close()
-		worker := settle(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
+		worker := startWorker(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
 		time.Sleep(time.Minute)
 		faults.Partition(true)
 		faults.Partition(false) // the old connection is dead, new ones are fine

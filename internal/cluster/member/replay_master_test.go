@@ -91,7 +91,7 @@ func TestRecording_ErrorsAtOurMaster(t *testing.T) {
 				packages := 0
 				w := newRecordedWorld(t, &packages)
 				if strings.Contains(name, "duplicated") {
-					w.settle("w2", func(c *WorkerConfig) { c.Session.Key = goldenKey(t) })
+					w.startWorker("w2", func(c *WorkerConfig) { c.Session.Key = goldenKey(t) })
 					synctest.Wait()
 				}
 				r := newReplay(t, w.dial("10.0.0.2"), base, true)

@@ -32,10 +32,10 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 	for _, base := range recordings(t, "cluster") {
 		t.Run(filepath.Base(base), func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
-				w := newWorldOf(t)
+				w := newWorldWithoutMaster(t)
 				master := newFakeMaster(t, w)
 				packages := 0
-				worker := w.settle("w1", func(c *WorkerConfig) { c.Session.Key = goldenKey(t) }, recordedFiles(&packages))
+				worker := w.startWorker("w1", func(c *WorkerConfig) { c.Session.Key = goldenKey(t) }, recordedFiles(&packages))
 				g := <-master.arrived
 				r := newReplay(t, g, base, false)
 				r.welcome()
@@ -93,9 +93,9 @@ func TestRecording_RefusalsOfARealMaster(t *testing.T) {
 		}
 		t.Run(filepath.Base(base), func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
-				w := newWorldOf(t)
+				w := newWorldWithoutMaster(t)
 				master := newFakeMaster(t, w)
-				worker := w.settle("w1", func(c *WorkerConfig) { c.Session.Key = goldenKey(t) })
+				worker := w.startWorker("w1", func(c *WorkerConfig) { c.Session.Key = goldenKey(t) })
 				g := <-master.arrived
 				r := newReplay(t, g, base, false)
 				hello := g.Next()

@@ -35,7 +35,7 @@ func TestWorker_Connects(t *testing.T) {
 		})
 		w := newWorld(t, nil)
 		began := time.Now()
-		worker := w.settle("w1", nil, work)
+		worker := w.startWorker("w1", nil, work)
 		synctest.Wait()
 		if !worker.Connected().Equal(began) || ran.Load() != 1 {
 			t.Errorf("connected %v, work ran %d times", worker.Connected(), ran.Load())
@@ -54,7 +54,7 @@ func TestWorker_Connects(t *testing.T) {
 func TestWorker_Plain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		w.settle("w1", func(c *WorkerConfig) { c.Plain = true })
+		w.startWorker("w1", func(c *WorkerConfig) { c.Plain = true })
 		synctest.Wait()
 		if list := w.Members(); len(list) != 1 || list[0].Testudo {
 			t.Errorf("members %+v", list)
@@ -85,9 +85,9 @@ func TestWorker_SaysTheTrueReason(t *testing.T) {
 	} {
 		inBubble(t, func(t *testing.T) {
 			w := newWorld(t, nil)
-			taken := w.settle("taken", nil)
+			taken := w.startWorker("taken", nil)
 			synctest.Wait()
-			worker := w.settle("w1", c.change)
+			worker := w.startWorker("w1", c.change)
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			worker.lines.Want(t, c.want...)
@@ -105,9 +105,9 @@ func TestWorker_SaysTheTrueReason(t *testing.T) {
 func TestWorker_ReasonBeforeTheClose(t *testing.T) {
 	for range 50 {
 		inBubble(t, func(t *testing.T) {
-			w := newWorldOf(t)
+			w := newWorldWithoutMaster(t)
 			master := newFakeMaster(t, w)
-			worker := w.settle("w1", nil)
+			worker := w.startWorker("w1", nil)
 			g := <-master.arrived
 			f := g.Next()
 			g.Send(f.Counter, "err", "no more workers today")
@@ -120,9 +120,9 @@ func TestWorker_ReasonBeforeTheClose(t *testing.T) {
 
 func TestWorker_HelloIsNotAnswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		w := newWorldOf(t)
+		w := newWorldWithoutMaster(t)
 		master := newFakeMaster(t, w)
-		worker := w.settle("w1", nil)
+		worker := w.startWorker("w1", nil)
 		g := <-master.arrived
 		began := time.Now()
 		g.Next()
@@ -152,7 +152,7 @@ func TestWorker_BackOff(t *testing.T) {
 			}
 			return nil, &net.OpError{Op: "dial", Net: network, Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 		}
-		worker := settle(t, refused, "w1", func(c *WorkerConfig) { c.Master = "master.example" })
+		worker := startWorker(t, refused, "w1", func(c *WorkerConfig) { c.Master = "master.example" })
 		time.Sleep(10 * time.Minute)
 		mu.Lock()
 		defer mu.Unlock()
@@ -191,9 +191,9 @@ func TestWorker_BackOffAfterASession(t *testing.T) {
 		"short sessions":   {time.Second, 3 * time.Second, 10 * time.Second},
 	} {
 		inBubble(t, func(t *testing.T) {
-			w := newWorldOf(t)
+			w := newWorldWithoutMaster(t)
 			master := newFakeMaster(t, w)
-			worker := w.settle("w1", nil)
+			worker := w.startWorker("w1", nil)
 			var closed time.Time
 			for i := range 20 {
 				g := master.welcome()
@@ -214,7 +214,7 @@ func TestWorker_ComesBackAfterEveryEnd(t *testing.T) {
 		w := newWorld(t, nil)
 		faults := faultnet.New()
 		defer faults.Close()
-		worker := settle(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
+		worker := startWorker(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
 		connected := func(what string, within time.Duration, since time.Time) {
 			t.Helper()
 			for !worker.Connected().After(since) && time.Since(since) < within {
@@ -248,7 +248,7 @@ func TestWorker_DelayedConnection(t *testing.T) {
 		faults.Script(func(int) []faultnet.Fault {
 			return []faultnet.Fault{faultnet.Delay(faultnet.Read, 0, 3*time.Second), faultnet.Delay(faultnet.Write, 0, 3*time.Second)}
 		})
-		worker := settle(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
+		worker := startWorker(t, faults.Dialer(w.network.Host("10.0.0.2").DialContext), "w1", nil)
 		time.Sleep(time.Hour)
 		if at := worker.Connected(); at.IsZero() || time.Since(at) < 59*time.Minute {
 			t.Errorf("connected since %v", at)
@@ -270,7 +270,7 @@ func TestWorker_Stops(t *testing.T) {
 		},
 	} {
 		inBubble(t, func(t *testing.T) {
-			worker := settle(t, dial, "w1", nil)
+			worker := startWorker(t, dial, "w1", nil)
 			synctest.Wait()
 			began := time.Now()
 			worker.stop()

@@ -110,7 +110,7 @@ func (w *world) names() string {
 }
 
 // testWorker is a real Worker on the test network.
-type settler struct {
+type testWorker struct {
 	*Worker
 	lines *peertest.Lines
 	stop  context.CancelFunc
@@ -118,14 +118,14 @@ type settler struct {
 }
 
 // startWorker runs a worker until the test ends.
-func (w *world) settle(name string, change func(*WorkerConfig), exchanges ...Exchange) *settler {
+func (w *world) startWorker(name string, change func(*WorkerConfig), exchanges ...Exchange) *testWorker {
 	w.t.Helper()
-	return settle(w.t, w.network.Host("10.0.0.2").DialContext, name, change, exchanges...)
+	return startWorker(w.t, w.network.Host("10.0.0.2").DialContext, name, change, exchanges...)
 }
 
-func settle(t *testing.T, dial faultnet.DialFunc, name string, change func(*WorkerConfig), exchanges ...Exchange) *settler {
+func startWorker(t *testing.T, dial faultnet.DialFunc, name string, change func(*WorkerConfig), exchanges ...Exchange) *testWorker {
 	t.Helper()
-	s := &settler{lines: peertest.NewLines(), ended: make(chan error, 1)}
+	s := &testWorker{lines: peertest.NewLines(), ended: make(chan error, 1)}
 	cfg := WorkerConfig{
 		Hello:  session.Hello{Name: name, Cluster: "wazuh", Type: "worker", Version: "4.7.5"},
 		Master: "10.0.0.1", Port: 1516,

@@ -98,8 +98,8 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 // Each table of the history is bounded and drops its oldest entry.
 func TestMemory_Bound(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		m := newMemory()
-		for i := range 2 * mostRemembered {
+		m := newHistory()
+		for i := range 2 * maxRemembered {
 			name := fmt.Sprint("w", i)
 			m.left(&member{name: name}, nil, 0)
 			m.refuse(session.Hello{Name: name, Cluster: strings.Repeat("c", 1000)}, "a", fault.New(fault.WrongCluster, nil))
@@ -107,13 +107,13 @@ func TestMemory_Bound(t *testing.T) {
 			m.stranger(name, &wire.RefusedError{Command: "hello", Reason: wire.ReasonToken})
 			time.Sleep(time.Millisecond)
 		}
-		if len(m.undecryptable) != mostRemembered {
+		if len(m.undecryptable) != maxRemembered {
 			t.Errorf("%d undecryptable peers", len(m.undecryptable))
 		}
-		if len(m.departed) != mostRemembered || len(m.refused) != mostRemembered || len(m.strangers) != mostRemembered {
+		if len(m.departed) != maxRemembered || len(m.refused) != maxRemembered || len(m.strangers) != maxRemembered {
 			t.Errorf("%d, %d, %d", len(m.departed), len(m.refused), len(m.strangers))
 		}
-		last := fmt.Sprint("w", 2*mostRemembered-1)
+		last := fmt.Sprint("w", 2*maxRemembered-1)
 		if _, known := m.departed[last]; !known || len(m.refused[last].Cluster) != 128 || m.strangers[last].Times != 1 {
 			t.Error("the last one is not remembered")
 		}
@@ -126,7 +126,7 @@ func TestMemory_Bound(t *testing.T) {
 func TestWorker_Problem(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		worker := w.settle("w1", nil)
+		worker := w.startWorker("w1", nil)
 		synctest.Wait()
 		if problem := worker.Problem(); problem.Exists() {
 			t.Errorf("%+v", problem)
@@ -152,7 +152,7 @@ func TestWorker_ProblemHasItsNumber(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
-				worker := newWorld(t, nil).settle("w1", c.change)
+				worker := newWorld(t, nil).startWorker("w1", c.change)
 				time.Sleep(3 * time.Second)
 				problem := worker.Problem()
 				if !strings.Contains(problem.Text, c.text) || problem.Remedy == "" {

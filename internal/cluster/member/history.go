@@ -19,7 +19,7 @@ import (
 const (
 	// maxRemembered bounds each table of disconnected and refused peers. A full table
 	// drops its oldest entry.
-	mostRemembered = 256
+	maxRemembered = 256
 
 	// retryWindow is how long a refused or undecryptable peer is reported after its
 	// last attempt. A running worker retries every ten seconds.
@@ -56,7 +56,7 @@ type Stranger struct {
 }
 
 // history records the master's disconnected and refused peers.
-type memory struct {
+type history struct {
 	mu        sync.Mutex
 	departed  map[string]Departure
 	refused   map[string]Refusal
@@ -66,8 +66,8 @@ type memory struct {
 	undecryptable map[string]Stranger
 }
 
-func newMemory() memory {
-	return memory{
+func newHistory() history {
+	return history{
 		departed: make(map[string]Departure), refused: make(map[string]Refusal),
 		strangers: make(map[string]Stranger), undecryptable: make(map[string]Stranger),
 	}
@@ -79,17 +79,17 @@ func (m *Master) Departed(name string) (d Departure, ok bool) {
 	if m.members.has(name) {
 		return Departure{}, false
 	}
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	d, ok = m.memory.departed[name]
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	d, ok = m.history.departed[name]
 	return d, ok
 }
 
 // Absent returns the known workers that are not connected, sorted by name.
 func (m *Master) Absent() []Departure {
-	m.memory.mu.Lock()
-	list := slices.Collect(maps.Values(m.memory.departed))
-	m.memory.mu.Unlock()
+	m.history.mu.Lock()
+	list := slices.Collect(maps.Values(m.history.departed))
+	m.history.mu.Unlock()
 	list = slices.DeleteFunc(list, func(d Departure) bool { return m.members.has(d.Name) })
 	slices.SortFunc(list, func(a, b Departure) int { return strings.Compare(a.Name, b.Name) })
 	return list
@@ -97,25 +97,25 @@ func (m *Master) Absent() []Departure {
 
 // Refused returns the last refused hello with this name. An accepted hello clears it.
 func (m *Master) Refused(name string) (r Refusal, ok bool) {
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	r, ok = m.memory.refused[name]
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	r, ok = m.history.refused[name]
 	return r, ok
 }
 
 // Refusals lists the nodes that were refused in the last minute, by name.
 func (m *Master) Refusals() []Refusal {
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	m.memory.expireLocked()
-	return slices.SortedFunc(maps.Values(m.memory.refused), func(a, b Refusal) int { return strings.Compare(a.Name, b.Name) })
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	m.history.expireLocked()
+	return slices.SortedFunc(maps.Values(m.history.refused), func(a, b Refusal) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // Strangers returns the addresses whose connections sent no hello, most recent first.
 func (m *Master) Strangers() []Stranger {
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	return slices.SortedFunc(maps.Values(m.memory.strangers), func(a, b Stranger) int {
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	return slices.SortedFunc(maps.Values(m.history.strangers), func(a, b Stranger) int {
 		return cmp.Or(b.Last.Compare(a.Last), strings.Compare(a.Address, b.Address))
 	})
 }
@@ -123,21 +123,21 @@ func (m *Master) Strangers() []Stranger {
 // Undecryptable lists the addresses that sent a hello with an invalid token in the
 // last minute, by address. These are nodes, not port scans or health checks.
 func (m *Master) Undecryptable() []Stranger {
-	m.memory.mu.Lock()
-	defer m.memory.mu.Unlock()
-	m.memory.expireLocked()
-	return slices.SortedFunc(maps.Values(m.memory.undecryptable), func(a, b Stranger) int { return strings.Compare(a.Address, b.Address) })
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	m.history.expireLocked()
+	return slices.SortedFunc(maps.Values(m.history.undecryptable), func(a, b Stranger) int { return strings.Compare(a.Address, b.Address) })
 }
 
 // expireLocked drops the peers that have stopped trying.
-func (m *memory) expireLocked() {
+func (m *history) expireLocked() {
 	limit := time.Now().Add(-retryWindow)
 	maps.DeleteFunc(m.refused, func(_ string, r Refusal) bool { return r.Last.Before(limit) })
 	maps.DeleteFunc(m.undecryptable, func(_ string, s Stranger) bool { return s.Last.Before(limit) })
 }
 
 // left records how a worker's session ended.
-func (m *memory) left(w *member, err error, silence time.Duration) {
+func (m *history) left(w *member, err error, silence time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	d := Departure{
@@ -156,13 +156,13 @@ func (m *memory) left(w *member, err error, silence time.Duration) {
 	m.departLocked(d)
 }
 
-func (m *memory) departLocked(d Departure) {
-	room(m.departed, d.Name, func(d Departure) time.Time { return d.Ended })
+func (m *history) departLocked(d Departure) {
+	evictOldest(m.departed, d.Name, func(d Departure) time.Time { return d.Ended })
 	m.departed[d.Name] = d
 }
 
 // welcome clears the departure and the refusal of a worker that has been accepted.
-func (m *memory) welcome(w *member) {
+func (m *history) welcome(w *member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.clearLocked(w.name, w.address)
@@ -170,7 +170,7 @@ func (m *memory) welcome(w *member) {
 
 // clearLocked drops the records of a worker. The records of its address stay if
 // they may belong to another absent worker.
-func (m *memory) clearLocked(name, address string) {
+func (m *history) clearLocked(name, address string) {
 	delete(m.departed, name)
 	delete(m.refused, name)
 	for _, d := range m.departed {
@@ -183,14 +183,14 @@ func (m *memory) clearLocked(name, address string) {
 }
 
 // refuse records a refused hello.
-func (m *memory) refuse(h session.Hello, address string, err error) {
+func (m *history) refuse(h session.Hello, address string, err error) {
 	name := shortened(h.Name)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.expireLocked()
 	r, again := m.refused[name]
 	if !again {
-		room(m.refused, name, func(r Refusal) time.Time { return r.Last })
+		evictOldest(m.refused, name, func(r Refusal) time.Time { return r.Last })
 		r = Refusal{Name: name, Since: time.Now()}
 	}
 	r.Address, r.Cluster, r.Version, r.Last, r.Fault = address, shortened(h.Cluster), shortened(h.Version), time.Now(), fault.From(err)
@@ -199,7 +199,7 @@ func (m *memory) refuse(h session.Hello, address string, err error) {
 }
 
 // stranger records a connection without a readable hello.
-func (m *memory) stranger(address string, err error) {
+func (m *history) stranger(address string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.expireLocked()
@@ -209,7 +209,7 @@ func (m *memory) stranger(address string, err error) {
 	}
 	s, again := table[address]
 	if !again {
-		room(table, address, func(s Stranger) time.Time { return s.Last })
+		evictOldest(table, address, func(s Stranger) time.Time { return s.Last })
 		s = Stranger{Address: address, Since: time.Now()}
 	}
 	s.Last, s.Reason, s.Fault = time.Now(), connectionText(err), numbered(err)
@@ -220,8 +220,8 @@ func (m *memory) stranger(address string, err error) {
 
 // evictOldest deletes the oldest entry of a full table, unless the table already has
 // key.
-func room[T any](table map[string]T, key string, at func(T) time.Time) {
-	if _, there := table[key]; there || len(table) < mostRemembered {
+func evictOldest[T any](table map[string]T, key string, at func(T) time.Time) {
+	if _, there := table[key]; there || len(table) < maxRemembered {
 		return
 	}
 	oldest, first := "", time.Time{}
