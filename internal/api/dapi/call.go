@@ -142,7 +142,7 @@ func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
 	case r.Type == DistributedMaster && e.master:
 		return e.planner.plan(ctx, r)
 	}
-	return plan{}, fmt.Errorf("a request of type %.64q that this node cannot send on", r.Type)
+	return plan{}, fmt.Errorf("this node can't route a request of type %.64q", r.Type)
 }
 
 // fanOut runs a request on all nodes of the plan concurrently, each with its own agents
@@ -184,7 +184,7 @@ func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool)
 	o, err := result.Decode(answer.raw.Join(), e.limits())
 	if err != nil {
 		answer.done()
-		e.logBadAnswer(part, "the answer of a node", err)
+		e.logBadAnswer(part, "invalid answer from a node", err)
 		return reply{}, err
 	}
 	if o.Err != nil {

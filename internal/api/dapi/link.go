@@ -277,7 +277,7 @@ func (l *link) answered(id string, data session.Pieces, err error) (session.Repl
 // unknown replies to an answer that matches no pending request, usually because it is
 // late.
 func (l *link) unknown(id string) (session.Reply, error) {
-	l.s.Log().Debug("An answer came for nobody", "id", logging.Cut(id))
+	l.s.Log().Debug("Dropped an answer to an unknown or expired request", "id", logging.Cut(id))
 	if l.e.master {
 		return session.Reply{}, fault.New(fault.NoForwarding, nil)
 	}

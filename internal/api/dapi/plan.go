@@ -116,7 +116,7 @@ func targetsOf(args result.Object) (t targets, err error) {
 	}
 	if node, ok := argument(args, argNode); ok {
 		if err := json.Unmarshal(node, &t.node); err != nil {
-			return t, fmt.Errorf("%s is no text", argNode)
+			return t, fmt.Errorf("%s is not a string", argNode)
 		}
 	}
 	if list, ok := argument(args, argNodes); ok {
@@ -138,7 +138,7 @@ func stringList(name string, v json.RawMessage) (list []string, all bool, err er
 		return []string{one}, one == "*", nil
 	}
 	if err := json.Unmarshal(v, &list); err != nil {
-		return nil, false, fmt.Errorf("%s is no list of texts", name)
+		return nil, false, fmt.Errorf("%s is not a list of strings", name)
 	}
 	return list, false, nil
 }

@@ -53,11 +53,11 @@ func (g *gate) enter(asker string, size int) (leave func(), err error) {
 	return g.Take(asker, n, func(own, total admit.Usage) error {
 		switch {
 		case own.Requests >= g.cfg.Open:
-			return busy("%d requests of this node's are open", own.Requests)
+			return busy("%d requests from this node are open", own.Requests)
 		case total.Requests >= g.cfg.OpenAll && own.Requests >= minOpen:
 			return busy("%d requests are open", total.Requests)
 		case total.Bytes+n > g.cfg.OpenBytes, own.Bytes+n > g.cfg.OpenBytes/2:
-			return busy("the requests that are open have %d bytes", total.Bytes)
+			return busy("open requests already use %d bytes", total.Bytes)
 		}
 		return nil
 	})
@@ -98,7 +98,7 @@ func (a *answers) hold(asker string, size int) (release func(), err error) {
 		case n > a.limit:
 			return busy("an answer of %d bytes, at most %d", n, a.limit)
 		case total.Bytes+n > a.limit, own.Bytes > 0 && own.Bytes+n > a.limit/2:
-			return busy("answers of %d bytes are on their way", total.Bytes)
+			return busy("unsent answers already use %d bytes", total.Bytes)
 		}
 		return nil
 	})

@@ -51,7 +51,7 @@ type readiness struct {
 
 const readyFor = 500 * time.Millisecond
 
-var errDaemon = errors.New("basic_services holds what is no daemon")
+var errDaemon = errors.New("basic_services names an unknown daemon")
 
 // check returns error 1017 if a daemon that the request needs isn't ready.
 func (r *readiness) check(q *Request, here result.Origin) error {

@@ -114,13 +114,13 @@ func readParams(into reflect.Value, params []param, args result.Object) error {
 	for _, m := range args {
 		i := slices.IndexFunc(params, func(p param) bool { return p.Name == m.Name })
 		if i < 0 {
-			return fmt.Errorf("no argument %.64q", m.Name)
+			return fmt.Errorf("unknown argument %.64q", m.Name)
 		}
 		if string(m.Value) == "null" && !params[i].nullable {
 			continue
 		}
 		if err := readArgument(m.Value, into.FieldByIndex(params[i].index).Addr().Interface()); err != nil {
-			return fmt.Errorf("argument %.64q is of another type", m.Name)
+			return fmt.Errorf("argument %.64q has the wrong type", m.Name)
 		}
 	}
 	for _, p := range params {
@@ -154,9 +154,9 @@ func NewRegistry(list ...Function) (*Registry, error) {
 		key := f.Key()
 		switch {
 		case f.Module == "" || f.Name == "" || f.run == nil:
-			return nil, fmt.Errorf("function %q: a module, a name and something to run expected", key)
+			return nil, fmt.Errorf("function %q: module, name or implementation is missing", key)
 		case r.functions[key] != nil:
-			return nil, fmt.Errorf("function %s: there twice", key)
+			return nil, fmt.Errorf("function %s is registered twice", key)
 		}
 		r.functions[key] = &f
 	}

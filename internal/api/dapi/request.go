@@ -149,7 +149,7 @@ func readText(v json.RawMessage, to *string) error {
 		return err
 	}
 	if len(*to) > maxNameText {
-		return fmt.Errorf("a text of %d bytes, at most %d", len(*to), maxNameText)
+		return fmt.Errorf("a string of %d bytes, at most %d", len(*to), maxNameText)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func readTexts(v json.RawMessage, to *[]string) error {
 	}
 	for _, s := range *to {
 		if len(s) > maxNameText {
-			return fmt.Errorf("a text of %d bytes, at most %d", len(s), maxNameText)
+			return fmt.Errorf("a string of %d bytes, at most %d", len(s), maxNameText)
 		}
 	}
 	return nil
@@ -178,7 +178,7 @@ const maxTimeout = 24 * time.Hour
 func readTimeout(r *Request, v json.RawMessage) error {
 	seconds, err := strconv.ParseFloat(string(v), 64) // fails for every JSON value except a number
 	if err != nil {
-		return errors.New("no number")
+		return errors.New("not a number")
 	}
 	if seconds > minTimeout.Seconds() {
 		r.Timeout = time.Duration(min(seconds, maxTimeout.Seconds()) * float64(time.Second))

@@ -26,7 +26,7 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 		return e.failed(j.Request, fault.New(fault.Unspecified, "the function "+j.Function.Key()+" is not there on this node"))
 	}
 	if f != nil && (f.Async != j.Async || f.Client != j.ClientArg) {
-		return e.failed(j.Request, &ArgumentError{f.Key(), "is_async or local_client_arg is another"})
+		return e.failed(j.Request, &ArgumentError{f.Key(), "is_async or local_client_arg doesn't match"})
 	}
 	if err := e.ready.check(j.Request, e.origin(j.Request)); err != nil {
 		return e.failed(j.Request, err)
@@ -114,7 +114,7 @@ func (e *engine) call(ctx context.Context, j *job, f *Function) (o result.Outcom
 		return e.failed(j.Request, causeOf(ctx, err))
 	}
 	if r == nil {
-		return e.failed(j.Request, fault.New(fault.Unspecified, "the function gives no result"))
+		return e.failed(j.Request, fault.New(fault.Unspecified, "the function returned no result"))
 	}
 	return result.Outcome{Result: r}
 }
@@ -137,7 +137,7 @@ func (e *engine) fallBack(ctx context.Context, j *job) result.Outcome {
 	}
 	o, err := result.Decode(data, e.limits())
 	if err != nil {
-		e.logBadAnswer(j, "the answer of another process", err)
+		e.logBadAnswer(j, "invalid answer from the external program", err)
 		return e.failed(j.Request, err)
 	}
 	if o.Err != nil {

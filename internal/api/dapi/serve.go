@@ -30,7 +30,7 @@ const (
 )
 
 // errAskerGone cancels a request whose asker no longer waits for it.
-var errAskerGone = errors.New("the asker has gone")
+var errAskerGone = errors.New("the asker cancelled the request")
 
 // served is a running request of the peer, which the peer can cancel.
 type served struct{ cancel context.CancelCauseFunc }

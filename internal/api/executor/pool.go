@@ -39,7 +39,7 @@ func New(cfg Config) *Pool {
 }
 
 // errClosed is returned by Run once the pool is closed.
-var errClosed = errors.New("the executor has ended")
+var errClosed = errors.New("the executor is closed")
 
 // Run sends a request to a process and returns its answer, both in the JSON wire
 // format. If ctx ends first, Run kills the process and returns the context's cause.
@@ -78,7 +78,7 @@ func (p *Pool) Run(ctx context.Context, request []byte) ([]byte, error) {
 		return nil, context.Cause(ctx)
 	}
 	p.failed()
-	p.log(slog.LevelError, fmt.Sprintf("The program ended a request with an error: %s (%s)", logging.Quote(err.Error()), how))
+	p.log(slog.LevelError, fmt.Sprintf("The external program failed during a request: %s (%s)", logging.Quote(err.Error()), how))
 	if _, ok := errors.AsType[*fault.Error](err); ok {
 		return nil, err
 	}
@@ -107,15 +107,15 @@ func (p *Pool) take() (*process, error) {
 		}
 	}
 	if wait := time.Until(p.resume); wait > 0 {
-		return nil, fault.New(fault.PoolUnusable, fmt.Sprintf("the external program failed; it is tried again in %.1f s", wait.Seconds()))
+		return nil, fault.New(fault.PoolUnusable, fmt.Sprintf("the external program failed; retrying in %.1f s", wait.Seconds()))
 	}
-	proc, err := start(p.cfg, &p.watchers, func(line string) { p.log(slog.LevelInfo, "The program says: "+logging.Quote(line)) })
+	proc, err := start(p.cfg, &p.watchers, func(line string) { p.log(slog.LevelInfo, "Output of the external program: "+logging.Quote(line)) })
 	if err != nil {
 		p.failedLocked()
-		p.log(slog.LevelError, "Could not start the program: "+logging.Quote(err.Error()))
+		p.log(slog.LevelError, "Can't start the external program: "+logging.Quote(err.Error()))
 		return nil, fault.Wrap(fault.PoolUnusable, "the external program cannot be started", err)
 	}
-	p.cfg.Log.Debug("Started the program", "pid", proc.cmd.Process.Pid)
+	p.cfg.Log.Debug("Started the external program", "pid", proc.cmd.Process.Pid)
 	return proc, nil
 }
 

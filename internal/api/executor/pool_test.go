@@ -236,7 +236,7 @@ func TestRun_StandardError(t *testing.T) {
 	if !strings.Contains(text, "line 0") || strings.Contains(text, "\x1b") {
 		t.Errorf("%.300q", text)
 	}
-	if lines := strings.Count(text, "The program says"); lines > 65 || len(text) > 200<<10 {
+	if lines := strings.Count(text, "Output of the external program"); lines > 65 || len(text) > 200<<10 {
 		t.Errorf("%d lines, %d bytes", lines, len(text))
 	}
 }

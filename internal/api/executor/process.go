@@ -60,7 +60,7 @@ func start(cfg Config, jobs *sync.WaitGroup, logLine func(line string)) (*proces
 	}
 	p.in, p.out = toIn, fromOut
 	if err := limitMemory(cmd.Process.Pid, cfg.MemoryBytes); err != nil {
-		logLine("its memory cannot be bounded: " + err.Error())
+		logLine("can't limit its memory: " + err.Error())
 	}
 	jobs.Go(func() { readLines(fromErrors, logLine) })
 	jobs.Go(p.wait)
@@ -151,7 +151,7 @@ func (p *process) ask(ctx context.Context, request []byte, limit int64) ([]byte,
 	}
 	size := int64(binary.LittleEndian.Uint32(head[:]))
 	if size > limit {
-		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes, at most %d are taken", size, limit))
+		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes; the limit is %d", size, limit))
 	}
 	var answer bytes.Buffer // grows as data arrives, in case the announced size is false
 	if _, err := io.CopyN(&answer, p.out, size); err != nil {

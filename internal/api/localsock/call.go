@@ -139,7 +139,7 @@ func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 		r, err := w.c.takeString(f)
 		w.c.in.dec.Recycle(f.Payload) // the string store has copied it
 		if err != nil && w.deferred { // the result can't arrive any more
-			w.done, w.err = true, fmt.Errorf("take the result: %w", err)
+			w.done, w.err = true, fmt.Errorf("receive the result: %w", err)
 		}
 		return r, err
 	case cmdAPIResult, cmdFileResult:

@@ -59,7 +59,7 @@ func (s *Server) closeIdle() {
 			}
 		})
 		if open < s.o.Connections/2 { // hysteresis, so the log doesn't flap around the limit
-			s.full.Recovered(s.log, "Local connections are taken again.")
+			s.full.Recovered(s.log, "Accepting local connections again.")
 		}
 		log.Debug("Calculated.")
 	}

@@ -27,7 +27,7 @@ func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 		return err
 	}
 	if _, err := strconv.ParseUint(string(id), 10, 32); err != nil {
-		return fmt.Errorf("%s: %.32q is no id of a string", cmdNewString, id)
+		return fmt.Errorf("%s: %.32q is not a string ID", cmdNewString, id)
 	}
 	if answer.Len() <= inOneWrite {
 		return l.sendShort(ctx, id, answer)

@@ -223,7 +223,7 @@ func (c *conn) deliver(command string, data []byte) {
 }
 
 // errUndelivered means that the client didn't accept the answer to an API request.
-var errUndelivered = errors.New("the client has not taken the answer")
+var errUndelivered = errors.New("the client didn't accept the answer")
 
 // deliverAPI returns a function that sends the answer to an API request. It logs
 // failures, except when the client has just closed the connection.

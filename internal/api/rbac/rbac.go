@@ -85,7 +85,7 @@ func (p *Permissions) read(object result.Object) error {
 			continue
 		}
 		if len(p.actions) == maxActions {
-			return fault.New(fault.Unspecified, "permissions of too many actions")
+			return fault.New(fault.Unspecified, "permissions list too many actions")
 		}
 		a, err := readAction(m, left)
 		if err != nil {
@@ -96,7 +96,7 @@ func (p *Permissions) read(object result.Object) error {
 			joined += strings.Count(e.resource, "&")
 		}
 		if joined > maxJoined {
-			return fault.New(fault.Unspecified, "permissions of too many joined resources")
+			return fault.New(fault.Unspecified, "permissions list too many joined resources")
 		}
 		p.actions = append(p.actions, a)
 	}
@@ -109,13 +109,13 @@ func readAction(m result.Member, limit int) (action, error) {
 		return action{}, err
 	}
 	if len(object) > limit {
-		return action{}, fault.New(fault.Unspecified, "permissions of too many resources")
+		return action{}, fault.New(fault.Unspecified, "permissions list too many resources")
 	}
 	a := action{name: m.Name}
 	for _, e := range object {
 		one := entry{resource: e.Name}
 		if err := json.Unmarshal(e.Value, &one.effect); err != nil {
-			return action{}, fault.New(fault.Unspecified, "the effect of a permission is no text")
+			return action{}, fault.New(fault.Unspecified, "the effect of a permission is not a string")
 		}
 		a.entries = append(a.entries, one)
 	}

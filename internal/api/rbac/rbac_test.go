@@ -60,7 +60,7 @@ func TestParse_Refused(t *testing.T) {
 		{"list", `[]`, "no object"},
 		{"no JSON", `{`, "JSON couldn't be loaded"},
 		{"action no object", `{"rbac_mode": "white", "agent:read": ["x"]}`, "no object"},
-		{"effect no text", `{"rbac_mode": "white", "agent:read": {"agent:id:1": true}}`, "no text"},
+		{"effect no text", `{"rbac_mode": "white", "agent:read": {"agent:id:1": true}}`, "not a string"},
 		{"deep", `{"rbac_mode": "white", "agent:read": {"agent:id:1": {}}}`, "deeper"},
 		{"many actions", `{` + actions.String() + `"rbac_mode": "white"}`, "too many actions"},
 		{"many resources", many(maxEntries, "agent:id:"), "too many resources"},
