@@ -1,35 +1,54 @@
 package fault
 
 import (
+	"flag"
+	"fmt"
+	"maps"
 	"os"
-	"regexp"
-	"strconv"
+	"slices"
+	"strings"
 	"testing"
 )
 
-// TestDocs_NameEveryNumber demands that docs/errors.md tells of every number
-// there is, alone or within a range such as "1107 to 1110".
-func TestDocs_NameEveryNumber(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/errors.md")
+var update = flag.Bool("update", false, "rewrite the table in docs/errors.md")
+
+// errorTable returns a Markdown table of all codes, with their texts and advice.
+func errorTable() string {
+	all := slices.AppendSeq(slices.Collect(maps.Keys(codes)), maps.Keys(apiCodes))
+	slices.Sort(all)
+	escape := strings.NewReplacer("<", `\<`, "|", `\|`)
+	var b strings.Builder
+	b.WriteString("| Number | Text | What to do |\n|---|---|---|\n")
+	for _, code := range all {
+		fmt.Fprintf(&b, "| %d | %s | %s |\n", code, escape.Replace(strings.TrimSpace(code.Text())), escape.Replace(code.Advice()))
+	}
+	return b.String()
+}
+
+// TestDocs checks that the table in docs/errors.md is up to date.
+func TestDocs(t *testing.T) {
+	const (
+		page  = "../../../docs/errors.md"
+		begin = "<!-- errors -->\n"
+		end   = "<!-- end of errors -->"
+	)
+	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	named := map[Code]bool{}
-	for _, found := range regexp.MustCompile(`\b(\d{3,4})(?: to (\d{4}))?\b`).FindAllStringSubmatch(string(text), -1) {
-		from, _ := strconv.Atoi(found[1])
-		to, err := strconv.Atoi(found[2])
-		if err != nil {
-			to = from
-		}
-		for code := from; code <= to && to-from < 100; code++ {
-			named[Code(code)] = true
-		}
+	before, rest, hasBegin := strings.Cut(string(text), begin)
+	table, after, hasEnd := strings.Cut(rest, end)
+	if !hasBegin || !hasEnd {
+		t.Fatalf("%s lacks the markers %q and %q", page, begin, end)
 	}
-	for _, table := range []map[Code]definition{codes, apiCodes} {
-		for code := range table {
-			if !named[code] {
-				t.Errorf("docs/errors.md does not name %d, %s", code, code.Text())
-			}
-		}
+	want := errorTable()
+	if table == want {
+		return
+	}
+	if !*update {
+		t.Fatal("docs/errors.md is out of date; run: go test ./internal/installation/fault -run TestDocs -update")
+	}
+	if err := os.WriteFile(page, []byte(before+begin+want+end+after), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }
