@@ -8,19 +8,17 @@ import (
 	"testing"
 )
 
-// TestDocs_NameEverySetting demands that the manual names every setting that a node
-// reads.
+// TestDocs_NameEverySetting checks that docs/configuration.md names every setting
+// that a node reads.
 func TestDocs_NameEverySetting(t *testing.T) {
 	named := map[string]bool{}
-	for _, page := range []string{"configuration.md", "enrolment.md"} {
-		text, err := os.ReadFile("../../../docs/" + page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, code := range regexp.MustCompile("`[^`\n]+`").FindAllString(string(text), -1) {
-			for _, word := range regexp.MustCompile(`[a-z0-9_-]+`).FindAllString(code, -1) {
-				named[word] = true
-			}
+	text, err := os.ReadFile("../../../docs/configuration.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, code := range regexp.MustCompile("`[^`\n]+`").FindAllString(string(text), -1) {
+		for _, word := range regexp.MustCompile(`[a-z0-9_-]+`).FindAllString(code, -1) {
+			named[word] = true
 		}
 	}
 	fields := slices.Concat(
