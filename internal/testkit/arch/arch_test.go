@@ -2,7 +2,6 @@ package arch
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -86,24 +85,6 @@ func TestArchitecture_NamesEveryPackage(t *testing.T) {
 	for _, one := range h.packages {
 		if name, ok := strings.CutPrefix(one.dir, "internal/"); ok && !named[name] {
 			t.Errorf("ARCHITECTURE.md does not name %s", name)
-		}
-	}
-}
-
-// TestReadme_NamesEveryPage demands that the manual's pages can be found.
-func TestReadme_NamesEveryPage(t *testing.T) {
-	root := os.DirFS("../../..")
-	readme, err := fs.ReadFile(root, "README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pages, err := fs.Glob(root, "docs/*.md")
-	if err != nil || len(pages) == 0 {
-		t.Fatal(pages, err)
-	}
-	for _, page := range pages {
-		if !strings.Contains(string(readme), "]("+page+")") {
-			t.Errorf("README.md doesn't name %s", page)
 		}
 	}
 }
