@@ -93,7 +93,7 @@ func TestGlobalHash(t *testing.T) {
 	}
 }
 
-// allKeys are those of a file.
+// allKeys returns the keys and bad lines of a client.keys text.
 func allKeys(file string, limits KeyLimits) (keys []Key, bad []LineError, err error) {
 	bad, err = ReadKeys(strings.NewReader(file), limits, func(k Key) { keys = append(keys, k) })
 	return keys, bad, err
@@ -150,7 +150,7 @@ func TestSecret_NeverShows(t *testing.T) {
 	var log strings.Builder
 	slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "key", k.Secret, "all", k)
 	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "key", k.Secret, "all", k)
-	within := struct{ key Key }{k} // nobody can call a method of what is in such a field
+	within := struct{ key Key }{k} // fmt can't call methods of values in unexported fields
 	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "within", within)
 	slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "within", within)
 	for _, text := range []string{

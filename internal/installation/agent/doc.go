@@ -1,4 +1,3 @@
-// Package agent holds the words about agents: their ids, states, groups and
-// keys, how each is written and which ones are valid. It is pure: nothing here
-// reads a file or asks a database.
+// Package agent defines the ids, connection states, groups and keys of agents, with
+// their text forms and validation. It does no I/O of its own.
 package agent

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// DefaultGroup is the group of agents that were given no other.
+	// DefaultGroup is the group of agents that were assigned to no other.
 	DefaultGroup = "default"
 
 	// MaxGroups is how many groups an agent can have.
@@ -23,17 +23,17 @@ const (
 	// maxGroupName is the longest name of a group, in bytes.
 	maxGroupName = 255
 
-	// hashLength is how many digits of the SHA-256 name a list of groups.
+	// hashLength is the number of hex digits in a group hash.
 	hashLength = 8
 
 	multigroups = "var/multigroups"
 )
 
-// ErrGroupName is returned when a text cannot be the name of a group.
+// ErrGroupName is returned for an invalid group name.
 var ErrGroupName = errors.New("a group's name is 1 to 255 letters, digits, '_', '.' and '-', and neither \".\" nor \"..\"")
 
-// CheckGroupName returns ErrGroupName unless name can be the name of a group
-// (docs/agentdb.md §9.1), which is also the name of its directory.
+// CheckGroupName returns ErrGroupName unless name is a valid group name
+// (docs/agentdb.md §9.1). The group's directory has the same name.
 func CheckGroupName(name string) error {
 	if name == "" || len(name) > maxGroupName || name == "." || name == ".." {
 		return ErrGroupName
@@ -46,9 +46,9 @@ func CheckGroupName(name string) error {
 	return nil
 }
 
-// IsGroupDirectory returns whether a directory of this name in etc/shared is a group.
-// Hidden directories aren't. An existing one with another reserved name is, so that its
-// agents keep their files and it can be removed.
+// IsGroupDirectory reports whether a directory of this name in etc/shared is a group.
+// Hidden directories aren't. An existing directory with another reserved name is a
+// group, so that its agents keep their files and it can be removed.
 func IsGroupDirectory(name string) bool { return CheckGroupName(name) == nil && name[0] != '.' }
 
 // ErrGroupReserved is returned for a name that no new group may have.
@@ -77,12 +77,11 @@ func groupByte(c byte) bool {
 	}
 }
 
-// GroupsText is the text form of an agent's groups, given in the order of their
-// priority: the names joined by commas.
+// GroupsText joins an agent's group names with commas. names must be in priority order.
 func GroupsText(names []string) string { return strings.Join(names, ",") }
 
-// GroupHash is the name that a text of groups goes by: the first 8 lower-case
-// hexadecimal digits of its SHA-256 (docs/agentdb.md §9.3). It is "" for "".
+// GroupHash returns the first 8 lower-case hex digits of the SHA-256 of a GroupsText
+// (docs/agentdb.md §9.3), or "" for an empty text.
 func GroupHash(text string) string {
 	if text == "" {
 		return ""
@@ -91,22 +90,22 @@ func GroupHash(text string) string {
 	return hex.EncodeToString(sum[:hashLength/2])
 }
 
-// MultigroupDir is the directory, relative to the home, that holds what agents
-// with this text of groups are sent when there is more than one group in it.
+// MultigroupDir returns the directory, relative to the home, with the shared files of
+// agents that are in several groups. text is their GroupsText.
 func MultigroupDir(text string) string { return path.Join(multigroups, GroupHash(text)) }
 
-// GlobalHash sums up the groups of all agents of a node (docs/agentdb.md §9.4).
-// Its zero value is not usable; see NewGlobalHash.
+// GlobalHash is a checksum over the groups of all agents of a node
+// (docs/agentdb.md §9.4). Create it with NewGlobalHash.
 type GlobalHash struct {
 	sum   hash.Hash
 	empty bool
 }
 
-// NewGlobalHash returns the sum over no agent.
+// NewGlobalHash returns an empty checksum.
 func NewGlobalHash() *GlobalHash { return &GlobalHash{sum: sha1.New(), empty: true} } //nolint:gosec // as above
 
-// Add takes in the GroupHash of the agent with the next higher id. Agents
-// without groups, whose hash is "", do not count.
+// Add adds one agent's GroupHash; call it in order of agent id. It ignores the empty
+// hash of an agent without groups.
 func (g *GlobalHash) Add(groupHash string) {
 	if groupHash == "" {
 		return
@@ -115,8 +114,8 @@ func (g *GlobalHash) Add(groupHash string) {
 	g.sum.Write([]byte(groupHash))
 }
 
-// Sum returns 40 lower-case hexadecimal digits; ok is false when no agent has
-// groups, for which there is no hash.
+// Sum returns the checksum as 40 lower-case hex digits. ok is false if no agent has a
+// group.
 func (g *GlobalHash) Sum() (text string, ok bool) {
 	if g.empty {
 		return "", false

@@ -6,25 +6,24 @@ import (
 	"math"
 )
 
-// ErrID is returned when a text is no agent id.
+// ErrID is returned for a text that is not an agent id.
 var ErrID = errors.New("no agent id")
 
-// ID is the number of an agent. 0 is the manager itself; agents that enrolled
-// have 1 and above. Negative values occur only as a position before the first
-// agent when pages are read.
+// ID is the number of an agent. 0 is the manager itself, and enrolled agents start at
+// 1. Negative values occur only as a paging cursor before the first agent.
 type ID int32
 
-// Manager is the id under which a node keeps itself.
+// Manager is the id of the node's own entry.
 const Manager ID = 0
 
-// maxIDLength bounds the text of an id, leading zeros included.
+// maxIDLength bounds the length of an id's text, including leading zeros.
 const maxIDLength = 32
 
-// String is the decimal number with at least three digits: "007".
+// String returns the id with at least three digits, such as "007".
 func (id ID) String() string { return fmt.Sprintf("%03d", int32(id)) }
 
-// ParseID reads a decimal number without sign; leading zeros are allowed. The
-// error is ErrID for anything else and for numbers above 2147483647.
+// ParseID parses an unsigned decimal number, which may have leading zeros. It returns
+// ErrID for other text and for numbers above 2147483647.
 func ParseID(text string) (ID, error) {
 	if text == "" || len(text) > maxIDLength {
 		return 0, ErrID

@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// hidden is what a secret shows of itself.
+// hidden is printed in place of a secret.
 const hidden = "***"
 
-// Secret is the key that a node shares with an agent. It never shows itself in a
-// log, an error or a printed value; Reveal is the only way to it.
+// Secret is the key that a node shares with an agent. Logs, errors and fmt print it as
+// "***"; only Reveal returns the text.
 type Secret struct {
-	_    [0]func() // it is compared with Equal: == would compare places
-	text *string   // nil: ""
+	_    [0]func() // forbids ==, which would compare pointers; use Equal
+	text *string   // nil if empty
 }
 
 // NewSecret wraps the text of a key.
@@ -36,10 +36,10 @@ func (s Secret) Reveal() string {
 	return *s.text
 }
 
-// Equal tells whether two are the same key.
+// Equal reports whether s and o are the same key.
 func (s Secret) Equal(o Secret) bool { return s.Reveal() == o.Reveal() }
 
-// Missing tells whether there is no key.
+// Missing reports whether the key is empty.
 func (s Secret) Missing() bool { return s.text == nil }
 
 // String hides the key.
@@ -60,25 +60,25 @@ func (Secret) MarshalText() ([]byte, error) { return []byte(hidden), nil }
 // Key is one line of client.keys.
 type Key struct {
 	ID      ID
-	Text    string // the id as written: "7" and "007" are two lines
-	Name    string // without the mark of a removed agent
-	Address string // "any", an address or a network; without the mark '!'
+	Text    string // the id as written: "7" and "007" are different lines
+	Name    string // without the '!' or '#' that marks a removed agent
+	Address string // "any", an address or a network; without a leading '!'
 	Secret  Secret
-	Removed bool // the line is kept, the agent is gone
+	Removed bool // the agent was removed, but its line is kept
 }
 
-// Line returns the line of an agent that is not removed, without a line end. It holds
-// the secret in the clear.
+// Line returns the client.keys line of an active agent, without a line end. It contains
+// the secret in plain text.
 func (k Key) Line() string { return k.Text + " " + k.Name + " " + k.Address + " " + k.Secret.Reveal() }
 
 // MaxKeyLine is the length in bytes of the longest valid line, without its end.
 const MaxKeyLine = 4096
 
-// KeyLimits bounds what ReadKeys takes in. A zero value means the default.
+// KeyLimits bounds the input of ReadKeys. Zero fields get their defaults.
 type KeyLimits struct {
-	Keys int // lines that count, at most; 4,000,000 unless set
-	Line int // bytes of one line, at most; MaxKeyLine unless set
-	Bad  int // reports of bad lines, at most; 100 unless set. Further bad lines are skipped silently
+	Keys int // most keys; default 4,000,000
+	Line int // most bytes in a line; default MaxKeyLine
+	Bad  int // most bad lines reported, default 100; further ones are skipped silently
 }
 
 func (l KeyLimits) withDefaults() KeyLimits {
@@ -98,32 +98,33 @@ var (
 	// ErrTooManyKeys is returned when a file has more lines than KeyLimits.Keys.
 	ErrTooManyKeys = errors.New("too many keys")
 
-	// ErrKeyLine is in a LineError when the line has not the four parts id, name,
-	// address and key.
+	// ErrKeyLine is wrapped in a LineError for a line that lacks the id, name, address
+	// or key.
 	ErrKeyLine = errors.New("not of the form \"ID NAME ADDRESS KEY\"")
 
-	// ErrKeyLineLong is in a LineError when the line is longer than KeyLimits.Line.
+	// ErrKeyLineLong is wrapped in a LineError for a line longer than KeyLimits.Line.
 	ErrKeyLineLong = errors.New("line too long")
 )
 
-// LineError says what is wrong with a line. It never holds any of its text,
-// which may be a key.
+// LineError reports a bad line of client.keys. It never includes the line's text, which
+// may hold a key.
 type LineError struct {
 	Line int // from 1
 	Err  error
 }
 
-// Error names the line and what is wrong with it.
+// Error returns the line number and the cause.
 func (e LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 
-// Unwrap returns what is wrong with the line.
+// Unwrap returns the cause.
 func (e LineError) Unwrap() error { return e.Err }
 
-// ReadKeys reads the lines of client.keys (docs/enrolment.md §8) and gives each
-// key to take, in the order of the file; removed agents are among them. Lines that
-// begin with '#' or a blank, and empty ones, do not count. A bad line is reported
-// and passed over. The file may have any form that CleanKeys knows. err is of the
-// reader, ErrTooManyKeys, or a LineError with ErrKeysUnreadable.
+// ReadKeys parses client.keys (docs/enrolment.md §8) and calls take for each key in
+// file order, including those of removed agents. It ignores empty lines and lines that
+// begin with '#' or a blank. It skips bad lines and returns them in bad. It accepts
+// every form that CleanKeys repairs.
+//
+// err is the reader's error, ErrTooManyKeys, or a LineError with ErrKeysUnreadable.
 func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, err error) {
 	limits = limits.withDefaults()
 	b := bufio.NewReaderSize(&unixLines{from: r}, limits.Line+2)
@@ -215,9 +216,8 @@ func parseKeyLine(text string, limit int) (line KeyLine) {
 	return line
 }
 
-// ParseKey reads one line of client.keys, without its end. counts is false for a
-// line that ReadKeys passes over; the error is of a bad one and holds none of its
-// text.
+// ParseKey parses one line of client.keys, without its line end. counts is false for a
+// comment, an empty line or a bad line. The error never includes the line's text.
 func ParseKey(line string) (key Key, counts bool, err error) {
 	if line == "" || line[0] == '#' || line[0] == ' ' {
 		return Key{}, false, nil

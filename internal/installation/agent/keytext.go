@@ -10,11 +10,11 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// ErrKeysUnreadable is in the error about a client.keys that is in UTF-16 or UTF-32, or
-// has bad lines only. Readers keep the keys that they have.
+// ErrKeysUnreadable is wrapped in the error for a client.keys that is in UTF-16 or
+// UTF-32, or has only bad lines. Callers keep the keys that they already have.
 var ErrKeysUnreadable = errors.New("no key can be read")
 
-// encodingSample is the number of bytes that show the encoding of client.keys.
+// encodingSample is how many bytes suffice to detect the encoding of client.keys.
 const encodingSample = 16
 
 // CheckKeysEncoding returns a LineError with ErrKeysUnreadable if a client.keys that
@@ -27,9 +27,8 @@ func CheckKeysEncoding(text string) error {
 	return LineError{1, fmt.Errorf("%w: the file is in %s; save it as UTF-8", ErrKeysUnreadable, form.Wide)}
 }
 
-// CleanKeys returns the text of client.keys in the only form that the original reads
-// correctly: LF line ends, no byte-order marks, one blank between the parts of a line and
-// none behind them.
+// CleanKeys converts client.keys to the only form that Wazuh reads correctly: LF line
+// ends, no byte-order marks, single blanks between fields and no trailing blanks.
 func CleanKeys(text string) string {
 	text = textfile.UnixLines(text)
 	var clean strings.Builder
@@ -66,7 +65,7 @@ func cleanKeyLine(line string) string {
 	return strings.TrimRight(line, " "+ctrlZ)
 }
 
-// unixLines is a reader that yields LF in place of CR LF and CR.
+// unixLines is a reader that converts CR LF and CR to LF.
 type unixLines struct {
 	from    io.Reader
 	afterCR bool

@@ -1,10 +1,10 @@
 package agent
 
-// Status is what a node knows of an agent's connection (docs/agentdb.md §8).
+// Status is the state of an agent's connection (docs/agentdb.md §8).
 type Status string
 
-// The four states. An agent that has only been registered is NeverConnected; one
-// that has shown itself but has not yet sent a keep-alive is Pending.
+// The four states. A newly registered agent is NeverConnected. It is Pending from its
+// first contact until its first keep-alive.
 const (
 	Pending        Status = "pending"
 	NeverConnected Status = "never_connected"
@@ -12,10 +12,10 @@ const (
 	Disconnected   Status = "disconnected"
 )
 
-// Statuses returns the four states in the order in which lists show them.
+// Statuses returns the four states in display order.
 func Statuses() []Status { return []Status{Active, Pending, Disconnected, NeverConnected} }
 
-// Valid reports whether s is one of the four.
+// Valid reports whether s is one of the four states.
 func (s Status) Valid() bool {
 	switch s {
 	case Pending, NeverConnected, Active, Disconnected:

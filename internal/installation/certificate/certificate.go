@@ -1,5 +1,6 @@
-// Package certificate makes and reads the certificate that a node shows to those
-// who enrol: self-signed, ECDSA P-256, ten years (docs/enrolment.md §2).
+// Package certificate creates and reads the TLS certificate of the enrolment port. A
+// new one is self-signed, uses ECDSA P-256 and is valid for ten years
+// (docs/enrolment.md §2).
 package certificate
 
 import (
@@ -20,43 +21,42 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// Where the certificate and its key are unless the configuration says otherwise,
-// relative to the home.
+// Default paths of the certificate and its key, relative to the home.
 const (
 	DefaultCertificate = "etc/sslmanager.cert"
 	DefaultKey         = "etc/sslmanager.key"
 )
 
-// maxFile bounds a file of certificates or of a key, in bytes.
+// maxFile is the largest accepted PEM file, in bytes.
 const maxFile = 1 << 20
 
 var (
-	// ErrExists is returned by Make when there is a certificate already.
+	// ErrExists is returned by Make if a certificate already exists.
 	ErrExists = errors.New("there is a certificate already")
 
-	// ErrNoCertificate is in an error about a file without a certificate in PEM.
+	// ErrNoCertificate is wrapped in the error for a file without a PEM certificate.
 	ErrNoCertificate = errors.New("no certificate in PEM form")
 
-	// ErrNoKey is in an error about a file without a private key in PEM that we can
-	// use; one that is protected by a password is such a file.
+	// ErrNoKey is wrapped in the error for a file without a usable PEM private key. A
+	// password-protected key is not usable.
 	ErrNoKey = errors.New("no usable private key in PEM form")
 
-	// ErrSpecial is in an error about what is no regular file, such as a pipe,
-	// which would have its reader wait.
+	// ErrSpecial is wrapped in the error for a special file, such as a pipe, that could
+	// block its reader.
 	ErrSpecial = errors.New("no regular file")
 )
 
-// Info is what people want to know of a certificate.
+// Info summarises a certificate for display.
 type Info struct {
-	Fingerprint string // SHA-256, upper-case hexadecimal pairs with colons between, as openssl prints it
+	Fingerprint string // SHA-256 in the form that openssl prints
 	Subject     string
-	Names       []string // names and addresses it is for
+	Names       []string // its DNS names and IP addresses
 	NotBefore   time.Time
 	NotAfter    time.Time
 }
 
-// Fingerprint is the SHA-256 of a certificate in DER, as `openssl x509
-// -fingerprint -sha256` prints it.
+// Fingerprint returns the SHA-256 of a DER certificate, as `openssl x509 -fingerprint
+// -sha256` prints it.
 func Fingerprint(der []byte) string {
 	sum := sha256.Sum256(der)
 	var b strings.Builder
@@ -69,7 +69,7 @@ func Fingerprint(der []byte) string {
 	return b.String()
 }
 
-// Describe tells of a certificate.
+// Describe returns the summary of a certificate.
 func Describe(c *x509.Certificate) Info {
 	names := append([]string(nil), c.DNSNames...)
 	for _, ip := range c.IPAddresses {
@@ -81,8 +81,8 @@ func Describe(c *x509.Certificate) Info {
 	}
 }
 
-// ReadInfo tells of the first certificate in a file. A name that is not absolute
-// is below dir.
+// ReadInfo returns the summary of the first certificate in a file. A relative name is
+// resolved against dir.
 func ReadInfo(dir, name string) (Info, error) {
 	chain, err := ReadChain(dir, name)
 	if err != nil {
@@ -91,8 +91,8 @@ func ReadInfo(dir, name string) (Info, error) {
 	return Describe(chain[0]), nil
 }
 
-// ReadChain reads all certificates of a PEM file, at least one. A name that is not
-// absolute is below dir.
+// ReadChain reads all certificates in a PEM file, and fails if there is none. A
+// relative name is resolved against dir.
 func ReadChain(dir, name string) ([]*x509.Certificate, error) {
 	data, err := readFile(dir, name)
 	if err != nil {
@@ -115,9 +115,8 @@ func ReadChain(dir, name string) ([]*x509.Certificate, error) {
 	return chain, nil
 }
 
-// ReadPair reads a certificate (with those that vouch for it behind it) and its
-// private key, and makes sure that they belong together. Names that are not
-// absolute are below dir.
+// ReadPair reads a certificate chain and its private key, and checks that they match.
+// Relative names are resolved against dir.
 func ReadPair(dir, cert, key string) (tls.Certificate, error) {
 	chain, err := ReadChain(dir, cert)
 	if err != nil {
@@ -145,7 +144,7 @@ func ReadPair(dir, cert, key string) (tls.Certificate, error) {
 	return pair, nil
 }
 
-// parseKey finds the private key in a PEM file and gives it back alone, too.
+// parseKey returns the first private key in a PEM file, and its PEM block.
 func parseKey(data []byte) (crypto.Signer, []byte, error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		key, ok := parseKeyBlock(block)
@@ -176,10 +175,10 @@ func parseKeyBlock(block *pem.Block) (key any, ok bool) {
 	return key, err == nil
 }
 
-// readFlags open a file without waiting for who may be at the other end of it.
+// readFlags keep open from blocking on a named pipe.
 const readFlags = os.O_RDONLY | syscall.O_NONBLOCK
 
-// readFile reads a file as content does.
+// readFile opens a PEM file and reads it with readPEM.
 func readFile(dir, name string) ([]byte, error) {
 	f, err := os.OpenFile(Path(dir, name), readFlags, 0)
 	if err != nil {
@@ -189,7 +188,8 @@ func readFile(dir, name string) ([]byte, error) {
 	return content(f, name)
 }
 
-// content reads a regular PEM file of a bounded size, opened with readFlags.
+// readPEM reads a regular file of at most maxFile bytes, which was opened with
+// readFlags.
 func content(f *os.File, name string) ([]byte, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -208,8 +208,9 @@ func content(f *os.File, name string) ([]byte, error) {
 	return cleanPEM(data), nil
 }
 
-// cleanPEM undoes what editors and pasting do to a PEM file. Package pem skips a block
-// in silence if a byte-order mark, a blank or the end of another block precedes it.
+// cleanPEM repairs the damage that editors and pasting do to a PEM file. Package pem
+// silently skips a block that follows a byte-order mark, a blank or another block on
+// the same line.
 func cleanPEM(data []byte) (clean []byte) {
 	text, _, _ := textfile.Decode(data) // a file that isn't text has no block, which callers report
 	text = strings.ReplaceAll(textfile.UnixLines(text), "----------BEGIN", "-----\n-----BEGIN")

@@ -76,7 +76,7 @@ func TestMake_NeverReplaces(t *testing.T) {
 	if _, err := Make(root, nobody); !errors.Is(err, ErrExists) {
 		t.Error(err)
 	}
-	// What a crash between the two files leaves is used.
+	// A key that a crash left without a certificate is reused.
 	key, _ := root.ReadFile(DefaultKey)
 	if err := root.Remove(DefaultCertificate); err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestMake_NeverReplaces(t *testing.T) {
 	if _, err := ReadPair(dir, DefaultCertificate, DefaultKey); err != nil {
 		t.Error(err)
 	}
-	// A key that is none is not replaced either.
+	// An invalid key file is not replaced either.
 	root.Remove(DefaultCertificate)
 	if err := root.WriteFile(DefaultKey, []byte("precious"), 0o600); err != nil {
 		t.Fatal(err)
@@ -158,7 +158,8 @@ func TestReadPair_Refusals(t *testing.T) {
 	}
 }
 
-// Both files in one, with parameters before the key, as openssl writes it.
+// Key and certificate may share one file, with EC parameters first, as openssl writes
+// it.
 func TestReadPair_OneFile(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {
@@ -185,8 +186,8 @@ func TestReadPair_OneFile(t *testing.T) {
 	}
 }
 
-// OpenSSL takes our certificate for what it is, prints the same fingerprint, and
-// an agent that has it can check the manager with it.
+// OpenSSL prints the same fingerprint for our certificate, and accepts it as the CA
+// that verifies the manager.
 func TestMake_OpenSSL(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {
@@ -222,7 +223,7 @@ func FuzzReadPair(f *testing.F) {
 	})
 }
 
-// A pipe in the place of a file is told, not waited for.
+// A named pipe gives an error instead of blocking.
 func TestRead_Pipe(t *testing.T) {
 	root, dir := home(t)
 	if _, err := Make(root, nobody, "manager.example"); err != nil {

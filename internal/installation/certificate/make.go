@@ -23,21 +23,20 @@ import (
 
 const (
 	years = 10
-	// backdated is how long before now a new certificate begins to hold: the clocks
-	// of agents differ.
+	// backdated is how long before its creation a certificate becomes valid, to allow
+	// for agents with slow clocks.
 	backdated = 24 * time.Hour
-	// fileMode of both files.
+	// fileMode is the mode of the certificate and its key.
 	fileMode fs.FileMode = 0o640
 )
 
-// Place says where a new certificate goes.
+// Place holds the paths and the owner of a new certificate and key.
 type Place struct {
 	Certificate, Key string // relative to the root; empty for the defaults
-	UID, GID         int    // owner of the files; atomicfile.Keep leaves it
+	UID, GID         int    // owner of the files; atomicfile.Keep leaves it unchanged
 }
 
-// Path is the place of a file that is named in the configuration: a name that is
-// not absolute is below dir.
+// Path resolves a file name from the configuration against dir, unless it is absolute.
 func Path(dir, name string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -45,12 +44,13 @@ func Path(dir, name string) string {
 	return filepath.Join(dir, filepath.FromSlash(name))
 }
 
-// Make makes a self-signed certificate and its key and returns its fingerprint.
-// names are the names and addresses it is for; the first is its subject, too.
-// Names that no host has are left out.
-// Both files are there in the end, durable, or none is new. What is there is
-// never replaced: with a certificate it is ErrExists; a key without a certificate,
-// as a crash between the two leaves it, gets one.
+// Make creates a self-signed certificate and its key, and returns its fingerprint.
+// names become its DNS names and IP addresses, and the first one its subject; invalid
+// host names are skipped.
+//
+// On success both files are durable; on failure no new file remains. Make never
+// replaces a file: it returns ErrExists for an existing certificate, and reuses a key
+// that a crash left without one.
 func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err error) {
 	if p.Certificate == "" {
 		p.Certificate = DefaultCertificate
@@ -81,7 +81,7 @@ func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err e
 	return Fingerprint(der), nil
 }
 
-// keyFor reads the key that is there, or makes one.
+// keyFor reads the existing private key, or creates one.
 func keyFor(root confine.Dir, name string, o atomicfile.Options) (key crypto.Signer, made bool, err error) {
 	f, err := root.OpenFile(name, readFlags, 0)
 	if err == nil {
@@ -112,8 +112,8 @@ func keyFor(root confine.Dir, name string, o atomicfile.Options) (key crypto.Sig
 	return fresh, true, nil
 }
 
-// sign makes the certificate of key. It is its own authority, so that an agent
-// can be given it to check the manager with.
+// sign returns a self-signed certificate for key. It is a CA certificate, so that
+// agents can use it to verify the manager.
 func sign(key crypto.Signer, names []string, now time.Time) ([]byte, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
@@ -144,8 +144,7 @@ func sign(key crypto.Signer, names []string, now time.Time) ([]byte, error) {
 	return x509.CreateCertificate(rand.Reader, &template, &template, key.Public(), key)
 }
 
-// hostName tells whether name can stand in a certificate as one of a host. Others,
-// such as that of a node with a blank in it, are left out.
+// isHostName reports whether name is valid as a DNS name in a certificate.
 func hostName(name string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 	return name != "" && len(name) <= 64 && strings.Trim(name, letters) == "" &&

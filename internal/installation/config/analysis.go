@@ -2,9 +2,9 @@ package config
 
 import "time"
 
-// Analysis is what decides how events become alerts: sections of ossec.conf and
-// the internal options analysisd.* (docs/analysis.md). It is read only where the
-// analysis is embedded; see AnalysisEmbedded.
+// Analysis holds the settings of event analysis, from ossec.conf and the internal
+// options analysisd.* (docs/analysis.md). They are read only if AnalysisEmbedded is
+// true.
 type Analysis struct {
 	JSONAlerts   bool // jsonout_output: alerts.json
 	TextAlerts   bool // alerts_log: alerts.log
@@ -12,18 +12,18 @@ type Analysis struct {
 	JSONArchives bool // logall_json: archives.json
 
 	StatsLevel        int           // stats: level of the alert about too many events; 0 turns statistics off
-	MemorySize        int           // memory_size: least room of frequency rules, in events; at least 2048
+	MemorySize        int           // memory_size: least number of events that frequency rules can remember; at least 2048
 	WhiteList         []string      // white_list: addresses, networks and host name patterns that are never blocked
-	RotateInterval    time.Duration // rotate_interval: new files that often; 0 is daily
-	MaxOutputSize     ByteSize      // max_output_size: new files at this size; 0 is none
-	CustomAlertOutput string        // custom_alert_output: format of alerts.log; "" is the usual one
+	RotateInterval    time.Duration // rotate_interval: time between rotations; 0 is daily
+	MaxOutputSize     ByteSize      // max_output_size: rotate at this size; 0 is no limit
+	CustomAlertOutput string        // custom_alert_output: format of alerts.log; "" is the default
 	EPS               EPSLimit
 
-	LogAlertLevel   int // lowest level that makes an alert
-	EmailAlertLevel int // lowest level at which alerts say that they are worth a mail
+	LogAlertLevel   int // lowest rule level that produces an alert
+	EmailAlertLevel int // lowest level at which an alert has its mail flag set
 
 	Ruleset   Ruleset
-	Labels    []Label // of agent 000
+	Labels    []Label // of the manager itself, agent 000
 	RuleTest  RuleTest
 	Commands  []ResponseCommand
 	Responses []ActiveResponse
@@ -38,19 +38,19 @@ type EPSLimit struct {
 	Timeframe int // seconds
 }
 
-// Ruleset says which files decoders, rules and lists come from. Paths are
-// relative to the home.
+// Ruleset lists the files with decoders, rules and lists. Paths are relative to the
+// home.
 type Ruleset struct {
 	DecoderDirs, RuleDirs         []RulesetDir
-	DecoderIncludes, RuleIncludes []string // single files beside those of the directories
-	DecoderExcludes, RuleExcludes []string // file names or paths; they concern directories only
-	Lists                         []string // as rules name them: without .cdb
+	DecoderIncludes, RuleIncludes []string // single files, in addition to the directories
+	DecoderExcludes, RuleExcludes []string // file names or paths to skip in the directories
+	Lists                         []string // as rules name them, without .cdb
 }
 
 // RulesetDir is a directory of decoder or rule files.
 type RulesetDir struct {
 	Path    string
-	Pattern string // OS_Regex that PATH/NAME must fit
+	Pattern string // OS_Regex that PATH/NAME must match
 }
 
 // Label is a label of this node's own events.
@@ -59,10 +59,10 @@ type Label struct {
 	Hidden     bool
 }
 
-// RuleTest is <rule_test>, the socket at which people try rules.
+// RuleTest is <rule_test>, the settings of the logtest socket.
 type RuleTest struct {
 	Enabled        bool
-	Threads        int // requests answered at a time; 0 (auto) is one for each processor
+	Threads        int // concurrent requests; 0 (auto) is one for each processor
 	MaxSessions    int
 	SessionTimeout time.Duration
 }
@@ -84,8 +84,8 @@ type ActiveResponse struct {
 	Timeout    int // seconds
 }
 
-// ReportedSettings are options of <global> that this node only shows to who asks
-// for its configuration.
+// ReportedSettings are options of <global> without effect. The node only reports them
+// in its configuration.
 type ReportedSettings struct {
 	EmailNotification bool
 	IntegrityChecking int
@@ -97,35 +97,35 @@ type ReportedSettings struct {
 
 // AnalysisOptions are the internal options analysisd.*.
 type AnalysisOptions struct {
-	DefaultTimeframe int // seconds, of rules that say none
+	DefaultTimeframe int // in seconds, for rules without a timeframe
 	StatsMaxDiff     int
 	StatsMinDiff     int
 	StatsPercentDiff int
 	FTSListSize      int
 	FTSMinSize       int // fts_min_size_for_str
 	LogFirewall      bool
-	DecoderOrderSize int // fields of one event
+	DecoderOrderSize int // most fields in one event
 	LabelCacheAge    time.Duration
 	ShowHiddenLabels bool
 	OpenFiles        int           // rlimit_nofile; reported only
 	MinRotate        time.Duration // min_rotate_interval
 	EventThreads     int           // workers; 0 is one for each processor
-	RuleThreads      int           // rule_matching_threads: the same workers; the larger number counts
-	StateInterval    time.Duration // of wazuh-analysisd.state; 0 is no file
+	RuleThreads      int           // rule_matching_threads: also sets the workers; the larger of the two counts
+	StateInterval    time.Duration // between updates of wazuh-analysisd.state; 0 disables the file
 	Debug            int
 	Queues           AnalysisQueues
 }
 
-// AnalysisQueues are the options analysisd.*_queue_size: events that may wait.
+// AnalysisQueues are the options analysisd.*_queue_size, in events.
 type AnalysisQueues struct {
 	Event, Syscheck, Syscollector, Rootcheck, SCA, Hostinfo, Winevt, Output int
 	Archives, Statistical, Alerts, Firewall, FTS, DBSync, Upgrade           int
 }
 
-// AnalysisEmbedded says whether this node analyses events itself.
+// AnalysisEmbedded reports whether this node analyses events itself.
 func (c *Config) AnalysisEmbedded() bool { return c.Testudo.Services.Analysis != External }
 
-// Where decoders and rules come from if ossec.conf names no directory.
+// Defaults for an ossec.conf that names no directory of decoders or rules.
 const (
 	defaultDecoderDir = "ruleset/decoders"
 	defaultRuleDir    = "ruleset/rules"

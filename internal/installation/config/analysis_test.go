@@ -126,7 +126,7 @@ func TestAnalysis_Options(t *testing.T) {
 	}
 }
 
-// Where another daemon analyses events, its settings are its own matter.
+// The settings of an external analysis are neither validated nor listed.
 func TestAnalysis_External(t *testing.T) {
 	home := writeHome(t, map[string]string{
 		ConfPath:    daemonConf("<global><logall>1</logall></global>"),

@@ -1,7 +1,7 @@
 package config
 
-// analysisFields are the single options of <global>, <alerts> and <rule_test>
-// that concern the analysis. Lists have readers of their own.
+// analysisFields returns the scalar options of <global>, <alerts> and <rule_test> that
+// concern the analysis. List options have their own readers.
 func analysisFields() []field {
 	flag := func(path string, at func(a *Analysis) any) field {
 		return field{path: path, at: func(c *Config) any { return at(&c.Analysis) }}
@@ -45,7 +45,7 @@ const (
 	ruleTestTimeout  = "rule_test.session_timeout"
 )
 
-// analysisOptionFields are the internal options analysisd.*. Times are in seconds.
+// analysisOptionFields returns the internal options analysisd.*. Times are in seconds.
 func analysisOptionFields() []field {
 	option := func(name string, low, high float64, at func(o *AnalysisOptions) any) field {
 		return field{path: "analysisd." + name, min: low, max: high, at: func(c *Config) any { return at(&c.Analysis.Options) }}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Bounds of <rule_test>; the original lowers larger values and says so.
+// Upper bounds of <rule_test>. Like Wazuh, we lower larger values with a warning.
 const (
 	maxTestThreads  = 128
 	maxTestSessions = 500
@@ -57,7 +57,7 @@ func (d *daemonReader) analysisGlobal(section *ossecxml.Element) {
 	}
 }
 
-// eps reads <limits><eps>. Without a maximum it limits nothing.
+// eps reads <limits><eps>. Without a maximum there is no limit.
 func (d *daemonReader) eps(section *ossecxml.Element, at map[string]*field) {
 	limit := &d.config.Analysis.EPS
 	limit.Timeframe = 10
@@ -68,8 +68,8 @@ func (d *daemonReader) eps(section *ossecxml.Element, at map[string]*field) {
 	}
 }
 
-// ruleset reads <ruleset>. Of several sections the last one counts, as in the
-// original; only lists stay if it names none.
+// ruleset reads <ruleset>. As in Wazuh, a later section replaces an earlier one, but
+// keeps the earlier lists if it names none.
 func (d *daemonReader) ruleset(section *ossecxml.Element) {
 	if d.rulesetLine > 0 {
 		d.warnf(section.Line, "ruleset", "replaces the section <ruleset> on line %d; join the two sections", d.rulesetLine)
@@ -125,7 +125,7 @@ func rulesetDir(option *ossecxml.Element, path string) RulesetDir {
 	return RulesetDir{path, pattern}
 }
 
-// below puts a plain file name into a directory and leaves paths alone.
+// inDir prefixes a plain file name with dir, and returns a path unchanged.
 func below(dir, name string) string {
 	if strings.Contains(name, "/") {
 		return name
@@ -133,7 +133,7 @@ func below(dir, name string) string {
 	return dir + "/" + name
 }
 
-// labels reads <labels>. Of labels with one key the last one counts.
+// labels reads <labels>. If a key is repeated, the last label wins.
 func (d *daemonReader) labels(section *ossecxml.Element) {
 	labels := &d.config.Analysis.Labels
 	for _, option := range section.Children {
@@ -188,7 +188,7 @@ func (d *daemonReader) ruleTest(section *ossecxml.Element) {
 	test.SessionTimeout = min(test.SessionTimeout, maxTestTimeout)
 }
 
-// analysisRelations looks at settings of the analysis that don't fit others.
+// analysisRelations checks the settings of the analysis for conflicts.
 func (c *Config) analysisRelations() []Problem {
 	if !c.AnalysisEmbedded() || c.Cluster.Disabled {
 		return nil

@@ -14,8 +14,7 @@ import (
 	"strings"
 )
 
-// Where the API of an installation has its settings and its keys, relative to the
-// home.
+// Paths of the Wazuh API's settings and TLS files, relative to the home.
 const (
 	APIConfPath = "api/configuration/api.yaml"
 	apiTLSDir   = "api/configuration/ssl"
@@ -23,9 +22,9 @@ const (
 
 const mostAPIConf = 1 << 20
 
-// APIConf is the settings of an installation's API (docs/nodefunctions.md §4),
-// as JSON in the order in which users see them. A node only tells them, except for
-// Upload, which holds for configurations that it is to write.
+// APIConf holds the settings of the Wazuh API (docs/nodefunctions.md §4), in the order
+// of their JSON form. A node only reports them, except for Upload, which it enforces on
+// uploaded configurations.
 type APIConf struct {
 	Host          string      `json:"host"`
 	Port          json.Number `json:"port"`
@@ -71,7 +70,7 @@ type APIConfLog struct {
 	} `json:"max_size"`
 }
 
-// APIConfWeb is the section cors. Headers are a text or a list of them.
+// APIConfWeb is the section cors. Each header field is a string or a list of strings.
 type APIConfWeb struct {
 	Enabled     bool            `json:"enabled"`
 	Source      json.RawMessage `json:"source_route"`
@@ -80,7 +79,7 @@ type APIConfWeb struct {
 	Credentials bool            `json:"allow_credentials"`
 }
 
-// APIConfUpload says what uploaded configurations may hold.
+// APIConfUpload restricts the content of uploaded configurations.
 type APIConfUpload struct {
 	RemoteCommands struct {
 		LocalFile APIConfCommands `json:"localfile"`
@@ -94,19 +93,19 @@ type APIConfUpload struct {
 	} `json:"agents"`
 }
 
-// APIConfCommands says whether commands may be uploaded; if not, which may all
-// the same.
+// APIConfCommands allows or forbids commands in uploads. Exceptions lists commands that
+// are always allowed.
 type APIConfCommands struct {
 	Allow      bool     `json:"allow"`
 	Exceptions []string `json:"exceptions"`
 }
 
-// APIConfAllow says whether something may be uploaded.
+// APIConfAllow allows or forbids one setting in uploads.
 type APIConfAllow struct {
 	Allow bool `json:"allow"`
 }
 
-// apiDefaults is what holds without a file.
+// apiDefaults are the default settings of the API.
 const apiDefaults = `{"host": "0.0.0.0", "port": 55000, "drop_privileges": true, "max_upload_size": 10485760,
 "intervals": {"request_timeout": 10},
 "https": {"enabled": true, "key": "server.key", "cert": "server.crt", "ca": "ca.crt", "ssl_protocol": "TLSv1.2"},
@@ -118,8 +117,8 @@ const apiDefaults = `{"host": "0.0.0.0", "port": 55000, "drop_privileges": true,
  "remote_commands": {"localfile": {"allow": true, "exceptions": []}, "wodle_command": {"allow": true, "exceptions": []}},
  "limits": {"eps": {"allow": true}}, "agents": {"allow_higher_versions": {"allow": true}}}}`
 
-// ReadAPIConf reads the settings of the API of a home. Without a file they are
-// the built-in ones.
+// ReadAPIConf reads the API settings of a home. It returns the defaults if the file is
+// missing.
 func ReadAPIConf(home string) (APIConf, error) {
 	file, err := os.Open(filepath.Join(home, APIConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -155,11 +154,11 @@ func apiConf(home string, text []byte) (c APIConf, err error) {
 	return c, nil
 }
 
-// set takes over the value below keys, one setting at a time, so that an error has its
-// line. Errors are *lineError.
+// set applies the value at keys. It applies one setting at a time, so that an error can
+// name its line. Errors are *lineError.
 func (c *APIConf) set(keys []string, n *node, line int) error {
 	path := strings.Join(keys, ".")
-	if path == "use_only_authd" || path == "logs.path" { // of older versions
+	if path == "use_only_authd" || path == "logs.path" { // obsolete keys
 		return nil
 	}
 	value := n.apiValue()
@@ -186,8 +185,9 @@ func (c *APIConf) set(keys []string, n *node, line int) error {
 	return nil
 }
 
-// apiValue returns what the original makes of a value: texts in lower case, yes and
-// no as flags. Items of lists stay as written. An object is returned empty.
+// apiValue converts a value as Wazuh does: strings to lower case, and yes and no to
+// booleans. List items stay as written. An object is returned empty, because set visits
+// its members.
 func (n *node) apiValue() any {
 	if value, ok := n.flag(); ok {
 		return value

@@ -8,24 +8,24 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Auth is the section <auth> of ossec.conf, the enrolment of agents, with the
-// internal options auth.* (docs/enrolment.md §14). It is looked at only where
-// enrolment is not another program's; see EnrolmentEmbedded.
+// Auth holds the enrolment settings: the section <auth> of ossec.conf and the internal
+// options auth.* (docs/enrolment.md §14). They are read only if enrolment is not
+// external; see EnrolmentEmbedded.
 type Auth struct {
-	Present          bool // false: there is no such section, and nobody enrols here
+	Present          bool // the section exists; without it, the node enrols no agents
 	Disabled         bool
 	Port             int  // 1 to 65535
-	RemoteEnrollment bool // false: no port, only the local socket
-	IPv6             bool // the port takes IPv6 as well
-	UseSourceIP      bool // an agent that names no address is registered with its own
+	RemoteEnrollment bool // if false, only the local socket enrols
+	IPv6             bool // the port also accepts IPv6
+	UseSourceIP      bool // register an agent that sends no address with its source address
 	Purge            bool // removed agents leave no line in client.keys
-	UsePassword      bool // that of etc/authd.pass
+	UsePassword      bool // require the password in etc/authd.pass
 	Ciphers          string
-	AgentCA          string // certificate of who signs agents' certificates; empty: agents need none
-	VerifyHost       bool   // an agent's certificate must be for its address
-	Certificate      string // of the node, a path below the home or an absolute one
-	CertificateKey   string // the same
-	AutoNegotiate    bool   // TLS older than 1.2 is let in
+	AgentCA          string // CA certificate for client certificates; if empty, agents need none
+	VerifyHost       bool   // an agent's certificate must match its address
+	Certificate      string // the node's certificate; absolute or relative to the home
+	CertificateKey   string // its private key, likewise
+	AutoNegotiate    bool   // accept TLS older than 1.2
 	HigherVersions   bool   // agents may be newer than their manager
 	Force            AuthForce
 	KeyRequest       AuthKeyRequest
@@ -33,8 +33,8 @@ type Auth struct {
 	WaitMore         int           // auth.timeout_microseconds
 }
 
-// AuthForce is <force>: when an agent may take the place of another of its name
-// or address (docs/enrolment.md §6).
+// AuthForce is <force>: the conditions under which a new agent may replace one with the
+// same name or address (docs/enrolment.md §6).
 type AuthForce struct {
 	Enabled             bool
 	KeyMismatch         bool
@@ -43,8 +43,8 @@ type AuthForce struct {
 	AfterRegistration   time.Duration
 }
 
-// AuthKeyRequest is <key_request>. A node of ours tells it to who asks for its
-// settings and does not do it.
+// AuthKeyRequest is <key_request>. The node reports these settings but does not act on
+// them.
 type AuthKeyRequest struct {
 	Present   bool
 	Enabled   bool
@@ -55,15 +55,15 @@ type AuthKeyRequest struct {
 	QueueSize int
 }
 
-// ReadTime is how long an agent may take to send its request.
+// ReadTime returns how long an agent may take to send its request.
 func (a *Auth) ReadTime() time.Duration {
 	return a.Wait + time.Duration(a.WaitMore)*time.Microsecond
 }
 
-// DefaultCiphers is what <ciphers> is where it is not given.
+// DefaultCiphers is the default of <ciphers>.
 const DefaultCiphers = "HIGH:!ADH:!EXP:!MD5:!RC4:!3DES:!CAMELLIA:@STRENGTH"
 
-// Where the certificate for agents and its key are, if nothing else is said.
+// Default paths of the enrolment certificate and its key.
 const (
 	AuthCertificatePath = "etc/sslmanager.cert"
 	AuthKeyPath         = "etc/sslmanager.key"
@@ -81,13 +81,13 @@ func defaultAuth() Auth {
 	}
 }
 
-// EnrolmentEmbedded says whether agents enrol at this node itself: it serves the
-// port, unless RemoteEnrollment is off, and the local socket.
+// EnrolmentEmbedded reports whether this node enrols agents itself. It then serves the
+// local socket and, unless RemoteEnrollment is off, the port.
 func (c *Config) EnrolmentEmbedded() bool {
 	return c.Testudo.Services.Enrolment != External && c.Auth.Present && !c.Auth.Disabled
 }
 
-// authFields are the options of <auth>.
+// authFields returns the options of <auth>.
 func authFields() []field {
 	return []field{
 		{path: "auth.disabled", at: func(c *Config) any { return &c.Auth.Disabled }},
@@ -118,7 +118,7 @@ const (
 	keyRequest          = "auth.key_request"
 )
 
-// keyRequestFields are the options of <key_request>.
+// keyRequestFields returns the options of <key_request>.
 func keyRequestFields() []field {
 	return []field{
 		{path: keyRequest + ".enabled", at: func(c *Config) any { return &c.Auth.KeyRequest.Enabled }},
@@ -130,7 +130,7 @@ func keyRequestFields() []field {
 	}
 }
 
-// authOptionFields are the internal options of enrolment.
+// authOptionFields returns the internal options of enrolment.
 func authOptionFields() []field {
 	return []field{
 		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.Wait }},
@@ -143,7 +143,7 @@ const (
 	readMicroseconds = "auth.timeout_microseconds"
 )
 
-// auth reads a section <auth>. Of several, the last one counts; see resetAuth.
+// auth reads a section <auth>. A later section overrides an earlier one; see resetAuth.
 func (d *daemonReader) auth(section *ossecxml.Element) {
 	auth := &d.config.Auth
 	d.resetAuth(section)
@@ -166,7 +166,7 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 			d.oldForce = append(d.oldForce, option)
 		case "limit_maxagents":
 			d.warnf(option.Line, path, "is deprecated and has no effect: the number of agents has no limit")
-		case "ipv6": // the only flag that the original takes in any letter case
+		case "ipv6": // the only flag that Wazuh accepts in any letter case
 			d.set(at[path], strings.ToLower(option.Text), option.Line)
 		default:
 			d.one(option, path, at)
@@ -175,8 +175,8 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 	d.authDone()
 }
 
-// resetAuth gives options their defaults at the start of a section, as the original
-// does with all but a few. It warns of each value that is lost.
+// resetAuth resets most options to their defaults at the start of a section, as Wazuh
+// does. It warns about each value that is lost.
 func (d *daemonReader) resetAuth(section *ossecxml.Element) {
 	d.newForce, d.oldForce = false, nil
 	before, defaults := &d.config.Auth, Default("")
@@ -193,7 +193,7 @@ func (d *daemonReader) resetAuth(section *ossecxml.Element) {
 	*before = *after
 }
 
-// part reads the options of a part of <auth>.
+// part reads the options in a child element of <auth>.
 func (d *daemonReader) part(part *ossecxml.Element, path string, at map[string]*field) {
 	for _, option := range part.Children {
 		d.one(option, path+"."+option.Name, at)
@@ -208,8 +208,7 @@ func (d *daemonReader) one(option *ossecxml.Element, path string, at map[string]
 	d.unknownOption(option, path, namesBelow(parentOf(path), at))
 }
 
-// force reads <force>. Its time of disconnection says with an attribute whether
-// it counts.
+// force reads <force>. The attribute "enabled" switches <disconnected_time> on or off.
 func (d *daemonReader) force(part *ossecxml.Element, at map[string]*field) {
 	d.newForce = true
 	for _, option := range part.Children {
@@ -225,7 +224,8 @@ func (d *daemonReader) force(part *ossecxml.Element, at map[string]*field) {
 	}
 }
 
-// authDone takes over what there was before <force>, unless that is there.
+// authDone applies the deprecated <force_insert> and <force_time>, unless the section
+// has <force>.
 func (d *daemonReader) authDone() {
 	at := tableOf(authFields())
 	for _, option := range d.oldForce {
@@ -248,7 +248,7 @@ func (d *daemonReader) authDone() {
 	}
 }
 
-// authRelations looks at settings of enrolment that do not fit others.
+// authRelations checks the enrolment settings for conflicts.
 func (c *Config) authRelations() []Problem {
 	if !c.EnrolmentEmbedded() || c.Cluster.Disabled {
 		return nil
@@ -273,7 +273,7 @@ func (c *Config) authRelations() []Problem {
 	return problems
 }
 
-// given wants a text that is not empty.
+// notEmpty rejects an empty text.
 func given(text string) error {
 	if text == "" {
 		return errors.New("is empty")

@@ -83,7 +83,7 @@ func TestAuth_Problems(t *testing.T) {
 	}
 }
 
-// What there was before <force> still counts where that is not there.
+// The deprecated options still apply if there is no <force>.
 func TestAuth_OldRules(t *testing.T) {
 	tests := []struct {
 		options string
@@ -123,7 +123,7 @@ func TestAuth_ReadTime(t *testing.T) {
 	}
 }
 
-// What belongs to another enrolment service is its own to judge.
+// The settings of an external enrolment service are neither validated nor listed.
 func TestAuth_External(t *testing.T) {
 	bad := daemonConf("<auth><port>x</port></auth>")
 	for _, test := range []struct{ program, file, source string }{

@@ -12,16 +12,16 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// checker judges the values of an enabled <cluster> section, in the order of
-// the original (docs/configuration.md §1), then what the original finds out
-// only when it is running.
+// checker validates an enabled <cluster> section. It runs Wazuh's checks in Wazuh's
+// order (docs/configuration.md §1), then checks for mistakes that Wazuh only notices at
+// run time.
 type checker struct {
 	*report
 	cluster *Cluster
 	lines   map[string]int
 }
 
-// line gives an option's line, or the section's when the option is absent.
+// line returns an option's line, or the section's line if the option is absent.
 func (ch *checker) line(option string) int {
 	if line, ok := ch.lines[option]; ok {
 		return line
@@ -58,8 +58,8 @@ func (ch *checker) all() {
 	ch.others()
 }
 
-// keyForm leaves out the letters beyond ASCII that the original lets pass here
-// and fails upon when it is running.
+// keyForm excludes non-ASCII letters, which pass Wazuh's check but make it fail at run
+// time.
 var keyForm = regexp.MustCompile(`^[A-Za-z0-9_]{32}$`)
 
 func (ch *checker) key() {
@@ -90,8 +90,9 @@ func (ch *checker) nodes() {
 	}
 }
 
-// names looks at what travels in the hello, whose words are parted by blanks.
-// On a master nothing breaks at once, so there it is only a warning.
+// names checks the cluster name and the node name. Both are sent in the hello, whose
+// fields are separated by blanks. A master can still start with a bad name, so it only
+// gets a warning.
 func (ch *checker) names() {
 	breaks := func(option, name string) bool {
 		if !strings.ContainsFunc(name, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
@@ -115,8 +116,8 @@ func (ch *checker) names() {
 	}
 }
 
-// addresses warns of texts that no connection or listener can come from. The
-// original does not trim them either.
+// addresses warns about values that are neither an IP address nor a host name. As in
+// Wazuh, they are not trimmed.
 func (ch *checker) addresses() {
 	if ch.cluster.Role == Master {
 		if addr := ch.cluster.BindAddr; !plausibleHost(addr) {
@@ -129,14 +130,15 @@ func (ch *checker) addresses() {
 	}
 }
 
-// others warns of what only neighbouring daemons look at.
+// others warns about options that only other Wazuh daemons read, and about unknown
+// ones.
 func (ch *checker) others() {
 	if h := ch.cluster.Hidden; h != "yes" && h != "no" {
 		ch.warn("hidden", "other daemons accept only 'yes' and 'no' for 'hidden'")
 	}
 	for _, name := range sortedKeys(ch.cluster.Extra) {
 		switch name {
-		case "interval", "socket_timeout", "connection_timeout": // of older versions
+		case "interval", "socket_timeout", "connection_timeout": // obsolete options
 		default:
 			ch.warn(name, "option '%s' is not known to the cluster and is left alone%s", printable(name), didYouMean(name, clusterOptions))
 		}

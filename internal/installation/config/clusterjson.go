@@ -10,8 +10,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// readClusterJSON takes a cluster.json over what is known so far. A file that
-// is not there changes nothing.
+// readClusterJSON applies a cluster.json on top of c. A missing file changes nothing.
 func (r *report) readClusterJSON(c *Config, overlay bool) {
 	data, err := readSmall(r.file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -42,8 +41,8 @@ func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {
 	items.together()
 }
 
-// sendsGroupFiles recognises the cluster.json of releases before 4.4, whose workers sent
-// queue/agent-groups to the master. The original's upgrade replaces that file.
+// sendsGroupFiles recognises the cluster.json of releases before 4.4, whose workers
+// sent queue/agent-groups to the master. A Wazuh upgrade replaces that file.
 func sendsGroupFiles(n *node) bool {
 	for _, key := range []string{"files", "queue/agent-groups/", "extra_valid"} {
 		i := slices.IndexFunc(n.members, func(m member) bool { return m.key == key || m.key == "/"+key })
@@ -55,7 +54,7 @@ func sendsGroupFiles(n *node) bool {
 	return n.text == "true"
 }
 
-// clusterRelations looks at values that make no sense together.
+// clusterRelations checks the settings of cluster.json for conflicts.
 func (c *Config) clusterRelations() (problems []Problem) {
 	com := c.Intervals.Communication
 	if com.MinZipSize > com.MaxZipSize {
@@ -73,7 +72,7 @@ func (c *Config) clusterRelations() (problems []Problem) {
 	return problems
 }
 
-// Paths that relations between settings are about.
+// Paths of the settings that the conflict checks refer to.
 const (
 	minZip         = "intervals.communication.min_zip_size"
 	maxZip         = "intervals.communication.max_zip_size"
@@ -83,7 +82,7 @@ const (
 	uploadBytes    = "limits.upload_bytes"
 )
 
-// malformed reports a file whose form is wrong.
+// malformed reports a syntax error in the file.
 func (r *report) malformed(err error) {
 	line, text := 0, err.Error()
 	if at, ok := errors.AsType[*lineError](err); ok {

@@ -9,7 +9,7 @@ import (
 
 // Config is the whole configuration of a node. It does not change after Load.
 type Config struct {
-	// Home is the directory that everything else is relative to, as given.
+	// Home is the node's directory, as given. All other paths are relative to it.
 	Home string
 	// ConfFile is the ossec.conf that Load read; "" without Load.
 	ConfFile string
@@ -18,34 +18,34 @@ type Config struct {
 	// Items, Intervals and DistributedAPI come from cluster.json.
 	Items          manifest.Items
 	Intervals      Intervals
-	DistributedAPI bool // false: every API request runs where it arrives
-	// Debug is wazuh_clusterd.debug: 0 info, 1 debug, 2 debug2. DebugUnusable
-	// says that the option is there but cannot be used; see DebugLevel.
+	DistributedAPI bool // if false, every API request runs on the node that receives it
+	// Debug is wazuh_clusterd.debug: 0 info, 1 debug, 2 debug2. DebugUnusable is true
+	// if the option is set but invalid; see DebugLevel.
 	Debug         int
 	DebugUnusable bool
-	// Agents, Backup, Database and Shared are what daemons beside the original's
-	// cluster daemon read from ossec.conf and the internal options. They are
-	// looked at only where the database of agents is embedded; see
-	// AgentDBEmbedded.
+	// Agents, Backup, Database and Shared are the settings around the agent database,
+	// from ossec.conf and the internal options. They are read only if AgentDBEmbedded
+	// is true.
 	Agents   Agents
 	Backup   Backup
 	Database DatabaseOptions
 	Shared   SharedOptions
-	// Auth is the enrolment of agents, looked at only where it is embedded.
+	// Auth holds the enrolment settings. They are read only if enrolment is embedded.
 	Auth Auth
-	// Remote is where agents connect, looked at only where the listener is embedded;
-	// Monitor is about those of them that fall silent.
+	// Remote holds the settings of the agents' port, and Monitor those for silent
+	// agents. They are read only if the listener is embedded.
 	Remote  Remote
 	Monitor MonitorOptions
-	// Analysis is the analysis of events, looked at only where it is embedded.
+	// Analysis holds the settings of event analysis. They are read only if it is
+	// embedded.
 	Analysis Analysis
 	// Testudo is etc/testudo.yaml.
 	Testudo Settings
 
-	sources map[string]string // where each setting that is not built in came from, by its path
+	sources map[string]string // by setting path, the FILE:LINE that set it; no entry for defaults
 }
 
-// Role says what a node does in its cluster.
+// Role is a node's role in its cluster.
 type Role string
 
 // The two roles.
@@ -56,20 +56,20 @@ const (
 
 // Cluster is the <cluster> section (docs/configuration.md §1).
 type Cluster struct {
-	Present  bool // false: ossec.conf has no such section, and the cluster is disabled
+	Present  bool // ossec.conf has the section; without it, the cluster is disabled
 	Disabled bool
 	Name     string // of the cluster, equal on all nodes
 	NodeName string // of this node, unique
-	Role     Role   // after an error possibly neither Master nor Worker
+	Role     Role   // may be invalid if Load reported an error
 	Key      Secret // 32 letters, digits or underscores
 	Port     int    // 1025 to 65534
 	BindAddr string // where a master listens
 	Nodes    []string
-	Hidden   string            // "yes" or "no"; of no meaning here
+	Hidden   string            // "yes" or "no"; the cluster code ignores it
 	Extra    map[string]string // other options of the section, by their lower-case names
 }
 
-// MasterAddress is the address that a worker connects to: the first of Nodes.
+// MasterAddress returns the address that a worker connects to: the first of Nodes.
 func (c *Cluster) MasterAddress() string {
 	if len(c.Nodes) == 0 {
 		return ""
@@ -84,15 +84,15 @@ func defaultCluster() Cluster {
 	}
 }
 
-// Secret is a text that must not be shown: whatever prints it prints "***".
+// Secret is a string that prints as "***".
 type Secret string
 
 const masked = "***"
 
-// Reveal gives the text itself.
+// Reveal returns the secret's text.
 func (s Secret) Reveal() string { return string(s) }
 
-// String gives "***", or nothing when the secret is empty.
+// String returns "***", or "" for an empty secret.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
@@ -100,13 +100,13 @@ func (s Secret) String() string {
 	return masked
 }
 
-// GoString is String in quotes.
+// GoString returns String in quotes.
 func (s Secret) GoString() string { return `"` + s.String() + `"` }
 
-// MarshalText gives what String gives, for JSON and its like.
+// MarshalText hides the secret in JSON and similar encodings.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// LogValue gives what String gives, for log/slog.
+// LogValue hides the secret from log/slog.
 func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
 // Intervals are the periods, time-outs and sizes of cluster.json
@@ -121,19 +121,19 @@ type Intervals struct {
 type WorkerIntervals struct {
 	SyncIntegrity            time.Duration
 	SyncAgentInfo            time.Duration
-	SyncAgentGroups          time.Duration // unused, as in the original
+	SyncAgentGroups          time.Duration // unused, as in Wazuh
 	TimeoutAgentGroups       time.Duration
 	KeepAlive                time.Duration
 	ConnectionRetry          time.Duration
 	MaxFailedKeepAlives      int // in a row, before the connection is closed
-	AgentGroupsMismatchLimit int // different checksums, before everything is asked for
+	AgentGroupsMismatchLimit int // checksum mismatches before a worker asks for all groups
 }
 
 // MasterIntervals is intervals.master.
 type MasterIntervals struct {
-	ProcessPoolSize                int // child processes of the original; a bound on parallel work here
+	ProcessPoolSize                int // Wazuh's number of child processes; here it bounds parallel work
 	SyncAgentGroups                time.Duration
-	TimeoutExtraValid              time.Duration // unused, as in the original
+	TimeoutExtraValid              time.Duration // unused, as in Wazuh
 	RecalculateIntegrity           time.Duration
 	TimeoutAgentInfo               time.Duration
 	AgentGroupStartDelay           time.Duration
@@ -149,8 +149,8 @@ type Communication struct {
 	TimeoutReceivingFile time.Duration
 	MaxZipSize           int64   // bytes; upper bound of the package limit
 	MinZipSize           int64   // bytes; lower bound of the package limit
-	CompressLevel        int     // zlib: 0 to 9, or -1 for the library's own choice
-	ZipLimitTolerance    float64 // part by which the package limit shrinks and grows; 0 or more, below 1
+	CompressLevel        int     // zlib: 0 to 9, or -1 for the default
+	ZipLimitTolerance    float64 // fraction by which the package limit shrinks and grows; at least 0, below 1
 }
 
 func defaultIntervals() Intervals {
@@ -174,8 +174,8 @@ func defaultIntervals() Intervals {
 	}
 }
 
-// Default gives what a home without any configuration file has: the built-in
-// values, with the cluster disabled.
+// Default returns the configuration of a home without any files: the built-in values,
+// with the cluster disabled.
 func Default(home string) *Config {
 	return &Config{
 		Home: home, Cluster: defaultCluster(), Items: manifest.DefaultItems(), Intervals: defaultIntervals(),
@@ -186,9 +186,9 @@ func Default(home string) *Config {
 	}
 }
 
-// DebugLevel joins the option wazuh_clusterd.debug with the number of -d flags:
-// 0 info, 1 debug, 2 debug2. An option other than 0 beats the flags; an
-// unusable one makes it 0 whatever the flags say (docs/configuration.md §3).
+// DebugLevel combines wazuh_clusterd.debug with the number of -d flags: 0 info, 1
+// debug, 2 debug2. A non-zero option overrides the flags, and an invalid one forces 0
+// (docs/configuration.md §3).
 func (c *Config) DebugLevel(flags int) int {
 	switch {
 	case c.DebugUnusable:

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// otherOptions are the options of 4.7.5 that a node never reads, of the daemons whose
-// work it does.
+// otherOptions are valid internal options of the Wazuh daemons that a node replaces,
+// but which the node ignores.
 var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_jsonout analysisd.hostinfo_threads
 	analysisd.rootcheck_threads analysisd.sca_threads analysisd.syscheck_threads analysisd.syscollector_threads
 	analysisd.winevt_threads authd.debug monitord.compress monitord.daily_rotations monitord.day_wait monitord.debug
@@ -23,10 +23,10 @@ type optionFile struct {
 	*report
 	saved string // as on the disk
 	text  string // UTF-8 with LF; empty if the file is missing
-	err   error  // why it can't be read
+	err   error  // the read error, if any
 }
 
-// readOptionFile reads the file in any form that package textfile knows.
+// readOptionFile reads the file in any encoding that package textfile supports.
 func (r *report) readOptionFile() *optionFile {
 	data, err := readSmall(r.file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -41,9 +41,9 @@ func (r *report) readOptionFile() *optionFile {
 	return &optionFile{report: r, saved: string(data), text: textfile.UnixLines(text)}
 }
 
-// readDaemonOptions takes over the internal options of other daemons: the local
-// file's value where it has one, else that of the shipped file. These daemons
-// read the files line by line, and what is wrong in one line spoils no other.
+// readDaemonOptions applies the internal options of the embedded services. The local
+// file overrides the shipped one. As in Wazuh's C daemons, a bad line does not affect
+// other lines.
 func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	var missing []field
 	if c.AgentDBEmbedded() {
@@ -75,14 +75,14 @@ func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	}
 }
 
-// apply sets an option and returns whether its line counts.
+// apply sets an option. It returns false if the line is ignored.
 func (o *optionFile) apply(c *Config, f *field, value optionValue) bool {
 	switch err := f.setOption(c, value.text); {
 	case err == nil:
 		c.sources[f.path] = fmt.Sprintf("%s:%d", o.file, value.line)
 	case strings.Contains("\n"+o.saved, "\n"+f.path+"="):
 		o.errorf(value.line, f.path, "%s", err)
-	default: // earlier releases skipped other forms of a line, and their homes must start
+	default: // earlier releases skipped such lines, and their homes must still start
 		o.warnf(value.line, f.path, "%s; the line is ignored", err)
 		return false
 	}
@@ -102,8 +102,8 @@ func (f *field) setOption(c *Config, text string) error {
 	return f.set(c, &node{kind: kindNumber, text: text}, true)
 }
 
-// strayLines warns of lines that seem to set an option of the node but don't. Names
-// in the shipped file count as known, because other releases have other options.
+// strayLines warns about lines that look like an option of the node but have no effect.
+// Names in the shipped file count as known, because other releases have other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
 	known := append(slices.Clone(otherOptions), debugOption)
 	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields()) {
@@ -130,8 +130,8 @@ func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
 	}
 }
 
-// parseOptions finds the lines "name=value" of a file; of a name given twice
-// the first counts. Everything else is passed over.
+// parseOptions returns the "name=value" lines of a file and ignores all others. If a
+// name is repeated, the first line wins.
 func parseOptions(data string) map[string]optionValue {
 	found := map[string]optionValue{}
 	for i, line := range strings.Split(data, "\n") {

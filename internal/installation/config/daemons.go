@@ -2,14 +2,14 @@ package config
 
 import "time"
 
-// Agents is what the section <global> of ossec.conf says of agents
+// Agents holds the options about agents in the section <global> of ossec.conf
 // (docs/agents.md §11).
 type Agents struct {
-	// DisconnectionTime is the silence after which an agent counts as
-	// disconnected, and how often that is looked at. 1 s or more.
+	// DisconnectionTime is how long an agent may be silent before it counts as
+	// disconnected, and also the period of that check. It is at least 1 s.
 	DisconnectionTime time.Duration
-	// DisconnectionAlertTime is how long after that an event tells of it, unless
-	// the agent is back.
+	// DisconnectionAlertTime is how long an agent must stay disconnected before an
+	// event reports it.
 	DisconnectionAlertTime time.Duration
 }
 
@@ -17,17 +17,17 @@ type Agents struct {
 // agent database (docs/agentdb.md §14).
 type Backup struct {
 	Enabled  bool
-	Interval time.Duration // from one to the next, 1 s or more
-	MaxFiles int           // kept; 1 or more
+	Interval time.Duration // between backups; at least 1 s
+	MaxFiles int           // backups to keep; at least 1
 }
 
-// DatabaseOptions are the internal options wazuh_db.* (docs/agentdb.md §16).
-// The database socket tells them to whoever asks; OpenFiles is also a bound.
+// DatabaseOptions are the internal options wazuh_db.* (docs/agentdb.md §16). The
+// database socket reports all of them; OpenFiles is also enforced.
 type DatabaseOptions struct {
 	Workers            int           // worker_pool_size
 	CommitTimeMin      time.Duration // commit_time_min
 	CommitTimeMax      time.Duration // commit_time_max
-	OpenFiles          int           // open_db_limit: databases of single agents open at a time
+	OpenFiles          int           // open_db_limit: per-agent databases open at a time
 	MaxFragmentation   int           // max_fragmentation, percent
 	FragmentationLimit int           // fragmentation_threshold, percent
 	FragmentationDelta int           // fragmentation_delta, percent
@@ -35,10 +35,10 @@ type DatabaseOptions struct {
 	FragmentationEvery time.Duration // check_fragmentation_interval
 }
 
-// SharedOptions are the internal options remoted.* about what agents share
+// SharedOptions are the internal options remoted.* about the groups' shared files
 // (docs/agents.md §12).
 type SharedOptions struct {
-	Reload time.Duration // shared_reload: from one look at the groups' files to the next
+	Reload time.Duration // shared_reload: time between scans of the groups' files
 	Merge  bool          // merge_shared: make merged.mg
 }
 
@@ -56,11 +56,11 @@ func defaultDatabase() DatabaseOptions {
 
 func defaultShared() SharedOptions { return SharedOptions{Reload: 10 * time.Second, Merge: true} }
 
-// AgentDBEmbedded says whether this node keeps the database of agents itself.
-// It then also does what the original's daemons do around it.
+// AgentDBEmbedded reports whether this node runs the agent database itself. It then
+// also does the related work of Wazuh's other daemons.
 func (c *Config) AgentDBEmbedded() bool { return c.Testudo.Services.AgentDB != External }
 
-// agentFields are the options of <global> about agents.
+// agentFields returns the options about agents in <global>.
 func agentFields() []field {
 	return []field{
 		{path: "global.agents_disconnection_time", min: 1, max: 10 * year, at: func(c *Config) any { return &c.Agents.DisconnectionTime }},
@@ -68,7 +68,7 @@ func agentFields() []field {
 	}
 }
 
-// databaseFields are the options of <wdb>.
+// databaseFields returns the options of <wdb>.
 func databaseFields() []field {
 	return []field{
 		{path: "wdb.backup.enabled", at: func(c *Config) any { return &c.Backup.Enabled }},
@@ -77,7 +77,8 @@ func databaseFields() []field {
 	}
 }
 
-// optionFields are the internal options of other daemons. Times are in seconds.
+// optionFields returns the internal options of the database and of shared files. Times
+// are in seconds.
 func optionFields() []field {
 	number := func(path string, low, high float64, at func(c *Config) any) field {
 		return field{path: path, min: low, max: high, at: at}

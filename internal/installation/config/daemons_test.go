@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// daemonConf is an enabled node's ossec.conf on one line, then a second root
-// with these lines in it, the first on line 2.
+// daemonConf returns an ossec.conf with an enabled cluster on line 1, and the sections
+// from line 2 on.
 func daemonConf(sections ...string) string {
 	cluster := strings.ReplaceAll(conf(keyOption, nodesOption), "\n", "")
 	return cluster + "<ossec_config>\n" + strings.Join(sections, "\n") + "\n</ossec_config>\n"
@@ -88,7 +88,7 @@ func TestDaemons_Options(t *testing.T) {
 		LocalOptionsPath: "# mine\nremoted.shared_reload=5\nremoted.shared_reload=6\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
-	// The reader of the cluster's own option is the stricter one.
+	// The reader of wazuh_clusterd.debug is stricter, and also warns.
 	want := "etc/local_internal_options.conf:3: warning: wazuh_clusterd.debug: " +
 		"option \"remoted.shared_reload\" is given twice; the log level is info\n" +
 		"etc/local_internal_options.conf:3: warning: remoted.shared_reload: is ignored, because line 2 sets it; remove one of the two\n"
@@ -124,7 +124,8 @@ etc/internal_options.conf:1: error: remoted.merge_shared: 2 is not between 0 and
 	}
 }
 
-// What belongs to other daemons is theirs to judge where they run.
+// The settings of external services, and those of a disabled cluster, are not
+// validated.
 func TestDaemons_NotLookedAt(t *testing.T) {
 	bad := map[string]string{
 		ConfPath:    daemonConf("<global><agents_disconnection_time>x</agents_disconnection_time></global>"),

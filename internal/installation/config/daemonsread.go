@@ -9,19 +9,19 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// daemonReader takes options of other daemons' sections of ossec.conf over.
+// daemonReader reads the sections of ossec.conf that configure the embedded services.
 type daemonReader struct {
 	*report
 	config *Config
 
-	newForce bool                // <auth><force> is there
-	oldForce []*ossecxml.Element // what stands for it in old files
+	newForce bool                // the section has <auth><force>
+	oldForce []*ossecxml.Element // the deprecated <force_insert> and <force_time>
 
-	rulesetLine   int   // of the last section <ruleset> so far
-	responseLines []int // where the active responses stand
+	rulesetLine   int   // line of the latest section <ruleset>
+	responseLines []int // line of each active response
 }
 
-// tableOf finds fields by their paths.
+// tableOf indexes fields by their paths.
 func tableOf(fields []field) map[string]*field {
 	at := make(map[string]*field, len(fields))
 	for i := range fields {
@@ -30,7 +30,8 @@ func tableOf(fields []field) map[string]*field {
 	return at
 }
 
-// all reads the sections of all roots; of an option given again the last counts.
+// all reads the sections in all root elements. If an option is repeated, the last one
+// wins.
 func (d *daemonReader) all(roots []*ossecxml.Element) {
 	agentDB, enrolment := d.config.AgentDBEmbedded(), d.config.Testudo.Services.Enrolment != External
 	listener := d.config.listenerOurs()
@@ -84,13 +85,13 @@ func (d *daemonReader) databases(section *ossecxml.Element, at map[string]*field
 
 func (d *daemonReader) options(section *ossecxml.Element, prefix string, at map[string]*field) {
 	for _, option := range section.Children {
-		if f := at[prefix+option.Name]; f != nil { // all else is other daemons' matter
+		if f := at[prefix+option.Name]; f != nil { // other options belong to other daemons
 			d.set(f, option.Text, option.Line)
 		}
 	}
 }
 
-// set takes an option's text over and says whether it made sense.
+// set parses and applies an option's text, and reports whether it was valid.
 func (d *daemonReader) set(f *field, text string, line int) bool {
 	n, err := confNode(f, strings.TrimSpace(text), line)
 	if err == nil {
@@ -104,8 +105,8 @@ func (d *daemonReader) set(f *field, text string, line int) bool {
 	return true
 }
 
-// confNode makes of an option's text what the field's kind is set from: yes and
-// no, texts, whole numbers, and times such as 600, 10m, 1h or 1d.
+// confNode parses an option's text for the field's type: yes or no, a string, an
+// integer, a size, or a time such as 600, 10m, 1h or 1d.
 func confNode(f *field, text string, line int) (*node, error) {
 	switch f.at(Default("")).(type) {
 	case *bool:
@@ -134,8 +135,8 @@ func confNode(f *field, text string, line int) (*node, error) {
 	return &node{kind: kindNumber, text: strconv.FormatInt(seconds, 10), line: line}, nil
 }
 
-// confSize reads a size as ossec.conf has it: digits, then B, K, M, G or nothing,
-// which is bytes.
+// confSize parses a size in ossec.conf: digits and an optional unit B, K, M or G. The
+// default unit is bytes.
 func confSize(text string, line int) (*node, error) {
 	digits, unit := text, int64(1)
 	if text != "" {
@@ -150,8 +151,8 @@ func confSize(text string, line int) (*node, error) {
 	return &node{kind: kindNumber, text: strconv.FormatInt(number*unit, 10), line: line}, nil
 }
 
-// parseConfTime reads a time as ossec.conf has it: digits, then s, m, h, d, w or
-// nothing, which is seconds.
+// parseConfTime parses a time in ossec.conf: digits and an optional unit s, m, h, d or
+// w. The default unit is seconds.
 func parseConfTime(text string) (seconds int64, err error) {
 	digits, unit := text, int64(1)
 	if text != "" {
@@ -166,7 +167,8 @@ func parseConfTime(text string) (seconds int64, err error) {
 	return number * unit, nil
 }
 
-// parseDigits reads up to nine decimal digits, so that no product overflows.
+// parseDigits parses up to nine decimal digits, so that multiplying by a unit can't
+// overflow.
 func parseDigits(text string) (int64, error) {
 	if strings.Trim(text, "0123456789") != "" || len(text) > 9 {
 		return 0, errors.New("not up to nine digits")

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// decoder takes a file's values over into a Config, by a table of fields.
+// decoder applies the values of a parsed file to a Config, using a table of fields.
 type decoder struct {
 	*report
 	config         *Config
 	fields         map[string]*field
 	sections       map[string]bool          // paths that have fields below them
-	special        map[string]func(n *node) // paths that are no plain fields
-	numericSeconds bool                     // how durations are written; see field.set
+	special        map[string]func(n *node) // paths with their own decoding function
+	numericSeconds bool                     // durations are plain numbers of seconds; see field.set
 }
 
 func newDecoder(r *report, c *Config, fields []field, numericSeconds bool) *decoder {
@@ -35,7 +35,7 @@ func newDecoder(r *report, c *Config, fields []field, numericSeconds bool) *deco
 	return d
 }
 
-// object takes over an object at path ("" for the whole file).
+// object applies the object at path, which is "" for the whole file.
 func (d *decoder) object(n *node, path string) {
 	switch {
 	case n.kind == kindNull && path != "":
@@ -70,13 +70,13 @@ func (d *decoder) field(f *field, n *node) {
 	if n.kind == kindNumber && leadingZero.MatchString(n.text) {
 		d.warnf(n.line, f.path, "%s is read as a decimal number, not an octal one; remove the leading zero", n.describe())
 	}
-	if earlier, line := d.config.place(0, f.path); earlier.file == d.file { // as "a.b" and as "b" below "a"
+	if earlier, line := d.config.place(0, f.path); earlier.file == d.file { // set both as "a.b" and as "b" below "a"
 		d.warnf(n.line, f.path, "overrides the value on line %d; remove one of the two", line)
 	}
 	d.config.sources[f.path] = fmt.Sprintf("%s:%d", d.file, n.line)
 }
 
-// suggest names the known key beside an unknown one that looks most like it.
+// suggest returns a "did you mean" hint for an unknown key, or "".
 func (d *decoder) suggest(parent, unknown string) string {
 	best, bestDistance := "", 4
 	try := func(path string) {
@@ -105,7 +105,8 @@ func (d *decoder) suggest(parent, unknown string) string {
 	return "; did you mean " + best + "?"
 }
 
-// elsewhere returns the only setting with this last key, for a wrongly indented line.
+// elsewhere returns the only setting whose path ends in key, or "". It catches wrongly
+// indented lines.
 func (d *decoder) elsewhere(key string) (found string) {
 	for path := range d.fields {
 		if strings.HasSuffix("."+path, "."+key) {
@@ -125,8 +126,7 @@ func parentOf(path string) string {
 	return ""
 }
 
-// distance is the number of letters to insert, remove or exchange on the way
-// from a to b; more than 3 is all the same and given as 4.
+// distance returns the edit distance between a and b, capped at 4.
 func distance(a, b string) int {
 	const far = 4
 	if len(a)-len(b) >= far || len(b)-len(a) >= far {
@@ -151,7 +151,7 @@ func distance(a, b string) int {
 	return min(row[len(b)], far)
 }
 
-// printable makes a key of a file fit for a line of text.
+// printable shortens and, if necessary, quotes a key for use in a message.
 func printable(key string) string {
 	for _, r := range key {
 		if r < ' ' || r > '~' {

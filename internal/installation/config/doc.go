@@ -1,16 +1,13 @@
-// Package config reads everything that decides how a node behaves, once, at the
-// start: etc/ossec.conf (its <cluster> section), internal_options.conf and
-// local_internal_options.conf, cluster.json and etc/testudo.yaml
+// Package config reads a node's settings at start-up: etc/ossec.conf,
+// internal_options.conf, local_internal_options.conf, cluster.json and etc/testudo.yaml
 // (docs/configuration.md).
 //
-// Load gives typed values with every default filled in, and all problems at
-// once, each with its file and line. Where the original has a text for a
-// problem (errors 3004, 3005 and 3006), Problem.Text is that text to the
-// letter, because people and programs look for it. Problems come in the order
-// in which the original would have met them: the first one of severity Error is
-// what its daemon would have logged before it ended.
+// Load returns typed values with all defaults filled in, and reports all problems at
+// once, each with its file and line. For errors 3004, 3005 and 3006, Problem.Text is
+// exactly Wazuh's text, because people and programs search for it. Problems come in the
+// order in which Wazuh would find them, so the first error is the one that its daemon
+// would log.
 //
-// Options that the original accepts and that mean nothing here are left alone.
-// Files that people rarely touch are strict instead: an unknown key in
-// cluster.json or testudo.yaml is an error, because it is a misspelt one.
+// Wazuh options without meaning here are ignored. In cluster.json and testudo.yaml an
+// unknown key is an error, because it is most likely a misspelling.
 package config

@@ -10,21 +10,21 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Setting is one setting with its value and where that came from.
+// Setting is one setting with its value and source.
 type Setting struct {
 	Path   string // "cluster.port", "intervals.worker.keep_alive", "limits.uploads"
-	Value  string // texts in quotes, times and sizes with their unit; secrets are masked
+	Value  string // strings are quoted, times and sizes have a unit, secrets are masked
 	Source string // FILE:LINE, or BuiltIn
 }
 
-// Sources that are no line of a file.
+// Values of Setting.Source other than FILE:LINE.
 const (
 	BuiltIn   = "built-in"   // no file sets it
 	AsStarted = "as started" // no file sets it, but the program or its flags do
 )
 
-// Explain lists every setting: the <cluster> section, what of other daemons'
-// settings is in force here, the internal options, cluster.json, testudo.yaml.
+// Explain lists all effective settings: those of ossec.conf, the internal options,
+// cluster.json and testudo.yaml. It omits the settings of external services.
 func (c *Config) Explain() []Setting {
 	var out []Setting
 	add := func(path, value string) {
@@ -76,7 +76,7 @@ func (c *Config) explainCluster(add func(path, value string)) {
 	}
 }
 
-// explainAnalysis adds the settings of the analysis that are lists.
+// explainAnalysis adds the list-valued settings of the analysis.
 func (c *Config) explainAnalysis(add func(path, value string)) {
 	dirs := func(list []RulesetDir) string {
 		texts := make([]string, len(list))
@@ -126,8 +126,8 @@ func (c *Config) source(path string) string {
 	return BuiltIn
 }
 
-// place gives a report for the file, and the line in it, that set the first of
-// these settings that any file set.
+// place returns a report for the file that sets one of the paths, and the line in that
+// file. The first path that is set wins.
 func (c *Config) place(code fault.Code, paths ...string) (*report, int) {
 	for _, path := range paths {
 		source, ok := c.sources[path]
@@ -155,6 +155,5 @@ func quoteAll(texts []string) string {
 
 func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }
 
-// IsBuiltIn returns whether a setting has its built-in value because nobody has set
-// it.
+// IsBuiltIn reports whether a setting has its default value because nothing sets it.
 func (c *Config) IsBuiltIn(path string) bool { return c.sources[path] == "" }

@@ -77,8 +77,8 @@ func TestProblems_DoNotShowTheKey(t *testing.T) {
 	}
 }
 
-// wantExplained compares settings with their value and where it came from. It
-// returns how many settings are explained, each once.
+// wantExplained checks the values and sources of settings, and that none is listed
+// twice. It returns the number of settings.
 func wantExplained(t *testing.T, c *Config, want map[string]string) int {
 	t.Helper()
 	got := map[string]string{}

@@ -21,7 +21,7 @@ func (c *Config) explainRemote(add func(path, value string)) {
 	}
 }
 
-// Protocols names what the line speaks as the original does: "TCP,UDP".
+// Protocols returns the port's protocols as Wazuh writes them, such as "TCP,UDP".
 func (l *RemoteLine) Protocols() string {
 	switch {
 	case l.TCP && l.UDP:

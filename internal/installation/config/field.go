@@ -7,31 +7,32 @@ import (
 	"time"
 )
 
-// field is one setting of cluster.json or testudo.yaml: where it is written,
-// where it is kept, and what makes sense.
+// field describes one setting: its path in the file, its place in Config and its valid
+// values.
 type field struct {
 	path     string                  // its keys, joined by dots
-	doc      string                  // one or two lines for people; only for testudo.yaml
-	at       func(c *Config) any     // pointer to its place
-	min, max float64                 // of a number, in units (seconds, bytes, pieces)
-	check    func(text string) error // of a text
+	doc      string                  // comment for the generated testudo.yaml
+	at       func(c *Config) any     // returns a pointer to the value in c
+	min, max float64                 // range of a number, in seconds, bytes or items
+	check    func(text string) error // validates a string
 }
 
-// seconds, in which the ranges of durations are written.
+// Durations in seconds, the unit of field.min and field.max.
 const (
 	hour = 3600
 	day  = 24 * hour
 	year = 365 * day
 )
 
-// set reads n into the field. numericSeconds is how cluster.json writes
-// durations; testudo.yaml writes them with their unit.
+// set stores n in the field. With numericSeconds, durations are numbers of seconds, as
+// in cluster.json; otherwise they need a unit, as in testudo.yaml.
 func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	switch at := f.at(c).(type) {
 	case *string:
 		return f.setText(at, n)
 	case *bool:
-		// In cluster.json the original takes every text for true, even "no".
+		// In cluster.json Wazuh treats every string as true, even "no", so refuse
+		// strings there.
 		value, ok := n.flag()
 		if !ok || numericSeconds && n.kind != kindBool {
 			return fmt.Errorf("must be true or false, not %s", n.describe())
@@ -131,7 +132,7 @@ func (f *field) setDuration(at *time.Duration, n *node) error {
 	return nil
 }
 
-// rangeError says what the range is, in the unit in which people write it.
+// rangeError returns an error that gives the valid range in the setting's unit.
 func (f *field) rangeError(n *node) error {
 	low, high := strconv.FormatFloat(f.min, 'f', -1, 64), strconv.FormatFloat(f.max, 'f', -1, 64)
 	switch f.at(Default("")).(type) {
@@ -148,7 +149,7 @@ func (f *field) rangeError(n *node) error {
 	return fmt.Errorf("%s is not between %s and %s", n.describe(), low, high)
 }
 
-// number gives the value of a number; infinities and the like are none.
+// number returns the value of a finite number.
 func (n *node) number() (float64, error) {
 	if n.kind == kindNumber {
 		value, err := strconv.ParseFloat(n.text, 64)
@@ -159,7 +160,7 @@ func (n *node) number() (float64, error) {
 	return 0, fmt.Errorf("must be a number, not %s", n.describe())
 }
 
-// describe names the value for an error: itself when it is short, else its kind.
+// describe returns a short value itself, or else its kind, for error messages.
 func (n *node) describe() string {
 	switch n.kind {
 	case kindNumber, kindBool:
@@ -172,8 +173,7 @@ func (n *node) describe() string {
 	return n.kind.String()
 }
 
-// show gives the value of a setting as Explain prints it and as testudo.yaml
-// writes it.
+// show formats a setting's value for Explain and for testudo.yaml.
 func show(at any) string {
 	switch v := at.(type) {
 	case *string:
@@ -194,7 +194,7 @@ func show(at any) string {
 	return ""
 }
 
-// shortDuration is Duration.String without units that are zero: 10m, not 10m0s.
+// shortDuration is like Duration.String without zero units: 10m, not 10m0s.
 func shortDuration(d time.Duration) string {
 	switch {
 	case d != 0 && d%time.Hour == 0:

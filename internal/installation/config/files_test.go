@@ -12,7 +12,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// itemJSON writes an item as cluster.json has it.
+// itemJSON returns an item in the form of cluster.json.
 func itemJSON(item manifest.Item) map[string]any {
 	return map[string]any{
 		"permissions": fmt.Sprintf("0o%o", item.Mode), "source": item.Source, "files": item.Files,
@@ -21,7 +21,7 @@ func itemJSON(item manifest.Item) map[string]any {
 	}
 }
 
-// wholeJSON is a cluster.json that says everything, with the defaults.
+// wholeJSON returns a cluster.json that sets every key to its default.
 func wholeJSON(t *testing.T) map[string]any {
 	t.Helper()
 	items := manifest.DefaultItems()
@@ -66,7 +66,7 @@ func marshal(t *testing.T, v any) string {
 	return string(data)
 }
 
-// loadJSON reads a cluster.json in one of its places.
+// loadJSON loads a home with text as the cluster.json at the given path.
 func loadJSON(t *testing.T, place, text string) (*Config, string) {
 	t.Helper()
 	home := writeHome(t, map[string]string{ConfPath: "", place: text})

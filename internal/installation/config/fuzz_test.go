@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// checkProblems looks at what holds of the problems of any input.
+// checkProblems checks the invariants that the problems of any input must satisfy.
 func checkProblems(t *testing.T, input string, problems []Problem) {
 	t.Helper()
 	last := 1 + strings.Count(strings.ReplaceAll(input, "\r", "\n"), "\n")
@@ -22,7 +22,7 @@ func checkProblems(t *testing.T, input string, problems []Problem) {
 	}
 }
 
-// checkUsable wants every value that a node would work with to make sense.
+// checkUsable checks that all values in c are valid.
 func checkUsable(t *testing.T, c *Config) {
 	t.Helper()
 	for _, fields := range [][]field{intervalFields(), settingFields()} {

@@ -11,16 +11,17 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// ownDirectories are kept by the node itself: to synchronise one of them would
-// have nodes overwrite each other's working state.
+// ownDirectories hold a node's working state. Synchronising them would make nodes
+// overwrite each other's state.
 var ownDirectories = []string{"queue/cluster", "queue/db", "queue/sockets", "var/run", "logs", "bin"}
 
-// itemsDecoder takes over "files" of a cluster.json.
+// itemsDecoder applies the key "files" of a cluster.json, which lists the synchronised
+// directories.
 type itemsDecoder struct {
 	*decoder
 	items *manifest.Items
-	// overlay says that the file adds to the items so far and may remove one
-	// with null; otherwise its list of directories takes their place.
+	// overlay is true if the file adds to the existing items, and removes those that it
+	// sets to null. Otherwise the file replaces the list.
 	overlay bool
 }
 
@@ -51,8 +52,8 @@ func (d *itemsDecoder) files(n *node) {
 	}
 }
 
-// directory takes over one item. Of a built-in one the missing keys keep their
-// values; a custom one must say what matters.
+// directory applies one item. Missing keys of a known item keep their values; a new
+// item needs permissions, files and recursive.
 func (d *itemsDecoder) directory(m member, at string, before []manifest.Item) {
 	if m.value.kind == kindNull && d.overlay {
 		d.items.List = slices.DeleteFunc(d.items.List, func(i manifest.Item) bool { return i.Key == m.key })
@@ -137,7 +138,7 @@ func (d *itemsDecoder) property(item *manifest.Item, m member, at string) {
 	}
 }
 
-// names takes over a list of file names or of their endings.
+// names applies a list of file names or extensions, and reports whether it was valid.
 func (d *itemsDecoder) names(n *node, at string, to *[]string) bool {
 	if n.kind != kindList {
 		d.errorf(n.line, at, "must be a list, not %s", n.describe())
@@ -156,7 +157,7 @@ func (d *itemsDecoder) names(n *node, at string, to *[]string) bool {
 	return true
 }
 
-// permissions reads a mode as C writes numbers: "0o640" or "0640".
+// permissions parses an octal file mode such as "0o640" or "0640".
 func permissions(n *node) (fs.FileMode, error) {
 	if n.kind != kindText {
 		return 0, fmt.Errorf("must be a text such as \"0o640\", not %s", n.describe())
@@ -171,7 +172,7 @@ func permissions(n *node) (fs.FileMode, error) {
 	return fs.FileMode(bits), nil
 }
 
-// badDirectory says what is wrong with the key of an item, "" when nothing is.
+// badDirectory returns why key is not a valid directory to synchronise, or "".
 func badDirectory(key string) string {
 	dir, ends := strings.CutSuffix(key, "/")
 	switch {
@@ -188,7 +189,8 @@ func badDirectory(key string) string {
 	return ""
 }
 
-// together refuses items that take in what is not theirs.
+// checkOverlaps rejects items that include ossec.conf, a node's own directories or
+// another item.
 func (d *itemsDecoder) together() {
 	line := func(key string) int {
 		_, line := d.config.place(0, "files."+key)

@@ -31,11 +31,11 @@ type jsonParser struct {
 	data    []byte
 	dec     *json.Decoder
 	line    int // of the last token
-	counted int // bytes whose line breaks are in line
+	counted int // offset up to which line breaks have been counted
 }
 
-// token reads on and brings line up to the token. A token holds no line break,
-// so the line of its end is that of its start.
+// token returns the next token and updates p.line. A token never contains a line break,
+// so it ends on the line where it starts.
 func (p *jsonParser) token() (json.Token, error) {
 	t, err := p.dec.Token()
 	end := int(p.dec.InputOffset())
@@ -110,7 +110,7 @@ func (p *jsonParser) list(n *node, depth int) error {
 	return p.fault(err)
 }
 
-// fault gives the decoder's error the line of the last token read.
+// fault converts the decoder's error into a *lineError at the last token.
 func (p *jsonParser) fault(err error) error {
 	switch {
 	case err == nil:

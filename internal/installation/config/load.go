@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Where the files are, relative to the home.
+// Paths of the configuration files, relative to the home.
 const (
 	ConfPath          = "etc/ossec.conf"
 	SettingsPath      = "etc/testudo.yaml"
@@ -19,25 +19,25 @@ const (
 	OwnJSONPath       = "etc/cluster.json"
 )
 
-// LoadOptions says where to read.
+// LoadOptions selects the files that Load reads.
 type LoadOptions struct {
 	Home     string // directory of the node
-	ConfFile string // another file in the place of Home/etc/ossec.conf; empty = none
-	ConfText []byte // read as the content of that file, to try a change; nil = none
-	// AgentDB, Enrolment and Analysis are services.agentdb, services.enrolment and
-	// services.analysis where testudo.yaml does not say: Embedded (also when empty)
-	// or External.
+	ConfFile string // replaces Home/etc/ossec.conf, if not empty
+	ConfText []byte // replaces the content of that file, to validate a change; may be nil
+	// AgentDB, Enrolment and Analysis are the defaults of the matching services.*
+	// settings, which testudo.yaml overrides. Each is Embedded, External or empty for
+	// Embedded.
 	AgentDB, Enrolment, Analysis string
 	Listener                     string // services.listener, in the same way
 }
 
-// Load reads all files of a home. It always gives a Config, in which what could
-// not be read or made no sense has its default; whether a node may start with it
-// is for HasErrors to say. A disabled cluster's section is not checked further.
+// Load reads all configuration files of a home. It always returns a Config, with
+// defaults in place of unreadable or invalid values; use HasErrors to decide whether a
+// node may start. The section of a disabled cluster is not validated.
 //
-// cluster.json is read in two places, one over the other: the installed one,
-// whose list of directories is the whole list, and etc/cluster.json, which adds
-// directories to it, changes them, or takes one away by setting it to null.
+// Load reads two cluster.json files. The installed one replaces the list of
+// synchronised directories. etc/cluster.json then adds or changes directories, or
+// removes one by setting it to null.
 func Load(o LoadOptions) (*Config, []Problem) {
 	c := Default(o.Home)
 	in := func(name string) *report { return &report{file: filepath.Join(o.Home, name)} }
@@ -62,7 +62,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	if o.Analysis == External {
 		c.Testudo.Services.Analysis, c.sources[analysisService] = External, AsStarted
 	}
-	settings.readSettings(c) // first: it says which other settings are ours to read
+	settings.readSettings(c) // first, because it decides which services are embedded
 	installed.readClusterJSON(c, false)
 	own.readClusterJSON(c, true)
 	if lines := conf.readClusterFile(c, o.ConfText); lines != nil {
@@ -76,7 +76,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 		c.remoteRelations(), c.analysisRelations())
 }
 
-// check judges the section that was read, unless it is disabled.
+// check validates the <cluster> section, unless the cluster is disabled.
 func (r *report) check(c *Config, lines map[string]int) {
 	ch := checker{report: r, cluster: &c.Cluster, lines: lines}
 	ch.deprecatedRole()
@@ -85,8 +85,8 @@ func (r *report) check(c *Config, lines map[string]int) {
 	}
 }
 
-// CheckConf says what is wrong with the text of an ossec.conf, before it is
-// written. file is the name that problems are given.
+// CheckConf validates the text of an ossec.conf before it is written. file is the name
+// to use in problems.
 func CheckConf(file string, text io.Reader) (Cluster, []Problem) {
 	c := Default("")
 	r := &report{file: file}
@@ -96,8 +96,8 @@ func CheckConf(file string, text io.Reader) (Cluster, []Problem) {
 	return c.Cluster, slices.Concat(r.problems, c.authRelations(), c.remoteRelations(), c.analysisRelations())
 }
 
-// CheckSettings says what is wrong with the text of a testudo.yaml, before it
-// is written. file is the name that problems are given.
+// CheckSettings validates the text of a testudo.yaml before it is written. file is the
+// name to use in problems.
 func CheckSettings(file string, text []byte) (Settings, []Problem) {
 	c := Default("")
 	r := &report{file: file}
@@ -105,8 +105,8 @@ func CheckSettings(file string, text []byte) (Settings, []Problem) {
 	return c.Testudo, append(r.problems, c.settingsRelations()...)
 }
 
-// Error joins the problems of severity Error, one a line; nil when there are
-// none.
+// Error returns an ErrInvalid that lists the problems of severity error, one a line, or
+// nil if there are none.
 func Error(problems []Problem) error {
 	var lines []string
 	for _, p := range problems {

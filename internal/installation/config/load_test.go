@@ -15,7 +15,7 @@ import (
 
 const goodKey = "0123456789abcdefghijklmnopqrstuv"
 
-// writeHome makes a home of the given files, by their paths in it.
+// writeHome creates a home with the given files, keyed by relative path.
 func writeHome(t *testing.T, files map[string]string) string {
 	t.Helper()
 	home := t.TempDir()
@@ -31,7 +31,7 @@ func writeHome(t *testing.T, files map[string]string) string {
 	return home
 }
 
-// lines writes problems as the command line would, the home's name cut off.
+// lines formats problems as the command line does, without the home's path.
 func lines(home string, problems []Problem) string {
 	var b strings.Builder
 	for _, p := range problems {
@@ -40,7 +40,7 @@ func lines(home string, problems []Problem) string {
 	return b.String()
 }
 
-// conf is an ossec.conf with these lines in its section, the first on line 3.
+// conf returns an ossec.conf with the options in its <cluster> section, from line 3 on.
 func conf(options ...string) string {
 	return "<ossec_config>\n<cluster>\n" + strings.Join(options, "\n") + "\n</cluster>\n</ossec_config>\n"
 }
@@ -57,7 +57,7 @@ const (
 	nodesOption = "<nodes><node>192.0.2.1</node></nodes>"
 )
 
-// clusterTest is a section with what is read from it.
+// clusterTest is an ossec.conf and the expected result of reading it.
 type clusterTest struct {
 	name, text string
 	want       Cluster
@@ -74,7 +74,7 @@ func (test clusterTest) run(t *testing.T) {
 	}
 }
 
-// with is the section of keyOption and nodesOption, changed.
+// with returns the Cluster for keyOption and nodesOption, modified by change.
 func with(change func(c *Cluster)) Cluster {
 	c := defaultCluster()
 	c.Present, c.Disabled, c.Key, c.Nodes = true, false, goodKey, []string{"192.0.2.1"}
@@ -166,7 +166,7 @@ func TestLoad_ClusterRefused(t *testing.T) {
 	tests := []struct {
 		name   string
 		text   string
-		want   string // text of the first error, as the original logs it
+		want   string // text of the first error, as Wazuh logs it
 		line   int
 		others int // further errors
 	}{

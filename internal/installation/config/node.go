@@ -7,7 +7,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// kind is what a value in a JSON or YAML file is.
+// kind is the type of a JSON or YAML value.
 type kind int
 
 const (
@@ -23,31 +23,31 @@ func (k kind) String() string {
 	return [...]string{"nothing", "true or false", "a number", "a text", "a list", "an object"}[k]
 }
 
-// node is a value of a JSON or YAML file with the line where it stands.
+// node is a JSON or YAML value with its line number.
 type node struct {
 	kind    kind
 	line    int
-	text    string // of a text its content, of a number what is written, else "true" or "false"
+	text    string // a string's content, a number as written, or "true" or "false"
 	list    []*node
 	members []member
 }
 
-// member is one key of an object; keys are unique once a file has been read.
+// member is one key of an object. Keys are unique.
 type member struct {
 	key   string
 	line  int
 	value *node
 }
 
-// Bounds of what is read. The files are written by hand and small.
+// Limits for configuration files, which are small and written by hand.
 const (
 	maxFileBytes = 1 << 20
 	maxDepth     = 16
 	maxMembers   = 1000 // keys of one object
 )
 
-// lineError is a fault of a file's form, before its meaning is looked at. Its
-// text leaves the line to whoever reports it.
+// lineError is a syntax error at a line. Its text omits the line number, which the
+// report adds.
 type lineError struct {
 	line int
 	text string
@@ -64,7 +64,7 @@ func cleanText(data []byte) ([]byte, error) {
 	return []byte(text), err
 }
 
-// addMember adds to an object, unless the key is there already.
+// addMember adds a member to an object, and fails if the key already exists.
 func (n *node) addMember(key string, line int, value *node) error {
 	for _, m := range n.members {
 		if m.key == key {

@@ -13,16 +13,16 @@ func CheckWorkerName(name string) error {
 	if !nodeNameForm.MatchString(name) {
 		return fmt.Errorf("node name %.64q: 1 to 128 letters, digits, '_', '.', '-' and no leading dot", name)
 	}
-	// "master" ends a 4.7.5 master (docs/wire.md §11, row 7). The local socket lies
-	// beside the workers' directories.
+	// A worker named "master" crashes a 4.7.5 master (docs/wire.md §11, row 7). The
+	// local socket is in the same directory as the workers' upload directories.
 	if name == "master" || name == "c-internal.sock" {
 		return fmt.Errorf("node name %q is reserved", name)
 	}
 	return nil
 }
 
-// nodeNameWarning returns what speaks against the name of a node, or "". Such a node
-// still starts, but init makes no home for it.
+// nodeNameWarning returns a warning about a node's name, or "". The node still starts,
+// but testudo init refuses the name.
 func nodeNameWarning(name string, role Role) string {
 	switch err := CheckWorkerName(name); {
 	case name == "unknown":

@@ -9,17 +9,17 @@ import (
 
 const debugOption = "wazuh_clusterd.debug"
 
-// optionValue is an internal option as it stands in a file.
+// optionValue is the text and line of an internal option.
 type optionValue struct {
 	text string
-	line int // 0: the file does not set it
+	line int // 0 if the file does not set it
 }
 
-// readDebug takes over wazuh_clusterd.debug (docs/configuration.md §3): the
-// local file's value when it has one, else that of the shipped file.
+// readDebug applies wazuh_clusterd.debug (docs/configuration.md §3). The local file
+// overrides the shipped one.
 //
-// A file that is missing sets nothing. The original wants the shipped one to be
-// there; a home without it would only make -d useless.
+// A missing file sets nothing. Wazuh requires the shipped file, but here that would
+// only disable the -d flag.
 func (c *Config) readDebug(shipped, local *optionFile) {
 	for _, r := range []*optionFile{local, shipped} {
 		value, err := parseOption(r.text, debugOption)
@@ -46,12 +46,14 @@ func (c *Config) readDebug(shipped, local *optionFile) {
 	}
 }
 
-// parseOption finds an option in a file of lines "name=value" (or "name:
-// value"). The rules are those of the reader of the original: lines that begin
-// with '#' or ';' are comments, an indented line goes on with the value above
-// it, names are read in lower case, and one line that is none of these, or an
-// option given twice, spoils the whole file. Values of sections other than the
-// nameless first one do not count.
+// parseOption finds an option in a file of "name=value" or "name: value" lines, by the
+// rules of Wazuh's Python reader:
+//
+//   - Lines that begin with '#' or ';' are comments.
+//   - An indented line continues the previous value.
+//   - Names are converted to lower case.
+//   - Any other line, or a repeated option, makes the whole file invalid.
+//   - Options below a [section] header are ignored.
 func parseOption(data, name string) (optionValue, error) {
 	var found optionValue
 	seen := map[string]bool{}

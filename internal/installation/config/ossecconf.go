@@ -17,17 +17,17 @@ import (
 
 const multipleSections = "There are multiple cluster sections in configuration. Using only last section."
 
-// clusterReader takes the <cluster> section over (docs/configuration.md §1).
-// What is wrong with the values themselves is checker's matter.
+// clusterReader reads the <cluster> section (docs/configuration.md §1). A checker
+// validates the values afterwards.
 type clusterReader struct {
 	*report
 	config *Config
-	lines  map[string]int // where each option stands; "" is the section
+	lines  map[string]int // line of each option; the key "" is the section itself
 	given  map[string]string
 }
 
-// readClusterFile reads ossec.conf, or text unless that is nil. It returns the lines
-// of the options found; nil when there is no section or the file cannot be read.
+// readClusterFile reads ossec.conf, or text if that is not nil. It returns the lines of
+// the <cluster> options, or nil if the section is missing or the file can't be read.
 func (r *report) readClusterFile(c *Config, text []byte) map[string]int {
 	if text != nil {
 		return r.readCluster(c, bytes.NewReader(text))
@@ -76,14 +76,13 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 	return cr.lines
 }
 
-// unreadable reports error 3006 as the original words it: it finds a component
-// (error 1101) that it cannot use.
+// unreadable reports error 3006 in Wazuh's words, which include the text of error 1101.
 func (r *report) unreadable(line int, why string) {
 	r.add(SeverityError, fault.ReadConfig, line, "", fault.UnknownComponent.Text()+": "+why)
 }
 
-// systemText words a failed system call as the original does:
-// [Errno 2] No such file or directory: '/x'.
+// systemText formats a system error as Python does: [Errno 2] No such file or
+// directory: '/x'.
 func systemText(err error, path string) string {
 	number, ok := errors.AsType[syscall.Errno](err)
 	if !ok {
@@ -130,8 +129,8 @@ func (cr *clusterReader) nodes(option *ossecxml.Element) (nodes []string) {
 	return nodes
 }
 
-// option notes one option. An empty one counts as absent, and of several of one
-// name the last counts.
+// option records one option. An empty option counts as absent, and a repeated one
+// overrides the earlier value.
 func (cr *clusterReader) option(option *ossecxml.Element) {
 	name := option.Name
 	if len(option.Children) > 0 || len(option.Attrs) > 0 {
@@ -153,13 +152,13 @@ func (cr *clusterReader) option(option *ossecxml.Element) {
 	cr.note(name, option.Line)
 }
 
-// note remembers where an option stands.
+// note records the line of an option.
 func (cr *clusterReader) note(name string, line int) {
 	cr.lines[name] = line
 	cr.config.sources["cluster."+name] = fmt.Sprintf("%s:%d", cr.file, line)
 }
 
-// keep puts a text into its place. Port and disabled have their own readers.
+// keep stores an option's text in the Config. port and disabled have their own readers.
 func (cr *clusterReader) keep(name, text string) {
 	cl := &cr.config.Cluster
 	switch name {

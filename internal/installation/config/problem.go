@@ -8,17 +8,17 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Severity says what a problem means for the start of a node.
+// Severity is the effect of a problem on the start of a node.
 type Severity int
 
 // The severities.
 const (
 	SeverityError   Severity = iota // the node must not start
-	SeverityWarning                 // it starts, but somebody should look
-	SeverityInfo                    // worth a line in the log
+	SeverityWarning                 // the node starts, but the operator should check the setting
+	SeverityInfo                    // only logged
 )
 
-// String gives the lower-case name.
+// String returns the lower-case name.
 func (s Severity) String() string {
 	switch s {
 	case SeverityError:
@@ -29,18 +29,18 @@ func (s Severity) String() string {
 	return "info"
 }
 
-// Problem is one thing that is wrong, or odd, in the configuration.
+// Problem is one error, warning or notice about the configuration.
 type Problem struct {
 	Severity Severity
 	File     string
-	Line     int        // from 1; 0 when the whole file is meant
+	Line     int        // from 1; 0 for the whole file
 	Path     string     // of the setting, as in Explain: "cluster.port"; may be empty
 	Code     fault.Code // 3004, 3005, 3006, or 0
 	Text     string     // what to log; begins with "Error CODE - " when Code is not 0
 }
 
-// String gives FILE:LINE: SEVERITY: PATH: TEXT, the way compilers do. A text of
-// error 3005 has the path in it already.
+// String returns "FILE:LINE: SEVERITY: PATH: TEXT". It omits PATH for error 3005, whose
+// text already includes it.
 func (p Problem) String() string {
 	var b strings.Builder
 	b.WriteString(p.File)
@@ -55,7 +55,7 @@ func (p Problem) String() string {
 	return b.String()
 }
 
-// HasErrors says whether a node with these problems must not start.
+// HasErrors reports whether any problem prevents a node from starting.
 func HasErrors(problems []Problem) bool {
 	return slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == SeverityError })
 }
@@ -63,7 +63,7 @@ func HasErrors(problems []Problem) bool {
 // report collects the problems of one file.
 type report struct {
 	file     string
-	code     fault.Code // of its errors; 0 = none
+	code     fault.Code // error number for this file's errors; 0 if none
 	problems []Problem
 }
 
@@ -74,7 +74,7 @@ func (r *report) add(severity Severity, code fault.Code, line int, path, text st
 	r.problems = append(r.problems, Problem{severity, r.file, line, path, code, text})
 }
 
-// errorf reports an error that stands at a line, with the file's own code.
+// errorf reports an error at a line, with the file's error number.
 func (r *report) errorf(line int, path, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if r.code != 0 && path != "" {
@@ -87,8 +87,8 @@ func (r *report) warnf(line int, path, format string, args ...any) {
 	r.add(SeverityWarning, 0, line, path, fmt.Sprintf(format, args...))
 }
 
-// ifEnabled returns r, or a report that nobody reads if the cluster is disabled. No
-// service runs then, but verbs such as logtest still use the services' settings.
+// ifEnabled returns r, or a throw-away report if the cluster is disabled. No service
+// runs then, but verbs such as logtest still use the services' settings.
 func (r *report) ifEnabled(c *Config) *report {
 	if c.Cluster.Disabled {
 		return &report{file: r.file}

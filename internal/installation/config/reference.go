@@ -13,8 +13,8 @@ const referenceHead = `# Settings of Testudo itself. What the cluster is (its ke
 # An unknown key is an error. "testudo node -t -v" shows what is in force.
 `
 
-// Reference gives a testudo.yaml that names and explains every setting and sets
-// those in set, by their paths, to the given values as YAML writes them.
+// Reference returns a testudo.yaml that documents every setting. Settings whose path is
+// in set get the given YAML value; all others are commented out.
 func Reference(set map[string]string) string {
 	var b strings.Builder
 	b.WriteString(referenceHead)

@@ -7,26 +7,26 @@ import (
 	"time"
 )
 
-// Remote is the sections <remote> of ossec.conf, the line of the agents and that
-// of syslog, with the internal options remoted.*. It is looked at only where the
-// listener is embedded; see ListenerEmbedded.
+// Remote holds the sections <remote> of ossec.conf, for agents and for syslog, and the
+// internal options remoted.*. They are read only if the listener is embedded; see
+// ListenerEmbedded.
 type Remote struct {
-	Secure  *RemoteLine  // where agents connect; nil if no section says so
-	Syslog  []RemoteLine // where devices send syslog
+	Secure  *RemoteLine  // the port for agents; nil if none is configured
+	Syslog  []RemoteLine // the ports for syslog
 	Allowed []netip.Prefix
-	Denied  []netip.Prefix // checked before Allowed; both count for all Syslog lines
+	Denied  []netip.Prefix // checked before Allowed; both apply to all syslog ports
 	Options RemoteOptions
 }
 
-// RemoteLine is one section <remote>.
+// RemoteLine is one section <remote>, which configures one port.
 type RemoteLine struct {
 	Port           int
 	TCP, UDP       bool
 	IPv6           bool
-	LocalIP        netip.Addr    // the one that is listened at; invalid: all of the machine's
+	LocalIP        netip.Addr    // address to listen on; the zero value means all
 	QueueSize      int           // messages that may wait to be handled
 	CloseCounters  time.Duration // rids_closing_time: how long an unused counter file stays open
-	Overtake       time.Duration // connection_overtake_time: silence after which another connection may take the place of an agent's; 0 is never
+	Overtake       time.Duration // connection_overtake_time: silence after which a new connection may replace an agent's old one; 0 is never
 	HigherVersions bool          // agents may be newer than their manager
 }
 
@@ -42,25 +42,25 @@ func (l *RemoteLine) Address() string {
 // RemoteOptions are the internal options remoted.*, except shared_reload and
 // merge_shared, which are SharedOptions.
 type RemoteOptions struct {
-	VerifyCounters  bool          // verify_msg_id: refuse messages that come again
+	VerifyCounters  bool          // verify_msg_id: refuse replayed messages
 	EmptyKeyFile    bool          // pass_empty_keyfile
-	KeyUpdate       time.Duration // keyupdate_interval: from one look at client.keys to the next
-	StateInterval   time.Duration // from one state file to the next; 0 is none
-	GuessGroup      bool          // guess_agent_group: by the merged.mg that an agent without group has
-	Requests        int           // request_pool: open at a time
-	RequestTime     time.Duration // request_timeout: how long a request may wait for its turn
+	KeyUpdate       time.Duration // keyupdate_interval: time between checks of client.keys
+	StateInterval   time.Duration // time between updates of the state file; 0 disables it
+	GuessGroup      bool          // guess_agent_group: infer an unassigned agent's group from its merged.mg
+	Requests        int           // request_pool: concurrent requests to agents
+	RequestTime     time.Duration // request_timeout: how long a request may be queued
 	ResponseTime    time.Duration // response_timeout: how long an agent may take to answer
-	RepeatAfter     time.Duration // request_rto_sec: after which a request is repeated over UDP
+	RepeatAfter     time.Duration // request_rto_sec: retransmission timeout of a request over UDP
 	RepeatAfterMS   int           // request_rto_msec, added to it
-	Attempts        int           // max_attempts: times that it is sent
-	SendBuffer      int           // send_buffer_size: bytes that may wait for one connection
+	Attempts        int           // max_attempts: how often a request is sent
+	SendBuffer      int           // send_buffer_size: bytes queued for one connection
 	Files           int           // rlimit_nofile
 	KeepAliveIdle   time.Duration // tcp_keepidle
 	KeepAliveEvery  time.Duration // tcp_keepintvl
 	KeepAliveProbes int           // tcp_keepcnt
 
-	// Options of the original's inner structure. They are checked and told to who
-	// asks, but this node works in another way.
+	// These options tune Wazuh's internals. The node validates and reports them, but
+	// they have no effect.
 	CounterFlush     int // recv_counter_flush
 	AveragePrintout  int // comp_average_printout
 	DiskStorage      int // disk_storage
@@ -74,12 +74,12 @@ type RemoteOptions struct {
 	Debug            int // debug
 }
 
-// RepeatTime is how long a request sent over UDP waits for its acknowledgement.
+// RepeatTime returns how long a request sent over UDP waits for its acknowledgement.
 func (o *RemoteOptions) RepeatTime() time.Duration {
 	return o.RepeatAfter + time.Duration(o.RepeatAfterMS)*time.Millisecond
 }
 
-// MonitorOptions are the internal options of what watches over agents.
+// MonitorOptions are the internal options monitord.* about agents.
 type MonitorOptions struct {
 	Report    bool // monitor_agents: send events about disconnected and removed agents
 	DeleteOld int  // delete_old_agents: minutes after which disconnected agents are removed; 0 is never
@@ -106,17 +106,17 @@ func defaultRemote() Remote {
 
 func defaultMonitor() MonitorOptions { return MonitorOptions{Report: true} }
 
-// ListenerEmbedded says whether agents or syslog devices connect to this node
-// itself: the service isn't external and there is a section <remote>.
+// ListenerEmbedded reports whether this node itself accepts agents or syslog: the
+// service isn't external and ossec.conf has a section <remote>.
 func (c *Config) ListenerEmbedded() bool {
 	return c.listenerOurs() && (c.Remote.Secure != nil || len(c.Remote.Syslog) > 0)
 }
 
-// listenerOurs says whether the sections <remote> are this node's to read.
+// ownsListener reports whether the listener service is not external.
 func (c *Config) listenerOurs() bool { return c.Testudo.Services.Listener != External }
 
-// remoteOptionFields are the internal options of the listener and of what watches
-// over agents. Times are in seconds.
+// remoteOptionFields returns the internal options of the listener and the agent
+// monitor. Times are in seconds.
 func remoteOptionFields() []field {
 	option := func(name string, low, high float64, at func(o *RemoteOptions) any) field {
 		return field{path: "remoted." + name, min: low, max: high, at: func(c *Config) any { return at(&c.Remote.Options) }}

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Texts of the original about sections <remote>; operators search for them.
+// Wazuh's messages about <remote>. Operators search for them, so keep the wording.
 const (
 	invalidElement = "(1230): Invalid element in the configuration: '%s'."
 	invalidValue   = "(1235): Invalid value for element '%s': %s."
@@ -19,20 +19,20 @@ const (
 	ignoredValue   = "(9001): Ignored invalid value '%s' for '%s'."
 )
 
-// manyMessages is the queue size from which the original warns of its memory.
+// manyMessages is the queue size above which Wazuh warns about memory use.
 const manyMessages = 262144
 
-// remoteReader takes one section <remote> over.
+// remoteReader reads one section <remote>.
 type remoteReader struct {
 	*daemonReader
 	line     RemoteLine
 	syslog   bool
-	protocol *ossecxml.Element // the last one
+	protocol *ossecxml.Element // the last <protocol>
 	queue    *ossecxml.Element
 }
 
-// remote reads a section <remote>. A section without a usable <connection> is an
-// error; of an option given again the last counts.
+// remote reads a section <remote>. A section without a valid <connection> is an error.
+// If an option is repeated, the last one wins.
 func (d *daemonReader) remote(section *ossecxml.Element) {
 	r := remoteReader{daemonReader: d, line: RemoteLine{
 		QueueSize: defaultQueueSize, CloseCounters: defaultCloseRids, Overtake: defaultOvertake,
@@ -57,7 +57,8 @@ func (d *daemonReader) remote(section *ossecxml.Element) {
 	d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, section.Line)
 }
 
-// connection finds out what the section is about.
+// connection reads whether the section is for agents or syslog, and reports whether
+// that is valid.
 func (r *remoteReader) connection(section *ossecxml.Element) bool {
 	kind := section.Child("connection")
 	if kind == nil {
@@ -98,7 +99,7 @@ func (r *remoteReader) option(option *ossecxml.Element) {
 	case "queue_size":
 		r.queue = option
 	case "ipv6":
-		lower := *option // the original takes this flag in any letter case
+		lower := *option // Wazuh accepts this flag in any letter case
 		lower.Text = strings.ToLower(text)
 		r.flag(&lower, &r.line.IPv6)
 	case "local_ip":
@@ -164,8 +165,8 @@ func (r *remoteReader) agents(part *ossecxml.Element) {
 	}
 }
 
-// peers reads who may send syslog, or who may not. All sections share these lists,
-// also the one for agents.
+// peers adds a network to the allowed or denied syslog senders. All sections share
+// these two lists, even the section for agents.
 func (r *remoteReader) peers(option *ossecxml.Element) {
 	list := &r.config.Remote.Allowed
 	if option.Name == "denied-ips" {
@@ -210,8 +211,8 @@ func maskBits(mask netip.Addr) (int, error) {
 	return 0, fmt.Errorf("%v is no mask of a network", mask)
 }
 
-// protocols settles TCP and UDP: TCP unless something else is said, and only agents
-// may have both.
+// protocols reads <protocol>. The default is TCP, and only the agents' port may use
+// both TCP and UDP.
 func (r *remoteReader) protocols() {
 	r.line.TCP = r.protocol == nil
 	if r.protocol == nil {
@@ -255,7 +256,7 @@ func (r *remoteReader) queueSize() {
 	}
 }
 
-// remoteRelations looks at settings of the listener that don't fit each other.
+// remoteRelations checks the listener's settings for conflicts.
 func (c *Config) remoteRelations() []Problem {
 	if !c.ListenerEmbedded() || c.Cluster.Disabled || len(c.Remote.Syslog) == 0 || len(c.Remote.Allowed) > 0 {
 		return nil

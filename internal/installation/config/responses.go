@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// responseFields are the options of <command> and <active-response> in the one
-// that is being read, which stands last in its list.
+// responseFields returns the options of <command> and <active-response>. They refer to
+// the element being read, which is the last in its list.
 func responseFields() []field {
 	command := func(c *Config) *ResponseCommand { return last(c.Analysis.Commands) }
 	response := func(c *Config) *ActiveResponse { return last(c.Analysis.Responses) }
@@ -28,8 +28,8 @@ func responseFields() []field {
 	}
 }
 
-// last returns the last element of a list; a fresh one for an empty list, which
-// is what tells the kind of a field.
+// last returns a pointer to the last element of list. For an empty list it returns a
+// new element, so that callers can still inspect a field's type.
 func last[T any](list []T) *T {
 	if len(list) == 0 {
 		return new(T)
@@ -43,7 +43,7 @@ func (d *daemonReader) command(section *ossecxml.Element) {
 	*commands = append(*commands, ResponseCommand{})
 	at := tableOf(responseFields())
 	for _, option := range section.Children {
-		if option.Name != "expect" { // of older versions
+		if option.Name != "expect" { // obsolete option
 			d.one(option, "command."+option.Name, at)
 		}
 	}
@@ -53,7 +53,8 @@ func (d *daemonReader) command(section *ossecxml.Element) {
 	}
 }
 
-// activeResponse reads an <active-response>. What execd reads of it is left alone.
+// activeResponse reads an <active-response>. It ignores the options that only
+// wazuh-execd reads.
 func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 	if e := section.Child("disabled"); e != nil {
 		switch text := strings.TrimSpace(e.Text); text {
@@ -100,8 +101,8 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 	*responses = (*responses)[:len(*responses)-1]
 }
 
-// leadingNumber returns an option with the digits that its text begins with, 0 without
-// any: the original reads no further.
+// leadingNumber returns a copy of option with only the leading digits of its text, or
+// "0". Wazuh parses the value this way.
 func (d *daemonReader) leadingNumber(option *ossecxml.Element) *ossecxml.Element {
 	text := strings.TrimSpace(option.Text)
 	number := cmp.Or(text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], "0")
@@ -113,9 +114,9 @@ func (d *daemonReader) leadingNumber(option *ossecxml.Element) *ossecxml.Element
 	return &changed
 }
 
-// responseLocations returns the locations that a text names, nil for none. The words
-// may stand anywhere in it, in any letter case. The first location is the one that the
-// original tells programs that ask.
+// responseLocations returns the locations named in text, or nil. Their keywords match
+// anywhere in the text, in any letter case. Wazuh reports the first location in its
+// configuration.
 func responseLocations(text string) (locations []string) {
 	text = strings.ToLower(text)
 	for _, location := range []struct {
@@ -134,7 +135,8 @@ func responseLocations(text string) (locations []string) {
 	return locations
 }
 
-// responsesDone looks for the commands of the responses, which may stand behind them.
+// responsesDone checks that the command of each response exists. It runs last, because
+// a command may be defined after its response.
 func (d *daemonReader) responsesDone() {
 	for i := range d.config.Analysis.Responses {
 		r := &d.config.Analysis.Responses[i]

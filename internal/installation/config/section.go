@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// JSON is the section as local programs ask for it (docs/local.md §2): a number
-// for the port, true or false for disabled, texts for all else, the key in clear,
-// and whatever else stands in the section.
+// JSON returns the section in the form that local programs expect (docs/local.md §2).
+// The port is a number, disabled is a boolean and the other values are strings. It
+// includes unknown options, and the key in plain text.
 func (c *Cluster) JSON() ([]byte, error) {
 	type member struct {
 		name  string
@@ -40,7 +40,7 @@ func (c *Cluster) JSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// writeJSON writes a value as the original does: a blank behind each comma.
+// writeJSON writes a value as Python's json.dumps does, with a blank after each comma.
 func writeJSON(b *bytes.Buffer, value any) error {
 	list, ok := value.([]string)
 	if !ok {
@@ -49,7 +49,7 @@ func writeJSON(b *bytes.Buffer, value any) error {
 		if err := enc.Encode(value); err != nil {
 			return err
 		}
-		b.Truncate(b.Len() - 1) // the encoder ends lines
+		b.Truncate(b.Len() - 1) // drop the encoder's newline
 		return nil
 	}
 	before := ""

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Settings is etc/testudo.yaml: what the original has no place for.
+// Settings is etc/testudo.yaml, which holds the settings that Wazuh does not have.
 type Settings struct {
-	Version     string // the version shown to other nodes; theirs must be the same
+	Version     string // the version presented to other nodes, which must match theirs
 	Metrics     MetricsSettings
 	Log         LogSettings
 	Services    ServicesSettings
@@ -25,8 +25,8 @@ type Settings struct {
 	Limits      Limits
 }
 
-// Who does a service: this node itself, or a daemon of the installation that it
-// stands in.
+// Values of the services.* settings. An embedded service runs in this node; an external
+// one is a Wazuh daemon in the same home.
 const (
 	Embedded = "embedded"
 	External = "external"
@@ -34,20 +34,17 @@ const (
 
 // ServicesSettings is the section services.
 type ServicesSettings struct {
-	// AgentDB says who keeps the database of agents: Embedded or External. With
-	// External everything that the original's daemons do around it is theirs as
-	// well (docs/agents.md).
+	// AgentDB selects who runs the agent database: Embedded or External. With External,
+	// Wazuh's daemons also do the work around it (docs/agents.md).
 	AgentDB string
-	// Enrolment says who enrols agents: Embedded, which needs a section <auth>
-	// that is not disabled, or External.
+	// Enrolment is Embedded or External. Embedded needs an enabled section <auth>.
 	Enrolment string
-	// Listener says who agents connect to: Embedded, which needs a section <remote>,
-	// or External.
+	// Listener is Embedded or External. Embedded needs a section <remote>.
 	Listener string
-	// Analysis says who analyses events: Embedded or External.
+	// Analysis is Embedded or External.
 	Analysis string
-	// SocketTaken says what the node does when another process takes one of its
-	// sockets: Reclaim or StepAside.
+	// SocketTaken is the node's reaction when another process takes one of its sockets:
+	// Reclaim or StepAside.
 	SocketTaken string
 }
 
@@ -59,46 +56,46 @@ const (
 
 // AgentDBSettings is the section agentdb: the socket of an embedded database.
 type AgentDBSettings struct {
-	SQLWrites    bool          // statements that write are let through "global sql"
+	SQLWrites    bool          // allow "global sql" to change data
 	Connections  int           // open at a time
 	MessageBytes ByteSize      // of one request
 	MessageTime  time.Duration // from a message's first byte to its last, in either direction
-	QueryTime    time.Duration // of one request; then it is broken off
+	QueryTime    time.Duration // timeout of one request
 }
 
 // LocalSettings is the section local: the socket of local programs.
 type LocalSettings struct {
 	Connections  int           // open at a time
-	Requests     int           // of one program that are under way at a time
+	Requests     int           // concurrent requests of one program
 	MessageBytes ByteSize      // of one request
 	MessageTime  time.Duration // from a frame's first byte to its last, in either direction
-	IdleTime     time.Duration // silence after which a program that waits for nothing is disconnected
+	IdleTime     time.Duration // a program without pending requests is disconnected after this time
 	ShowKey      bool          // get_config shows the key of the cluster
 }
 
-// SendSyncSettings is the section sendsync: questions of workers' daemons to
-// daemons of the master.
+// SendSyncSettings is the section sendsync: requests from workers' daemons to daemons
+// on the master.
 type SendSyncSettings struct {
-	Parallel   int           // at one daemon at a time
-	Waiting    int           // of one worker
-	AnswerTime time.Duration // for a daemon's answer
+	Parallel   int           // concurrent requests to one daemon
+	Waiting    int           // pending requests of one worker
+	AnswerTime time.Duration // timeout for a daemon's answer
 }
 
 // EnrolmentSettings is the section enrolment: the port at which agents enrol.
 type EnrolmentSettings struct {
-	Address         string        // the one that is listened at; empty: all of the machine's
+	Address         string        // address to listen on; empty means all
 	Connections     int           // open at a time
-	RatePerAddress  int           // connections of one address in a second, on the average; 0: any number
-	BurstPerAddress int           // of them at once
+	RatePerAddress  int           // average connections a second from one address; 0 is no limit
+	BurstPerAddress int           // connections at once from one address
 	HandshakeTime   time.Duration // from a connection to the end of its TLS handshake
 }
 
-// RequestSettings is the section requests: those of the distributed API
+// RequestSettings is the section requests, which limits the distributed API
 // (docs/dapi.md §8).
 type RequestSettings struct {
 	Running     int      // functions at once; 0 is 4 for each processor, at least 16
-	Open        int      // of one asker: that wait, run or are being answered
-	Owed        int      // that one other node has not answered yet
+	Open        int      // queued or running requests of one client
+	Owed        int      // unanswered requests to one other node
 	AnswerBytes ByteSize // of all answers held at once
 }
 
@@ -106,10 +103,10 @@ type RequestSettings struct {
 // another program runs (docs/executor.md).
 type ExecutorSettings struct {
 	Program     string        // absolute path; empty: none
-	Processes   int           // of it at once
-	IdleTime    time.Duration // after which an unused one is ended
+	Processes   int           // concurrent processes
+	IdleTime    time.Duration // an unused process ends after this time
 	AnswerBytes ByteSize      // of one answer
-	MemoryBytes ByteSize      // of data of one process
+	MemoryBytes ByteSize      // data memory limit of one process
 }
 
 // MetricsSettings is the section metrics.
@@ -126,7 +123,7 @@ type LogSettings struct {
 type IntegritySettings struct {
 	HoldBroken  bool     // hold back the master's broken keys, ruleset files and agent.conf
 	HoldShrink  bool     // hold back a sudden loss of many of the master's files
-	ShrinkRatio float64  // the part of the files that counts as many; above 0, at most 1
+	ShrinkRatio float64  // fraction of the files that counts as many; above 0, at most 1
 	Watch       bool     // notice changed files at once, besides the periodic scan
 	CacheBytes  ByteSize // disk space for compressed files that several workers need
 }
@@ -137,29 +134,29 @@ type CorrelationSettings struct {
 	Cluster     bool     // rules in the group cluster_frequency count the events of all nodes
 }
 
-// Limits is the section limits: what one peer, or all of them, can make this
-// node keep or wait for.
+// Limits is the section limits, which bounds the memory, disk space and time that other
+// nodes can use.
 type Limits struct {
 	HelloTimeout          time.Duration // from accept to a complete hello
 	HelloBytes            ByteSize      // of a frame before the hello is accepted
 	FrameTimeout          time.Duration // from a frame's first byte to its last
-	Connections           int           // in all
+	Connections           int           // in total
 	ConnectionsPerAddress int           // after the hello
 	StrangersPerAddress   int           // before the hello
-	DividedMessages       int           // divided messages of one peer under way
-	DividedBytes          ByteSize      // of them together
-	DividedAge            time.Duration // of one of them
-	Uploads               int           // files of one peer under way or not yet used
+	DividedMessages       int           // incomplete multi-frame messages of one peer
+	DividedBytes          ByteSize      // their total size
+	DividedAge            time.Duration // time to complete one of them
+	Uploads               int           // incomplete or unclaimed files of one peer
 	UploadBytes           ByteSize      // of one file
 	UploadAge             time.Duration // of one file without progress
-	Strings               int           // long strings of one peer under way or not yet used
-	StringBytes           ByteSize      // of them together
-	StringAge             time.Duration // of one of them without progress
-	QueueBytes            ByteSize      // not yet sent to one peer
+	Strings               int           // incomplete or unclaimed long strings of one peer
+	StringBytes           ByteSize      // their total size
+	StringAge             time.Duration // of one string without progress
+	QueueBytes            ByteSize      // unsent bytes for one peer
 	ManifestFiles         int           // entries of a peer's list of files
 	BundleBytes           ByteSize      // of a package after decompression
-	ProbeTimeout          time.Duration // for an old session to prove that it lives
-	TokenAge              time.Duration // how old a token may be; 0 takes all
+	ProbeTimeout          time.Duration // for an old connection to answer when its worker reconnects
+	TokenAge              time.Duration // greatest age of a token; 0 accepts all
 }
 
 func defaultSettings() Settings {
@@ -205,7 +202,7 @@ var byteUnits = [...]struct {
 	size int64
 }{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
 
-// String gives the size in the largest unit that divides it.
+// String returns the size in the largest unit that divides it.
 func (b ByteSize) String() string {
 	for _, u := range byteUnits {
 		if b != 0 && int64(b)%u.size == 0 {

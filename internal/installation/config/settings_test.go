@@ -80,7 +80,7 @@ func TestSettings_ReferenceWithValues(t *testing.T) {
 	}
 }
 
-// What the reference shows as the default must be what one may write.
+// Every default shown in the reference file is a valid value.
 func TestSettings_ReferenceUncommented(t *testing.T) {
 	set := map[string]string{}
 	fields := settingFields()

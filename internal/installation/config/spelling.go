@@ -44,8 +44,8 @@ var (
 // listOptions may be given many times in one section.
 var listOptions = []string{"allowed-ips", "ca_store", "denied-ips", "email_to", "white_list"}
 
-// strayElements reports roots and sections that nobody reads. If the file has no
-// section <cluster>, the element that was meant as one is an error.
+// strayElements reports root elements and sections that no daemon reads. If the file
+// has no section <cluster>, a misspelt or misplaced one is an error.
 func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	stray := func(e *ossecxml.Element, text string) {
 		severity := SeverityWarning

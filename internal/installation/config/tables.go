@@ -11,14 +11,14 @@ import (
 	"strconv"
 )
 
-// What a field of cluster.json or testudo.yaml may be set to is said once, here.
+// Sizes in bytes, for the ranges of fields.
 const (
 	mebi = 1 << 20
 	gibi = 1 << 30
 	tebi = 1 << 40
 )
 
-// intervalFields are the numbers of cluster.json.
+// intervalFields returns the scalar settings of cluster.json.
 func intervalFields() []field {
 	period := func(path string, at func(c *Config) any) field {
 		return field{path: "intervals." + path, at: at, min: 0.01, max: year}
@@ -57,8 +57,8 @@ func intervalFields() []field {
 	}
 }
 
-// settingFields are the fields of testudo.yaml in the order in which
-// Reference writes them.
+// settingFields returns the settings of testudo.yaml, in the order in which Reference
+// writes them.
 func settingFields() []field {
 	general := []field{
 		{path: "version", check: checkVersion, at: func(c *Config) any { return &c.Testudo.Version },
@@ -71,7 +71,7 @@ func settingFields() []field {
 	return slices.Concat(general, serviceFields(), partFields(), limitFields())
 }
 
-// serviceFields are the fields of the section services.
+// serviceFields returns the settings of the section services.
 func serviceFields() []field {
 	return []field{
 		{path: agentDBService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.AgentDB },
@@ -87,7 +87,7 @@ func serviceFields() []field {
 	}
 }
 
-// partFields are the fields of the sections about single parts of the node.
+// componentFields returns the settings of the sections for single components.
 func partFields() []field {
 	return []field{
 		{path: "agentdb.sql_writes", at: func(c *Config) any { return &c.Testudo.AgentDB.SQLWrites },
@@ -228,7 +228,7 @@ func checkSocketTaken(text string) error {
 	return nil
 }
 
-// checkAddress wants an IP address, or nothing.
+// checkAddress accepts an IP address or an empty text.
 func checkAddress(text string) error {
 	if _, err := netip.ParseAddr(text); err != nil && text != "" {
 		return fmt.Errorf("%.64q is no IP address", text)
@@ -236,7 +236,7 @@ func checkAddress(text string) error {
 	return nil
 }
 
-// checkProgram wants an absolute path, or nothing.
+// checkProgram accepts an absolute path or an empty text.
 func checkProgram(text string) error {
 	if text != "" && !filepath.IsAbs(text) {
 		return fmt.Errorf("%.64q is no absolute path of a program", text)
@@ -251,7 +251,7 @@ func checkLogFormat(text string) error {
 	return nil
 }
 
-// checkListen wants host:port with a numeric port, or nothing.
+// checkListen accepts host:port with a numeric port, or an empty text.
 func checkListen(text string) error {
 	if text == "" {
 		return nil
@@ -271,7 +271,7 @@ func checkListen(text string) error {
 
 var hostForm = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,252}[A-Za-z0-9_.])?$`)
 
-// plausibleHost says whether a text can be an IP address or a host name.
+// plausibleHost reports whether host has the form of an IP address or a host name.
 func plausibleHost(host string) bool {
 	_, err := netip.ParseAddr(host)
 	return err == nil || hostForm.MatchString(host)

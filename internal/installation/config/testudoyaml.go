@@ -5,8 +5,7 @@ import (
 	"io/fs"
 )
 
-// readSettings takes over etc/testudo.yaml; a file that is not there changes
-// nothing.
+// readSettings applies etc/testudo.yaml. A missing file changes nothing.
 func (r *report) readSettings(c *Config) {
 	data, err := readSmall(r.file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -31,7 +30,7 @@ func (r *report) settings(c *Config, data []byte) {
 	newDecoder(r, c, settingFields(), false).object(root, "")
 }
 
-// settingsRelations looks at settings that do not fit others.
+// settingsRelations checks the settings of testudo.yaml for conflicts.
 func (c *Config) settingsRelations() (problems []Problem) {
 	warn := func(paths []string, format string, args ...any) {
 		r, line := c.place(0, paths...)

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// parseYAML reads a YAML file of one document. An empty file gives nil. Errors
-// are *lineError.
+// parseYAML parses a YAML file with one document. It returns nil for an empty file.
+// Errors are *lineError.
 func parseYAML(data []byte) (*node, error) {
 	data, err := cleanText(data)
 	if err != nil {
@@ -58,8 +58,8 @@ func yamlFault(err error, data []byte) error {
 	return &lineError{max(line, 1), parts[2]}
 }
 
-// fromYAML takes over what a settings file needs. Anchors, aliases and own tags
-// have no use there, and aliases can grow without bound.
+// fromYAML converts a YAML node. It refuses anchors and aliases, which a settings file
+// doesn't need and which can expand without bound.
 func fromYAML(y *yaml.Node, depth int) (*node, error) {
 	n := &node{line: y.Line}
 	switch {
@@ -99,7 +99,7 @@ func fromYAML(y *yaml.Node, depth int) (*node, error) {
 	return n, nil
 }
 
-// yamlScalar returns the kind of a value and its text as JSON would have it.
+// yamlScalar returns the kind of a scalar, and its text in JSON form.
 func yamlScalar(y *yaml.Node) (kind, string) {
 	switch y.ShortTag() {
 	case "!!null":

@@ -14,10 +14,9 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// certificate makes the certificate that the node shows to agents, and its key,
-// unless there is one (docs/enrolment.md §2). In a home whose ossec.conf is there
-// already that is the one which the file names; a place outside of the home is
-// its owner's matter.
+// certificate creates the enrolment certificate and its key, unless they exist
+// (docs/enrolment.md §2). An existing ossec.conf decides their paths. Absolute paths
+// are left to the operator.
 func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 	auth := config.Default(dir).Auth
 	if s.Role == "" {
@@ -56,8 +55,8 @@ func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 	return nil
 }
 
-// certificateNames are those by which agents may call the node: its machine's,
-// its own, and its address if it has been told one.
+// certificateNames returns the names under which agents may reach the node: the host
+// name, the node's name and its bind address.
 func (s Spec) certificateNames() []string {
 	var names []string
 	if host, err := os.Hostname(); err == nil {

@@ -17,26 +17,25 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ErrNotEmpty is returned by Init when the directory holds something already and
-// filling the gaps was not asked for.
+// ErrNotEmpty is returned by Init for a directory that is not empty, unless force is
+// set.
 var ErrNotEmpty = errors.New("directory is not empty")
 
-// Report says what Init did. Paths are relative to the home.
+// Report lists the results of Init. Paths are relative to the home.
 type Report struct {
 	Created []string // directories end in "/"
-	Kept    []string // files that were there already
-	Key     string   // the cluster's key when it is a new one, else empty
+	Kept    []string // files that already existed
+	Key     string   // the cluster key, if Init generated it
 
-	// Fingerprint is that of the certificate for agents when it is a new one, else
-	// empty.
+	// Fingerprint identifies the enrolment certificate, if Init created it.
 	Fingerprint string
 }
 
-// Init makes a complete home in dir, which may exist. It never changes a file or
-// directory that is there; with force it fills the gaps of a directory that is
-// not empty, in which case an ossec.conf that is there makes Spec meaningless.
+// Init creates a complete home in dir. It never changes an existing file or directory.
+// With force it adds the missing parts to a directory that is not empty; an existing
+// ossec.conf then overrides most of s.
 //
-// ossec.conf comes last: a home that has it has everything.
+// Init writes ossec.conf last, so a home that has this file is complete.
 func Init(dir string, s Spec, force bool) (Report, error) {
 	if !force {
 		if err := wantEmpty(dir); err != nil {
@@ -107,7 +106,7 @@ func wantEmpty(dir string) error {
 	return fmt.Errorf("make home in %s: %w", dir, ErrNotEmpty)
 }
 
-// openOrMake makes the home's own directory unless it is there.
+// openOrMake creates the home's top directory unless it exists.
 func openOrMake(dir string) (existed bool, err error) {
 	if info, err := os.Stat(dir); err == nil {
 		if !info.IsDir() {
@@ -142,8 +141,8 @@ func fill(root confine.Dir, files []starterFile) (Report, error) {
 	return report, report.fill(root, files)
 }
 
-// fill makes the files that are not there. It writes them concurrently, so that the
-// file system can serve many syncs with one commit.
+// fill creates the missing files. It writes them concurrently, so that the file system
+// can serve many syncs with one commit.
 func (r *Report) fill(root confine.Dir, files []starterFile) error {
 	own := currentOwner()
 	var created []string
@@ -173,7 +172,7 @@ func (r *Report) fill(root confine.Dir, files []starterFile) error {
 
 const keyLetters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-// NewKey makes a random key for a cluster: 32 letters and digits.
+// NewKey returns a random cluster key of 32 letters and digits.
 func NewKey() (string, error) {
 	var key strings.Builder
 	for range 32 {

@@ -26,7 +26,7 @@ func workerSpec() Spec {
 	return Spec{Role: "worker", Name: "w1", Key: goodKey, Master: "192.0.2.1"}
 }
 
-// modes gives every path below dir with its permission bits, directories with a
+// modes returns the permission bits of every path below dir. Directories end in a
 // slash.
 func modes(t *testing.T, dir string) map[string]fs.FileMode {
 	t.Helper()
@@ -187,7 +187,7 @@ func TestInit_Enrolment(t *testing.T) {
 			t.Errorf("port %d: %+v, %v", given, c.Auth, problems)
 		}
 		wantAuth := config.Default("").Auth
-		wantAuth.Present, wantAuth.Purge = true, true // as in the shipped configuration of the original
+		wantAuth.Present, wantAuth.Purge = true, true // as in Wazuh's shipped configuration
 		wantAuth.Disabled, wantAuth.Port = c.Auth.Disabled, c.Auth.Port
 		if diff := cmp.Diff(wantAuth, c.Auth); diff != "" {
 			t.Errorf("the starter says other than the defaults (-want +got):\n%s", diff)
@@ -202,13 +202,13 @@ func TestInit_Enrolment(t *testing.T) {
 	}
 }
 
-// A home that somebody else made gets what its ossec.conf names, if that is in
-// the home and not there.
+// In an existing home, Init creates the certificate that ossec.conf names, if it is
+// missing and its path is inside the home.
 func TestInit_CertificateOfAnExistingHome(t *testing.T) {
 	const cluster = "<ossec_config><cluster><key>" + goodKey + "</key><nodes><node>192.0.2.1</node></nodes></cluster>"
 	tests := []struct {
 		name, auth string
-		there      []string // before
+		there      []string // files that exist before Init
 		created    []string
 		kept       int
 	}{
@@ -355,7 +355,7 @@ func TestInit_AddsAMissingRuleset(t *testing.T) {
 	}
 	shipped := shippedNames(t)
 	for _, test := range []struct{ removed, want []string }{
-		{removed: shipped[:1], want: nil}, // somebody's choice
+		{removed: shipped[:1], want: nil}, // the operator removed one file on purpose
 		{removed: shipped, want: shipped},
 	} {
 		for _, name := range test.removed {

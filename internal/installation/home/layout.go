@@ -16,7 +16,7 @@ import (
 // Account is the user and the group that own a home and run its daemons.
 const Account = "wazuh"
 
-// Where things are, relative to the home.
+// Paths in a home, relative to its top.
 const (
 	RunDir   = "var/run"
 	QueueDir = "queue/cluster"
@@ -32,10 +32,10 @@ const (
 type directory struct {
 	path string
 	mode fs.FileMode
-	own  bool // belongs to the account; otherwise to root, readable by the account's group
+	own  bool // owned by Account; otherwise by root and Account's group
 }
 
-// layout lists what a home needs, parents first.
+// layout returns the directories of a home, parents first.
 func layout() []directory {
 	return []directory{
 		{".", 0o750, false},
@@ -75,10 +75,10 @@ func layout() []directory {
 type Directory struct {
 	Path string // relative to the home
 	Mode fs.FileMode
-	Own  bool // belongs to the account; otherwise to root, readable by the account's group
+	Own  bool // owned by Account; otherwise by root and Account's group
 }
 
-// Directories lists what a home needs, parents first, without the home itself.
+// Directories returns the directories of a home, parents first, without the top.
 func Directories() []Directory {
 	var list []Directory
 	for _, d := range layout() {
@@ -89,8 +89,8 @@ func Directories() []Directory {
 	return list
 }
 
-// Identity gives the ids of the account's user and group. ok is false when
-// either does not exist; nodes then run as whoever starts them.
+// Identity returns the user and group ids of Account. ok is false if either does not
+// exist; a node then keeps the user that started it.
 func Identity() (uid, gid int, ok bool) {
 	u, err := user.Lookup(Account)
 	if err != nil {
@@ -105,8 +105,8 @@ func Identity() (uid, gid int, ok bool) {
 	return uid, gid, uidErr == nil && gidErr == nil
 }
 
-// owner gives new files and directories to whom they belong. Only root can, and
-// only where the account exists; otherwise they stay ours.
+// owner decides the ownership of new files. It is active only if we are root and
+// Account exists.
 type owner struct {
 	uid, gid int
 	active   bool
@@ -117,7 +117,7 @@ func currentOwner() owner {
 	return owner{uid, gid, ok && os.Geteuid() == 0}
 }
 
-// ids gives what to pass to chown: -1 leaves as it is.
+// ids returns the arguments for chown, or -1 to leave the owner unchanged.
 func (o owner) ids(own bool) (uid, gid int) {
 	switch {
 	case !o.active:
@@ -128,9 +128,8 @@ func (o owner) ids(own bool) (uid, gid int) {
 	return 0, o.gid
 }
 
-// Prepare makes the directories that a node needs and that are missing, as in a
-// home made by somebody else. It returns their paths, relative to the home,
-// which itself must be there. What is there already is not changed.
+// Prepare creates the missing directories in an existing home, such as a Wazuh
+// installation, and returns their relative paths. It changes no existing directory.
 func Prepare(dir string) (created []string, err error) {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -149,8 +148,9 @@ func WorkDirectories() []Directory {
 	})
 }
 
-// MakeWorkDirectories makes the missing WorkDirectories, as far as this process may. It
-// reports no error: a node needs only some of them, and names the one that it misses.
+// MakeWorkDirectories creates the missing WorkDirectories, as far as permissions allow.
+// It returns no error, because a node needs only some of them and reports a missing one
+// when it does.
 func MakeWorkDirectories(dir string) {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -167,7 +167,7 @@ func (d Directory) Make(root confine.Dir) (made bool, err error) {
 	return makeDirectory(root, directory{d.Path, d.Mode, d.Own}, currentOwner())
 }
 
-// leadingTo picks the directories of the layout that path needs.
+// leadingTo returns the directories of the layout that lead to path.
 func leadingTo(path string) (needed []directory) {
 	for _, d := range layout() {
 		if strings.HasPrefix(path+"/", d.path+"/") {
@@ -204,7 +204,7 @@ func makeDirectory(root confine.Dir, d directory, own owner) (made bool, err err
 	} else if err != nil {
 		return false, err
 	}
-	// The mode comes after the owner, and not by Mkdir: the umask is not ours.
+	// Set the mode with Chmod, because Mkdir applies the umask.
 	if uid, gid := own.ids(d.own); gid >= 0 {
 		if err := root.Chown(d.path, uid, gid); err != nil {
 			return true, err

@@ -11,12 +11,12 @@ import (
 // Variable is the environment variable that names the home.
 const Variable = "TESTUDO_HOME"
 
-// Installed is where a 4.7.5 installation is when nothing else is said.
+// Installed is the default path of a Wazuh installation.
 const Installed = "/var/ossec"
 
-// Locate finds the home: the flag when it is not empty, else $TESTUDO_HOME, else
-// the directory above the executable's bin/ when that holds etc/ossec.conf, else
-// /var/ossec. why says in a few words which of them it was.
+// Locate returns the home directory and, in a few words, how it was chosen. It tries
+// the flag, $TESTUDO_HOME, the parent of the executable's bin/ if that has
+// etc/ossec.conf, and finally /var/ossec.
 func Locate(flag string) (dir, why string) {
 	return locate(flag, os.Getenv(Variable), executables())
 }
@@ -41,8 +41,8 @@ func locate(flag, variable string, executables []string) (dir, why string) {
 	return Installed, "where installations are"
 }
 
-// executables gives the path by which we were called, where a link in a home's
-// bin/ still shows, and then the file that it leads to.
+// executables returns the path by which the program was called, which may be a link in
+// a home's bin/, and then the resolved path.
 func executables() (files []string) {
 	if called, err := exec.LookPath(os.Args[0]); err == nil {
 		files = append(files, absolute(called))

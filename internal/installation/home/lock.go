@@ -18,23 +18,22 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Hold is a lock on a home. It ends with Release, and with the process in any
-// case.
+// Hold is a lock on a home. It lasts until Release or the end of the process.
 type Hold struct {
 	file         *os.File
 	dir, program string
 }
 
-// Lock makes sure that only one node runs in a home: the first has the lock, any
-// other gets a *InUseError. The file of the lock stays; it names the last holder.
+// Lock ensures that only one node runs in a home. It returns an *InUseError if another
+// process has the lock. The lock file is never deleted; it names the last holder.
 func Lock(dir string) (*Hold, error) { return LockAs(dir, "") }
 
-// LockAs is Lock, and lets others see as which program the node was started,
-// where that says what it does (StartedAs). Empty is our own.
+// LockAs is like Lock, and records the program name under which the node was started;
+// see StartedAs. An empty name means testudo.
 func LockAs(dir, program string) (*Hold, error) { return lockFor(dir, os.Getpid(), program) }
 
-// Reserve locks a home for a command that is no node, so that none starts meanwhile.
-// The file of the lock then names process 0, and StartedAs keeps its answer.
+// Reserve locks a home for a command other than a node, so that no node starts
+// meanwhile. The lock file then names process 0, and StartedAs is unchanged.
 func Reserve(dir string) (*Hold, error) { return lockFor(dir, 0, StartedAs(dir)) }
 
 // lockFor locks a home for the node with this process id.
@@ -75,8 +74,8 @@ func lock(file *os.File) error {
 	}
 }
 
-// StartedAs is the program as which the last node of a home was started; empty
-// for our own, and when nobody knows.
+// StartedAs returns the program name under which the home's last node was started. It
+// is empty for testudo, and if unknown.
 func StartedAs(dir string) string {
 	file, err := os.Open(filepath.Join(dir, LockPath))
 	if err != nil {
@@ -108,9 +107,8 @@ func LockHolder(dir string) (pid int, isHeld bool) {
 	return pid, true
 }
 
-// ReadConfig reads the configuration as a node does that was started as a program
-// (StartedAs): as the original's daemon it leaves to the other daemons what its
-// settings do not give to it.
+// ReadConfig loads the configuration as a node started under the given program name
+// would; see StartedAs. As wazuh-clusterd, all services default to external.
 func ReadConfig(dir, as string) (*config.Config, []config.Problem) {
 	o := config.LoadOptions{Home: dir}
 	if as == Daemon {
@@ -119,7 +117,7 @@ func ReadConfig(dir, as string) (*config.Config, []config.Problem) {
 	return config.Load(o)
 }
 
-// holder reads who has the lock: 0 when the file does not say.
+// holder reads the pid and the program name from the lock file. pid is 0 if unknown.
 func holder(file *os.File) (pid int, as string) {
 	text, err := io.ReadAll(io.LimitReader(file, 64))
 	if err != nil {
@@ -132,8 +130,8 @@ func holder(file *os.File) (pid int, as string) {
 	return pid, as
 }
 
-// sign writes a pid into the file, which the account must be able to open
-// when it is its turn.
+// sign writes the pid and the program name into the lock file. It gives the file to
+// Account, so that a node without root can lock it later.
 func sign(file *os.File, pid int, as string) error {
 	if uid, gid := currentOwner().ids(true); gid >= 0 {
 		if err := file.Chown(uid, gid); err != nil {
@@ -147,7 +145,7 @@ func sign(file *os.File, pid int, as string) error {
 	return err
 }
 
-// Renew locks the home again if somebody has deleted or replaced the lock's file.
+// Renew locks the home again if the lock file was deleted or replaced.
 func (h *Hold) Renew() error {
 	if openfile.HasName(h.file, filepath.Join(h.dir, LockPath)) {
 		return nil
@@ -161,7 +159,7 @@ func (h *Hold) Renew() error {
 	return nil
 }
 
-// Release gives the lock back.
+// Release unlocks the home.
 func (h *Hold) Release() error {
 	if err := h.file.Close(); err != nil {
 		return fmt.Errorf("unlock home: %w", err)

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Daemons of an installation whose pid files a node may write. Every node has Daemon's.
+// Wazuh daemons whose pid files a node may write. Every node writes the one of Daemon.
 const (
 	Daemon          = "wazuh-clusterd"
 	DatabaseDaemon  = "wazuh-db"
@@ -63,13 +63,12 @@ func RemovePIDs(dir string, pid int, daemons ...string) error {
 
 var pidFile = regexp.MustCompile(`^` + Daemon + `\w*-([0-9]{1,10})\.pid$`)
 
-// ClearPIDs removes the pid files, of a node and of the original's child
-// processes, that a crash left. It returns the pids that they named.
+// ClearPIDs removes the pid files that a crash left, including those of Wazuh's child
+// processes, and returns their pids. Call Lock first; it excludes other Testudo nodes.
 //
-// Where such a process of the original still runs in this home, it is left
-// alone and a *InUseError returned. The original kills whatever has the number
-// by now; ours looks whether it is what the file says. Nodes of our own are kept
-// apart by Lock, which comes first.
+// If a pid file names a Wazuh cluster daemon that still runs in this home, ClearPIDs
+// returns an *InUseError. Unlike Wazuh, it never kills a process, because the pid may
+// have been reused.
 func ClearPIDs(dir string) (removed []int, err error) {
 	entries, err := os.ReadDir(filepath.Join(dir, RunDir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -105,12 +104,11 @@ func daemonsBut(pid int) []string {
 	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool { return daemon+"\n" == string(name) })
 }
 
-// originalScript is the program that a process of the original shows as its
-// first argument.
+// originalScript is the script in the command line of Wazuh's cluster daemon.
 const originalScript = "wazuh_clusterd.py"
 
-// runsOriginal says whether pid is a process of the original's daemon in the
-// home. Without /proc nothing can be known and the answer is no.
+// runsOriginal reports whether pid is a Wazuh cluster daemon in this home. Without
+// /proc it returns false.
 func runsOriginal(pid int, dir string) bool {
 	if pid == os.Getpid() {
 		return false

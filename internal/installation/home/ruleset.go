@@ -10,8 +10,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// rulesetDirs returns the directories of the decoders and rules that come with a
-// product.
+// rulesetDirs returns the directories of the shipped decoders and rules.
 func rulesetDirs() []string { return []string{"ruleset/decoders", "ruleset/rules"} }
 
 // needsRuleset reports whether Init adds the shipped files: the home has no ruleset, or

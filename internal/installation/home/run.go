@@ -9,15 +9,14 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ErrInUse is returned (inside a *InUseError) when another process runs a node
-// in the home.
+// ErrInUse is wrapped in an *InUseError.
 var ErrInUse = errors.New("home is in use")
 
-// InUseError says who runs a node in a home.
+// InUseError is returned when another process runs a node in the home.
 type InUseError struct {
 	Home string
 	PID  int    // 0 when not known
-	As   string // the program as which it was started, as StartedAs gives it
+	As   string // the program name, as StartedAs returns it
 }
 
 // Error names the home and the process.
@@ -28,13 +27,12 @@ func (e *InUseError) Error() string {
 	return e.Home + " is in use by another process"
 }
 
-// Unwrap gives ErrInUse.
+// Unwrap returns ErrInUse.
 func (e *InUseError) Unwrap() error { return ErrInUse }
 
-// CleanQueue empties the working directory of a home, where a crash can have
-// left anything, and removes what writings of package atomicfile that were cut
-// off left beside the node's own files. The socket of local programs stays. A
-// missing directory is made. The caller holds the home's lock.
+// CleanQueue removes what a crash may have left: everything in queue/cluster except the
+// local socket, and the temporary files of package atomicfile in queue/db and var/run.
+// It creates queue/cluster if that is missing. The caller must hold the home's lock.
 func CleanQueue(dir string) error {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -56,7 +54,7 @@ func CleanQueue(dir string) error {
 	var failed []error
 	for _, e := range entries {
 		if e.Name() == Socket && e.Type() == fs.ModeSocket {
-			continue // whoever listens there next looks whether somebody still does
+			continue // the next listener checks whether the socket is still in use
 		}
 		if err := queue.RemoveAll(e.Name()); err != nil {
 			failed = append(failed, fmt.Errorf("clean %s: %w", QueueDir, err))
@@ -68,8 +66,7 @@ func CleanQueue(dir string) error {
 	return errors.Join(failed...)
 }
 
-// cleanTemporary removes the temporary files of one directory, which need not
-// be there.
+// cleanTemporary removes the temporary files in dir, if dir exists.
 func cleanTemporary(root confine.Dir, dir string) error {
 	entries, err := fs.ReadDir(root.FS(), dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// helper runs this test binary as another process that does what is asked until
-// its standard input ends. It returns once the process has printed its line.
+// helper runs the test binary as a child process, which does the given action and waits
+// until its standard input ends. It returns once the child has printed a line.
 func helper(t *testing.T, what string, arguments ...string) (cmd *exec.Cmd, line string, end func()) {
 	t.Helper()
 	cmd = exec.Command(os.Args[0], append([]string{"-test.run=^TestHelper$", "--"}, arguments...)...)
@@ -38,13 +38,13 @@ func helper(t *testing.T, what string, arguments ...string) (cmd *exec.Cmd, line
 	line, _ = bufio.NewReader(out).ReadString('\n')
 	end = func() {
 		in.Close()
-		cmd.Wait() // a killed one says so, which is meant
+		cmd.Wait() // a killed child returns an error, which is expected
 	}
 	t.Cleanup(end)
 	return cmd, line, end
 }
 
-// TestHelper is the other process of helper.
+// TestHelper is the child process that helper starts.
 func TestHelper(t *testing.T) {
 	switch os.Getenv("HOME_TEST_HELPER") {
 	case "":
@@ -218,7 +218,7 @@ func TestCleanQueue(t *testing.T) {
 	}
 }
 
-// What only has the name of the socket is in its way.
+// A regular file with the socket's name is removed.
 func TestCleanQueue_NoSocket(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, QueueDir, Socket)
@@ -323,8 +323,8 @@ func TestClearPIDs_Old(t *testing.T) {
 	if _, err := Prepare(dir); err != nil {
 		t.Fatal(err)
 	}
-	// One number is ours, as happens in a container, and one belongs to a
-	// process that has nothing to do with this.
+	// One pid is our own, as happens in a container. The other belongs to an unrelated
+	// process.
 	ours, strangers := os.Getpid(), os.Getppid()
 	files := []string{
 		fmt.Sprintf("wazuh-clusterd-%d.pid", ours), fmt.Sprintf("wazuh-clusterd_child_1-%d.pid", strangers),

@@ -15,39 +15,40 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Spec says what the node of a new home is. Empty fields get what is said here.
+// Spec describes the node of a new home. Empty fields get the defaults given here.
 type Spec struct {
-	Role    string // "master" or "worker"; must be given
-	Name    string // of the node; must be given
-	Cluster string // name of the cluster; "wazuh"
-	Key     string // 32 letters and digits; a new one on a master, must be given on a worker
-	Master  string // address of the master; must be given on a worker
-	Port    int    // 1516
-	Bind    string // where a master listens; "0.0.0.0"
-	Metrics string // host:port of the metrics; "off" for none; empty leaves the built-in address
+	Role    string // "master" or "worker"; required
+	Name    string // of the node; required
+	Cluster string // name of the cluster; default "wazuh"
+	Key     string // 32 letters and digits; required on a worker, generated on a master
+	Master  string // address of the master; required on a worker
+	Port    int    // default 1516
+	Bind    string // where a master listens; default "0.0.0.0"
+	Metrics string // host:port of the metrics, or "off"; empty for the built-in address
 
-	EnrolPort int    // where agents enrol; 0 is 1515, -1 is nowhere
-	EnrolBind string // the address of that; empty is all of the machine's
+	EnrolPort int    // 0 is 1515; -1 disables enrolment
+	EnrolBind string // address of the enrolment port; empty means all
 
-	AgentPort int    // where agents connect; 0 is 1514, -1 is nowhere
-	AgentBind string // the address of that; empty is all of the machine's
+	AgentPort int    // 0 is 1514; -1 disables the agents' port
+	AgentBind string // address of the agents' port; empty means all
 }
 
-// ErrSpec is returned (wrapped) when a Spec describes no node that could start.
+// ErrSpec is wrapped in the error for an invalid Spec.
 var ErrSpec = errors.New("home cannot be made as asked for")
 
 // starterFile is a file of a new home.
 type starterFile struct {
 	path    string
 	mode    fs.FileMode
-	own     bool // as in directory
+	own     bool // see directory.own
 	content []byte
 }
 
 //go:embed starter
 var starter embed.FS
 
-// complete fills in what was left out. key is the one newly made, if one was.
+// complete validates s and fills in the defaults. key is the generated cluster key, if
+// any.
 func (s Spec) complete() (full Spec, key string, err error) {
 	role := config.Role(s.Role)
 	switch {
@@ -87,10 +88,11 @@ func (s Spec) complete() (full Spec, key string, err error) {
 	return s, key, nil
 }
 
-// Enrols says whether agents enrol at the node.
+// Enrols reports whether agents enrol at the node.
 func (s Spec) Enrols() bool { return s.EnrolPort > 0 }
 
-// EnrolAt is the port that ossec.conf names, also where nobody enrols.
+// EnrolAt returns the enrolment port for ossec.conf, which names one even if enrolment
+// is disabled.
 func (s Spec) EnrolAt() int {
 	if s.EnrolPort == -1 {
 		return 1515
@@ -101,8 +103,8 @@ func (s Spec) EnrolAt() int {
 // Listens returns whether agents connect to the node.
 func (s Spec) Listens() bool { return s.AgentPort > 0 }
 
-// ownAddress is what a master's own list of nodes holds. It is not used, but
-// must be there and must be no reserved one.
+// ownAddress returns the address for <nodes> on a master. The master doesn't use it,
+// but the check requires an address that isn't reserved.
 func (s Spec) ownAddress() string {
 	addr, err := netip.ParseAddr(s.Bind)
 	if err != nil || addr.IsUnspecified() || s.Bind == "127.0.1.1" {
@@ -111,8 +113,8 @@ func (s Spec) ownAddress() string {
 	return s.Bind
 }
 
-// files gives the files of the home, ossec.conf last. A Spec without a role
-// stands for a home whose ossec.conf is there already.
+// files returns the files of a new home, with ossec.conf last. A Spec without a role is
+// for a home that already has an ossec.conf.
 func (s Spec) files() ([]starterFile, error) {
 	var conf []byte
 	if s.Role != "" {
@@ -148,8 +150,8 @@ func (s Spec) files() ([]starterFile, error) {
 	return files, nil
 }
 
-// conf writes ossec.conf and reads it again: what comes back must be what was
-// asked for, without even a warning.
+// conf renders ossec.conf and parses it again, to check that it reproduces s without
+// any warning.
 func (s Spec) conf() ([]byte, error) {
 	text, err := template.ParseFS(starter, "starter/ossec.conf.tmpl")
 	if err != nil {

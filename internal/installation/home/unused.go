@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// lostAndFound is the one entry of a new file system.
+// lostAndFound is the only entry of a new file system.
 const lostAndFound = "lost+found"
 
 // CheckUnused returns an error that wraps ErrNotEmpty if dir holds more than an

@@ -9,17 +9,17 @@ import (
 // deeper or holds more elements or attributes than the limits allow.
 var ErrLimit = errors.New("limit exceeded")
 
-// SyntaxError says why a document cannot be read, and where.
+// SyntaxError reports why and where a document can't be parsed.
 type SyntaxError struct {
 	Line int    // from 1
-	Text string // what is wrong, for people; never holds control characters
+	Text string // description without control characters
 	Err  error  // ErrLimit, or nil
 }
 
-// Error gives the text followed by the line.
+// Error returns the text followed by the line.
 func (e *SyntaxError) Error() string { return fmt.Sprintf("%s: line %d", e.Text, e.Line) }
 
-// Unwrap gives ErrLimit when a limit was the reason, else nil.
+// Unwrap returns ErrLimit if a limit was exceeded, and nil otherwise.
 func (e *SyntaxError) Unwrap() error { return e.Err }
 
 // Attr is one attribute as written, its value decoded.
@@ -48,8 +48,8 @@ func (e *Element) Attr(name string) (string, bool) {
 	return "", false
 }
 
-// Child returns the last child called name (lower case), nil when there is
-// none. The last one counts, as everywhere in this format.
+// Child returns the last child with the given lower-case name, or nil. In this format a
+// later element overrides an earlier one.
 func (e *Element) Child(name string) *Element {
 	for i := len(e.Children) - 1; i >= 0; i-- {
 		if e.Children[i].Name == name {
@@ -59,7 +59,7 @@ func (e *Element) Child(name string) *Element {
 	return nil
 }
 
-// Limits bounds what Parse takes in. A zero field means its default.
+// Limits bounds the input of Parse. Zero fields get their defaults.
 type Limits struct {
 	Bytes    int64 // size of the document; default 16 MiB
 	Depth    int   // nesting of elements; default 64
@@ -75,7 +75,7 @@ const (
 	DefaultAttrs    = 256
 )
 
-// withDefaults fills in what the caller left at zero.
+// withDefaults replaces zero fields with their defaults.
 func (l Limits) withDefaults() Limits {
 	if l.Bytes <= 0 {
 		l.Bytes = DefaultBytes

@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// render writes elements so that Parse gives them back; ok is false when a text
-// holds what the dialect has no escape for.
+// render writes elements so that Parse returns them again. ok is false if the dialect
+// can't express one of them.
 func render(b *strings.Builder, elements []*Element) (ok bool) {
 	for _, e := range elements {
 		if !renderable(e) {
@@ -29,9 +29,9 @@ func render(b *strings.Builder, elements []*Element) (ok bool) {
 	return true
 }
 
-// A '<' has no escape. Nor does "]]>" have one, a one-letter tag that could end
-// its line is written with the blank that makes it a tag, and a letter whose
-// lower case is none that a name may hold is a curiosity of Unicode.
+// renderable reports whether the dialect can express e. There is no escape for '<' or
+// "]]>", and lower-casing can turn a few Unicode letters into characters that are
+// invalid in a name.
 func renderable(e *Element) bool {
 	bad := func(s string) bool { return strings.Contains(s, "<") || strings.Contains(s, "]]>") }
 	for _, a := range e.Attrs {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Parse reads a document and returns its roots in the order written. The error
-// is a *SyntaxError when the document is at fault, else the reader's own.
+// Parse reads a document and returns its root elements in order. The error is a
+// *SyntaxError or the reader's error.
 func Parse(r io.Reader, limits Limits) ([]*Element, error) {
 	limits = limits.withDefaults()
 	src, err := readSource(r, limits.Bytes)
@@ -21,12 +21,12 @@ func Parse(r io.Reader, limits Limits) ([]*Element, error) {
 	return p.roots, nil
 }
 
-// open is an element whose end tag has not come yet.
+// openElement is an element whose end tag has not been read yet.
 type open struct {
 	element *Element
 	written string // the name with its case
 	text    strings.Builder
-	from    int // position behind the start tag
+	from    int // position after the start tag
 }
 
 type parser struct {
@@ -78,8 +78,8 @@ func (p *parser) step() error {
 	return nil
 }
 
-// characters adds to the text of the innermost element, unless that has a child
-// already, and moves length bytes on.
+// characters advances by length bytes. It appends text to the innermost element, unless
+// that already has a child.
 func (p *parser) characters(text string, length int) {
 	if n := len(p.stack); n > 0 && len(p.stack[n-1].element.Children) == 0 {
 		p.stack[n-1].text.WriteString(text)

@@ -10,8 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// sketch writes an element as name[attributes]"text"(children), short enough
-// for tables.
+// sketch formats elements as name[attributes]"text"(children), for compact test tables.
 func sketch(elements []*Element) string {
 	var parts []string
 	for _, e := range elements {
@@ -196,7 +195,7 @@ func TestElement_Lookups(t *testing.T) {
 	}
 }
 
-// One line without line breaks must not cost the square of its length.
+// Parsing one long line must not take quadratic time.
 func BenchmarkParse_StrayMarkup(b *testing.B) {
 	document := strings.Repeat("<a <b & ", 1<<15)
 	b.SetBytes(int64(len(document)))

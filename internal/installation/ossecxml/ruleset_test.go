@@ -10,8 +10,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// Real files that people wrote: every one that the original's reader takes must
-// be taken.
+// Parse accepts every file of the real ruleset that Wazuh's reader accepts.
 func TestParse_RealRuleset(t *testing.T) {
 	dir := recording.Path(t, "data/ruleset")
 	files := 0

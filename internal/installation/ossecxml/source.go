@@ -17,13 +17,13 @@ type source struct {
 	pos  int
 	line int // line of pos, from 1
 
-	// The last '>' of the line that ends at lineEnd; -1 when it has none.
-	// Looked up once a line, so that one long line stays linear.
+	// lastClose is the position of the last '>' in the line that ends at lineEnd, or
+	// -1. Caching it keeps parsing linear in the length of a line.
 	lineEnd, lastClose int
 }
 
-// readSource reads the whole of r, brings line ends to "\n" and refuses what no
-// XML parser takes: bytes that are not UTF-8 and control characters.
+// readSource reads all of r and converts line ends to "\n". Like any XML parser, it
+// refuses invalid UTF-8 and control characters.
 func readSource(r io.Reader, limit int64) (*source, error) {
 	raw, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err != nil {
@@ -70,13 +70,13 @@ func (s *source) errorf(format string, args ...any) *SyntaxError {
 func (s *source) done() bool   { return s.pos >= len(s.text) }
 func (s *source) rest() string { return s.text[s.pos:] }
 
-// advance moves n bytes on.
+// advance moves the position forward by n bytes.
 func (s *source) advance(n int) {
 	s.line += strings.Count(s.text[s.pos:s.pos+n], "\n")
 	s.pos += n
 }
 
-// accept moves over prefix when it stands at the position.
+// accept skips prefix if it comes next, and reports whether it did.
 func (s *source) accept(prefix string) bool {
 	if !strings.HasPrefix(s.rest(), prefix) {
 		return false
@@ -85,14 +85,14 @@ func (s *source) accept(prefix string) bool {
 	return true
 }
 
-// skipSpace moves over blanks and says whether there were any.
+// skipSpace skips white space and reports whether there was any.
 func (s *source) skipSpace() bool {
 	n := len(s.rest()) - len(strings.TrimLeft(s.rest(), " \t\n"))
 	s.advance(n)
 	return n > 0
 }
 
-// closesOnLine says whether a '>' stands at or after from on from's own line.
+// closesOnLine reports whether the rest of the line, starting at from, contains a '>'.
 func (s *source) closesOnLine(from int) bool {
 	if from > s.lineEnd {
 		s.lineEnd = len(s.text)
@@ -107,8 +107,8 @@ func (s *source) closesOnLine(from int) bool {
 	return s.lastClose >= from
 }
 
-// atTag says whether the '<' at the position opens a start or an end tag.
-// See the package comment for the rule.
+// atTag reports whether the '<' at the position opens a tag. The package comment gives
+// the rule.
 func (s *source) atTag() bool {
 	at := s.pos + 1
 	if at < len(s.text) && s.text[at] == '/' {
@@ -118,7 +118,7 @@ func (s *source) atTag() bool {
 	if size == 0 || !isWord(r) {
 		return false
 	}
-	// One more character must stand before the '>', on the same line.
+	// At least one more character must come before the '>', on the same line.
 	at += size
 	_, size = utf8.DecodeRuneInString(s.text[at:])
 	if size == 0 || s.text[at] == '\n' {
@@ -129,7 +129,7 @@ func (s *source) atTag() bool {
 
 func isWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsNumber(r) }
 
-// name reads an XML name; empty when none stands at the position.
+// name reads an XML name, and returns "" if none comes next.
 func (s *source) name() string {
 	rest := s.rest()
 	for i, r := range rest {
@@ -145,13 +145,13 @@ func (s *source) name() string {
 
 func isNameStart(r rune) bool { return r == '_' || r == ':' || unicode.IsLetter(r) }
 
-// entities that are decoded. "&lt;" and "&gt;" are known but stay as written.
+// entities lists the entities that are decoded. "&lt;" and "&gt;" stay as written.
 var entities = [...]struct{ written, meant string }{
 	{"&amp;", "&"}, {"&apos;", "'"}, {"&quot;", `"`}, {"&backslash;", `\`},
 }
 
-// entity decodes the '&' at the position: it gives what to put into the text
-// and how many bytes it takes the place of.
+// entity decodes the '&' at the position. It returns the decoded text and the number of
+// input bytes.
 func (s *source) entity() (meant string, length int) {
 	for _, e := range entities {
 		if strings.HasPrefix(s.rest(), e.written) {

@@ -1,7 +1,8 @@
-// Package removal tells a master that synchronised files are deleted on purpose, so that
-// its guard against accidental loss lets the deletion reach the workers.
+// Package removal records that synchronised files are deleted on purpose. The master
+// then lets the deletion reach the workers, instead of holding it back as an accident.
 //
-// A note is a file, because verbs run in other processes and while no node runs.
+// Each note is a file, because commands run in other processes, and also while no node
+// runs.
 package removal
 
 import (
@@ -55,7 +56,7 @@ func giveToNode(home confine.Dir) {
 
 // Notes returns the readable notes of a home.
 func Notes(home confine.Dir) (notes []Note) {
-	entries, _ := fs.ReadDir(home.FS(), dir) // mostly there is no directory
+	entries, _ := fs.ReadDir(home.FS(), dir) // the directory usually doesn't exist
 	for _, entry := range entries {
 		note := Note{file: path.Join(dir, entry.Name())}
 		info, err := home.Lstat(note.file)

@@ -15,17 +15,18 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// rivalMemory is how long the board shows that an unknown process took a socket.
+// rivalMemory is how long a health warning lasts after an unknown process took a
+// socket.
 const rivalMemory = 10 * time.Minute
 
 // Socket is a local socket of the node.
 type Socket struct {
 	unixsock.Named
 	Daemon  string // serves this socket in a 4.7.5 installation
-	Service string // the setting that leaves it to Daemon; empty if there is none
+	Service string // the setting that hands the service to Daemon; empty if there is none
 }
 
-// TakenError says that another process has taken a socket.
+// TakenError reports that another process has taken a socket.
 type TakenError struct {
 	Daemon, Service string // as in Socket
 	Path            string
@@ -50,8 +51,8 @@ type rival struct {
 
 func rivalCondition(daemon string) string { return "socket-taken-" + daemon }
 
-// keepSocket gives a socket its name back. It returns a *TakenError if the node is to
-// step aside.
+// keepSocket recreates a socket that was deleted or taken. It returns a *TakenError if
+// the node is configured to step aside.
 func (k *Keeper) keepSocket(s Socket, now time.Time) error {
 	err := s.Check()
 	switch {

@@ -1,5 +1,5 @@
-// Package upkeep restores the directories, the lock, the pid files and the sockets of a
-// running node when somebody deletes or takes them (docs/daemons.md).
+// Package upkeep restores the directories, lock, pid files and sockets of a running
+// node when another process deletes or takes them (docs/daemons.md).
 package upkeep
 
 import (
@@ -23,7 +23,7 @@ import (
 // interval is the time between two rounds.
 const interval = time.Second
 
-// Config says what a Keeper keeps.
+// Config configures a Keeper.
 type Config struct {
 	Home      confine.Dir
 	Lock      *home.Hold // may be nil
@@ -34,16 +34,16 @@ type Config struct {
 	Health    *status.Board
 }
 
-// Keeper keeps the files of one node.
+// Keeper restores the files of one node.
 type Keeper struct {
 	cfg     Config
-	dirs    []home.Directory  // those that existed at the start
+	dirs    []home.Directory  // the work directories that existed at the start
 	missing map[string]bool   // directories that the last round didn't find
 	rivals  map[string]*rival // by daemon
 	failing logging.Recurring
 }
 
-// New returns a keeper of the directories that the home has at this moment.
+// New returns a Keeper for the directories that the home has at this moment.
 func New(cfg Config) *Keeper {
 	dirs := slices.DeleteFunc(home.WorkDirectories(), func(d home.Directory) bool {
 		_, err := cfg.Home.Stat(d.Path)
@@ -52,7 +52,8 @@ func New(cfg Config) *Keeper {
 	return &Keeper{cfg: cfg, dirs: dirs, rivals: map[string]*rival{}}
 }
 
-// Run keeps the files until ctx ends. Its only error is a *TakenError.
+// Run checks and restores the files every second until ctx ends. Its only error is a
+// *TakenError.
 func (k *Keeper) Run(ctx context.Context) error {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// site is a home with a keeper whose rounds the test runs.
+// site is a home with a Keeper whose rounds the test triggers.
 type site struct {
 	*Keeper
 	t      *testing.T
