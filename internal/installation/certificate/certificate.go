@@ -185,12 +185,12 @@ func readFile(dir, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return content(f, name)
+	return readPEM(f, name)
 }
 
 // readPEM reads a regular file of at most maxFile bytes, which was opened with
 // readFlags.
-func content(f *os.File, name string) ([]byte, error) {
+func readPEM(f *os.File, name string) ([]byte, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, err

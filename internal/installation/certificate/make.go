@@ -86,7 +86,7 @@ func keyFor(root confine.Dir, name string, o atomicfile.Options) (key crypto.Sig
 	f, err := root.OpenFile(name, readFlags, 0)
 	if err == nil {
 		defer f.Close()
-		data, err := content(f, name)
+		data, err := readPEM(f, name)
 		if err != nil {
 			return nil, false, err
 		}
@@ -134,18 +134,18 @@ func sign(key crypto.Signer, names []string, now time.Time) ([]byte, error) {
 		switch ip := net.ParseIP(name); {
 		case ip != nil:
 			template.IPAddresses = append(template.IPAddresses, ip)
-		case hostName(name):
+		case isHostName(name):
 			template.DNSNames = append(template.DNSNames, name)
 		}
 	}
-	if len(names) > 0 && hostName(names[0]) {
+	if len(names) > 0 && isHostName(names[0]) {
 		template.Subject.CommonName = names[0]
 	}
 	return x509.CreateCertificate(rand.Reader, &template, &template, key.Public(), key)
 }
 
 // isHostName reports whether name is valid as a DNS name in a certificate.
-func hostName(name string) bool {
+func isHostName(name string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 	return name != "" && len(name) <= 64 && strings.Trim(name, letters) == "" &&
 		name[0] != '.' && name[len(name)-1] != '.' && !strings.Contains(name, "..")

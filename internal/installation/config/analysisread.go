@@ -88,9 +88,9 @@ func (d *daemonReader) ruleset(section *ossecxml.Element) {
 		case "rule_dir":
 			set.RuleDirs = append(set.RuleDirs, rulesetDir(option, text))
 		case "decoder_include":
-			set.DecoderIncludes = append(set.DecoderIncludes, below(defaultDecoderDir, text))
+			set.DecoderIncludes = append(set.DecoderIncludes, inDir(defaultDecoderDir, text))
 		case "rule_include":
-			set.RuleIncludes = append(set.RuleIncludes, below(defaultRuleDir, text))
+			set.RuleIncludes = append(set.RuleIncludes, inDir(defaultRuleDir, text))
 		case "decoder_exclude":
 			set.DecoderExcludes = append(set.DecoderExcludes, text)
 		case "rule_exclude":
@@ -126,7 +126,7 @@ func rulesetDir(option *ossecxml.Element, path string) RulesetDir {
 }
 
 // inDir prefixes a plain file name with dir, and returns a path unchanged.
-func below(dir, name string) string {
+func inDir(dir, name string) string {
 	if strings.Contains(name, "/") {
 		return name
 	}
@@ -173,7 +173,7 @@ func (d *daemonReader) ruleTest(section *ossecxml.Element) {
 			test.Threads = runtime.GOMAXPROCS(0)
 			continue
 		}
-		d.one(option, "rule_test."+option.Name, at)
+		d.setOption(option, "rule_test."+option.Name, at)
 	}
 	lower := func(path string, isAbove bool, limit any) {
 		if isAbove {

@@ -20,7 +20,7 @@ const (
 	apiTLSDir   = "api/configuration/ssl"
 )
 
-const mostAPIConf = 1 << 20
+const maxAPIConf = 1 << 20
 
 // APIConf holds the settings of the Wazuh API (docs/nodefunctions.md §4), in the order
 // of their JSON form. A node only reports them, except for Upload, which it enforces on
@@ -127,12 +127,12 @@ func ReadAPIConf(home string) (APIConf, error) {
 		return APIConf{}, fmt.Errorf("read settings of the API: %w", err)
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, mostAPIConf+1))
+	text, err := io.ReadAll(io.LimitReader(file, maxAPIConf+1))
 	switch {
 	case err != nil:
 		return APIConf{}, fmt.Errorf("read settings of the API: %w", err)
-	case len(text) > mostAPIConf:
-		return APIConf{}, fmt.Errorf("%s is larger than %d bytes", APIConfPath, mostAPIConf)
+	case len(text) > maxAPIConf:
+		return APIConf{}, fmt.Errorf("%s is larger than %d bytes", APIConfPath, maxAPIConf)
 	}
 	return apiConf(home, text)
 }

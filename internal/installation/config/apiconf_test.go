@@ -41,7 +41,7 @@ func TestReadAPIConf_Refused(t *testing.T) {
 		"another type":    "port: [1]\n",
 		"no YAML":         "host: [\n",
 		"text for a bool": "drop_privileges: perhaps\n",
-		"too large":       "# " + strings.Repeat("x", mostAPIConf),
+		"too large":       "# " + strings.Repeat("x", maxAPIConf),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if conf, err := ReadAPIConf(homeWithAPI(t, text)); err == nil {

@@ -29,8 +29,8 @@ type Auth struct {
 	HigherVersions   bool   // agents may be newer than their manager
 	Force            AuthForce
 	KeyRequest       AuthKeyRequest
-	Wait             time.Duration // auth.timeout_seconds
-	WaitMore         int           // auth.timeout_microseconds
+	WaitSeconds      time.Duration // auth.timeout_seconds
+	WaitMicros       int           // auth.timeout_microseconds
 }
 
 // AuthForce is <force>: the conditions under which a new agent may replace one with the
@@ -57,7 +57,7 @@ type AuthKeyRequest struct {
 
 // ReadTime returns how long an agent may take to send its request.
 func (a *Auth) ReadTime() time.Duration {
-	return a.Wait + time.Duration(a.WaitMore)*time.Microsecond
+	return a.WaitSeconds + time.Duration(a.WaitMicros)*time.Microsecond
 }
 
 // DefaultCiphers is the default of <ciphers>.
@@ -76,8 +76,8 @@ func defaultAuth() Auth {
 		Force: AuthForce{
 			Enabled: true, KeyMismatch: true, DisconnectedEnabled: true, Disconnected: time.Hour, AfterRegistration: time.Hour,
 		},
-		KeyRequest: AuthKeyRequest{Enabled: true, Timeout: 60, Threads: 1, QueueSize: 1024},
-		Wait:       time.Second,
+		KeyRequest:  AuthKeyRequest{Enabled: true, Timeout: 60, Threads: 1, QueueSize: 1024},
+		WaitSeconds: time.Second,
 	}
 }
 
@@ -97,11 +97,11 @@ func authFields() []field {
 		{path: "auth.use_source_ip", at: func(c *Config) any { return &c.Auth.UseSourceIP }},
 		{path: "auth.purge", at: func(c *Config) any { return &c.Auth.Purge }},
 		{path: "auth.use_password", at: func(c *Config) any { return &c.Auth.UsePassword }},
-		{path: "auth.ciphers", check: given, at: func(c *Config) any { return &c.Auth.Ciphers }},
+		{path: "auth.ciphers", check: notEmpty, at: func(c *Config) any { return &c.Auth.Ciphers }},
 		{path: "auth.ssl_agent_ca", check: anyText, at: func(c *Config) any { return &c.Auth.AgentCA }},
 		{path: "auth.ssl_verify_host", at: func(c *Config) any { return &c.Auth.VerifyHost }},
-		{path: "auth.ssl_manager_cert", check: given, at: func(c *Config) any { return &c.Auth.Certificate }},
-		{path: "auth.ssl_manager_key", check: given, at: func(c *Config) any { return &c.Auth.CertificateKey }},
+		{path: "auth.ssl_manager_cert", check: notEmpty, at: func(c *Config) any { return &c.Auth.Certificate }},
+		{path: "auth.ssl_manager_key", check: notEmpty, at: func(c *Config) any { return &c.Auth.CertificateKey }},
 		{path: "auth.ssl_auto_negotiate", at: func(c *Config) any { return &c.Auth.AutoNegotiate }},
 		{path: "auth.force.enabled", at: func(c *Config) any { return &c.Auth.Force.Enabled }},
 		{path: "auth.force.key_mismatch", at: func(c *Config) any { return &c.Auth.Force.KeyMismatch }},
@@ -133,8 +133,8 @@ func keyRequestFields() []field {
 // authOptionFields returns the internal options of enrolment.
 func authOptionFields() []field {
 	return []field{
-		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.Wait }},
-		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.WaitMore }},
+		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.WaitSeconds }},
+		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.WaitMicros }},
 	}
 }
 
@@ -169,7 +169,7 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 		case "ipv6": // the only flag that Wazuh accepts in any letter case
 			d.set(at[path], strings.ToLower(option.Text), option.Line)
 		default:
-			d.one(option, path, at)
+			d.setOption(option, path, at)
 		}
 	}
 	d.authDone()
@@ -196,11 +196,11 @@ func (d *daemonReader) resetAuth(section *ossecxml.Element) {
 // part reads the options in a child element of <auth>.
 func (d *daemonReader) part(part *ossecxml.Element, path string, at map[string]*field) {
 	for _, option := range part.Children {
-		d.one(option, path+"."+option.Name, at)
+		d.setOption(option, path+"."+option.Name, at)
 	}
 }
 
-func (d *daemonReader) one(option *ossecxml.Element, path string, at map[string]*field) {
+func (d *daemonReader) setOption(option *ossecxml.Element, path string, at map[string]*field) {
 	if f := at[path]; f != nil {
 		d.set(f, option.Text, option.Line)
 		return
@@ -220,7 +220,7 @@ func (d *daemonReader) force(part *ossecxml.Element, at map[string]*field) {
 			}
 			d.set(at[disconnectedEnabled], enabled, option.Line)
 		}
-		d.one(option, "auth.force."+option.Name, at)
+		d.setOption(option, "auth.force."+option.Name, at)
 	}
 }
 
@@ -274,7 +274,7 @@ func (c *Config) authRelations() []Problem {
 }
 
 // notEmpty rejects an empty text.
-func given(text string) error {
+func notEmpty(text string) error {
 	if text == "" {
 		return errors.New("is empty")
 	}

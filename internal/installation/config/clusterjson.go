@@ -38,7 +38,7 @@ func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {
 	items := itemsDecoder{decoder: d, items: &c.Items, overlay: overlay}
 	d.special["files"] = items.files
 	d.object(root, "")
-	items.together()
+	items.checkOverlaps()
 }
 
 // sendsGroupFiles recognises the cluster.json of releases before 4.4, whose workers

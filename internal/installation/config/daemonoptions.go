@@ -52,7 +52,7 @@ func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	if c.EnrolmentEmbedded() {
 		missing = append(missing, authOptionFields()...)
 	}
-	if c.listenerOurs() {
+	if c.ownsListener() {
 		missing = append(missing, remoteOptionFields()...)
 	}
 	if c.AnalysisEmbedded() {

@@ -34,7 +34,7 @@ func tableOf(fields []field) map[string]*field {
 // wins.
 func (d *daemonReader) all(roots []*ossecxml.Element) {
 	agentDB, enrolment := d.config.AgentDBEmbedded(), d.config.Testudo.Services.Enrolment != External
-	listener := d.config.listenerOurs()
+	listener := d.config.ownsListener()
 	at := tableOf(append(agentFields(), databaseFields()...))
 	analysis := d.config.AnalysisEmbedded()
 	isRead := map[string]bool{

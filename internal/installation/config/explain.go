@@ -38,11 +38,11 @@ func (c *Config) Explain() []Setting {
 	if c.AgentDBEmbedded() {
 		tables = append([][]field{databaseFields(), optionFields()}, tables...)
 	}
-	if c.listenerOurs() {
+	if c.ownsListener() {
 		tables = append([][]field{remoteOptionFields()}, tables...)
 		c.explainRemote(add)
 	}
-	if c.AgentDBEmbedded() || c.listenerOurs() {
+	if c.AgentDBEmbedded() || c.ownsListener() {
 		tables = append([][]field{agentFields()}, tables...)
 	}
 	if c.AnalysisEmbedded() {

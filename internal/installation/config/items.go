@@ -191,7 +191,7 @@ func badDirectory(key string) string {
 
 // checkOverlaps rejects items that include ossec.conf, a node's own directories or
 // another item.
-func (d *itemsDecoder) together() {
+func (d *itemsDecoder) checkOverlaps() {
 	line := func(key string) int {
 		_, line := d.config.place(0, "files."+key)
 		return line

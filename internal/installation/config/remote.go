@@ -109,11 +109,11 @@ func defaultMonitor() MonitorOptions { return MonitorOptions{Report: true} }
 // ListenerEmbedded reports whether this node itself accepts agents or syslog: the
 // service isn't external and ossec.conf has a section <remote>.
 func (c *Config) ListenerEmbedded() bool {
-	return c.listenerOurs() && (c.Remote.Secure != nil || len(c.Remote.Syslog) > 0)
+	return c.ownsListener() && (c.Remote.Secure != nil || len(c.Remote.Syslog) > 0)
 }
 
 // ownsListener reports whether the listener service is not external.
-func (c *Config) listenerOurs() bool { return c.Testudo.Services.Listener != External }
+func (c *Config) ownsListener() bool { return c.Testudo.Services.Listener != External }
 
 // remoteOptionFields returns the internal options of the listener and the agent
 // monitor. Times are in seconds.

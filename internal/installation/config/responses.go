@@ -14,15 +14,15 @@ func responseFields() []field {
 	command := func(c *Config) *ResponseCommand { return last(c.Analysis.Commands) }
 	response := func(c *Config) *ActiveResponse { return last(c.Analysis.Responses) }
 	return []field{
-		{path: "command.name", check: given, at: func(c *Config) any { return &command(c).Name }},
-		{path: "command.executable", check: given, at: func(c *Config) any { return &command(c).Executable }},
+		{path: "command.name", check: notEmpty, at: func(c *Config) any { return &command(c).Name }},
+		{path: "command.executable", check: notEmpty, at: func(c *Config) any { return &command(c).Executable }},
 		{path: "command.extra_args", check: anyText, at: func(c *Config) any { return &command(c).ExtraArgs }},
 		{path: "command.timeout_allowed", at: func(c *Config) any { return &command(c).TimeoutAllowed }},
-		{path: "active-response.command", check: given, at: func(c *Config) any { return &response(c).Command }},
-		{path: "active-response.location", check: given, at: func(c *Config) any { return &response(c).Location }},
-		{path: "active-response.agent_id", check: given, at: func(c *Config) any { return &response(c).AgentID }},
-		{path: "active-response.rules_id", check: given, at: func(c *Config) any { return &response(c).RulesID }},
-		{path: "active-response.rules_group", check: given, at: func(c *Config) any { return &response(c).RulesGroup }},
+		{path: "active-response.command", check: notEmpty, at: func(c *Config) any { return &response(c).Command }},
+		{path: "active-response.location", check: notEmpty, at: func(c *Config) any { return &response(c).Location }},
+		{path: "active-response.agent_id", check: notEmpty, at: func(c *Config) any { return &response(c).AgentID }},
+		{path: "active-response.rules_id", check: notEmpty, at: func(c *Config) any { return &response(c).RulesID }},
+		{path: "active-response.rules_group", check: notEmpty, at: func(c *Config) any { return &response(c).RulesGroup }},
 		{path: "active-response.level", max: 20, at: func(c *Config) any { return &response(c).Level }},
 		{path: "active-response.timeout", max: 1e9, at: func(c *Config) any { return &response(c).Timeout }},
 	}
@@ -44,7 +44,7 @@ func (d *daemonReader) command(section *ossecxml.Element) {
 	at := tableOf(responseFields())
 	for _, option := range section.Children {
 		if option.Name != "expect" { // obsolete option
-			d.one(option, "command."+option.Name, at)
+			d.setOption(option, "command."+option.Name, at)
 		}
 	}
 	if c := last(*commands); c.Name == "" || c.Executable == "" {
@@ -78,7 +78,7 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 			if option.Name == "timeout" {
 				option = d.leadingNumber(option)
 			}
-			d.one(option, "active-response."+option.Name, at)
+			d.setOption(option, "active-response."+option.Name, at)
 		}
 	}
 	r := last(*responses)

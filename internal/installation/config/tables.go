@@ -68,7 +68,7 @@ func settingFields() []field {
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "How logs/cluster.log is written: \"text\" (as the original does) or \"json\"."},
 	}
-	return slices.Concat(general, serviceFields(), partFields(), limitFields())
+	return slices.Concat(general, serviceFields(), componentFields(), limitFields())
 }
 
 // serviceFields returns the settings of the section services.
@@ -88,7 +88,7 @@ func serviceFields() []field {
 }
 
 // componentFields returns the settings of the sections for single components.
-func partFields() []field {
+func componentFields() []field {
 	return []field{
 		{path: "agentdb.sql_writes", at: func(c *Config) any { return &c.Testudo.AgentDB.SQLWrites },
 			doc: "Let \"global sql\" on the database socket change data, as the original does."},

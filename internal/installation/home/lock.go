@@ -58,7 +58,7 @@ func lockFor(dir string, node int, program string) (*Hold, error) {
 		}
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
-	if err := sign(file, node, program); err != nil {
+	if err := writeHolder(file, node, program); err != nil {
 		file.Close()
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
@@ -130,9 +130,9 @@ func holder(file *os.File) (pid int, as string) {
 	return pid, as
 }
 
-// sign writes the pid and the program name into the lock file. It gives the file to
+// writeHolder writes the pid and the program name into the lock file. It gives the file to
 // Account, so that a node without root can lock it later.
-func sign(file *os.File, pid int, as string) error {
+func writeHolder(file *os.File, pid int, as string) error {
 	if uid, gid := currentOwner().ids(true); gid >= 0 {
 		if err := file.Chown(uid, gid); err != nil {
 			return err

@@ -22,7 +22,7 @@ func Parse(r io.Reader, limits Limits) ([]*Element, error) {
 }
 
 // openElement is an element whose end tag has not been read yet.
-type open struct {
+type openElement struct {
 	element *Element
 	written string // the name with its case
 	text    strings.Builder
@@ -33,7 +33,7 @@ type parser struct {
 	*source
 	limits   Limits
 	roots    []*Element
-	stack    []*open
+	stack    []*openElement
 	elements int
 }
 
@@ -127,7 +127,7 @@ func (p *parser) tag() error {
 	if len(p.stack) >= p.limits.Depth {
 		return &SyntaxError{Line: line, Text: fmt.Sprintf("elements nested deeper than %d", p.limits.Depth), Err: ErrLimit}
 	}
-	p.stack = append(p.stack, &open{element: element, written: name, from: p.pos})
+	p.stack = append(p.stack, &openElement{element: element, written: name, from: p.pos})
 	return nil
 }
 
