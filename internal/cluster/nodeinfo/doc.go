@@ -1,9 +1,8 @@
-// Package nodeinfo tells which nodes a cluster has and how they are: the
-// answers to get_nodes, get_health and get_hash (docs/nodeinfo.md).
+// Package nodeinfo lists the nodes of a cluster and their health. It answers the
+// commands get_nodes, get_health and get_hash (docs/nodeinfo.md).
 //
-// A master answers from what its parts hold in memory: no database and no other
-// node is asked on the way, so the answer comes when all of them are stuck. A
-// worker asks its master, over the session that it has with it.
+// A master answers get_nodes and get_health from memory, so it answers even when its
+// database or other nodes are stuck. A worker forwards both commands to its master.
 package nodeinfo
 
 import (
@@ -17,7 +16,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Commands between a worker and its master.
+// Commands that a worker sends to its master.
 const (
 	cmdNodes  = "get_nodes"
 	cmdHealth = "get_health"
@@ -37,78 +36,78 @@ type Node struct {
 	Address string `json:"ip"`
 }
 
-// Health is how the nodes are.
+// Health is the answer to get_health.
 type Health struct {
-	Workers int          // how many of Nodes are workers
-	Nodes   []NodeHealth // workers in the order of their connection, then the master
+	Workers int          // the number of workers in Nodes
+	Nodes   []NodeHealth // the workers in the order in which they connected, then the master
 }
 
-// NodeHealth is how one node is, as its master sees it.
+// NodeHealth is the health of one node as the master sees it.
 type NodeHealth struct {
 	Node
-	ActiveAgents int     // agents that report to it and are active
+	ActiveAgents int     // active agents that report to this node
 	Status       *Status // nil for the master
 }
 
-// Status is how the exchanges with a worker stand. A time that is zero stands
-// for what has not happened yet.
+// Status is the state of the exchanges with one worker. A zero time means that the
+// event hasn't happened yet.
 type Status struct {
-	IntegrityFree bool // no check is under way
-	Check         Span // the last comparison that ended
-	Sync          Span // the last package that was sent
+	IntegrityFree bool // no integrity check is running
+	Check         Span // the last completed comparison of files
+	Sync          Span // the last transfer of files
 	Files         Files
-	AgentInfoFree bool // no agents of this worker are being stored
+	AgentInfoFree bool // the master isn't storing agent data from this worker
 	AgentInfo     Transfer
-	Groups        Transfer // of changes, docs/agentsync.md §8
-	FullGroups    Transfer // of everything
+	Groups        Transfer // changed agent groups, docs/agentsync.md §8
+	FullGroups    Transfer // all agent groups
 	LastKeepAlive time.Time
 }
 
-// Span is when something began and ended.
+// Span holds the start and end times of an operation.
 type Span struct{ Started, Ended time.Time }
 
-// Transfer is the last time that agents' data went from one node to the other.
+// Transfer describes the last transfer of agent data between two nodes.
 type Transfer struct {
 	Span
-	Chunks int // that were stored
+	Chunks int // the number of chunks stored
 }
 
 // Files counts the files of a worker's last synchronisation.
 type Files struct {
-	Any                    bool // there was one
+	Any                    bool // at least one synchronisation has started
 	Missing, Extra, Shared int
 }
 
-// The parts of a master that know how the exchanges with a worker stand. ok is
-// false when it is not connected, or not yet.
+// The components that a Master reads from. Each Status method returns false for a
+// worker that isn't connected.
 type (
-	// FileSync is integrity.Master.
+	// FileSync is implemented by integrity.Master.
 	FileSync interface {
 		Status(worker string) (s integrity.Status, ok bool)
 	}
-	// AgentSync is agentinfo.Master.
+	// AgentSync is implemented by agentinfo.Master.
 	AgentSync interface {
 		Status(worker string) (s agentinfo.Status, ok bool)
 	}
-	// GroupSync is agentgroups.Master.
+	// GroupSync is implemented by agentgroups.Master.
 	GroupSync interface {
 		Status(worker string) (s agentgroups.WorkerStatus, ok bool)
 	}
-	// Agents says from memory how many agents of a node are active.
+	// Agents counts the active agents of a node. It must answer from memory.
 	Agents interface {
 		ActiveAgents(node string) int
 	}
-	// Tree gives the files of this node, as they are now.
+	// Tree returns the current manifest of this node's files.
 	Tree interface {
 		Manifest(ctx context.Context) (*manifest.Manifest, error)
 	}
 )
 
-// MasterConfig is what a master's end needs. Every part but Members may be
-// nil: what it would say has then not happened.
+// MasterConfig configures a Master. Only Members is required; a nil component is
+// reported as idle.
 type MasterConfig struct {
-	Name    string // of this node
-	Version string // that it presents
+	Name    string // this node's name
+	Version string // the version that this node presents to others
 	Address string // the first entry of <nodes>
 
 	Members func() []member.Member
@@ -121,7 +120,7 @@ type MasterConfig struct {
 	Items manifest.Items // in the order of cluster.json
 }
 
-// WorkerConfig is what a worker's end needs.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	Tree  Tree
 	Items manifest.Items

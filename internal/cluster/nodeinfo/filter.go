@@ -12,36 +12,36 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// columns are what is shown of a node, in this order unless asked otherwise.
+// columns are the fields of a node in the answer to get_nodes, in their default order.
 var columns = []string{"name", "type", "version", "ip"}
 
 const (
 	defaultLimit = 500
 	highestLimit = 100_000
-	// maxArgument bounds what is decoded of an argument.
+	// maxArgument bounds the size of a command's argument in bytes.
 	maxArgument = 1 << 20
 )
 
-// NodeFilter says which nodes are wanted, in which order and what of them. Its
-// zero value wants everything.
+// NodeFilter selects, sorts and pages nodes. The zero value selects all columns of all
+// nodes.
 type NodeFilter struct {
-	Names  []string // nil: all; one that is not known is an error
-	Type   string   // "master", "worker"; "" and "all": both
-	Search string   // a text that any of the values contains, whatever the case
-	Not    bool     // that none of them contains
+	Names  []string // nil selects all nodes; an unknown name is an error
+	Type   string   // "master" or "worker"; "" and "all" select both
+	Search string   // keeps nodes with a column that contains this text, ignoring case
+	Not    bool     // inverts Search
 
-	Select   []string // columns; nil: all
-	Distinct bool     // of equal ones only the first
+	Select   []string // the columns to return; nil selects all
+	Distinct bool     // drops duplicates
 
-	Sort       []string // columns; nil: master first, then workers by their connection
+	Sort       []string // columns; if nil, the master comes first, then workers in connection order
 	Descending bool
 
 	Offset int
-	Limit  int // 0: none
+	Limit  int // 0 means no limit
 }
 
-// ParseNodeFilter reads the argument of get_nodes (docs/nodeinfo.md §1). The
-// error is a *fault.Error.
+// ParseNodeFilter parses the argument of get_nodes (docs/nodeinfo.md §1). The error is
+// a *fault.Error.
 func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	f := NodeFilter{Limit: defaultLimit}
 	if len(argument) > maxArgument {
@@ -69,7 +69,7 @@ func bad(format string, args ...any) error {
 
 func isNull(value json.RawMessage) bool { return string(value) == "null" }
 
-// filterKeys are the members of the argument.
+// filterKeys maps each key of the get_nodes argument to its parser.
 var filterKeys = map[string]func(f *NodeFilter, value json.RawMessage) error{
 	"filter_node": func(f *NodeFilter, value json.RawMessage) error {
 		var text string
@@ -93,7 +93,7 @@ var filterKeys = map[string]func(f *NodeFilter, value json.RawMessage) error{
 	"distinct": func(f *NodeFilter, value json.RawMessage) error { return decode("distinct", value, &f.Distinct, true) },
 }
 
-// decode reads a value; null leaves what is there, where it is allowed.
+// decode unmarshals value. JSON null is an error unless orNull is set.
 func decode(key string, value json.RawMessage, into any, orNull bool) error {
 	if err := json.Unmarshal(value, into); err != nil || isNull(value) && !orNull {
 		return bad("get_nodes: '%s' has a wrong type", key)
@@ -101,7 +101,8 @@ func decode(key string, value json.RawMessage, into any, orNull bool) error {
 	return nil
 }
 
-// decodeTexts reads null or a list of texts; a list without any is not null.
+// decodeTexts unmarshals null or a list of strings. An empty list yields a non-nil
+// slice.
 func decodeTexts(key string, value json.RawMessage, into *[]string) error {
 	if err := decode(key, value, into, true); err != nil {
 		return err
@@ -162,7 +163,7 @@ func readSearch(f *NodeFilter, value json.RawMessage) error {
 	return decode("search.value", search["value"], &f.Search, true)
 }
 
-// check finds what no node could make right.
+// check validates the parts of the filter that don't depend on which nodes exist.
 func (f *NodeFilter) check() error {
 	if wrong := strange(f.Select); len(wrong) > 0 {
 		e := fault.New(fault.BadSelect, strings.Join(wrong, ", "))
@@ -185,7 +186,7 @@ func (f *NodeFilter) check() error {
 	return nil
 }
 
-// strange gives the names that are no columns, each once.
+// strange returns the names that aren't columns, without duplicates.
 func strange(names []string) (wrong []string) {
 	for _, name := range names {
 		if !slices.Contains(columns, name) && !slices.Contains(wrong, name) {
@@ -195,7 +196,7 @@ func strange(names []string) (wrong []string) {
 	return wrong
 }
 
-// JSON is the filter as get_nodes takes it.
+// JSON encodes the filter as an argument of get_nodes.
 func (f NodeFilter) JSON() ([]byte, error) {
 	type sort struct {
 		Fields []string `json:"fields"`

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ruleset are the keys of the items that get_hash tells of.
+// ruleset holds the directories that get_hash covers, as keys of manifest items.
 var ruleset = map[string]bool{"etc/rules/": true, "etc/decoders/": true, "etc/lists/": true}
 
 // hashes answers get_hash.
@@ -17,8 +17,8 @@ type hashes struct {
 	items manifest.Items
 }
 
-// answer is the JSON object path to hash of the node's own rules, decoders and
-// lists, item by item.
+// answer returns a JSON object that maps the path of each rule, decoder and list file
+// to its hash. Directories appear in the order of h.items.
 func (h hashes) answer(ctx context.Context) ([]byte, error) {
 	if h.tree == nil {
 		return []byte("{}"), nil

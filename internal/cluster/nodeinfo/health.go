@@ -9,24 +9,24 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// notYet stands for a date of what has not happened.
+// notYet is the date that get_health shows for an event that hasn't happened.
 const notYet = "n/a"
 
-// HealthFilter says whose health is wanted.
+// HealthFilter selects the nodes for get_health.
 type HealthFilter struct {
-	everybody bool // the master too
+	everybody bool // all workers and the master
 	workers   bool
 	wanted    func(name string) bool
 }
 
-// Everybody wants all workers and the master.
+// Everybody returns a filter that selects all workers and the master.
 func Everybody() HealthFilter { return HealthFilter{everybody: true} }
 
-// Named wants the nodes of these names; those that nobody has are left out.
+// Named returns a filter that selects nodes by name. Unknown names are ignored.
 func Named(names []string) HealthFilter { return HealthFilter{wanted: contains(names)} }
 
-// ParseHealthFilter reads the argument of get_health (docs/nodeinfo.md §2). The
-// error is a *fault.Error.
+// ParseHealthFilter parses the argument of get_health (docs/nodeinfo.md §2). The error
+// is a *fault.Error.
 func ParseHealthFilter(argument []byte) (HealthFilter, error) {
 	if len(argument) > maxArgument {
 		return HealthFilter{}, bad("get_health: the argument has more than %d bytes", maxArgument)
@@ -61,7 +61,7 @@ func (f *HealthFilter) has(name string) bool { return f.everybody || f.wanted !=
 
 func (f *HealthFilter) worker(name string) bool { return f.workers || f.has(name) }
 
-// AppendJSON writes the answer of get_health.
+// AppendJSON appends h to dst in the format of get_health.
 func (h Health) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"n_connected_nodes": `...)
 	dst = append(appendInt(dst, h.Workers), `, "nodes": {`...)
@@ -124,7 +124,8 @@ func (t Transfer) append(dst []byte, name, end string) []byte {
 	return append(appendInt(dst, t.Chunks), '}')
 }
 
-// append writes the counts; before there were any the original has one more.
+// append appends the counts as JSON. Before the first synchronisation, Wazuh uses
+// another key order and adds "extra_valid".
 func (f Files) append(dst []byte) []byte {
 	if !f.Any {
 		return append(dst, `{"missing": 0, "shared": 0, "extra": 0, "extra_valid": 0}`...)
@@ -135,8 +136,8 @@ func (f Files) append(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// appendDate writes a date in UTC, always with six decimals:
-// "2006-01-02T15:04:05.000000Z". By hand it takes a third of the time.
+// appendDate appends t in UTC with six decimals, as in "2006-01-02T15:04:05.000000Z".
+// It is three times as fast as time.AppendFormat.
 func appendDate(dst []byte, t time.Time) []byte {
 	if t.IsZero() {
 		return append(dst, `"`+notYet+`"`...)
@@ -154,7 +155,7 @@ func appendDate(dst []byte, t time.Time) []byte {
 	return append(dst, `Z"`...)
 }
 
-// appendDigits writes the last digits of a number that is not negative.
+// appendDigits appends the last digits of n, padded with zeros. n must not be negative.
 func appendDigits(dst []byte, n, digits int) []byte {
 	var text [6]byte
 	for i := digits - 1; i >= 0; i-- {

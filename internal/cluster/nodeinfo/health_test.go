@@ -113,7 +113,7 @@ func TestAppendDate(t *testing.T) {
 	}
 }
 
-// bed joins a worker's end to its master's.
+// bed returns a Worker that is connected to m, and a function that disconnects it.
 func bed(t *testing.T, m *Master) (w *Worker, stop func()) {
 	t.Helper()
 	w = NewWorker(WorkerConfig{})

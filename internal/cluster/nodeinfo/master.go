@@ -8,19 +8,20 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// Master is the master's end.
+// Master answers the commands of this package on the master node.
 type Master struct {
 	cfg    MasterConfig
 	hashes hashes
 	asked  recentFilters
 }
 
-// NewMaster returns the master's end over the parts of the node.
+// NewMaster returns a Master that reads from the components in cfg.
 func NewMaster(cfg MasterConfig) *Master {
 	return &Master{cfg: cfg, hashes: hashes{cfg.Tree, cfg.Items}}
 }
 
-// Offer implements member.Exchange: workers ask what their own clients ask.
+// Offer implements member.Exchange. It serves the commands that workers forward for
+// their local clients.
 func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	answer := func(f func(context.Context, []byte) ([]byte, error)) session.Handler {
 		return func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
@@ -33,8 +34,8 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// Nodes lists the nodes that the filter wants; total counts them before offset
-// and limit. The error is a *fault.Error.
+// Nodes returns the nodes that f selects, and their total before offset and limit
+// apply. The error is a *fault.Error.
 func (m *Master) Nodes(f NodeFilter) (nodes []Node, total int, err error) {
 	members := m.cfg.Members()
 	all := make([]Node, 0, len(members)+1)
@@ -66,7 +67,7 @@ func (m *Master) GetNodes(_ context.Context, filter []byte) ([]byte, error) {
 	return f.appendNodes(make([]byte, 0, 48+nodeBytes*len(nodes)), nodes, total), nil
 }
 
-// List is Nodes with what is shown of each, in JSON.
+// List is like Nodes, but returns each node as a JSON object with the selected columns.
 func (m *Master) List(_ context.Context, f NodeFilter) (items []json.RawMessage, total int, err error) {
 	nodes, total, err := m.Nodes(f)
 	if err != nil {
@@ -75,7 +76,7 @@ func (m *Master) List(_ context.Context, f NodeFilter) (items []json.RawMessage,
 	return f.items(nodes), total, nil
 }
 
-// Names are those of all nodes, the master's first.
+// Names returns the names of the master and all connected workers, in that order.
 func (m *Master) Names(context.Context) ([]string, error) {
 	members := m.cfg.Members()
 	names := append(make([]string, 0, len(members)+1), m.cfg.Name)
@@ -96,7 +97,7 @@ func (m *Master) nodeFilter(argument []byte) (NodeFilter, error) {
 	return f, err
 }
 
-// Health tells how the nodes are that the filter wants.
+// Health returns the health of the nodes that f selects.
 func (m *Master) Health(f HealthFilter) Health {
 	var h Health
 	members := m.cfg.Members()
@@ -113,7 +114,7 @@ func (m *Master) Health(f HealthFilter) Health {
 	return h
 }
 
-// HealthOf is Health of the nodes named, or of all when names is nil.
+// HealthOf returns the health of the named nodes, or of all nodes if names is nil.
 func (m *Master) HealthOf(names []string) Health {
 	if names == nil {
 		return m.Health(Everybody())
@@ -131,8 +132,8 @@ func (m *Master) GetHealth(_ context.Context, filter []byte) ([]byte, error) {
 	return h.AppendJSON(make([]byte, 0, 64+1280*len(h.Nodes))), nil
 }
 
-// GetHash answers get_hash with JSON: path to hash of this node's own rules,
-// decoders and lists.
+// GetHash answers get_hash with a JSON object that maps this node's rule, decoder and
+// list files to their hashes.
 func (m *Master) GetHash(ctx context.Context) ([]byte, error) { return m.hashes.answer(ctx) }
 
 func (m *Master) activeAgents(node string) int {

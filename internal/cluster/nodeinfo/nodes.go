@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// apply picks those of all nodes that the filter wants. total counts them
-// before offset and limit. Columns that are not selected are empty.
+// apply returns the nodes that f selects, and their total before offset and limit
+// apply. Columns that aren't selected are empty.
 func (f *NodeFilter) apply(all []Node) (nodes []Node, total int, err error) {
 	if err := f.check(); err != nil {
 		return nil, 0, err
@@ -43,8 +43,7 @@ func (f *NodeFilter) apply(all []Node) (nodes []Node, total int, err error) {
 	return nodes, total, nil
 }
 
-// named gives the nodes of the names and the type wanted, in a list that is the
-// caller's.
+// named returns a new slice of the nodes that match f.Names and f.Type.
 func (f *NodeFilter) named(all []Node) ([]Node, error) {
 	var known map[string]bool
 	if len(f.Names) > 0 {
@@ -69,7 +68,7 @@ func (f *NodeFilter) named(all []Node) ([]Node, error) {
 	return nodes, nil
 }
 
-// contains gives a quick test for being in a list.
+// contains returns a membership test for list. It uses a map if the list is long.
 func contains(list []string) func(string) bool {
 	if len(list) <= 8 {
 		return func(s string) bool { return slices.Contains(list, s) }
@@ -112,8 +111,8 @@ func unique(nodes []Node) []Node {
 	})
 }
 
-// sort orders the nodes by the columns wanted, whatever the case; equal ones
-// stay as they were.
+// sort sorts nodes stably by the columns in f.Sort, ignoring case. Versions are
+// compared numerically.
 func (f *NodeFilter) sort(nodes []Node) {
 	if len(f.Sort) == 0 {
 		return
@@ -137,7 +136,7 @@ func (f *NodeFilter) sort(nodes []Node) {
 	})
 }
 
-// shown are the columns of an answer, in its order.
+// shown returns the columns of the answer in order, without duplicates.
 func (f *NodeFilter) shown() []string {
 	if len(f.Select) == 0 {
 		return columns
@@ -146,7 +145,7 @@ func (f *NodeFilter) shown() []string {
 	return slices.DeleteFunc(slices.Clone(f.Select), func(c string) bool { twice := seen[c]; seen[c] = true; return twice })
 }
 
-// appendNodes writes the answer of get_nodes.
+// appendNodes appends the answer to get_nodes to dst.
 func (f *NodeFilter) appendNodes(dst []byte, nodes []Node, total int) []byte {
 	show := f.shown()
 	dst = append(dst, `{"items": [`...)
@@ -160,7 +159,7 @@ func (f *NodeFilter) appendNodes(dst []byte, nodes []Node, total int) []byte {
 	return append(appendInt(dst, total), '}')
 }
 
-// items are the nodes as they stand in the answer.
+// items encodes each node as it appears in the answer to get_nodes.
 func (f *NodeFilter) items(nodes []Node) []json.RawMessage {
 	show := f.shown()
 	list := make([]json.RawMessage, len(nodes))
@@ -173,10 +172,10 @@ func (f *NodeFilter) items(nodes []Node) []json.RawMessage {
 	return list
 }
 
-// nodeBytes is how long most nodes are in an answer, at most.
+// nodeBytes estimates the size of one encoded node, for sizing buffers.
 const nodeBytes = 96
 
-// append writes columns of a node.
+// append appends the given columns of n as a JSON object.
 func (n *Node) append(dst []byte, show []string) []byte {
 	dst = append(dst, '{')
 	for k, column := range show {

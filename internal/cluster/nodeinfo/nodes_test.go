@@ -134,7 +134,8 @@ func TestNodeFilter_TravelsWhole(t *testing.T) {
 	}
 }
 
-// A thousand names of a thousand nodes are found as quickly as one.
+// A filter with a thousand names selects the right nodes; a list this long is looked up
+// in a map.
 func TestNodes_ManyNames(t *testing.T) {
 	w := small()
 	var names []string

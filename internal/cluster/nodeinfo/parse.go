@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ParseNodes reads an answer to get_nodes.
+// ParseNodes parses an answer to get_nodes.
 func ParseNodes(answer []byte) (nodes []Node, total int, err error) {
 	var doc struct {
 		Items []Node `json:"items"`
@@ -19,7 +19,7 @@ func ParseNodes(answer []byte) (nodes []Node, total int, err error) {
 	return doc.Items, doc.Total, nil
 }
 
-// ParseHealth reads an answer to get_health. The nodes stay in their order.
+// ParseHealth parses an answer to get_health and keeps the order of the nodes.
 func ParseHealth(answer []byte) (Health, error) {
 	var doc struct {
 		Workers int         `json:"n_connected_nodes"`
@@ -31,7 +31,7 @@ func ParseHealth(answer []byte) (Health, error) {
 	return Health{Workers: doc.Workers, Nodes: doc.Nodes}, nil
 }
 
-// orderedList is an object of nodes by name, in its order.
+// orderedList decodes a JSON object of nodes, keyed by name, and keeps their order.
 type orderedList []NodeHealth
 
 func (l *orderedList) UnmarshalJSON(data []byte) error {
@@ -40,7 +40,7 @@ func (l *orderedList) UnmarshalJSON(data []byte) error {
 		return fmt.Errorf("nodes: no object")
 	}
 	for dec.More() {
-		if _, err := dec.Token(); err != nil { // the name stands in info, too
+		if _, err := dec.Token(); err != nil { // skip the key; "info" repeats the name
 			return err
 		}
 		var n wireHealth
@@ -52,7 +52,7 @@ func (l *orderedList) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// wireHealth is a node's health as it travels.
+// wireHealth is the JSON form of one node in an answer to get_health.
 type wireHealth struct {
 	Info struct {
 		Node
@@ -98,7 +98,7 @@ func (s groupSpan) transfer() Transfer {
 	return Transfer{Span{time.Time(s.Started), time.Time(s.Ended)}, s.Chunks}
 }
 
-// date is a time as it travels, zero for what has not happened.
+// date decodes a time of get_health. "n/a" becomes the zero time.
 type date time.Time
 
 func (d *date) UnmarshalJSON(data []byte) error {

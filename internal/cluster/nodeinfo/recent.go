@@ -3,14 +3,15 @@ package nodeinfo
 import "sync/atomic"
 
 const (
-	// keptFilters is how many arguments of get_nodes are kept as they were read:
-	// clients, and our own functions, ask the same again and again.
+	// keptFilters is the number of parsed get_nodes arguments in the cache. Clients
+	// tend to repeat the same few arguments.
 	keptFilters = 8
-	// maxKept bounds one argument.
+	// maxKept is the size in bytes of the largest argument that is cached.
 	maxKept = 4 << 10
 )
 
-// recentFilters are the last arguments of get_nodes. Its zero value has none.
+// recentFilters caches the most recently parsed arguments of get_nodes. The zero value
+// is an empty cache.
 type recentFilters struct {
 	next atomic.Uint32
 	list [keptFilters]atomic.Pointer[askedNodes]
@@ -21,8 +22,8 @@ type askedNodes struct {
 	filter   NodeFilter
 }
 
-// find gives the filter of an argument that was kept; nobody may change what it
-// refers to.
+// find returns the cached filter for an argument. The caller must not modify its
+// slices.
 func (r *recentFilters) find(argument []byte) (f NodeFilter, ok bool) {
 	for i := range r.list {
 		if a := r.list[i].Load(); a != nil && a.argument == string(argument) {
@@ -32,7 +33,7 @@ func (r *recentFilters) find(argument []byte) (f NodeFilter, ok bool) {
 	return f, false
 }
 
-// keep takes the place of the oldest.
+// keep caches a filter in place of the oldest one, unless the argument is too long.
 func (r *recentFilters) keep(argument []byte, f NodeFilter) {
 	if len(argument) <= maxKept {
 		place := r.next.Add(1) % keptFilters

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// recordedHealth is one answer of a real master with all its nodes.
+// recordedHealth returns a recorded answer of a Wazuh master that lists all its nodes.
 func recordedHealth(t *testing.T) Health {
 	t.Helper()
 	h, err := ParseHealth([]byte(recorded(t, "master-007")[1].Text))
@@ -22,7 +22,8 @@ func recordedHealth(t *testing.T) Health {
 	return h
 }
 
-// A real master's answers are ours, to the byte, when our parts know the same.
+// Given the same cluster state, our answers equal those of a Wazuh master byte for
+// byte.
 func TestReplay_LocalSocketOfMaster(t *testing.T) {
 	master := of(recordedHealth(t)).master()
 	for _, name := range []string{"master-000", "master-001", "master-004", "master-006", "master-007"} {
@@ -44,7 +45,7 @@ func TestReplay_LocalSocketOfMaster(t *testing.T) {
 	}
 }
 
-// The same of what a real worker asked its master.
+// Our answers to the recorded requests of a Wazuh worker equal those of its master.
 func TestReplay_Worker(t *testing.T) {
 	var asked []pairtest.Recorded
 	n := 0

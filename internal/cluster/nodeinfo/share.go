@@ -9,13 +9,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// shared has one question of a kind on its way to the master at a time. Who asks
-// the same meanwhile waits for the next one, which goes for all of them: the
-// answer is never older than the question.
+// shared combines identical requests to the master. While a request is in flight, later
+// callers wait and then share the next one, so no caller gets an answer that is older
+// than its call.
 type shared struct {
 	mu sync.Mutex
-	// open has the questions on their way; with each those who wait for the next,
-	// nil for nobody.
+	// open has an entry for each request in flight. The value holds the callers that
+	// wait for the next request, or is nil if there are none.
 	open map[question]*waiters
 }
 
@@ -25,7 +25,8 @@ type question struct {
 	argument string
 }
 
-// waiters get one answer. answer and err are there when done is closed.
+// waiters is the result that a group of callers shares. answer and err are valid once
+// done is closed.
 type waiters struct {
 	done   chan struct{}
 	answer []byte
@@ -37,8 +38,8 @@ func (w *waiters) end(answer []byte, err error) {
 	close(w.done)
 }
 
-// ask gives the answer to a question, which several callers may get: it must not
-// be changed. The error is a *fault.Error.
+// ask returns the master's answer to q. The answer may be shared and must not be
+// modified. The error is a *fault.Error.
 func (s *shared) ask(ctx context.Context, q question) ([]byte, error) {
 	w := s.join(q)
 	select {
@@ -49,7 +50,8 @@ func (s *shared) ask(ctx context.Context, q question) ([]byte, error) {
 	}
 }
 
-// join enters a caller among those who wait for the next answer.
+// join adds the caller to the group that waits for the next answer to q, and starts a
+// request if none is in flight.
 func (s *shared) join(q question) *waiters {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +70,7 @@ func (s *shared) join(q question) *waiters {
 	return w
 }
 
-// work asks as long as somebody waits.
+// work repeats the request until no caller is waiting.
 func (s *shared) work(ctx context.Context, q question) {
 	for {
 		s.mu.Lock()
@@ -84,7 +86,7 @@ func (s *shared) work(ctx context.Context, q question) {
 	}
 }
 
-// request asks the master.
+// request sends q to the master and returns its answer.
 func (q question) request(ctx context.Context) ([]byte, error) {
 	answer, err := q.master.Request(ctx, q.command, []byte(q.argument))
 	if errors.Is(err, session.ErrClosed) {

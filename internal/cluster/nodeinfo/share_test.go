@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// slowMaster counts what it is asked, and takes a second to answer with the count.
+// slowMaster answers each get_health after one second with the request's sequence
+// number.
 type slowMaster struct {
 	mu    sync.Mutex
 	asked int
@@ -32,7 +33,7 @@ func (m *slowMaster) offer(_ *session.Session, mux *session.Mux) func(context.Co
 	return nil
 }
 
-// empty demands that no question is left.
+// empty fails the test if a request is still in flight.
 func (s *shared) empty(t *testing.T) {
 	t.Helper()
 	synctest.Wait()
@@ -43,8 +44,8 @@ func (s *shared) empty(t *testing.T) {
 	}
 }
 
-// Callers of the same share a question, but none gets an answer to a question
-// that was asked before his.
+// Callers with the same argument share a request, but never one that was sent before
+// their call.
 func TestWorker_SharesQuestions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := new(slowMaster)
@@ -67,7 +68,7 @@ func TestWorker_SharesQuestions(t *testing.T) {
 		for range 5 {
 			ask(t.Context(), "null", "3<nil>")
 		}
-		ask(t.Context(), "[]", "2<nil>") // another question does not wait
+		ask(t.Context(), "[]", "2<nil>") // a different argument gets a request of its own
 		ask(impatient, "null", fmt.Sprint("", fault.From(context.Canceled)))
 		leave()
 		callers.Wait()
@@ -80,7 +81,7 @@ func TestWorker_SharesQuestions(t *testing.T) {
 	})
 }
 
-// When the session ends all who wait are told.
+// When the session ends, every waiting caller gets an error.
 func TestWorker_SharedQuestionWithoutAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := new(slowMaster)

@@ -10,11 +10,11 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// tallyEvery is how old the numbers of a Tally get.
+// tallyEvery is the interval between two counts of a Tally.
 const tallyEvery = 10 * time.Second
 
-// Tally is Agents for a node whose agent database is another program's: it
-// counts now and then, so that nobody has to wait for that program.
+// Tally implements Agents for a node whose agent database belongs to another program.
+// It counts in the background, so that requests never wait for that program.
 type Tally struct {
 	count  func(context.Context) (map[string]map[agent.Status]int, error)
 	log    *slog.Logger
@@ -22,13 +22,13 @@ type Tally struct {
 	latest atomic.Pointer[map[string]map[agent.Status]int]
 }
 
-// NewTally returns a tally. count gives the agents but agent 0, by the node they
-// report to.
+// NewTally returns a Tally. count must return the number of agents by node and state,
+// without agent 0.
 func NewTally(count func(context.Context) (map[string]map[agent.Status]int, error), log *slog.Logger) *Tally {
 	return &Tally{count: count, log: log}
 }
 
-// ActiveAgents implements Agents: 0 before the first count.
+// ActiveAgents implements Agents. It returns 0 before the first count.
 func (t *Tally) ActiveAgents(node string) int {
 	if latest := t.latest.Load(); latest != nil {
 		return (*latest)[node][agent.Active]
@@ -36,7 +36,7 @@ func (t *Tally) ActiveAgents(node string) int {
 	return 0
 }
 
-// Run counts until ctx ends. It returns nil.
+// Run counts the agents periodically until ctx ends, and then returns nil.
 func (t *Tally) Run(ctx context.Context) error {
 	tick := time.NewTicker(tallyEvery)
 	defer tick.Stop()

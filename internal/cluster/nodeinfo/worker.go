@@ -10,17 +10,18 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Worker is the worker's end: it asks the master.
+// Worker answers the commands of this package on a worker. It forwards all but get_hash
+// to the master.
 type Worker struct {
 	hashes hashes
 	asking shared
 	master atomic.Pointer[session.Session] // nil when not connected
 }
 
-// NewWorker returns the worker's end.
+// NewWorker returns a Worker. It has no master until Offer gives it a session.
 func NewWorker(cfg WorkerConfig) *Worker { return &Worker{hashes: hashes{cfg.Tree, cfg.Items}} }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
 	return func(ctx context.Context) {
 		w.master.Store(s)
@@ -29,34 +30,34 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	}
 }
 
-// ask gives the master's answer; its error, or that there is no master, is a
-// *fault.Error.
+// ask forwards a command to the master and returns the answer. The error is a
+// *fault.Error, also if the worker isn't connected.
 func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
 	s := w.master.Load()
 	if s == nil {
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	q := question{s, command, string(argument)}
-	if len(argument) > maxKept { // nobody asks the same
+	if len(argument) > maxKept { // too long to be repeated by another caller
 		return q.request(ctx)
 	}
 	return w.asking.ask(ctx, q)
 }
 
-// GetNodes gives the master's answer to get_nodes. The error is a *fault.Error.
+// GetNodes returns the master's answer to get_nodes. The error is a *fault.Error.
 func (w *Worker) GetNodes(ctx context.Context, filter []byte) ([]byte, error) {
 	return w.ask(ctx, cmdNodes, filter)
 }
 
-// GetHealth gives the master's answer to get_health. The error is a *fault.Error.
+// GetHealth returns the master's answer to get_health. The error is a *fault.Error.
 func (w *Worker) GetHealth(ctx context.Context, filter []byte) ([]byte, error) {
 	return w.ask(ctx, cmdHealth, filter)
 }
 
-// GetHash answers get_hash of this node.
+// GetHash answers get_hash from this node's own files.
 func (w *Worker) GetHash(ctx context.Context) ([]byte, error) { return w.hashes.answer(ctx) }
 
-// Nodes is Master.Nodes, asked of the master.
+// Nodes asks the master for the result of Master.Nodes.
 func (w *Worker) Nodes(ctx context.Context, f NodeFilter) ([]Node, int, error) {
 	argument, err := f.JSON()
 	if err != nil {
@@ -69,7 +70,7 @@ func (w *Worker) Nodes(ctx context.Context, f NodeFilter) ([]Node, int, error) {
 	return ParseNodes(answer)
 }
 
-// List is Master.List, asked of the master.
+// List asks the master for the result of Master.List.
 func (w *Worker) List(ctx context.Context, f NodeFilter) (items []json.RawMessage, total int, err error) {
 	argument, err := f.JSON()
 	if err != nil {
@@ -89,7 +90,7 @@ func (w *Worker) List(ctx context.Context, f NodeFilter) (items []json.RawMessag
 	return nodes.Items, nodes.Total, nil
 }
 
-// Names is Master.Names, asked of the master.
+// Names asks the master for the result of Master.Names.
 func (w *Worker) Names(ctx context.Context) ([]string, error) {
 	nodes, _, err := w.Nodes(ctx, NodeFilter{Select: []string{"name"}})
 	names := make([]string, len(nodes))
@@ -99,7 +100,7 @@ func (w *Worker) Names(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// HealthOf is Master.HealthOf, asked of the master.
+// HealthOf asks the master for the result of Master.HealthOf.
 func (w *Worker) HealthOf(ctx context.Context, names []string) (Health, error) {
 	argument, err := json.Marshal(names)
 	if err != nil {

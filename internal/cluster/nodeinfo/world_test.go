@@ -12,7 +12,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// world is a cluster as its master's parts tell of it.
+// world holds the cluster state that the fake components of a Master report.
 type world struct {
 	name, version, address string
 	members                []member.Member
@@ -67,7 +67,7 @@ func groupStatus(t Transfer) agentgroups.Status {
 	return agentgroups.Status{Started: t.Started, Ended: t.Ended, Chunks: t.Chunks}
 }
 
-// of makes the world that a health tells of.
+// of returns a world whose master reports h.
 func of(h Health) *world {
 	w := &world{status: map[string]*Status{}, active: map[string]int{}}
 	for _, n := range h.Nodes {
@@ -86,7 +86,7 @@ func of(h Health) *world {
 
 var noon = time.Date(2026, 11, 22, 12, 0, 0, 123456000, time.UTC)
 
-// small is a master with two workers, of which w2 has just come.
+// small returns a master with two workers. W2 has only just connected.
 func small() *world {
 	return &world{
 		name: "master", version: "4.7.5", address: "192.0.2.1",
@@ -103,7 +103,8 @@ func small() *world {
 	}
 }
 
-// wantFault demands an error of a number.
+// wantFault fails the test unless err has the error code, and returns it as a
+// *fault.Error.
 func wantFault(t *testing.T, err error, code fault.Code) *fault.Error {
 	t.Helper()
 	if !fault.Has(err, code) {
@@ -112,14 +113,15 @@ func wantFault(t *testing.T, err error, code fault.Code) *fault.Error {
 	return fault.From(err)
 }
 
-// recordedMessage is a message on a local socket of a real node.
+// recordedMessage is a message recorded on the local socket of a Wazuh node.
 type recordedMessage struct {
 	Dir     string `json:"dir"`
 	Command string `json:"command"`
 	Text    string `json:"payload_text"`
 }
 
-// recorded reads what was said on a connection to a real node's local socket.
+// recorded returns the messages of one recorded connection to a Wazuh node's local
+// socket.
 func recorded(t *testing.T, name string) []recordedMessage {
 	t.Helper()
 	return recording.Lines[recordedMessage](t, "golden/local/"+name+".jsonl")

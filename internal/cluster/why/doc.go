@@ -1,9 +1,10 @@
-// Package why says in plain words how a node is and, when it is behind or gone,
-// why, since when, what it waits for and what to do about it (docs/ctl.md §4).
+// Package why explains the state of a node in plain words. If the node is behind or
+// gone, a report gives the cause, since when it has applied, what happens next and what
+// an operator can do (docs/ctl.md §4).
 //
-// A master tells from what it remembers: its table of workers, those who left,
-// those whom it refused, what each exchange met, and the conditions on its own
-// board. A worker tells of itself, and asks its master about everybody.
+// A master reports from memory: its connected, departed and refused workers, the
+// snapshot of each worker's exchanges, and its own conditions. A worker reports on
+// itself and asks its master about all other nodes.
 package why
 
 import (
@@ -18,26 +19,26 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Command is what Testudo nodes and their own clients ask by. The argument is
-// the name of a node, or empty for all nodes.
+// Command requests reports from a Testudo node. The argument is the name of a node, or
+// empty for all nodes.
 const Command = "t_why"
 
-// maxName bounds the argument.
+// maxName bounds the length of the node name in a request, in bytes.
 const maxName = 256
 
-// State is how a node is.
+// State is the overall state of a node.
 type State string
 
 // States, from good to bad.
 const (
 	Well    State = "well"    // connected and in step
-	Behind  State = "behind"  // connected, but something of it is not as it should be
-	Gone    State = "gone"    // it was connected and is not
-	Refused State = "refused" // it wants to connect and may not
-	Unknown State = "unknown" // nothing is known of it
+	Behind  State = "behind"  // connected, but with a warning or a critical finding
+	Gone    State = "gone"    // was connected earlier, but isn't now
+	Refused State = "refused" // tries to connect and is rejected
+	Unknown State = "unknown" // the reporting node has no information about it
 )
 
-// Severity says how much a finding matters.
+// Severity is the importance of a finding.
 type Severity string
 
 // Severities of findings.
@@ -47,34 +48,34 @@ const (
 	Critical Severity = "critical"
 )
 
-// Finding is one thing that is so, or is wrong.
+// Finding is one fact or problem in a report.
 type Finding struct {
 	Severity Severity   `json:"severity"`
 	Text     string     `json:"text"` // one sentence
 	Since    *time.Time `json:"since,omitempty"`
-	Code     fault.Code `json:"error,omitempty"`     // docs/errors.md
-	Waits    string     `json:"waits_for,omitempty"` // what will happen next by itself
-	Remedy   string     `json:"remedy,omitempty"`    // what to do
+	Code     fault.Code `json:"error,omitempty"`     // the error number, see docs/errors.md
+	Waits    string     `json:"waits_for,omitempty"` // the event that the node is waiting for
+	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
 
-	// Only in a master's findings about lost nodes:
+	// These fields are set only in a master's findings about lost nodes.
 	Kind    Kind   `json:"kind,omitempty"`
 	Node    string `json:"node,omitempty"`
 	Address string `json:"address,omitempty"`
 }
 
-// Report is what one node says about a node.
+// Report describes one node from the view of the node named in ToldBy.
 type Report struct {
 	Node     string     `json:"node"`
 	ToldBy   string     `json:"told_by"`
-	At       time.Time  `json:"at,omitzero"` // by the clock of who tells
+	At       time.Time  `json:"at,omitzero"` // by the reporting node's clock
 	State    State      `json:"state"`
-	Since    *time.Time `json:"since,omitempty"` // since when it is in this state
+	Since    *time.Time `json:"since,omitempty"` // when the node entered this state
 	Summary  string     `json:"summary"`         // one sentence
 	Findings []Finding  `json:"findings"`
-	Known    []string   `json:"known,omitempty"` // for an unknown name: names that are known
+	Known    []string   `json:"known,omitempty"` // if the name is unknown, the names of the known nodes
 }
 
-// answer is what travels.
+// answer is the JSON reply to Command.
 type answer struct {
 	Reports []Report `json:"reports"`
 }
@@ -93,7 +94,7 @@ func encode(by string, reports []Report) ([]byte, error) {
 	return text, nil
 }
 
-// Parse reads an answer to Command.
+// Parse parses an answer to Command.
 func Parse(text []byte) ([]Report, error) {
 	var a answer
 	if err := json.Unmarshal(text, &a); err != nil {
@@ -102,7 +103,7 @@ func Parse(text []byte) ([]Report, error) {
 	return a.Reports, nil
 }
 
-// argument reads what was asked for.
+// argument returns the node name in a request, or an error if it is too long.
 func argument(payload []byte) (name string, err error) {
 	if len(payload) > maxName {
 		return "", fault.New(fault.Unspecified, fmt.Sprintf("%s: the name has more than %d bytes", Command, maxName))
@@ -110,8 +111,8 @@ func argument(payload []byte) (name string, err error) {
 	return string(payload), nil
 }
 
-// add takes a finding up and lets the state follow: a warning makes a node that
-// is well be behind.
+// add appends a finding. Any finding other than a note turns the state Well into
+// Behind.
 func (r *Report) add(f Finding) {
 	if r.State == Well && f.Severity != Note {
 		r.State, r.Since = Behind, f.Since
@@ -119,7 +120,7 @@ func (r *Report) add(f Finding) {
 	r.Findings = append(r.Findings, f)
 }
 
-// conditions adds what is up on a board.
+// conditions adds a finding for each condition on the board, with the prefix of.
 func (r *Report) conditions(board *status.Board, of string) {
 	for _, c := range board.All() {
 		severity := Warning
@@ -141,7 +142,7 @@ func (r *Report) components(registry *status.Registry) {
 	}
 }
 
-// sorted puts the worst findings first, else as they came.
+// sorted returns r with its findings sorted stably, the most severe first.
 func (r Report) sorted() Report {
 	rank := map[Severity]int{Critical: 0, Warning: 1, Note: 2}
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return rank[a.Severity] - rank[b.Severity] })
@@ -151,7 +152,7 @@ func (r Report) sorted() Report {
 	return r
 }
 
-// when is a time for JSON, nil for the zero time.
+// when converts t for JSON: UTC in whole milliseconds, or nil for the zero time.
 func when(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
@@ -160,7 +161,7 @@ func when(t time.Time) *time.Time {
 	return &t
 }
 
-// sentence begins with a capital and ends with a stop.
+// sentence capitalises text and ends it with a full stop.
 func sentence(text string) string {
 	if text == "" {
 		return ""
@@ -172,7 +173,7 @@ func sentence(text string) string {
 	return text
 }
 
-// coded is the number of an error and what to do about it.
+// coded returns the error number of f and the advice for it. f may be nil.
 func coded(f *fault.Error) (fault.Code, string) {
 	if f == nil {
 		return 0, ""
@@ -180,7 +181,7 @@ func coded(f *fault.Error) (fault.Code, string) {
 	return f.Code, f.Code.Advice()
 }
 
-// times counts for people.
+// times formats n as "once", "twice" or "N times".
 func times(n int) string {
 	switch n {
 	case 1:

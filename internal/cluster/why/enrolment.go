@@ -8,13 +8,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Enrolment is how a worker's questions for agents' keys go: sendsync.Watch.
+// Enrolment reports failures of the enrolment requests that a worker forwards to its
+// master. sendsync.Watch implements it.
 type Enrolment interface {
 	Problem() status.Problem
 }
 
-// NoKeys says in words why agents that ask a worker for a key get none, since when,
-// and what to do; text is empty when they get theirs, as far as this node knows.
+// NoKeys explains why agents can't enrol at this worker, since when, and what to do
+// about it. text is empty if the worker knows of no problem.
 func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string) {
 	connected := link.Connected()
 	if connected.IsZero() {
@@ -22,7 +23,7 @@ func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string
 			"Bring the way to the master back; meanwhile agents can enrol at the master itself, and at workers that have it."
 	}
 	t := e.Problem()
-	if !t.Exists() || t.Last.Before(connected) { // what a master did before it was started again says nothing of it now
+	if !t.Exists() || t.Last.Before(connected) { // failures in an earlier session no longer matter
 		return "", time.Time{}, ""
 	}
 	return fmt.Sprintf("Agents that ask this node for a key get none: the master's enrolment did not answer %s, last at %s: %s.",
@@ -30,7 +31,7 @@ func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string
 		"See on the master whether enrolment runs: 'testudo doctor' there, or its wazuh-authd where that is the original's."
 }
 
-// enrolment adds that agents cannot enrol here.
+// enrolment adds a warning if agents can't enrol at this worker.
 func (w *Worker) enrolment(r *Report) {
 	if w.cfg.Enrolment == nil {
 		return

@@ -10,12 +10,12 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// lateKeepAlive is how long a worker with default settings may be silent before
-// it is worth a word.
+// lateKeepAlive is how long a worker with default settings may be silent before a
+// report warns about it.
 const lateKeepAlive = 90 * time.Second
 
-// FromHealth makes reports out of what any master, also of 4.7.5, tells of its
-// nodes: of one node, or of all when name is empty.
+// FromHealth builds reports from an answer to get_health, which a Wazuh master can give
+// too. It reports on the named node, or on all nodes if name is empty.
 func FromHealth(name string, h nodeinfo.Health, now time.Time) []Report {
 	master := ""
 	for i := range h.Nodes {
@@ -67,7 +67,7 @@ func fromHealth(n *nodeinfo.NodeHealth, master string, now time.Time) Report {
 	return r.sorted()
 }
 
-// numbered is the number of an error, if it has one.
+// numbered returns the *fault.Error in err's chain, or nil.
 func numbered(err error) *fault.Error {
 	if f, ok := errors.AsType[*fault.Error](err); ok {
 		return f

@@ -18,12 +18,12 @@ type Kind string
 
 // Kinds of lost nodes.
 const (
-	AbsentWorker      Kind = "absent"        // was connected once
-	UndecryptablePeer Kind = "undecryptable" // has another key, so its name is unknown
+	AbsentWorker      Kind = "absent"        // was connected earlier
+	UndecryptablePeer Kind = "undecryptable" // has a different cluster key or clock, so its name is unknown
 	RefusedPeer       Kind = "refused"       // has a wrong name, cluster or version
 )
 
-// maxLost bounds the nodes of one kind that get a finding of their own.
+// maxLost bounds how many lost nodes of each kind get a finding of their own.
 const maxLost = 10
 
 // Lost returns the findings about lost nodes in reports.
@@ -63,7 +63,7 @@ func LostNodes(r Registry) LostSnapshot {
 		counts[kind] = n
 		for i := range min(n, maxLost) {
 			f := finding(i)
-			f.Kind, f.Severity = kind, Warning // the master still does all of its own work
+			f.Kind, f.Severity = kind, Warning // not critical: the master itself still works
 			findings = append(findings, f)
 		}
 		if n > maxLost {
@@ -100,7 +100,8 @@ func forgetHint(name string) string {
 	return fmt.Sprintf("If it is gone for good, run 'testudo ctl forget %s'.", name)
 }
 
-// undecryptablePeer describes a peer, and names absent workers that had its address.
+// undecryptablePeer returns the finding for a peer whose hello can't be decrypted. It
+// names absent workers that had the same address.
 func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 	f := Finding{
 		Address: s.Address, Since: when(s.Since), Code: fault.Decrypt,
@@ -135,5 +136,5 @@ func refusedPeer(r member.Refusal) Finding {
 	}
 }
 
-// stamp formats a time for a sentence.
+// stamp formats t in UTC for use in a sentence.
 func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }

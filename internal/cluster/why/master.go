@@ -16,7 +16,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Registry is member.Master: who is connected and who is not.
+// Registry lists the connected, absent and rejected peers of a master. member.Master
+// implements it.
 type Registry interface {
 	Members() []member.Member
 	Absent() []member.Departure
@@ -25,27 +26,28 @@ type Registry interface {
 	Undecryptable() []member.Stranger
 }
 
-// MasterConfig is what a master's end needs.
+// MasterConfig configures a Master.
 type MasterConfig struct {
 	Name       string
-	Registry   func() Registry // asked only while the node runs
+	Registry   func() Registry // called only while the node runs
 	Snapshot   func(member.Member) nodeinfo.Snapshot
 	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // see integrity.Master.LeftOut
 	Board      *status.Board
-	Silence    time.Duration // after which a silent worker is closed
+	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
 	Components *status.Registry // its Explainers add findings; may be nil
-	// Forget removes all that the master keeps of another node.
+	// Forget deletes everything that the master has stored about another node.
 	Forget func(ctx context.Context, name string) (Outcome, error)
 }
 
-// Master is the master's end.
+// Master answers Command and ForgetCommand on the master node.
 type Master struct{ cfg MasterConfig }
 
-// NewMaster returns the master's end.
+// NewMaster returns a Master that reports from the sources in cfg.
 func NewMaster(cfg MasterConfig) *Master { return &Master{cfg} }
 
-// Offer implements member.Exchange: workers ask for their own clients.
+// Offer implements member.Exchange. It serves the commands that workers forward for
+// their local clients.
 func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Handle(Command, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 		text, err := m.Ask(ctx, payload)
@@ -70,8 +72,8 @@ func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
 	return encode(m.cfg.Name, []Report{m.Report(name)})
 }
 
-// All reports on every known node: absent and refused nodes, the master, and the
-// workers in the order of their connection.
+// All returns a report on every known node: first absent and refused nodes, then the
+// master, then the workers in the order in which they connected.
 func (m *Master) All() (reports []Report) {
 	r := m.cfg.Registry()
 	members := r.Members()
@@ -95,7 +97,7 @@ func (m *Master) All() (reports []Report) {
 	return append(reports, present...)
 }
 
-// Report says how a node is.
+// Report returns the report on the named node.
 func (m *Master) Report(name string) Report {
 	r := m.cfg.Registry()
 	if name == m.cfg.Name {
@@ -119,7 +121,7 @@ func (m *Master) Report(name string) Report {
 	return m.unknown(r, name)
 }
 
-// self reports on the master. Lost nodes come first.
+// self reports on the master itself. Findings about lost nodes come first.
 func (m *Master) self(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: when(m.cfg.Started)}
 	r.conditions(m.cfg.Board, "On this node")
@@ -143,7 +145,7 @@ func (m *Master) self(registry Registry) Report {
 	return r
 }
 
-// departed reports on a worker that was connected.
+// departed reports on a worker that has disconnected.
 func (m *Master) departed(registry Registry, d member.Departure) Report {
 	r := Report{Node: d.Name, ToldBy: m.cfg.Name, State: Gone, Since: when(d.Ended)}
 	r.Summary = fmt.Sprintf("%s is not connected any more.", d.Name)
@@ -166,7 +168,7 @@ func (m *Master) departed(registry Registry, d member.Departure) Report {
 	return r.sorted()
 }
 
-// refusals adds that hellos under a name are refused.
+// refusals adds a finding for each peer that was refused under this node name.
 func (m *Master) refusals(r *Report, registry Registry, name string) {
 	for _, refusal := range registry.Refusals() {
 		if refusal.Name == name {
@@ -185,7 +187,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 	}
 }
 
-// refused reports on a node that has never been let in.
+// refused reports on a node that the master has only ever refused.
 func (m *Master) refused(refusal member.Refusal) Report {
 	r := Report{Node: refusal.Name, ToldBy: m.cfg.Name, State: Refused, Since: when(refusal.Since)}
 	r.Summary = fmt.Sprintf("%s wants to connect and is refused.", logging.Quote(refusal.Name))
@@ -193,11 +195,11 @@ func (m *Master) refused(refusal member.Refusal) Report {
 	return r.sorted()
 }
 
-// mostStrangers bounds how many addresses a report names.
+// mostStrangers bounds the unidentified peers in one report.
 const mostStrangers = 5
 
-// strangers adds connections that are not understood: those from an address, or
-// from any when it is empty.
+// strangers adds findings about peers that connected without a valid hello. If address
+// isn't empty, only peers with that address count.
 func (m *Master) strangers(r *Report, registry Registry, address string) {
 	n := 0
 	for _, s := range slices.Concat(registry.Undecryptable(), registry.Strangers()) {
@@ -216,7 +218,7 @@ func (m *Master) strangers(r *Report, registry Registry, address string) {
 	}
 }
 
-// unknown reports on a name that nobody has had.
+// unknown reports on a node name that the master has never seen.
 func (m *Master) unknown(registry Registry, name string) Report {
 	name = logging.Quote(name)
 	r := Report{Node: name, ToldBy: m.cfg.Name, State: Unknown}
@@ -236,7 +238,7 @@ func (m *Master) unknown(registry Registry, name string) Report {
 	return r.sorted()
 }
 
-// connected reports on a worker that is connected.
+// connected reports on a connected worker.
 func (m *Master) connected(registry Registry, w member.Member) Report {
 	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: when(w.Connected)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: when(w.Connected)})
@@ -264,7 +266,8 @@ func (m *Master) connected(registry Registry, w member.Member) Report {
 	return r.sorted()
 }
 
-// silence adds that nothing is heard of a worker.
+// silence adds a warning if the worker has been silent for three quarters of the time
+// that it is allowed.
 func (m *Master) silence(r *Report, w *nodeinfo.Snapshot) {
 	last := w.LastHeard()
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
@@ -277,7 +280,7 @@ func (m *Master) silence(r *Report, w *nodeinfo.Snapshot) {
 	}
 }
 
-// files adds how a worker's files are.
+// files adds findings about the synchronisation of the worker's files.
 func (m *Master) files(r *Report, worker string, t *integrity.Status) {
 	switch {
 	case !t.Ready:
@@ -317,7 +320,7 @@ func (m *Master) files(r *Report, worker string, t *integrity.Status) {
 	}
 }
 
-// leftOut names files with the reasons.
+// leftOut formats the first three files with their reasons.
 func leftOut(files []integrity.LeftOut) string {
 	var b strings.Builder
 	for i, f := range files {
@@ -333,7 +336,7 @@ func leftOut(files []integrity.LeftOut) string {
 	return b.String()
 }
 
-// transfers adds that agents' data do not arrive.
+// transfers adds a warning if transfers of agent data are failing.
 func (r *Report) transfers(p status.Problem, what string) {
 	if p.Exists() {
 		r.add(Finding{

@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is what a master's parts say.
+// world holds the cluster state that a Master under test reports on.
 type world struct {
 	members       []member.Member
 	absent        []member.Departure
@@ -51,7 +51,7 @@ func (w *world) snapshot(m member.Member) nodeinfo.Snapshot {
 
 var began = time.Now().Add(-time.Hour)
 
-// good is a master with one worker, w1, with which all is well.
+// good returns a master with one healthy worker, w1.
 func good() *world {
 	return &world{
 		members: []member.Member{{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2", Connected: began, LastKeepAlive: time.Now()}},
@@ -74,7 +74,7 @@ func left(name string) member.Departure {
 	return member.Departure{Name: name, Version: "4.7.5", Address: "192.0.2.3", Connected: began, Ended: began.Add(time.Minute), Reason: "connection reset by peer"}
 }
 
-// finding is what is looked for in a report.
+// finding is an expected Finding. Its strings are matched as substrings.
 type finding struct {
 	severity Severity
 	text     string
@@ -93,7 +93,8 @@ func (want finding) in(r Report) bool {
 	return false
 }
 
-// reports are what a master says of the node, after a change of what is good.
+// reports are test cases. Each changes a healthy cluster and gives the expected report
+// on one node.
 var reports = []struct {
 	name   string
 	node   string
@@ -217,7 +218,7 @@ func TestMaster_All(t *testing.T) {
 	}
 }
 
-// A report names few of many strangers.
+// A report names only the first few unidentified peers.
 func TestMaster_ManyStrangers(t *testing.T) {
 	w := good()
 	for i := range 100 {
@@ -228,8 +229,7 @@ func TestMaster_ManyStrangers(t *testing.T) {
 	}
 }
 
-// The master's answer travels over a real session; a name that is too long does
-// not.
+// The master rejects an overlong node name that arrives over a session.
 func TestOffer_RefusesLongNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		got := make(chan error, 1)

@@ -15,33 +15,33 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Link is member.Worker: the way to the master.
+// Link describes a worker's connection to its master. member.Worker implements it.
 type Link interface {
 	Connected() time.Time
 	MasterAddress() string
 	Problem() status.Problem
 }
 
-// WorkerConfig is what a worker's end needs.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	Name    string
-	Link    func() Link                                        // asked only while the node runs
-	InStep  func() bool                                        // the files have been the master's since the start
-	Health  func(ctx context.Context) (nodeinfo.Health, error) // of all nodes, by the master
+	Link    func() Link                                        // called only while the node runs
+	InStep  func() bool                                        // reports whether the files have matched the master's at least once
+	Health  func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
 	Board   *status.Board
 	Started time.Time
-	// Enrolment is nil where agents do not ask this node for keys.
+	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
 	Components *status.Registry // its Explainers add findings; may be nil
 }
 
-// Worker is the worker's end.
+// Worker answers Command and ForgetCommand on a worker node.
 type Worker struct {
 	cfg    WorkerConfig
 	master atomic.Pointer[session.Session] // nil when not connected
 }
 
-// NewWorker returns the worker's end.
+// NewWorker returns a Worker. It has no master until Offer gives it a session.
 func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
 
 // Offer implements member.Exchange.
@@ -53,8 +53,8 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	}
 }
 
-// Ask answers Command: about this node what it knows itself, then what its
-// master knows.
+// Ask answers Command. The worker's report on itself, if requested, precedes the
+// master's reports.
 func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
 	name, err := argument(payload)
 	if err != nil {
@@ -68,12 +68,13 @@ func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
 	return encode(w.cfg.Name, reports)
 }
 
-// fromMaster asks the master; what goes wrong is in the reports.
+// fromMaster returns the master's reports. If the request fails, it returns a report
+// that explains the failure.
 func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 	s := w.master.Load()
 	if s == nil {
 		if name == "" || name == w.cfg.Name {
-			return nil // our own report says why
+			return nil // the worker's own report explains why it has no master
 		}
 		return []Report{w.blind(name, nil)}
 	}
@@ -92,14 +93,14 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 	return []Report{w.blind(name, err)}
 }
 
-// IsUnknown says of an error of Command whether the other end does not have the command, as a 4.7.5
-// node does not.
+// IsUnknown reports whether err means that the peer doesn't know the command, as is the
+// case with a Wazuh 4.7.5 node.
 func IsUnknown(err error) bool {
 	f, ok := errors.AsType[*fault.Error](err)
 	return ok && f.Code == fault.RemoteText && strings.Contains(f.Error(), "unknown command")
 }
 
-// fromHealth makes do with what any master tells.
+// fromHealth builds reports from get_health, for a master that doesn't know Command.
 func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 	h, err := w.cfg.Health(ctx)
 	if err != nil {
@@ -108,7 +109,7 @@ func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 	return FromHealth(name, h, time.Now())
 }
 
-// blind reports that nothing can be said of another node.
+// blind returns the report for a node about which the master couldn't be asked.
 func (w *Worker) blind(name string, err error) Report {
 	r := Report{Node: logging.Quote(name), ToldBy: w.cfg.Name, State: Unknown}
 	r.Summary = fmt.Sprintf("%s cannot say anything about other nodes: it has no answer from its master.", w.cfg.Name)
@@ -121,7 +122,7 @@ func (w *Worker) blind(name string, err error) Report {
 	return r.sorted()
 }
 
-// Report says how this worker is.
+// Report returns the worker's report on itself.
 func (w *Worker) Report() Report {
 	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: when(w.cfg.Link().Connected())}
 	w.link(&r)
@@ -142,7 +143,7 @@ func (w *Worker) Report() Report {
 	return r.sorted()
 }
 
-// link adds how the way to the master is.
+// link adds a finding about the connection to the master.
 func (w *Worker) link(r *Report) {
 	link := w.cfg.Link()
 	if since := link.Connected(); !since.IsZero() {

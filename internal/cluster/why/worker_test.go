@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// link is a worker's way to its master.
+// link is a fake Link.
 type link struct {
 	connected time.Time
 	problem   status.Problem
@@ -33,12 +33,12 @@ func worker(l link, inStep bool, board *status.Board) *Worker {
 	})
 }
 
-// enrolment is how a worker's questions for keys go.
+// enrolment is a fake Enrolment with a fixed problem.
 type enrolment status.Problem
 
 func (e enrolment) Problem() status.Problem { return status.Problem(e) }
 
-// A worker says when agents that ask it for a key get none.
+// A worker's report warns when agents can't enrol at it.
 func TestWorker_Enrolment(t *testing.T) {
 	cut := link{problem: status.Problem{Since: began, Last: began, Failures: 2, Text: "no answer in time"}}
 	failing := enrolment{Since: began, Last: began, Failures: 3, Text: "nobody answers at queue/sockets/auth"}
@@ -131,8 +131,8 @@ func TestWorker_AsksItsMaster(t *testing.T) {
 	})
 }
 
-// A master of 4.7.5, or an older Testudo, does not know the command; what it
-// tells of health must do.
+// Wazuh 4.7.5 and older Testudo masters don't know Command, so the worker falls back on
+// get_health.
 func TestWorker_OfAnOriginalMaster(t *testing.T) {
 	for _, plain := range []bool{true, false} {
 		t.Run(fmt.Sprint("plain ", plain), func(t *testing.T) { ofOriginal(t, plain) })

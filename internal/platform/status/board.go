@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// Severity says how bad a condition is.
+// Severity is the importance of a condition.
 type Severity int
 
 const (
-	// Warning is a condition with which the node still does all of its work.
+	// Warning means that the node still does all of its work.
 	Warning Severity = iota + 1
-	// Critical is a condition with which it does not.
+	// Critical means that the node can't do some of its work.
 	Critical
 )
 
-// String is the severity in lower case.
+// String returns the name of the severity in lower case.
 func (s Severity) String() string {
 	switch s {
 	case Warning:
@@ -30,10 +30,10 @@ func (s Severity) String() string {
 	return fmt.Sprintf("severity %d", int(s))
 }
 
-// MarshalJSON writes the severity as its word.
+// MarshalJSON encodes the severity as its name.
 func (s Severity) MarshalJSON() ([]byte, error) { return json.Marshal(s.String()) }
 
-// UnmarshalJSON reads the word of a severity.
+// UnmarshalJSON decodes "warning" or "critical".
 func (s *Severity) UnmarshalJSON(data []byte) error {
 	var word string
 	if err := json.Unmarshal(data, &word); err != nil {
@@ -48,12 +48,12 @@ func (s *Severity) UnmarshalJSON(data []byte) error {
 	return fmt.Errorf("read severity: %q is none", word)
 }
 
-// maxConditions bounds the board: names may hold the name of a peer.
+// maxConditions bounds a Board, because the name of a condition may come from a peer.
 const maxConditions = 256
 
-// Condition is one thing that is wrong.
+// Condition is a named problem that needs an operator's attention.
 type Condition struct {
-	Name     string    `json:"name"`   // stable, for machines: "master-unreachable"
+	Name     string    `json:"name"`   // a stable identifier, such as "master-unreachable"
 	Detail   string    `json:"detail"` // what is wrong, one sentence
 	Remedy   string    `json:"remedy"` // what to do about it, one sentence
 	Severity Severity  `json:"severity"`
@@ -70,21 +70,21 @@ func (list Conditions) Measure(m Samples) {
 	}
 }
 
-// Board holds the conditions of one node. A nil *Board forgets everything put
-// on it. It is safe for concurrent use.
+// Board holds the current conditions of one node. It is safe for concurrent use. A nil
+// *Board discards all conditions.
 type Board struct {
 	mu         sync.Mutex
 	conditions map[string]Condition
 }
 
-// NewBoard makes an empty board.
+// NewBoard returns an empty board.
 func NewBoard() *Board {
 	return &Board{conditions: make(map[string]Condition)}
 }
 
-// Raise puts the condition up, or brings it up to date: its Since stays that
-// of the first time. A full board (256 conditions) takes no new warnings; for a
-// critical condition it drops the youngest warning.
+// Raise adds a condition, or updates it and keeps its Since. A full board (256
+// conditions) ignores new warnings, and drops its newest warning to make room for a
+// critical condition.
 func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
 	if b == nil {
 		return
@@ -100,7 +100,8 @@ func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
 	b.conditions[name] = Condition{Name: name, Detail: detail, Remedy: remedy, Severity: severity, Since: since}
 }
 
-// makeRoomLocked tells whether a new condition of the severity has a place now.
+// makeRoomLocked drops the newest warning if severity is critical, and reports whether
+// it did.
 func (b *Board) makeRoomLocked(severity Severity) bool {
 	if severity < Critical {
 		return false
@@ -114,7 +115,7 @@ func (b *Board) makeRoomLocked(severity Severity) bool {
 	return true
 }
 
-// Clear takes the condition down; one that is not up is no matter.
+// Clear removes a condition if it is raised.
 func (b *Board) Clear(name string) {
 	if b == nil {
 		return
@@ -124,8 +125,8 @@ func (b *Board) Clear(name string) {
 	delete(b.conditions, name)
 }
 
-// All lists the conditions that are up: the most severe first, of these the
-// oldest first. The list is the caller's.
+// All returns a copy of the raised conditions, sorted by descending severity and then
+// by age, the oldest first.
 func (b *Board) All() Conditions {
 	if b == nil {
 		return nil
@@ -146,7 +147,7 @@ func (b *Board) sortedLocked() []Condition {
 	return list
 }
 
-// Worst is the highest severity on the board, 0 when nothing is wrong.
+// Worst returns the highest severity on the board, or 0 if the board is empty.
 func (b *Board) Worst() Severity {
 	if b == nil {
 		return 0

@@ -24,7 +24,7 @@ func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		_, _ = io.WriteString(w, index) // who asked may have gone
+		_, _ = io.WriteString(w, index) // the client may have disconnected
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
@@ -41,8 +41,8 @@ func (s *Server) handler() http.Handler {
 	return s.guard(mux)
 }
 
-// guard refuses requests that a web page made a browser send here: these ask
-// for this machine by the page's own name.
+// guard sets the common response headers. Unless AllowRemote is set, it also rejects
+// requests whose Host header isn't loopback, which prevents DNS rebinding.
 func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
@@ -56,7 +56,8 @@ func (s *Server) guard(next http.Handler) http.Handler {
 	})
 }
 
-// hostOf takes the port, and the brackets of an IPv6 address, off a Host header.
+// hostOf returns a Host header without its port and without the brackets of an IPv6
+// address.
 func hostOf(header string) string {
 	if host, _, err := net.SplitHostPort(header); err == nil {
 		return host
@@ -73,7 +74,7 @@ func (s *Server) report() healthReport {
 		r.Conditions = []Condition{}
 	}
 	if len(r.Conditions) > 0 {
-		r.Status = r.Conditions[0].Severity.String() // the worst comes first
+		r.Status = r.Conditions[0].Severity.String() // the most severe condition comes first
 	}
 	if s.Ready != nil {
 		r.Ready = s.Ready()
@@ -81,7 +82,7 @@ func (s *Server) report() healthReport {
 	return r
 }
 
-// answer writes v as JSON, with status 503 when all is not good.
+// answer writes v as JSON, with status 503 unless good is set.
 func (s *Server) answer(w http.ResponseWriter, v any, good bool) {
 	body, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -93,5 +94,5 @@ func (s *Server) answer(w http.ResponseWriter, v any, good bool) {
 	if !good {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
-	_, _ = w.Write(append(body, '\n')) // who asked may have gone
+	_, _ = w.Write(append(body, '\n')) // the client may have disconnected
 }

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// limited is a listener whose connections hold a place each while they are
-// open; without a free place it accepts none.
+// limited is a listener that bounds its open connections. At the limit, Accept blocks
+// until one is closed.
 type limited struct {
 	net.Listener
 	places chan struct{}

@@ -2,11 +2,11 @@ package status
 
 import "time"
 
-// lossTime is how long losses are shown after the last one.
+// lossTime is how long the warning stays after the last loss.
 const lossTime = 10 * time.Minute
 
-// Losses puts up a warning when a counter of lost things has grown, and takes it down
-// when it hasn't for ten minutes. It is for one goroutine.
+// Losses raises a warning when a counter of lost items grows, and clears it after ten
+// minutes without growth. It isn't safe for concurrent use.
 type Losses struct {
 	Board *Board
 	Name  string
@@ -15,7 +15,8 @@ type Losses struct {
 	grown time.Time
 }
 
-// Look takes the counter as it is now. describe is called if it has grown.
+// Look raises or clears the warning, given the current value of the counter. It calls
+// describe only if the counter has grown.
 func (l *Losses) Look(now time.Time, count uint64, describe func() (detail, remedy string)) {
 	switch {
 	case count > l.count:

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// ErrNotLoopback is returned when the address is not one of this machine's
-// loopback addresses and AllowRemote was not given.
+// ErrNotLoopback is returned by Server.Listen for an address other than loopback,
+// unless AllowRemote is set.
 var ErrNotLoopback = errors.New("the address is not a loopback address")
 
 const (
-	// maxConns bounds the connections open at a time; more wait to be accepted.
+	// maxConns bounds the open connections. Further clients wait in the listen backlog.
 	maxConns = 64
-	// grace is how long a stopping server waits for answers under way.
+	// grace is how long a stopping server waits for requests in progress.
 	grace = 2 * time.Second
 )
 
@@ -89,7 +89,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	return nil
 }
 
-// isLoopback tells whether host can only mean this machine.
+// isLoopback reports whether host is "localhost" or a loopback IP address.
 func isLoopback(host string) bool {
 	if host == "localhost" {
 		return true

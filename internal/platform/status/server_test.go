@@ -28,7 +28,7 @@ func serverOf(snapshot func() any) *Server {
 	return &Server{Registry: r}
 }
 
-// get asks the handler, without a network.
+// get calls the server's handler directly with a GET request.
 func get(s *Server, path string, change ...func(*http.Request)) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(http.MethodGet, path, nil)
 	r.Host = "127.0.0.1:9616"
@@ -177,7 +177,8 @@ func TestServer_RunOverASocket(t *testing.T) {
 	}
 }
 
-// serve runs a server in the bubble of a synctest and gives a way to connect.
+// serve runs s on an in-memory network, for use with synctest. stop ends the server and
+// returns how long that took.
 func serve(t *testing.T, s *Server) (dial func() net.Conn, stop func() time.Duration) {
 	t.Helper()
 	network := memnet.New()

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Stopwatch measures the time in which at least one goroutine waits. The zero value is
-// ready.
+// Stopwatch measures the total time during which at least one goroutine waits. The zero
+// value is ready to use.
 type Stopwatch struct {
 	mu      sync.Mutex
 	waiters int
@@ -14,7 +14,7 @@ type Stopwatch struct {
 	sum     time.Duration
 }
 
-// Start is called by who begins to wait.
+// Start records that a goroutine begins to wait.
 func (w *Stopwatch) Start() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -24,7 +24,7 @@ func (w *Stopwatch) Start() {
 	w.waiters++
 }
 
-// Stop is called by the same when the wait is over.
+// Stop ends the wait that a call to Start began.
 func (w *Stopwatch) Stop() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -34,7 +34,7 @@ func (w *Stopwatch) Stop() {
 	}
 }
 
-// Total returns the time until now.
+// Total returns the time measured so far, including a wait in progress.
 func (w *Stopwatch) Total() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

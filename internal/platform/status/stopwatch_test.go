@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The time of several who wait at once counts once.
+// Overlapping waits are counted once.
 func TestStopwatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w Stopwatch
