@@ -15,7 +15,7 @@ import (
 type arguments map[string]any
 
 // callMaster runs a function of the module wazuh.agent on the master and returns the
-// affected items. A failed item is an error.
+// affected items. If an item failed, it returns that item's error.
 func (c *Client) callMaster(ctx context.Context, function string, args arguments) ([]json.RawMessage, error) {
 	request, err := json.Marshal(map[string]any{
 		"f":        result.Callable{Name: function, Module: "wazuh.agent", Qualname: function, Type: "function"},
@@ -46,8 +46,8 @@ func (c *Client) callMaster(ctx context.Context, function string, args arguments
 // agentsPerRequest keeps each answer far below the time and size limits of a request.
 const agentsPerRequest = 5000
 
-// MasterAgents returns all agents as the master knows them, in the order of their ids,
-// without the master's own entry 000.
+// MasterAgents returns all agents in the master's database, sorted by id, without the
+// master's own entry 000.
 func (c *Client) MasterAgents(ctx context.Context) (all []nodedb.Agent, err error) {
 	for after := "000"; ; after = all[len(all)-1].ID {
 		page, err := c.getAgents(ctx, arguments{"q": "id>" + after, "limit": agentsPerRequest})
@@ -81,7 +81,7 @@ func (c *Client) getAgents(ctx context.Context, args arguments) ([]nodedb.Agent,
 	return agents, nil
 }
 
-// Groups returns the groups of an agent as the master knows them, lowest priority first.
+// Groups returns an agent's groups from the master's database, lowest priority first.
 func (c *Client) Groups(ctx context.Context, id string) ([]string, error) {
 	agents, err := c.getAgents(ctx, arguments{"agent_list": []string{id}})
 	if err != nil {
@@ -99,8 +99,9 @@ func (c *Client) CheckGroup(ctx context.Context, group string) error {
 	return err
 }
 
-// ChangeGroups makes the master change the groups of an agent from old to wanted, which
-// isn't empty. The API adds one group a call, so an error can leave a part of the change.
+// ChangeGroups makes the master change an agent's groups from old to wanted, which must
+// not be empty. The API adds one group per call, so an error can leave the change half
+// done.
 func (c *Client) ChangeGroups(ctx context.Context, id string, old, wanted []string) error {
 	// The agent stays in the groups that it already has in the wanted order.
 	kept := 0

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/cluster/nodeinfo"
 )
 
-// ClassicNodes is the table of nodes as the original prints it.
+// ClassicNodes formats a table of nodes as Wazuh's cluster_control does.
 func ClassicNodes(nodes []nodeinfo.Node) string {
 	rows := make([][]string, 0, len(nodes)+1)
 	rows = append(rows, []string{"NAME", "TYPE", "VERSION", "ADDRESS"})
@@ -23,7 +23,7 @@ func ClassicNodes(nodes []nodeinfo.Node) string {
 	return classicTable(rows)
 }
 
-// ClassicAgents is the table of agents as the original prints it.
+// ClassicAgents formats a table of agents as Wazuh's cluster_control does.
 func ClassicAgents(agents []Agent) string {
 	rows := make([][]string, 0, len(agents)+1)
 	rows = append(rows, []string{"ID", "NAME", "IP", "STATUS", "VERSION", "NODE NAME"})
@@ -37,8 +37,8 @@ func ClassicAgents(agents []Agent) string {
 	return classicTable(rows)
 }
 
-// classicTable makes each column two wider than its longest cell, the last one
-// too.
+// classicTable pads every column, including the last, to its longest cell plus two
+// spaces.
 func classicTable(rows [][]string) string {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
@@ -57,7 +57,7 @@ func classicTable(rows [][]string) string {
 	return b.String()
 }
 
-// ClassicHealth is the health of nodes as the original prints it, in short.
+// ClassicHealth formats the health of the nodes like `cluster_control -i`.
 func ClassicHealth(cluster string, h nodeinfo.Health) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Cluster name: %s\n\nLast completed synchronization for connected nodes (%d):\n", clean(cluster), h.Workers)
@@ -71,7 +71,7 @@ func ClassicHealth(cluster string, h nodeinfo.Health) string {
 	return b.String() + "\n"
 }
 
-// ClassicHealthMore is the health of nodes as the original prints it with more.
+// ClassicHealthMore formats the health of the nodes like `cluster_control -i more`.
 func ClassicHealthMore(cluster string, h nodeinfo.Health) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Cluster name: %s\n\nConnected nodes (%d):\n", clean(cluster), h.Workers)
@@ -119,7 +119,7 @@ func date(t time.Time) string {
 	return t.UTC().Format("2006-01-02T15:04:05.000000Z")
 }
 
-// span is how long something took, from when to when.
+// span formats the duration of s, followed by its start and end.
 func span(s nodeinfo.Span) string {
 	took := "n/a"
 	if !s.Started.IsZero() && !s.Ended.IsZero() {
@@ -128,7 +128,8 @@ func span(s nodeinfo.Span) string {
 	return fmt.Sprintf("%s (%s - %s)", took, date(s.Started), date(s.Ended))
 }
 
-// seconds writes a duration with one to three decimals, at least 0.001s.
+// seconds formats a duration in seconds with one to three decimals. The minimum is
+// 0.001s.
 func seconds(d time.Duration) string {
 	text := strconv.FormatFloat(max(math.RoundToEven(d.Seconds()*1000)/1000, 0.001), 'f', -1, 64)
 	if !strings.Contains(text, ".") {
@@ -137,7 +138,8 @@ func seconds(d time.Duration) string {
 	return text + "s"
 }
 
-// clean takes out what could steer a terminal: names come from other machines.
+// clean replaces unprintable characters with '?', so that names from other machines
+// can't send escape sequences to the terminal.
 func clean(text string) string {
 	return strings.Map(func(r rune) rune {
 		if strconv.IsPrint(r) {

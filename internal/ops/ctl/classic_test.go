@@ -10,13 +10,13 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// printed is what the original's program printed.
+// printed returns recorded output of Wazuh's cluster_control.
 func printed(t *testing.T, name string) string {
 	t.Helper()
 	return string(recording.Read(t, "golden/local/"+name))
 }
 
-// answered is what a real node answered the original's program.
+// answered returns a Wazuh node's recorded reply to cluster_control.
 func answered(t *testing.T, name, command string) []byte {
 	t.Helper()
 	type message struct {
@@ -33,7 +33,7 @@ func answered(t *testing.T, name, command string) []byte {
 	return nil
 }
 
-// What the original printed of recorded answers is what we print, to the byte.
+// Given the recorded replies, our output equals that of cluster_control byte for byte.
 func TestClassic_AsRecorded(t *testing.T) {
 	health := func(name, command string) nodeinfo.Health {
 		h, err := nodeinfo.ParseHealth(answered(t, name, command))
@@ -72,7 +72,7 @@ func cutString(update string) (id, text string, ok bool) {
 	return "", "", false
 }
 
-// The request for the agents is the original's.
+// Our request for the agents equals the one that Wazuh's cluster_control sends.
 func TestOverviewRequest(t *testing.T) {
 	got, err := overviewRequest(nil, []string{"active", "pending"})
 	want := `{"f":{"__callable__":{"__name__":"get_agents_overview","__module__":"wazuh.core.agent","__qualname__":"Agent.get_agents_overview","__type__":"function"}},` +

@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// running serves commands in a home of its own until the test ends.
+// running serves the commands on the local socket of a new home until the test ends.
 func running(t *testing.T, c localsock.Commands) (home string) {
 	t.Helper()
 	home = shortdir.New(t)
@@ -53,7 +53,7 @@ func running(t *testing.T, c localsock.Commands) (home string) {
 	return home
 }
 
-// master answers what a master with one worker does.
+// master returns the commands of a fake master with one worker.
 func master() localsock.Commands {
 	m := nodeinfo.NewMaster(nodeinfo.MasterConfig{
 		Name: "m", Version: "4.7.5", Address: "192.0.2.1",
@@ -82,7 +82,7 @@ func master() localsock.Commands {
 	}
 }
 
-// relayed makes a worker of a master's commands.
+// relayed returns c changed to answer as a worker does.
 func relayed(c localsock.Commands) localsock.Commands {
 	c.Relayed = true
 	return c
@@ -148,7 +148,7 @@ func TestClient_WorkerWithoutMaster(t *testing.T) {
 	}
 }
 
-// A node that does not know how to say why tells at least of health.
+// If the node doesn't know t_why, the reports come from get_health.
 func TestClient_Why(t *testing.T) {
 	commands := master()
 	reports, err := New(running(t, commands)).Why(t.Context(), "w1")
@@ -170,14 +170,14 @@ func TestClient_Why(t *testing.T) {
 	}
 }
 
-// A node that takes questions and says nothing, or closes the connection, is told
-// from one that waits for another, whose error comes as an answer.
+// The client distinguishes a node that is silent, a node that closes the connection,
+// and a node that passes on another node's timeout.
 func TestClient_NodeWithoutAnswer(t *testing.T) {
 	ln, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
 	if err != nil {
 		t.Skip(err)
 	}
-	defer ln.Close() // nobody accepts; the system takes connections
+	defer ln.Close() // nothing calls Accept; the kernel queues the connections
 	c := &Client{path: ln.Addr().String(), options: localsock.ClientOptions{ReplyTime: 20 * time.Millisecond}}
 	if _, err := c.Nodes(t.Context(), nil); !errors.Is(err, ErrSilent) || !fault.Has(err, fault.RequestTimeout) || err.Error() != "Error 3020 - Timeout sending request: get_nodes" {
 		t.Errorf("%v", err)
@@ -185,7 +185,7 @@ func TestClient_NodeWithoutAnswer(t *testing.T) {
 	one := make(chan struct{})
 	go func() {
 		defer close(one)
-		if conn, err := ln.Accept(); err == nil { // that of the question above
+		if conn, err := ln.Accept(); err == nil { // the connection of the request above
 			conn.Close()
 		}
 		if conn, err := ln.Accept(); err == nil {

@@ -1,6 +1,6 @@
-// Package ctl asks a running node about its cluster and writes what it hears,
-// for the verbs `testudo ctl` and for the program cluster_control of the
-// original, whose columns and texts are in classic.go (docs/ctl.md).
+// Package ctl queries a running node about its cluster and formats the answers. It
+// serves `testudo ctl` and our replacement for Wazuh's cluster_control, whose output
+// formats are in classic.go (docs/ctl.md).
 package ctl
 
 import (
@@ -22,29 +22,30 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// socket is where a node answers, relative to its home.
+// socket is the path of a node's local socket, relative to its home.
 const socket = "queue/cluster/c-internal.sock"
 
-// Client asks the node of a home. Each question has a connection of its own.
+// Client sends requests to the node in one home. Each request opens a new connection.
 type Client struct {
 	path    string
 	options localsock.ClientOptions
-	// Trace, when set, is told of each question.
+	// Trace, if set, is called before each request.
 	Trace func(command string, argument []byte)
 }
 
-// New makes a client of the node in a home.
+// New returns a client for the node in the directory home.
 func New(home string) *Client { return &Client{path: filepath.Join(home, socket)} }
 
 var (
-	// ErrSilent says that the node itself takes questions and does not answer, where
-	// fault 3020 alone may be that of another node behind it.
+	// ErrSilent means that the local node accepted the request and didn't answer in
+	// time. Error 3020 alone doesn't show this, because the node may have passed on
+	// another node's timeout.
 	ErrSilent = errors.New("the node takes questions and does not answer")
-	// ErrClosed says that the node closed the connection without an answer.
+	// ErrClosed means that the node closed the connection without an answer.
 	ErrClosed = errors.New("the node closes the connection without an answer")
 )
 
-// ownFault is a fault of this end, with what it means.
+// ownFault pairs a numbered error that arose in the client with ErrSilent or ErrClosed.
 type ownFault struct {
 	fault *fault.Error
 	means error
@@ -52,13 +53,12 @@ type ownFault struct {
 
 func (f ownFault) Error() string { return f.fault.Error() }
 
-// Unwrap gives both.
+// Unwrap returns the sentinel error and the numbered error.
 func (f ownFault) Unwrap() []error { return []error{f.means, f.fault} }
 
-// ask gives the answer to a command. The error has a *fault.Error in it, also when
-// nobody is there (3012); of a worker without a master it is 3023. It is ErrSilent
-// or ErrClosed too when the node does not answer, fs.ErrPermission when it may not
-// be asked.
+// ask sends a command and returns the answer. The error wraps a *fault.Error: 3012 if
+// no node runs, 3023 if a worker has no master. It also matches ErrSilent or ErrClosed
+// if the node doesn't answer, and fs.ErrPermission if this user may not use the socket.
 func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
 	if c.Trace != nil {
 		c.Trace(command, argument)
@@ -80,8 +80,8 @@ func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]by
 	return answer, raised(answer)
 }
 
-// raised gives the error that an answer may be: a late one comes in the place
-// of the result.
+// raised returns the error that answer encodes, or nil. An error that occurs after the
+// node has confirmed a request arrives in place of the result.
 func raised(answer []byte) error {
 	const head = `{"__wazuh_exception__"`
 	if !strings.HasPrefix(string(answer[:min(len(answer), len(head))]), head) {
@@ -93,7 +93,8 @@ func raised(answer []byte) error {
 	return nil
 }
 
-// Running says whether somebody answers: nil, or fault 3012.
+// Running returns nil if the node's socket accepts connections, and error 3012 if it
+// doesn't.
 func (c *Client) Running(ctx context.Context) error {
 	conn, err := localsock.Dial(ctx, c.path, c.options)
 	if err != nil {
@@ -105,7 +106,7 @@ func (c *Client) Running(ctx context.Context) error {
 	return nil
 }
 
-// Config is what a running node says of its own configuration.
+// Config is a part of the cluster configuration that a running node uses.
 type Config struct {
 	Cluster  string `json:"name"`
 	Node     string `json:"node_name"`
@@ -113,7 +114,7 @@ type Config struct {
 	Disabled bool   `json:"disabled"`
 }
 
-// Config asks for the configuration. The key that comes with it is not kept.
+// Config returns the node's configuration. It discards the cluster key in the answer.
 func (c *Client) Config(ctx context.Context) (Config, error) {
 	answer, err := c.ask(ctx, "get_config", nil)
 	if err != nil {
@@ -126,7 +127,7 @@ func (c *Client) Config(ctx context.Context) (Config, error) {
 	return cfg, nil
 }
 
-// Nodes lists the nodes of these names, or all when names is nil.
+// Nodes returns the named nodes, or all nodes if names is nil.
 func (c *Client) Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, error) {
 	argument, err := nodeinfo.NodeFilter{Names: names}.JSON()
 	if err != nil {
@@ -140,7 +141,7 @@ func (c *Client) Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, er
 	return nodes, err
 }
 
-// Health asks how the nodes of these names are, or all when names is nil.
+// Health returns the health of the named nodes, or of all nodes if names is nil.
 func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, error) {
 	argument, err := json.Marshal(names)
 	if err != nil {
@@ -153,8 +154,8 @@ func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 	return nodeinfo.ParseHealth(answer)
 }
 
-// Why asks how a node is, or all nodes when name is empty. A node of 4.7.5 can
-// only tell of health.
+// Why returns reports on the named node, or on all nodes if name is empty. For a Wazuh
+// node, which lacks the command, it builds the reports from get_health.
 func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
 	answer, err := c.ask(ctx, why.Command, []byte(name))
 	if err == nil {
@@ -170,7 +171,7 @@ func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
 	return why.FromHealth(name, h, time.Now()), nil
 }
 
-// Agent is what the overview says of an agent; empty texts are not known.
+// Agent is one entry of the agents overview. Unknown values are empty.
 type Agent struct {
 	ID      string `json:"id"`
 	Name    string `json:"name,omitempty"`
@@ -180,8 +181,8 @@ type Agent struct {
 	Node    string `json:"node_name,omitempty"`
 }
 
-// Agents lists the agents that report to these nodes and are in these states;
-// nil stands for any.
+// Agents returns the agents that report to one of the nodes and are in one of the
+// states. A nil list matches everything.
 func (c *Client) Agents(ctx context.Context, nodes, states []string) ([]Agent, error) {
 	request, err := overviewRequest(nodes, states)
 	if err != nil {
@@ -194,7 +195,8 @@ func (c *Client) Agents(ctx context.Context, nodes, states []string) ([]Agent, e
 	return parseOverview(answer)
 }
 
-// The request for the overview, as the original's program makes it.
+// These types encode the request for the agents overview as Wazuh's cluster_control
+// does.
 type (
 	overview struct {
 		Function result.Callable `json:"f"`
@@ -233,7 +235,7 @@ func overviewRequest(nodes, states []string) ([]byte, error) {
 	return request, nil
 }
 
-// parseOverview reads the answer: a result whose body holds a list of agents.
+// parseOverview returns the agents in an answer to the overview request.
 func parseOverview(answer []byte) ([]Agent, error) {
 	outcome, err := result.Decode(answer, result.Limits{})
 	if err != nil {

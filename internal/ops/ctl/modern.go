@@ -10,7 +10,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// NodesTable lays nodes out. width is the longest line wanted, 0 for any.
+// NodesTable formats nodes as a table. width is the maximum line length, or 0 for no
+// limit.
 func NodesTable(nodes []nodeinfo.Node, width int) string {
 	rows := make([][]string, 0, len(nodes))
 	for _, n := range nodes {
@@ -19,7 +20,7 @@ func NodesTable(nodes []nodeinfo.Node, width int) string {
 	return screen.Table([]screen.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}, {Title: "version"}}, rows, width)
 }
 
-// AgentsTable lays agents out.
+// AgentsTable formats agents as a table.
 func AgentsTable(agents []Agent, width int) string {
 	rows := make([][]string, 0, len(agents))
 	for _, a := range agents {
@@ -29,7 +30,7 @@ func AgentsTable(agents []Agent, width int) string {
 	return screen.Table(columns, rows, width)
 }
 
-// HealthTable lays out how nodes are, one line each; times are as of now.
+// HealthTable formats the health of the nodes as a table, with times relative to now.
 func HealthTable(h nodeinfo.Health, now time.Time, width int) string {
 	rows := make([][]string, 0, len(h.Nodes))
 	for i := range h.Nodes {
@@ -53,7 +54,7 @@ func HealthTable(h nodeinfo.Health, now time.Time, width int) string {
 	}, rows, width)
 }
 
-// HealthText tells all about each node.
+// HealthText formats the health of the nodes in full, one paragraph per node.
 func HealthText(h nodeinfo.Health, now time.Time) string {
 	var b []byte
 	line := func(format string, args ...any) { b = append(fmt.Appendf(b, format, args...), '\n') }
@@ -100,7 +101,7 @@ func took(now time.Time, s nodeinfo.Span) string {
 	return moment(now, s.Ended) + ", took " + seconds(s.Ended.Sub(s.Started))
 }
 
-// moment is a time for people, with how long ago it is.
+// moment formats t in local time, followed by how long ago it was.
 func moment(now, t time.Time) string {
 	if t.IsZero() {
 		return "not yet"
@@ -108,8 +109,8 @@ func moment(now, t time.Time) string {
 	return fmt.Sprintf("%s (%s ago)", t.Local().Format("2006-01-02 15:04:05"), Ago(now, t))
 }
 
-// Ago is how long ago something was, in at most two units; "-" for the zero
-// time.
+// Ago formats the time from t to now in at most two units, such as "1m15s". It returns
+// "-" for the zero time.
 func Ago(now, t time.Time) string {
 	d := now.Sub(t)
 	switch {

@@ -14,7 +14,7 @@ var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
 func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 
-// pair is a master and a worker at noon.
+// pair returns the health of a master and one worker, with times just before noon.
 func pair() nodeinfo.Health {
 	return nodeinfo.Health{Workers: 1, Nodes: []nodeinfo.NodeHealth{
 		{Node: nodeinfo.Node{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2"}, ActiveAgents: 7, Status: &nodeinfo.Status{

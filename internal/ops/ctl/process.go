@@ -18,10 +18,9 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// FindProcess returns the node that holds the lock of a home, or else the process
-// that serves its local socket. The number comes from the kernel, because a number in
-// a file may be stale, or copied with the home. pid is 0 for a process outside our
-// pid namespace.
+// FindProcess returns the pid of the node that holds the lock of a home, or else of the
+// process that serves its local socket. It asks the kernel, because a pid file may be
+// stale or copied with the home. pid is 0 for a process outside our pid namespace.
 func FindProcess(ctx context.Context, dir string) (pid int, running bool, err error) {
 	if pid, err = lockHolder(filepath.Join(dir, home.LockPath)); err != nil || pid > 0 && !home.WasReserved(dir) {
 		return pid, pid > 0, err
@@ -36,8 +35,8 @@ func FindProcess(ctx context.Context, dir string) (pid int, running bool, err er
 	return int(peer.PID), true, err
 }
 
-// lockHolder returns the process that has locked a file, 0 if there is none. It reads
-// /proc/locks: trying the lock could make a node fail that starts at that moment.
+// lockHolder returns the pid of the process that has locked a file, or 0. It reads
+// /proc/locks, because trying to take the lock could make a starting node fail.
 func lockHolder(path string) (int, error) {
 	var file unix.Stat_t
 	var locks []byte
@@ -58,7 +57,7 @@ func lockHolder(path string) (int, error) {
 		if err != nil || inode != file.Ino {
 			continue
 		}
-		// On btrfs and overlayfs, stat reports another device than this list.
+		// On btrfs and overlayfs, stat and /proc/locks report different devices.
 		if unix.Mkdev(major, minor) == uint64(file.Dev) || hasOpen(pid, &file) { //nolint:unconvert // not the same type everywhere
 			return pid, nil
 		}
@@ -66,7 +65,8 @@ func lockHolder(path string) (int, error) {
 	return 0, nil
 }
 
-// hasOpen reports whether a process has a file open, as far as this user may know.
+// hasOpen reports whether a process has a file open. It returns false if this user may
+// not inspect the process.
 func hasOpen(pid int, file *unix.Stat_t) bool {
 	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 	for _, name := range descriptors {
@@ -78,8 +78,8 @@ func hasOpen(pid int, file *unix.Stat_t) bool {
 	return false
 }
 
-// Stop sends a signal to the process that holds a home and waits until it has ended,
-// or ctx has. It returns the number of the process, 0 if none runs.
+// Stop sends a signal to the node of a home and waits until the process or ctx has
+// ended. It returns the pid, or 0 if no node runs.
 func Stop(ctx context.Context, dir string, signal syscall.Signal) (int, error) {
 	pid, running, err := FindProcess(ctx, dir)
 	if err != nil || !running {
@@ -88,7 +88,7 @@ func Stop(ctx context.Context, dir string, signal syscall.Signal) (int, error) {
 	if pid == 0 {
 		return 0, errors.New("its process isn't visible here; stop it in the container or on the host that runs it")
 	}
-	process, err := os.FindProcess(pid) // a handle, which a reused number can't redirect
+	process, err := os.FindProcess(pid) // a pidfd, which is safe from pid reuse
 	if err != nil {
 		return pid, err
 	}
@@ -98,7 +98,8 @@ func Stop(ctx context.Context, dir string, signal syscall.Signal) (int, error) {
 	}
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
-	// SIGCONT tells whether the process exists, and lets a suspended one handle the signal.
+	// SIGCONT tests whether the process exists, and lets a suspended process handle the
+	// signal.
 	for process.Signal(syscall.SIGCONT) == nil && !isZombie(pid) {
 		select {
 		case <-tick.C:
@@ -109,8 +110,7 @@ func Stop(ctx context.Context, dir string, signal syscall.Signal) (int, error) {
 	return pid, nil
 }
 
-// isZombie reports whether all threads of a process have ended, while its parent
-// hasn't collected the exit code.
+// isZombie reports whether a process has ended and its parent hasn't reaped it yet.
 func isZombie(pid int) bool {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	return err == nil && bytes.Contains(status, []byte("\nState:\tZ")) && bytes.Contains(status, []byte("\nThreads:\t1\n"))

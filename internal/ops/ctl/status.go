@@ -11,16 +11,16 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Status is what a running node says about itself.
+// Status is a running node's report on itself.
 type Status struct {
 	Node       string             `json:"node"`
 	Role       string             `json:"role"`
-	Ready      *bool              `json:"ready"` // nil if the node's version doesn't tell
+	Ready      *bool              `json:"ready"` // nil if the node's version doesn't report it
 	Conditions []status.Condition `json:"conditions"`
 }
 
-// Status asks the node about itself. A node without the command t_status, such as
-// the original, only tells its name and role.
+// Status returns the node's report on itself. For a node without the command t_status,
+// such as a Wazuh node, only Node and Role are set.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	answer, err := c.ask(ctx, "t_status", nil)
 	if why.IsUnknown(err) {
@@ -37,7 +37,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// ConditionsText writes the conditions of a node in the layout of WhyText.
+// ConditionsText formats the conditions of a node in the layout of WhyText.
 func ConditionsText(conditions []status.Condition, now time.Time) string {
 	var b strings.Builder
 	for _, c := range conditions {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/spelling"
 )
 
-// WhyText writes reports for people, each with its findings, as of now.
+// WhyText formats reports and their findings as text, with times relative to now.
 func WhyText(reports []why.Report, now time.Time) string {
 	var b strings.Builder
 	for i, r := range reports {
@@ -45,7 +45,8 @@ func writeFinding(b *strings.Builder, f why.Finding, now time.Time) {
 	}
 }
 
-// StatesTable lays reports out, one line each: the state and what is worst.
+// StatesTable formats reports as a table that shows each node's state and worst
+// finding.
 func StatesTable(reports []why.Report, now time.Time, width int) string {
 	rows := make([][]string, 0, len(reports))
 	for _, r := range reports {

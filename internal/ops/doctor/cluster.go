@@ -10,8 +10,7 @@ import (
 // clusterCheck is the name of the check for lost nodes.
 const clusterCheck = "cluster"
 
-// cluster reports the workers that a running master misses and the peers that it
-// turns away.
+// cluster reports a running master's absent workers and the peers that it rejects.
 func (x *exam) cluster(ctx context.Context) {
 	if !x.answers() || x.worker() {
 		return

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/node/filecheck"
 )
 
-// content looks into the agents' keys and the agent.conf of each group. Other checks report
+// content validates client.keys and the agent.conf of each group. Other checks report
 // files that can't be opened.
 func (x *exam) content(context.Context) {
 	const remedy = "Repair it, on the master if this is a worker."

@@ -1,6 +1,5 @@
-// Package doctor examines one home, and the node that may run in it, and says of
-// each thing whether it is as it should be and what to do when it is not
-// (docs/ctl.md §6). It changes nothing.
+// Package doctor checks a home and the node that may be running in it. Each check
+// reports its result and, for a problem, a remedy (docs/ctl.md §6). It changes nothing.
 package doctor
 
 import (
@@ -23,50 +22,50 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// Severity says how bad a finding is.
+// Severity is the importance of a finding.
 type Severity string
 
-// Severities.
+// Severities, from best to worst.
 const (
 	Fine    Severity = "fine"
-	Warning Severity = "warning" // the node works, but somebody should look
-	Error   Severity = "error"   // the node does not work, or not fully
+	Warning Severity = "warning" // the node works, but needs attention
+	Error   Severity = "error"   // the node doesn't work, or works only in part
 )
 
 func (s Severity) rank() int {
 	return slices.Index([]Severity{Fine, Warning, Error}, s)
 }
 
-// Finding is what was found out about one thing.
+// Finding is one result of a check.
 type Finding struct {
-	Check    string   `json:"check"` // the name of what was looked at: "configuration"
+	Check    string   `json:"check"` // the name of the check, such as "configuration"
 	Severity Severity `json:"severity"`
 	Text     string   `json:"text"`             // one sentence
-	Remedy   string   `json:"remedy,omitempty"` // one sentence; of all that is not fine
+	Remedy   string   `json:"remedy,omitempty"` // one sentence; set unless Severity is Fine
 }
 
-// Report is what one examination found.
+// Report is the result of Examine.
 type Report struct {
 	Home     string    `json:"home"`
 	Node     string    `json:"node,omitempty"`
 	Role     string    `json:"role,omitempty"`
-	Running  bool      `json:"running"` // a node answers
+	Running  bool      `json:"running"` // the node's socket accepts connections
 	Worst    Severity  `json:"worst"`
 	Findings []Finding `json:"findings"`
 }
 
-// exam is an examination under way.
+// exam holds the state of one call to Examine.
 type exam struct {
 	Report
 	cfg      *config.Config
 	problems []config.Problem
 	client   *ctl.Client
-	patience time.Duration // for one answer of the node
-	stuck    bool          // the node takes connections and does not answer
+	patience time.Duration // the timeout for one request to the node
+	stuck    bool          // the node accepts connections but doesn't answer
 }
 
-// checks are all that is looked at, in this order. Some compare what is with what
-// is configured, which is not known when the configuration has errors.
+// checks lists all checks in the order in which they run. Checks that depend on the
+// configuration are skipped if it has errors.
 var checks = []struct {
 	name       string
 	look       func(x *exam, ctx context.Context)
@@ -91,7 +90,7 @@ var checks = []struct {
 	{"node", (*exam).node, false},
 }
 
-// Checks names what is looked at.
+// Checks returns the names of all checks.
 func Checks() (names []string) {
 	for _, c := range checks {
 		names = append(names, c.name)
@@ -99,11 +98,11 @@ func Checks() (names []string) {
 	return names
 }
 
-// askTime is how long the node may take for one answer.
+// askTime is the timeout for one request to the node.
 const askTime = 10 * time.Second
 
-// Examine looks at the home in dir. What cannot be found out is a finding, too;
-// a context that ends leaves the rest out.
+// Examine runs all checks on the home in dir. A check that can't complete reports that
+// as a finding. If ctx ends, the remaining checks are skipped.
 func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, askTime) }
 
 func examine(ctx context.Context, dir string, patience time.Duration) Report {
@@ -153,7 +152,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 	return x.done()
 }
 
-// done sums up.
+// done orders the findings, sets Worst and returns the report.
 func (x *exam) done() Report {
 	x.Findings = clusterFirst(x.Findings)
 	x.Worst = Fine
@@ -179,13 +178,13 @@ func (x *exam) fail(remedy, format string, args ...any) {
 	x.add("", Error, fmt.Sprintf(format, args...), remedy)
 }
 
-// answers says whether a node runs and answers.
+// answers reports whether a node runs and answers requests.
 func (x *exam) answers() bool { return x.Running && !x.stuck }
 
-// worker says whether the node is to be one.
+// worker reports whether the node is configured as a worker.
 func (x *exam) worker() bool { return x.cfg.Cluster.Role == config.Worker }
 
-// configuration tells what config finds.
+// configuration reports the errors and warnings from loading the configuration.
 func (x *exam) configuration(context.Context) {
 	n := len(x.Findings)
 	for _, p := range x.problems {
@@ -209,16 +208,16 @@ func (x *exam) configuration(context.Context) {
 	}
 }
 
-// fewDistinct is how many different characters a key has at least that was made
-// by chance; of 32 hexadecimal ones fewer are found once in some millions.
+// fewDistinct is the minimum number of distinct characters in a key that looks random.
+// Fewer than one in a million random keys of 32 hexadecimal digits falls below it.
 const fewDistinct = 7
 
-// key looks at the cluster's key, which is never shown.
+// key checks the format and strength of the cluster key. It never prints the key.
 func (x *exam) key(context.Context) {
 	const remedy = "Make one with 'openssl rand -hex 16' and set it as <key> on all nodes of the cluster."
 	key := x.cfg.Cluster.Key.Reveal()
 	if key == "" && config.HasErrors(x.problems) {
-		return // it has not been read
+		return // the key wasn't loaded
 	}
 	if problem := badKey(key); problem != "" {
 		x.fail(remedy, "The cluster's key cannot be used: %s.", problem)
@@ -247,7 +246,7 @@ func badKey(key string) string {
 	return ""
 }
 
-// process looks whether a node runs.
+// process checks whether a node runs, answers, and matches the configuration on disk.
 func (x *exam) process(ctx context.Context) {
 	pid := x.pid()
 	var cfg ctl.Config
@@ -281,14 +280,14 @@ func (x *exam) process(ctx context.Context) {
 	case !x.Running, x.stuck:
 	case err != nil:
 		x.fail("See logs/cluster.log.", "The node does not answer as it should: %s.", err)
-	case config.HasErrors(x.problems): // which would not start a node as it is
+	case config.HasErrors(x.problems): // an invalid configuration can't be compared
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
 		x.warn("Start the node again, so that it uses what etc/ossec.conf says now.",
 			"The node runs as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
 	}
 }
 
-// node tells what the running node says of itself.
+// node reports the warnings and critical findings of `ctl why` about this node.
 func (x *exam) node(ctx context.Context) {
 	if !x.answers() {
 		return
@@ -321,7 +320,7 @@ func (x *exam) node(ctx context.Context) {
 	}
 }
 
-// mayRead says whether we may read a file; one that is not there is no matter.
+// mayRead returns an error if this user can't read a file. A missing file is no error.
 func mayRead(path string) error {
 	f, err := os.Open(path)
 	if os.IsNotExist(err) {
@@ -333,7 +332,7 @@ func mayRead(path string) error {
 	return f.Close()
 }
 
-// reason is an error without the path.
+// reason returns the text of err without the path of a *fs.PathError.
 func reason(err error) string {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return p.Err.Error()

@@ -27,13 +27,14 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const key = "0123456789abcdef0123456789ABCDEF"
 
-// bed is a home to be examined.
+// bed is a temporary home for a test to examine.
 type bed struct {
 	t   *testing.T
 	dir string
 }
 
-// newHome makes the home of a master, sound and at rest.
+// newHome creates a valid home of a master that isn't running. change may alter its
+// spec.
 func newHome(t *testing.T, change func(*home.Spec)) *bed {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -79,7 +80,7 @@ func (b *bed) chmod(name string, mode os.FileMode) {
 	}
 }
 
-// serve answers commands as a running node does, until the test ends.
+// serve serves the commands on the home's local socket until the test ends.
 func (b *bed) serve(c localsock.Commands) {
 	b.t.Helper()
 	server := localsock.NewServer(localsock.Options{
@@ -95,7 +96,7 @@ func (b *bed) serve(c localsock.Commands) {
 	b.t.Cleanup(func() { cancel(); done.Wait() })
 }
 
-// listen opens a socket that takes connections and closes them, until the test
+// listen accepts connections at an address and closes them at once, until the test
 // ends.
 func (b *bed) listen(network, address string) {
 	b.t.Helper()
@@ -116,7 +117,7 @@ func (b *bed) listen(network, address string) {
 	b.t.Cleanup(func() { _ = l.Close(); done.Wait() })
 }
 
-// wants demands a finding.
+// wants fails the test unless r has a matching finding. text and remedy are substrings.
 func wants(t *testing.T, r Report, check string, s Severity, text, remedy string) {
 	t.Helper()
 	for _, f := range r.Findings {
@@ -166,7 +167,7 @@ func TestExamine_NoHome(t *testing.T) {
 	}
 }
 
-// broken are homes broken on purpose.
+// broken lists ways to break a home, each with the expected finding.
 var broken = []struct {
 	name   string
 	spec   func(*home.Spec)
@@ -227,7 +228,7 @@ func portOf(b *bed) string {
 	return "127.0.0.1:" + port
 }
 
-// damage makes a database and turns over what is in its middle.
+// damage creates a database and flips the bits in the middle of its file.
 func (b *bed) damage(name string) {
 	b.t.Helper()
 	db, err := sqlitedb.Open(b.t.Context(), sqlitedb.Options{Path: b.path(name), Setup: func(*sqlitedb.Conn) error { return nil }})
@@ -256,14 +257,14 @@ func (b *bed) damage(name string) {
 	b.write(name, string(text))
 }
 
-// With a configuration that has errors, nothing is said of what it would say.
+// Checks that depend on the configuration are skipped if it has errors.
 func TestExamine_NothingIsGuessed(t *testing.T) {
 	for _, harm := range []func(b *bed){
 		func(b *bed) { _ = os.Remove(b.path("etc/ossec.conf")) },
 		func(b *bed) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") },
 	} {
 		b := newHome(t, nil)
-		b.listen("tcp", portOf(b)) // which a master would find taken
+		b.listen("tcp", portOf(b)) // the check "ports" would report this
 		harm(b)
 		r := Examine(t.Context(), b.dir)
 		wants(t, r, "configuration", Warning, "Not looked at, because what they should be is not known: sockets, ports, enrolment, agents, analysis, limits, versions.", "again")
@@ -292,7 +293,7 @@ func TestExamine_BrokenHomes(t *testing.T) {
 	}
 }
 
-// A file that this user may not read is found by whoever may not.
+// A file or directory that the current user can't access is reported.
 func TestExamine_UnreadableFile(t *testing.T) {
 	if os.Geteuid() == 0 {
 		t.Skip("root reads everything")
@@ -306,7 +307,7 @@ func TestExamine_UnreadableFile(t *testing.T) {
 	wants(t, r, "files", Error, "etc/rules cannot be written", "chown")
 }
 
-// Root looks with the eyes of the account that will run the node.
+// Run as root, doctor checks permissions for the account that will run the node.
 func TestExamine_DirectoryOfRoot(t *testing.T) {
 	if _, _, exists := home.Identity(); !exists || os.Geteuid() != 0 {
 		t.Skip("needs root, and the account " + home.Account)
@@ -318,8 +319,8 @@ func TestExamine_DirectoryOfRoot(t *testing.T) {
 	wants(t, Examine(t.Context(), b.dir), "files", Error, "queue/db does not belong to the account", "chown")
 }
 
-// A dead socket of root's keeps the account's node from starting; one of the
-// account's does not.
+// A stale socket keeps the node from starting if root owns it, but not if the node's
+// account does.
 func TestExamine_SocketOfRoot(t *testing.T) {
 	uid, gid, exists := home.Identity()
 	if !exists || os.Geteuid() != 0 {
@@ -343,12 +344,13 @@ func TestExamine_SocketOfRoot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if r := Examine(t.Context(), b.dir); r.Worst != Warning { // no node runs
+	if r := Examine(t.Context(), b.dir); r.Worst != Warning { // the warning is that no node runs
 		t.Errorf("%s", all(r))
 	}
 }
 
-// Who may not look into the home is told that, and not that all of it is broken.
+// A user without access to the home gets one finding about that, not an error from
+// every check.
 func TestExamine_Stranger(t *testing.T) {
 	if os.Geteuid() == 0 {
 		t.Skip("root looks everywhere")

@@ -18,14 +18,16 @@ import (
 
 const (
 	authSocket = "queue/sockets/auth"
-	// passwordPath is where the password of enrolment is, which is never shown.
+	// passwordPath is the file with the enrolment password. Findings never show its
+	// content.
 	passwordPath = "etc/authd.pass" //nolint:gosec // where it is, not what it is
 
-	// expiresSoon is how long before its end a certificate is worth a word.
+	// expiresSoon is how long before a certificate expires the check starts to warn.
 	expiresSoon = 30 * 24 * time.Hour
 )
 
-// enrolment looks at what agents need to get a key (docs/enrolment.md §14).
+// enrolment checks the socket, port, certificate and password that agents need to enrol
+// (docs/enrolment.md §14).
 func (x *exam) enrolment(ctx context.Context) {
 	auth := &x.cfg.Auth
 	switch {
@@ -61,7 +63,7 @@ func (x *exam) enrolment(ctx context.Context) {
 	}
 }
 
-// othersEnrolment looks whether there is the program that enrolment is left to.
+// othersEnrolment checks that the external enrolment program answers at its socket.
 func (x *exam) othersEnrolment(ctx context.Context) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
 		x.warn("Start it if agents are to enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
@@ -71,7 +73,8 @@ func (x *exam) othersEnrolment(ctx context.Context) {
 	x.fine("The program that enrols agents answers at %s.", authSocket)
 }
 
-// certificate looks at what the node shows to agents.
+// certificate checks the TLS certificate of the enrolment port, its key and the agents'
+// CA.
 func (x *exam) certificate(now time.Time) {
 	auth := &x.cfg.Auth
 	const remedy = "Put the right files there, or move both away and make new ones with 'testudo init --force'."
@@ -99,18 +102,18 @@ func (x *exam) certificate(now time.Time) {
 				"The authority of agents' certificates cannot be used, and the node does not start without: %s.", err)
 		}
 	}
-	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // that one is among the files
+	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // the check "files" covers the default path
 		if stat, err := os.Stat(path); err == nil && stat.Mode().Perm()&0o004 != 0 {
 			x.warn("chmod o-r "+path+".", "Everybody may read the private key %s.", auth.CertificateKey)
 		}
 	}
 }
 
-// password looks at the password of enrolment.
+// password checks the file with the enrolment password.
 func (x *exam) password() {
 	root, err := confine.Open(x.Home)
 	if err != nil {
-		return // told by files
+		return // the check "files" reports it
 	}
 	defer root.Close()
 	switch _, err := enrolport.ReadPassword(root); {
@@ -118,7 +121,7 @@ func (x *exam) password() {
 		x.fine("There is no %s: the node makes a password when it starts.", passwordPath)
 		return
 	case err != nil && !errors.Is(err, enrolport.ErrPassword):
-		return // told by start
+		return // exam.start reports it
 	case err != nil:
 		x.fail("Write the password into its first line, or remove the file: the node makes one when it starts.",
 			"The first line of %s is no password, and the node does not start with it.", passwordPath)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/freeport"
 )
 
-// enrolling is a home at whose node agents enrol.
+// enrolling returns a home with an enrolment port.
 func enrolling(t *testing.T) *bed {
 	return newHome(t, func(s *home.Spec) { s.EnrolPort, s.EnrolBind = freeport.New(t), "127.0.0.1" })
 }
@@ -131,7 +131,7 @@ func TestCertificate_Times(t *testing.T) {
 	}
 }
 
-// The port of a home without an address of its own is all of the machine's.
+// Without a configured address, the enrolment port is checked on 0.0.0.0.
 func TestExamine_EnrolmentAtAllAddresses(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.EnrolPort = freeport.New(t) })
 	wants(t, Examine(t.Context(), b.dir), "enrolment", Fine, net.JoinHostPort("0.0.0.0", fmt.Sprint(enrolPort(b))), "")

@@ -17,7 +17,7 @@ const (
 	analysisSocket = "queue/sockets/analysis"
 )
 
-// agents looks at the port that agents connect to.
+// agents checks the port that agents connect to.
 func (x *exam) agents(ctx context.Context) {
 	secure := x.cfg.Remote.Secure
 	switch {
@@ -32,7 +32,7 @@ func (x *exam) agents(ctx context.Context) {
 	}
 }
 
-// analysis looks at the ruleset and at what analyses events.
+// analysis checks the ruleset and the socket of the analysis.
 func (x *exam) analysis(ctx context.Context) {
 	switch {
 	case x.cfg.Cluster.Disabled:
@@ -68,8 +68,8 @@ func (x *exam) analysis(ctx context.Context) {
 	}
 }
 
-// isLeft tells whether the node leaves a service to a program that runs already,
-// because no file says whose work it is.
+// isLeft reports whether the node leaves a service to another program. It does so if no
+// configuration file has the setting and another process already serves the socket.
 func (x *exam) isLeft(ctx context.Context, setting, socket string) bool {
 	if !x.cfg.IsBuiltIn(setting) {
 		return false
@@ -84,7 +84,7 @@ func (x *exam) isLeft(ctx context.Context, setting, socket string) bool {
 	return err == nil && peer.PID != 0 && int(peer.PID) != node && (node > 0 || !x.Running)
 }
 
-// otherProgram looks whether the program that a service is left to answers.
+// otherProgram checks that the external program of a service answers at its socket.
 func (x *exam) otherProgram(ctx context.Context, what, setting, socket string) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, socket)); err != nil {
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",

@@ -37,7 +37,8 @@ func TestExamine_EventsOfOtherPrograms(t *testing.T) {
 	wants(t, r, "analysis", Fine, "answers at queue/sockets/analysis", "")
 }
 
-// A node leaves work to programs that do it already, if no file says whose it is.
+// Without an explicit setting, a service counts as external if another program already
+// serves its socket.
 func TestExamine_EventsLeftToOthers(t *testing.T) {
 	b := newHome(t, nil)
 	b.listen("unix", b.path("queue/sockets/remote"))

@@ -17,16 +17,16 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// answerTime is how long anything that is dialled may take.
+// answerTime is the timeout for dialling a socket or port.
 const answerTime = 5 * time.Second
 
-// sockets looks at the sockets of local programs.
+// sockets checks the node's Unix sockets.
 func (x *exam) sockets(ctx context.Context) {
 	external := !x.cfg.AgentDBEmbedded()
 	const database = "queue/db/wdb"
 	err := x.dial(ctx, "unix", filepath.Join(x.Home, database))
 	switch {
-	case x.stuck: // its system takes connections for it
+	case x.stuck: // the kernel still accepts connections, so dialling proves nothing
 		return
 	case err == nil && (external || x.Running):
 		x.fine("The agent database answers at %s.", database)
@@ -49,20 +49,20 @@ func (x *exam) sockets(ctx context.Context) {
 	}
 }
 
-// ownSocket looks whether a node could take the place of a socket that it is to
-// serve, where none runs.
+// ownSocket checks that nothing would keep a starting node from creating one of its
+// sockets.
 func (x *exam) ownSocket(ctx context.Context, name string) {
 	path := filepath.Join(x.Home, name)
 	info, err := os.Lstat(path)
 	if err != nil {
-		return // none, or told by files
+		return // no such file, or the check "files" reports the error
 	}
 	err = x.dial(ctx, "unix", path)
 	switch {
-	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // the start empties that directory
+	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // a starting node empties that directory
 	case info.Mode().Type() != fs.ModeSocket:
 		x.fail("Move it away.", "%s is no socket, and the node does not start while it is there.", name)
-	case err == nil && x.pid() == 0: // that of a node is told by process
+	case err == nil && x.pid() == 0: // if a node serves it, the check "process" reports that
 		x.fail("End that program, or leave the service to it: see services in "+config.SettingsPath+".",
 			"Another program answers at %s, and the node does not start while it does.", name)
 	case errors.Is(err, fs.ErrPermission), err != nil && !x.accountMayWrite(info):
@@ -71,8 +71,8 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	}
 }
 
-// accountMayWrite says whether the account of the node may write a file, as far
-// as we are root and there is such an account; else true.
+// accountMayWrite reports whether the node's account may write a file. It returns true
+// if doctor doesn't run as root or the account doesn't exist.
 func (x *exam) accountMayWrite(info fs.FileInfo) bool {
 	uid, gid, exists := home.Identity()
 	owner, group, known := ownerOf(info)
@@ -82,12 +82,13 @@ func (x *exam) accountMayWrite(info fs.FileInfo) bool {
 	return writableBy(info.Mode(), owner == uid, group == gid)
 }
 
-// writableBy says whether a mode lets an account write.
+// writableBy reports whether mode allows writing by an account, given whether the
+// account is the file's owner and whether it is in the file's group.
 func writableBy(mode fs.FileMode, owner, group bool) bool {
 	return owner && mode&0o200 != 0 || group && mode&0o020 != 0 || mode&0o002 != 0
 }
 
-// dialled is the short form of a failed try to connect.
+// dialled returns a short description of a dial error.
 func dialled(err error) string {
 	var system syscall.Errno
 	var name *net.DNSError
@@ -112,7 +113,8 @@ func (x *exam) dial(ctx context.Context, network, address string) error {
 	return conn.Close()
 }
 
-// ports looks at what the node listens on and whom it calls.
+// ports checks the cluster and metrics ports. On a worker it checks the way to the
+// master's cluster port.
 func (x *exam) ports(ctx context.Context) {
 	cluster := &x.cfg.Cluster
 	port := strconv.Itoa(cluster.Port)
@@ -127,7 +129,7 @@ func (x *exam) ports(ctx context.Context) {
 	}
 }
 
-// master tries to reach the master of a worker.
+// master checks that a worker can connect to its master.
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
 		x.fail("See whether the master runs, whether <nodes> and <port> name it, and what is between the two nodes.",
@@ -137,10 +139,11 @@ func (x *exam) master(ctx context.Context, address string) {
 	x.fine("The master's port answers at %s.", address)
 }
 
-// port looks whether a port is ours, or free where no node runs.
+// port checks that a port accepts connections if the node runs, and that it is free
+// otherwise.
 func (x *exam) port(ctx context.Context, what, address string, severity Severity, remedy string) {
 	if x.stuck {
-		return // its system takes connections for it
+		return // the kernel still accepts connections, so dialling proves nothing
 	}
 	if x.Running {
 		if err := x.dial(ctx, "tcp", reachable(address)); err != nil {
@@ -169,26 +172,28 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 	}
 }
 
-// reachable is an address to dial for one to listen on.
+// reachable converts a listen address into one that can be dialled.
 func reachable(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return address
 	}
 	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
-		host = "127.0.0.1" // a minimal system has no name "localhost"
+		host = "127.0.0.1" // a minimal system may not resolve "localhost"
 	}
 	return net.JoinHostPort(host, port)
 }
 
 const (
-	// skewWarning is how much two clocks may differ before dates of two nodes
-	// cannot be compared; skewError when agents seem to be silent, or fresh.
+	// Limits for the difference between two nodes' clocks. From skewWarning on, their
+	// timestamps can't be compared. From skewError on, agents are wrongly taken for
+	// silent or active.
 	skewWarning = 5 * time.Second
 	skewError   = 5 * time.Minute
 )
 
-// clock compares this machine's clock with the master's, and with the files.
+// clock compares this machine's clock with the master's clock and with the modification
+// times of files.
 func (x *exam) clock(ctx context.Context) {
 	n := len(x.Findings)
 	now := time.Now()
@@ -211,8 +216,9 @@ func (x *exam) clock(ctx context.Context) {
 	}
 }
 
-// skew is how far another clock is ahead of ours, when it showed a time between
-// two of ours: what may be the way of the answer does not count.
+// skew returns how far another clock is ahead of ours. That clock showed other at some
+// moment between our readings asked and answered, so a difference within the round trip
+// doesn't count.
 func skew(other, asked, answered time.Time) time.Duration {
 	switch {
 	case other.After(answered):
@@ -235,8 +241,8 @@ func (x *exam) skew(master string, d time.Duration) {
 	}
 }
 
-// agentDatabase is where the agents are, relative to the home.
+// agentDatabase is the path of the agent database, relative to the home.
 const agentDatabase = "queue/db/global.db"
 
-// watched are files that a running home changes.
+// watched lists the files whose modification times the check "clock" reads.
 var watched = []string{config.ConfPath, home.KeysPath, agentDatabase, "queue/db/cluster.db", "logs/cluster.log"}

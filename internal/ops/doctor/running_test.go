@@ -19,7 +19,7 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// answers is a node that runs in the home.
+// answers returns the commands of a fake node with the given configuration and reports.
 func answers(config string, reports ...why.Report) localsock.Commands {
 	return localsock.Commands{
 		Config: func() ([]byte, error) { return []byte(config), nil },
@@ -77,8 +77,8 @@ func TestExamine_NodeWithoutAnswers(t *testing.T) {
 	wants(t, r, "node", Error, "Error 3020", "overloaded")
 }
 
-// A node that takes connections, or has its system take them, and says nothing is
-// not called well, and not asked again and again.
+// A node that accepts connections but never answers is an error, and the later checks
+// don't query it again.
 func TestExamine_StuckNode(t *testing.T) {
 	b := newHome(t, nil)
 	for _, name := range []string{"queue/cluster/c-internal.sock", "queue/db/wdb"} {

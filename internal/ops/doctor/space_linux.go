@@ -2,7 +2,7 @@ package doctor
 
 import "golang.org/x/sys/unix"
 
-// spaceOf tells the room of the file system of a path.
+// spaceOf returns the device and the free space of the file system that holds path.
 func spaceOf(path string) (device uint64, s space, err error) {
 	var stat unix.Stat_t
 	if err := unix.Stat(path, &stat); err != nil {

@@ -4,7 +4,7 @@ package doctor
 
 import "errors"
 
-// spaceOf tells the room of the file system of a path; not known here.
+// spaceOf is implemented only on Linux.
 func spaceOf(string) (device uint64, s space, err error) {
 	return 0, space{}, errors.ErrUnsupported
 }

@@ -11,21 +11,22 @@ import (
 	"testudo/internal/node"
 )
 
-// checkOfSetting names the check that a problem of the start belongs to, by the first
-// word of the problem's setting.
+// checkOfSetting maps the first component of a config.Problem's path to the check that
+// covers the same subject.
 var checkOfSetting = map[string]string{
 	"cluster": "ports", "metrics": "ports", "auth": "enrolment", "enrolment": "enrolment", "remote": "agents",
 	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content",
 }
 
-// start adds what "node -t" finds, so that the two never disagree. A check that has
-// already found something as bad keeps its own words.
+// start adds the problems that `testudo node -t` finds, so that the two commands never
+// disagree. It skips a problem if the matching check already has a finding that is at
+// least as severe.
 func (x *exam) start(ctx context.Context) {
 	if ctx.Err() != nil || config.HasErrors(x.problems) || x.cfg.Cluster.Disabled {
 		return
 	}
 	if _, isOurs := home.LockHolder(x.Home); x.Running && !isOurs {
-		return // the daemon of 4.7.5 answers
+		return // the running node is Wazuh's daemon
 	}
 	own := slices.Clone(x.Findings)
 	for _, p := range node.Check(ctx, x.cfg, x.Running) {

@@ -15,7 +15,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// newest is the last change of the files that are looked at.
+// newest returns the most recently modified of the watched files and its modification
+// time.
 func (x *exam) newest() (at time.Time, path string) {
 	for _, name := range watched {
 		if info, err := os.Stat(filepath.Join(x.Home, name)); err == nil && info.ModTime().After(at) {
@@ -25,18 +26,18 @@ func (x *exam) newest() (at time.Time, path string) {
 	return at, path
 }
 
-// secrets are files that not everybody may read, and what is in them.
+// secrets maps each file that must not be world-readable to a description of its
+// secret.
 var secrets = map[string]string{
 	config.ConfPath: "the cluster's key", home.KeysPath: "the keys of all agents", agentDatabase: "the keys of all agents",
 	config.AuthKeyPath: "the private key that agents know this node by", passwordPath: "the password of enrolment",
 }
 
-// needed are files that a node reads.
+// needed lists the files that a node must be able to read.
 var needed = []string{config.ConfPath, config.SettingsPath, home.KeysPath, config.OptionsPath, config.LocalOptionsPath, agentDatabase, "queue/db/cluster.db",
 	config.AuthCertificatePath, config.AuthKeyPath, passwordPath}
 
-// files looks at the directories and files of the home: who owns them and who
-// may do what with them.
+// files checks the owners and permissions of the home's directories and files.
 func (x *exam) files(context.Context) {
 	n := len(x.Findings)
 	for _, d := range home.Directories() {
@@ -55,7 +56,7 @@ func (x *exam) directory(d home.Directory) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return // made when a node starts
+		return // a starting node creates it
 	case err != nil:
 		x.fail(owns(d.Path), "The directory %s cannot be looked at: %s.", d.Path, reason(err))
 		return
@@ -78,7 +79,7 @@ func (x *exam) directory(d home.Directory) {
 	}
 }
 
-// owns says how a path gets its owner back.
+// owns returns the remedy for a path with the wrong owner.
 func owns(path string) string {
 	return fmt.Sprintf("Give it to the account that runs the node: chown %s:%s %s below the home, mode 0770.", home.Account, home.Account, path)
 }
@@ -108,18 +109,19 @@ func (x *exam) file(name string) {
 }
 
 const (
-	// A disk with less room than this, and less than the share, is worth a word.
+	// Thresholds for free disk space, in bytes and as a share of the total; see judge.
 	roomWarning, shareWarning = 1 << 30, 0.05
 	roomError, shareError     = 64 << 20, 0.01
 )
 
-// space is the room of a file system.
+// space holds the free and total capacity of a file system.
 type space struct {
 	free, total             int64 // bytes
-	freeInodes, totalInodes int64 // 0 in all: they are not counted
+	freeInodes, totalInodes int64 // totalInodes is 0 if the file system doesn't count them
 }
 
-// judge says how bad it is that so much is left.
+// judge rates the free space or inodes of a file system, by their share of the total
+// and by the absolute thresholds warning and failure.
 func judge(free, total int64, warning, failure int64) Severity {
 	if total <= 0 {
 		return Fine
@@ -134,10 +136,10 @@ func judge(free, total int64, warning, failure int64) Severity {
 	return Fine
 }
 
-// inodes that should be left.
+// Thresholds for free inodes; see judge.
 const inodesWarning, inodesError = 10_000, 500
 
-// disk looks at the room on the file systems of the home.
+// disk checks the free space of each file system that the home uses.
 func (x *exam) disk(context.Context) {
 	seen := map[uint64]bool{}
 	for _, dir := range []string{".", "queue/db", home.QueueDir, "etc", "logs", "backup/db"} {
@@ -172,10 +174,10 @@ func where(dir string) string {
 	return dir
 }
 
-// checkTime bounds how long one database is read.
+// checkTime is the timeout for checking one database.
 const checkTime = time.Minute
 
-// databases reads the node's databases, without changing them.
+// databases runs SQLite's quick check on the node's databases, read-only.
 func (x *exam) databases(ctx context.Context) {
 	const restore = "Stop the node and put a backup in its place with 'testudo db restore', or move the file away: a worker's is filled again by its master, a master's from etc/client.keys, without the groups of the agents."
 	x.database(ctx, agentDatabase, restore)
@@ -186,7 +188,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	path := filepath.Join(x.Home, name)
 	info, err := os.Stat(path)
 	if err != nil {
-		return // a node that has not run has none; who may not look is told by files
+		return // the node hasn't run yet, or the check "files" reports the error
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
@@ -194,7 +196,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	switch {
 	case err == nil:
 		x.fine("The database %s is sound (%s).", name, screen.Size(info.Size()))
-	case sqlitedb.IsBroken(err) && name != agentDatabase: // the node replaces it once it notices
+	case sqlitedb.IsBroken(err) && name != agentDatabase: // the node replaces a damaged cluster.db by itself
 		x.warn(remedy, "The database %s is damaged: %s.", name, err)
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
@@ -207,7 +209,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 
 func check(ctx context.Context, path string) error {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // what is there is the question
+		Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // accept any schema
 	})
 	if err != nil {
 		return err

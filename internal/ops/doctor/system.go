@@ -16,7 +16,8 @@ import (
 	"testudo/internal/platform/buildinfo"
 )
 
-// pid is the process that has a pid file in the home and runs, 0 for none.
+// pid returns the pid of a running process that has a cluster daemon's pid file in the
+// home, or 0.
 func (x *exam) pid() int {
 	files, err := filepath.Glob(filepath.Join(x.Home, home.RunDir, home.Daemon+"-*.pid"))
 	if err != nil {
@@ -31,11 +32,12 @@ func (x *exam) pid() int {
 	return 0
 }
 
-// spareFiles is how many open files a node needs beside its connections: its
-// databases, its log, files that are hashed and sent.
+// spareFiles is the number of file descriptors that a node needs besides its
+// connections: for databases, the log, and files that it hashes or sends.
 const spareFiles = 512
 
-// limits looks at the number of files that the node may have open.
+// limits checks that the limit of open files is high enough for the configured
+// connections.
 func (x *exam) limits(context.Context) {
 	set := &x.cfg.Testudo
 	need := set.Local.Connections + spareFiles
@@ -51,7 +53,7 @@ func (x *exam) limits(context.Context) {
 	have, of := x.openFiles()
 	switch {
 	case have == 0:
-		return // not told by this system
+		return // the limit is unknown on this system
 	case have < uint64(need):
 		x.warn(fmt.Sprintf("Raise it to %d: LimitNOFILE= in the unit, or 'ulimit -n' where the node is started.", need),
 			"%s may have %d files open, but the connections that the settings allow need up to %d.", of, have, need)
@@ -60,8 +62,8 @@ func (x *exam) limits(context.Context) {
 	}
 }
 
-// openFiles is the limit of the node's process, else of ours, which a node
-// started from here would have.
+// openFiles returns the running node's limit of open files, or else the limit that a
+// node started from this process would have. of names the limit's owner for a finding.
 func (x *exam) openFiles() (limit uint64, of string) {
 	if pid := x.pid(); pid > 0 {
 		if text, err := os.ReadFile(fmt.Sprintf("/proc/%d/limits", pid)); err == nil {
@@ -73,7 +75,8 @@ func (x *exam) openFiles() (limit uint64, of string) {
 	return ownOpenFiles(), "A node started from here"
 }
 
-// parseLimits reads the soft limit of open files out of /proc/PID/limits.
+// parseLimits returns the soft limit of open files from the text of /proc/PID/limits,
+// or 0.
 func parseLimits(text []byte) uint64 {
 	for lines := bufio.NewScanner(bytes.NewReader(text)); lines.Scan(); {
 		rest, found := strings.CutPrefix(lines.Text(), "Max open files")
@@ -89,11 +92,11 @@ func parseLimits(text []byte) uint64 {
 	return 0
 }
 
-// installedVersion is how the installation's control script says which version
-// it is.
+// installedVersion matches the version line in the script wazuh-control.
 var installedVersion = regexp.MustCompile(`(?m)^VERSION="?v?([0-9]+(?:\.[0-9]+){1,3})"?\s*$`)
 
-// versions compares what this node presents with what is around it.
+// versions compares the version that this node presents with those of the Wazuh
+// installation and the other nodes.
 func (x *exam) versions(ctx context.Context) {
 	presented := x.cfg.Testudo.Version
 	n := len(x.Findings)

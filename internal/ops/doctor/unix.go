@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ownerOf is who owns a file.
+// ownerOf returns the owner and group of a file.
 func ownerOf(info fs.FileInfo) (uid, gid int, known bool) {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -22,11 +22,10 @@ func ownerOf(info fs.FileInfo) (uid, gid int, known bool) {
 	return int(s.Uid), int(s.Gid), true
 }
 
-// mayWrite says whether this user may make files in a directory.
+// mayWrite returns an error if this user can't create files in dir.
 func mayWrite(dir string) error { return unix.Access(dir, unix.W_OK|unix.X_OK) }
 
-// runs says whether there is such a process, which is more than a dead one that
-// nobody has taken down.
+// runs reports whether a process exists and isn't a zombie.
 func runs(pid int) bool {
 	if err := unix.Kill(pid, 0); err != nil && !errors.Is(err, unix.EPERM) {
 		return false
@@ -34,16 +33,17 @@ func runs(pid int) bool {
 	return stateOf(pid) != 'Z'
 }
 
-// frozen says whether a process has been stopped by a signal.
+// frozen reports whether a process has been stopped by a signal.
 func frozen(pid int) bool { return stateOf(pid) == 'T' }
 
-// stateOf is the letter of a process's state, 0 where there is no /proc.
+// stateOf returns the state letter of a process from /proc, or 0 if it can't be read.
 func stateOf(pid int) byte {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0
 	}
-	// It follows the program's name, which is in parentheses and may hold some.
+	// The state follows the program's name, which is in parentheses and may itself
+	// contain some.
 	after := bytes.TrimSpace(stat[bytes.LastIndexByte(stat, ')')+1:])
 	if len(after) == 0 {
 		return 0
@@ -51,7 +51,8 @@ func stateOf(pid int) byte {
 	return after[0]
 }
 
-// ownOpenFiles is how many files a child of ours may have open.
+// ownOpenFiles returns the hard limit of open files, which a child process can use in
+// full.
 func ownOpenFiles() uint64 {
 	var l unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &l) != nil {
