@@ -18,9 +18,16 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keep bool) error {
 	s.roster.seq++ // nothing handed out before is still the same
 	s.regroups++
 	var records []record
+	err := sqlitedb.Select(c, "SELECT count(*) FROM agent", func(st *sqlitedb.Stmt) error {
+		records = make([]record, 0, st.ColumnInt(0))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	var previous record
 	now := steady.Seconds()
-	err := sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
+	err = sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
 		r := readRecord(st)
 		r.ownStrings(&previous)
 		r.seq, r.regroups, r.heard = s.roster.seq, s.regroups, now
