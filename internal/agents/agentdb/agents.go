@@ -27,8 +27,8 @@ type NewAgent struct {
 // id is taken; an agent that FollowAgent has added takes over the values instead.
 func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
-		if t.isForeseen(a.ID) {
-			return t.enrolForeseen(a)
+		if t.isProvisional(a.ID) {
+			return t.enrolProvisional(a)
 		}
 		return t.insertAgent(a)
 	})
@@ -39,7 +39,7 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 // succeeds then. An agent whose DateAdd is 0 or in the future counts as added now.
 func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
-		if _, there := t.get(a.ID); there {
+		if _, exists := t.get(a.ID); exists {
 			return nil
 		}
 		if a.DateAdd <= 0 || a.DateAdd > t.time {
@@ -49,7 +49,7 @@ func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 			return err
 		}
 		if s.o.Master {
-			return t.foresee(a.ID, true)
+			return t.setProvisional(a.ID, true)
 		}
 		return nil
 	})
@@ -64,9 +64,9 @@ func (t *tx) insertAgent(a NewAgent) error {
 	}
 	t.add(record{
 		id: a.ID, name: a.Name, hasIP: a.IP != nil, ip: orEmpty(a.IP), node: unknownNode, group: orEmpty(a.Group),
-		status: agent.NeverConnected, keepalive: noKeepalive, added: a.DateAdd,
+		status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd,
 	})
-	t.touchGroups()
+	t.invalidateGroupsHash()
 	return nil
 }
 
@@ -89,7 +89,7 @@ func (s *Store) RenameAgent(ctx context.Context, id agent.ID, name string) error
 		}
 		if r := t.edit(id); r != nil {
 			r.name = name
-			r.rewritten()
+			r.clearFingerprints()
 		}
 		return nil
 	})
@@ -102,8 +102,8 @@ func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 			return err
 		}
 		t.remove(id)
-		t.touchGroups()
-		return t.foresee(id, false)
+		t.invalidateGroupsHash()
+		return t.setProvisional(id, false)
 	})
 }
 
@@ -112,8 +112,8 @@ func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		before, known := t.get(id)
-		if known && string(before.status) == status && before.gone == 0 && before.code == 0 && (sync == synced || sync == syncReq) {
-			return t.touch(id, t.time, sync == syncReq)
+		if known && string(before.status) == status && before.disconnectedAt == 0 && before.code == 0 && (sync == synced || sync == syncReq) {
+			return t.setKeepalive(id, t.time, sync == syncReq)
 		}
 		err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = ?2, sync_status = ?3,"+
 			" disconnection_time = 0, status_code = 0 WHERE id = ?4", t.time, status, sync, int64(id))
@@ -121,36 +121,36 @@ func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync s
 			return err
 		}
 		if r := t.edit(id); r != nil {
-			r.keepalive, r.gone, r.code = t.time, 0, 0
+			r.keepalive, r.disconnectedAt, r.code = t.time, 0, 0
 			r.setStatus(status, sync)
 		}
 		return nil
 	})
 }
 
-// rewritten says that what rarely changes of the agent may have changed.
-func (r *record) rewritten() { r.print, r.told = 0, 0 }
+// clearFingerprints says that what rarely changes of the agent may have changed.
+func (r *record) clearFingerprints() { r.fingerprint, r.ackedFingerprint = 0, 0 }
 
 // setStatus takes in two values that the table has accepted.
 func (r *record) setStatus(status, sync string) {
-	r.status, r.syncreq, r.lags = agent.Status(status), sync == syncReq, false
+	r.status, r.syncreq, r.syncDirty = agent.Status(status), sync == syncReq, false
 }
 
 // UpdateConnectionStatus records an agent's status and its reason. The time of
 // disconnection is now if the status is disconnected, else 0.
 func (s *Store) UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error {
 	return s.write(ctx, false, func(t *tx) error {
-		gone := int64(0)
+		disconnectedAt := int64(0)
 		if status == string(agent.Disconnected) {
-			gone = t.time
+			disconnectedAt = t.time
 		}
 		err := t.exec("UPDATE agent SET connection_status = ?1, sync_status = ?2, disconnection_time = ?3,"+
-			" status_code = ?4 WHERE id = ?5", status, sync, gone, code, int64(id))
+			" status_code = ?4 WHERE id = ?5", status, sync, disconnectedAt, code, int64(id))
 		if err != nil {
 			return err
 		}
 		if r := t.edit(id); r != nil {
-			r.gone, r.code = gone, int32(code)
+			r.disconnectedAt, r.code = disconnectedAt, int32(code)
 			r.setStatus(status, sync)
 		}
 		return nil
@@ -167,8 +167,8 @@ func (s *Store) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, s
 		}
 		if r := t.edit(id); r != nil {
 			r.code, r.version = int32(code), orEmpty(version)
-			r.rewritten()
-			r.syncreq, r.lags = sync == syncReq, false
+			r.clearFingerprints()
+			r.syncreq, r.syncDirty = sync == syncReq, false
 		}
 		return nil
 	})

@@ -10,12 +10,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// state is an agent's row without what the insertion gave it.
-const state = "SELECT ip, os_name, os_uname, version, node_name, last_keepalive, sync_status, connection_status," +
+// selectState is an agent's row without what the insertion gave it.
+const selectState = "SELECT ip, os_name, os_uname, version, node_name, last_keepalive, sync_status, connection_status," +
 	" disconnection_time, group_config_status, status_code FROM agent WHERE id = ?1"
 
-// timeless replaces times of now.
-func timeless(text string) string {
+// maskTimes replaces times of now.
+func maskTimes(text string) string {
 	return regexp.MustCompile(`1[789]\d{8}\b`).ReplaceAllString(text, "NOW")
 }
 
@@ -116,10 +116,10 @@ func checkWrites(t *testing.T, calls []func(context.Context, *Store) error, want
 	if wantErr == "" && err != nil || wantErr != "" && (!errors.As(err, &refused) || refused.Text != wantErr) {
 		t.Errorf("error is %v, want %q", err, wantErr)
 	}
-	if got := timeless(dump(t, s, state, 1)); got != want {
+	if got := maskTimes(dump(t, s, selectState, 1)); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 func TestUpdateData_Manager(t *testing.T) {
@@ -197,7 +197,7 @@ func TestDisconnectAgents(t *testing.T) {
 		t.Error(string(page.JSON), err)
 	}
 	want := `[{"ip":"10.0.0.2","os_name":"Debian GNU/Linux","node_name":"w1","last_keepalive":1000,"sync_status":"syncreq","connection_status":"disconnected","disconnection_time":NOW,"status_code":4}]`
-	got := timeless(dump(t, s, "SELECT ip, os_name, node_name, last_keepalive, sync_status, connection_status, disconnection_time, status_code FROM agent WHERE id = 2"))
+	got := maskTimes(dump(t, s, "SELECT ip, os_name, node_name, last_keepalive, sync_status, connection_status, disconnection_time, status_code FROM agent WHERE id = 2"))
 	if got != want {
 		t.Error(got)
 	}
@@ -206,7 +206,7 @@ func TestDisconnectAgents(t *testing.T) {
 	if err != nil || string(page.JSON) != `[{"id":0},{"id":1},{"id":4}]` {
 		t.Error(string(page.JSON), err)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 func TestAgents_Reads(t *testing.T) {
@@ -260,8 +260,8 @@ func TestAgents_Reads(t *testing.T) {
 	}
 }
 
-func TestPages_AreOfTheSizeOfTheOriginals(t *testing.T) {
-	thousands(t)
+func TestPages_HaveWazuhSize(t *testing.T) {
+	skipIfShort(t)
 	s := start(t)
 	insert(t, s, 12000)
 	after, rows, pages := agent.ID(0), 0, 0

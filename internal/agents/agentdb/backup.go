@@ -36,9 +36,9 @@ const (
 	backupSuffix = ".gz"
 	backupTime   = "2006-01-02-15:04:05"
 
-	// backupReply is what Backup puts before the name: the directory as the home's
+	// backupPathPrefix is what Backup puts before the name: the directory as the home's
 	// programs know it.
-	backupReply = "backup/db/"
+	backupPathPrefix = "backup/db/"
 
 	// tagPreRestore marks a snapshot of what a restore replaced.
 	tagPreRestore = "-pre_restore"
@@ -47,9 +47,9 @@ const (
 
 	backupDirMode = 0o750
 
-	// backupWork and restoreWork are the directories for what is being made.
-	backupWork  = ".backup-*"
-	restoreWork = ".restore-*"
+	// backupTempPattern and restoreWork are the directories for what is being made.
+	backupTempPattern  = ".backup-*"
+	restoreTempPattern = ".restore-*"
 )
 
 func (o BackupOptions) withDefaults(database string) BackupOptions {
@@ -71,17 +71,17 @@ func (s *Store) backupOptions() BackupOptions { return s.o.Backups.withDefaults(
 // go on, and deletes the oldest ones beyond the limit. It returns the snapshot's
 // path below the home.
 func (s *Store) Backup(ctx context.Context) (path string, err error) {
-	name, err := s.snapshot(ctx, "")
+	name, err := s.createBackup(ctx, "")
 	if err != nil {
 		return "", fmt.Errorf("back up the agent database: %w", err)
 	}
 	s.prune(false)
-	return backupReply + name, nil
+	return backupPathPrefix + name, nil
 }
 
-// snapshot backs up the database in use and returns the backup's name.
-func (s *Store) snapshot(ctx context.Context, tag string) (name string, err error) {
-	if s.catchUpAll(ctx) != nil && ctx.Err() != nil {
+// createBackup backs up the database in use and returns the backup's name.
+func (s *Store) createBackup(ctx context.Context, tag string) (name string, err error) {
+	if s.flushAll(ctx) != nil && ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
 	// A database that cannot be written is all the more worth a snapshot: for us it
@@ -99,7 +99,7 @@ func BackupFile(ctx context.Context, database string) (path string, err error) {
 		return "", err
 	}
 	name, err := writeBackup(ctx, db, BackupOptions{}.withDefaults(database).Dir, "")
-	return backupReply + name, errors.Join(err, db.Close())
+	return backupPathPrefix + name, errors.Join(err, db.Close())
 }
 
 // writeBackup makes one file in dir and returns its name. It appears whole or not at all.
@@ -107,7 +107,7 @@ func writeBackup(ctx context.Context, db *sqlitedb.DB, dir, tag string) (name st
 	if err := os.MkdirAll(dir, backupDirMode); err != nil {
 		return "", err
 	}
-	work, err := os.MkdirTemp(dir, backupWork)
+	work, err := os.MkdirTemp(dir, backupTempPattern)
 	if err != nil {
 		return "", err
 	}
@@ -192,9 +192,9 @@ func syncDir(dir string) error {
 }
 
 const (
-	// backupLook is how often RunBackups looks whether a snapshot is due, at most:
+	// backupPoll is how often RunBackups looks whether a snapshot is due, at most:
 	// the clock may be set, the file deleted.
-	backupLook = time.Minute
+	backupPoll = time.Minute
 
 	// backupRetry is how long it waits after a failure.
 	backupRetry = 10 * time.Minute
@@ -209,11 +209,11 @@ func (s *Store) RunBackups(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
-	s.sweep(o)
+	s.removeTempDirs(o)
 	for {
-		wait := min(s.backupWait(o), backupLook)
+		wait := min(s.backupWait(o), backupPoll)
 		if wait <= 0 {
-			wait = min(o.Interval, backupLook)
+			wait = min(o.Interval, backupPoll)
 			if path, err := s.Backup(ctx); err == nil {
 				s.log.Info("The agent database was backed up.", slog.String("file", path))
 			} else if ctx.Err() == nil {
@@ -231,11 +231,11 @@ func (s *Store) RunBackups(ctx context.Context) error {
 	}
 }
 
-// sweep removes what a process that died has left.
-func (s *Store) sweep(o BackupOptions) {
+// removeTempDirs removes what a process that died has left.
+func (s *Store) removeTempDirs(o BackupOptions) {
 	s.backupMu.Lock()
 	defer s.backupMu.Unlock()
-	for _, pattern := range []string{filepath.Join(o.Dir, backupWork), filepath.Join(filepath.Dir(s.o.Path), restoreWork)} {
+	for _, pattern := range []string{filepath.Join(o.Dir, backupTempPattern), filepath.Join(filepath.Dir(s.o.Path), restoreTempPattern)} {
 		left, _ := filepath.Glob(pattern)
 		for _, dir := range left {
 			if err := os.RemoveAll(dir); err != nil {

@@ -27,8 +27,8 @@ func addAgent(t *testing.T, s *Store, id agent.ID, name string) {
 	must(t, s.InsertAgent(t.Context(), NewAgent{ID: id, Name: name, DateAdd: 5}))
 }
 
-// noWork fails when something is left of making backups.
-func noWork(t *testing.T, s *Store) {
+// checkNoTempDirs fails when something is left of making backups.
+func checkNoTempDirs(t *testing.T, s *Store) {
 	t.Helper()
 	for _, dir := range []string{s.backupOptions().Dir, filepath.Dir(s.o.Path)} {
 		entries, _ := os.ReadDir(dir)
@@ -68,7 +68,7 @@ func TestBackup_ThenRestore(t *testing.T) {
 	if len(names) != 2 || !strings.Contains(strings.Join(names, " "), tagPreRestore) {
 		t.Errorf("backups %v", names)
 	}
-	noWork(t, s)
+	checkNoTempDirs(t, s)
 	// What was there before is there again. The newest is the tagged one, or was
 	// made in the same second.
 	for _, n := range names {
@@ -122,16 +122,16 @@ func TestRestore_Refuses(t *testing.T) {
 			t.Errorf("%s: afterwards %s, %v", what, p.JSON, err)
 		}
 	}
-	noWork(t, s)
+	checkNoTempDirs(t, s)
 }
 
-func TestRestore_WhatIsPutInPlaceDoesNotOpen(t *testing.T) {
+func TestRestore_RollsBackIfOpenFails(t *testing.T) {
 	s := startHome(t, BackupOptions{})
 	addAgent(t, s, 1, "one")
 	fresh := filepath.Join(filepath.Dir(s.o.Path), "fresh")
 	must(t, os.WriteFile(fresh, []byte("no database at all"), 0o600))
 	old := filepath.Join(filepath.Dir(s.o.Path), "old")
-	err := s.between(t.Context(), func(ctx context.Context) error {
+	err := s.runExclusive(t.Context(), func(ctx context.Context) error {
 		if err := s.reopen(ctx, func() error { return swap(s.o.Path, fresh, old) }); err == nil {
 			return errors.New("opened")
 		}
@@ -183,10 +183,10 @@ func TestRunBackups_OnceUntilDue(t *testing.T) {
 	if wait := s.backupWait(o); wait < o.Interval-time.Minute {
 		t.Errorf("wait %s after a backup", wait)
 	}
-	noWork(t, s)
+	checkNoTempDirs(t, s)
 }
 
-func TestVacuum_TakesDownItsResult(t *testing.T) {
+func TestVacuum_RecordsItsResult(t *testing.T) {
 	s := startHome(t, BackupOptions{})
 	insert(t, s, 2000)
 	for id := agent.ID(1); id < 2000; id += 40 {

@@ -34,7 +34,7 @@ func (s *Store) Restore(ctx context.Context, name string, saveFirst bool) error 
 	if err := s.restore(ctx, name, saveFirst); err != nil {
 		return fmt.Errorf("restore the agent database from %s: %w", name, err)
 	}
-	s.replacedHint.give()
+	s.replacedSignal.notify()
 	s.log.Info("The agent database was restored.", slog.String("file", name))
 	return nil
 }
@@ -61,7 +61,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	if err := sqlitedb.MakeDir(filepath.Dir(s.o.Path)); err != nil {
 		return err
 	}
-	work, err := os.MkdirTemp(filepath.Dir(s.o.Path), restoreWork)
+	work, err := os.MkdirTemp(filepath.Dir(s.o.Path), restoreTempPattern)
 	if err != nil {
 		return err
 	}
@@ -70,16 +70,16 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	if err := unpack(ctx, filepath.Join(s.backupOptions().Dir, name), fresh); err != nil {
 		return err
 	}
-	if err := s.makeUsable(ctx, fresh); err != nil {
+	if err := s.checkAndUpgrade(ctx, fresh); err != nil {
 		return err
 	}
 	if saveFirst {
-		if _, err := s.snapshot(ctx, tagPreRestore); err != nil {
+		if _, err := s.createBackup(ctx, tagPreRestore); err != nil {
 			return fmt.Errorf("save what is there: %w", err)
 		}
 	}
 	old := filepath.Join(work, "old.db")
-	return s.between(ctx, func(ctx context.Context) error {
+	return s.runExclusive(ctx, func(ctx context.Context) error {
 		err := s.reopen(ctx, func() error { return swap(s.o.Path, fresh, old) })
 		if err == nil {
 			return nil
@@ -150,8 +150,8 @@ func unpack(ctx context.Context, from, to string) (err error) {
 	return out.Sync()
 }
 
-// makeUsable checks that a private copy is a sound database of agents, and upgrades it.
-func (s *Store) makeUsable(ctx context.Context, path string) (err error) {
+// checkAndUpgrade checks that a private copy is a sound database of agents, and upgrades it.
+func (s *Store) checkAndUpgrade(ctx context.Context, path string) (err error) {
 	db, version, err := openAnyVersion(ctx, path)
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-const many = 100_000
+const benchAgents = 100_000
 
 // reports divides fullReport as the chunks of a worker are.
 func reports(n int, keepalive int64) (chunks [][]byte) {
@@ -35,14 +35,14 @@ func setAllInfo(b *testing.B, s *Store, chunks [][]byte) {
 // BenchmarkSetSyncInfo is the master's part of a report of 100,000 agents.
 func BenchmarkSetSyncInfo(b *testing.B) {
 	s := start(b)
-	insert(b, s, many)
+	insert(b, s, benchAgents)
 	now := time.Now().Unix()
 	b.Run("full", func(b *testing.B) {
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
 			b.StopTimer()
-			s.roster.forget()
-			chunks := reports(many, now+int64(i))
+			s.roster.clearFingerprints()
+			chunks := reports(benchAgents, now+int64(i))
 			b.StartTimer()
 			setAllInfo(b, s, chunks)
 		}
@@ -51,25 +51,25 @@ func BenchmarkSetSyncInfo(b *testing.B) {
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
 			b.StopTimer()
-			chunks := reports(many, now+int64(i))
+			chunks := reports(benchAgents, now+int64(i))
 			b.StartTimer()
 			setAllInfo(b, s, chunks)
 		}
 	})
 }
 
-// forget drops the fingerprints, so that rows are written in full.
-func (r *roster) forget() {
+// clearFingerprints drops the fingerprints, so that rows are written in full.
+func (r *roster) clearFingerprints() {
 	for i := range r.records {
-		r.records[i].print = 0
+		r.records[i].fingerprint = 0
 	}
 }
 
 // BenchmarkPendingInfo is the worker's part of a report of 100,000 agents.
 func BenchmarkPendingInfo(b *testing.B) {
 	s := start(b)
-	insert(b, s, many)
-	setAllInfo(b, s, reports(many, time.Now().Unix()))
+	insert(b, s, benchAgents)
+	setAllInfo(b, s, reports(benchAgents, time.Now().Unix()))
 	var confirms []func(context.Context) error
 	b.Run("collect", func(b *testing.B) {
 		b.ReportAllocs()
@@ -127,7 +127,7 @@ func BenchmarkPendingInfo(b *testing.B) {
 // BenchmarkUpdateKeepalive is 50 callers at once, with two that read.
 func BenchmarkUpdateKeepalive(b *testing.B) {
 	s := start(b)
-	insert(b, s, many)
+	insert(b, s, benchAgents)
 	b.ReportAllocs()
 	ctx, stop := context.WithCancel(b.Context())
 	var readers sync.WaitGroup
@@ -139,7 +139,7 @@ func BenchmarkUpdateKeepalive(b *testing.B) {
 			defer pause.Stop()
 			for i := r; ctx.Err() == nil; i += 7919 {
 				began := time.Now()
-				if _, err := s.AgentInfo(ctx, agent.ID(i%many+1)); err != nil && ctx.Err() == nil {
+				if _, err := s.AgentInfo(ctx, agent.ID(i%benchAgents+1)); err != nil && ctx.Err() == nil {
 					b.Error(err)
 				}
 				mu.Lock()
@@ -152,7 +152,7 @@ func BenchmarkUpdateKeepalive(b *testing.B) {
 	b.SetParallelism(25)
 	b.RunParallel(func(p *testing.PB) {
 		for i := 1; p.Next(); i++ {
-			if err := s.UpdateKeepalive(ctx, agent.ID(i*31%many+1), "active", "syncreq"); err != nil {
+			if err := s.UpdateKeepalive(ctx, agent.ID(i*31%benchAgents+1), "active", "syncreq"); err != nil {
 				b.Error(err)
 			}
 		}
@@ -172,7 +172,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(context.WithoutCancel(b.Context())) }()
-	insert(b, s, many)
+	insert(b, s, benchAgents)
 	if err := errors.Join(s.Close(), <-ended); err != nil {
 		b.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func BenchmarkOpen(b *testing.B) {
 func BenchmarkLists(b *testing.B) {
 	s := start(b)
 	before := liveBytes()
-	for i := 1; i <= many; i++ {
+	for i := 1; i <= benchAgents; i++ {
 		s.roster.apply([]*record{{
 			id: agent.ID(i), name: fmt.Sprintf("agent-%07d", i), ip: fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255), hasIP: true,
 			node: fmt.Sprintf("worker%d", i%5), version: fmt.Sprintf("Wazuh v4.7.%d", 5-i%20/19), group: fmt.Sprintf("default,g%d", i%50),
@@ -206,13 +206,13 @@ func BenchmarkLists(b *testing.B) {
 			runtime.GC()
 		}
 		b.ReportMetric(float64(time.Since(began).Microseconds())/1000/float64(b.N), "ms/GC")
-		b.ReportMetric(float64(liveBytes()-before)/many, "B/agent")
+		b.ReportMetric(float64(liveBytes()-before)/benchAgents, "B/agent")
 	})
 	for _, q := range []struct {
 		name string
 		f    Filter
 	}{
-		{"page", Filter{After: many / 2, Limit: 100}},
+		{"page", Filter{After: benchAgents / 2, Limit: 100}},
 		{"status", Filter{Status: agent.Disconnected, Node: "worker3", Limit: 100}},
 		{"group", Filter{Group: "g7", Limit: 100}},
 		{"group and status", Filter{Group: "g7", Status: agent.Active, Limit: 100}},

@@ -18,11 +18,11 @@ import (
 
 // briefRow is one agent of a brief report.
 type briefRow struct {
-	id              agent.ID
-	status          agent.Status
-	keepalive, gone int64 // or noKeepalive
-	code            int32 // or noCode
-	print           uint64
+	id                        agent.ID
+	status                    agent.Status
+	keepalive, disconnectedAt int64 // or noKeepalive
+	code                      int32 // or noCode
+	fingerprint               uint64
 }
 
 // PendingBrief returns the agents above an id that are to be reported and can be
@@ -32,28 +32,28 @@ type briefRow struct {
 // confirm is for when the master has answered: refused are those that it wants
 // whole, which PendingWhole gives then. The others are marked as reported unless
 // they have changed since.
-func (s *Store) PendingBrief(ctx context.Context, after agent.ID, max int) (list []byte, last agent.ID, confirm func(ctx context.Context, refused []agent.ID) error, err error) {
+func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (list []byte, last agent.ID, confirm func(ctx context.Context, refused []agent.ID) error, err error) {
 	if ctx.Err() != nil {
 		return nil, after, nil, context.Cause(ctx)
 	}
-	var due []dueAgent
+	var pending []pendingAgent
 	last = after
 	for r := range s.roster.after(after) {
-		if len(due) == max {
+		if len(pending) == limit {
 			break
 		}
-		if r.syncreq && r.told != 0 {
-			due, last = append(due, dueAgent{id: r.id, seq: r.seq, print: r.told}), r.id
-			list = appendBrief(list, &briefRow{id: r.id, status: r.status, keepalive: r.keepalive, gone: r.gone, code: r.code, print: r.told})
+		if r.syncreq && r.ackedFingerprint != 0 {
+			pending, last = append(pending, pendingAgent{id: r.id, seq: r.seq, fingerprint: r.ackedFingerprint}), r.id
+			list = appendBrief(list, &briefRow{id: r.id, status: r.status, keepalive: r.keepalive, disconnectedAt: r.disconnectedAt, code: r.code, fingerprint: r.ackedFingerprint})
 		}
 	}
 	confirm = func(ctx context.Context, refused []agent.ID) error {
 		slices.Sort(refused)
-		return s.confirmEach(ctx, due, func(t *tx, d dueAgent) {
+		return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) {
 			if _, no := slices.BinarySearch(refused, d.id); no {
-				t.edit(d.id).told = 0
+				t.edit(d.id).ackedFingerprint = 0
 			} else {
-				t.mark(d.id, false)
+				t.setSyncreq(d.id, false)
 			}
 		})
 	}
@@ -63,43 +63,43 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, max int) (list
 // PendingWhole returns the other agents above an id that are to be reported, at
 // most max of them, as PendingInfo does. What is confirmed can be reported in brief
 // from then on.
-func (s *Store) PendingWhole(ctx context.Context, after agent.ID, max int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
-	var due []dueAgent
+func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
+	var pending []pendingAgent
 	last = after
 	for r := range s.roster.after(after) {
-		if len(due) == max {
+		if len(pending) == limit {
 			break
 		}
-		if r.syncreq && r.told == 0 {
-			due, last = append(due, dueAgent{id: r.id, seq: r.seq}), r.id
+		if r.syncreq && r.ackedFingerprint == 0 {
+			pending, last = append(pending, pendingAgent{id: r.id, seq: r.seq}), r.id
 		}
 	}
-	if err := s.catchUpDue(ctx, due); err != nil {
+	if err := s.flushPending(ctx, pending); err != nil {
 		return nil, after, nil, err
 	}
-	if len(due) > 0 {
+	if len(pending) > 0 {
 		err = s.read(ctx, func(c *sqlitedb.Conn) (err error) {
-			chunks, err = pendingChunks(c, due, true)
+			chunks, err = pendingChunks(c, pending, true)
 			return err
 		})
 	}
 	confirm = func(ctx context.Context) error {
-		return s.confirmEach(ctx, due, func(t *tx, d dueAgent) {
-			t.mark(d.id, false)
-			t.edit(d.id).told = d.print
+		return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) {
+			t.setSyncreq(d.id, false)
+			t.edit(d.id).ackedFingerprint = d.fingerprint
 		})
 	}
 	return chunks, last, confirm, err
 }
 
-// print takes down the fingerprint of an agent's text.
-func (r *report) print(d *dueAgent, text []byte) {
-	if !r.printed {
+// setFingerprint takes down the fingerprint of an agent's text.
+func (r *reportWriter) setFingerprint(d *pendingAgent, text []byte) {
+	if !r.wantFingerprints {
 		return
 	}
 	scan := newScanner(string(text))
 	if scan.infoRow(&r.row) {
-		d.print = r.row.fingerprint()
+		d.fingerprint = r.row.fingerprint()
 	}
 }
 
@@ -108,17 +108,17 @@ func (r *report) print(d *dueAgent, text []byte) {
 func appendBrief(dst []byte, r *briefRow) []byte {
 	dst = append(strconv.AppendInt(dst, int64(r.id), 10), ' ')
 	dst = append(appendTime(dst, r.keepalive), ' ', r.status[0], ' ')
-	dst = append(appendTime(dst, r.gone), ' ')
-	if r.code == noCode {
+	dst = append(appendTime(dst, r.disconnectedAt), ' ')
+	if r.code == nullCode {
 		dst = append(dst, '-')
 	} else {
 		dst = strconv.AppendInt(dst, int64(r.code), 10)
 	}
-	return append(strconv.AppendUint(append(dst, ' '), r.print, 16), ';')
+	return append(strconv.AppendUint(append(dst, ' '), r.fingerprint, 16), ';')
 }
 
 func appendTime(dst []byte, at int64) []byte {
-	if at == noKeepalive {
+	if at == nullTime {
 		return append(dst, '-')
 	}
 	return strconv.AppendInt(dst, at, 10)
@@ -149,28 +149,28 @@ func (r *briefRow) read(text []byte) bool {
 	}
 	id, err := strconv.ParseInt(fields[0], 10, 32)
 	keepalive, err2 := readTime(fields[1])
-	gone, err3 := readTime(fields[3])
-	code, err4 := int64(noCode), error(nil)
+	disconnectedAt, err3 := readTime(fields[3])
+	code, err4 := int64(nullCode), error(nil)
 	if fields[4] != "-" {
 		code, err4 = strconv.ParseInt(fields[4], 10, 32)
 	}
-	print, err5 := strconv.ParseUint(fields[5], 16, 64)
+	fingerprint, err5 := strconv.ParseUint(fields[5], 16, 64)
 	for _, s := range agent.Statuses() {
 		if fields[2] == string(s[0]) {
 			r.status = s
 		}
 	}
-	if errors.Join(err, err2, err3, err4, err5) != nil || r.status == "" || print == 0 {
+	if errors.Join(err, err2, err3, err4, err5) != nil || r.status == "" || fingerprint == 0 {
 		return false
 	}
-	r.id, r.keepalive, r.gone, r.code, r.print = agent.ID(id), keepalive, gone, int32(code), print
+	r.id, r.keepalive, r.disconnectedAt, r.code, r.fingerprint = agent.ID(id), keepalive, disconnectedAt, int32(code), fingerprint
 	return true
 }
 
 // readTime reads a time, which travels as other reports' numbers do.
 func readTime(text string) (int64, error) {
 	if text == "-" {
-		return noKeepalive, nil
+		return nullTime, nil
 	}
 	at, err := strconv.ParseInt(text, 10, 32)
 	return at, err
@@ -188,17 +188,17 @@ func (s *Store) SetBrief(ctx context.Context, list []byte) (refused []agent.ID, 
 	if err != nil {
 		return nil, err
 	}
-	for some := range slices.Chunk(rows, piece) {
+	for batch := range slices.Chunk(rows, batchSize) {
 		var whole []agent.ID
 		err := s.write(ctx, false, func(t *tx) error {
 			whole = whole[:0]
-			for i := range some {
-				taken, err := t.setBrief(&some[i])
+			for i := range batch {
+				taken, err := t.setBrief(&batch[i])
 				if err != nil {
 					return err
 				}
 				if !taken {
-					whole = append(whole, some[i].id)
+					whole = append(whole, batch[i].id)
 				}
 			}
 			return nil
@@ -216,21 +216,21 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 	switch {
 	case !known:
 		return true, nil
-	case ours.print != r.print:
+	case ours.fingerprint != r.fingerprint:
 		return false, nil
 	case !isNode(ours.node) && t.isBefore(r.keepalive, ours.keepalive):
 		return true, nil
-	case ours.status == r.status && ours.gone == r.gone && ours.code == r.code && r.keepalive != noKeepalive:
-		return true, t.touch(r.id, r.keepalive, false)
+	case ours.status == r.status && ours.disconnectedAt == r.disconnectedAt && ours.code == r.code && r.keepalive != nullTime:
+		return true, t.setKeepalive(r.id, r.keepalive, false)
 	}
-	st, err := t.c.Prepare(setFastQuery)
+	st, err := t.c.Prepare(volatileQuery)
 	if err != nil {
-		return false, asQuery(err)
+		return false, asQueryError(err)
 	}
 	bindTime(st, 1, r.keepalive)
 	st.BindText(2, string(r.status))
-	bindTime(st, 3, r.gone)
-	if r.code == noCode {
+	bindTime(st, 3, r.disconnectedAt)
+	if r.code == nullCode {
 		st.BindNull(4)
 	} else {
 		st.BindInt64(4, int64(r.code))
@@ -240,13 +240,13 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 		return false, err
 	}
 	c := t.edit(r.id)
-	c.keepalive, c.gone, c.code = r.keepalive, r.gone, r.code
+	c.keepalive, c.disconnectedAt, c.code = r.keepalive, r.disconnectedAt, r.code
 	c.setStatus(string(r.status), synced)
 	return true, nil
 }
 
 func bindTime(st *sqlitedb.Stmt, param int, at int64) {
-	if at == noKeepalive {
+	if at == nullTime {
 		st.BindNull(param)
 		return
 	}

@@ -8,9 +8,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// inBrief sends what a worker has in brief to a master and returns which it sent
+// sendBrief sends what a worker has in brief to a master and returns which it sent
 // and which the master wants whole.
-func inBrief(t *testing.T, worker, master *Store) (sent string, refused []agent.ID) {
+func sendBrief(t *testing.T, worker, master *Store) (sent string, refused []agent.ID) {
 	t.Helper()
 	list, _, confirm, err := worker.PendingBrief(t.Context(), 0, 100)
 	must(t, err)
@@ -26,8 +26,8 @@ func inBrief(t *testing.T, worker, master *Store) (sent string, refused []agent.
 	return fmt.Sprint(ids), refused
 }
 
-// inWhole sends the rest.
-func inWhole(t *testing.T, worker, master *Store) (n int) {
+// sendFull sends the rest.
+func sendFull(t *testing.T, worker, master *Store) (n int) {
 	t.Helper()
 	chunks, _, confirm, err := worker.PendingWhole(t.Context(), 0, 100)
 	must(t, err)
@@ -38,16 +38,16 @@ func inWhole(t *testing.T, worker, master *Store) (n int) {
 	return len(chunks)
 }
 
-const reportedColumns = "SELECT " + reported + ", (SELECT group_concat(key || value) FROM labels l WHERE l.id = agent.id) AS labels FROM agent WHERE id > 0"
+const reportedColumns = "SELECT " + reportColumns + ", (SELECT group_concat(key || value) FROM labels l WHERE l.id = agent.id) AS labels FROM agent WHERE id > 0"
 
-func sameReports(t *testing.T, worker, master *Store) {
+func checkSameRows(t *testing.T, worker, master *Store) {
 	t.Helper()
 	if a, b := dump(t, worker, reportedColumns), dump(t, master, reportedColumns); a != b {
 		t.Errorf("worker %s\nmaster %s", a, b)
 	}
 }
 
-func tell(t *testing.T, s *Store, id agent.ID, node, os string) {
+func reportData(t *testing.T, s *Store, id agent.ID, node, os string) {
 	t.Helper()
 	must(t, s.UpdateData(t.Context(), Data{
 		ID: id, OSName: ptr(os), Version: ptr("Wazuh v4.7.5"), NodeName: ptr(node), AgentIP: ptr("10.0.0.1"), ManagerHost: ptr("h"),
@@ -62,46 +62,46 @@ func workerAndMaster(t *testing.T) (worker, master *Store) {
 	insert(t, worker, 3)
 	insert(t, master, 3)
 	for id := agent.ID(1); id <= 3; id++ {
-		tell(t, worker, id, "w1", "Debian")
+		reportData(t, worker, id, "w1", "Debian")
 	}
-	if sent, _ := inBrief(t, worker, master); sent != "[]" {
+	if sent, _ := sendBrief(t, worker, master); sent != "[]" {
 		t.Fatal("in brief before the master has anything:", sent)
 	}
-	if inWhole(t, worker, master) == 0 {
+	if sendFull(t, worker, master) == 0 {
 		t.Fatal("nothing whole")
 	}
-	sameReports(t, worker, master)
+	checkSameRows(t, worker, master)
 	return worker, master
 }
 
-func TestBrief_TakesWhatChangesOften(t *testing.T) {
+func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	worker, master := workerAndMaster(t)
 	ctx := t.Context()
-	must(t, worker.write(ctx, false, func(t *tx) error { return t.touch(1, 1800000000, true) }))
+	must(t, worker.write(ctx, false, func(t *tx) error { return t.setKeepalive(1, 1800000000, true) }))
 	must(t, worker.UpdateConnectionStatus(ctx, 2, "disconnected", syncReq, 3))
-	tell(t, worker, 3, "w1", "Ubuntu") // goes whole
-	sent, refused := inBrief(t, worker, master)
+	reportData(t, worker, 3, "w1", "Ubuntu") // goes whole
+	sent, refused := sendBrief(t, worker, master)
 	if sent != "[001 002]" || len(refused) > 0 {
 		t.Error(sent, refused)
 	}
-	if inWhole(t, worker, master) != 1 {
+	if sendFull(t, worker, master) != 1 {
 		t.Error("what changed did not go whole")
 	}
-	sameReports(t, worker, master)
-	sameRoster(t, worker)
-	sameRoster(t, master)
+	checkSameRows(t, worker, master)
+	checkRoster(t, worker)
+	checkRoster(t, master)
 	if due, _, _ := pendingIDs(t, worker, 0); len(due) != 0 {
 		t.Error("still to be sent:", due)
 	}
 	must(t, worker.ReportAll(ctx, "w1")) // another session with the same master
-	if sent, refused := inBrief(t, worker, master); sent != "[001 002 003]" || len(refused) > 0 {
+	if sent, refused := sendBrief(t, worker, master); sent != "[001 002 003]" || len(refused) > 0 {
 		t.Error(sent, refused)
 	}
 }
 
-func TestBrief_TheMasterAsksForWhatItDoesNotHave(t *testing.T) {
+func TestBrief_RefusedOnFingerprintMismatch(t *testing.T) {
 	for name, change := range map[string]func(worker, master *Store) *Store{
-		"another node": func(_, master *Store) *Store { tell(t, master, 2, "w2", "Debian"); return master },
+		"another node": func(_, master *Store) *Store { reportData(t, master, 2, "w2", "Debian"); return master },
 		"renamed":      func(_, master *Store) *Store { must(t, master.RenameAgent(t.Context(), 2, "other")); return master },
 		"restarted": func(_, master *Store) *Store {
 			must(t, master.Close())
@@ -116,42 +116,42 @@ func TestBrief_TheMasterAsksForWhatItDoesNotHave(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			worker, master := workerAndMaster(t)
 			master = change(worker, master)
-			must(t, worker.write(t.Context(), false, func(t *tx) error { return t.touch(2, 2000000000, true) }))
-			sent, refused := inBrief(t, worker, master)
+			must(t, worker.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(2, 2000000000, true) }))
+			sent, refused := sendBrief(t, worker, master)
 			if sent != "[002]" || fmt.Sprint(refused) != "[002]" {
 				t.Error(sent, refused)
 			}
 			if due, _, _ := pendingIDs(t, worker, 0); len(due) != 1 {
 				t.Fatal("not to be sent any more:", due)
 			}
-			inWhole(t, worker, master)
-			sameReports(t, worker, master)
+			sendFull(t, worker, master)
+			checkSameRows(t, worker, master)
 		})
 	}
 }
 
-func TestBrief_OfAnAgentThatIsNotThere(t *testing.T) {
+func TestBrief_UnknownAgent(t *testing.T) {
 	worker, master := workerAndMaster(t)
 	must(t, master.DeleteAgent(t.Context(), 2))
 	must(t, worker.UpdateKeepalive(t.Context(), 2, "pending", syncReq))
-	if sent, refused := inBrief(t, worker, master); sent != "[002]" || len(refused) > 0 {
+	if sent, refused := sendBrief(t, worker, master); sent != "[002]" || len(refused) > 0 {
 		t.Error(sent, refused)
 	}
 }
 
-func TestBrief_ChangedMeanwhileStaysToBeSent(t *testing.T) {
+func TestBrief_ChangedAgentStaysPending(t *testing.T) {
 	worker, master := workerAndMaster(t)
 	must(t, worker.UpdateKeepalive(t.Context(), 1, "pending", syncReq))
 	list, _, confirm, err := worker.PendingBrief(t.Context(), 0, 100)
 	must(t, err)
-	tell(t, worker, 1, "w1", "Ubuntu")
+	reportData(t, worker, 1, "w1", "Ubuntu")
 	_, err = master.SetBrief(t.Context(), list)
 	must(t, err)
 	must(t, confirm(t.Context(), nil))
-	if inWhole(t, worker, master) != 1 {
+	if sendFull(t, worker, master) != 1 {
 		t.Error("lost")
 	}
-	sameReports(t, worker, master)
+	checkSameRows(t, worker, master)
 }
 
 func TestSetsOnlyStates(t *testing.T) {
@@ -205,19 +205,19 @@ func TestBrief_WithoutNode(t *testing.T) {
 		insert(t, worker, 1)
 		insert(t, master, 1)
 		heard := func(s *Store, at int64) {
-			must(t, s.write(t.Context(), false, func(t *tx) error { return t.touch(1, at, true) }))
+			must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
 		}
 		must(t, worker.UpdateKeepalive(t.Context(), 1, "pending", syncReq))
-		inWhole(t, worker, master)
+		sendFull(t, worker, master)
 		heard(master, before)
 		must(t, worker.UpdateConnectionStatus(t.Context(), 1, "disconnected", syncReq, 4))
 		heard(worker, 100)
-		if sent, refused := inBrief(t, worker, master); sent != "[001]" || len(refused) > 0 {
+		if sent, refused := sendBrief(t, worker, master); sent != "[001]" || len(refused) > 0 {
 			t.Error(sent, refused)
 		}
 		if got := dump(t, master, row); got != want {
 			t.Errorf("with %d: %s", before, got)
 		}
-		sameRoster(t, master)
+		checkRoster(t, master)
 	}
 }

@@ -32,7 +32,7 @@ func TestSetRelayedInfo_MovesBetweenClocks(t *testing.T) {
 				time.Sleep(5 * time.Minute)
 				report(0, 305, agent.Active, 1) // very late
 				report(0, 0, agent.Active, 0)   // it has moved back
-				sameRoster(t, s)
+				checkRoster(t, s)
 			})
 		})
 	}
@@ -44,8 +44,8 @@ func TestNodeClocks_AreBounded(t *testing.T) {
 		c.observe(fmt.Sprint(i), 0)
 		c.moved(agent.ID(i), "w1")
 	}
-	if len(c.byNode) > maxClocks || len(c.left) > maxMoves {
-		t.Errorf("%d clocks, %d moves", len(c.byNode), len(c.left))
+	if len(c.byNode) > maxClocks || len(c.previousNode) > maxMoves {
+		t.Errorf("%d clocks, %d moves", len(c.byNode), len(c.previousNode))
 	}
 }
 
@@ -77,11 +77,11 @@ func TestUnknownTimes_BecomeNow(t *testing.T) {
 		time.Sleep(time.Second)
 		must(t, s.FillUnknownTimes(ctx))
 		for id, want := range map[agent.ID][2]int64{1: {now, 0}, 2: {now, 0}, 3: {now - 50, 0}, 4: {now + 1, now + 1}} {
-			if r, _ := s.roster.get(id); [2]int64{r.added, r.gone} != want {
-				t.Errorf("agent %v: added %d, disconnected %d; want %v", id, r.added, r.gone, want)
+			if r, _ := s.roster.get(id); [2]int64{r.addedAt, r.disconnectedAt} != want {
+				t.Errorf("agent %v: added %d, disconnected %d; want %v", id, r.addedAt, r.disconnectedAt, want)
 			}
 		}
-		sameRoster(t, s)
+		checkRoster(t, s)
 	})
 }
 

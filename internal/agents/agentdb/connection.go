@@ -43,15 +43,15 @@ func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int
 // longer than silence. It uses the monotonic clock, so no node's wall clock matters.
 func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
 	now := steady.Seconds()
-	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return time.Duration(now-r.heard)*time.Second > silence })
+	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return time.Duration(now-r.heardAt)*time.Second > silence })
 }
 
 func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, isSilent func(*record) bool) (Page, error) {
 	var page Page
-	err := s.writeFresh(ctx, false, func(t *tx) error {
+	err := s.writeInNewTx(ctx, false, func(t *tx) error {
 		silent, ids := newPager(), []agent.ID(nil)
 		for r := range s.roster.after(after) {
-			if !isConnected(r.status) || r.keepalive == noKeepalive || !isSilent(r) {
+			if !isConnected(r.status) || r.keepalive == nullTime || !isSilent(r) {
 				continue
 			}
 			if !silent.add(func(dst []byte) []byte { return appendID(dst, r.id) }) {
@@ -94,23 +94,23 @@ func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
 		return err
 	}
 	if r := t.edit(id); r != nil {
-		r.gone, r.code = t.time, int32(code)
+		r.disconnectedAt, r.code = t.time, int32(code)
 		r.setStatus(string(agent.Disconnected), sync)
 	}
 	return nil
 }
 
-// piece is how many agents are changed in one operation where all may be
+// batchSize is how many agents are changed in one operation where all may be
 // concerned, so that others get their turn in between.
-const piece = 512
+const batchSize = 512
 
 // ResetConnections sets all agents but 0 to disconnected that are active or
 // pending: what a node does at its start. Other changes may come in between.
 func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	if sync != synced && sync != syncReq {
-		return s.refuseSync(ctx, sync)
+		return s.rejectSyncStatus(ctx, sync)
 	}
-	return s.eachPiece(ctx, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.updateMatching(ctx, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
 // ResetConnectionsAt is ResetConnections for agents that report to the node of that
@@ -120,27 +120,27 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	here := func(r *record) bool {
 		return r.isConnected() && (r.node == node || !isNode(r.node))
 	}
-	return s.eachPiece(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.updateMatching(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
 // FillUnknownTimes sets an unknown time of registration, and that of disconnection of a
 // disconnected agent, to now. Other programs and older releases store them as 0, which
 // reads as 1970 or as "connected".
 func (s *Store) FillUnknownTimes(ctx context.Context) error {
-	unknown := func(r *record) bool { return r.added <= 0 || r.status == agent.Disconnected && r.gone <= 0 }
-	return s.eachPiece(ctx, unknown, func(t *tx, id agent.ID) error {
+	unknown := func(r *record) bool { return r.addedAt <= 0 || r.status == agent.Disconnected && r.disconnectedAt <= 0 }
+	return s.updateMatching(ctx, unknown, func(t *tx, id agent.ID) error {
 		r, _ := t.get(id)
-		if r.added <= 0 {
+		if r.addedAt <= 0 {
 			if err := t.exec("UPDATE agent SET date_add = ?1 WHERE id = ?2", t.time, int64(id)); err != nil {
 				return err
 			}
-			t.edit(id).added = t.time
+			t.edit(id).addedAt = t.time
 		}
-		if r.status == agent.Disconnected && r.gone <= 0 {
+		if r.status == agent.Disconnected && r.disconnectedAt <= 0 {
 			if err := t.exec("UPDATE agent SET disconnection_time = ?1 WHERE id = ?2", t.time, int64(id)); err != nil {
 				return err
 			}
-			t.edit(id).gone = t.time
+			t.edit(id).disconnectedAt = t.time
 		}
 		return nil
 	})
@@ -151,26 +151,26 @@ func (r *record) isConnected() bool {
 	return r.id != agent.Manager && isConnected(r.status)
 }
 
-// refuseSync lets the database say what is wrong with a sync_status; it says
+// rejectSyncStatus lets the database say what is wrong with a sync_status; it says
 // nothing when no agent is concerned.
-func (s *Store) refuseSync(ctx context.Context, sync string) error {
+func (s *Store) rejectSyncStatus(ctx context.Context, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		return t.exec("UPDATE agent SET sync_status = ?1 WHERE id = (SELECT id FROM agent WHERE id <> 0"+
 			" AND connection_status NOT IN ('disconnected', 'never_connected') LIMIT 1)", sync)
 	})
 }
 
-// eachPiece changes every agent that match finds, some at a time. match is asked
+// updateMatching changes every agent that match finds, some at a time. match is asked
 // with the roster locked.
-func (s *Store) eachPiece(ctx context.Context, match func(*record) bool, change func(*tx, agent.ID) error) error {
+func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, change func(*tx, agent.ID) error) error {
 	for after, more := beforeAll, true; more; {
-		err := s.writeFresh(ctx, false, func(t *tx) error {
+		err := s.writeInNewTx(ctx, false, func(t *tx) error {
 			var ids []agent.ID
 			for r := range s.roster.after(after) {
 				if !match(r) {
 					continue
 				}
-				if ids = append(ids, r.id); len(ids) == piece {
+				if ids = append(ids, r.id); len(ids) == batchSize {
 					break
 				}
 			}
@@ -179,7 +179,7 @@ func (s *Store) eachPiece(ctx context.Context, match func(*record) bool, change 
 					return err
 				}
 			}
-			if more = len(ids) == piece; more {
+			if more = len(ids) == batchSize; more {
 				after = ids[len(ids)-1]
 			}
 			return nil
@@ -200,8 +200,8 @@ func (s *Store) ReportAll(ctx context.Context, node string) error {
 		return r.node == node && !r.syncreq && r.id > agent.Manager &&
 			r.status != agent.NeverConnected && (r.status != agent.Disconnected || r.code != codeReset)
 	}
-	return s.eachPiece(ctx, mine, func(t *tx, id agent.ID) error {
-		t.mark(id, true)
+	return s.updateMatching(ctx, mine, func(t *tx, id agent.ID) error {
+		t.setSyncreq(id, true)
 		return nil
 	})
 }

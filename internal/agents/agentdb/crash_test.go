@@ -15,16 +15,16 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// crashPath, set for a process started by TestCrash, is the database on which it
+// crashPathEnv, set for a process started by TestCrash, is the database on which it
 // writes until it is killed.
-const crashPath = "AGENTDB_CRASH_PATH"
+const crashPathEnv = "AGENTDB_CRASH_PATH"
 
-// burst writes for ever: each writer inserts agents of its own and changes them,
+// writeForever writes for ever: each writer inserts agents of its own and changes them,
 // and says what has been acknowledged.
-func burst(t *testing.T, path string) {
+func writeForever(t *testing.T, path string) {
 	s := startAt(t, Options{Path: path})
 	var mu sync.Mutex
-	say := func(format string, args ...any) {
+	ack := func(format string, args ...any) {
 		mu.Lock()
 		defer mu.Unlock()
 		if _, err := fmt.Fprintf(os.Stdout, "ack "+format+"\n", args...); err != nil {
@@ -57,10 +57,10 @@ func burst(t *testing.T, path string) {
 						t.Error(id, err)
 						return
 					}
-					say("%d %d", id, step)
+					ack("%d %d", id, step)
 				}
 				if w == 0 { // rows follow the journal all the time
-					if err := s.write(t.Context(), false, func(t *tx) error { return t.followSome() }); err != nil {
+					if err := s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }); err != nil {
 						t.Error(err)
 						return
 					}
@@ -74,8 +74,8 @@ func burst(t *testing.T, path string) {
 // TestCrash kills a process in the middle of writing, again and again: the file
 // is sound, and everything that was acknowledged is in it.
 func TestCrash(t *testing.T) {
-	if path := os.Getenv(crashPath); path != "" {
-		burst(t, path)
+	if path := os.Getenv(crashPathEnv); path != "" {
+		writeForever(t, path)
 		return
 	}
 	bursts := 200
@@ -97,7 +97,7 @@ func TestCrash(t *testing.T) {
 func killAfter(t *testing.T, path string, acks int, acked map[agent.ID]int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestCrash$")
-	cmd.Env = append(os.Environ(), crashPath+"="+path)
+	cmd.Env = append(os.Environ(), crashPathEnv+"="+path)
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -150,7 +150,7 @@ func checkAfterCrash(t *testing.T, path string, acked map[agent.ID]int) {
 			t.Fatalf("agent %d was acknowledged as %s: %v %+v", id, want, ok, r)
 		}
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}

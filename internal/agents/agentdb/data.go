@@ -24,8 +24,8 @@ type Data struct {
 	Labels *string // a line each, KEY:VALUE
 }
 
-// slow are the texts that rarely change, in the order of updateData's parameters.
-func (d *Data) slow() [15]*string {
+// stableFields are the texts that rarely change, in the order of updateData's parameters.
+func (d *Data) stableFields() [15]*string {
 	return [...]*string{
 		d.OSName, d.OSVersion, d.OSMajor, d.OSMinor, d.OSCodename, d.OSPlatform, d.OSBuild, d.OSUname, d.OSArch,
 		d.Version, d.ConfigSum, d.MergedSum, d.ManagerHost, d.NodeName, d.GroupConfigStatus,
@@ -44,22 +44,22 @@ const updateData = "UPDATE agent SET os_name = ?1, os_version = ?2, os_major = ?
 // Listeners send the same again with each keep-alive: what is not new is not
 // written again.
 func (s *Store) UpdateData(ctx context.Context, d Data) error {
-	print := s.printOf(&d)
+	fingerprint := s.fingerprint(&d)
 	return s.write(ctx, false, func(t *tx) error {
 		sync := synced
 		if d.SyncStatus != nil {
 			sync = *d.SyncStatus
 		}
 		before, known := t.get(d.ID)
-		if known && before.print == print {
+		if known && before.fingerprint == fingerprint {
 			return t.updateSeen(&d, sync, before.status)
 		}
 		if err := t.updateAll(&d, sync, before); err != nil {
 			return err
 		}
 		if r := t.edit(d.ID); r != nil {
-			r.keepalive, r.node, r.version = t.seen(d.ID), orEmpty(d.NodeName), orEmpty(d.Version)
-			r.rewritten()
+			r.keepalive, r.node, r.version = t.keepaliveTime(d.ID), orEmpty(d.NodeName), orEmpty(d.Version)
+			r.clearFingerprints()
 			r.setStatus(orEmpty(d.ConnectionStatus), sync)
 			if d.AgentIP != nil {
 				r.hasIP, r.ip = true, *d.AgentIP
@@ -69,16 +69,16 @@ func (s *Store) UpdateData(ctx context.Context, d Data) error {
 			return err
 		}
 		if r := t.edit(d.ID); r != nil {
-			r.print = print
+			r.fingerprint = fingerprint
 		}
 		return nil
 	})
 }
 
-// seen is the last keep-alive of an agent that shows itself now.
-func (t *tx) seen(id agent.ID) int64 {
+// keepaliveTime is the last keep-alive of an agent that shows itself now.
+func (t *tx) keepaliveTime(id agent.ID) int64 {
 	if id == agent.Manager {
-		return neverSilent
+		return managerKeepalive
 	}
 	return t.time
 }
@@ -86,15 +86,15 @@ func (t *tx) seen(id agent.ID) int64 {
 // updateSeen is UpdateData when only the time and the status may be new.
 func (t *tx) updateSeen(d *Data, sync string, before agent.Status) error {
 	if orEmpty(d.ConnectionStatus) == string(before) && (sync == synced || sync == syncReq) {
-		return t.touch(d.ID, t.seen(d.ID), sync == syncReq)
+		return t.setKeepalive(d.ID, t.keepaliveTime(d.ID), sync == syncReq)
 	}
 	err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = ?2, sync_status = ?3 WHERE id = ?4",
-		t.seen(d.ID), d.ConnectionStatus, sync, int64(d.ID))
+		t.keepaliveTime(d.ID), d.ConnectionStatus, sync, int64(d.ID))
 	if err != nil {
 		return err
 	}
 	if r := t.edit(d.ID); r != nil {
-		r.keepalive = t.seen(d.ID)
+		r.keepalive = t.keepaliveTime(d.ID)
 		r.setStatus(orEmpty(d.ConnectionStatus), sync)
 	}
 	return nil
@@ -108,12 +108,12 @@ func (t *tx) updateAll(d *Data, sync string, before record) error {
 	}
 	st, err := t.c.Prepare(query)
 	if err != nil {
-		return asQuery(err)
+		return asQueryError(err)
 	}
-	for i, text := range d.slow() {
+	for i, text := range d.stableFields() {
 		bindText(st, i+1, text)
 	}
-	st.BindInt64(16, t.seen(d.ID))
+	st.BindInt64(16, t.keepaliveTime(d.ID))
 	bindText(st, 17, d.ConnectionStatus)
 	st.BindText(18, sync)
 	st.BindInt64(19, int64(d.ID))
@@ -152,20 +152,20 @@ func (t *tx) addLabel(id int64, key, value string) error {
 	return t.exec("INSERT INTO labels (id, key, value) VALUES (?1, ?2, ?3)", id, key, value)
 }
 
-// printOf is the fingerprint of what d says beside time and status; never 0.
-func (s *Store) printOf(d *Data) uint64 {
+// fingerprint is the fingerprint of what d says beside time and status; never 0.
+func (s *Store) fingerprint(d *Data) uint64 {
 	var h maphash.Hash
 	h.SetSeed(s.seed)
 	h.WriteByte('D')
-	for _, text := range d.slow() {
-		printText(&h, text)
+	for _, text := range d.stableFields() {
+		hashOptional(&h, text)
 	}
-	printText(&h, d.AgentIP)
+	hashOptional(&h, d.AgentIP)
 	h.WriteString(orEmpty(d.Labels))
 	return h.Sum64() | 1
 }
 
-func printText(h *maphash.Hash, text *string) {
+func hashOptional(h *maphash.Hash, text *string) {
 	if text != nil {
 		h.WriteByte(1)
 		h.WriteString(*text)

@@ -45,9 +45,9 @@ func (e *QueryError) Error() string { return e.Text }
 // Unwrap is the error as the database gave it.
 func (e *QueryError) Unwrap() error { return e.err }
 
-// asQuery makes a QueryError of an error of the database. The end of a context
+// asQueryError makes a QueryError of an error of the database. The end of a context
 // and a closed store are not of the database.
-func asQuery(err error) error {
+func asQueryError(err error) error {
 	var known *QueryError
 	switch {
 	case err == nil, errors.As(err, &known), errors.Is(err, ErrClosed),

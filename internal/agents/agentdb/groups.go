@@ -68,8 +68,8 @@ func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) 
 		" AND id_agent > ?2 ORDER BY id_agent", name, int64(after))
 }
 
-// groupNumber returns the id of a group.
-func groupNumber(c *sqlitedb.Conn, name string) (number int64, ok bool, err error) {
+// findGroupID returns the id of a group.
+func findGroupID(c *sqlitedb.Conn, name string) (number int64, ok bool, err error) {
 	err = sqlitedb.Select(c, "SELECT id FROM `group` WHERE name = ?1", func(st *sqlitedb.Stmt) error {
 		number, ok = st.ColumnInt64(0), true
 		return nil
@@ -82,7 +82,7 @@ func groupNumber(c *sqlitedb.Conn, name string) (number int64, ok bool, err erro
 func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, error) {
 	type list struct{ text, hash string }
 	var lists []list
-	for text := range s.roster.groupTexts() {
+	for text := range s.roster.distinctGroupLists() {
 		if hash := agent.GroupHash(text); hash > afterHash {
 			lists = append(lists, list{text, hash})
 		}
@@ -113,8 +113,8 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 	return p.page(), nil
 }
 
-// groupTexts returns the different texts of groups that agents above 0 have.
-func (r *roster) groupTexts() map[string]bool {
+// distinctGroupLists returns the different texts of groups that agents above 0 have.
+func (r *roster) distinctGroupLists() map[string]bool {
 	texts := make(map[string]bool)
 	for a := range r.after(agent.Manager) {
 		if a.group != "" && !texts[a.group] {

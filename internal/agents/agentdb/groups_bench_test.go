@@ -41,22 +41,22 @@ func apply(tb testing.TB, s *Store, chunks [][]byte) {
 	}
 }
 
-// grouped is a store with 100,000 agents that have two groups each.
-func grouped(b *testing.B) *Store {
+// startWithGroups is a store with 100,000 agents that have two groups each.
+func startWithGroups(b *testing.B) *Store {
 	b.Helper()
 	s := start(b)
-	insert(b, s, many)
+	insert(b, s, benchAgents)
 	withGroups(b, s, 50)
-	apply(b, s, assignments(many, 50, 0))
+	apply(b, s, assignments(benchAgents, 50, 0))
 	return s
 }
 
-// allToBeSent has the groups of all agents wait to be sent out.
-func allToBeSent(b *testing.B, s *Store) {
+// markAllGroupsPending has the groups of all agents wait to be sent out.
+func markAllGroupsPending(b *testing.B, s *Store) {
 	b.Helper()
 	must(b, s.write(b.Context(), false, func(t *tx) error {
 		t.reloadRoster()
-		t.touchGroups()
+		t.invalidateGroupsHash()
 		return t.exec("UPDATE agent SET group_sync_status = 'syncreq' WHERE id > 0")
 	}))
 }
@@ -69,14 +69,14 @@ func BenchmarkSetSyncGroups(b *testing.B) {
 			for b.Loop() {
 				b.StopTimer()
 				s := start(b)
-				insert(b, s, many)
+				insert(b, s, benchAgents)
 				withGroups(b, s, 50)
-				chunks := assignments(many, 50, 0)
+				chunks := assignments(benchAgents, 50, 0)
 				if kind != "first" {
 					apply(b, s, chunks)
 				}
 				if kind == "moved" {
-					chunks = assignments(many, 50, 1)
+					chunks = assignments(benchAgents, 50, 1)
 				}
 				b.StartTimer()
 				apply(b, s, chunks)
@@ -90,10 +90,10 @@ func BenchmarkSetSyncGroups(b *testing.B) {
 
 // BenchmarkPendingGroups is a master that sends out the groups of 100,000 agents.
 func BenchmarkPendingGroups(b *testing.B) {
-	s := grouped(b)
+	s := startWithGroups(b)
 	for b.Loop() {
 		b.StopTimer()
-		allToBeSent(b, s)
+		markAllGroupsPending(b, s)
 		b.StartTimer()
 		chunks, confirm, err := s.PendingGroups(b.Context())
 		must(b, err)
@@ -107,10 +107,10 @@ func BenchmarkPendingGroups(b *testing.B) {
 }
 
 func BenchmarkConfirmGroups(b *testing.B) {
-	s := grouped(b)
+	s := startWithGroups(b)
 	for b.Loop() {
 		b.StopTimer()
-		allToBeSent(b, s)
+		markAllGroupsPending(b, s)
 		_, confirm, err := s.PendingGroups(b.Context())
 		must(b, err)
 		b.StartTimer()
@@ -119,16 +119,16 @@ func BenchmarkConfirmGroups(b *testing.B) {
 }
 
 func BenchmarkGroupsHash(b *testing.B) {
-	s := grouped(b)
+	s := startWithGroups(b)
 	for b.Loop() {
-		s.groupsChanged.Add(1)
+		s.groupsEpoch.Add(1)
 		_, _, err := s.GroupsHash(b.Context())
 		must(b, err)
 	}
 }
 
 func BenchmarkRecalculateGroupHashes(b *testing.B) {
-	s := grouped(b)
+	s := startWithGroups(b)
 	for b.Loop() {
 		must(b, s.RecalculateGroupHashes(b.Context()))
 	}

@@ -29,14 +29,14 @@ func TestGroups_Dialogue(t *testing.T) {
 		if i+2 < len(lines) && strings.HasPrefix(lines[i+2], "= ") {
 			want = lines[i+2][2:]
 		}
-		if got := say(t, s, command); got != want {
+		if got := runCommand(t, s, command); got != want {
 			t.Errorf("line %d: %s\n got %s\nwant %s", i+1, command, got, want)
 		}
 	}
 }
 
-// say gives a command of the socket to the store, roughly as the server does.
-func say(t *testing.T, s *Store, command string) string {
+// runCommand gives a command of the socket to the store, roughly as the server does.
+func runCommand(t *testing.T, s *Store, command string) string {
 	t.Helper()
 	ctx := t.Context()
 	verb, args, _ := strings.Cut(command, " ")
@@ -100,14 +100,14 @@ func say(t *testing.T, s *Store, command string) string {
 		must(t, json.Unmarshal([]byte(args), &q))
 		return rows(s.SyncGroups(ctx, GroupsQuery{q.Condition, q.LastID, q.Set, q.Hash, q.Delta}))
 	case "set-agent-groups":
-		return done(s.SetGroups(ctx, change(t, args)), "An error occurred during the set of the groups")
+		return done(s.SetGroups(ctx, parseGroupChange(t, args)), "An error occurred during the set of the groups")
 	}
 	t.Fatalf("unknown verb %s", verb)
 	return ""
 }
 
-// change reads the argument of set-agent-groups.
-func change(t *testing.T, args string) GroupChange {
+// parseGroupChange reads the argument of set-agent-groups.
+func parseGroupChange(t *testing.T, args string) GroupChange {
 	t.Helper()
 	var c struct {
 		Mode string            `json:"mode"`
@@ -190,8 +190,8 @@ func TestDeleteGroup_Default(t *testing.T) {
 	}
 }
 
-func TestDeleteGroup_OfMany(t *testing.T) {
-	thousands(t)
+func TestDeleteGroup_ManyMembers(t *testing.T) {
+	skipIfShort(t)
 	s := start(t, func(o *Options) { o.Master = true })
 	const n = 2*setBatch + 10
 	insert(t, s, n)
@@ -205,8 +205,8 @@ func TestDeleteGroup_OfMany(t *testing.T) {
 	}
 }
 
-func TestAgentsOfGroup_OrderedInBothWays(t *testing.T) {
-	thousands(t)
+func TestAgentsOfGroup_Ascending(t *testing.T) {
+	skipIfShort(t)
 	s := start(t)
 	const n = 20_100
 	insert(t, s, n)

@@ -42,16 +42,16 @@ func (s *Store) SetSyncGroups(ctx context.Context, list []byte) error {
 	}
 	var failed error
 	for part := range slices.Chunk(all, relationBatch) {
-		var partly error
+		var batchErr error
 		err := s.write(ctx, false, func(t *tx) (err error) {
-			partly, err = t.assign(part)
-			return asQuery(err)
+			batchErr, err = t.assign(part)
+			return asQueryError(err)
 		})
 		if err != nil {
 			return err
 		}
 		if failed == nil {
-			failed = partly
+			failed = batchErr
 		}
 	}
 	return failed
@@ -140,7 +140,7 @@ func (t *tx) assign(part []assignment) (failed, err error) {
 			ids = append(ids, a.id)
 		}
 	}
-	if !ascend(ids) {
+	if !isAscending(ids) {
 		for i := range good {
 			if err := g.assignAlone(good[i : i+1]); err != nil {
 				return g.failed, err
@@ -152,7 +152,7 @@ func (t *tx) assign(part []assignment) (failed, err error) {
 	return g.failed, err
 }
 
-func ascend(ids []agent.ID) bool {
+func isAscending(ids []agent.ID) bool {
 	for i := 1; i < len(ids); i++ {
 		if ids[i] <= ids[i-1] {
 			return false
@@ -172,7 +172,7 @@ func (g *groupWriter) assignAll(all []assignment, ids []agent.ID) error {
 		old []relation
 	}
 	changes := make([]change, 0, len(all))
-	room := make([]relation, 0, 2*len(all))
+	buf := make([]relation, 0, 2*len(all))
 	i := 0
 	err := eachRelations(g.t.c, ids, func(id agent.ID, of []relation) error {
 		a := all[i]
@@ -183,12 +183,12 @@ func (g *groupWriter) assignAll(all []assignment, ids []agent.ID) error {
 		if a.list.missing {
 			g.fail(id, "no such group")
 		}
-		if r, _ := g.t.get(id); !r.regroup && r.group == a.list.text && sameGroups(of, a.list.relations) {
+		if r, _ := g.t.get(id); !r.groupsPending && r.group == a.list.text && sameGroups(of, a.list.relations) {
 			return nil
 		}
-		from := len(room)
-		room = append(room, of...)
-		changes = append(changes, change{a, room[from:len(room):len(room)]})
+		from := len(buf)
+		buf = append(buf, of...)
+		changes = append(changes, change{a, buf[from:len(buf):len(buf)]})
 		return nil
 	})
 	if err != nil {
@@ -212,7 +212,7 @@ func (g *groupWriter) resolve(l *groupList) error {
 	if l.resolved {
 		return nil
 	}
-	now, missing, err := g.with(l.names, l.relations[:0])
+	now, missing, err := g.addGroups(l.names, l.relations[:0])
 	if err != nil {
 		return err
 	}
@@ -258,5 +258,5 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 
 // changeRelation gives an agent another group at a priority.
 func (t *tx) changeRelation(id agent.ID, r relation) error {
-	return t.withNumbers("UPDATE belongs SET id_group = ?2 WHERE id_agent = ?1 AND priority = ?3", int64(id), r.group, r.priority)
+	return t.execInts("UPDATE belongs SET id_group = ?2 WHERE id_agent = ?1 AND priority = ?3", int64(id), r.group, r.priority)
 }

@@ -10,33 +10,33 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// groupSum keeps the global hash until groups change.
-type groupSum struct {
+// hashCache keeps the global hash until groups change.
+type hashCache struct {
 	mu    sync.Mutex
 	valid bool
-	at    uint64 // groupsChanged when it was computed
+	epoch uint64 // groupsChanged when it was computed
 	hash  string
 	ok    bool
 }
 
-func (g *groupSum) get(at uint64) (hash string, ok, valid bool) {
+func (g *hashCache) get(at uint64) (hash string, ok, valid bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.hash, g.ok, g.valid && g.at == at
+	return g.hash, g.ok, g.valid && g.epoch == at
 }
 
-func (g *groupSum) put(at uint64, hash string, ok bool) {
+func (g *hashCache) put(at uint64, hash string, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.valid || g.at <= at {
-		g.valid, g.at, g.hash, g.ok = true, at, hash, ok
+	if !g.valid || g.epoch <= at {
+		g.valid, g.epoch, g.hash, g.ok = true, at, hash, ok
 	}
 }
 
 // GroupsHash is the hash over the groups of all agents (docs/agentdb.md §9.4); ok
 // is false when no agent has groups.
 func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error) {
-	if hash, ok, valid := s.groupSum.get(s.groupsChanged.Load()); valid {
+	if hash, ok, valid := s.hashCache.get(s.groupsEpoch.Load()); valid {
 		return hash, ok, nil
 	}
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
@@ -50,13 +50,13 @@ func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error
 func (s *Store) groupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
 	// A change that is committed but not yet counted makes what follows newer than
 	// its number says. It is then computed once more than needed.
-	at := s.groupsChanged.Load()
-	if hash, ok, valid := s.groupSum.get(at); valid {
+	at := s.groupsEpoch.Load()
+	if hash, ok, valid := s.hashCache.get(at); valid {
 		return hash, ok, nil
 	}
 	hash, ok, err = computeGroupsHash(c)
 	if err == nil {
-		s.groupSum.put(at, hash, ok)
+		s.hashCache.put(at, hash, ok)
 	}
 	return hash, ok, err
 }
@@ -107,7 +107,7 @@ const (
 // GroupsIntegrity compares a hash with that of GroupsHash: the page
 // ["syncreq"] when groups wait to be sent out, ["synced"] or ["hash_mismatch"].
 func (s *Store) GroupsIntegrity(ctx context.Context, hash string) (Page, error) {
-	if s.roster.anyRegroup() {
+	if s.roster.anyGroupsPending() {
 		return Page{JSON: []byte(groupsPending)}, nil
 	}
 	own, ok, err := s.GroupsHash(ctx)
@@ -121,10 +121,10 @@ func (s *Store) GroupsIntegrity(ctx context.Context, hash string) (Page, error) 
 	}
 }
 
-// anyRegroup tells whether groups of an agent are to be sent out.
-func (r *roster) anyRegroup() bool {
+// anyGroupsPending tells whether groups of an agent are to be sent out.
+func (r *roster) anyGroupsPending() bool {
 	for a := range r.after(beforeAll) {
-		if a.regroup {
+		if a.groupsPending {
 			return true
 		}
 	}
@@ -141,7 +141,7 @@ func (s *Store) RecalculateGroupHashes(ctx context.Context) error {
 	for after, more := agent.Manager, true; more; {
 		err := s.write(ctx, true, func(t *tx) (err error) {
 			after, more, err = t.recalculate(after, recalculateBatch)
-			return asQuery(err)
+			return asQueryError(err)
 		})
 		if err != nil {
 			return err
@@ -237,12 +237,12 @@ func (t *tx) writeGroupText(id agent.ID, text, sync string) error {
 	if r := t.edit(id); r != nil {
 		r.group = text
 		if sync != "" {
-			if r.regroup = sync == syncReq; r.regroup {
-				t.s.regroups++
-				r.regroups = t.s.regroups
+			if r.groupsPending = sync == syncReq; r.groupsPending {
+				t.s.groupsSeq++
+				r.groupsSeq = t.s.groupsSeq
 			}
 		}
 	}
-	t.touchGroups()
+	t.invalidateGroupsHash()
 	return nil
 }

@@ -55,22 +55,22 @@ func (s *Store) SetGroups(ctx context.Context, change GroupChange) error {
 	}
 	var failed error
 	for part := range slices.Chunk(change.Data, setBatch) {
-		var partly error
+		var batchErr error
 		err := s.write(ctx, true, func(t *tx) (err error) {
 			g := newGroupWriter(t, change.Mode, change.Sync)
 			for i := range part {
 				if err := g.set(&part[i]); err != nil {
-					return asQuery(err)
+					return asQueryError(err)
 				}
 			}
-			partly = g.failed
+			batchErr = g.failed
 			return nil
 		})
 		if err != nil {
 			return err
 		}
 		if failed == nil {
-			failed = partly
+			failed = batchErr
 		}
 	}
 	return failed
@@ -82,33 +82,33 @@ type groupWriter struct {
 	mode, sync string
 	failed     error // the first part that was not possible
 
-	numbers map[string]int64 // of the groups asked for; 0 is none
-	names   map[int64]string
-	old     []relation // room
+	ids   map[string]int64 // of the groups asked for; 0 is none
+	names map[int64]string
+	old   []relation // room
 }
 
 func newGroupWriter(t *tx, mode, sync string) *groupWriter {
-	return &groupWriter{t: t, mode: mode, sync: sync, numbers: map[string]int64{}, names: map[int64]string{}}
+	return &groupWriter{t: t, mode: mode, sync: sync, ids: map[string]int64{}, names: map[int64]string{}}
 }
 
 // fail records what was not possible.
-func (g *groupWriter) fail(id agent.ID, what string) {
+func (g *groupWriter) fail(id agent.ID, reason string) {
 	if g.failed == nil {
-		g.failed = fmt.Errorf("%w: agent %s: %s", ErrSetGroups, id, what)
+		g.failed = fmt.Errorf("%w: agent %s: %s", ErrSetGroups, id, reason)
 	}
 }
 
-// number returns a group's id, 0 when there is no such group.
-func (g *groupWriter) number(name string) (int64, error) {
-	n, ok := g.numbers[name]
+// groupID returns a group's id, 0 when there is no such group.
+func (g *groupWriter) groupID(name string) (int64, error) {
+	n, ok := g.ids[name]
 	if ok {
 		return n, nil
 	}
-	n, _, err := groupNumber(g.t.c, name)
+	n, _, err := findGroupID(g.t.c, name)
 	if err != nil {
 		return 0, err
 	}
-	g.numbers[name] = n
+	g.ids[name] = n
 	if n != 0 {
 		g.names[n] = name
 	}
@@ -155,12 +155,12 @@ func (g *groupWriter) set(a *AgentGroups) error {
 	}
 	var missing bool
 	if g.mode == GroupsRemove {
-		now, missing, err = g.without(a, now)
+		now, missing, err = g.removeGroups(a, now)
 	} else {
-		if !g.legal(a, len(now)) {
+		if !g.validate(a, len(now)) {
 			return nil
 		}
-		now, missing, err = g.with(a.Groups, now)
+		now, missing, err = g.addGroups(a.Groups, now)
 	}
 	if missing {
 		g.fail(a.ID, "no such group")
@@ -171,8 +171,8 @@ func (g *groupWriter) set(a *AgentGroups) error {
 	return g.replace(a.ID, old, now)
 }
 
-// legal tells whether all names can be names and are not too many.
-func (g *groupWriter) legal(a *AgentGroups, had int) bool {
+// validate tells whether all names can be names and are not too many.
+func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	for _, name := range a.Groups {
 		if name != "" && agent.CheckGroupName(name) != nil {
 			g.fail(a.ID, "illegal name of a group")
@@ -186,36 +186,36 @@ func (g *groupWriter) legal(a *AgentGroups, had int) bool {
 	return true
 }
 
-// with adds the names behind the relations that are there; a name that is there
+// addGroups adds the names behind the relations that are there; a name that is there
 // moves. missing says that one of them is no group.
-func (g *groupWriter) with(names []string, now []relation) (_ []relation, missing bool, err error) {
+func (g *groupWriter) addGroups(names []string, now []relation) (_ []relation, missing bool, err error) {
 	next := int64(0)
 	if n := len(now); n > 0 {
 		next = now[n-1].priority + 1
 	}
-	missing, err = g.eachNumber(names, func(number int64) error {
-		now = append(leave(now, number), relation{number, next})
+	missing, err = g.eachGroupID(names, func(number int64) error {
+		now = append(removeGroup(now, number), relation{number, next})
 		next++
 		return nil
 	})
 	return now, missing, err
 }
 
-// without takes the names away. Whoever has none left meanwhile gets the default
+// removeGroups takes the names away. Whoever has none left meanwhile gets the default
 // group.
-func (g *groupWriter) without(a *AgentGroups, now []relation) (_ []relation, missing bool, err error) {
-	missing, err = g.eachNumber(a.Groups, func(number int64) (err error) {
-		now, err = g.orDefault(a.ID, leave(now, number))
+func (g *groupWriter) removeGroups(a *AgentGroups, now []relation) (_ []relation, missing bool, err error) {
+	missing, err = g.eachGroupID(a.Groups, func(number int64) (err error) {
+		now, err = g.orDefault(a.ID, removeGroup(now, number))
 		return err
 	})
 	return now, missing, err
 }
 
-// eachNumber calls do with the groups of these names. missing says that one of
+// eachGroupID calls do with the groups of these names. missing says that one of
 // them is no group.
-func (g *groupWriter) eachNumber(names []string, do func(number int64) error) (missing bool, err error) {
+func (g *groupWriter) eachGroupID(names []string, do func(number int64) error) (missing bool, err error) {
 	for _, name := range names {
-		number, err := g.number(name)
+		number, err := g.groupID(name)
 		if err != nil {
 			return missing, err
 		}
@@ -230,8 +230,8 @@ func (g *groupWriter) eachNumber(names []string, do func(number int64) error) (m
 	return missing, nil
 }
 
-// leave takes a group out of relations.
-func leave(now []relation, group int64) []relation {
+// removeGroup takes a group out of relations.
+func removeGroup(now []relation, group int64) []relation {
 	return slices.DeleteFunc(now, func(r relation) bool { return r.group == group })
 }
 
@@ -240,7 +240,7 @@ func (g *groupWriter) orDefault(id agent.ID, now []relation) ([]relation, error)
 	if len(now) > 0 {
 		return now, nil
 	}
-	number, err := g.number(agent.DefaultGroup)
+	number, err := g.groupID(agent.DefaultGroup)
 	if err != nil {
 		return nil, err
 	}
@@ -279,16 +279,16 @@ func (g *groupWriter) replace(id agent.ID, old, now []relation) error {
 }
 
 func (t *tx) insertRelation(id agent.ID, r relation) error {
-	return t.withNumbers("INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, ?2, ?3)", int64(id), r.group, r.priority)
+	return t.execInts("INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, ?2, ?3)", int64(id), r.group, r.priority)
 }
 
 func (t *tx) deleteRelation(id agent.ID, group int64) error {
-	return t.withNumbers("DELETE FROM belongs WHERE id_agent = ?1 AND id_group = ?2", int64(id), group)
+	return t.execInts("DELETE FROM belongs WHERE id_agent = ?1 AND id_group = ?2", int64(id), group)
 }
 
-// withNumbers runs a statement whose parameters are numbers. Unlike exec it gives
+// execInts runs a statement whose parameters are numbers. Unlike exec it gives
 // SQLite's error as it is.
-func (t *tx) withNumbers(query string, numbers ...int64) error {
+func (t *tx) execInts(query string, numbers ...int64) error {
 	st, err := t.c.Prepare(query)
 	if err != nil {
 		return err
@@ -317,7 +317,7 @@ func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 	for more := true; more; {
 		err := s.write(ctx, true, func(t *tx) (err error) {
 			more, err = t.shrinkGroup(name, sync)
-			return asQuery(err)
+			return asQueryError(err)
 		})
 		if err != nil {
 			return err
@@ -329,7 +329,7 @@ func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 // shrinkGroup takes some members out of the group, and deletes it when these
 // were all.
 func (t *tx) shrinkGroup(name, sync string) (more bool, err error) {
-	group, ok, err := groupNumber(t.c, name)
+	group, ok, err := findGroupID(t.c, name)
 	if err != nil || !ok {
 		return false, err
 	}

@@ -58,15 +58,15 @@ func (s *Store) SyncGroups(ctx context.Context, q GroupsQuery) (Page, error) {
 		})
 		return page, err
 	}
-	err := s.writeFresh(ctx, true, func(t *tx) error {
+	err := s.writeInNewTx(ctx, true, func(t *tx) error {
 		p, ids, err := s.groupsPage(t.c, q, t.time)
 		if err != nil {
-			return asQuery(err)
+			return asQueryError(err)
 		}
 		page = p
 		for _, id := range ids {
-			if err := t.setRegrouped(id); err != nil {
-				return asQuery(err)
+			if err := t.markGroupsSynced(id); err != nil {
+				return asQueryError(err)
 			}
 		}
 		return nil
@@ -74,9 +74,9 @@ func (s *Store) SyncGroups(ctx context.Context, q GroupsQuery) (Page, error) {
 	return page, err
 }
 
-// setRegrouped says that an agent's groups need not be sent out.
-func (t *tx) setRegrouped(id agent.ID) error {
-	if r, ok := t.get(id); !ok || !r.regroup {
+// markGroupsSynced says that an agent's groups need not be sent out.
+func (t *tx) markGroupsSynced(id agent.ID) error {
+	if r, ok := t.get(id); !ok || !r.groupsPending {
 		return nil
 	}
 	st, err := t.c.Prepare("UPDATE agent SET group_sync_status = 'synced' WHERE id = ?1")
@@ -88,7 +88,7 @@ func (t *tx) setRegrouped(id agent.ID) error {
 		return err
 	}
 	if r := t.edit(id); r != nil {
-		r.regroup = false
+		r.groupsPending = false
 	}
 	return nil
 }
@@ -107,12 +107,12 @@ func (s *Store) groupsPage(c *sqlitedb.Conn, q GroupsQuery, now int64) (page Pag
 		}
 		err := eachRelations(c, candidates, func(id agent.ID, of []relation) error {
 			if !w.add(id, of) {
-				return errEnough
+				return errStop
 			}
 			ids = append(ids, id)
 			return nil
 		})
-		if err := notEnough(err); err != nil {
+		if err := ignoreStop(err); err != nil {
 			return Page{}, nil, err
 		}
 		after = candidates[len(candidates)-1]
@@ -140,8 +140,8 @@ func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit
 	var ids []agent.ID
 	for a := range r.after(after) {
 		// An agent from the future was added before the clock was set back.
-		recent := a.added >= now-q.RegistrationDelta && a.added <= now
-		if q.Condition == GroupsPending && !a.regroup || recent {
+		recent := a.addedAt >= now-q.RegistrationDelta && a.addedAt <= now
+		if q.Condition == GroupsPending && !a.groupsPending || recent {
 			continue
 		}
 		if ids = append(ids, a.id); len(ids) == limit {
@@ -207,8 +207,8 @@ func (w *groupPage) end(hash []byte) Page {
 
 // sentGroups is an agent whose groups are on their way.
 type sentGroups struct {
-	id       agent.ID
-	regroups uint32 // as it was then
+	id        agent.ID
+	groupsSeq uint32 // as it was then
 }
 
 // PendingGroups returns the groups of all agents that are to be sent out, as a
@@ -248,8 +248,8 @@ func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm fun
 func (r *roster) pendingGroups() []sentGroups {
 	var due []sentGroups
 	for a := range r.after(agent.Manager) {
-		if a.regroup {
-			due = append(due, sentGroups{a.id, a.regroups})
+		if a.groupsPending {
+			due = append(due, sentGroups{a.id, a.groupsSeq})
 		}
 	}
 	return due
@@ -299,16 +299,16 @@ func (s *Store) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 // confirmGroups takes down that groups were sent out.
 func (s *Store) confirmGroups(ctx context.Context, sent []sentGroups) error {
 	for part := range slices.Chunk(sent, setBatch) {
-		err := s.writeFresh(ctx, false, func(t *tx) error {
+		err := s.writeInNewTx(ctx, false, func(t *tx) error {
 			if whole, err := t.confirmRange(part); whole || err != nil {
-				return asQuery(err)
+				return asQueryError(err)
 			}
 			for _, a := range part {
-				if r, ok := t.get(a.id); !ok || r.regroups != a.regroups {
+				if r, ok := t.get(a.id); !ok || r.groupsSeq != a.groupsSeq {
 					continue
 				}
-				if err := t.setRegrouped(a.id); err != nil {
-					return asQuery(err)
+				if err := t.markGroupsSynced(a.id); err != nil {
+					return asQueryError(err)
 				}
 			}
 			return nil
@@ -325,7 +325,7 @@ func (s *Store) confirmGroups(ctx context.Context, sent []sentGroups) error {
 // and unchanged.
 func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	first, last := sent[0].id, sent[len(sent)-1].id
-	if !t.s.roster.pendingAre(sent) {
+	if !t.s.roster.pendingGroupsEqual(sent) {
 		return false, nil
 	}
 	err = t.exec("UPDATE agent SET group_sync_status = 'synced' WHERE id BETWEEN ?1 AND ?2"+
@@ -335,24 +335,24 @@ func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	}
 	for _, a := range sent {
 		if r := t.edit(a.id); r != nil {
-			r.regroup = false
+			r.groupsPending = false
 		}
 	}
 	return true, nil
 }
 
-// pendingAre tells whether the agents to be sent out between the first and the
+// pendingGroupsEqual tells whether the agents to be sent out between the first and the
 // last of the list are exactly these, unchanged since.
-func (r *roster) pendingAre(list []sentGroups) bool {
+func (r *roster) pendingGroupsEqual(list []sentGroups) bool {
 	i := 0
 	for a := range r.after(list[0].id - 1) {
 		if a.id > list[len(list)-1].id {
 			break
 		}
-		if !a.regroup {
+		if !a.groupsPending {
 			continue
 		}
-		if i == len(list) || list[i].id != a.id || a.regroups != list[i].regroups {
+		if i == len(list) || list[i].id != a.id || a.groupsSeq != list[i].groupsSeq {
 			return false
 		}
 		i++

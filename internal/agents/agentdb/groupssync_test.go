@@ -49,7 +49,7 @@ func insertPlain(t testing.TB, s *Store, from, to int) {
 
 // The sizes are those at which pages of the original end, measured.
 func TestSyncGroups_PageLimits(t *testing.T) {
-	thousands(t)
+	skipIfShort(t)
 	s := start(t)
 	insertPlain(t, s, 999, 5999)
 	group := strings.Repeat("n", 41)
@@ -196,12 +196,12 @@ func TestSetSyncGroups(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", step.list, got, step.want)
 		}
 	}
-	agree(t, s)
+	checkGroupsConsistent(t, s)
 }
 
-// agree checks that relations, texts, hashes, the roster and the global hash say
+// checkGroupsConsistent checks that relations, texts, hashes, the roster and the global hash say
 // the same.
-func agree(t interface {
+func checkGroupsConsistent(t interface {
 	Helper()
 	Errorf(string, ...any)
 	Fatal(...any)
@@ -284,7 +284,7 @@ func TestGroups_AlwaysAgree(t *testing.T) {
 					_ = master.InsertGroup(ctx, group)
 				}
 			},
-			"agree": func(r *rapid.T) { agree(r, master); agree(r, worker) },
+			"agree": func(r *rapid.T) { checkGroupsConsistent(r, master); checkGroupsConsistent(r, worker) },
 		})
 		for _, group := range []string{"group-2", "group-3"} {
 			_ = worker.InsertGroup(ctx, group)
@@ -299,8 +299,8 @@ func TestGroups_AlwaysAgree(t *testing.T) {
 				r.Fatal(err)
 			}
 		}
-		agree(r, master)
-		agree(r, worker)
+		checkGroupsConsistent(r, master)
+		checkGroupsConsistent(r, worker)
 		a, _, _ := master.GroupsHash(ctx)
 		b, _, _ := worker.GroupsHash(ctx)
 		if a != b {
@@ -310,18 +310,18 @@ func TestGroups_AlwaysAgree(t *testing.T) {
 }
 
 func TestRecalculateGroupHashes_Repairs(t *testing.T) {
-	thousands(t)
+	skipIfShort(t)
 	s := start(t)
 	insertPlain(t, s, 1, recalculateBatch+5)
 	withGroups(t, s, 2)
 	apply(t, s, assignments(recalculateBatch+5, 2, 0))
 	must(t, s.write(t.Context(), false, func(tx *tx) error {
 		tx.reloadRoster()
-		tx.touchGroups()
+		tx.invalidateGroupsHash()
 		return tx.exec("UPDATE agent SET `group` = 'wrong', group_hash = CASE id % 2 WHEN 0 THEN 'x' END WHERE id % 700 = 1 OR id % 700 = 2")
 	}))
 	must(t, s.RecalculateGroupHashes(t.Context()))
-	agree(t, s)
+	checkGroupsConsistent(t, s)
 }
 
 func FuzzReadAssignments(f *testing.F) {
@@ -365,7 +365,7 @@ func FuzzReadAssignments(f *testing.F) {
 
 // Groups that have changed while they were on their way are still to be sent out,
 // also when all agents were read again meanwhile.
-func TestPendingGroups_ChangedOnTheWay(t *testing.T) {
+func TestPendingGroups_ChangedBeforeConfirm(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master, o.AllowWrites = true, true })
 	insert(t, s, 1)
 	must(t, errors.Join(s.InsertGroup(t.Context(), "default"), s.InsertGroup(t.Context(), "a")))
@@ -384,13 +384,13 @@ func TestPendingGroups_ChangedOnTheWay(t *testing.T) {
 	set(GroupsRemove)
 	readAgain()
 	must(t, confirm(t.Context()))
-	if r, _ := s.roster.get(1); !r.regroup {
+	if r, _ := s.roster.get(1); !r.groupsPending {
 		t.Error("nobody will be told of the groups")
 	}
 	_, confirm, err = s.PendingGroups(t.Context())
 	must(t, err)
 	must(t, confirm(t.Context()))
-	if r, _ := s.roster.get(1); r.regroup {
+	if r, _ := s.roster.get(1); r.groupsPending {
 		t.Error("what was confirmed is still to be sent out")
 	}
 }

@@ -27,11 +27,11 @@ const (
 	colManagerHost
 	colNodeName
 	colGroupConfigStatus
-	slowColumns // those before
+	stableColumns // those before
 )
 
 const (
-	colLastKeepalive = iota + slowColumns
+	colLastKeepalive = iota + stableColumns
 	colConnectionStatus
 	colDisconnectionTime
 	colStatusCode
@@ -183,9 +183,9 @@ func bind(st *sqlitedb.Stmt, param int, v *value) {
 // fingerprint is that of the row but for what changes often; never 0. It is the
 // same on every node (docs/extensions.md).
 func (r *infoRow) fingerprint() uint64 {
-	var room [1024]byte
-	b := room[:0]
-	for i := range slowColumns {
+	var buf [1024]byte
+	b := buf[:0]
+	for i := range stableColumns {
 		v := &r.columns[i]
 		b = append(b, byte(v.kind))
 		if v.kind == number {

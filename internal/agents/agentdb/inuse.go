@@ -68,7 +68,7 @@ func inUse(ctx context.Context, path string) error {
 		conn.Close()
 		return fmt.Errorf("%s, served on %s: %w", path, socket, ErrInUse)
 	}
-	if who := holder(ctx, path); who != "" {
+	if who := openedBy(ctx, path); who != "" {
 		return fmt.Errorf("%s, open in %s: %w", path, who, ErrInUse)
 	}
 	return nil

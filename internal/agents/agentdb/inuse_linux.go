@@ -15,14 +15,14 @@ const (
 	maxDescriptors = 4096 // open files of one process looked at
 )
 
-// holder names a process other than this one that has the file open, "" when
+// openedBy names a process other than this one that has the file open, "" when
 // none is seen. Processes of other users are seen by root only.
-func holder(ctx context.Context, path string) string {
+func openedBy(ctx context.Context, path string) string {
 	file, err := os.Stat(path)
 	if err != nil {
 		return ""
 	}
-	for _, process := range entries("/proc", maxProcesses) {
+	for _, process := range readDirNames("/proc", maxProcesses) {
 		pid, err := strconv.Atoi(process)
 		if err != nil || pid == os.Getpid() {
 			continue
@@ -40,7 +40,7 @@ func holder(ctx context.Context, path string) string {
 
 // hasOpen tells whether one of the descriptors listed in dir is the file.
 func hasOpen(dir string, file os.FileInfo) bool {
-	for _, fd := range entries(dir, maxDescriptors) {
+	for _, fd := range readDirNames(dir, maxDescriptors) {
 		link := filepath.Join(dir, fd)
 		// The name a descriptor was opened by costs less than the file behind it.
 		target, err := os.Readlink(link)
@@ -54,8 +54,8 @@ func hasOpen(dir string, file os.FileInfo) bool {
 	return false
 }
 
-// entries lists at most limit names of a directory, none when it cannot be read.
-func entries(dir string, limit int) []string {
+// readDirNames lists at most limit names of a directory, none when it cannot be read.
+func readDirNames(dir string, limit int) []string {
 	d, err := os.Open(dir)
 	if err != nil {
 		return nil

@@ -29,12 +29,12 @@ import (
 // program has put in the place of a removed one gets nothing of that one's.
 
 const (
-	// journalAgents bounds the journal: how often it may name agents before rows
+	// maxJournalIDs bounds the journal: how often it may name agents before rows
 	// are written at once again.
-	journalAgents = 4 << 20
-	// journalRests is how long rows are written at once after somebody has read the
+	maxJournalIDs = 4 << 20
+	// journalPauseSeconds is how long rows are written at once after somebody has read the
 	// last keep-alives of many agents, in seconds: who does it once does it again.
-	journalRests = 30
+	journalPauseSeconds = 30
 )
 
 // journalTable makes a table of our own. agents are ids with commas between them.
@@ -44,32 +44,32 @@ const journalTable = "CREATE TABLE IF NOT EXISTS t_keepalive" +
 // journal is what the writer knows of the table. It changes it under the lock,
 // under which others read.
 type journal struct {
-	number int64 // of the last entry
-	named  int   // how often the entries name an agent
+	lastNumber int64 // of the last entry
+	idCount    int   // how often the entries name an agent
 
 	// The agents whose rows have yet to follow before the entries up to upTo can
 	// go, which name agents upToNamed times.
-	queue     []agent.ID
-	upTo      int64
-	upToNamed int
+	queue      []agent.ID
+	cutNumber  int64
+	cutIDCount int
 
-	mu      sync.RWMutex
-	agents  map[agent.ID]inJournal
-	behind  atomic.Int64 // rows that are behind
-	inUse   atomic.Bool  // agents is not empty
-	restTil atomic.Int64 // seconds since 1970
+	mu          sync.RWMutex
+	agents      map[agent.ID]journalState
+	behind      atomic.Int64 // rows that are behind
+	inUse       atomic.Bool  // agents is not empty
+	pausedUntil atomic.Int64 // seconds since 1970
 }
 
-// inJournal is an agent that the journal names.
-type inJournal struct {
+// journalState is an agent that the journal names.
+type journalState struct {
 	last   int64 // number of the last entry
 	behind bool  // the row does not say what the entry says
 }
 
-// journalNews is what a transaction changes of the journal.
-type journalNews struct {
-	late     map[agent.ID]struct{} // agents with something that the row is not told
-	followed map[agent.ID]struct{} // agents whose rows have followed
+// journalChanges is what a transaction changes of the journal.
+type journalChanges struct {
+	deferred map[agent.ID]struct{} // agents with something that the row is not told
+	flushed  map[agent.ID]struct{} // agents whose rows have followed
 	entered  []agent.ID
 	behind   []bool // of these
 	number   int64
@@ -77,27 +77,27 @@ type journalNews struct {
 	cut      bool // entries up to upTo are gone
 }
 
-func newJournal() *journal { return &journal{agents: make(map[agent.ID]inJournal)} }
+func newJournal() *journal { return &journal{agents: make(map[agent.ID]journalState)} }
 
-func (n *journalNews) reset(number int64) {
-	if n.late == nil {
-		n.late, n.followed = make(map[agent.ID]struct{}), make(map[agent.ID]struct{})
+func (n *journalChanges) reset(number int64) {
+	if n.deferred == nil {
+		n.deferred, n.flushed = make(map[agent.ID]struct{}), make(map[agent.ID]struct{})
 	}
-	clear(n.late)
-	clear(n.followed)
+	clear(n.deferred)
+	clear(n.flushed)
 	n.entered, n.behind = n.entered[:0], n.behind[:0]
 	n.number, n.popped, n.cut = number, 0, false
 }
 
-// open tells whether rows may be written later.
-func (j *journal) open(now int64) bool {
-	left := j.restTil.Load() - now
-	rests := left > 0 && left <= journalRests // more is of a clock that was set back
-	return !rests && j.named < journalAgents
+// accepts tells whether rows may be written later.
+func (j *journal) accepts(now int64) bool {
+	left := j.pausedUntil.Load() - now
+	rests := left > 0 && left <= journalPauseSeconds // more is of a clock that was set back
+	return !rests && j.idCount < maxJournalIDs
 }
 
-// rest has rows written at once for a while.
-func (j *journal) rest() { j.restTil.Store(time.Now().Unix() + journalRests) }
+// pause has rows written at once for a while.
+func (j *journal) pause() { j.pausedUntil.Store(time.Now().Unix() + journalPauseSeconds) }
 
 func (j *journal) isBehind(id agent.ID) bool {
 	if j.behind.Load() == 0 {
@@ -124,44 +124,44 @@ func (j *journal) allBehind() (ids []agent.ID) {
 	return ids
 }
 
-// touch sets an agent's last keep-alive (noKeepalive keeps the old one) and whether it is
+// setKeepalive sets an agent's last keep-alive (noKeepalive keeps the old one) and whether it is
 // to be reported. A later keep-alive goes to the journal if that is open; any other
 // change goes to the row. An unknown agent is ignored.
-func (t *tx) touch(id agent.ID, keepalive int64, syncreq bool) error {
+func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
 	r := t.edit(id)
 	if r == nil {
 		return nil
 	}
-	if keepalive == noKeepalive {
+	if keepalive == nullTime {
 		keepalive = r.keepalive
 	}
 	var err error
-	switch inFile := r.syncreq != r.lags; {
-	case r.keepalive != noKeepalive && keepalive > r.keepalive && t.s.journal.open(t.time):
-		t.news.late[id] = struct{}{}
-		delete(t.news.followed, id)
+	switch inFile := r.syncreq != r.syncDirty; {
+	case r.keepalive != nullTime && keepalive > r.keepalive && t.s.journal.accepts(t.time):
+		t.journal.deferred[id] = struct{}{}
+		delete(t.journal.flushed, id)
 	case keepalive != r.keepalive:
-		err = followRow(t.c, id, said{keepalive, syncreq})
+		err = writeKeepalive(t.c, id, journalEntry{keepalive, syncreq})
 	case syncreq != inFile:
 		err = writeSyncStatus(t.c, id, syncreq)
 	}
 	if err != nil {
-		return asQuery(err)
+		return asQueryError(err)
 	}
-	r.keepalive, r.syncreq, r.lags = keepalive, syncreq, false
+	r.keepalive, r.syncreq, r.syncDirty = keepalive, syncreq, false
 	return nil
 }
 
-const followQuery = "UPDATE agent SET last_keepalive = ?1, sync_status = ?2 WHERE id = ?3"
+const keepaliveQuery = "UPDATE agent SET last_keepalive = ?1, sync_status = ?2 WHERE id = ?3"
 
-// followRow writes the two columns that the journal holds to an agent's row.
-func followRow(c *sqlitedb.Conn, id agent.ID, what said) error {
-	st, err := c.Prepare(followQuery)
+// writeKeepalive writes the two columns that the journal holds to an agent's row.
+func writeKeepalive(c *sqlitedb.Conn, id agent.ID, entry journalEntry) error {
+	st, err := c.Prepare(keepaliveQuery)
 	if err != nil {
 		return err
 	}
-	bindTime(st, 1, what.keepalive)
-	st.BindText(2, syncText(what.syncreq))
+	bindTime(st, 1, entry.keepalive)
+	st.BindText(2, syncText(entry.syncreq))
 	st.BindInt64(3, int64(id))
 	_, err = st.Step()
 	return err
@@ -171,25 +171,25 @@ func writeSyncStatus(c *sqlitedb.Conn, id agent.ID, syncreq bool) error {
 	return sqlitedb.Exec(c, "UPDATE agent SET sync_status = ?1 WHERE id = ?2", syncText(syncreq), int64(id))
 }
 
-// follow writes rows that are behind.
-func (t *tx) follow(ids []agent.ID) error {
+// flushKeepalives writes rows that are behind.
+func (t *tx) flushKeepalives(ids []agent.ID) error {
 	for _, id := range ids {
-		if _, late := t.news.late[id]; !late && !t.s.journal.agents[id].behind {
+		if _, deferred := t.journal.deferred[id]; !deferred && !t.s.journal.agents[id].behind {
 			continue
 		}
 		if r, ok := t.get(id); ok {
-			if err := followRow(t.c, id, said{r.keepalive, r.syncreq}); err != nil {
-				return asQuery(err)
+			if err := writeKeepalive(t.c, id, journalEntry{r.keepalive, r.syncreq}); err != nil {
+				return asQueryError(err)
 			}
 		}
-		delete(t.news.late, id)
-		t.news.followed[id] = struct{}{}
+		delete(t.journal.deferred, id)
+		t.journal.flushed[id] = struct{}{}
 	}
 	return nil
 }
 
 func timeOrNil(at int64) any {
-	if at == noKeepalive {
+	if at == nullTime {
 		return nil
 	}
 	return at
@@ -202,51 +202,51 @@ func syncText(syncreq bool) string {
 	return synced
 }
 
-// followSome lets the next rows follow, and shortens the journal when they all
+// flushJournalBatch lets the next rows follow, and shortens the journal when they all
 // have.
-func (t *tx) followSome() error {
+func (t *tx) flushJournalBatch() error {
 	j := t.s.journal
 	if len(j.queue) == 0 {
-		j.queue, j.upTo, j.upToNamed = slices.Sorted(maps.Keys(j.agents)), j.number, j.named
+		j.queue, j.cutNumber, j.cutIDCount = slices.Sorted(maps.Keys(j.agents)), j.lastNumber, j.idCount
 	}
-	some := min(len(j.queue), piece)
-	if err := t.follow(j.queue[:some]); err != nil {
+	count := min(len(j.queue), batchSize)
+	if err := t.flushKeepalives(j.queue[:count]); err != nil {
 		return err
 	}
-	if some == len(j.queue) {
-		if err := t.exec("DELETE FROM t_keepalive WHERE number <= ?1", j.upTo); err != nil {
+	if count == len(j.queue) {
+		if err := t.exec("DELETE FROM t_keepalive WHERE number <= ?1", j.cutNumber); err != nil {
 			return err
 		}
-		t.news.cut = true
+		t.journal.cut = true
 	}
-	t.news.popped = some
+	t.journal.popped = count
 	return nil
 }
 
-// said is what an entry says of its agents.
-type said struct {
+// journalEntry is what an entry says of its agents.
+type journalEntry struct {
 	keepalive int64
 	syncreq   bool
 }
 
 // writeJournal makes the entries of a transaction, at its end.
 func (t *tx) writeJournal() error {
-	entries := make(map[said][]byte)
+	entries := make(map[journalEntry][]byte)
 	for id, i := range t.changed {
-		_, late := t.news.late[id]
-		if _, named := t.s.journal.agents[id]; i < 0 || !late && !named {
+		_, deferred := t.journal.deferred[id]
+		if _, named := t.s.journal.agents[id]; i < 0 || !deferred && !named {
 			continue
 		}
 		r := &t.records[i]
-		t.news.entered, t.news.behind = append(t.news.entered, id), append(t.news.behind, late || r.lags)
-		r.lags = false
-		what := said{r.keepalive, r.syncreq}
-		entries[what] = append(strconv.AppendInt(entries[what], int64(id), 10), ',')
+		t.journal.entered, t.journal.behind = append(t.journal.entered, id), append(t.journal.behind, deferred || r.syncDirty)
+		r.syncDirty = false
+		entry := journalEntry{r.keepalive, r.syncreq}
+		entries[entry] = append(strconv.AppendInt(entries[entry], int64(id), 10), ',')
 	}
-	for what, ids := range entries {
-		t.news.number++
+	for entry, ids := range entries {
+		t.journal.number++
 		err := t.exec("INSERT INTO t_keepalive (number, last_keepalive, sync_status, agents) VALUES (?1, ?2, ?3, ?4)",
-			t.news.number, timeOrNil(what.keepalive), syncText(what.syncreq), string(ids[:len(ids)-1]))
+			t.journal.number, timeOrNil(entry.keepalive), syncText(entry.syncreq), string(ids[:len(ids)-1]))
 		if err != nil {
 			return err
 		}
@@ -255,31 +255,31 @@ func (t *tx) writeJournal() error {
 }
 
 // publish takes over what a committed transaction has changed.
-func (j *journal) publish(n *journalNews) {
+func (j *journal) publish(n *journalChanges) {
 	j.queue = j.queue[n.popped:]
-	if len(n.entered)+len(n.followed) == 0 && !n.cut {
+	if len(n.entered)+len(n.flushed) == 0 && !n.cut {
 		return
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.number = n.number
-	j.named += len(n.entered)
-	for id := range n.followed {
+	j.lastNumber = n.number
+	j.idCount += len(n.entered)
+	for id := range n.flushed {
 		if a, named := j.agents[id]; named {
-			j.putLocked(id, inJournal{a.last, false})
+			j.putLocked(id, journalState{a.last, false})
 		}
 	}
 	if n.cut {
-		j.named -= j.upToNamed
-		maps.DeleteFunc(j.agents, func(_ agent.ID, a inJournal) bool { return a.last <= j.upTo && !a.behind })
+		j.idCount -= j.cutIDCount
+		maps.DeleteFunc(j.agents, func(_ agent.ID, a journalState) bool { return a.last <= j.cutNumber && !a.behind })
 	}
 	for i, id := range n.entered {
-		j.putLocked(id, inJournal{n.number, j.agents[id].behind || n.behind[i]})
+		j.putLocked(id, journalState{n.number, j.agents[id].behind || n.behind[i]})
 	}
 	j.inUse.Store(len(j.agents) > 0)
 }
 
-func (j *journal) putLocked(id agent.ID, a inJournal) {
+func (j *journal) putLocked(id agent.ID, a journalState) {
 	switch was := j.agents[id].behind; {
 	case a.behind && !was:
 		j.behind.Add(1)
@@ -296,7 +296,7 @@ func (j *journal) clear() {
 	clear(j.agents)
 	j.behind.Store(0)
 	j.inUse.Store(false)
-	j.number, j.named, j.queue = 0, 0, nil
+	j.lastNumber, j.idCount, j.queue = 0, 0, nil
 }
 
 // replayJournal makes the journal's table when there is none, and lets all rows
@@ -306,15 +306,15 @@ func (s *Store) replayJournal(ctx context.Context) error {
 		if err := sqlitedb.Exec(c, journalTable); err != nil {
 			return err
 		}
-		last, odd, err := readJournal(c)
+		last, malformed, err := readJournal(c)
 		if err != nil {
 			return err
 		}
-		if odd > 0 {
-			s.log.Warn("The journal of keep-alives names what are no agents; these are passed over.", slog.Int("names", odd))
+		if malformed > 0 {
+			s.log.Warn("The journal of keep-alives names what are no agents; these are passed over.", slog.Int("names", malformed))
 		}
-		for id, what := range last {
-			if err := sqlitedb.Exec(c, replayQuery, timeOrNil(what.keepalive), syncText(what.syncreq), int64(id)); err != nil {
+		for id, entry := range last {
+			if err := sqlitedb.Exec(c, replayQuery, timeOrNil(entry.keepalive), syncText(entry.syncreq), int64(id)); err != nil {
 				return err
 			}
 		}
@@ -329,29 +329,29 @@ func (s *Store) replayJournal(ctx context.Context) error {
 
 // replayQuery passes over agents that another program has heard of since, or has
 // put in the place of others: the journal never says less than their rows did.
-const replayQuery = followQuery + " AND (last_keepalive <= ?1 OR last_keepalive IS ?1)"
+const replayQuery = keepaliveQuery + " AND (last_keepalive <= ?1 OR last_keepalive IS ?1)"
 
 // readJournal returns what the last entry about each agent says. odd is how many of
 // the names are none of agents: somebody else has written them.
-func readJournal(c *sqlitedb.Conn) (last map[agent.ID]said, odd int, err error) {
-	last = make(map[agent.ID]said)
+func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed int, err error) {
+	last = make(map[agent.ID]journalEntry)
 	const query = "SELECT last_keepalive, sync_status, agents FROM t_keepalive ORDER BY number"
 	err = sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
-		what := said{keepalive: noKeepalive, syncreq: st.ColumnText(1) == syncReq}
+		entry := journalEntry{keepalive: nullTime, syncreq: st.ColumnText(1) == syncReq}
 		if !st.ColumnIsNull(0) {
-			what.keepalive = st.ColumnInt64(0)
+			entry.keepalive = st.ColumnInt64(0)
 		}
 		for text := range strings.SplitSeq(st.ColumnText(2), ",") {
 			id, err := strconv.ParseInt(text, 10, 32)
 			if err != nil {
-				odd++
+				malformed++
 				continue
 			}
-			last[agent.ID(id)] = what
+			last[agent.ID(id)] = entry
 		}
 		return nil
 	})
-	return last, odd, err
+	return last, malformed, err
 }
 
 // LeftInJournal returns the last keep-alives that a process which has died, or runs,
@@ -368,9 +368,9 @@ func LeftInJournal(c *sqlitedb.Conn) (map[agent.ID]int64, error) {
 	}
 	last, _, err := readJournal(c)
 	left := make(map[agent.ID]int64, len(last))
-	for id, what := range last {
-		if what.keepalive != noKeepalive {
-			left[id] = what.keepalive
+	for id, entry := range last {
+		if entry.keepalive != nullTime {
+			left[id] = entry.keepalive
 		}
 	}
 	return left, err

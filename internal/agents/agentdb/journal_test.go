@@ -16,9 +16,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// killed opens a copy of what the file and its log are now: the database of a
+// openCrashCopy opens a copy of what the file and its log are now: the database of a
 // process that was killed. Nothing must be under way.
-func killed(t testing.TB, s *Store) *Store {
+func openCrashCopy(t testing.TB, s *Store) *Store {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "global.db")
 	for _, suffix := range []string{"", "-wal"} {
@@ -31,24 +31,24 @@ func killed(t testing.TB, s *Store) *Store {
 	return startAt(t, Options{Path: path})
 }
 
-// sameAfterCrash checks that a crash would lose no keep-alive, nor a mark but those
+// checkCrashCopy checks that a crash would lose no keep-alive, nor a mark but those
 // that the file is never told at once.
-func sameAfterCrash(t testing.TB, s *Store) {
+func checkCrashCopy(t testing.TB, s *Store) {
 	t.Helper()
-	again := killed(t, s)
-	sameRoster(t, again)
+	reopened := openCrashCopy(t, s)
+	checkRoster(t, reopened)
 	for p := range s.roster.after(beforeAll) {
 		want := *p
-		got, ok := again.roster.get(want.id)
-		if !ok || got.keepalive != want.keepalive || got.status != want.status || got.syncreq != (want.syncreq != want.lags) {
+		got, ok := reopened.roster.get(want.id)
+		if !ok || got.keepalive != want.keepalive || got.status != want.status || got.syncreq != (want.syncreq != want.syncDirty) {
 			t.Errorf("a crash makes of %+v: %+v", want, got)
 		}
 	}
 }
 
-// heard is a store with agents of which only the journal knows that they have
+// startWithJournal is a store with agents of which only the journal knows that they have
 // shown themselves.
-func heard(t *testing.T, change ...func(*Options)) *Store {
+func startWithJournal(t *testing.T, change ...func(*Options)) *Store {
 	t.Helper()
 	s := start(t, change...)
 	insert(t, s, 3)
@@ -74,7 +74,7 @@ func rowKeepalive(t *testing.T, s *Store, id agent.ID) (at int64) {
 	return at
 }
 
-func TestJournal_WhoeverReadsSeesTheTruth(t *testing.T) {
+func TestJournal_ReadersSeeCurrentKeepalive(t *testing.T) {
 	sql := func(statement string) func(*Store) ([]byte, error) {
 		return func(s *Store) ([]byte, error) {
 			page, err := s.SQL(t.Context(), statement, false)
@@ -110,7 +110,7 @@ func TestJournal_WhoeverReadsSeesTheTruth(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			text, err := read(heard(t))
+			text, err := read(startWithJournal(t))
 			if err != nil || bytes.Contains(text, []byte("1650000000")) || len(text) < 10 {
 				t.Errorf("%s, %v", text, err)
 			}
@@ -118,10 +118,10 @@ func TestJournal_WhoeverReadsSeesTheTruth(t *testing.T) {
 	}
 }
 
-func TestJournal_RowsFollow(t *testing.T) {
-	behind := heard(t)
-	sameRoster(t, behind)
-	sameAfterCrash(t, behind)
+func TestJournal_IsFlushed(t *testing.T) {
+	behind := startWithJournal(t)
+	checkRoster(t, behind)
+	checkCrashCopy(t, behind)
 	must(t, behind.Close())
 	s := startAt(t, behind.o)
 	if got := rowKeepalive(t, s, 3); got <= 1650000000 {
@@ -136,21 +136,21 @@ func TestJournal_RowsFollow(t *testing.T) {
 		if n := s.journal.behind.Load(); n != 1 {
 			t.Fatal(n, "rows are behind")
 		}
-		time.Sleep(marksLater + time.Second)
+		time.Sleep(flushDelay + time.Second)
 		synctest.Wait()
 		want, _ := s.roster.get(1)
 		if got := rowKeepalive(t, s, 1); got != want.keepalive || s.journal.behind.Load() != 0 {
 			t.Error("after a while the row says", got)
 		}
-		if left := dump(t, s, "SELECT * FROM t_keepalive"); left != "[]" || len(s.journal.agents) != 0 || s.journal.named != 0 {
-			t.Errorf("left are %s, %v, %d", left, s.journal.agents, s.journal.named)
+		if left := dump(t, s, "SELECT * FROM t_keepalive"); left != "[]" || len(s.journal.agents) != 0 || s.journal.idCount != 0 {
+			t.Errorf("left are %s, %v, %d", left, s.journal.agents, s.journal.idCount)
 		}
 	})
 }
 
 // What is written of an agent behind its keep-alive counts after a crash, not
 // the journal's entry of before.
-func TestJournal_LaterWritesCountMore(t *testing.T) {
+func TestJournal_LaterWritesWin(t *testing.T) {
 	for name, write := range map[string]func(context.Context, *Store) error{
 		"status": func(ctx context.Context, s *Store) error {
 			return s.UpdateConnectionStatus(ctx, 2, "pending", synced, 0)
@@ -170,41 +170,41 @@ func TestJournal_LaterWritesCountMore(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := heard(t, func(o *Options) { o.AllowWrites = true })
+			s := startWithJournal(t, func(o *Options) { o.AllowWrites = true })
 			must(t, write(t.Context(), s))
-			sameRoster(t, s)
-			sameAfterCrash(t, s)
+			checkRoster(t, s)
+			checkCrashCopy(t, s)
 		})
 	}
 }
 
 // What another program has written since our process died is newer.
 func TestJournal_AnotherProgramInBetween(t *testing.T) {
-	s := heard(t)
+	s := startWithJournal(t)
 	now, _ := s.roster.get(1)
 	must(t, s.write(t.Context(), false, func(t *tx) error {
 		return t.exec("UPDATE agent SET last_keepalive = ?1 WHERE id = 1", now.keepalive+5)
 	}))
-	again := killed(t, s)
-	for id, want := range map[agent.ID]int64{1: now.keepalive + 5, 2: rowKeepalive(t, again, 3)} {
-		if r, _ := again.roster.get(id); r.keepalive != want || want <= 1650000000 {
+	reopened := openCrashCopy(t, s)
+	for id, want := range map[agent.ID]int64{1: now.keepalive + 5, 2: rowKeepalive(t, reopened, 3)} {
+		if r, _ := reopened.roster.get(id); r.keepalive != want || want <= 1650000000 {
 			t.Errorf("agent %d was heard at %d instead of %d", id, r.keepalive, want)
 		}
 	}
 }
 
-func TestJournal_Rests(t *testing.T) {
-	s := heard(t)
-	if _, err := s.SQL(t.Context(), "SELECT count(*) FROM agent", false); err != nil || !s.journal.open(time.Now().Unix()) {
+func TestJournal_Pauses(t *testing.T) {
+	s := startWithJournal(t)
+	if _, err := s.SQL(t.Context(), "SELECT count(*) FROM agent", false); err != nil || !s.journal.accepts(time.Now().Unix()) {
 		t.Error("a count is taken for a look at the last keep-alives", err)
 	}
-	if _, err := s.SQL(t.Context(), "SELECT max(last_keepalive) FROM agent", false); err != nil || s.journal.open(time.Now().Unix()) {
+	if _, err := s.SQL(t.Context(), "SELECT max(last_keepalive) FROM agent", false); err != nil || s.journal.accepts(time.Now().Unix()) {
 		t.Error("the journal goes on for somebody who looks at the last keep-alives", err)
 	}
 	if n := s.journal.behind.Load(); n != 0 {
 		t.Error(n, "rows are behind")
 	}
-	if !s.journal.open(time.Now().Unix() - 3600) {
+	if !s.journal.accepts(time.Now().Unix() - 3600) {
 		t.Error("it rests for as long as the clock was set back")
 	}
 }
@@ -215,8 +215,8 @@ func TestJournal_IsBounded(t *testing.T) {
 	insert(t, s, 2)
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
 	must(t, s.UpdateKeepalive(t.Context(), 1, "active", synced))
-	must(t, s.between(t.Context(), func(context.Context) error {
-		s.journal.named = journalAgents
+	must(t, s.runExclusive(t.Context(), func(context.Context) error {
+		s.journal.idCount = maxJournalIDs
 		return nil
 	}))
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
@@ -224,19 +224,19 @@ func TestJournal_IsBounded(t *testing.T) {
 	if got := rowKeepalive(t, s, 2); got != 1700000001 {
 		t.Error("the row says", got)
 	}
-	must(t, s.write(t.Context(), false, func(t *tx) error { return t.followSome() }))
+	must(t, s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }))
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000002, agent.Active)))
-	if got := rowKeepalive(t, s, 2); got != 1700000001 || s.journal.named != 2 {
-		t.Errorf("the row says %d, %d agents are named", got, s.journal.named)
+	if got := rowKeepalive(t, s, 2); got != 1700000001 || s.journal.idCount != 2 {
+		t.Errorf("the row says %d, %d agents are named", got, s.journal.idCount)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 // Part of what follows may be refused, as on a full disk. What has not followed
 // stays in the journal.
-func TestJournal_RowsThatCannotFollow(t *testing.T) {
+func TestJournal_FailedFlush(t *testing.T) {
 	s := start(t)
-	const n = piece + 100
+	const n = batchSize + 100
 	insert(t, s, n)
 	for at := range int64(2) {
 		must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1700000000+at, agent.Active)))
@@ -246,28 +246,28 @@ func TestJournal_RowsThatCannotFollow(t *testing.T) {
 	}
 	set("CREATE TEMP TRIGGER no BEFORE UPDATE ON agent WHEN old.id = 2 BEGIN SELECT raise(ABORT, 'no room'); END")
 	for range 3 {
-		if err := s.write(t.Context(), false, func(t *tx) error { return t.followSome() }); err == nil {
+		if err := s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }); err == nil {
 			t.Error("the row was written")
 		}
 	}
-	sameAfterCrash(t, s)
+	checkCrashCopy(t, s)
 	set("DROP TRIGGER no")
 	set("CREATE TEMP TRIGGER no BEFORE DELETE ON t_keepalive BEGIN SELECT raise(ABORT, 'no room'); END")
 	for range 2 {
-		_ = s.write(t.Context(), false, func(t *tx) error { return t.followSome() })
+		_ = s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() })
 	}
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1600000000, agent.Active)))
-	sameAfterCrash(t, s)
+	checkCrashCopy(t, s)
 	set("DROP TRIGGER no")
 }
 
 // A part that is refused is tried again after a while, not at once.
-func TestJournal_WaitsAfterARefusal(t *testing.T) {
-	said := make(lines, 100)
+func TestJournal_RetriesFlushLater(t *testing.T) {
+	logged := make(logLines, 100)
 	home := startAt(t, Options{Path: filepath.Join(t.TempDir(), "global.db")})
 	must(t, home.Close())
 	synctest.Test(t, func(t *testing.T) {
-		s := startAt(t, Options{Path: home.o.Path, Log: slog.New(said)})
+		s := startAt(t, Options{Path: home.o.Path, Log: slog.New(logged)})
 		insert(t, s, 1)
 		for at := range int64(2) {
 			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1+at, agent.Active)))
@@ -278,29 +278,29 @@ func TestJournal_WaitsAfterARefusal(t *testing.T) {
 		set("CREATE TABLE tries (n)")
 		// What the trigger has done by then stays.
 		set("CREATE TRIGGER no BEFORE UPDATE ON agent BEGIN INSERT INTO tries VALUES (1); SELECT raise(FAIL, 'no room'); END")
-		time.Sleep(4*marksLater + time.Second)
+		time.Sleep(4*flushDelay + time.Second)
 		synctest.Wait()
 		set("DROP TRIGGER no")
-		if got := dump(t, s, "SELECT count(*) AS n FROM tries"); got != `[{"n":4}]` || len(said) != 1 {
-			t.Errorf("tried %s, said %d times", got, len(said))
+		if got := dump(t, s, "SELECT count(*) AS n FROM tries"); got != `[{"n":4}]` || len(logged) != 1 {
+			t.Errorf("tried %s, said %d times", got, len(logged))
 		}
 	})
 }
 
 // An agent that another program has put in the place of one that it, or we, have
 // removed is a new one.
-func TestJournal_AnotherAgentOfTheID(t *testing.T) {
+func TestJournal_ReusedID(t *testing.T) {
 	const put = "INSERT INTO agent (id, name, date_add) VALUES (2, 'new', 1)"
 	for name, ours := range map[string]bool{"removed by another": false, "removed by us": true} {
 		t.Run(name, func(t *testing.T) {
-			s := heard(t)
+			s := startWithJournal(t)
 			if ours {
 				must(t, s.DeleteAgent(t.Context(), 2))
 			}
 			must(t, s.write(t.Context(), false, func(t *tx) error {
 				return errors.Join(t.exec("DELETE FROM agent WHERE id = 2"), t.exec(put))
 			}))
-			if r, _ := killed(t, s).roster.get(2); r.name != "new" || r.keepalive != noKeepalive {
+			if r, _ := openCrashCopy(t, s).roster.get(2); r.name != "new" || r.keepalive != nullTime {
 				t.Errorf("it was heard at %d: %+v", r.keepalive, r)
 			}
 		})
@@ -309,7 +309,7 @@ func TestJournal_AnotherAgentOfTheID(t *testing.T) {
 
 // A database whose rows cannot be written can be saved, with its journal.
 func TestJournal_InABackup(t *testing.T) {
-	s := heard(t, func(o *Options) { o.Backups.Dir = t.TempDir() })
+	s := startWithJournal(t, func(o *Options) { o.Backups.Dir = t.TempDir() })
 	want, _ := s.roster.get(2)
 	set := func(statement string) {
 		must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
@@ -325,19 +325,19 @@ func TestJournal_InABackup(t *testing.T) {
 	if got := rowKeepalive(t, s, 2); got != want.keepalive || s.journal.behind.Load() != 0 {
 		t.Error("the row says", got)
 	}
-	sameRoster(t, s)
-	sameAfterCrash(t, s)
+	checkRoster(t, s)
+	checkCrashCopy(t, s)
 }
 
 // What is no entry of ours keeps nobody from opening the file.
-func TestJournal_OddEntries(t *testing.T) {
-	s := heard(t)
+func TestJournal_MalformedEntries(t *testing.T) {
+	s := startWithJournal(t)
 	must(t, s.write(t.Context(), false, func(t *tx) error {
 		return t.exec("INSERT INTO t_keepalive VALUES (99, 1800000000, 'odd', '1,,a'), (100, 'then', '', '')")
 	}))
-	again := killed(t, s)
-	if r, _ := again.roster.get(1); r.keepalive < 1800000000-1 {
+	reopened := openCrashCopy(t, s)
+	if r, _ := reopened.roster.get(1); r.keepalive < 1800000000-1 {
 		t.Error("heard at", r.keepalive)
 	}
-	sameRoster(t, again)
+	checkRoster(t, reopened)
 }

@@ -54,8 +54,8 @@ func membersOf(s *sqlitedb.Stmt) members {
 	return m
 }
 
-// namesOf makes members of known names.
-func namesOf(names ...string) members {
+// membersNamed makes members of known names.
+func membersNamed(names ...string) members {
 	m := make(members, len(names))
 	for i, name := range names {
 		m[i] = append(appendText(nil, name), ':')

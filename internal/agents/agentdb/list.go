@@ -92,7 +92,7 @@ func (r *record) listed() Agent {
 	if r.group != "" {
 		a.Groups = strings.Split(r.group, ",")
 	}
-	if r.keepalive != noKeepalive {
+	if r.keepalive != nullTime {
 		a.LastKeepalive = r.keepalive
 	}
 	return a

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-func TestEachAgent_InOrderWhateverTheirNumber(t *testing.T) {
-	thousands(t)
+func TestEachAgent_AscendingAcrossBatches(t *testing.T) {
+	skipIfShort(t)
 	s := start(t)
 	const n = 2*scanBatch + 5
 	insert(t, s, n)

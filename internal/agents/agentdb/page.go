@@ -70,11 +70,11 @@ func addRows(c *sqlitedb.Conn, p *pager, query string, args ...any) error {
 			m = membersOf(st)
 		}
 		if !p.add(func(dst []byte) []byte { return m.appendRow(dst, st) }) {
-			return errEnough
+			return errStop
 		}
 		return nil
 	}, args...)
-	return notEnough(err)
+	return ignoreStop(err)
 }
 
 // flat is rows for queries of one column: an array of its values.
@@ -83,11 +83,11 @@ func (s *Store) flat(ctx context.Context, query string, args ...any) (Page, erro
 	err := s.read(ctx, func(c *sqlitedb.Conn) error {
 		err := sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
 			if !p.add(func(dst []byte) []byte { return appendColumn(dst, st, 0) }) {
-				return errEnough
+				return errStop
 			}
 			return nil
 		}, args...)
-		return notEnough(err)
+		return ignoreStop(err)
 	})
 	if err != nil {
 		return Page{}, err

@@ -22,7 +22,7 @@ func (s *Store) AgentGroup(ctx context.Context, id agent.ID) (Page, error) {
 
 // AgentInfo is the page with the agent's whole row.
 func (s *Store) AgentInfo(ctx context.Context, id agent.ID) (Page, error) {
-	if err := s.catchUp(ctx, id); err != nil {
+	if err := s.flushAgents(ctx, id); err != nil {
 		return Page{}, err
 	}
 	return s.rows(ctx, "SELECT * FROM agent WHERE id = ?1", int64(id))
@@ -94,20 +94,20 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.QueryTime)
 	defer cancel()
-	p, shown := newPagerOf(sqlLimit), newShown(statement, !s.lags())
+	p, guard := newPagerOf(sqlLimit), newReadGuard(statement, !s.hasUnflushed())
 	run := func(c *sqlitedb.Conn) error {
 		*p = *newPagerOf(sqlLimit)
-		return sqlitedb.GuardReads(c, shown.mayRead, func() error { return runStatement(c, statement, p) })
+		return sqlitedb.GuardReads(c, guard.mayRead, func() error { return runStatement(c, statement, p) })
 	}
 	err := s.read(ctx, run)
-	if shown.keepalives {
-		s.journal.rest()
+	if guard.keepalive {
+		s.journal.pause()
 	}
-	if !shown.caughtUp && (shown.keepalives || shown.marks) {
-		if err := s.catchUpAll(ctx); err != nil {
+	if !guard.flushed && (guard.keepalive || guard.syncStatus) {
+		if err := s.flushAll(ctx); err != nil {
 			return Page{}, err
 		}
-		shown.caughtUp = true
+		guard.flushed = true
 		err = s.read(ctx, run)
 	}
 	if err == nil || !errors.Is(err, sqlitedb.ErrReadOnly) {
@@ -116,26 +116,26 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 	if !write || !s.o.AllowWrites {
 		return Page{}, ErrWriteRefused
 	}
-	err = s.between(ctx, func(context.Context) error {
+	err = s.runExclusive(ctx, func(context.Context) error {
 		// With the caller's context: the statement may take long and can be ended.
 		err := s.db.Load().WriteThen(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) error {
 			// All agents are read again behind it, and what the file does not say is lost.
-			if err := s.writeMarks(c); err != nil {
+			if err := s.flushDirectly(c); err != nil {
 				return err
 			}
-			shown.caughtUp = true
+			guard.flushed = true
 			if err := run(c); err != nil {
 				return err
 			}
 			return emptyJournal(c) // the statement may have been about it
 		}, func(c *sqlitedb.Conn) {
 			s.journal.clear()
-			s.groupsChanged.Add(1)
+			s.groupsEpoch.Add(1)
 			s.reloadAfterWrite(c, setsOnlyStates(statement))
-			s.infoHint.give()
-			s.groupsHint.give()
+			s.infoSignal.notify()
+			s.groupsSignal.notify()
 		})
-		return asQuery(err)
+		return asQueryError(err)
 	})
 	return p.page(), err
 }
@@ -196,11 +196,11 @@ func runStatement(c *sqlitedb.Conn, statement string, p *pager) error {
 		p.buf, p.rows = m.appendRow(p.buf, st), p.rows+1
 		if len(p.buf) > p.limit {
 			p.full = true
-			return errEnough
+			return errStop
 		}
 		return nil
 	})
-	return notEnough(err)
+	return ignoreStop(err)
 }
 
 // Query calls each with every row of a statement that only reads; args are the
@@ -212,8 +212,8 @@ func (s *Store) Query(ctx context.Context, statement string, args []any, each fu
 	ctx, cancel := context.WithTimeout(ctx, s.o.QueryTime)
 	defer cancel()
 	if strings.Contains(statement, "last_keepalive") {
-		s.journal.rest()
-		if err := s.catchUpKeepalives(ctx); err != nil {
+		s.journal.pause()
+		if err := s.flushJournal(ctx); err != nil {
 			return err
 		}
 	}

@@ -13,10 +13,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-var heardAt = regexp.MustCompile(`"last_keepalive":(\d+)`)
+var keepalivePattern = regexp.MustCompile(`"last_keepalive":(\d+)`)
 
 // Whoever reads after an answer sees what was answered, whatever else goes on.
-func TestReaders_SeeWhatWasAnswered(t *testing.T) {
+func TestReaders_SeeAcknowledgedWrites(t *testing.T) {
 	const agents, first = 6, 1700000000
 	rounds := 60
 	if testing.Short() {
@@ -27,7 +27,7 @@ func TestReaders_SeeWhatWasAnswered(t *testing.T) {
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, agents, "w1", first, agent.Active)))
 	var owners, others sync.WaitGroup
 	var ended atomic.Bool
-	for _, disturb := range disturbers(t.Context(), s) {
+	for _, disturb := range backgroundOps(t.Context(), s) {
 		others.Go(func() {
 			for !ended.Load() {
 				if err := disturb(); err != nil {
@@ -55,16 +55,16 @@ func TestReaders_SeeWhatWasAnswered(t *testing.T) {
 	owners.Wait()
 	ended.Store(true)
 	others.Wait()
-	sameRoster(t, s)
-	sameAfterCrash(t, s)
+	checkRoster(t, s)
+	checkCrashCopy(t, s)
 }
 
-// disturbers are what may go on beside.
-func disturbers(ctx context.Context, s *Store) []func() error {
+// backgroundOps are what may go on beside.
+func backgroundOps(ctx context.Context, s *Store) []func() error {
 	return []func() error{
-		func() error { return s.write(ctx, false, func(t *tx) error { return t.followSome() }) },
+		func() error { return s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() }) },
 		func() error {
-			s.journal.restTil.Store(0)
+			s.journal.pausedUntil.Store(0)
 			return s.ReportAll(ctx, "w1")
 		},
 		func() error {
@@ -104,7 +104,7 @@ func readKeepalive(ctx context.Context, s *Store, id, way int) (at int64, err er
 		}
 		return list[0].LastKeepalive, nil
 	}
-	if found := heardAt.FindSubmatch(page.JSON); found != nil {
+	if found := keepalivePattern.FindSubmatch(page.JSON); found != nil {
 		at, _ = strconv.ParseInt(string(found[1]), 10, 64)
 	}
 	return at, err

@@ -17,7 +17,7 @@ import (
 // groups, and client.keys has the keys. Labels and operating systems come from the saved
 // copy or a backup, until the agents report them again.
 func (s *Store) refill(ctx context.Context, path string) error {
-	if s.makeUsable(ctx, path) != nil {
+	if s.checkAndUpgrade(ctx, path) != nil {
 		name, err := s.unpackNewest(ctx, path)
 		if err != nil {
 			return err
@@ -30,7 +30,7 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		return err
 	}
 	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-		if err := sqlitedb.ExecAll(c, foreseenTable); err != nil {
+		if err := sqlitedb.ExecAll(c, provisionalTable); err != nil {
 			return err
 		}
 		if err := s.writeRoster(c); err != nil {
@@ -41,8 +41,8 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		}
 		return emptyJournal(c)
 	})
-	s.groupsChanged.Add(1)
-	s.replacedHint.give() // for groups without agents, and the manager's row
+	s.groupsEpoch.Add(1)
+	s.replacedSignal.notify() // for groups without agents, and the manager's row
 	return errors.Join(err, db.Close())
 }
 
@@ -54,7 +54,7 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 		if err := os.RemoveAll(path); err != nil {
 			return "", err
 		}
-		if unpack(ctx, filepath.Join(s.backupOptions().Dir, name), path) == nil && s.makeUsable(ctx, path) == nil {
+		if unpack(ctx, filepath.Join(s.backupOptions().Dir, name), path) == nil && s.checkAndUpgrade(ctx, path) == nil {
 			return name, nil
 		}
 	}
@@ -67,13 +67,13 @@ func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	s.roster.mu.Lock()
 	for i := range s.roster.records {
 		r := &s.roster.records[i]
-		r.rewritten() // so that the next report is written in full
+		r.clearFingerprints() // so that the next report is written in full
 		ids = append(ids, r.id)
 	}
 	s.roster.mu.Unlock()
 	err := sqlitedb.Select(c, "SELECT id, date_add FROM agent", func(st *sqlitedb.Stmt) error {
 		id := agent.ID(st.ColumnInt64(0))
-		if r, ok := s.roster.get(id); !ok || id != agent.Manager && r.added != st.ColumnInt64(1) {
+		if r, ok := s.roster.get(id); !ok || id != agent.Manager && r.addedAt != st.ColumnInt64(1) {
 			stale = append(stale, id) // removed, or its id went to another agent
 		}
 		return nil
@@ -103,8 +103,8 @@ func writeRecord(c *sqlitedb.Conn, r *record) error {
 		upsert = "INSERT INTO agent (id, " + columns + ") VALUES (?1, " + values + ")" +
 			" ON CONFLICT DO UPDATE SET (" + columns + ") = (" + values + ")"
 	)
-	err := sqlitedb.Exec(c, upsert, r.id, r.name, r.hasIP, r.ip, r.node, r.version, timeOrNil(r.keepalive), r.added,
-		timeOrNil(r.gone), r.status, syncText(r.syncreq != r.lags), syncText(r.regroup), r.code, noCode)
+	err := sqlitedb.Exec(c, upsert, r.id, r.name, r.hasIP, r.ip, r.node, r.version, timeOrNil(r.keepalive), r.addedAt,
+		timeOrNil(r.disconnectedAt), r.status, syncText(r.syncreq != r.syncDirty), syncText(r.groupsPending), r.code, nullCode)
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,6 @@ func TestRefill_AfterTruncation(t *testing.T) {
 		s = startAt(t, s.o)
 		wantRows(t, s, selectRecord, want)
 		wantRows(t, s, "SELECT internal_key k FROM agent JOIN belongs ON id = id_agent", `[{"k":"abc"}]`)
-		noWork(t, s)
+		checkNoTempDirs(t, s)
 	}
 }

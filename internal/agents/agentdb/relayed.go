@@ -29,8 +29,8 @@ func (s *Store) SetRelayedInfo(ctx context.Context, array []byte) error {
 // nodeClocks estimates the clocks of nodes whose reports are relayed. It belongs to the
 // writer.
 type nodeClocks struct {
-	byNode map[string]*nodeClock
-	left   map[agent.ID]string // the former node of agents that have moved
+	byNode       map[string]*nodeClock
+	previousNode map[agent.ID]string // the former node of agents that have moved
 }
 
 // nodeClock holds the greatest lead of a node's keep-alives over our clock, in seconds,
@@ -79,10 +79,10 @@ func (c *nodeClocks) skew(reporting, stored string) int64 {
 }
 
 func (c *nodeClocks) moved(id agent.ID, from string) {
-	if c.left == nil || len(c.left) == maxMoves {
-		c.left = map[agent.ID]string{}
+	if c.previousNode == nil || len(c.previousNode) == maxMoves {
+		c.previousNode = map[agent.ID]string{}
 	}
-	c.left[id] = from
+	c.previousNode[id] = from
 }
 
 // admitRelayed returns whether a relayed row is to be stored, and caps its times.
@@ -95,11 +95,11 @@ func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 		}
 		skew := clocks.skew(node, ours.node)
 		keepalive -= skew
-		if skew != 0 && node != ours.node && keepalive == ours.keepalive && clocks.left[ours.id] == node {
+		if skew != 0 && node != ours.node && keepalive == ours.keepalive && clocks.previousNode[ours.id] == node {
 			return false // an estimate can't order two reports of one second
 		}
 	}
-	if t.stale(&ours, r, keepalive) {
+	if t.isStale(&ours, r, keepalive) {
 		return false
 	}
 	if node != ours.node && isNode(ours.node) {

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// noKeepalive stands for a time that is NULL.
-	noKeepalive = math.MinInt64
+	// nullTime stands for a time that is NULL.
+	nullTime = math.MinInt64
 
-	// noCode stands for a status code that is NULL.
-	noCode = math.MinInt32
+	// nullCode stands for a status code that is NULL.
+	nullCode = math.MinInt32
 
 	// beforeAll is below every agent's id.
 	beforeAll agent.ID = math.MinInt32
@@ -29,16 +29,16 @@ const (
 
 // record is what the roster keeps of an agent. An absent text is "".
 type record struct {
-	id      agent.ID
-	hasIP   bool  // the column is not NULL
-	syncreq bool  // to be reported (sync_status)
-	regroup bool  // its groups are to be sent out (group_sync_status)
-	lags    bool  // the column sync_status says the opposite of syncreq, see mark
-	code    int32 // or noCode
-	heard   int32 // steady.Seconds when keepalive last changed
+	id            agent.ID
+	hasIP         bool  // the column is not NULL
+	syncreq       bool  // to be reported (sync_status)
+	groupsPending bool  // its groups are to be sent out (group_sync_status)
+	syncDirty     bool  // the column sync_status says the opposite of syncreq, see mark
+	code          int32 // or noCode
+	heardAt       int32 // steady.Seconds when keepalive last changed
 
-	// regroups is another one with each change of the groups that is to be sent out.
-	regroups uint32
+	// groupsSeq is another one with each change of the groups that is to be sent out.
+	groupsSeq uint32
 
 	status  agent.Status
 	name    string
@@ -47,20 +47,20 @@ type record struct {
 	version string
 	group   string // the text of the groups
 
-	keepalive int64 // seconds since 1970, or noKeepalive
-	added     int64 // seconds since 1970
-	gone      int64 // seconds since 1970 of the disconnection, 0 for none, or noKeepalive
+	keepalive      int64 // seconds since 1970, or noKeepalive
+	addedAt        int64 // seconds since 1970
+	disconnectedAt int64 // seconds since 1970 of the disconnection, 0 for none, or noKeepalive
 
 	// seq grows with each change of what is reported of the agent.
 	seq uint64
 
-	// print is a fingerprint of the columns that rarely change and of the labels,
+	// fingerprint is a fingerprint of the columns that rarely change and of the labels,
 	// as they were last written together; 0 is unknown.
-	print uint64
+	fingerprint uint64
 
-	// told is the fingerprint of what the master has confirmed to have of these, for
+	// ackedFingerprint is the fingerprint of what the master has confirmed to have of these, for
 	// as long as it is so; 0 for nothing.
-	told uint64
+	ackedFingerprint uint64
 }
 
 // roster holds a record of every agent. Only the writer changes it, so the writer may
@@ -71,7 +71,7 @@ type roster struct {
 	records []record // by ascending id
 	seq     uint64   // the highest record.seq; only the writer uses it
 
-	lagging atomic.Int64 // number of records with lags set
+	dirtyCount atomic.Int64 // number of records with lags set
 }
 
 // indexLocked returns the index of an agent, or the index at which it would be inserted.
@@ -150,7 +150,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 		if i, ok := r.indexLocked(c.id); ok {
 			r.storeLocked(&r.records[i], c)
 		} else {
-			added = append(added, record{heard: steady.Seconds()})
+			added = append(added, record{heardAt: steady.Seconds()})
 			r.storeLocked(&added[len(added)-1], c)
 		}
 	}
@@ -161,16 +161,16 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 // storeLocked overwrites dst with src and keeps the count of lagging records.
 func (r *roster) storeLocked(dst, src *record) {
 	switch {
-	case src.lags && !dst.lags:
-		r.lagging.Add(1)
-	case dst.lags && !src.lags:
-		r.lagging.Add(-1)
+	case src.syncDirty && !dst.syncDirty:
+		r.dirtyCount.Add(1)
+	case dst.syncDirty && !src.syncDirty:
+		r.dirtyCount.Add(-1)
 	}
 	old := *dst
 	*dst = *src
-	dst.heard = old.heard
+	dst.heardAt = old.heardAt
 	if dst.keepalive != old.keepalive {
-		dst.heard = steady.Seconds()
+		dst.heardAt = steady.Seconds()
 	}
 	dst.ownStrings(&old)
 }
@@ -214,8 +214,8 @@ func (r *roster) removeLocked(ids []agent.ID) {
 	for _, id := range ids {
 		if i, ok := r.indexLocked(id); ok {
 			gaps = append(gaps, i)
-			if r.records[i].lags {
-				r.lagging.Add(-1)
+			if r.records[i].syncDirty {
+				r.dirtyCount.Add(-1)
 			}
 		}
 	}
@@ -230,14 +230,14 @@ func (r *roster) removeLocked(ids []agent.ID) {
 
 // publish brings the roster up to date with a committed transaction.
 func (s *Store) publish(t *tx) {
-	if t.groups {
-		s.groupsChanged.Add(1)
+	if t.groupsChanged {
+		s.groupsEpoch.Add(1)
 	}
-	s.publishForeseen(t)
+	s.publishProvisional(t)
 	if t.reload {
 		s.reloadAfterWrite(t.c, false)
-		s.infoHint.give()
-		s.groupsHint.give()
+		s.infoSignal.notify()
+		s.groupsSignal.notify()
 		return
 	}
 	if len(t.changed) == 0 {
@@ -255,13 +255,13 @@ func (s *Store) publish(t *tx) {
 		s.roster.seq++
 		r.seq = s.roster.seq
 		changed = append(changed, r)
-		infoPending, groupsPending = infoPending || r.syncreq, groupsPending || r.regroup
+		infoPending, groupsPending = infoPending || r.syncreq, groupsPending || r.groupsPending
 	}
 	s.roster.apply(changed, removed)
 	if infoPending {
-		s.infoHint.give()
+		s.infoSignal.notify()
 	}
 	if groupsPending {
-		s.groupsHint.give()
+		s.groupsSignal.notify()
 	}
 }

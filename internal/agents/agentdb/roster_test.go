@@ -29,8 +29,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// sameRoster checks that the roster says what the table and the journal say.
-func sameRoster(t testing.TB, s *Store) {
+// checkRoster checks that the roster says what the table and the journal say.
+func checkRoster(t testing.TB, s *Store) {
 	t.Helper()
 	var want []record
 	counts := Counts{ByStatus: map[agent.Status]int{}, ByNode: map[string]map[agent.Status]int{}}
@@ -62,9 +62,9 @@ func sameRoster(t testing.TB, s *Store) {
 	var got []record
 	for p := range s.roster.after(beforeAll) {
 		r := *p
-		r.seq, r.print, r.told, r.regroups, r.heard = 0, 0, 0, 0, 0
-		if r.lags {
-			r.syncreq, r.lags = !r.syncreq, false // what the table is known to say
+		r.seq, r.fingerprint, r.ackedFingerprint, r.groupsSeq, r.heardAt = 0, 0, 0, 0, 0
+		if r.syncDirty {
+			r.syncreq, r.syncDirty = !r.syncreq, false // what the table is known to say
 		}
 		got = append(got, r)
 	}
@@ -85,7 +85,7 @@ func sameRoster(t testing.TB, s *Store) {
 }
 
 // Whatever is done, the roster is the table.
-func TestRoster_IsTheTable(t *testing.T) {
+func TestRoster_MatchesTable(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := start(t)
 		insert(t, s, 20)
@@ -146,12 +146,12 @@ func TestRoster_IsTheTable(t *testing.T) {
 				}
 			},
 			"many at once": func(t *rapid.T) { manyAtOnce(ctx, t, s, id, status, sync) },
-			"":             func(*rapid.T) { sameRoster(t, s) },
+			"":             func(*rapid.T) { checkRoster(t, s) },
 		})
-		sameAfterCrash(t, s)
+		checkCrashCopy(t, s)
 		before := s.Close()
 		again := startAt(t, s.o)
-		sameRoster(t, again)
+		checkRoster(t, again)
 		if before != nil {
 			rt.Fatal(before)
 		}
@@ -177,16 +177,16 @@ func manyAtOnce(ctx context.Context, t *rapid.T, s *Store, id *rapid.Generator[a
 // recordOf makes a record whose columns differ with n.
 func recordOf(id agent.ID, n int) record {
 	return record{
-		id: id, status: agent.Statuses()[n%4], hasIP: n%5 > 0, syncreq: n%2 == 0, regroup: n%3 == 0, lags: n%7 == 0, code: int32(n),
+		id: id, status: agent.Statuses()[n%4], hasIP: n%5 > 0, syncreq: n%2 == 0, groupsPending: n%3 == 0, syncDirty: n%7 == 0, code: int32(n),
 		name: strings.Repeat("ab", n%4) + fmt.Sprint(id), ip: strings.Repeat("1", n%6),
 		node: fmt.Sprint("w", n%3), version: []string{"", "v1", "v2"}[n/3%3], group: []string{"", "default", "web", "default,web", "webs"}[n/2%5],
-		keepalive: int64(n), added: int64(2 * n), gone: int64(3 * n), seq: uint64(n), regroups: uint32(n), print: uint64(n), told: uint64(n),
+		keepalive: int64(n), addedAt: int64(2 * n), disconnectedAt: int64(3 * n), seq: uint64(n), groupsSeq: uint32(n), fingerprint: uint64(n), ackedFingerprint: uint64(n),
 	}
 }
 
 // Whatever is put and removed in whatever order, a roster is a sorted list of
 // records.
-func TestRoster_IsWhatWasPut(t *testing.T) {
+func TestRoster_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := &Store{roster: new(roster)}
 		want := map[agent.ID]record{}
@@ -219,15 +219,15 @@ func checkRecords(t *rapid.T, r *roster, want []record) {
 	lagging := int64(0)
 	for p := range r.after(beforeAll) {
 		c := *p
-		c.heard = 0
-		if got = append(got, c); c.lags {
+		c.heardAt = 0
+		if got = append(got, c); c.syncDirty {
 			lagging++
 		}
 	}
 	if !slices.Equal(want, got) {
 		t.Fatal(cmp.Diff(want, got, cmp.AllowUnexported(record{})))
 	}
-	if n := r.lagging.Load(); n != lagging {
+	if n := r.dirtyCount.Load(); n != lagging {
 		t.Fatalf("%d records are counted as lagging, want %d", n, lagging)
 	}
 }

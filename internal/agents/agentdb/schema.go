@@ -11,8 +11,8 @@ import (
 // SchemaVersion is the metadata's db_version (docs/agentdb.md §8).
 const SchemaVersion = 6
 
-// neverSilent is the last keep-alive of the manager's own row: 31 December 9999.
-const neverSilent = 253402300799
+// managerKeepalive is the last keep-alive of the manager's own row: 31 December 9999.
+const managerKeepalive = 253402300799
 
 // schema returns the statements that make the tables. The texts of the checks
 // are seen by callers, in the errors of the database.
@@ -81,13 +81,13 @@ func firstRows() []string {
 		"REPLACE INTO metadata (key, value) VALUES ('db_version', '" + strconv.Itoa(SchemaVersion) + "')",
 		"INSERT OR IGNORE INTO info (key, value) VALUES ('openssl_support', 'yes')",
 		`INSERT OR IGNORE INTO agent (id, name, ip, register_ip, date_add, last_keepalive, ` + "`group`" + `, connection_status)
-	VALUES (0, 'localhost', '127.0.0.1', '127.0.0.1', unixepoch(), ` + fmt.Sprint(neverSilent) + `, NULL, 'active')`,
+	VALUES (0, 'localhost', '127.0.0.1', '127.0.0.1', unixepoch(), ` + fmt.Sprint(managerKeepalive) + `, NULL, 'active')`,
 	}
 }
 
-// foreseenTable makes a table of our own, see foreseen. The original does not
+// provisionalTable makes a table of our own, see foreseen. The original does not
 // know it and does no harm to it: agents that it deletes go from there, too.
-const foreseenTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
+const provisionalTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
 	" (id INTEGER PRIMARY KEY REFERENCES agent (id) ON DELETE CASCADE, since INTEGER NOT NULL)"
 
 // noTables is the version of an empty file.

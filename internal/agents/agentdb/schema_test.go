@@ -23,8 +23,8 @@ func goldenCopy(t *testing.T) string {
 	return path
 }
 
-// shape is everything of a schema but its white space.
-func shape(t *testing.T, s *Store) string {
+// describeSchema is everything of a schema but its white space.
+func describeSchema(t *testing.T, s *Store) string {
 	t.Helper()
 	var all []string
 	for _, table := range []string{"agent", "labels", "info", "group", "belongs", "metadata", "sqlite_sequence"} {
@@ -43,15 +43,15 @@ func shape(t *testing.T, s *Store) string {
 	), "\n")
 }
 
-func TestSchema_IsTheOriginals(t *testing.T) {
-	theirs := shape(t, startAt(t, Options{Path: goldenCopy(t)}))
-	ours := shape(t, start(t))
+func TestSchema_MatchesWazuh(t *testing.T) {
+	theirs := describeSchema(t, startAt(t, Options{Path: goldenCopy(t)}))
+	ours := describeSchema(t, start(t))
 	if theirs != ours {
 		t.Errorf("theirs:\n%s\nours:\n%s", theirs, ours)
 	}
 }
 
-func TestOpen_FileOfTheOriginal(t *testing.T) {
+func TestOpen_WazuhFile(t *testing.T) {
 	path := goldenCopy(t)
 	s := startAt(t, Options{Path: path})
 	counts, err := s.Counts(t.Context())
@@ -81,7 +81,7 @@ func TestOpen_FileOfTheOriginal(t *testing.T) {
 	}
 }
 
-func TestOpen_RefusesWhatItCannotUse(t *testing.T) {
+func TestOpen_RefusesUnusableFiles(t *testing.T) {
 	prepare := func(t *testing.T, statements ...string) string {
 		path := filepath.Join(t.TempDir(), "global.db")
 		db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, Rollback: true, Setup: func(c *sqlitedb.Conn) error {

@@ -27,9 +27,9 @@ const (
 	// report of some ten thousand agents.
 	logPages = 4096
 
-	// checkedSize is up to which size a file's structure is checked at Open; it
+	// maxCheckedSize is up to which size a file's structure is checked at Open; it
 	// takes less than a second.
-	checkedSize = 96 << 20
+	maxCheckedSize = 96 << 20
 
 	// queryTime bounds one statement given to SQL unless Options say otherwise.
 	queryTime = 20 * time.Second
@@ -78,26 +78,26 @@ type Store struct {
 	close   func() error
 	release func() error // gives the file up for other processes
 
-	roster        *roster
-	groupsChanged atomic.Uint64 // grows whenever the groups of an agent may have changed
-	journal       *journal
-	groupSum      groupSum // what GroupsHash has computed
+	roster      *roster
+	groupsEpoch atomic.Uint64 // grows whenever the groups of an agent may have changed
+	journal     *journal
+	hashCache   hashCache // what GroupsHash has computed
 
 	rowPool sync.Pool       // of *[]infoRow, for SetSyncInfo
 	recent  sqlitedb.Recent // statements of Query
 
-	infoHint, groupsHint, replacedHint hint
+	infoSignal, groupsSignal, replacedSignal signal
 
 	backupMu      sync.Mutex // held while a backup is made
 	hadGroupFiles bool       // Open upgraded a version whose groups were in files
 
 	// For the writer alone.
-	tx       *tx
-	foreseen foreseen
-	clocks   nodeClocks
-	cursor   agent.ID // of SyncInfo
-	regroups uint32   // the last one given, see record
-	trouble  trouble
+	tx          *tx
+	provisional provisionalAgents
+	clocks      nodeClocks
+	cursor      agent.ID // of SyncInfo
+	groupsSeq   uint32   // the last one given, see record
+	diskFull    diskFull
 }
 
 // Open opens the database, and makes it when there is none. A file of a 4.7.5
@@ -116,9 +116,9 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	s := &Store{
 		o: o, log: o.Log, seed: maphash.MakeSeed(),
 		ops:    commit.New[*op](queueLength, ErrClosed, nil),
-		roster: new(roster), journal: newJournal(), foreseen: make(foreseen), infoHint: newHint(), groupsHint: newHint(), replacedHint: newHint(),
+		roster: new(roster), journal: newJournal(), provisional: make(provisionalAgents), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
 	}
-	s.tx, s.trouble.calm = newTx(s), calmAfter
+	s.tx, s.diskFull.quiet = newTx(s), quietPeriod
 	s.close = sync.OnceValue(s.shutDown)
 	release, err := claim(ctx, o.Path)
 	if err != nil {
@@ -126,7 +126,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s.release = release
 	if err := s.upgradeOwnFile(ctx); err != nil {
-		return nil, errors.Join(advise(err), release())
+		return nil, errors.Join(withAdvice(err), release())
 	}
 	if err := s.load(ctx); err != nil {
 		return nil, errors.Join(err, release())
@@ -138,20 +138,20 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 func (s *Store) load(ctx context.Context) error {
 	db, err := s.openFile(ctx)
 	if err != nil {
-		return advise(err)
+		return withAdvice(err)
 	}
 	s.db.Store(db)
 	if err = s.replayJournal(ctx); err == nil {
 		err = db.Read(ctx, func(c *sqlitedb.Conn) error { return s.loadRoster(c, false) })
 	}
 	if err == nil {
-		err = db.Write(ctx, s.loadForeseen)
+		err = db.Write(ctx, s.loadProvisional)
 	}
 	if err == nil {
 		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.o.Health, Refill: s.refill})
 	}
 	if err != nil {
-		return advise(errors.Join(fmt.Errorf("read the agents of %s: %w", s.o.Path, err), db.Close()))
+		return withAdvice(errors.Join(fmt.Errorf("read the agents of %s: %w", s.o.Path, err), db.Close()))
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (s *Store) openFile(ctx context.Context) (*sqlitedb.DB, error) {
 		return nil, err
 	}
 	info, err := os.Stat(s.o.Path)
-	if err == nil && info.Size() <= checkedSize {
+	if err == nil && info.Size() <= maxCheckedSize {
 		err = db.QuickCheck(ctx)
 	}
 	if err != nil {
@@ -179,8 +179,8 @@ func (s *Store) homePath(name string) string {
 	return filepath.Join(filepath.Dir(s.o.Path), "..", "..", name)
 }
 
-// advise says what to do about a file that cannot be used.
-func advise(err error) error {
+// withAdvice says what to do about a file that cannot be used.
+func withAdvice(err error) error {
 	if errors.Is(err, ErrNewSchema) {
 		return fmt.Errorf("%w; the file is unchanged. Restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'", err)
 	}
@@ -200,7 +200,7 @@ func (s *Store) reopen(ctx context.Context, replace func() error) error {
 	}
 	// Whatever has become of it: a file that can be opened is better than none.
 	s.cursor = 0
-	s.groupsChanged.Add(1)
+	s.groupsEpoch.Add(1)
 	return errors.Join(err, s.load(ctx))
 }
 
@@ -223,14 +223,14 @@ func (s *Store) read(ctx context.Context, fn func(*sqlitedb.Conn) error) error {
 			err = now.Read(ctx, fn) // the file was replaced meanwhile
 		}
 	}
-	return asQuery(err)
+	return asQueryError(err)
 }
 
-// errEnough ends a query whose further rows are not wanted.
-var errEnough = errors.New("enough rows")
+// errStop ends a query whose further rows are not wanted.
+var errStop = errors.New("enough rows")
 
-func notEnough(err error) error {
-	if errors.Is(err, errEnough) {
+func ignoreStop(err error) error {
+	if errors.Is(err, errStop) {
 		return nil
 	}
 	return err
@@ -252,32 +252,32 @@ func CheckOpen(ctx context.Context, path string) error {
 	}})
 	if err == nil {
 		defer db.Close()
-		if info.Size() <= checkedSize {
+		if info.Size() <= maxCheckedSize {
 			err = db.QuickCheck(ctx)
 		}
 	}
 	if sqlitedb.IsBroken(err) || errors.Is(err, ErrNewSchema) || errors.Is(err, ErrNotAgents) {
-		return advise(err)
+		return withAdvice(err)
 	}
 	return nil // only a writer can recover the file after some crashes
 }
 
-// hint tells one listener that something has changed; one value may stand for
+// signal tells one listener that something has changed; one value may stand for
 // many changes.
-type hint chan struct{}
+type signal chan struct{}
 
-func newHint() hint { return make(hint, 1) }
+func newSignal() signal { return make(signal, 1) }
 
-func (h hint) give() { wakeup.Notify(h) }
+func (h signal) notify() { wakeup.Notify(h) }
 
 // InfoChanged gets a value soon after agents have changed that are to be
 // reported. It is for one listener.
-func (s *Store) InfoChanged() <-chan struct{} { return s.infoHint }
+func (s *Store) InfoChanged() <-chan struct{} { return s.infoSignal }
 
 // GroupsChanged gets a value soon after groups of agents have changed that are
 // to be sent out. It is for one listener.
-func (s *Store) GroupsChanged() <-chan struct{} { return s.groupsHint }
+func (s *Store) GroupsChanged() <-chan struct{} { return s.groupsSignal }
 
 // Replaced gets a value after the database has been replaced by a backup: what was
 // made of other files is as old as that. It is for one listener.
-func (s *Store) Replaced() <-chan struct{} { return s.replacedHint }
+func (s *Store) Replaced() <-chan struct{} { return s.replacedSignal }

@@ -61,9 +61,9 @@ func insert(t testing.TB, s *Store, n int) {
 	}
 }
 
-// thousands skips a test of one caller and very many rows with -short: the race
+// skipIfShort skips a test of one caller and very many rows with -short: the race
 // detector makes each row some thirty times as slow, and finds nothing there.
-func thousands(t *testing.T) {
+func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("thousands of rows: not with -short")
@@ -89,7 +89,7 @@ func fullReport(from, to int, node string, keepalive int64, status agent.Status)
 // dump returns the result of a query as text, of rows that have caught up.
 func dump(t testing.TB, s *Store, query string, args ...any) string {
 	t.Helper()
-	if err := s.catchUpAll(t.Context()); err != nil {
+	if err := s.flushAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	p := newPagerOf(1 << 30)

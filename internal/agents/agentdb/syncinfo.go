@@ -10,39 +10,39 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// reported are the columns of an agent that a worker reports, in the order of
+// reportColumns are the columns of an agent that a worker reports, in the order of
 // docs/agentdb.md §7.3. The names of labels follow by themselves.
-const reported = "id, name, ip, os_name, os_version, os_major, os_minor, os_codename, os_build, os_platform, os_uname," +
+const reportColumns = "id, name, ip, os_name, os_version, os_major, os_minor, os_codename, os_build, os_platform, os_uname," +
 	" os_arch, version, config_sum, merged_sum, manager_host, node_name, last_keepalive, connection_status," +
 	" disconnection_time, group_config_status, status_code"
 
 const (
-	selectReported       = "SELECT " + reported + " FROM agent WHERE id = ?1"
+	selectReported       = "SELECT " + reportColumns + " FROM agent WHERE id = ?1"
 	selectReportedLabels = "SELECT id, key, value FROM labels WHERE id = ?1 ORDER BY key"
-	scanReported         = "SELECT " + reported + " FROM agent WHERE id > ?1 ORDER BY id"
+	scanReported         = "SELECT " + reportColumns + " FROM agent WHERE id > ?1 ORDER BY id"
 	scanLabels           = "SELECT id, key, value FROM labels WHERE id > ?1 ORDER BY id, key"
 )
 
-// report writes agents as the objects of a report.
-type report struct {
+// reportWriter writes agents as the objects of a report.
+type reportWriter struct {
 	c      *sqlitedb.Conn
 	agent  members
 	labels members
 
-	printed bool    // fingerprints are wanted
-	row     infoRow // room
+	wantFingerprints bool    // fingerprints are wanted
+	row              infoRow // room
 }
 
-func newReport(c *sqlitedb.Conn) (*report, error) {
+func newReportWriter(c *sqlitedb.Conn) (*reportWriter, error) {
 	st, err := c.Prepare(selectReported)
 	if err != nil {
-		return nil, asQuery(err)
+		return nil, asQueryError(err)
 	}
-	return &report{c: c, agent: membersOf(st), labels: namesOf("id", "key", "value")}, nil
+	return &reportWriter{c: c, agent: membersOf(st), labels: membersNamed("id", "key", "value")}, nil
 }
 
 // appendAgent appends one agent; nothing when there is none with the id.
-func (r *report) appendAgent(dst []byte, id agent.ID) ([]byte, error) {
+func (r *reportWriter) appendAgent(dst []byte, id agent.ID) ([]byte, error) {
 	before := len(dst)
 	err := sqlitedb.Select(r.c, selectReported, func(st *sqlitedb.Stmt) error {
 		dst = r.agent.appendOpenRow(dst, st)
@@ -60,7 +60,7 @@ func (r *report) appendAgent(dst []byte, id agent.ID) ([]byte, error) {
 	return closeAgent(dst, labels), err
 }
 
-func (r *report) appendLabel(dst []byte, st *sqlitedb.Stmt, before int) []byte {
+func (r *reportWriter) appendLabel(dst []byte, st *sqlitedb.Stmt, before int) []byte {
 	if before == 0 {
 		dst = append(dst, `,"labels":[`...)
 	} else {
@@ -85,7 +85,7 @@ func closeAgent(dst []byte, labels int) []byte {
 // it is passed over and stays to be reported.
 func (s *Store) SyncInfo(ctx context.Context, from *agent.ID) (Page, error) {
 	var page Page
-	err := s.writeFresh(ctx, false, func(t *tx) (err error) {
+	err := s.writeInNewTx(ctx, false, func(t *tx) (err error) {
 		if from != nil {
 			s.cursor = *from
 		}
@@ -99,51 +99,51 @@ func (s *Store) SyncInfo(ctx context.Context, from *agent.ID) (Page, error) {
 }
 
 func (t *tx) syncInfo() (Page, error) {
-	r, err := newReport(t.c)
+	r, err := newReportWriter(t.c)
 	if err != nil {
 		return Page{}, err
 	}
 	p := newPager()
-	for _, due := range t.s.roster.due(t.s.cursor, 0) {
-		if err := t.follow([]agent.ID{due.id}); err != nil {
+	for _, pending := range t.s.roster.pendingInfo(t.s.cursor, 0) {
+		if err := t.flushKeepalives([]agent.ID{pending.id}); err != nil {
 			return Page{}, err
 		}
-		text, err := r.appendAgent(nil, due.id)
+		text, err := r.appendAgent(nil, pending.id)
 		if err != nil {
-			return Page{}, asQuery(err)
+			return Page{}, asQueryError(err)
 		}
 		if len(text)+3 >= pageLimit {
-			t.s.log.Warn("An agent's record is too long to be reported.", slog.Int("agent", int(due.id)), slog.Int("bytes", len(text)))
+			t.s.log.Warn("An agent's record is too long to be reported.", slog.Int("agent", int(pending.id)), slog.Int("bytes", len(text)))
 			continue
 		}
 		if !p.add(func(dst []byte) []byte { return append(dst, text...) }) {
 			break
 		}
-		t.s.cursor = due.id
-		if err := t.touch(due.id, noKeepalive, false); err != nil {
+		t.s.cursor = pending.id
+		if err := t.setKeepalive(pending.id, nullTime, false); err != nil {
 			return Page{}, err
 		}
 	}
 	return p.page(), nil
 }
 
-// dueAgent is an agent that is to be reported, and which state of it.
-type dueAgent struct {
-	id    agent.ID
-	seq   uint64
-	print uint64 // of the text that is sent, if wanted
+// pendingAgent is an agent that is to be reported, and which state of it.
+type pendingAgent struct {
+	id          agent.ID
+	seq         uint64
+	fingerprint uint64 // of the text that is sent, if wanted
 }
 
-// due returns the agents above id that are to be reported, ascending; at most max
+// pendingInfo returns the agents above id that are to be reported, ascending; at most max
 // of them unless that is 0.
-func (r *roster) due(after agent.ID, max int) []dueAgent {
-	var list []dueAgent
+func (r *roster) pendingInfo(after agent.ID, limit int) []pendingAgent {
+	var list []pendingAgent
 	for a := range r.after(after) {
-		if max > 0 && len(list) == max {
+		if limit > 0 && len(list) == limit {
 			break
 		}
 		if a.syncreq {
-			list = append(list, dueAgent{id: a.id, seq: a.seq})
+			list = append(list, pendingAgent{id: a.id, seq: a.seq})
 		}
 	}
 	return list
@@ -158,47 +158,47 @@ func (r *roster) due(after agent.ID, max int) []dueAgent {
 // file learns of it a little later, see mark: what was not confirmed, and perhaps a
 // little more, is reported again after a crash.
 // Calling it never, or twice, does no harm.
-func (s *Store) PendingInfo(ctx context.Context, max int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
-	due := s.roster.due(0, max)
-	if more = max > 0 && len(due) == max; more {
-		more = len(s.roster.due(due[max-1].id, 1)) > 0
+func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
+	pending := s.roster.pendingInfo(0, limit)
+	if more = limit > 0 && len(pending) == limit; more {
+		more = len(s.roster.pendingInfo(pending[limit-1].id, 1)) > 0
 	}
-	if err := s.catchUpDue(ctx, due); err != nil {
+	if err := s.flushPending(ctx, pending); err != nil {
 		return nil, false, nil, err
 	}
-	if len(due) > 0 {
+	if len(pending) > 0 {
 		// The rows are read after the list: they are as new as it says, or newer.
 		err = s.read(ctx, func(c *sqlitedb.Conn) (err error) {
-			chunks, err = pendingChunks(c, due, false)
+			chunks, err = pendingChunks(c, pending, false)
 			return err
 		})
 	}
-	confirm = func(ctx context.Context) error { return s.confirmInfo(ctx, due) }
+	confirm = func(ctx context.Context) error { return s.confirmInfo(ctx, pending) }
 	return chunks, more, confirm, err
 }
 
-// catchUpDue has the rows follow of agents that are to be reported.
-func (s *Store) catchUpDue(ctx context.Context, due []dueAgent) error {
+// flushPending has the rows follow of agents that are to be reported.
+func (s *Store) flushPending(ctx context.Context, pending []pendingAgent) error {
 	var ids []agent.ID
-	for _, d := range due {
+	for _, d := range pending {
 		if s.journal.isBehind(d.id) {
 			ids = append(ids, d.id)
 		}
 	}
-	return s.writeLagging(ctx, ids)
+	return s.flushRows(ctx, ids)
 }
 
 // confirmInfo marks agents as reported.
-func (s *Store) confirmInfo(ctx context.Context, due []dueAgent) error {
-	return s.confirmEach(ctx, due, func(t *tx, d dueAgent) { t.mark(d.id, false) })
+func (s *Store) confirmInfo(ctx context.Context, pending []pendingAgent) error {
+	return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) { t.setSyncreq(d.id, false) })
 }
 
 // confirmEach calls fn for those agents that have not changed since the list was
 // made, some at a time.
-func (s *Store) confirmEach(ctx context.Context, due []dueAgent, fn func(*tx, dueAgent)) error {
-	for some := range slices.Chunk(due, piece) {
+func (s *Store) confirmEach(ctx context.Context, pending []pendingAgent, fn func(*tx, pendingAgent)) error {
+	for batch := range slices.Chunk(pending, batchSize) {
 		err := s.write(ctx, false, func(t *tx) error {
-			for _, d := range some {
+			for _, d := range batch {
 				if _, changed := t.changed[d.id]; changed {
 					continue // in this very transaction
 				}
@@ -215,9 +215,9 @@ func (s *Store) confirmEach(ctx context.Context, due []dueAgent, fn func(*tx, du
 	return nil
 }
 
-// scanFrom is up to how many times more ids than agents a list may span for being
+// maxScanSpan is up to how many times more ids than agents a list may span for being
 // read in one go rather than agent by agent.
-const scanFrom = 8
+const maxScanSpan = 8
 
 // chunker divides a report.
 type chunker struct {
@@ -247,31 +247,31 @@ func (k *chunker) end() {
 
 // pendingChunks reads the agents of the list, which is not empty.
 // printed fills in their fingerprints.
-func pendingChunks(c *sqlitedb.Conn, due []dueAgent, printed bool) ([][]byte, error) {
-	r, err := newReport(c)
+func pendingChunks(c *sqlitedb.Conn, pending []pendingAgent, wantFingerprints bool) ([][]byte, error) {
+	r, err := newReportWriter(c)
 	if err != nil {
 		return nil, err
 	}
 	k := &chunker{}
-	r.printed = printed
-	if int(due[len(due)-1].id-due[0].id) < len(due)*scanFrom {
-		err = r.scan(due, k)
+	r.wantFingerprints = wantFingerprints
+	if int(pending[len(pending)-1].id-pending[0].id) < len(pending)*maxScanSpan {
+		err = r.scan(pending, k)
 	} else {
-		err = r.lookUp(due, k)
+		err = r.lookUp(pending, k)
 	}
 	k.end()
 	return k.chunks, err
 }
 
-func (r *report) lookUp(due []dueAgent, k *chunker) error {
+func (r *reportWriter) lookUp(pending []pendingAgent, k *chunker) error {
 	var text []byte
-	for i := range due {
+	for i := range pending {
 		var err error
-		if text, err = r.appendAgent(text[:0], due[i].id); err != nil {
+		if text, err = r.appendAgent(text[:0], pending[i].id); err != nil {
 			return err
 		}
 		if len(text) > 0 {
-			r.print(&due[i], text)
+			r.setFingerprint(&pending[i], text)
 			k.add(text)
 		}
 	}
@@ -279,28 +279,28 @@ func (r *report) lookUp(due []dueAgent, k *chunker) error {
 }
 
 // scan reads the table from end to end, the labels beside it.
-func (r *report) scan(due []dueAgent, k *chunker) (err error) {
+func (r *reportWriter) scan(pending []pendingAgent, k *chunker) (err error) {
 	labels, err := r.c.Prepare(scanLabels)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, labels.Reset()) }()
-	first := due[0].id - 1
+	first := pending[0].id - 1
 	labels.BindInt64(1, int64(first))
 	more, err := labels.Step()
 	if err != nil {
 		return err
 	}
 	var text []byte
-	return notEnough(sqlitedb.Select(r.c, scanReported, func(st *sqlitedb.Stmt) error {
+	return ignoreStop(sqlitedb.Select(r.c, scanReported, func(st *sqlitedb.Stmt) error {
 		id := st.ColumnInt64(0)
-		for len(due) > 0 && int64(due[0].id) < id {
-			due = due[1:]
+		for len(pending) > 0 && int64(pending[0].id) < id {
+			pending = pending[1:]
 		}
-		if len(due) == 0 {
-			return errEnough
+		if len(pending) == 0 {
+			return errStop
 		}
-		if int64(due[0].id) != id {
+		if int64(pending[0].id) != id {
 			return nil // became due after the list was made
 		}
 		text = r.agent.appendOpenRow(text[:0], st)
@@ -315,7 +315,7 @@ func (r *report) scan(due []dueAgent, k *chunker) (err error) {
 			}
 		}
 		text = closeAgent(text, n)
-		r.print(&due[0], text)
+		r.setFingerprint(&pending[0], text)
 		k.add(text)
 		return nil
 	}, int64(first)))

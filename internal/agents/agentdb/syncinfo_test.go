@@ -41,7 +41,7 @@ func TestSyncInfo(t *testing.T) {
 		if err != nil || p.More {
 			t.Fatal(p.More, err)
 		}
-		return timeless(string(p.JSON))
+		return maskTimes(string(p.JSON))
 	}
 	if got := page(nil); got != `[]` {
 		t.Error(got)
@@ -70,10 +70,10 @@ func TestSyncInfo(t *testing.T) {
 	if got := page(nil); got != three {
 		t.Error(got)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
-func TestSyncInfo_PositionOfAll(t *testing.T) {
+func TestSyncInfo_SharedCursor(t *testing.T) {
 	s := start(t)
 	insert(t, s, 400)
 	if err := s.SetSyncInfo(t.Context(), fullReport(1, 400, "w1", 1, agent.Active)); err != nil {
@@ -103,7 +103,7 @@ func TestSyncInfo_PositionOfAll(t *testing.T) {
 }
 
 // An agent whose record fills more than a page does not stop the others.
-func TestSyncInfo_RecordOfMoreThanAPage(t *testing.T) {
+func TestSyncInfo_OversizedAgent(t *testing.T) {
 	s := start(t)
 	insert(t, s, 2)
 	long := with(fullData(1), func(d *Data) { d.SyncStatus, d.Labels = ptr("syncreq"), ptr("k:"+strings.Repeat("x", pageLimit)) })
@@ -156,7 +156,7 @@ func TestPendingInfo_IsMarkedWhenConfirmed(t *testing.T) {
 	if fmt.Sprint(rest) != "[2 4 5]" || more {
 		t.Error(rest, more)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestPendingInfo_IsMarkedWhenConfirmed(t *testing.T) {
 	}
 }
 
-func TestPendingInfo_AfterReloadingNothingOldIsConfirmed(t *testing.T) {
+func TestPendingInfo_ReloadVoidsConfirm(t *testing.T) {
 	s := start(t, func(o *Options) { o.AllowWrites = true })
 	insert(t, s, 1)
 	ctx := t.Context()
@@ -246,7 +246,7 @@ func TestReportAll(t *testing.T) {
 	if ids, _, _ := pendingIDs(t, s, 0); fmt.Sprint(ids) != "[1 2]" {
 		t.Error(ids)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 
 	// After a restart of the node the master hears of agents when they are back.
 	if err := s.ResetConnections(ctx, synced); err != nil {
@@ -310,7 +310,7 @@ func TestAgents_List(t *testing.T) {
 		`{"id":"004","name":"agent-000004","ip":"10.0.0.4","status":"disconnected","node":"w2","version":"Wazuh v4.7.5","groups":["default"],"last_keepalive":NOW}`,
 		`{"id":"005","name":"agent-000005","ip":"10.0.0.5","status":"never_connected","node":"unknown","groups":["default"]}`,
 	} {
-		if got := timeless(string(list[i].AppendJSON(nil))); got != want {
+		if got := maskTimes(string(list[i].AppendJSON(nil))); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

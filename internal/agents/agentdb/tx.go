@@ -16,13 +16,13 @@ type tx struct {
 	c    *sqlitedb.Conn
 	time int64 // seconds since 1970, one for the whole transaction
 
-	changed       map[agent.ID]int // index in records; -1 is an agent that was removed
-	records       []record
-	setAllQueries [8]string // see setAllQuery
-	news          journalNews
-	follows       map[agent.ID]bool // see foresee
-	groups        bool              // what makes up the global hash has changed
-	reload        bool              // anything may have changed
+	changed        map[agent.ID]int // index in records; -1 is an agent that was removed
+	records        []record
+	fullRowQueries [8]string // see setAllQuery
+	journal        journalChanges
+	provisional    map[agent.ID]bool // see foresee
+	groupsChanged  bool              // what makes up the global hash has changed
+	reload         bool              // anything may have changed
 }
 
 func newTx(s *Store) *tx {
@@ -31,30 +31,30 @@ func newTx(s *Store) *tx {
 
 // reset forgets the last transaction.
 func (t *tx) reset() {
-	if len(t.changed) > keepChanged {
+	if len(t.changed) > maxKeptRecords {
 		t.changed, t.records = make(map[agent.ID]int), nil
 	}
 	clear(t.changed)
 	clear(t.records)
-	clear(t.follows)
+	clear(t.provisional)
 	t.records = t.records[:0]
-	t.groups, t.reload = false, false
-	t.news.reset(t.s.journal.number)
+	t.groupsChanged, t.reload = false, false
+	t.journal.reset(t.s.journal.lastNumber)
 }
 
-// keepChanged is for how many changed agents the memory is kept.
-const keepChanged = 8192
+// maxKeptRecords is for how many changed agents the memory is kept.
+const maxKeptRecords = 8192
 
 // exec runs a statement with the values of its parameters; a *string that is nil
 // is NULL.
 func (t *tx) exec(query string, args ...any) error {
-	return asQuery(sqlitedb.Exec(t.c, query, plainArgs(args)...))
+	return asQueryError(sqlitedb.Exec(t.c, query, plainArgs(args)...))
 }
 
 // step runs a prepared statement that returns no rows.
 func step(st *sqlitedb.Stmt) error {
 	_, err := st.Step()
-	return asQuery(err)
+	return asQueryError(err)
 }
 
 // plainArgs replaces pointers by what they point to.
@@ -108,8 +108,8 @@ func (t *tx) add(r record) {
 // remove drops an agent.
 func (t *tx) remove(id agent.ID) { t.changed[id] = -1 }
 
-// touchGroups says that the global hash of the groups has to be made anew.
-func (t *tx) touchGroups() { t.groups = true }
+// invalidateGroupsHash says that the global hash of the groups has to be made anew.
+func (t *tx) invalidateGroupsHash() { t.groupsChanged = true }
 
 // reloadRoster says that agents were changed in ways not told to edit, add and
 // remove: all records are read again after the commit.

@@ -14,9 +14,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// groupsVersion is the first version, that of release 4.4, in which the table belongs
+// firstGroupsVersion is the first version, that of release 4.4, in which the table belongs
 // says which groups an agent has and in which order.
-const groupsVersion = 4
+const firstGroupsVersion = 4
 
 // FileVersion is ReadVersion for a file, which it doesn't change. Its errors are those
 // that Open would return, and fs.ErrNotExist.
@@ -26,7 +26,7 @@ func FileVersion(ctx context.Context, path string) (version int, err error) {
 		return err
 	}})
 	if err != nil {
-		return version, advise(err)
+		return version, withAdvice(err)
 	}
 	return version, db.Close()
 }
@@ -66,9 +66,9 @@ func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("back up %s to %s before its upgrade from version %d: %w", s.o.Path, dir, version, err)
 	}
-	s.log.Info("The agent database was backed up before its upgrade.", slog.String("file", backupReply+name))
+	s.log.Info("The agent database was backed up before its upgrade.", slog.String("file", backupPathPrefix+name))
 	s.prune(true)
-	s.hadGroupFiles = version < groupsVersion
+	s.hadGroupFiles = version < firstGroupsVersion
 	return s.upgrade(ctx, db, version)
 }
 
@@ -119,7 +119,7 @@ func convertColumn(column string, old []string) string {
 	case column == "agent.date_add":
 		return "coalesce(" + epochOf("date_add") + ", unixepoch())"
 	case column == "agent.last_keepalive":
-		return fmt.Sprintf("iif(id = 0, %d, %s)", neverSilent, keepalive)
+		return fmt.Sprintf("iif(id = 0, %d, %s)", managerKeepalive, keepalive)
 	case column == "agent.connection_status":
 		return status
 	case column == "agent.disconnection_time" && !has("disconnection_time"): // before version 3
@@ -160,7 +160,7 @@ func upgradeGroups(c *sqlitedb.Conn, version int) error {
 	var all []AgentGroups
 	err := sqlitedb.SelectOnce(c, query, func(st *sqlitedb.Stmt) error {
 		text, memberships := st.ColumnText(1), st.ColumnText(2)
-		if text == "" || version >= groupsVersion && memberships != "" {
+		if text == "" || version >= firstGroupsVersion && memberships != "" {
 			text = memberships
 		}
 		all = append(all, AgentGroups{ID: agent.ID(st.ColumnInt64(0)), Groups: splitGroups(text)})

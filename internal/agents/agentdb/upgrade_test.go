@@ -67,12 +67,12 @@ func wantRows(t *testing.T, s *Store, query, want string) {
 }
 
 func TestUpgrade_EachVersion(t *testing.T) {
-	current := shape(t, start(t))
+	current := describeSchema(t, start(t))
 	for version := range SchemaVersion {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			s := startAt(t, Options{Path: oldFile(t, version), Backups: BackupOptions{MaxFiles: 1}})
 			check := func() {
-				if got := shape(t, s); got != current {
+				if got := describeSchema(t, s); got != current {
 					t.Errorf("schema:\n%s\nwant:\n%s", got, current)
 				}
 				wantRows(t, s, "SELECT date_add a, connection_status s, disconnection_time d, `group` g, group_hash h FROM agent WHERE id > 0",

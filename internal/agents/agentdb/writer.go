@@ -27,10 +27,10 @@ type op struct {
 	commit.Ticket
 	fn func(*tx) error
 	// instead of fn: runs between transactions, on nothing but the store.
-	between func(ctx context.Context) error
+	exclusive func(ctx context.Context) error
 
-	durable bool // the commit waits for the disk
-	fresh   bool // nothing uncommitted may precede it
+	durable    bool // the commit waits for the disk
+	needsNewTx bool // nothing uncommitted may precede it
 
 	err error // the result
 }
@@ -51,16 +51,16 @@ func (s *Store) write(ctx context.Context, durable bool, fn func(*tx) error) err
 	return s.submit(ctx, &op{fn: fn, durable: durable})
 }
 
-// writeFresh is write for an fn that must see all earlier changes committed, and
+// writeInNewTx is write for an fn that must see all earlier changes committed, and
 // so in the roster.
-func (s *Store) writeFresh(ctx context.Context, durable bool, fn func(*tx) error) error {
-	return s.submit(ctx, &op{fn: fn, durable: durable, fresh: true})
+func (s *Store) writeInNewTx(ctx context.Context, durable bool, fn func(*tx) error) error {
+	return s.submit(ctx, &op{fn: fn, durable: durable, needsNewTx: true})
 }
 
-// between runs fn in the writer's goroutine outside of any transaction. fn may
+// runExclusive runs fn in the writer's goroutine outside of any transaction. fn may
 // use s.db.Load().Alone, and s.reopen.
-func (s *Store) between(ctx context.Context, fn func(ctx context.Context) error) error {
-	return s.submit(ctx, &op{between: fn})
+func (s *Store) runExclusive(ctx context.Context, fn func(ctx context.Context) error) error {
+	return s.submit(ctx, &op{exclusive: fn})
 }
 
 func (s *Store) submit(ctx context.Context, o *op) error {
@@ -79,23 +79,23 @@ func (s *Store) Run(ctx context.Context) error {
 
 func (s *Store) writeLoop(ctx context.Context) error {
 	var batch []*op
-	var late lateMarks
-	defer late.stop()
-	defer s.trouble.stop()
+	var timer flushTimer
+	defer timer.stop()
+	defer s.diskFull.stop()
 	for {
 		batch = batch[:0]
-		var probe, part *op
+		var probe, flush *op
 		select {
 		case <-ctx.Done():
-			return s.lastMarks()
+			return s.finalFlush()
 		case <-s.ops.Closing():
-			return s.lastMarks()
+			return s.finalFlush()
 		case o := <-s.ops.Ops():
 			batch = append(batch, o)
-		case <-late.due:
-			part = s.someMarks(&late)
-			batch = append(batch, part)
-		case <-s.trouble.due:
+		case <-timer.due:
+			flush = s.flushOp(&timer)
+			batch = append(batch, flush)
+		case <-s.diskFull.due:
 			probe = s.probe()
 			batch = append(batch, probe)
 		}
@@ -106,20 +106,20 @@ func (s *Store) writeLoop(ctx context.Context) error {
 		if probe != nil {
 			s.afterProbe(probe)
 		}
-		if part != nil {
-			s.afterMarks(&late, part)
+		if flush != nil {
+			s.afterFlush(&timer, flush)
 		}
 		clear(batch)
-		late.arm(s.lags(), s.roster.lagging.Load() > 0 || len(s.journal.queue) > 0)
+		timer.arm(s.hasUnflushed(), s.roster.dirtyCount.Load() > 0 || len(s.journal.queue) > 0)
 	}
 }
 
 // commit runs the first operations of the batch in one transaction, answers
 // them, and returns the others.
 func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
-	if o := batch[0]; o.between != nil {
+	if o := batch[0]; o.exclusive != nil {
 		if o.Start() {
-			o.err = s.runBetween(ctx, o)
+			o.err = s.callExclusive(ctx, o)
 			o.Finish()
 		}
 		return batch[1:]
@@ -133,23 +133,23 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	t := s.tx
 	t.reset()
 	ran, began := 0, time.Now()
-	defer func() { s.count(batch[:len(batch)-len(rest)], len(rest), time.Since(began)) }()
+	defer func() { s.recordMetrics(batch[:len(batch)-len(rest)], len(rest), time.Since(began)) }()
 	err := s.db.Load().WriteThen(context.WithoutCancel(ctx), level, func(c *sqlitedb.Conn) (err error) {
 		t.c = c
 		ran, err = t.runAll(batch)
 		return err
 	}, func(*sqlitedb.Conn) {
-		s.journal.publish(&t.news)
+		s.journal.publish(&t.journal)
 		s.publish(t)
 	})
 	t.c = nil
-	s.noticeTrouble(batch[:ran], err)
-	var broke *panicError
+	s.checkDiskFull(batch[:ran], err)
+	var panicked *panicError
 	switch {
-	case errors.As(err, &broke):
+	case errors.As(err, &panicked):
 		// The transaction is rolled back. Without the culprit it may be repeated.
-		s.log.Error("An operation on the agent database broke off.", slog.Any("panic", broke.value), slog.String("stack", string(broke.stack)))
-		batch[ran].err = fmt.Errorf("operation broke off: %v", broke.value)
+		s.log.Error("An operation on the agent database broke off.", slog.Any("panic", panicked.value), slog.String("stack", string(panicked.stack)))
+		batch[ran].err = fmt.Errorf("operation broke off: %v", panicked.value)
 		batch[ran].Finish()
 		return append(batch[:ran:ran], batch[ran+1:]...)
 	case err != nil:
@@ -157,15 +157,15 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 			ran = len(batch) // the transaction could not even begin
 		}
 		for _, o := range batch[:ran] {
-			o.err = asQuery(err)
+			o.err = asQueryError(err)
 		}
 	}
-	answer(batch[:ran])
+	finishAll(batch[:ran])
 	return batch[ran:]
 }
 
-// count tells the metrics of a transaction and of what waits.
-func (s *Store) count(ran []*op, waiting int, took time.Duration) {
+// recordMetrics tells the metrics of a transaction and of what waits.
+func (s *Store) recordMetrics(ran []*op, waiting int, took time.Duration) {
 	failed := 0
 	for _, o := range ran {
 		if o.err != nil {
@@ -178,8 +178,8 @@ func (s *Store) count(ran []*op, waiting int, took time.Duration) {
 	s.o.Metrics.Set(writesWaiting, float64(waiting+s.ops.Len()))
 }
 
-// answer tells those callers that still wait.
-func answer(batch []*op) {
+// finishAll tells those callers that still wait.
+func finishAll(batch []*op) {
 	for _, o := range batch {
 		if o.Start() {
 			o.Finish()
@@ -202,14 +202,14 @@ func (t *tx) runBatch(batch []*op) (ran int, err error) {
 	started := time.Now()
 	t.time = started.Unix()
 	for i, o := range batch {
-		if i > 0 && (o.fresh || o.between != nil || time.Since(started) > batchTime) {
+		if i > 0 && (o.needsNewTx || o.exclusive != nil || time.Since(started) > batchTime) {
 			return i, nil
 		}
 		if !o.Start() {
 			continue
 		}
-		var broke bool
-		if broke, o.err = t.run(o.fn); broke {
+		var panicked bool
+		if panicked, o.err = t.run(o.fn); panicked {
 			return i, o.err
 		}
 		if t.c.AutocommitEnabled() {
@@ -232,21 +232,21 @@ type panicError struct {
 
 func (e *panicError) Error() string { return fmt.Sprint(e.value) }
 
-func (t *tx) run(fn func(*tx) error) (broke bool, err error) {
+func (t *tx) run(fn func(*tx) error) (panicked bool, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			broke, err = true, &panicError{value: v, stack: debug.Stack()}
+			panicked, err = true, &panicError{value: v, stack: debug.Stack()}
 		}
 	}()
 	return false, fn(t)
 }
 
-// runBetween runs an operation outside of a transaction.
-func (s *Store) runBetween(ctx context.Context, o *op) (err error) {
+// callExclusive runs an operation outside of a transaction.
+func (s *Store) callExclusive(ctx context.Context, o *op) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("operation broke off: %v", v)
 		}
 	}()
-	return o.between(context.WithoutCancel(ctx))
+	return o.exclusive(context.WithoutCancel(ctx))
 }

@@ -11,14 +11,14 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// together runs operations in one transaction: they are queued while the writer
+// runInOneTx runs operations in one transaction: they are queued while the writer
 // is held up. It returns their errors.
-func together(t *testing.T, s *Store, ops ...func() error) []error {
+func runInOneTx(t *testing.T, s *Store, ops ...func() error) []error {
 	t.Helper()
 	held, release := make(chan struct{}), make(chan struct{})
 	first := make(chan error, 1)
 	go func() {
-		first <- s.between(t.Context(), func(context.Context) error {
+		first <- s.runExclusive(t.Context(), func(context.Context) error {
 			close(held)
 			<-release
 			return nil
@@ -50,12 +50,12 @@ func together(t *testing.T, s *Store, ops ...func() error) []error {
 	return errs
 }
 
-func TestWriter_NeighboursAreNotDisturbed(t *testing.T) {
+func TestWriter_FailuresAreIsolated(t *testing.T) {
 	s := start(t)
 	ctx := t.Context()
 	runs := 0
 	boom := errors.New("boom")
-	errs := together(t, s,
+	errs := runInOneTx(t, s,
 		func() error { return s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a"}) },
 		func() error { return s.InsertAgent(ctx, NewAgent{ID: 1, Name: "b"}) },
 		func() error {
@@ -79,13 +79,13 @@ func TestWriter_NeighboursAreNotDisturbed(t *testing.T) {
 	if got := dump(t, s, "SELECT value FROM info WHERE key = 'k'"); got != fmt.Sprintf(`[{"value":"%d"}]`, runs) {
 		t.Error(got, runs)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
-func TestWriter_CallerThatGivesUp(t *testing.T) {
+func TestWriter_CancelledCaller(t *testing.T) {
 	s := start(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	errs := together(t, s,
+	errs := runInOneTx(t, s,
 		func() error { return s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a"}) },
 		func() error { cancel(); return s.InsertAgent(t.Context(), NewAgent{ID: 2, Name: "b"}) },
 	)
@@ -134,7 +134,7 @@ func TestWriter_Closed(t *testing.T) {
 // limitPages lets the file grow by n pages at most, as a full disk would.
 func limitPages(t *testing.T, s *Store, n int) {
 	t.Helper()
-	err := s.between(t.Context(), func(ctx context.Context) error {
+	err := s.runExclusive(t.Context(), func(ctx context.Context) error {
 		return s.db.Load().Alone(ctx, func(c *sqlitedb.Conn) error {
 			pages := 0
 			err := sqlitedb.SelectOne(c, "PRAGMA page_count", func(st *sqlitedb.Stmt) error {
@@ -152,7 +152,7 @@ func limitPages(t *testing.T, s *Store, n int) {
 	}
 }
 
-func TestWriter_NoRoom(t *testing.T) {
+func TestWriter_FullDisk(t *testing.T) {
 	s := start(t)
 	ctx := t.Context()
 	limitPages(t, s, 1)
@@ -170,10 +170,10 @@ func TestWriter_NoRoom(t *testing.T) {
 	if !errors.As(failed, &refused) || refused.Text != "database or disk is full" || !sqlitedb.IsFull(failed) {
 		t.Error(failed)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 	// All of a transaction fails with it, and only that.
 	long := strings.Repeat("n", 5000)
-	errs := together(t, s,
+	errs := runInOneTx(t, s,
 		func() error { return s.UpdateKeepalive(ctx, 1, "active", "syncreq") },
 		func() error { return s.InsertAgent(ctx, NewAgent{ID: 20000, Name: long}) },
 		func() error { return s.UpdateKeepalive(ctx, 2, "active", "syncreq") },
@@ -181,7 +181,7 @@ func TestWriter_NoRoom(t *testing.T) {
 	if errs[1] == nil || errs[0] == nil && errs[2] != nil {
 		t.Error(errs)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 	limitPages(t, s, 1000)
 	if err := s.InsertAgent(ctx, NewAgent{ID: 20000, Name: long}); err != nil {
 		t.Error(err)
@@ -189,7 +189,7 @@ func TestWriter_NoRoom(t *testing.T) {
 	if counts, err := s.Counts(ctx); err != nil || counts.Total != fits+1 {
 		t.Error(counts, fits, err)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 func TestSQL(t *testing.T) {
@@ -227,7 +227,7 @@ func TestSQL(t *testing.T) {
 	if list, _, err := s.Agents(ctx, Filter{Node: "w9"}); len(list) != 1 || err != nil {
 		t.Error("the write is not seen in lists:", list, err)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 	endless := "with recursive n(i) as (select 1 union all select i + 1 from n) select %s from n"
 	page, err := s.SQL(ctx, fmt.Sprintf(endless, "i"), false)
 	if err != nil || len(page.JSON) > 66000 || !page.More {

@@ -34,7 +34,7 @@ type Line interface {
 
 // Store is the agent database: agentdb.Store or wdb.External.
 type Store interface {
-	Standing(ctx context.Context, id agent.ID, node string) (agentdb.Standing, error)
+	AgentState(ctx context.Context, id agent.ID, node string) (agentdb.AgentState, error)
 	UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error
 	UpdateData(ctx context.Context, d agentdb.Data) error
 	StatusStore

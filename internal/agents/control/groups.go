@@ -15,7 +15,7 @@ import (
 
 // GroupStore is the part of an agent database that keeps groups.
 type GroupStore interface {
-	Standing(ctx context.Context, id agent.ID, node string) (agentdb.Standing, error)
+	AgentState(ctx context.Context, id agent.ID, node string) (agentdb.AgentState, error)
 	SetGroups(ctx context.Context, change agentdb.GroupChange) error
 }
 
@@ -32,9 +32,9 @@ type MasterGroups struct {
 // groups. An agent that the database doesn't have yet counts as member of the default
 // group.
 func (g *MasterGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
-	standing, err := g.Store.Standing(ctx, id, "")
-	if err != nil || standing.Groups != "" {
-		return standing.Groups, err
+	state, err := g.Store.AgentState(ctx, id, "")
+	if err != nil || state.Groups != "" {
+		return state.Groups, err
 	}
 	groups := []string{agent.DefaultGroup}
 	if g.Guess != nil {

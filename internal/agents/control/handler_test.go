@@ -62,10 +62,10 @@ func (m *memory) take() []string {
 	return calls
 }
 
-func (m *memory) Standing(_ context.Context, id agent.ID, _ string) (agentdb.Standing, error) {
+func (m *memory) AgentState(_ context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return agentdb.Standing{Known: !m.unknown, Groups: m.groups[id], Settled: true}, m.err
+	return agentdb.AgentState{Known: !m.unknown, Groups: m.groups[id], UpToDate: true}, m.err
 }
 
 func (m *memory) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {

@@ -260,16 +260,16 @@ func (s *script) next(id agent.ID, verb string, fields map[string]any) command {
 	return c
 }
 
-func (s *script) Standing(_ context.Context, id agent.ID, _ string) (agentdb.Standing, error) {
+func (s *script) AgentState(_ context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.current = id
 	var rows []struct{ Group string }
 	reply := strings.TrimPrefix(s.next(id, "select-agent-group", nil).reply, "ok ")
 	if err := json.Unmarshal([]byte(reply), &rows); err != nil || len(rows) == 0 {
-		return agentdb.Standing{}, err
+		return agentdb.AgentState{}, err
 	}
-	return agentdb.Standing{Known: true, Groups: rows[0].Group, Settled: true}, nil
+	return agentdb.AgentState{Known: true, Groups: rows[0].Group, UpToDate: true}, nil
 }
 
 func (s *script) UpdateKeepalive(_ context.Context, id agent.ID, status, sync string) error {
@@ -353,8 +353,8 @@ type scriptedGroups struct{ *script }
 
 func (s *script) groups() scriptedGroups { return scriptedGroups{s} }
 
-func (s scriptedGroups) Standing(context.Context, agent.ID, string) (agentdb.Standing, error) {
-	return agentdb.Standing{}, nil
+func (s scriptedGroups) AgentState(context.Context, agent.ID, string) (agentdb.AgentState, error) {
+	return agentdb.AgentState{}, nil
 }
 
 func (s scriptedGroups) SetGroups(_ context.Context, c agentdb.GroupChange) error {

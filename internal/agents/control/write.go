@@ -142,16 +142,16 @@ func (h *Handler) examine(ctx context.Context, m *member, peer listener.Peer, c 
 	if c.print != m.row.print {
 		c.merged = orEmpty(keepalive.Parse(c.text).MergedSum)
 	}
-	standing, err := h.c.Store.Standing(ctx, m.id, h.c.Node)
-	if err == nil && !standing.Known && m.row.missing < maxMissing {
+	state, err := h.c.Store.AgentState(ctx, m.id, h.c.Node)
+	if err == nil && !state.Known && m.row.missing < maxMissing {
 		m.row.missing++
 		return errNoRow
 	}
 	if err == nil {
 		m.row.missing = 0
-		c.settled = standing.Settled
-		m.row.groups = standing.Groups
-		if standing.Groups == "" && c.merged != "" {
+		c.settled = state.UpToDate
+		m.row.groups = state.Groups
+		if state.Groups == "" && c.merged != "" {
 			m.row.groups = h.assign(ctx, m.id, c.merged)
 		}
 	}

@@ -9,20 +9,20 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Standing returns the groups of an agent. Whether its row is still as it was last
-// written can't be seen from here; Settled is true if the agent exists.
-func (e *External) Standing(ctx context.Context, id agent.ID, _ string) (agentdb.Standing, error) {
+// AgentState returns the groups of an agent. Whether its row is still as it was last
+// written can't be seen from here; UpToDate is true if the agent exists.
+func (e *External) AgentState(ctx context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
 	page, err := e.page(ctx, fmt.Sprintf("global select-agent-group %d", id))
 	if err != nil {
-		return agentdb.Standing{}, err
+		return agentdb.AgentState{}, err
 	}
 	var rows []struct {
 		Group string `json:"group"`
 	}
 	if err := json.Unmarshal(page.JSON, &rows); err != nil || len(rows) == 0 {
-		return agentdb.Standing{}, err
+		return agentdb.AgentState{}, err
 	}
-	return agentdb.Standing{Known: true, Groups: rows[0].Group, Settled: true}, nil
+	return agentdb.AgentState{Known: true, Groups: rows[0].Group, UpToDate: true}, nil
 }
 
 // UpdateSeen records that active agents have shown themselves again, now.

@@ -28,8 +28,8 @@ func checkStates(t *testing.T, e *External) {
 	must(e.SetSyncGroups(ctx, []byte(`[{"id":1,"groups":["default"]}]`)))
 	must(e.UpdateSeen(ctx, []agent.ID{1, 9}, "syncreq"))
 	must(e.UpdateStatusCode(ctx, 1, 1, "synced", new("Wazuh v4.8.0")))
-	for id, want := range map[agent.ID]agentdb.Standing{1: {Known: true, Groups: "default", Settled: true}, 9: {}} {
-		if got, err := e.Standing(ctx, id, "m1"); err != nil || got != want {
+	for id, want := range map[agent.ID]agentdb.AgentState{1: {Known: true, Groups: "default", UpToDate: true}, 9: {}} {
+		if got, err := e.AgentState(ctx, id, "m1"); err != nil || got != want {
 			t.Errorf("agent %v: got %+v, %v, want %+v", id, got, err, want)
 		}
 	}

@@ -14,9 +14,9 @@ const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_kee
 
 // loadRoster reads all agents. keep says that of those that are known what rarely
 // changes is as it was.
-func (s *Store) loadRoster(c *sqlitedb.Conn, keep bool) error {
+func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	s.roster.seq++ // nothing handed out before is still the same
-	s.regroups++
+	s.groupsSeq++
 	var records []record
 	err := sqlitedb.Select(c, "SELECT count(*) FROM agent", func(st *sqlitedb.Stmt) error {
 		records = make([]record, 0, st.ColumnInt(0))
@@ -30,13 +30,13 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keep bool) error {
 	err = sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
 		r := readRecord(st)
 		r.ownStrings(&previous)
-		r.seq, r.regroups, r.heard = s.roster.seq, s.regroups, now
+		r.seq, r.groupsSeq, r.heardAt = s.roster.seq, s.groupsSeq, now
 		if old, ok := s.roster.get(r.id); ok {
 			if r.keepalive == old.keepalive {
-				r.heard = old.heard
+				r.heardAt = old.heardAt
 			}
-			if keep {
-				r.print, r.told = old.print, old.told
+			if keepFingerprints {
+				r.fingerprint, r.ackedFingerprint = old.fingerprint, old.ackedFingerprint
 			}
 		}
 		records, previous = append(records, r), r
@@ -48,13 +48,13 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keep bool) error {
 	s.roster.mu.Lock()
 	defer s.roster.mu.Unlock()
 	s.roster.records = records
-	s.roster.lagging.Store(0)
+	s.roster.dirtyCount.Store(0)
 	return nil
 }
 
 // reloadAfterWrite is loadRoster for what was written behind the records' back.
-func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keep bool) {
-	err := errors.Join(s.loadRoster(c, keep), s.loadForeseen(c))
+func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keepFingerprints bool) {
+	err := errors.Join(s.loadRoster(c, keepFingerprints), s.loadProvisional(c))
 	if err != nil {
 		s.log.Error("The agents could not be read again; lists and counts are old until the next start.", slog.Any("error", err))
 	}
@@ -63,23 +63,23 @@ func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keep bool) {
 // readRecord reads one row of selectRecord.
 func readRecord(st *sqlitedb.Stmt) record {
 	c := record{
-		id:        agent.ID(st.ColumnInt64(0)),
-		name:      st.ColumnText(1),
-		hasIP:     !st.ColumnIsNull(2),
-		ip:        st.ColumnText(2),
-		node:      st.ColumnText(3),
-		version:   st.ColumnText(4),
-		group:     st.ColumnText(5),
-		keepalive: noKeepalive,
-		added:     st.ColumnInt64(7),
-		gone:      noKeepalive,
-		status:    agent.Status(st.ColumnText(9)),
-		syncreq:   st.ColumnText(10) == syncReq,
-		regroup:   st.ColumnText(11) == syncReq,
-		code:      noCode,
+		id:             agent.ID(st.ColumnInt64(0)),
+		name:           st.ColumnText(1),
+		hasIP:          !st.ColumnIsNull(2),
+		ip:             st.ColumnText(2),
+		node:           st.ColumnText(3),
+		version:        st.ColumnText(4),
+		group:          st.ColumnText(5),
+		keepalive:      nullTime,
+		addedAt:        st.ColumnInt64(7),
+		disconnectedAt: nullTime,
+		status:         agent.Status(st.ColumnText(9)),
+		syncreq:        st.ColumnText(10) == syncReq,
+		groupsPending:  st.ColumnText(11) == syncReq,
+		code:           nullCode,
 	}
 	if !st.ColumnIsNull(8) {
-		c.gone = st.ColumnInt64(8)
+		c.disconnectedAt = st.ColumnInt64(8)
 	}
 	if !st.ColumnIsNull(12) {
 		c.code = int32(st.ColumnInt64(12))
@@ -90,16 +90,16 @@ func readRecord(st *sqlitedb.Stmt) record {
 	return c
 }
 
-// readAgain replaces an agent's record by what the table holds, for values whose
+// reloadRecord replaces an agent's record by what the table holds, for values whose
 // form the table may have changed.
-func (t *tx) readAgain(id agent.ID) error {
+func (t *tx) reloadRecord(id agent.ID) error {
 	err := sqlitedb.Select(t.c, selectRecord+" WHERE id = ?1", func(st *sqlitedb.Stmt) error {
 		if r := t.edit(id); r != nil {
-			regroups := r.regroups
+			regroups := r.groupsSeq
 			*r = readRecord(st)
-			r.regroups = regroups
+			r.groupsSeq = regroups
 		}
 		return nil
 	}, int64(id))
-	return asQuery(err)
+	return asQueryError(err)
 }

@@ -6,7 +6,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-func TestStanding(t *testing.T) {
+func TestAgentState(t *testing.T) {
 	s := start(t)
 	ctx := t.Context()
 	must := func(err error) {
@@ -15,30 +15,30 @@ func TestStanding(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check := func(step string, want Standing) {
+	check := func(step string, want AgentState) {
 		t.Helper()
-		if got, err := s.Standing(ctx, 1, "w1"); err != nil || got != want {
+		if got, err := s.AgentState(ctx, 1, "w1"); err != nil || got != want {
 			t.Errorf("%s: got %+v, %v, want %+v", step, got, err, want)
 		}
 	}
 	data := Data{ID: 1, NodeName: new("w1"), ConnectionStatus: new("active"), GroupConfigStatus: new("synced"), Version: new("Wazuh v4.7.5")}
-	check("unknown agent", Standing{})
+	check("unknown agent", AgentState{})
 	must(s.InsertGroup(ctx, "default"))
 	must(s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a"}))
-	check("enrolled", Standing{Known: true})
+	check("enrolled", AgentState{Known: true})
 	must(s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: synced, Data: []AgentGroups{{ID: 1, Groups: []string{"default"}}}}))
 	must(s.UpdateKeepalive(ctx, 1, "active", syncReq))
-	check("active without a report", Standing{Known: true, Groups: "default"})
+	check("active without a report", AgentState{Known: true, Groups: "default"})
 	must(s.UpdateData(ctx, data))
-	check("reported", Standing{Known: true, Groups: "default", Settled: true})
+	check("reported", AgentState{Known: true, Groups: "default", UpToDate: true})
 	must(s.UpdateKeepalive(ctx, 1, "pending", syncReq))
-	check("pending", Standing{Known: true, Groups: "default"})
+	check("pending", AgentState{Known: true, Groups: "default"})
 	must(s.UpdateData(ctx, data))
 	data.NodeName = new("m1")
 	must(s.UpdateData(ctx, data))
-	check("at another node", Standing{Known: true, Groups: "default"})
+	check("at another node", AgentState{Known: true, Groups: "default"})
 	must(s.UpdateArrival(ctx, 1, "w1", syncReq))
-	check("back", Standing{Known: true, Groups: "default"})
+	check("back", AgentState{Known: true, Groups: "default"})
 	if r, _ := s.roster.get(1); r.node != "w1" || r.status != agent.Pending || !r.syncreq {
 		t.Errorf("after its arrival the agent is %s at %s", r.status, r.node)
 	}
@@ -60,7 +60,7 @@ func TestUpdateSeen(t *testing.T) {
 	}
 	for id, want := range map[agent.ID]bool{1: true, 2: false, 3: false} {
 		r, _ := s.roster.get(id)
-		if seen := r.keepalive != noKeepalive; seen != want || r.syncreq != want {
+		if seen := r.keepalive != nullTime; seen != want || r.syncreq != want {
 			t.Errorf("agent %v: seen %v, to be reported %v; want %v", id, seen, r.syncreq, want)
 		}
 	}

@@ -33,7 +33,7 @@ import (
 // harm. The times of the report must be by our clock; see SetRelayedInfo for others.
 func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, func(t *tx, ours record, r *infoRow) bool {
-		return !t.stale(&ours, r, r.columns[colLastKeepalive].time())
+		return !t.isStale(&ours, r, r.columns[colLastKeepalive].time())
 	})
 }
 
@@ -54,8 +54,8 @@ func (s *Store) setReport(ctx context.Context, array []byte, admit admission) er
 	if scan.Peek() != '[' {
 		return nil
 	}
-	rows, giveBack := s.someRows()
-	defer giveBack()
+	rows, release := s.borrowRows()
+	defer release()
 	var failed, unknown error
 	flush := func() {
 		if len(rows) > 0 {
@@ -74,17 +74,17 @@ func (s *Store) setReport(ctx context.Context, array []byte, admit admission) er
 	return cmp.Or(failed, unknown)
 }
 
-// reportPiece is how many rows of a report are handed to the writer at once.
-const reportPiece = 128
+// reportBatch is how many rows of a report are handed to the writer at once.
+const reportBatch = 128
 
-// someRows returns an empty slice with room for reportPiece rows.
-func (s *Store) someRows() (rows []infoRow, giveBack func()) {
+// borrowRows returns an empty slice with room for reportPiece rows.
+func (s *Store) borrowRows() (rows []infoRow, release func()) {
 	p, _ := s.rowPool.Get().(*[]infoRow)
 	if p == nil {
-		p = new(make([]infoRow, 0, reportPiece))
+		p = new(make([]infoRow, 0, reportBatch))
 	}
 	return *p, func() {
-		clear((*p)[:reportPiece]) // they hold parts of the report
+		clear((*p)[:reportBatch]) // they hold parts of the report
 		s.rowPool.Put(p)
 	}
 }
@@ -121,31 +121,31 @@ func (t *tx) setAgent(r *infoRow, admit admission) error {
 	if !admit(t, ours, r) {
 		return nil
 	}
-	print := r.fingerprint()
-	if ours.print == print {
+	fingerprint := r.fingerprint()
+	if ours.fingerprint == fingerprint {
 		if r.onlyKeepalive(&ours) {
-			return t.touch(id, int64(r.columns[colLastKeepalive].number), false)
+			return t.setKeepalive(id, int64(r.columns[colLastKeepalive].number), false)
 		}
-		return t.setFast(id, r)
+		return t.writeVolatile(id, r)
 	}
-	if err := t.setAll(&ours, r); err != nil {
+	if err := t.writeFullRow(&ours, r); err != nil {
 		return err
 	}
-	if err := t.takeOver(id, r); err != nil {
+	if err := t.updateRecord(id, r); err != nil {
 		return err
 	}
 	if err := t.setLabels(id, r); err != nil {
 		return err
 	}
 	c := t.edit(id)
-	c.rewritten()
-	c.print = print
+	c.clearFingerprints()
+	c.fingerprint = fingerprint
 	return nil
 }
 
-// stale reports whether a row is older than what we have; see SetSyncInfo. theirs is the
+// isStale reports whether a row is older than what we have; see SetSyncInfo. theirs is the
 // row's last keep-alive.
-func (t *tx) stale(ours *record, r *infoRow, theirs int64) bool {
+func (t *tx) isStale(ours *record, r *infoRow, theirs int64) bool {
 	node := &r.columns[colNodeName]
 	named := node.kind == text && isNode(node.text)
 	if named && ours.node == node.text {
@@ -154,55 +154,55 @@ func (t *tx) stale(ours *record, r *infoRow, theirs int64) bool {
 	if theirs != ours.keepalive {
 		return t.isBefore(theirs, ours.keepalive)
 	}
-	return named && isNode(ours.node) && t.proves(theirs) &&
+	return named && isNode(ours.node) && t.isPlausible(theirs) &&
 		isConnected(ours.status) && !isConnected(agent.Status(r.columns[colConnectionStatus].text))
 }
 
 // isBefore reports whether a last keep-alive is before ours, or not given, while
 // ours proves something.
 func (t *tx) isBefore(theirs, ours int64) bool {
-	return t.proves(ours) && (theirs == noKeepalive || theirs < ours)
+	return t.isPlausible(ours) && (theirs == nullTime || theirs < ours)
 }
 
-// proves reports whether a last keep-alive is known and not ahead of our clock.
-func (t *tx) proves(keepalive int64) bool { return keepalive != noKeepalive && keepalive <= t.time }
+// isPlausible reports whether a last keep-alive is known and not ahead of our clock.
+func (t *tx) isPlausible(keepalive int64) bool { return keepalive != nullTime && keepalive <= t.time }
 
 // isNode reports whether a name is that of a node.
 func isNode(name string) bool { return name != "" && name != unknownNode }
 
 func isConnected(s agent.Status) bool { return s == agent.Active || s == agent.Pending }
 
-const setFastQuery = "UPDATE agent SET last_keepalive = ?1, connection_status = ?2, disconnection_time = ?3," +
+const volatileQuery = "UPDATE agent SET last_keepalive = ?1, connection_status = ?2, disconnection_time = ?3," +
 	" status_code = ?4, sync_status = 'synced' WHERE id = ?5"
 
-// setFast writes a row of which only what changes often may be new.
-func (t *tx) setFast(id agent.ID, r *infoRow) error {
-	st, err := t.c.Prepare(setFastQuery)
+// writeVolatile writes a row of which only what changes often may be new.
+func (t *tx) writeVolatile(id agent.ID, r *infoRow) error {
+	st, err := t.c.Prepare(volatileQuery)
 	if err != nil {
-		return asQuery(err)
+		return asQueryError(err)
 	}
-	for i := slowColumns; i < allColumns; i++ {
-		bind(st, i-slowColumns+1, &r.columns[i])
+	for i := stableColumns; i < allColumns; i++ {
+		bind(st, i-stableColumns+1, &r.columns[i])
 	}
 	st.BindInt64(5, int64(id))
 	if err := step(st); err != nil {
 		return err
 	}
-	return t.takeOver(id, r)
+	return t.updateRecord(id, r)
 }
 
-const setAllColumns = "UPDATE agent SET os_name = ?3, os_version = ?4, os_major = ?5, os_minor = ?6, os_codename = ?7," +
+const fullRowColumns = "UPDATE agent SET os_name = ?3, os_version = ?4, os_major = ?5, os_minor = ?6, os_codename = ?7," +
 	" os_build = ?8, os_platform = ?9, os_uname = ?10, os_arch = ?11, version = ?12, config_sum = ?13, merged_sum = ?14," +
 	" manager_host = ?15, node_name = ?16, group_config_status = ?17, last_keepalive = ?18," +
 	" disconnection_time = ?20, status_code = ?21, sync_status = 'synced'"
 
-// rarelyNew are the columns that are written only when they are new, as the index
+// costlyColumns are the columns that are written only when they are new, as the index
 // in columns: name and address have an index of the table's, and its check of the
 // status costs as much as all other columns.
-func rarelyNew() [3]int { return [...]int{colName, colIP, colConnectionStatus} }
+func costlyColumns() [3]int { return [...]int{colName, colIP, colConnectionStatus} }
 
-// isNew reports whether one of these is new.
-func (r *infoRow) isNew(col int, ours *record) bool {
+// differs reports whether one of these is new.
+func (r *infoRow) differs(col int, ours *record) bool {
 	v := &r.columns[col]
 	switch col {
 	case colName:
@@ -214,10 +214,10 @@ func (r *infoRow) isNew(col int, ours *record) bool {
 	}
 }
 
-// setAllQuery is the statement for a whole row. Bit i of which says that
+// fullRowQuery is the statement for a whole row. Bit i of which says that
 // rarelyNew()[i] is written.
-func setAllQuery(which int) string {
-	query := setAllColumns
+func fullRowQuery(which int) string {
+	query := fullRowColumns
 	for i, assignment := range [...]string{", name = ?1", ", ip = ?2", ", connection_status = ?19"} {
 		if which&(1<<i) != 0 {
 			query += assignment
@@ -226,20 +226,20 @@ func setAllQuery(which int) string {
 	return query + " WHERE id = ?22"
 }
 
-// setAll writes a whole row.
-func (t *tx) setAll(ours *record, r *infoRow) error {
+// writeFullRow writes a whole row.
+func (t *tx) writeFullRow(ours *record, r *infoRow) error {
 	which, same := 0, [allColumns]bool{}
-	for i, col := range rarelyNew() {
-		if same[col] = !r.isNew(col, ours); !same[col] {
+	for i, col := range costlyColumns() {
+		if same[col] = !r.differs(col, ours); !same[col] {
 			which |= 1 << i
 		}
 	}
-	if t.setAllQueries[which] == "" {
-		t.setAllQueries[which] = setAllQuery(which)
+	if t.fullRowQueries[which] == "" {
+		t.fullRowQueries[which] = fullRowQuery(which)
 	}
-	st, err := t.c.Prepare(t.setAllQueries[which])
+	st, err := t.c.Prepare(t.fullRowQueries[which])
 	if err != nil {
-		return asQuery(err)
+		return asQueryError(err)
 	}
 	for i := range r.columns {
 		if !same[i] {
@@ -250,20 +250,20 @@ func (t *tx) setAll(ours *record, r *infoRow) error {
 	return step(st)
 }
 
-// takeOver brings an agent's record up to date with a row that was written, whose
+// updateRecord brings an agent's record up to date with a row that was written, whose
 // fingerprint it loses if the row is not as agents' rows are.
-func (t *tx) takeOver(id agent.ID, r *infoRow) error {
-	if !r.usual() {
-		return t.readAgain(id)
+func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
+	if !r.hasExpectedTypes() {
+		return t.reloadRecord(id)
 	}
 	c := t.edit(id)
-	c.syncreq, c.lags = false, false
+	c.syncreq, c.syncDirty = false, false
 	c.name = r.columns[colName].text
 	c.hasIP, c.ip = r.columns[colIP].kind == text, r.columns[colIP].text
 	c.node = r.columns[colNodeName].text
 	c.version = r.columns[colVersion].text
 	c.status = agent.Status(r.columns[colConnectionStatus].text)
-	c.gone, c.keepalive, c.code = r.columns[colDisconnectionTime].time(), r.columns[colLastKeepalive].time(), noCode
+	c.disconnectedAt, c.keepalive, c.code = r.columns[colDisconnectionTime].time(), r.columns[colLastKeepalive].time(), nullCode
 	if code := &r.columns[colStatusCode]; code.kind == number {
 		c.code = code.number
 	}
@@ -273,7 +273,7 @@ func (t *tx) takeOver(id agent.ID, r *infoRow) error {
 // time is the value of a column that holds a time.
 func (v *value) time() int64 {
 	if v.kind != number {
-		return noKeepalive
+		return nullTime
 	}
 	return int64(v.number)
 }
@@ -284,11 +284,11 @@ func (r *infoRow) onlyKeepalive(ours *record) bool {
 	status, code := &r.columns[colConnectionStatus], &r.columns[colStatusCode]
 	return status.kind == text && status.text == string(ours.status) && code.kind == number && code.number == ours.code &&
 		r.columns[colLastKeepalive].kind == number && r.columns[colDisconnectionTime].kind == number &&
-		r.columns[colDisconnectionTime].time() == ours.gone
+		r.columns[colDisconnectionTime].time() == ours.disconnectedAt
 }
 
-// usual reports whether numbers are numbers and texts are texts.
-func (r *infoRow) usual() bool {
+// hasExpectedTypes reports whether numbers are numbers and texts are texts.
+func (r *infoRow) hasExpectedTypes() bool {
 	for i := range r.columns {
 		k := r.columns[i].kind
 		isNumber := i == colLastKeepalive || i == colDisconnectionTime || i == colStatusCode
@@ -305,7 +305,7 @@ func (t *tx) setLabels(id agent.ID, r *infoRow) error {
 		return nil
 	}
 	if c := t.edit(id); c != nil {
-		c.rewritten()
+		c.clearFingerprints()
 	}
 	if err := t.exec("DELETE FROM labels WHERE id = ?1", int64(id)); err != nil {
 		return err
@@ -316,7 +316,7 @@ func (t *tx) setLabels(id agent.ID, r *infoRow) error {
 			return err
 		}
 		if c := t.edit(agent.ID(l.id)); c != nil {
-			c.rewritten()
+			c.clearFingerprints()
 		}
 	}
 	return nil

@@ -18,22 +18,22 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// promises is a store under test beside what it has promised: the last keep-alive
+// model is a store under test beside what it has promised: the last keep-alive
 // and the status of each agent, as they follow from what it has answered.
-type promises struct {
+type model struct {
 	s       *Store
-	told    map[agent.ID]promise
-	backups map[string]map[agent.ID]promise
+	agents  map[agent.ID]agentModel
+	backups map[string]map[agent.ID]agentModel
 }
 
-type promise struct {
+type agentModel struct {
 	keepalive int64 // or noKeepalive
 	status    agent.Status
 	name      string
 }
 
 // open runs a store on a file until another takes its place.
-func (p *promises) open(t *rapid.T, path string) {
+func (p *model) open(t *rapid.T, path string) {
 	s, err := Open(context.Background(), Options{Path: path, Master: true, AllowWrites: true,
 		Backups: BackupOptions{Dir: filepath.Join(filepath.Dir(path), "backup"), MaxFiles: 1000}})
 	if err != nil {
@@ -44,7 +44,7 @@ func (p *promises) open(t *rapid.T, path string) {
 }
 
 // kill goes on with what a killed process would have left.
-func (p *promises) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
+func (p *model) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	dir, err := os.MkdirTemp(filepath.Dir(filepath.Dir(p.s.o.Path)), "home-*")
 	path := filepath.Join(dir, "global.db")
 	for _, suffix := range []string{"", "-wal"} {
@@ -68,10 +68,10 @@ func (p *promises) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	p.open(t, path)
 }
 
-// heard takes down that an agent has shown itself now.
-func (p *promises) heard(t *rapid.T, since int64, id agent.ID, status agent.Status) {
-	was, there := p.told[id]
-	if !there {
+// recordKeepalive takes down that an agent has shown itself now.
+func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status agent.Status) {
+	was, exists := p.agents[id]
+	if !exists {
 		return
 	}
 	r, _ := p.s.roster.get(id)
@@ -79,13 +79,13 @@ func (p *promises) heard(t *rapid.T, since int64, id agent.ID, status agent.Stat
 		t.Fatalf("agent %d shows itself at %d and is said to have at %d", id, since, r.keepalive)
 	}
 	was.keepalive, was.status = r.keepalive, status
-	p.told[id] = was
+	p.agents[id] = was
 }
 
 // limitPages lets the file grow by n pages at most, as a full disk would.
-func (p *promises) limitPages(t *rapid.T, n int) {
+func (p *model) limitPages(t *rapid.T, n int) {
 	ctx := context.Background()
-	sure(t, p.s.between(ctx, func(ctx context.Context) error {
+	mustRapid(t, p.s.runExclusive(ctx, func(ctx context.Context) error {
 		return p.s.db.Load().Alone(ctx, func(c *sqlitedb.Conn) (err error) {
 			pages := 0
 			for _, pragma := range []string{"PRAGMA page_count", "PRAGMA max_page_count = "} {
@@ -102,36 +102,36 @@ func (p *promises) limitPages(t *rapid.T, n int) {
 	}))
 }
 
-// keptAll checks that the store says what it has promised, wherever it is asked.
-func (p *promises) keptAll(t *rapid.T) {
-	p.s.journal.restTil.Store(0) // statements have it rest
-	got := map[agent.ID]promise{}
+// checkMemory checks that the store says what it has promised, wherever it is asked.
+func (p *model) checkMemory(t *rapid.T) {
+	p.s.journal.pausedUntil.Store(0) // statements have it rest
+	got := map[agent.ID]agentModel{}
 	for r := range p.s.roster.after(agent.Manager) {
-		got[r.id] = promise{r.keepalive, r.status, r.name}
+		got[r.id] = agentModel{r.keepalive, r.status, r.name}
 	}
-	if fmt.Sprint(got) != fmt.Sprint(p.told) {
-		t.Fatalf("in memory: %v\nwas promised: %v", got, p.told)
+	if fmt.Sprint(got) != fmt.Sprint(p.agents) {
+		t.Fatalf("in memory: %v\nwas promised: %v", got, p.agents)
 	}
-	if p.s.roster.lagging.Load() < 0 || p.s.journal.behind.Load() < 0 || p.s.journal.named < 0 {
-		t.Fatal("less than nothing", p.s.roster.lagging.Load(), p.s.journal.behind.Load(), p.s.journal.named)
+	if p.s.roster.dirtyCount.Load() < 0 || p.s.journal.behind.Load() < 0 || p.s.journal.idCount < 0 {
+		t.Fatal("less than nothing", p.s.roster.dirtyCount.Load(), p.s.journal.behind.Load(), p.s.journal.idCount)
 	}
 }
 
-func (p *promises) keptInFile(t *rapid.T) {
-	got := map[agent.ID]promise{}
-	sure(t, p.s.catchUpAll(context.Background()))
-	sure(t, p.s.read(context.Background(), func(c *sqlitedb.Conn) error {
+func (p *model) checkFile(t *rapid.T) {
+	got := map[agent.ID]agentModel{}
+	mustRapid(t, p.s.flushAll(context.Background()))
+	mustRapid(t, p.s.read(context.Background(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT id, last_keepalive, connection_status, name FROM agent WHERE id > 0", func(st *sqlitedb.Stmt) error {
-			one := promise{noKeepalive, agent.Status(st.ColumnText(2)), st.ColumnText(3)}
+			want := agentModel{nullTime, agent.Status(st.ColumnText(2)), st.ColumnText(3)}
 			if !st.ColumnIsNull(1) {
-				one.keepalive = st.ColumnInt64(1)
+				want.keepalive = st.ColumnInt64(1)
 			}
-			got[agent.ID(st.ColumnInt64(0))] = one
+			got[agent.ID(st.ColumnInt64(0))] = want
 			return nil
 		})
 	}))
-	if fmt.Sprint(got) != fmt.Sprint(p.told) {
-		t.Fatalf("in the file: %v\nwas promised: %v", got, p.told)
+	if fmt.Sprint(got) != fmt.Sprint(p.agents) {
+		t.Fatalf("in the file: %v\nwas promised: %v", got, p.agents)
 	}
 }
 
@@ -144,36 +144,36 @@ func someStatus() *rapid.Generator[agent.Status] {
 }
 
 // changes is what programs do to agents.
-func (p *promises) changes(ctx context.Context) map[string]func(*rapid.T) {
+func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"insert": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
 			name := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "name")
 			if err := p.s.InsertAgent(ctx, NewAgent{ID: id, Name: name}); err == nil {
-				p.told[id] = promise{noKeepalive, agent.NeverConnected, name}
-			} else if _, there := p.told[id]; !there {
+				p.agents[id] = agentModel{nullTime, agent.NeverConnected, name}
+			} else if _, exists := p.agents[id]; !exists {
 				t.Fatal(err)
 			}
 		},
 		"delete": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
-			sure(t, p.s.DeleteAgent(ctx, id))
-			delete(p.told, id)
+			mustRapid(t, p.s.DeleteAgent(ctx, id))
+			delete(p.agents, id)
 		},
 		"rename": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
-			sure(t, p.s.RenameAgent(ctx, id, "c"))
-			if one, there := p.told[id]; there {
-				one.name = "c"
-				p.told[id] = one
+			mustRapid(t, p.s.RenameAgent(ctx, id, "c"))
+			if want, exists := p.agents[id]; exists {
+				want.name = "c"
+				p.agents[id] = want
 			}
 		},
 		"status": func(t *rapid.T) {
 			id, status := someID().Draw(t, "id"), someStatus().Draw(t, "status")
-			sure(t, p.s.UpdateConnectionStatus(ctx, id, string(status), syncReq, 3))
-			if one, there := p.told[id]; there {
-				one.status = status
-				p.told[id] = one
+			mustRapid(t, p.s.UpdateConnectionStatus(ctx, id, string(status), syncReq, 3))
+			if want, exists := p.agents[id]; exists {
+				want.status = status
+				p.agents[id] = want
 			}
 		},
 		"groups": func(t *rapid.T) {
@@ -184,30 +184,30 @@ func (p *promises) changes(ctx context.Context) map[string]func(*rapid.T) {
 		"silent": func(t *rapid.T) {
 			before := time.Now().Unix() + rapid.Int64Range(-6, 6).Draw(t, "before")
 			_, err := p.s.DisconnectAgents(ctx, 0, before, synced)
-			sure(t, err)
-			for id, one := range p.told {
-				if one.keepalive != noKeepalive && one.keepalive < before && (one.status == agent.Active || one.status == agent.Pending) {
-					one.status = agent.Disconnected
-					p.told[id] = one
+			mustRapid(t, err)
+			for id, want := range p.agents {
+				if want.keepalive != nullTime && want.keepalive < before && (want.status == agent.Active || want.status == agent.Pending) {
+					want.status = agent.Disconnected
+					p.agents[id] = want
 				}
 			}
 		},
-		"mark all": func(t *rapid.T) { sure(t, p.s.ReportAll(ctx, "w1")) },
+		"mark all": func(t *rapid.T) { mustRapid(t, p.s.ReportAll(ctx, "w1")) },
 		"report on": func(t *rapid.T) {
 			_, _, confirm, err := p.s.PendingInfo(ctx, 0)
-			sure(t, err)
-			sure(t, confirm(ctx))
+			mustRapid(t, err)
+			mustRapid(t, confirm(ctx))
 		},
 	}
 }
 
 // keepalives is the ways in which agents are heard of.
-func (p *promises) keepalives(ctx context.Context) map[string]func(*rapid.T) {
+func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"keepalive": func(t *rapid.T) {
 			id, status, since := someID().Draw(t, "id"), someStatus().Draw(t, "status"), time.Now().Unix()
-			sure(t, p.s.UpdateKeepalive(ctx, id, string(status), rapid.SampledFrom([]string{synced, syncReq}).Draw(t, "sync")))
-			p.heard(t, since, id, status)
+			mustRapid(t, p.s.UpdateKeepalive(ctx, id, string(status), rapid.SampledFrom([]string{synced, syncReq}).Draw(t, "sync")))
+			p.recordKeepalive(t, since, id, status)
 		},
 		"report": func(t *rapid.T) { p.report(ctx, t) },
 		"many at once": func(t *rapid.T) {
@@ -223,127 +223,127 @@ func (p *promises) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 				if i < broken {
 					all.Go(func() { _ = p.s.write(ctx, false, func(*tx) error { panic("broken operation") }) })
 					given, cancel := context.WithCancel(ctx)
-					all.Go(func() { _ = p.s.write(given, false, func(t *tx) error { return t.followSome() }) })
+					all.Go(func() { _ = p.s.write(given, false, func(t *tx) error { return t.flushJournalBatch() }) })
 					all.Go(cancel)
 				}
 			}
 			all.Wait()
 			for _, id := range list {
-				p.heard(t, since, id, agent.Active)
+				p.recordKeepalive(t, since, id, agent.Active)
 			}
 		},
 		"rows follow": func(t *rapid.T) {
-			sure(t, p.s.write(ctx, false, func(t *tx) error { return t.followSome() }))
+			mustRapid(t, p.s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() }))
 		},
 		"full disk": func(t *rapid.T) {
 			p.limitPages(t, rapid.IntRange(0, 1).Draw(t, "pages"))
 			for range rapid.IntRange(1, 12).Draw(t, "writes") {
 				id, since := someID().Draw(t, "id"), time.Now().Unix()
 				if err := p.s.UpdateKeepalive(ctx, id, "active", syncReq); err == nil {
-					p.heard(t, since, id, agent.Active)
+					p.recordKeepalive(t, since, id, agent.Active)
 				} else if !sqlitedb.IsFull(err) {
 					t.Fatal(err)
 				}
 				name := strings.Repeat("n", rapid.IntRange(1, 9000).Draw(t, "length"))
-				if one, there := p.told[id]; there && p.s.RenameAgent(ctx, id, name) == nil {
-					one.name = name
-					p.told[id] = one
+				if want, exists := p.agents[id]; exists && p.s.RenameAgent(ctx, id, name) == nil {
+					want.name = name
+					p.agents[id] = want
 				}
-				_ = p.s.write(ctx, false, func(t *tx) error { return t.followSome() })
-				p.keptAll(t)
+				_ = p.s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() })
+				p.checkMemory(t)
 			}
 			if rapid.Bool().Draw(t, "killed on it") {
 				p.kill(t, nil)
 			}
 			p.limitPages(t, 1<<20)
 		},
-		"look": func(t *rapid.T) { p.keptInFile(t) },
+		"look": func(t *rapid.T) { p.checkFile(t) },
 	}
 }
 
 // report has w1 report agents, also as they were, and by clocks that are ahead.
-func (p *promises) report(ctx context.Context, t *rapid.T) {
+func (p *model) report(ctx context.Context, t *rapid.T) {
 	from := int(someID().Draw(t, "from"))
 	to := min(4, from+rapid.IntRange(0, 3).Draw(t, "more"))
 	before := time.Now().Unix()
 	at := before + rapid.Int64Range(-5, 5).Draw(t, "at")
 	status := someStatus().Draw(t, "status")
 	placed := map[agent.ID]bool{} // at a node, which is w1
-	for id := range p.told {
+	for id := range p.agents {
 		r, _ := p.s.roster.get(id)
 		placed[id] = isNode(r.node)
 	}
-	sure(t, p.s.SetSyncInfo(ctx, fullReport(from, to, "w1", at, status)))
+	mustRapid(t, p.s.SetSyncInfo(ctx, fullReport(from, to, "w1", at, status)))
 	for id := agent.ID(from); id <= agent.ID(to); id++ {
-		one, there := p.told[id]
-		stale := !placed[id] && one.keepalive != noKeepalive && at < one.keepalive && one.keepalive <= time.Now().Unix()
-		if r, _ := p.s.roster.get(id); stale && one.keepalive > before {
-			stale = r.keepalive == one.keepalive // it was ahead of the clock, or not any more
+		want, exists := p.agents[id]
+		stale := !placed[id] && want.keepalive != nullTime && at < want.keepalive && want.keepalive <= time.Now().Unix()
+		if r, _ := p.s.roster.get(id); stale && want.keepalive > before {
+			stale = r.keepalive == want.keepalive // it was ahead of the clock, or not any more
 		}
-		if there && !stale {
-			p.told[id] = promise{at, status, fmt.Sprintf("agent-%06d", id)}
+		if exists && !stale {
+			p.agents[id] = agentModel{at, status, fmt.Sprintf("agent-%06d", id)}
 		}
 	}
 }
 
-// upheavals is what happens to the file, behind the roster.
-func (p *promises) upheavals(ctx context.Context) map[string]func(*rapid.T) {
+// disruptions is what happens to the file, behind the roster.
+func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"statement": func(t *rapid.T) {
 			id, at := someID().Draw(t, "id"), time.Now().Unix()-rapid.Int64Range(0, 9).Draw(t, "ago")
 			_, err := p.s.SQL(ctx, fmt.Sprintf("UPDATE agent SET last_keepalive = %d WHERE id = %d", at, id), true)
-			sure(t, err)
-			if one, there := p.told[id]; there {
-				one.keepalive = at
-				p.told[id] = one
+			mustRapid(t, err)
+			if want, exists := p.agents[id]; exists {
+				want.keepalive = at
+				p.agents[id] = want
 			}
 		},
 		"delete by statement": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
 			_, err := p.s.SQL(ctx, fmt.Sprintf("DELETE FROM agent WHERE id = %d", id), true)
-			sure(t, err)
-			delete(p.told, id)
+			mustRapid(t, err)
+			delete(p.agents, id)
 		},
 		"back up": func(t *rapid.T) {
-			name, err := p.s.snapshot(ctx, fmt.Sprint("-", len(p.backups)))
-			sure(t, err)
-			p.backups[name] = maps.Clone(p.told)
+			name, err := p.s.createBackup(ctx, fmt.Sprint("-", len(p.backups)))
+			mustRapid(t, err)
+			p.backups[name] = maps.Clone(p.agents)
 		},
 		"restore": func(t *rapid.T) {
-			for name, told := range p.backups {
+			for name, agents := range p.backups {
 				if err := p.s.Restore(ctx, name, rapid.Bool().Draw(t, "save")); errors.Is(err, ErrNoBackup) {
 					continue
 				} else if err != nil {
 					t.Fatal(err)
 				}
-				p.told = maps.Clone(told)
+				p.agents = maps.Clone(agents)
 				break
 			}
 		},
 		"close": func(t *rapid.T) {
 			path := p.s.o.Path
-			sure(t, p.s.Close())
+			mustRapid(t, p.s.Close())
 			p.open(t, path)
 		},
 		"kill": func(t *rapid.T) { p.kill(t, nil) },
 		"kill, and another program": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
-			one, there := p.told[id]
-			if !there {
+			want, exists := p.agents[id]
+			if !exists {
 				return
 			}
 			what := rapid.IntRange(0, 2).Draw(t, "what")
 			p.kill(t, func(c *sqlitedb.Conn) error {
 				switch what {
 				case 0:
-					one.keepalive = max(one.keepalive, time.Now().Unix()) + 6
-					p.told[id] = one
-					return sqlitedb.Exec(c, "UPDATE agent SET last_keepalive = ?1 WHERE id = ?2", one.keepalive, int64(id))
+					want.keepalive = max(want.keepalive, time.Now().Unix()) + 6
+					p.agents[id] = want
+					return sqlitedb.Exec(c, "UPDATE agent SET last_keepalive = ?1 WHERE id = ?2", want.keepalive, int64(id))
 				case 1:
-					delete(p.told, id)
+					delete(p.agents, id)
 					return sqlitedb.Exec(c, "DELETE FROM agent WHERE id = ?1", int64(id))
 				default:
-					p.told[id] = promise{noKeepalive, agent.NeverConnected, "z"}
+					p.agents[id] = agentModel{nullTime, agent.NeverConnected, "z"}
 					return errors.Join(sqlitedb.Exec(c, "DELETE FROM agent WHERE id = ?1", int64(id)),
 						sqlitedb.Exec(c, "INSERT INTO agent (id, name, date_add) VALUES (?1, 'z', 1)", int64(id)))
 				}
@@ -353,25 +353,25 @@ func (p *promises) upheavals(ctx context.Context) map[string]func(*rapid.T) {
 }
 
 // Whatever is done and however it ends, what was answered is what is there.
-func TestPromises(t *testing.T) {
+func TestStore_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "run-*")
-		sure(rt, err)
-		p := &promises{told: map[agent.ID]promise{}, backups: map[string]map[agent.ID]promise{}}
+		mustRapid(rt, err)
+		p := &model{agents: map[agent.ID]agentModel{}, backups: map[string]map[agent.ID]agentModel{}}
 		home := filepath.Join(dir, "home")
-		sure(rt, os.Mkdir(home, 0o750))
+		mustRapid(rt, os.Mkdir(home, 0o750))
 		p.open(rt, filepath.Join(home, "global.db"))
-		defer func() { sure(rt, p.s.Close()) }()
-		actions := map[string]func(*rapid.T){"": p.keptAll}
-		for _, some := range []map[string]func(*rapid.T){p.changes(t.Context()), p.keepalives(t.Context()), p.upheavals(t.Context())} {
+		defer func() { mustRapid(rt, p.s.Close()) }()
+		actions := map[string]func(*rapid.T){"": p.checkMemory}
+		for _, some := range []map[string]func(*rapid.T){p.changes(t.Context()), p.keepalives(t.Context()), p.disruptions(t.Context())} {
 			maps.Copy(actions, some)
 		}
 		rt.Repeat(actions)
-		p.keptInFile(rt)
+		p.checkFile(rt)
 	})
 }
 
-func sure(t *rapid.T, err error) {
+func mustRapid(t *rapid.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

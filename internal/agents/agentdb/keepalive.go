@@ -6,43 +6,43 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Standing is what a listener must know of an agent at each of its keep-alives.
-type Standing struct {
+// AgentState is what a listener must know of an agent at each of its keep-alives.
+type AgentState struct {
 	Known  bool   // the database has the agent
 	Groups string // the names, by priority, joined by commas; "" if the agent has none
 
-	// Settled says that the agent is active at the node asked for and its row is as
+	// UpToDate says that the agent is active at the node asked for and its row is as
 	// the last report about it said. If the agent sends the same again, UpdateSeen
 	// is enough.
-	Settled bool
+	UpToDate bool
 }
 
-// Standing returns how an agent stands with the node of that name. It doesn't look
-// at the file. An unknown agent has the zero Standing.
-func (s *Store) Standing(_ context.Context, id agent.ID, node string) (Standing, error) {
+// AgentState returns how an agent stands with the node of that name. It doesn't look
+// at the file. An unknown agent has the zero AgentState.
+func (s *Store) AgentState(_ context.Context, id agent.ID, node string) (AgentState, error) {
 	r, ok := s.roster.get(id)
 	if !ok {
-		return Standing{}, nil
+		return AgentState{}, nil
 	}
-	return Standing{Known: true, Groups: r.group, Settled: r.status == agent.Active && r.node == node && r.print != 0}, nil
+	return AgentState{Known: true, Groups: r.group, UpToDate: r.status == agent.Active && r.node == node && r.fingerprint != 0}, nil
 }
 
-// seenAgents is how many agents UpdateSeen changes in one operation, so that others
+// seenBatch is how many agents UpdateSeen changes in one operation, so that others
 // get their turn.
-const seenAgents = 1024
+const seenBatch = 1024
 
 // UpdateSeen records that active agents have shown themselves again, now. Agents in
 // another state, and unknown ones, are ignored.
 func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error {
 	for len(ids) > 0 {
-		some := ids[:min(len(ids), seenAgents)]
-		ids = ids[len(some):]
+		batch := ids[:min(len(ids), seenBatch)]
+		ids = ids[len(batch):]
 		err := s.write(ctx, false, func(t *tx) error {
-			for _, id := range some {
+			for _, id := range batch {
 				if r, ok := t.get(id); !ok || r.status != agent.Active {
 					continue
 				}
-				if err := t.touch(id, t.seen(id), sync == syncReq); err != nil {
+				if err := t.setKeepalive(id, t.keepaliveTime(id), sync == syncReq); err != nil {
 					return err
 				}
 			}
@@ -67,9 +67,9 @@ func (s *Store) UpdateArrival(ctx context.Context, id agent.ID, node, sync strin
 		if r := t.edit(id); r != nil {
 			if r.node != node {
 				r.node = node
-				r.rewritten()
+				r.clearFingerprints()
 			}
-			r.keepalive, r.gone, r.code = t.time, 0, 0
+			r.keepalive, r.disconnectedAt, r.code = t.time, 0, 0
 			r.setStatus(string(agent.Pending), sync)
 		}
 		return nil

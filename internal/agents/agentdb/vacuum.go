@@ -13,13 +13,13 @@ import (
 // reads the whole file.
 func (s *Store) Fragmentation(ctx context.Context) (fragmentation, free int, err error) {
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
-		fragmentation, free, err = measure(c)
+		fragmentation, free, err = measureFragmentation(c)
 		return err
 	})
 	return fragmentation, free, err
 }
 
-func measure(c *sqlitedb.Conn) (fragmentation, free int, err error) {
+func measureFragmentation(c *sqlitedb.Conn) (fragmentation, free int, err error) {
 	pairs, together, last := 0, 0, int64(-1)
 	err = sqlitedb.Select(c, "SELECT pageno FROM dbstat ORDER BY path", func(st *sqlitedb.Stmt) error {
 		page := st.ColumnInt64(0)
@@ -48,15 +48,15 @@ func vacuum(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, "VACUUM") }
 // Vacuum rewrites the database without its gaps, which writes wait for, and
 // returns the fragmentation afterwards.
 func (s *Store) Vacuum(ctx context.Context) (fragmentation int, err error) {
-	err = s.between(ctx, func(ctx context.Context) error {
+	err = s.runExclusive(ctx, func(ctx context.Context) error {
 		db := s.db.Load()
 		err := db.Alone(ctx, vacuum)
 		if err != nil {
-			return asQuery(err)
+			return asQueryError(err)
 		}
-		return asQuery(db.Write(ctx, func(c *sqlitedb.Conn) error {
+		return asQueryError(db.Write(ctx, func(c *sqlitedb.Conn) error {
 			var err error
-			if fragmentation, _, err = measure(c); err != nil {
+			if fragmentation, _, err = measureFragmentation(c); err != nil {
 				return err
 			}
 			const put = "INSERT INTO metadata (key, value) VALUES (?1, ?2) ON CONFLICT (key) DO UPDATE SET value = excluded.value"

@@ -14,12 +14,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-func master(o *Options) { o.Master = true }
+func asMaster(o *Options) { o.Master = true }
 
 // Enrolment writes a key and then inserts the agent. Who follows the keys may be
 // there first; enrolment must not notice.
-func TestInsertAgent_WhatFollowedItsKey(t *testing.T) {
-	s := start(t, master)
+func TestInsertAgent_AfterFollowAgent(t *testing.T) {
+	s := start(t, asMaster)
 	add := func(f func(NewAgent) error, a NewAgent, taken bool) {
 		t.Helper()
 		err := f(a)
@@ -52,19 +52,19 @@ func TestInsertAgent_WhatFollowedItsKey(t *testing.T) {
 	}
 	add(insert, NewAgent{ID: 2, Name: "db"}, false)
 	add(insert, NewAgent{ID: 2, Name: "db"}, true)
-	if len(s.foreseen) != 0 {
-		t.Errorf("%d agents still foreseen", len(s.foreseen))
+	if len(s.provisional) != 0 {
+		t.Errorf("%d agents still foreseen", len(s.provisional))
 	}
 }
 
-// foreseenPath, set for a process started by TestForeseen_Crash, is the database
+// provisionalPathEnv, set for a process started by TestForeseen_Crash, is the database
 // in which it follows keys until it is killed.
-const foreseenPath = "AGENTDB_FORESEEN_PATH"
+const provisionalPathEnv = "AGENTDB_PROVISIONAL_PATH"
 
 // A master that is killed between a key and its enrolment: the agent is still
 // foreseen when it is started again, and only until it is enrolled.
-func TestForeseen_Crash(t *testing.T) {
-	if path := os.Getenv(foreseenPath); path != "" {
+func TestProvisional_Crash(t *testing.T) {
+	if path := os.Getenv(provisionalPathEnv); path != "" {
 		s := startAt(t, Options{Path: path, Master: true})
 		for id := agent.ID(1); ; id++ {
 			if err := s.FollowAgent(t.Context(), NewAgent{ID: id, Name: fmt.Sprint("agent-", int(id))}); err != nil {
@@ -92,15 +92,15 @@ func TestForeseen_Crash(t *testing.T) {
 	if left := dump(t, s, "SELECT id FROM t_foreseen WHERE id <= ?1", int64(last)); left != "[]" {
 		t.Errorf("still foreseen: %s", left)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 // followUntilKilled kills a process after so many agents and gives the last one
 // that was acknowledged.
 func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestForeseen_Crash$")
-	cmd.Env = append(os.Environ(), foreseenPath+"="+path)
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestProvisional_Crash$")
+	cmd.Env = append(os.Environ(), provisionalPathEnv+"="+path)
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -127,8 +127,8 @@ func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 }
 
 // An agent that a statement removes is not foreseen any more.
-func TestForeseen_RemovedByAStatement(t *testing.T) {
-	s := start(t, master, func(o *Options) { o.AllowWrites = true })
+func TestProvisional_DeletedBySQL(t *testing.T) {
+	s := start(t, asMaster, func(o *Options) { o.AllowWrites = true })
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "a"}); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestForeseen_RemovedByAStatement(t *testing.T) {
 }
 
 // What is foreseen is forgotten with the agent, and when it is old.
-func TestForeseen_IsForgotten(t *testing.T) {
+func TestProvisional_Expires(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "global.db")
 	s := startAt(t, Options{Path: path, Master: true})
 	for id := range agent.ID(3) {
@@ -158,7 +158,7 @@ func TestForeseen_IsForgotten(t *testing.T) {
 	if got := dump(t, s, "SELECT id FROM t_foreseen"); got != `[{"id":1},{"id":2}]` {
 		t.Errorf("foreseen: %s", got)
 	}
-	long := int64(foreseenFor / time.Second)
+	long := int64(provisionalTTL / time.Second)
 	err := s.write(t.Context(), true, func(t *tx) error {
 		return t.exec("UPDATE t_foreseen SET since = since - ?1 WHERE id = 1", long)
 	})
@@ -166,7 +166,7 @@ func TestForeseen_IsForgotten(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := func(context.Context) error { return s.reopen(t.Context(), func() error { return nil }) }
-	if err := s.between(t.Context(), again); err != nil {
+	if err := s.runExclusive(t.Context(), again); err != nil {
 		t.Fatal(err)
 	}
 	if broken := new(QueryError); !errors.As(s.InsertAgent(t.Context(), NewAgent{ID: 1, Name: "a"}), &broken) {
@@ -188,19 +188,19 @@ func TestFollowAgent_OnAWorker(t *testing.T) {
 	}
 }
 
-func TestHints_SayWhatChanged(t *testing.T) {
+func TestSignals(t *testing.T) {
 	s := start(t)
 	insert(t, s, 3)
-	told := func(hint <-chan struct{}) bool {
+	signalled := func(c <-chan struct{}) bool {
 		select {
-		case <-hint:
+		case <-c:
 			return true
 		default:
 			return false
 		}
 	}
-	told(s.InfoChanged()) // of the insertion itself
-	told(s.GroupsChanged())
+	signalled(s.InfoChanged()) // of the insertion itself
+	signalled(s.GroupsChanged())
 	for _, c := range []struct {
 		name         string
 		change       func() error
@@ -216,7 +216,7 @@ func TestHints_SayWhatChanged(t *testing.T) {
 		if err := c.change(); err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
-		if info, groups := told(s.InfoChanged()), told(s.GroupsChanged()); info != c.info || groups != c.groups {
+		if info, groups := signalled(s.InfoChanged()), signalled(s.GroupsChanged()); info != c.info || groups != c.groups {
 			t.Errorf("%s: agents %v, groups %v; want %v, %v", c.name, info, groups, c.info, c.groups)
 		}
 	}

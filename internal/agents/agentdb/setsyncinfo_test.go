@@ -63,7 +63,7 @@ func TestSetSyncInfo(t *testing.T) {
 			if got := dump(t, s, all); got != tt.want {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
-			sameRoster(t, s)
+			checkRoster(t, s)
 		})
 	}
 }
@@ -122,7 +122,7 @@ func TestSetSyncInfo_RemovedAgentWithLabels(t *testing.T) {
 	if got := dump(t, s, "SELECT count(*) AS n FROM agent WHERE id > 0 AND connection_status = 'active'"); got != `[{"n":299}]` {
 		t.Errorf("stored: %s", got)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 func TestSetSyncInfo_NewestWins(t *testing.T) {
@@ -187,7 +187,7 @@ func TestSetSyncInfo_NewestWins(t *testing.T) {
 			if got := dump(t, s, row); (got != ours) != tt.taken {
 				t.Errorf("had %s, has %s", ours, got)
 			}
-			sameRoster(t, s)
+			checkRoster(t, s)
 		})
 	}
 }
@@ -223,7 +223,7 @@ func TestSetSyncInfo_CarriesEverything(t *testing.T) {
 	if err := worker.ReportAll(t.Context(), "w1"); err != nil {
 		t.Fatal(err)
 	}
-	const rows = "SELECT " + reported + " FROM agent WHERE id > 0"
+	const rows = "SELECT " + reportColumns + " FROM agent WHERE id > 0"
 	for range 2 {
 		chunks, more, confirm, err := worker.PendingInfo(t.Context(), 0)
 		if err != nil || more {
@@ -250,8 +250,8 @@ func TestSetSyncInfo_CarriesEverything(t *testing.T) {
 			}
 		}
 	}
-	sameRoster(t, master)
-	sameRoster(t, worker)
+	checkRoster(t, master)
+	checkRoster(t, worker)
 }
 
 // FuzzScanner compares what is JSON, and what is in it, with encoding/json.
@@ -328,6 +328,6 @@ func FuzzSetSyncInfo(f *testing.F) {
 		if !json.Valid(report) && err == nil {
 			t.Fatal("not JSON")
 		}
-		sameRoster(t, s)
+		checkRoster(t, s)
 	})
 }

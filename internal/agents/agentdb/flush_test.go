@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// column is what the file says of an agent, past the store.
-func column(t *testing.T, s *Store, id agent.ID) (text string) {
+// rowSyncStatus is what the file says of an agent, past the store.
+func rowSyncStatus(t *testing.T, s *Store, id agent.ID) (text string) {
 	t.Helper()
 	err := s.read(t.Context(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT sync_status FROM agent WHERE id = ?1", func(st *sqlitedb.Stmt) error {
@@ -23,11 +23,11 @@ func column(t *testing.T, s *Store, id agent.ID) (text string) {
 	return text
 }
 
-// confirmed is a store with agents of worker1 whose confirmation the file lacks.
-func confirmed(t *testing.T, change ...func(*Options)) *Store {
+// startConfirmed is a store with agents of worker1 whose confirmation the file lacks.
+func startConfirmed(t *testing.T, change ...func(*Options)) *Store {
 	t.Helper()
 	s := start(t, change...)
-	s.journal.rest() // keep-alives write rows
+	s.journal.pause() // keep-alives write rows
 	insert(t, s, 3)
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1700000000, agent.Active)))
 	for id := agent.ID(1); id <= 3; id++ {
@@ -35,13 +35,13 @@ func confirmed(t *testing.T, change ...func(*Options)) *Store {
 	}
 	_, _, confirm := pendingIDs(t, s, 0)
 	must(t, confirm(t.Context()))
-	if got := column(t, s, 2); got != syncReq {
+	if got := rowSyncStatus(t, s, 2); got != syncReq {
 		t.Fatal("the file says", got, "at once")
 	}
 	return s
 }
 
-func TestMarks_WhoeverReadsThemSeesTheTruth(t *testing.T) {
+func TestSyncStatus_ReadersSeeCurrentValue(t *testing.T) {
 	for name, read := range map[string]func(*Store) (Page, error){
 		"row": func(s *Store) (Page, error) { return s.AgentInfo(t.Context(), 2) },
 		"statement": func(s *Store) (Page, error) {
@@ -50,47 +50,47 @@ func TestMarks_WhoeverReadsThemSeesTheTruth(t *testing.T) {
 		"all": func(s *Store) (Page, error) { return s.SQL(t.Context(), "SELECT * FROM agent WHERE id = 2", false) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			page, err := read(confirmed(t))
+			page, err := read(startConfirmed(t))
 			if err != nil || !bytes.Contains(page.JSON, []byte(`"sync_status":"synced"`)) && !bytes.Contains(page.JSON, []byte(`"Sync_Status":"synced"`)) {
 				t.Errorf("%s, %v", page.JSON, err)
 			}
 		})
 	}
-	s := confirmed(t)
+	s := startConfirmed(t)
 	if page, err := s.SyncInfo(t.Context(), nil); err != nil || string(page.JSON) != "[]" {
 		t.Errorf("reported again: %s, %v", page.JSON, err)
 	}
 }
 
-func TestMarks_TheNextWriteOfTheRowCarriesThem(t *testing.T) {
-	s := confirmed(t)
+func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
+	s := startConfirmed(t)
 	must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // nothing to write of the mark
-	if r, _ := s.roster.get(2); !r.syncreq || r.lags || column(t, s, 2) != syncReq {
+	if r, _ := s.roster.get(2); !r.syncreq || r.syncDirty || rowSyncStatus(t, s, 2) != syncReq {
 		t.Error(r)
 	}
 	must(t, s.UpdateConnectionStatus(t.Context(), 1, "active", synced, 0))
-	if r, _ := s.roster.get(1); r.syncreq || r.lags || column(t, s, 1) != synced {
+	if r, _ := s.roster.get(1); r.syncreq || r.syncDirty || rowSyncStatus(t, s, 1) != synced {
 		t.Error(r)
 	}
-	if n := s.roster.lagging.Load(); n != 1 {
+	if n := s.roster.dirtyCount.Load(); n != 1 {
 		t.Error(n, "rows lag")
 	}
 	must(t, s.DeleteAgent(t.Context(), 3))
-	if n := s.roster.lagging.Load(); n != 0 {
+	if n := s.roster.dirtyCount.Load(); n != 0 {
 		t.Error(n, "rows lag")
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
-func TestMarks_AreInTheFileAfterAWhileAndAtTheEnd(t *testing.T) {
-	s := confirmed(t)
+func TestSyncStatus_FlushedByTimerAndClose(t *testing.T) {
+	s := startConfirmed(t)
 	must(t, s.Close())
 	s = startAt(t, s.o)
-	if got := column(t, s, 3); got != synced {
+	if got := rowSyncStatus(t, s, 3); got != synced {
 		t.Error("after the end the file says", got)
 	}
 	must(t, s.ReportAll(t.Context(), "worker1"))
-	if got := column(t, s, 3); got != synced {
+	if got := rowSyncStatus(t, s, 3); got != synced {
 		t.Error("a new session wrote", got)
 	}
 	must(t, s.Close())
@@ -101,28 +101,28 @@ func TestMarks_AreInTheFileAfterAWhileAndAtTheEnd(t *testing.T) {
 		}
 		_, _, confirm := pendingIDs(t, s, 0)
 		must(t, confirm(t.Context()))
-		time.Sleep(marksLater + time.Second) // of the bubble
+		time.Sleep(flushDelay + time.Second) // of the bubble
 		synctest.Wait()
-		if n := s.roster.lagging.Load(); n != 0 || column(t, s, 3) != synced {
-			t.Error(n, "rows lag, and the file says", column(t, s, 3))
+		if n := s.roster.dirtyCount.Load(); n != 0 || rowSyncStatus(t, s, 3) != synced {
+			t.Error(n, "rows lag, and the file says", rowSyncStatus(t, s, 3))
 		}
 	})
 }
 
-func TestMarks_AStatementThatWritesKeepsThem(t *testing.T) {
-	s := confirmed(t, func(o *Options) { o.AllowWrites = true })
+func TestSyncStatus_SurvivesSQLWrite(t *testing.T) {
+	s := startConfirmed(t, func(o *Options) { o.AllowWrites = true })
 	if _, err := s.SQL(t.Context(), "UPDATE agent SET os_arch = 'x' WHERE id = 1", true); err != nil {
 		t.Fatal(err)
 	}
 	if due, _, _ := pendingIDs(t, s, 0); len(due) != 0 {
 		t.Error("reported again:", due)
 	}
-	sameRoster(t, s)
+	checkRoster(t, s)
 }
 
 // Whichever way a statement reaches the columns in which rows lag, it sees the
 // truth; and only then are the rows written for it.
-func TestSQL_SeesTheTruth(t *testing.T) {
+func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 	const first, later = 1990000000, 1990000001
 	s := start(t, func(o *Options) { o.AllowWrites = true })
 	insert(t, s, 2)
@@ -154,21 +154,21 @@ func TestSQL_SeesTheTruth(t *testing.T) {
 		for _, at := range []int64{first - 1, first} { // the second one goes to the journal
 			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", at, agent.Active)))
 		}
-		s.journal.restTil.Store(0)
+		s.journal.pausedUntil.Store(0)
 		must(t, s.SetSyncInfo(t.Context(), fullReport(2, 2, "worker1", later, agent.Active)))
 		if !s.journal.isBehind(2) {
 			t.Fatal("the row is not behind")
 		}
 		page, err := s.SQL(t.Context(), tt.statement, false)
-		if err != nil || string(page.JSON) != tt.want || s.journal.open(time.Now().Unix()) == tt.rests {
+		if err != nil || string(page.JSON) != tt.want || s.journal.accepts(time.Now().Unix()) == tt.rests {
 			t.Errorf("%s: %s, %v; rows are written at once: %v", tt.statement, page.JSON, err, !tt.rests)
 		}
 	}
 }
 
 // A statement may drop our own tables, too.
-func TestSQL_DropsTablesOfOurs(t *testing.T) {
-	s := heard(t, func(o *Options) { o.AllowWrites, o.Master = true, true })
+func TestSQL_DropsExtensionTables(t *testing.T) {
+	s := startWithJournal(t, func(o *Options) { o.AllowWrites, o.Master = true, true })
 	must(t, s.FollowAgent(t.Context(), NewAgent{ID: 7, Name: "a"}))
 	for _, table := range []string{"t_keepalive", "t_foreseen"} {
 		if _, err := s.SQL(t.Context(), "DROP TABLE "+table, true); err != nil {
@@ -182,6 +182,6 @@ func TestSQL_DropsTablesOfOurs(t *testing.T) {
 		t.Error(s.journal.behind.Load(), "rows are behind")
 	}
 	must(t, s.FollowAgent(t.Context(), NewAgent{ID: 8, Name: "a"}))
-	sameRoster(t, s)
-	sameAfterCrash(t, s)
+	checkRoster(t, s)
+	checkCrashCopy(t, s)
 }

@@ -12,23 +12,23 @@ import (
 const (
 	condUnwritable = "agent-database-unwritable"
 
-	// calmAfter is how long no write may have found the disk full for the trouble to
+	// quietPeriod is how long no write may have found the disk full for the trouble to
 	// be over: on a full disk a small write may fit now and then.
-	calmAfter = 5 * time.Second
+	quietPeriod = 5 * time.Second
 )
 
-// trouble is whether the file can be written. It belongs to the writer.
-type trouble struct {
+// diskFull is whether the file can be written. It belongs to the writer.
+type diskFull struct {
 	failing logging.Recurring
 	last    time.Time     // when a write found no room; zero while all is well
-	calm    time.Duration // calmAfter, but in tests
+	quiet   time.Duration // calmAfter, but in tests
 	timer   *time.Timer
 	due     <-chan time.Time // when it is tried again; nil while all is well
 }
 
-// noticeTrouble says, once, that the file cannot be written. Who asked for a
+// checkDiskFull says, once, that the file cannot be written. Who asked for a
 // write is answered each time.
-func (s *Store) noticeTrouble(ran []*op, err error) {
+func (s *Store) checkDiskFull(ran []*op, err error) {
 	for _, o := range ran {
 		if err == nil && sqlitedb.IsFull(o.err) {
 			err = o.err
@@ -37,24 +37,24 @@ func (s *Store) noticeTrouble(ran []*op, err error) {
 	if !sqlitedb.IsFull(err) {
 		return
 	}
-	s.trouble.last = time.Now()
+	s.diskFull.last = time.Now()
 	text := sqlitedb.Text(err)
-	s.trouble.failing.Fail(s.log, slog.LevelError, "The agent database cannot be written.",
+	s.diskFull.failing.Fail(s.log, slog.LevelError, "The agent database cannot be written.",
 		slog.String("path", s.o.Path), slog.String("error", text))
 	s.o.Health.Raise(condUnwritable, status.Critical, "The agent database cannot be written: "+text+".",
 		"Make room on the disk of queue/db; the node goes on by itself.")
-	s.trouble.arm()
+	s.diskFull.arm()
 }
 
 // arm sets when it is tried again, unless it is set.
-func (b *trouble) arm() {
+func (b *diskFull) arm() {
 	if b.due == nil {
-		b.timer = time.NewTimer(b.calm)
+		b.timer = time.NewTimer(b.quiet)
 		b.due = b.timer.C
 	}
 }
 
-func (b *trouble) stop() {
+func (b *diskFull) stop() {
 	if b.timer != nil {
 		b.timer.Stop()
 	}
@@ -63,8 +63,8 @@ func (b *trouble) stop() {
 // probe is an operation that writes something, to know whether that is possible
 // again: perhaps nobody else has anything to write.
 func (s *Store) probe() *op {
-	s.trouble.due = nil
-	return &op{fresh: true, fn: func(t *tx) error {
+	s.diskFull.due = nil
+	return &op{needsNewTx: true, fn: func(t *tx) error {
 		return t.exec("UPDATE metadata SET value = value WHERE key = 'db_version'")
 	}}
 }
@@ -72,11 +72,11 @@ func (s *Store) probe() *op {
 // afterProbe ends the trouble when a write has succeeded and none has failed for
 // long enough.
 func (s *Store) afterProbe(probe *op) {
-	if probe.err != nil || time.Since(s.trouble.last) < s.trouble.calm {
-		s.trouble.arm()
+	if probe.err != nil || time.Since(s.diskFull.last) < s.diskFull.quiet {
+		s.diskFull.arm()
 		return
 	}
-	s.trouble.last = time.Time{}
-	s.trouble.failing.Recovered(s.log, "The agent database can be written again.")
+	s.diskFull.last = time.Time{}
+	s.diskFull.failing.Recovered(s.log, "The agent database can be written again.")
 	s.o.Health.Clear(condUnwritable)
 }
