@@ -23,7 +23,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// The files and the socket of the agent database.
+// Paths of the agent database, its socket and its backups, relative to the home.
 const (
 	databaseDir     = "queue/db"
 	databaseFile    = databaseDir + "/global.db"
@@ -31,28 +31,29 @@ const (
 	databaseBackups = "backup/db"
 )
 
-// early is the shortest time between two messages that tell a Testudo peer of
-// changes, which do not wait for the interval.
+// early is the minimum interval between two messages that push changes to a Testudo
+// peer ahead of the regular synchronisation.
 const early = time.Second
 
-// agents are the parts of a node that know agents: its own database with what
-// belongs to it, or a client of the one that the installation has.
+// agents holds the node's embedded agent database and its tasks, or the client of an
+// external wazuh-db.
 type agents struct {
 	store     *agentdb.Store   // nil when external
 	inventory *inventory.Store // nil when external
-	hints     *filetree.Tree   // watches the files that the database follows; nil when external
+	hints     *filetree.Tree   // watches client.keys and etc/shared; nil when external
 	client    *wdb.Client      // nil when embedded
-	external  *wdb.External    // over client
-	queries   service.Database // answers in the language of the socket
+	external  *wdb.External    // wraps client; nil when embedded
+	queries   service.Database // runs queries in the protocol of the database socket
 	listener  *unixsock.Listener
 	follower  *reconcile.Reconciler // nil when external
 
-	reports   *agentinfo.Master          // of a master
-	groupsOut *agentgroups.Master        // of a master
-	members   func(hash string) []string // the groups of a multigroup; nil unless this node merges
+	reports   *agentinfo.Master          // master only
+	groupsOut *agentgroups.Master        // master only
+	members   func(hash string) []string // returns the groups of a multigroup; nil unless this node writes merged.mg files
 }
 
-// database is what the exchanges want of an agent database.
+// database is the agent database, embedded or external, as the cluster's exchanges use
+// it.
 type database interface {
 	agentinfo.Source
 	agentinfo.Sink
@@ -60,7 +61,7 @@ type database interface {
 	agentgroups.Sink
 }
 
-// info is the database for agent-info; one of our own says when it has changed.
+// info adapts db for agent-info. The embedded database also signals changes.
 func (a *agents) info(db database) agentinfo.Source {
 	if a.store != nil {
 		return reported{a.store}
@@ -68,7 +69,7 @@ func (a *agents) info(db database) agentinfo.Source {
 	return db
 }
 
-// groups is the same for agent-groups.
+// groups adapts db for agent-groups. The embedded database also signals changes.
 func (a *agents) groups(db database) agentgroups.Source {
 	if a.store != nil {
 		return grouped{a.store}
@@ -76,7 +77,7 @@ func (a *agents) groups(db database) agentgroups.Source {
 	return db
 }
 
-// sink is the database for the reports of workers.
+// sink adapts db for storing the reports of workers.
 func (a *agents) sink(db database) agentinfo.Sink {
 	if a.store != nil {
 		return received{a.store, a.ready}
@@ -84,8 +85,8 @@ func (a *agents) sink(db database) agentinfo.Sink {
 	return db
 }
 
-// addAgents opens the agent database, or a client of it, and adds its tasks. They
-// come before those of the cluster, so that they end after them.
+// addAgents opens the agent database, or a client of it, and adds its tasks. They are
+// added before the cluster's tasks, so that they stop after them.
 func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	if !n.cfg.AgentDBEmbedded() {
 		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, databaseSocket), wdb.ClientOptions{})
@@ -126,7 +127,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 		Log:     n.log, Metrics: n.metrics, Health: n.board,
 	})
 	if errors.Is(err, agentdb.ErrInUse) {
-		return err // it says what to do
+		return err // the error already includes the remedy
 	} else if err != nil {
 		return fmt.Errorf("open agent database: %w", err)
 	}
@@ -139,7 +140,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	}
 	hints := filetree.Options{Items: followedFiles(), Log: n.log}
 	if cfg.Testudo.Integrity.Watch {
-		hints.Log = nil // n.tree says what is not watched
+		hints.Log = nil // n.tree already logs directories that can't be watched
 	}
 	n.agents.hints, err = filetree.Open(cfg.Home, hints)
 	if err != nil {
@@ -148,7 +149,8 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	return nil
 }
 
-// followedFiles are the synchronised files that the database follows.
+// followedFiles returns the synchronised directories from which the database takes its
+// agents and groups.
 func followedFiles() manifest.Items {
 	items := manifest.DefaultItems()
 	items.List = nil
@@ -197,7 +199,7 @@ func (n *Node) groupBuilder(o Options) *groups.Builder {
 	})
 }
 
-// masterOfAgents is the master's end of the exchanges about agents.
+// masterOfAgents builds the master's side of the exchanges agent-info and agent-groups.
 func (n *Node) masterOfAgents(db database) []member.Exchange {
 	own := n.cfg.Intervals.Master
 	n.agents.groupsOut = agentgroups.NewMaster(agentgroups.MasterConfig{
@@ -208,7 +210,7 @@ func (n *Node) masterOfAgents(db database) []member.Exchange {
 	return []member.Exchange{n.agents.reports, n.agents.groupsOut}
 }
 
-// workerOfAgents is the worker's end of them.
+// workerOfAgents builds the worker's side of the exchanges agent-info and agent-groups.
 func (n *Node) workerOfAgents(db database) []member.Exchange {
 	own := n.cfg.Intervals.Worker
 	return []member.Exchange{
@@ -221,16 +223,17 @@ func (n *Node) workerOfAgents(db database) []member.Exchange {
 	}
 }
 
-// ready says whether the database has been brought in step with the files.
+// ready reports whether the database has been reconciled with client.keys and
+// etc/shared.
 func (a *agents) ready() bool { return a.follower == nil || a.follower.Ready() }
 
-// close gives back what addAgents opened.
+// close releases the resources that addAgents opened.
 func (a *agents) close() error {
 	var errs []error
 	if a.client != nil {
 		errs = append(errs, a.client.Close())
 	}
-	if a.listener != nil { // nobody serves it when another part of the node could not be built
+	if a.listener != nil { // still open if New failed and the server never ran
 		errs = append(errs, a.listener.Close())
 	}
 	if a.hints != nil {

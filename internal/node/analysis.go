@@ -20,28 +20,28 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// eventQueue is the socket at which an analysis takes events.
+// eventQueue is the socket on which the analysis receives events.
 const eventQueue = "queue/sockets/queue"
 
 // mitreFile is the database of MITRE techniques.
 const mitreFile = "var/db/mitre.db"
 
-// analysis is the part of a node that turns events into alerts.
+// analysis holds the embedded analysis service, or the client of an external one.
 type analysis struct {
 	service *service.Service    // nil when external
 	socket  *eventsocket.Socket // nil when embedded
 	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
 
-	sightings *sightings.Worker // nil unless this is a worker whose events count over the cluster
+	sightings *sightings.Worker // nil unless this is a worker with cluster-wide correlation
 }
 
-// events takes messages for the analysis, "Q:LOCATION:TEXT".
+// events accepts messages of the form "Q:LOCATION:TEXT" for the analysis.
 type events interface {
 	Submit(ctx context.Context, message []byte) error
 }
 
-// addAnalysis adds the analysis of events. Its task comes before the tasks that
-// send it events, so that it ends after them.
+// addAnalysis adds the analysis of events. Its task is added before the tasks that send
+// it events, so that it stops after them.
 func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	if !n.cfg.AnalysisEmbedded() {
 		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log)
@@ -82,10 +82,11 @@ func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 	return &cfg.Analysis, config.Error(problems)
 }
 
-// ruleDirs are the directories in which rules, decoders and lists usually are.
+// ruleDirs are the usual directories of rules, decoders and lists.
 var ruleDirs = []string{"etc/decoders/", "etc/lists/", "etc/rules/", "ruleset/decoders/", "ruleset/rules/"}
 
-// ruleFiles are ossec.conf and ruleDirs. Changes elsewhere are found by looking.
+// ruleFiles returns the files to watch for ruleset changes: ossec.conf and ruleDirs.
+// The analysis finds changes in other places by polling.
 func ruleFiles() manifest.Items {
 	items := manifest.Items{List: []manifest.Item{{Key: "etc/", Files: []string{filepath.Base(config.ConfPath)}}}}
 	for _, dir := range ruleDirs {
@@ -94,7 +95,7 @@ func ruleFiles() manifest.Items {
 	return items
 }
 
-// labels returns the labels that alerts show.
+// labels returns the cache of agent labels for alerts.
 func (n *Node) labels() *label.Cache {
 	set := &n.cfg.Analysis
 	o := label.Options{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: n.log}
@@ -107,7 +108,8 @@ func (n *Node) labels() *label.Cache {
 // techniquesTime bounds the wait for MITRE data at the start.
 const techniquesTime = 10 * time.Second
 
-// techniques returns the MITRE data that alerts show, nil without any.
+// techniques loads the MITRE data for alerts. It returns nil if the data isn't
+// available.
 func (n *Node) techniques(ctx context.Context) alert.Techniques {
 	ctx, cancel := context.WithTimeout(ctx, techniquesTime)
 	defer cancel()
@@ -124,7 +126,8 @@ func (n *Node) techniques(ctx context.Context) alert.Techniques {
 	return techniques
 }
 
-// events returns the analysis of this node, wherever it runs.
+// events returns the destination of this node's events: the embedded or the external
+// analysis.
 func (n *Node) events() events {
 	if n.analysis.socket != nil {
 		return n.analysis.socket
@@ -132,7 +135,7 @@ func (n *Node) events() events {
 	return n.analysis.service
 }
 
-// close ends what addAnalysis opened.
+// close releases the resources that addAnalysis opened.
 func (a *analysis) close() (err error) {
 	if a.socket != nil {
 		err = a.socket.Close()

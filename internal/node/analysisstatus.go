@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// AnalysisStatus is the service that turns events into alerts.
+// AnalysisStatus is the snapshot of the embedded analysis.
 type AnalysisStatus struct {
 	Service string       `json:"service"` // always "embedded"
 	Running bool         `json:"running"` // false while the ruleset is broken
@@ -22,15 +22,15 @@ type AnalysisStatus struct {
 	sightings map[string]uint64 // by result; nil unless this node sends any
 }
 
-// EventStatus is what the embedded analysis has done since its start.
+// EventStatus holds the counters of the embedded analysis since its start.
 type EventStatus struct {
 	Rules    int        `json:"rules"`
 	Loaded   *time.Time `json:"rules_loaded,omitempty"`
 	Received uint64     `json:"received"`
 	Analysed uint64     `json:"analysed"`
-	Alerts   uint64     `json:"alerts"`  // in the log files
-	Lost     uint64     `json:"lost"`    // records that log files had no room for
-	Waiting  int        `json:"waiting"` // now
+	Alerts   uint64     `json:"alerts"`  // written to the log files
+	Lost     uint64     `json:"lost"`    // records dropped because a log file couldn't be written
+	Waiting  int        `json:"waiting"` // events currently queued
 }
 
 func (n *Node) publishAnalysis() {

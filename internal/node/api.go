@@ -22,35 +22,35 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// localSocket is where local programs ask the node.
+// localSocket is the path of the socket for local programs, relative to the home.
 const localSocket = home.QueueDir + "/" + home.Socket
 
-// patience is how much longer than a daemon of the master may take a worker waits
-// for the answer.
+// patience is the margin that a worker adds to the master's timeout when it waits for
+// the answer of a daemon on the master.
 const patience = time.Minute
 
-// api is what answers local programs, and the requests that other nodes pass on.
+// api holds the components that answer local programs and requests from other nodes.
 type api struct {
 	commands localsock.Commands
 	listener *unixsock.Listener // nil before addAPI
 	server   *localsock.Server  // nil before addAPI
-	requests requests           // nil before its end is made
-	nodes    *nodeinfo.Master   // of a master
-	daemons  *sendsync.Worker   // of a worker: asks daemons of the master
-	keys     *sendsync.Watch    // of a worker: asks the master for agents' keys
+	requests requests           // nil until masterOfAPI or workerOfAPI has run
+	nodes    *nodeinfo.Master   // master only
+	daemons  *sendsync.Worker   // worker only: sends requests to the master's daemons
+	keys     *sendsync.Watch    // worker only: sends enrolment requests to the master
 
 	manager    *managerapi.API
 	execSocket *unixsock.Listener // nil unless the node stands in for wazuh-execd
 }
 
-// requests is this node's end of the distributed API.
+// requests is this node's side of the distributed API.
 type requests interface {
 	Status() dapi.Status
 	Close()
 }
 
-// masterOfAPI makes the master's end of what local programs ask for. members is
-// called only when the node runs.
+// masterOfAPI builds the master's handlers for local programs and returns their
+// exchanges. members is called only while the node runs.
 func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Member) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewMaster(nodeinfo.MasterConfig{
@@ -87,7 +87,8 @@ func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Memb
 	return []member.Exchange{info, requests, daemons}, nil
 }
 
-// workerOfAPI makes the worker's end of it.
+// workerOfAPI builds a worker's handlers for local programs and returns their
+// exchanges.
 func (n *Node) workerOfAPI(connected func() bool) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(n.tree), Items: cfg.Items})
@@ -111,7 +112,7 @@ func (n *Node) workerOfAPI(connected func() bool) ([]member.Exchange, error) {
 	return []member.Exchange{info, requests, daemons}, nil
 }
 
-// requestsConfig is what both ends of the distributed API need.
+// requestsConfig returns the configuration of the distributed API for either role.
 func (n *Node) requestsConfig() dapi.Config {
 	set := n.cfg.Testudo.Requests
 	return dapi.Config{
@@ -122,7 +123,7 @@ func (n *Node) requestsConfig() dapi.Config {
 	}
 }
 
-// names lists the nodes of a cluster, the master first.
+// names returns the names of the master and the workers, in that order.
 func names(master string, workers []member.Member) []string {
 	list := append(make([]string, 0, 1+len(workers)), master)
 	for _, w := range workers {
@@ -131,11 +132,11 @@ func names(master string, workers []member.Member) []string {
 	return list
 }
 
-// addAPI opens the socket of local programs, which can ask as soon as the node
-// runs. It comes after the cluster's tasks, so that it ends before them.
+// addAPI opens the socket for local programs. Its task is added after the cluster's
+// tasks, so that it stops before them.
 func (n *Node) addAPI(o Options) error {
 	set := n.cfg.Testudo.Local
-	section, err := n.clusterSection().JSON() // which does not change while the node runs
+	section, err := n.clusterSection().JSON() // constant while the node runs
 	if err != nil {
 		return fmt.Errorf("serve local programs: %w", err)
 	}
@@ -157,7 +158,7 @@ func (n *Node) addAPI(o Options) error {
 	return nil
 }
 
-// close ends what still runs, and gives back what addAPI opened.
+// close ends the running requests and closes the sockets that addAPI opened.
 func (a *api) close() error {
 	if a.requests != nil {
 		a.requests.Close()
@@ -171,8 +172,8 @@ func (a *api) close() error {
 	return a.listener.Close()
 }
 
-// activeAgents counts agents from memory, also where the database is another
-// program's.
+// activeAgents returns an in-memory count of active agents. For an external database it
+// adds a task that counts periodically.
 func (n *Node) activeAgents() nodeinfo.Agents {
 	if n.agents.store != nil {
 		return n.agents.store
@@ -182,7 +183,7 @@ func (n *Node) activeAgents() nodeinfo.Agents {
 	return tally
 }
 
-// eachNode tells to which node agents report.
+// eachNode returns a function that looks up the node to which each agent reports.
 func (n *Node) eachNode() eachNode {
 	if n.agents.store != nil {
 		return n.agents.store.EachNode
@@ -192,7 +193,7 @@ func (n *Node) eachNode() eachNode {
 
 type eachNode func(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
 
-// agentNodes is that for the distributed API.
+// agentNodes adapts an eachNode function to dapi.Agents.
 type agentNodes struct{ each eachNode }
 
 // NodesOf implements dapi.Agents.

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// asker asks a node as a local program does.
+// asker returns a function that sends a command to a node's local socket.
 func asker(t *testing.T, c *config.Config) func(command, payload string) (string, error) {
 	path := filepath.Join(c.Home, localSocket)
 	return func(command, payload string) (string, error) {
@@ -21,8 +21,8 @@ func asker(t *testing.T, c *config.Config) func(command, payload string) (string
 	}
 }
 
-// Local programs ask a master and its worker; before the worker has its master it
-// says so.
+// Local programs can query a master and its worker. Until the worker is connected, it
+// answers with the error NotConnected.
 func TestLocalPrograms(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -54,7 +54,7 @@ func TestLocalPrograms(t *testing.T) {
 		ask     func(string, string) (string, error)
 		command string
 		payload string
-		want    []string // parts of the answer
+		want    []string // substrings of the answer
 		code    fault.Code
 	}{
 		{"configuration of the master", master, "get_config", "", []string{`"node_name": "m"`, strings.Repeat("k", 32), `"disabled": false`}, 0},
@@ -84,7 +84,7 @@ func TestLocalPrograms(t *testing.T) {
 	}
 }
 
-// /status shows how the local socket is used.
+// /status shows the counters of the local socket.
 func TestStatus_LocalSocket(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -101,8 +101,7 @@ func TestStatus_LocalSocket(t *testing.T) {
 	}
 }
 
-// A worker without a master says, wherever it is asked, that agents get no keys
-// there.
+// A worker without a master reports in both /status and t_why that agents can't enrol.
 func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()

@@ -15,13 +15,14 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// apiRequest returns a request of the distributed API about agents.
+// apiRequest returns a distributed API request for a function of the module
+// wazuh.agent.
 func apiRequest(function, kind, args string) string {
 	return fmt.Sprintf(`{"f": {"__callable__": {"__name__": %q, "__module__": "wazuh.agent", "__qualname__": %[1]q, "__type__": "function"}},`+
 		` "f_kwargs": %s, "request_type": %q}`, function, args, kind)
 }
 
-// eventually waits until something holds.
+// eventually polls holds until it returns true, and fails the test after a minute.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -33,9 +34,9 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// A worker is asked to make a group, to put its agent into it and to restart the
-// agent: the first two the master does, and the worker gets files and groups from
-// there; the message for the agent the worker sends itself.
+// A worker receives requests to create a group, assign an agent to it and restart the
+// agent. The master runs the first two and synchronises the results to the worker. The
+// worker sends the restart message itself.
 func TestChanges_AskedOnAWorker(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -54,7 +55,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	version, name := "Wazuh v4.7.5", "w1"
 	status, sync, conf := string(agent.Active), "syncreq", "synced"
 	eventually(t, "the master knows that the agent reports to the worker", func() bool {
-		// The agent comes with its key; until then there is nothing to update.
+		// The update does nothing until the agent's key has created its row.
 		err := worker.agents.store.UpdateData(t.Context(), agentdb.Data{
 			ID: 1, Version: &version, NodeName: &name, ConnectionStatus: &status, SyncStatus: &sync, GroupConfigStatus: &conf,
 		})

@@ -10,13 +10,14 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// Check returns what would keep a node with a valid configuration from starting, or
-// from its work. It changes nothing. "node -t", doctor and the API's validation all ask it.
+// Check returns the problems that would keep a node with a valid configuration from
+// starting or working. It changes nothing. `node -t`, doctor and the API's validation
+// all use it.
 //
-// Root checks with the rights of the account that the node would become, unless
-// stayRoot is set. Ports and sockets of a node that runs in the home are fine.
+// If the caller is root, Check uses the rights of the node's account unless stayRoot is
+// set. Ports and sockets that a running node of this home holds aren't reported.
 func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Problem {
-	own := *cfg // which services are external is the node's to decide
+	own := *cfg // a copy, because the check may switch services to external
 	c := newStartCheck(&own)
 	if cfg.Cluster.Disabled {
 		c.add(config.SeverityError, "cluster.disabled", "", "the cluster is disabled, so no node starts; "+EnableHint(cfg))
@@ -47,13 +48,13 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
 	}
 	if c.running {
-		c.ports(ctx) // the account may not see which ports its node has
+		c.ports(ctx) // as root: the account may be unable to inspect the running node
 	}
-	c.database(ctx) // the file may be root's until the start hands it over
+	c.database(ctx) // as root: the file may belong to root until the node's start changes its owner
 	return c.problems
 }
 
-// EnableHint says how to enable a disabled cluster.
+// EnableHint returns advice on how to enable a disabled cluster.
 func EnableHint(cfg *config.Config) string {
 	if !cfg.Cluster.Present {
 		return "the file has no section <cluster>: add one"
@@ -66,21 +67,22 @@ func (n *Node) checkConf(ctx context.Context, text []byte) []config.Problem {
 	options := loadOptions(n.cfg)
 	options.ConfFile, options.ConfText = "", text
 	cfg, problems := config.Load(options)
-	// An installation's start script leaves the daemon of a disabled cluster out.
+	// A disabled cluster is fine in a Wazuh installation: its start script skips the
+	// cluster daemon.
 	if config.HasErrors(problems) || cfg.Cluster.Disabled && home.StartedAs(cfg.Home) == home.Daemon {
 		return problems
 	}
 	return append(problems, Check(ctx, cfg, true)...)
 }
 
-// startCheck collects what would keep a part of the node from starting.
+// startCheck holds the state of one call to Check.
 type startCheck struct {
 	cfg       *config.Config
 	running   bool // a node runs in the home
-	pid       int  // of that node; 0 if unknown
-	dropsRoot bool // the node would start as root and become the account
+	pid       int  // the pid of that node; 0 if unknown
+	dropsRoot bool // the node would start as root and switch to its account
 
-	unwritable []string // reported paths
+	unwritable []string // paths already reported as unwritable
 	problems   []config.Problem
 }
 
@@ -90,8 +92,8 @@ func newStartCheck(cfg *config.Config) *startCheck {
 	return c
 }
 
-// add reports a problem at the line of a setting. If no line sets it, the problem is
-// that of file, or else of ossec.conf.
+// add reports a problem at the line that sets the setting. If no line does, it reports
+// the problem against file, or against ossec.conf if file is empty.
 func (c *startCheck) add(severity config.Severity, setting, file, text string) {
 	p := config.Problem{Severity: severity, Path: setting, Text: text}
 	if p.File, p.Line = c.cfg.Source(setting); p.Line == 0 {

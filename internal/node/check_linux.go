@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// holdsPort returns whether a process listens on a port. It returns true if this
-// user may not look at the process.
+// holdsPort reports whether a process listens on a port. It returns true if this user
+// may not inspect the process.
 func holdsPort(pid int, protocol string, port int) bool {
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	files, err := os.ReadDir(dir + "fd")
@@ -37,13 +37,14 @@ func holdsPort(pid int, protocol string, port int) bool {
 	return false
 }
 
-// runAs runs f on a thread with the rights of an account, so that the kernel judges
-// files and ports as it will for the node. The caller is root, and stays root.
+// runAs runs f on a thread with the given user and group, so that the kernel checks
+// access to files and ports as it will for the node. The caller must be root; its own
+// rights don't change.
 func runAs(uid, gid int, f func()) error {
 	done := make(chan error)
 	go func() {
 		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
-		// The wrappers of these calls would change all threads.
+		// These are raw system calls, because Go's wrappers would change all threads.
 		const keep = ^uintptr(0)
 		for _, call := range [][4]uintptr{
 			{unix.SYS_SETGROUPS}, {unix.SYS_SETRESGID, keep, uintptr(gid), keep}, {unix.SYS_SETRESUID, keep, uintptr(uid), keep},

@@ -2,10 +2,11 @@
 
 package node
 
-// holdsPort returns true: only Linux shows which process has a port.
+// holdsPort always returns true, because finding the owner of a port needs Linux's
+// /proc.
 func holdsPort(int, string, int) bool { return true }
 
-// runAs runs f with the caller's rights: only Linux has rights for each thread.
+// runAs runs f with the caller's rights, because only Linux has per-thread credentials.
 func runAs(_, _ int, f func()) error {
 	f()
 	return nil

@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// checkEnrolment is Check for a node that opens no other port and has no ruleset.
+// checkEnrolment runs Check with the cluster port, the metrics and the analysis
+// switched off.
 func checkEnrolment(t *testing.T, c *config.Config) []config.Problem {
 	c.Cluster.Role, c.Testudo.Metrics.Address, c.Testudo.Services.Analysis = config.Worker, "", config.External
 	return Check(t.Context(), c, true)
@@ -32,7 +33,7 @@ func TestCheckEnrolment(t *testing.T) {
 	put("etc/other.key", "no key")
 	for name, test := range map[string]struct {
 		change func(*config.Config)
-		want   string // file:line: severity: setting: the beginning of the text
+		want   string // a prefix of "file:line: severity: setting: text"
 	}{
 		"all is well":        {func(*config.Config) {}, ""},
 		"nobody enrols":      {func(c *config.Config) { c.Auth.Present, c.Auth.Port = false, used }, ""},
@@ -83,7 +84,7 @@ func TestCheckEnrolment(t *testing.T) {
 	}
 }
 
-// The line that names a file is told, where there is one.
+// A problem with a file is reported at the line of ossec.conf that names the file.
 func TestCheckEnrolment_Line(t *testing.T) {
 	dir := shortdir.New(t)
 	if err := os.MkdirAll(filepath.Join(dir, "etc"), 0o770); err != nil {

@@ -24,7 +24,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// writtenPaths returns what a node can't work without writing, parents first.
+// writtenPaths returns the paths that a node must be able to write, parents first.
 // Directories end in a slash.
 func writtenPaths(cfg *config.Config) []string {
 	paths := []string{"logs/", "logs/cluster.log", home.RunDir + "/", home.LockPath, home.QueueDir + "/", databaseDir + "/", stateFile}
@@ -46,7 +46,7 @@ func writtenPaths(cfg *config.Config) []string {
 	return paths
 }
 
-// analysisPaths is writtenPaths for the analysis.
+// analysisPaths returns the paths that the embedded analysis must be able to write.
 func analysisPaths(a *config.Analysis) []string {
 	paths := []string{"stats/", "queue/fts/", "queue/fts/fts-queue"}
 	for _, kind := range []string{"alerts", "archives", "firewall"} {
@@ -62,8 +62,9 @@ func analysisPaths(a *config.Analysis) []string {
 	return paths
 }
 
-// isHandedOver returns whether a start as root gives this file to the account. It does so
-// with root's files, except those of the analysis.
+// isHandedOver reports whether a node that starts as root will change this file's owner
+// to its account. It does that for regular files owned by root, except the analysis's
+// files.
 func (c *startCheck) isHandedOver(name string) bool {
 	var stat unix.Stat_t
 	return c.dropsRoot && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
@@ -71,8 +72,8 @@ func (c *startCheck) isHandedOver(name string) bool {
 		!strings.HasSuffix(name, "/") && !slices.Contains(analysisPaths(&c.cfg.Analysis), name)
 }
 
-// files checks that the node may write where it has to. Other directories of the home
-// that it can't write are warnings.
+// files reports an error for each required path that the node can't write, and a
+// warning for the other directories of the home.
 func (c *startCheck) files() {
 	needed := writtenPaths(c.cfg)
 	paths := slices.Clone(needed)
@@ -98,11 +99,11 @@ func (c *startCheck) files() {
 	}
 }
 
-// synchronisedDirectories checks that the start can list them.
+// synchronisedDirectories checks that the node can list the synchronised directories.
 func (c *startCheck) synchronisedDirectories() {
 	for _, item := range c.cfg.Items.List {
 		top := item.Dir()
-		_ = fs.WalkDir(os.DirFS(c.cfg.Home), top, func(name string, entry fs.DirEntry, err error) error { // it returns no error
+		_ = fs.WalkDir(os.DirFS(c.cfg.Home), top, func(name string, entry fs.DirEntry, err error) error { // the callback never returns an error
 			if errors.Is(err, fs.ErrPermission) && !c.isUnwritable(name) {
 				c.add(config.SeverityError, "files", name, fmt.Sprintf("user %d can't read the directory; %s", os.Geteuid(), ownerAdvice))
 				c.unwritable = append(c.unwritable, name+"/")
@@ -117,12 +118,12 @@ func (c *startCheck) synchronisedDirectories() {
 
 const ownerAdvice = "give it to the account that runs the node (chown, chmod)"
 
-// isUnwritable returns whether a path or a directory above it has been reported.
+// isUnwritable reports whether a path or one of its parents has already been reported.
 func (c *startCheck) isUnwritable(name string) bool {
 	return slices.ContainsFunc(c.unwritable, func(reported string) bool { return strings.HasPrefix(name, reported) })
 }
 
-// mayWrite returns why the node couldn't write a file or directory, or make it.
+// mayWrite returns an error if the node couldn't write or create a file or directory.
 func (c *startCheck) mayWrite(path string, isDir bool) error {
 	info, err := os.Stat(path)
 	switch {
@@ -132,7 +133,7 @@ func (c *startCheck) mayWrite(path string, isDir bool) error {
 		}
 		isHomeDirectory := slices.ContainsFunc(home.Directories(), func(d home.Directory) bool { return filepath.Join(c.cfg.Home, d.Path) == path })
 		if c.dropsRoot && isHomeDirectory {
-			return nil // root makes it
+			return nil // the node creates it while it is still root
 		}
 		return c.mayWrite(filepath.Dir(path), true)
 	case err != nil:
@@ -182,7 +183,7 @@ func (c *startCheck) sockets() {
 			if !c.running {
 				c.add(config.SeverityError, "sockets", s.name, err.Error()+orLeave(s.service))
 			}
-		case errors.Is(err, unixsock.ErrNotSocket) && s.name == localSocket: // the start empties its directory
+		case errors.Is(err, unixsock.ErrNotSocket) && s.name == localSocket: // a starting node empties this directory
 		default:
 			c.add(config.SeverityError, "sockets", s.name, err.Error())
 		}
@@ -190,7 +191,7 @@ func (c *startCheck) sockets() {
 }
 
 // database checks the agent database, unless a node has it open. The database of file
-// states needs no check: the start replaces an unusable one.
+// states needs no check, because a starting node replaces it if it is unusable.
 func (c *startCheck) database(ctx context.Context) {
 	if c.running || !c.cfg.AgentDBEmbedded() || c.isUnwritable(databaseFile) {
 		return
@@ -200,7 +201,8 @@ func (c *startCheck) database(ctx context.Context) {
 	}
 }
 
-// otherFiles warns of files without which the node starts, but fails some requests.
+// otherFiles warns about files that the node doesn't need to start, but that some
+// requests need.
 func (c *startCheck) otherFiles() {
 	if _, err := config.ReadAPIConf(c.cfg.Home); err != nil {
 		c.add(config.SeverityWarning, "api", config.APIConfPath, "requests to change the configuration will fail: "+err.Error())
@@ -212,8 +214,8 @@ func (c *startCheck) otherFiles() {
 	}
 }
 
-// agentFiles warns of a broken client.keys or agent.conf. The node starts, but doesn't
-// pass them on.
+// agentFiles warns about a broken client.keys or agent.conf. The node starts with such
+// a file, but doesn't distribute it.
 func (c *startCheck) agentFiles() {
 	skipped, err := nodekeys.Each(c.cfg.Home, func(agent.Key) {})
 	if line, ok := errors.AsType[agent.LineError](err); ok {

@@ -18,7 +18,7 @@ import (
 type wantedPort struct {
 	setting  string
 	protocol string // "tcp" or "udp"
-	family   string // "4", or "" for both
+	family   string // "4" for IPv4 only, "" for IPv4 and IPv6
 	address  string
 	service  string // the setting that leaves the port to another program, if any
 }
@@ -62,10 +62,11 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 	return ports
 }
 
-// addressSettings names the setting of a port's address, where that is another one.
+// addressSettings maps the setting of a port to the setting of its address, if the two
+// are separate.
 var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address"}
 
-// ports opens and closes each port. A port that the running node holds is fine.
+// ports tries to open each port. A port that the running node holds isn't reported.
 func (c *startCheck) ports(ctx context.Context) {
 	ports := wantedPorts(c.cfg)
 	for i, p := range ports {
@@ -84,7 +85,7 @@ func (c *startCheck) ports(ctx context.Context) {
 				c.add(severity, p.setting, "", name+" is in use by another program; end that program or choose another port"+orLeave(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
-			if !c.running || c.pid == os.Getpid() { // a service manager may give the node a capability that we lack
+			if !c.running || c.pid == os.Getpid() { // a service manager may have given the running node a capability that this process lacks
 				c.add(severity, p.setting, "", name+" needs root or CAP_NET_BIND_SERVICE; start the node with -r or through its systemd unit, or choose a port above 1023")
 			}
 		default:
@@ -93,7 +94,7 @@ func (c *startCheck) ports(ctx context.Context) {
 	}
 }
 
-// orLeave returns the advice to leave a service to the program that has its port or socket.
+// orLeave returns a suffix for a message that suggests setting a service to external.
 func orLeave(service string) string {
 	if service == "" {
 		return ""
@@ -102,12 +103,12 @@ func orLeave(service string) string {
 }
 
 func (p wantedPort) split() (host string, port int) {
-	host, number, _ := net.SplitHostPort(p.address) // config has checked the form
+	host, number, _ := net.SplitHostPort(p.address) // package config has validated the address
 	port, _ = strconv.Atoi(number)
 	return host, port
 }
 
-// overlaps returns whether the two ports can't be open together.
+// overlaps reports whether the two ports can't be open at the same time.
 func (p wantedPort) overlaps(other wantedPort) bool {
 	covers := func(a, b wantedPort) bool {
 		hostA, _ := a.split()

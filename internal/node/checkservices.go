@@ -19,8 +19,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// enrolment checks what the port for enrolment needs: certificate, key, certificate
-// authority, ciphers and password.
+// enrolment checks the certificate, key, certificate authority, ciphers and password of
+// the enrolment port.
 func (c *startCheck) enrolment() {
 	if c.cfg.EnrolmentEmbedded() && c.cfg.Auth.RemoteEnrollment {
 		c.certificates(time.Now())
@@ -72,7 +72,7 @@ func (c *startCheck) password() {
 	if warning := enrolport.PasswordWarning(password); warning != "" {
 		c.add(config.SeverityWarning, "auth.use_password", "", warning)
 	}
-	if errors.Is(err, fs.ErrNotExist) { // the start makes one
+	if errors.Is(err, fs.ErrNotExist) { // a starting node creates the file
 		err = c.mayWrite(filepath.Join(c.cfg.Home, enrolport.PasswordPath), false)
 	}
 	if err == nil {
@@ -85,8 +85,9 @@ func (c *startCheck) password() {
 	c.problems = append(c.problems, p)
 }
 
-// isClusterOnly reports whether the home has neither a <remote> nor installed decoders,
-// like those of versions that analysed no events. Its node gets ready without a ruleset.
+// isClusterOnly reports whether the home has neither a <remote> section nor decoders,
+// like the homes of Testudo versions without an analysis. Such a node becomes ready
+// without a ruleset.
 func (c *startCheck) isClusterOnly() bool {
 	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, "ruleset/decoders"))
 	return len(decoders) == 0 && c.cfg.Remote.Secure == nil && len(c.cfg.Remote.Syslog) == 0
@@ -102,7 +103,7 @@ func (c *startCheck) ruleset() {
 		if p.Warning || p.File == "" && c.isClusterOnly() {
 			severity = config.SeverityWarning
 		}
-		file := cmp.Or(p.File, config.ConfPath) // a ruleset without files is named there
+		file := cmp.Or(p.File, config.ConfPath) // a problem without a file belongs to <ruleset> in ossec.conf
 		if !filepath.IsAbs(file) {
 			file = filepath.Join(c.cfg.Home, file)
 		}

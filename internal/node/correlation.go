@@ -7,12 +7,13 @@ import (
 	"testudo/internal/cluster/sightings"
 )
 
-// countsOverCluster returns whether this node takes part in correlation over all nodes.
+// countsOverCluster reports whether this node takes part in cluster-wide correlation.
 func (n *Node) countsOverCluster() bool {
 	return n.cfg.Testudo.Correlation.Cluster && n.cfg.AnalysisEmbedded()
 }
 
-// masterOfSightings returns the exchange in which a master gets the events to count.
+// masterOfSightings returns the exchange in which the master receives its workers'
+// events for cluster-wide correlation, if that is enabled.
 func (n *Node) masterOfSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
@@ -22,7 +23,8 @@ func (n *Node) masterOfSightings() []member.Exchange {
 	})}
 }
 
-// workerOfSightings returns the worker's end. It comes before addAnalysis.
+// workerOfSightings returns the worker's side of that exchange. It must be called
+// before addAnalysis.
 func (n *Node) workerOfSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil

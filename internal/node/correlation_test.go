@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Eight failed logins, two at each of four nodes, are one attack.
+// Eight failed logins, two at each of four nodes, trigger one frequency rule.
 func TestCorrelation_OverFourNodes(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()

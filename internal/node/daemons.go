@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// Daemons returns the daemons of an installation whose work a node does with this
-// configuration, home.Daemon first.
+// Daemons returns the Wazuh daemons that a node with this configuration replaces,
+// starting with home.Daemon.
 func Daemons(cfg *config.Config) []string {
 	daemons := []string{home.Daemon}
 	if cfg.AgentDBEmbedded() {
@@ -30,17 +30,19 @@ func Daemons(cfg *config.Config) []string {
 	return daemons
 }
 
-// daemonsWithPIDFile returns the daemons that the control script is to leave alone. An
-// installed wazuh-monitord isn't one: it also compresses old logs, and the node doesn't.
+// daemonsWithPIDFile returns the daemons for which the node writes pid files, which
+// keeps Wazuh's control script from starting them. An installed wazuh-monitord is left
+// out, because it also compresses old logs and the node doesn't.
 func (n *Node) daemonsWithPIDFile() []string {
 	installed := managerapi.Daemons{Dir: n.cfg.Home}.Installed
 	daemons := slices.DeleteFunc(Daemons(n.cfg), func(d string) bool { return d == home.MonitorDaemon && installed(d) })
 	return append(daemons, n.standIns...)
 }
 
-// missingDaemons returns the daemons that the original's API demands and the home doesn't
-// have. The node writes their pid files, so that the API works. An installed daemon gets
-// none: the control script would not start it.
+// missingDaemons returns the daemons that Wazuh's API requires and that aren't
+// installed in the home. The node writes pid files for them, so that the API works. An
+// installed daemon gets no pid file, because the control script would then not start
+// it.
 func (n *Node) missingDaemons() []string {
 	if !n.cfg.AgentDBEmbedded() {
 		return nil
@@ -52,8 +54,8 @@ func (n *Node) missingDaemons() []string {
 	return slices.DeleteFunc(demanded, managerapi.Daemons{Dir: n.cfg.Home}.Installed)
 }
 
-// starting returns whether this process does the work of a daemon, but not yet: the
-// ruleset may be broken.
+// starting reports whether the embedded replacement of a daemon isn't working yet, for
+// example because the ruleset is broken.
 func (n *Node) starting(daemon string) bool {
 	return daemon == home.ListenerDaemon && !n.line.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready()
 }

@@ -25,26 +25,26 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// enroller is what gives agents their keys, where that is done by the node
-// itself. A master decides, a worker has its master do so (docs/enrolment.md).
+// enroller holds the components of embedded enrolment. A master issues keys itself; a
+// worker forwards requests to its master (docs/enrolment.md).
 type enroller struct {
-	keys   *keystore.Store   // of a master
-	master *registrar.Master // of a master
-	worker *registrar.Worker // of a worker
-	local  *keystore.Local   // of a worker
+	keys   *keystore.Store   // master only
+	master *registrar.Master // master only
+	worker *registrar.Worker // worker only
+	local  *keystore.Local   // worker only
 	socket *registrar.Socket
-	port   *enrolport.Server // nil also where nobody enrols from elsewhere
+	port   *enrolport.Server // nil if remote enrolment is disabled
 }
 
-// authd is the name under which workers ask for keys.
+// authd is the daemon name to which workers address enrolment requests.
 const authd = "authd"
 
-// keysRemoved says whether agents have no keys because they were removed as they
-// should be.
+// keysRemoved reports whether client.keys is empty because all agents were removed on
+// purpose.
 func (e *enroller) keysRemoved() bool { return e.keys != nil && e.keys.Emptied() }
 
-// addKeys makes the part of a master that decides. It comes before the cluster,
-// whose workers ask it.
+// addKeys opens a master's key store and builds its registrar. It must be called before
+// addMaster, because workers send their requests to the registrar.
 func (n *Node) addKeys(o Options) (err error) {
 	if !n.cfg.EnrolmentEmbedded() {
 		return nil
@@ -67,8 +67,8 @@ func (n *Node) addKeys(o Options) (err error) {
 	return nil
 }
 
-// embedded are the daemons in this process that workers ask, with the features
-// that go with them.
+// embedded returns the enrolment handler for workers' requests and the session feature
+// that announces it. Both are nil unless this is a master with embedded enrolment.
 func (e *enroller) embedded() (daemons map[string]sendsync.Embedded, features []string) {
 	if e.master == nil {
 		return nil, nil
@@ -76,8 +76,8 @@ func (e *enroller) embedded() (daemons map[string]sendsync.Embedded, features []
 	return map[string]sendsync.Embedded{authd: e.master.AnswerWorker}, []string{session.FeatureEnrol}
 }
 
-// addForwarding makes the part of a worker that asks the master. It comes after
-// the cluster, through which it asks until its end.
+// addForwarding builds a worker's registrar, which forwards requests to the master. Its
+// task is added after the cluster's, so that the connection outlives it.
 func (n *Node) addForwarding() {
 	if !n.cfg.EnrolmentEmbedded() {
 		return
@@ -94,8 +94,8 @@ func (n *Node) addForwarding() {
 	n.group.Add("enrolment", n.enrol.worker.Run)
 }
 
-// expected gives the agents that have got a key here which the master's file may
-// not have yet.
+// expected returns the agents that enrolled at this worker and may still be missing
+// from the master's client.keys.
 func (e *enroller) expected() map[agent.ID]bool {
 	if e.local == nil {
 		return nil
@@ -103,12 +103,12 @@ func (e *enroller) expected() map[agent.ID]bool {
 	return e.local.Expected()
 }
 
-// ahead tells whether client.keys is the master's with new keys added.
+// ahead reports whether this worker's client.keys is the master's file plus newly
+// enrolled keys.
 func (e *enroller) ahead() bool { return e.local != nil && e.local.Ahead() }
 
-// keepNewKeys puts keys that were learnt back when a client.keys comes that is
-// older than they are. It hears of that where the node watches the file, and
-// looks each second elsewhere.
+// keepNewKeys restores newly enrolled keys when an older client.keys arrives from the
+// master. It uses the file watch if the node has one, and otherwise polls every second.
 func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 	changed := make(chan struct{}, 1)
 	if n.agents.hints == nil {
@@ -126,8 +126,8 @@ func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 	return err
 }
 
-// addEnrolment opens the local socket and the port. It comes after all that they
-// need, so that they end before it.
+// addEnrolment opens the enrolment socket and port. Their tasks are added after the
+// components that they use, so that they stop first.
 func (n *Node) addEnrolment(ctx context.Context, o Options) (err error) {
 	if !n.cfg.EnrolmentEmbedded() {
 		return nil
@@ -162,7 +162,8 @@ func (e *enroller) answer(ctx context.Context, message []byte) []byte {
 	return e.master.Answer(ctx, message)
 }
 
-// enrolHint is what can be done about an error of the start, behind a semicolon.
+// enrolHint returns a suffix with advice for an error that keeps enrolment from
+// starting, or "".
 func (n *Node) enrolHint(err error) string {
 	switch _, missing := os.Stat(certificate.Path(n.cfg.Home, n.cfg.Auth.Certificate)); {
 	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, unixsock.ErrInUse):
@@ -173,7 +174,8 @@ func (n *Node) enrolHint(err error) string {
 	return ""
 }
 
-// portOf is what the configuration says of the port.
+// portOf returns the settings of the enrolment port that come from the configuration
+// files.
 func portOf(cfg *config.Config) enrolport.Config {
 	auth, set := &cfg.Auth, cfg.Testudo.Enrolment
 	c := enrolport.Config{
@@ -189,12 +191,13 @@ func portOf(cfg *config.Config) enrolport.Config {
 		c.Addresses = []string{set.Address}
 	}
 	if set.RatePerAddress == 0 {
-		c.Rate = -1 // no bound
+		c.Rate = -1 // unlimited
 	}
 	return c
 }
 
-// portConfig is what the port needs.
+// portConfig returns the complete configuration of the enrolment port, including its
+// password.
 func (n *Node) portConfig(o Options) (enrolport.Config, error) {
 	c := portOf(n.cfg)
 	c.Registrar, c.Log, c.Metrics = &n.enrol, n.log, n.metrics
@@ -223,7 +226,7 @@ func (e *enroller) Register(ctx context.Context, r enrolment.Request, from strin
 	return registration, nil
 }
 
-// learnt is a registration whose key this worker knows already.
+// learnt is a registration whose key this worker has already added to its client.keys.
 type learnt struct {
 	*registrar.Registration
 	local *keystore.Local
@@ -235,7 +238,7 @@ func (l learnt) Lost(ctx context.Context) {
 	l.Registration.Lost(ctx)
 }
 
-// authSettings is the section <auth> in the words of enrolment.
+// authSettings converts the section <auth> to enrolment.Settings.
 func (n *Node) authSettings() enrolment.Settings {
 	a := n.cfg.Auth
 	s := enrolment.Settings{
@@ -253,11 +256,12 @@ func (n *Node) authSettings() enrolment.Settings {
 	return s
 }
 
-// EnrolmentStatus is how the enrolment of agents stands.
+// EnrolmentStatus is the snapshot of embedded enrolment.
 type EnrolmentStatus struct {
-	Keys int              `json:"keys,omitempty"` // of a master
+	Keys int              `json:"keys,omitempty"` // master only
 	Port *enrolport.Stats `json:"port,omitempty"`
-	// NoKeys is, of a worker whose agents get none now, why; in words.
+	// NoKeys explains why agents can't enrol at this worker. It is empty while they
+	// can.
 	NoKeys string     `json:"no_keys,omitempty"`
 	Since  *time.Time `json:"no_keys_since,omitempty"`
 }
@@ -282,8 +286,8 @@ func (n *Node) enrolmentStatus() *EnrolmentStatus {
 	return s
 }
 
-// close gives back what was opened. Socket and port are served by nobody when
-// another part of the node could not be built.
+// close releases the port, the socket and the key store. Port and socket are still open
+// if New failed and their tasks never ran.
 func (e *enroller) close() error {
 	if e.port != nil {
 		e.port.Close()

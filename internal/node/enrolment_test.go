@@ -22,7 +22,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// enrolling is a home at whose node agents enrol, at a free port.
+// enrolling returns the configuration of a new home with enrolment on a free port.
 func enrolling(t *testing.T, name string, role config.Role, port int) *config.Config {
 	t.Helper()
 	c := homeOf(t, name, role, port)
@@ -55,7 +55,7 @@ func enrol(t *testing.T, n *Node, r enrolment.Request) (agent.Key, error) {
 	})
 }
 
-// tell sends a message to the node's local socket of enrolment.
+// tell sends a message to a node's enrolment socket and returns the answer.
 func tell(t *testing.T, c *config.Config, message string) string {
 	t.Helper()
 	client, err := unixsock.Dial(t.Context(), filepath.Join(c.Home, registrar.SocketPath), unixsock.LengthPrefix(), unixsock.Limits{})
@@ -70,7 +70,7 @@ func tell(t *testing.T, c *config.Config, message string) string {
 	return string(answer)
 }
 
-// hasKey tells whether a node's client.keys has the line.
+// hasKey reports whether a node's client.keys contains the key.
 func hasKey(t *testing.T, c *config.Config, k agent.Key) bool {
 	t.Helper()
 	keys, err := os.ReadFile(filepath.Join(c.Home, "etc/client.keys"))
@@ -81,7 +81,8 @@ func hasKey(t *testing.T, c *config.Config, k agent.Key) bool {
 	return strings.Contains("\n"+string(keys), "\n"+line)
 }
 
-// rowOf is the agent's row in the node's own database, "" when there is none.
+// rowOf returns an agent's row in the node's embedded database as JSON, or "" if it has
+// none.
 func rowOf(t *testing.T, n *Node, id agent.ID) string {
 	t.Helper()
 	page, err := n.agents.store.AgentInfo(t.Context(), id)
@@ -129,7 +130,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 		return true
 	})
 	_, err = enrol(t, worker, enrolment.Request{
-		Name: "at-worker", KeyHash: enrolment.KeyHash(second.ID.String(), second.Name, second.Secret), // it has a working key
+		Name: "at-worker", KeyHash: enrolment.KeyHash(second.ID.String(), second.Name, second.Secret), // the hash shows that the agent has a working key
 	})
 	if refused, ok := errors.AsType[*enrolport.RefusedError](err); !ok || refused.Reason() != "Duplicate name" {
 		t.Errorf("%v, want the worker's text for a taken name", err)
@@ -140,8 +141,8 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	checkRemoval(t, master, worker, second)
 }
 
-// checkRemoval removes an agent at the master: its row goes at once there, and
-// with the key on the worker.
+// checkRemoval removes an agent at the master. Its row must disappear there at once,
+// and on the worker when the new client.keys arrives.
 func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 	t.Helper()
 	remove := fmt.Sprintf(`{"function":"remove","arguments":{"id":%q,"purge":true}}`, k.ID)
@@ -166,7 +167,7 @@ func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 	})
 }
 
-// A worker whose master is away says so, and enrols again when it is back.
+// An enrolment that starts while the master is down succeeds once the master is up.
 func TestEnrolment_WithoutMaster(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -179,7 +180,7 @@ func TestEnrolment_WithoutMaster(t *testing.T) {
 		done <- err
 	}()
 	run(t, enrolling(t, "m", config.Master, port))
-	if err := <-done; err != nil { // the worker asks ten times, a second apart
+	if err := <-done; err != nil { // the worker tries ten times, one second apart
 		t.Error(err)
 	}
 }
@@ -224,8 +225,9 @@ func TestEnrolment_CannotStart(t *testing.T) {
 	}
 }
 
-// Without <auth>, when it is disabled or another program's matter, a node has
-// neither port nor socket, and leaves the questions of workers to the socket.
+// If <auth> is missing or disabled, or enrolment is external, a node opens neither the
+// port nor the socket. The master passes its workers' requests on to the external
+// socket.
 func TestEnrolment_NotHere(t *testing.T) {
 	tests := map[string]func(c *config.Config){
 		"no section": func(c *config.Config) { c.Auth.Present = false },
@@ -255,7 +257,7 @@ func TestEnrolment_NotHere(t *testing.T) {
 	}
 }
 
-// daemon answers at a socket until the test ends.
+// daemon serves a socket with a fixed answer until the test ends.
 func daemon(t *testing.T, path, answer string) {
 	t.Helper()
 	ln, err := unixsock.Listen(path, 0o660, -1, -1)
@@ -275,7 +277,7 @@ func daemon(t *testing.T, path, answer string) {
 	})
 }
 
-// Only the local socket: nobody enrols from elsewhere.
+// With remote enrolment disabled, the local socket works and there is no port.
 func TestEnrolment_LocalOnly(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -296,7 +298,7 @@ func TestEnrolment_LocalOnly(t *testing.T) {
 	}
 }
 
-// The daemons whose work the node does count as running.
+// Daemons lists wazuh-authd only if the node does the enrolment.
 func TestEmbedded_Daemons(t *testing.T) {
 	for want, present := range map[string]bool{
 		"wazuh-clusterd wazuh-db wazuh-authd wazuh-analysisd wazuh-monitord": true,
@@ -312,7 +314,7 @@ func TestEmbedded_Daemons(t *testing.T) {
 	}
 }
 
-// When the port of enrolment cannot be had, that of the cluster is free again.
+// If New can't open the enrolment port, it closes the cluster port again.
 func TestNew_LeavesNoListener(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()

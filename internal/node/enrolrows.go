@@ -23,8 +23,8 @@ import (
 // ridsDir holds the message counter of each agent.
 const ridsDir = "queue/rids"
 
-// agentTable is an agent database as enrolment uses it: the node's own, or
-// another program's.
+// agentTable is the part of the agent database, embedded or external, that enrolment
+// uses.
 type agentTable interface {
 	AgentInfo(ctx context.Context, id agent.ID) (agentdb.Page, error)
 	InsertAgent(ctx context.Context, a agentdb.NewAgent) error
@@ -34,16 +34,16 @@ type agentTable interface {
 	InsertGroup(ctx context.Context, name string) error
 }
 
-// enrolled is the agent database for enrolment.
+// enrolled implements registrar.Agents on top of an agentTable.
 type enrolled struct {
 	table agentTable
 	home  confine.Dir
 	log   *slog.Logger
-	// files removes the agent's own database; one that is not there is no error.
+	// files removes an agent's inventory database. A missing database is no error.
 	files func(ctx context.Context, id agent.ID) error
 }
 
-// enrolRows shows the agent database to enrolment.
+// enrolRows returns the agent database as the registrar uses it.
 func (n *Node) enrolRows() registrar.Agents {
 	e := enrolled{home: n.home, log: n.log}
 	if external := n.agents.external; external != nil {
@@ -56,7 +56,7 @@ func (n *Node) enrolRows() registrar.Agents {
 	return e
 }
 
-// removeInventory removes the agent's own database. Most have none.
+// removeInventory removes an agent's inventory database. Most agents have none.
 func (n *Node) removeInventory(ctx context.Context, id agent.ID) error {
 	if r := n.agents.inventory.Remove(ctx, []agent.ID{id})[id]; r == inventory.CannotClose {
 		return fmt.Errorf("remove the database of agent %v: %s", id, r)
@@ -64,7 +64,7 @@ func (n *Node) removeInventory(ctx context.Context, id agent.ID) error {
 	return nil
 }
 
-// row is what enrolment wants to know of an agent's row.
+// row holds the columns of an agent that enrolment reads.
 type row struct {
 	Name           string       `json:"name"`
 	Key            string       `json:"internal_key"`
@@ -119,8 +119,8 @@ func (e enrolled) Insert(ctx context.Context, a registrar.NewAgent) error {
 	return nil
 }
 
-// inserted looks, after an error, whether the row is there: an earlier attempt
-// may have come so far. One of another agent is there to stay.
+// inserted handles a failed insert. It returns nil if an earlier attempt has already
+// inserted the same agent, and registrar.ErrRefused if another agent has the id.
 func (e enrolled) inserted(ctx context.Context, want agentdb.NewAgent, cause error) error {
 	if !answered(cause) {
 		return cause
@@ -135,7 +135,8 @@ func (e enrolled) inserted(ctx context.Context, want agentdb.NewAgent, cause err
 	return fmt.Errorf("%w: %w", registrar.ErrRefused, cause)
 }
 
-// answered tells whether an error is what the database has to say.
+// answered reports whether err is a reply of the database, as opposed to a failure to
+// reach it.
 func answered(err error) bool {
 	if _, refused := wdb.Refusal(err); refused {
 		return true
@@ -143,8 +144,8 @@ func answered(err error) bool {
 	return errors.As(err, new(*agentdb.QueryError))
 }
 
-// setGroups puts an agent into its groups. The row of a group may be missing
-// whose directory is new; names that the database cannot have stay without.
+// setGroups assigns an agent to its groups. If that fails, it inserts groups whose
+// directory is too new to have a row, skipping invalid names, and tries once more.
 func (e enrolled) setGroups(ctx context.Context, a registrar.NewAgent) error {
 	change := agentdb.GroupChange{
 		Mode: agentdb.GroupsOverride, Sync: a.GroupSync, Data: []agentdb.AgentGroups{{ID: a.ID, Groups: a.Groups}},
@@ -178,11 +179,11 @@ func (e enrolled) addGroups(ctx context.Context, names []string) error {
 	return nil
 }
 
-// Delete implements registrar.Agents. Only the row counts: the rest, should it
-// stay, does no harm.
+// Delete implements registrar.Agents. It fails only if the row can't be deleted;
+// leftover files are harmless and only logged.
 func (e enrolled) Delete(ctx context.Context, id agent.ID, name string) error {
 	if id == agent.Manager {
-		return nil // a line of client.keys had this id, but the row is the node's own
+		return nil // client.keys had a line with id 000, but that row belongs to the node itself
 	}
 	if err := e.table.DeleteAgent(ctx, id); err != nil {
 		return fmt.Errorf("delete agent %v: %w", id, err)

@@ -20,7 +20,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// serveDatabase runs the agent database of a home as another program does.
+// serveDatabase serves the agent database of a home on its socket, in place of an
+// external wazuh-db.
 func serveDatabase(t *testing.T, c *config.Config) *agentdb.Store {
 	t.Helper()
 	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(c.Home, databaseFile), Master: true})
@@ -54,7 +55,7 @@ func serveDatabase(t *testing.T, c *config.Config) *agentdb.Store {
 	return store
 }
 
-// What enrolment writes to the database, by its own node and over the socket.
+// Enrolment writes the same rows to an embedded and to an external database.
 func TestEnrolRows(t *testing.T) {
 	for _, external := range []bool{false, true} {
 		name := map[bool]string{false: "embedded", true: "external"}[external]
@@ -68,7 +69,7 @@ func TestEnrolRows(t *testing.T) {
 				c.Testudo.Services.AgentDB = config.External
 			}
 			n := run(t, c)
-			awaitReady(t, n) // agents without a key have been removed
+			awaitReady(t, n) // by now, agents without a key have been removed
 			if !external {
 				store = n.agents.store
 			}
@@ -106,11 +107,11 @@ func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 			}
 		}
 	}
-	// A directory whose group has no row yet, or cannot have one.
+	// The group "fresh" has no row yet; "a@b" is an invalid name and can't get one.
 	for _, name := range []string{"fresh", "a@b"} {
 		must(os.MkdirAll(filepath.Join(n.cfg.Home, "etc/shared", name), 0o770))
 	}
-	for range 2 { // it may not be known how far the first came
+	for range 2 { // Insert is idempotent, because a caller may retry it
 		must(rows.Insert(t.Context(), newcomer(7, "default", "fresh")))
 	}
 	has(7, `"name":"web-007"`, `"register_ip":"192.0.2.7"`, `"date_add":1700000000`, `"group":"default,fresh"`, `"group_sync_status":"sync`)
@@ -139,7 +140,7 @@ func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 		must(os.WriteFile(path, nil, 0o640))
 	}
 	must(rows.Delete(t.Context(), 7, "web-007"))
-	must(rows.Delete(t.Context(), 7, "")) // nothing is left of it
+	must(rows.Delete(t.Context(), 7, "")) // deleting it again is no error
 	must(rows.Delete(t.Context(), 99, ".."))
 	if got, err := rows.State(t.Context(), 7); err != nil || got.Known {
 		t.Errorf("%+v, %v", got, err)
@@ -151,7 +152,8 @@ func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 	}
 }
 
-// While the database is away an error says so: it is asked again.
+// An unreachable database causes errors other than ErrRefused, so that the registrar
+// retries.
 func TestEnrolRows_Away(t *testing.T) {
 	c := enrolling(t, "m", config.Master, 0)
 	client := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})

@@ -31,7 +31,8 @@ const (
 </group>`
 )
 
-// serving is a home of a master at whose node agents connect and devices send syslog.
+// serving returns the configuration of a new master with an agents' port, a syslog port
+// and the given rules.
 func serving(t *testing.T, rules string) *config.Config {
 	t.Helper()
 	ln, port := taken(t)
@@ -62,7 +63,7 @@ func setRules(t *testing.T, c *config.Config, rules string) {
 	}
 }
 
-// acknowledged is closed when a node has acknowledged the start-up of an agent.
+// acknowledged closes done when a node has acknowledged an agent's start-up message.
 type acknowledged struct {
 	agentline.Unwatched
 	done chan struct{}
@@ -70,14 +71,14 @@ type acknowledged struct {
 
 func (a acknowledged) Connected(agentline.Server, time.Duration) { close(a.done) }
 
-// connect runs an agent of the node until the test ends.
+// connect runs an agent against the node until the test ends.
 func connect(t *testing.T, n *Node, secret string) (a *agentline.Agent, connected <-chan struct{}) {
 	t.Helper()
 	watcher := acknowledged{done: make(chan struct{})}
 	a, err := agentline.New(agentline.Config{
 		Key:           agent.Key{ID: 1, Text: "001", Name: "web-01", Address: "any", Secret: agent.NewSecret(secret)},
 		Servers:       []agentline.Server{{Address: n.line.listener.Addr().String()}},
-		RetryInterval: time.Hour, // one refusal is enough
+		RetryInterval: time.Hour, // don't retry after a refusal
 		Watcher:       watcher,
 	})
 	if err != nil {
@@ -93,22 +94,23 @@ func connect(t *testing.T, n *Node, secret string) (a *agentline.Agent, connecte
 	return a, watcher.done
 }
 
-// figures reads /metrics: values by name and labels, without those of the node.
+// figures returns the node's own metrics, keyed by name and labels, without the prefix
+// "testudo_".
 func figures(n *Node) map[string]string {
 	answer := httptest.NewRecorder()
 	n.metrics.Handler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	values := make(map[string]string)
 	for line := range strings.Lines(answer.Body.String()) {
 		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "testudo_"); ok {
-			space := strings.LastIndexByte(name, ' ') // labels have spaces, too
+			space := strings.LastIndexByte(name, ' ') // label values may contain spaces
 			values[name[:space]] = name[space+1:]
 		}
 	}
 	return values
 }
 
-// eventFigures are those of a node whose agent sent three events, where another one came
-// with an old key, and a device sent a message.
+// eventFigures are the metrics expected after one agent has sent three events, a second
+// has connected with a wrong key, and a device has sent one syslog message.
 var eventFigures = map[string]string{
 	`agent_connections`: "1", `agents_connected`: "1",
 	`agent_messages_received_total{kind="startup"}`:    "1",
@@ -121,7 +123,7 @@ var eventFigures = map[string]string{
 	`log_records_lost_total{file="alerts"}`: "0",
 }
 
-// wrongFigures compares /metrics with eventFigures.
+// wrongFigures returns the differences between /metrics and eventFigures.
 func wrongFigures(n *Node) (wrong []string) {
 	got := figures(n)
 	for name, value := range eventFigures {
@@ -129,7 +131,7 @@ func wrongFigures(n *Node) (wrong []string) {
 			wrong = append(wrong, fmt.Sprintf("%s is %q, want %q", name, got[name], value))
 		}
 	}
-	// Agent and node report their start as well, the node after some seconds.
+	// The agent and the node also send start-up events, the node after a few seconds.
 	received, analysed := got["events_received_total"], got["events_analysed_total"]
 	if received != "5" && received != "6" && received != "7" || analysed != received {
 		wrong = append(wrong, fmt.Sprintf("%s events received, %s analysed", received, analysed))
@@ -140,7 +142,7 @@ func wrongFigures(n *Node) (wrong []string) {
 	return wrong
 }
 
-// Whoever reads /metrics and /status of a node finds what became of its events.
+// /metrics and /status account for the events that a node receives.
 func TestFigures_OfEvents(t *testing.T) {
 	n := run(t, serving(t, goodRules))
 	awaitReady(t, n)
@@ -149,7 +151,7 @@ func TestFigures_OfEvents(t *testing.T) {
 		sender.Offer([]byte("1:/var/log/app:" + text))
 	}
 	<-connected
-	connect(t, n, strings.Repeat("b", 64)) // somebody with an old key
+	connect(t, n, strings.Repeat("b", 64)) // an agent with an outdated key
 	device, err := net.Dial("tcp", n.line.syslog[0].Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -174,8 +176,8 @@ func TestFigures_OfEvents(t *testing.T) {
 	}
 }
 
-// A node that can't analyse events is not ready, and its daemon is starting. It serves
-// agents that come all the same.
+// With a broken ruleset the node isn't ready and wazuh-analysisd counts as starting.
+// Agents can still connect, and their events are analysed once the ruleset is repaired.
 func TestReady_BrokenRuleset(t *testing.T) {
 	c := serving(t, "<group><rule>")
 	n := run(t, c)
@@ -199,7 +201,8 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	}
 }
 
-// 'ctl why' names both services, and an external one that doesn't answer.
+// `ctl why` has a finding for the listener and for the analysis, and warns if an
+// external one doesn't answer.
 func TestServices(t *testing.T) {
 	embedded := run(t, serving(t, goodRules))
 	awaitReady(t, embedded)

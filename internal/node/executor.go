@@ -5,8 +5,8 @@ import (
 	"testudo/internal/api/executor"
 )
 
-// executor makes what runs the functions that this node does not have, or nil
-// when no program is set (docs/executor.md).
+// executor returns the pool of external programs that runs API functions this node
+// lacks, or nil if no program is configured (docs/executor.md).
 func (n *Node) executor() dapi.Fallback {
 	set := n.cfg.Testudo.Executor
 	if set.Program == "" {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// A function that a node does not have goes to the external program, where there
-// is one, and is refused where there is none.
+// A function that the node lacks runs in the external program if one is configured, and
+// is refused otherwise.
 func TestExecutor(t *testing.T) {
 	const answer = `{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"by": "the program"}}}}`
 	const request = `{"f": {"__callable__": {"__name__": "clear", "__module__": "wazuh.syscheck", "__qualname__": "clear", "__type__": "function"}}, "request_type": "local_any"}`
@@ -21,7 +21,8 @@ func TestExecutor(t *testing.T) {
 		ln.Close()
 		m := homeOf(t, "m", config.Master, port)
 		if with {
-			// Its answer is there before the request, which is all the same to a pipe.
+			// The script writes its answer before it reads the request; the pipe
+			// buffers it.
 			script := fmt.Sprintf("#!/bin/sh\nprintf '\\%03o\\000\\000\\000%%s' '%s'\nexec cat >/dev/null\n", len(answer), answer)
 			m.Testudo.Executor.Program = filepath.Join(m.Home, "glue")
 			if err := os.WriteFile(m.Testudo.Executor.Program, []byte(script), 0o700); err != nil {

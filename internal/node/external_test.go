@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// A node that is a client of another program's database reads of agents there.
+// With an external agent database, API functions read the agents from that database.
 func TestAgentFunctions_DatabaseOfAnother(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// registry makes the table of the functions that this node can run.
+// registry returns the table of API functions that this node can run.
 func (n *Node) registry(info functions.Nodes) (*dapi.Registry, error) {
 	agents, changes := n.agentFunctions()
 	section := &n.cfg.Cluster
@@ -32,8 +32,8 @@ func (n *Node) registry(info functions.Nodes) (*dapi.Registry, error) {
 	return registry, nil
 }
 
-// agentFunctions makes the functions about agents and groups: those that read
-// and those that change something.
+// agentFunctions returns the reading and the changing API functions for agents and
+// groups.
 func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 	read := agentapi.Config{Home: n.home}
 	change := agentapi.ChangeConfig{
@@ -52,7 +52,8 @@ func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 	return change.Reader, agentapi.NewChanges(change)
 }
 
-// clusterSection is the section <cluster> as local programs may see it.
+// clusterSection returns the section <cluster> for local programs. The key is masked
+// unless the setting ShowKey allows it.
 func (n *Node) clusterSection() *config.Cluster {
 	section := n.cfg.Cluster
 	if !n.cfg.Testudo.Local.ShowKey {

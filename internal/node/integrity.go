@@ -28,13 +28,15 @@ func integrityMaster(n *Node) *integrity.Master {
 	return n.files
 }
 
-// mergesAlone returns whether this master, and no daemon of 4.7.5, makes the files merged.mg.
+// mergesAlone reports whether this master writes the merged.mg files and no Wazuh
+// daemon does too.
 func (n *Node) mergesAlone() bool {
 	return n.cfg.AgentDBEmbedded() && n.cfg.Shared.Merge && n.cfg.Testudo.Services.Listener != config.External
 }
 
-// agentConfCheck returns the check for groups.Config. There is none beside a daemon of 4.7.5,
-// because the two would overwrite each other's merged.mg without end.
+// agentConfCheck returns the agent.conf check for groups.Config. It returns nil if a
+// Wazuh daemon also writes merged.mg, because the two would keep overwriting each
+// other's files.
 func (n *Node) agentConfCheck() func([]byte) error {
 	if !n.cfg.Testudo.Integrity.HoldBroken || !n.mergesAlone() {
 		return nil

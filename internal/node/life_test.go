@@ -21,7 +21,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// site is a cluster of new homes whose nodes share one log of warnings and errors.
+// site is a test cluster whose nodes share one log of warnings and errors.
 type site struct {
 	*testing.T
 	port int
@@ -82,7 +82,8 @@ func (s site) start(c *config.Config) (n *Node, stop func()) {
 	return n, stop
 }
 
-// connect runs an agent at a node, and waits until the master shows it there.
+// connect runs an agent against the node at, and waits until the master shows it as
+// active there.
 func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 	a, err := agentline.New(agentline.Config{
 		Key: key, Servers: []agentline.Server{{Address: at.line.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
@@ -116,7 +117,8 @@ func (s site) awaitSameGroups(master *Node, workers ...*Node) {
 	}
 }
 
-// probe connects and leaves, as load balancers do: with FIN and with RST.
+// probe connects and disconnects like a load balancer's health check, once with FIN and
+// once with RST.
 func (s site) probe(addresses ...string) {
 	for _, address := range addresses {
 		for _, linger := range []int{-1, 0} {
@@ -128,7 +130,8 @@ func (s site) probe(addresses ...string) {
 	}
 }
 
-// edit saves a file with the temporary files of vim and sed, and leaves it open in Emacs.
+// edit changes a file and creates the temporary files of vim and sed, and the lock link
+// of Emacs.
 func (s site) edit(path string) {
 	dir, name := filepath.Split(path)
 	text, err := os.ReadFile(path)
@@ -147,7 +150,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	ln.Close()
 	s := site{t, port, peertest.NewLines()}
 	s.log.SetLevel(slog.LevelWarn)
-	t.Cleanup(func() { // after the nodes have stopped
+	t.Cleanup(func() { // runs after the nodes have stopped
 		if lines := s.log.String(); lines != "" {
 			t.Errorf("nothing was wrong, but the logs say:\n%s", lines)
 		}
@@ -191,6 +194,6 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	s.must(err)
 	stopMaster()
 	m, _ = s.start(m.cfg)
-	w1, _ = s.start(w1.cfg) // it reports the removed agent
+	w1, _ = s.start(w1.cfg) // w1 now reports an agent that has been removed
 	s.awaitSameGroups(m, w1, w2)
 }

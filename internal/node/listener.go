@@ -19,10 +19,11 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// remoted is the name under which workers ask the master for the groups of agents.
+// remoted is the daemon name to which workers address requests for the groups of
+// agents.
 const remoted = "remoted"
 
-// line is the part of a node that agents connect to.
+// line holds the components that serve connected agents and syslog devices.
 type line struct {
 	listener *listener.Listener // nil without a port for agents
 	handler  *control.Handler
@@ -33,9 +34,9 @@ type line struct {
 	syslog   []*syslogport.Port
 }
 
-// addListener opens the port of the agents and the sockets through which local
-// programs reach them. It comes last, so that agents are gone before the parts end
-// that serve them.
+// addListener opens the agents' port and the sockets through which local programs reach
+// agents. Its tasks are added late, so that agents are disconnected before the
+// components that serve them stop.
 func (n *Node) addListener(o Options) (err error) {
 	if !n.cfg.ListenerEmbedded() || n.cfg.Remote.Secure == nil {
 		return nil
@@ -121,7 +122,7 @@ func (n *Node) listenerConfig() listener.Config {
 		Health: n.board, Log: n.log,
 	}
 	if secure.Overtake == 0 {
-		c.OvertakeAfter = -1 // never
+		c.OvertakeAfter = -1 // a new connection never replaces an existing one
 	}
 	if !n.cfg.EnrolmentEmbedded() {
 		n.line.keys = remote.NewKeyRequests(n.cfg.Home, n.log)
@@ -141,8 +142,8 @@ func (n *Node) agentStore() interface {
 	return n.agents.external
 }
 
-// groupsOfNewAgents returns what gives agents their first group: this node if it is
-// the master, else the master.
+// groupsOfNewAgents returns the component that assigns an agent its first group. A
+// worker asks its master to do that.
 func (n *Node) groupsOfNewAgents(files *push.Pusher) control.Groups {
 	if n.cfg.Cluster.Role == config.Worker {
 		return &control.WorkerGroups{Ask: n.api.daemons.Ask}
@@ -154,7 +155,8 @@ func (n *Node) groupsOfNewAgents(files *push.Pusher) control.Groups {
 	return groups
 }
 
-// listenerHint returns what to do about an error of the start, after a semicolon.
+// listenerHint returns a suffix with advice for an error that keeps the listener from
+// starting, or "".
 func listenerHint(err error) string {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, unixsock.ErrInUse) {
 		return "; if that is the wazuh-remoted of the installation, set services.listener to external in " + config.SettingsPath
@@ -162,13 +164,13 @@ func listenerHint(err error) string {
 	return ""
 }
 
-// answerWorker answers the question of a worker's listener, such as which group a new
+// answerWorker answers a request from a worker's listener, such as which group a new
 // agent gets.
 func (l *line) answerWorker(ctx context.Context, _ string, message []byte) []byte {
 	return l.server.Command(ctx, message)
 }
 
-// close gives back what addListener opened, if the tasks that serve it never ran.
+// close releases the ports and sockets, in case their tasks never ran.
 func (l *line) close() error {
 	if l.listener != nil {
 		l.listener.Close()

@@ -10,29 +10,31 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// ListenerStatus is the service that agents and devices send their events to.
+// ListenerStatus is the snapshot of the embedded listener, which receives events from
+// agents and syslog devices.
 type ListenerStatus struct {
 	Service string         `json:"service"` // always "embedded"
 	Running bool           `json:"running"`
-	Port    *PortStatus    `json:"port,omitempty"`   // if agents connect
-	Syslog  []SyslogStatus `json:"syslog,omitempty"` // if devices send syslog
+	Port    *PortStatus    `json:"port,omitempty"`   // nil without a port for agents
+	Syslog  []SyslogStatus `json:"syslog,omitempty"` // one entry per syslog port
 }
 
-// PortStatus is the port that agents connect to. Numbers count since the start.
+// PortStatus describes the port that agents connect to. Its counters start with the
+// node.
 type PortStatus struct {
 	Address     string `json:"address"`
-	Connections int    `json:"connections"` // over TCP, now
-	Agents      int    `json:"agents"`      // connected now
+	Connections int    `json:"connections"` // open TCP connections
+	Agents      int    `json:"agents"`      // currently connected
 	Events      uint64 `json:"events"`
-	Refused     uint64 `json:"refused"` // messages
-	Lost        uint64 `json:"lost"`    // events
+	Refused     uint64 `json:"refused"` // rejected messages
+	Lost        uint64 `json:"lost"`    // dropped events
 
 	stats                listener.Statistics
 	traffic              *traffic.Counts
 	pushed, pushesFailed uint64
 }
 
-// SyslogStatus is a port for devices without an agent.
+// SyslogStatus describes one syslog port.
 type SyslogStatus struct {
 	Address  string `json:"address"`
 	Messages uint64 `json:"messages"`

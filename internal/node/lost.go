@@ -19,7 +19,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// trackLostNodes tells a master which workers it had before this start.
+// trackLostNodes passes the workers known from before this start to the master, which
+// reports them as absent until they connect.
 func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 	stored, err := n.storedNodes(ctx)
 	if err != nil {
@@ -37,7 +38,7 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 	master.Expect(workers)
 }
 
-// forgetOtherNodes drops the file states that a worker has kept from its time as
+// forgetOtherNodes deletes the file states that a worker has kept from its time as
 // master or under another name. Nothing would ever update them.
 func (n *Node) forgetOtherNodes(ctx context.Context) {
 	stored, _ := n.storedNodes(ctx) // the next start tries again
@@ -71,7 +72,7 @@ func (n *Node) forgetNode(ctx context.Context, master *member.Master, files *int
 		if !known {
 			return errUnknownNode
 		}
-		if member.CheckName(name) == nil { // a refused name can be any text
+		if member.CheckName(name) == nil { // the name of a refused node may be any text, so it isn't safe as a path
 			if err := n.home.RemoveAll(path.Join(home.QueueDir, name)); err != nil {
 				return err
 			}

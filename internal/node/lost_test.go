@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// The workers of a master that was killed are absent, and not in step, at its next start.
+// After a master was killed, its next start lists the former workers as absent and not
+// in step.
 func TestTrackLostNodes(t *testing.T) {
 	n := &Node{cfg: &config.Config{Home: t.TempDir()}}
 	n.cfg.Cluster.NodeName = "promoted"

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// managerFunctions makes the functions about this node.
+// managerFunctions builds the API functions about this node itself.
 func (n *Node) managerFunctions() *managerapi.API {
 	cfg := managerapi.Config{
 		Dir: n.cfg.Home, Home: n.home, Version: n.cfg.Testudo.Version,
@@ -27,7 +27,8 @@ func (n *Node) managerFunctions() *managerapi.API {
 	return n.api.manager
 }
 
-// addExecSocket answers the original's API in place of a missing wazuh-execd.
+// addExecSocket serves the socket of wazuh-execd for Wazuh's API if that daemon isn't
+// installed.
 func (n *Node) addExecSocket(o Options) {
 	listener, err := n.api.manager.ListenAsExecutor(o.UID, o.GID)
 	if err != nil && !errors.Is(err, unixsock.ErrInUse) {
@@ -43,7 +44,8 @@ func (n *Node) addExecSocket(o Options) {
 	})
 }
 
-// readiness says which daemons functions may rely on.
+// readiness returns the daemons whose state the distributed API checks before it runs a
+// function.
 func (n *Node) readiness() dapi.Readiness {
 	daemons := managerapi.Daemons{Dir: n.cfg.Home, Embedded: Daemons(n.cfg), StandIns: n.standIns}
 	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: daemons.Embedded}

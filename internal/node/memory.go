@@ -8,36 +8,35 @@ import (
 )
 
 const (
-	// garbagePercent is how much garbage there may be beside what is in use before
-	// it is collected, in percent of the latter.
+	// garbagePercent is the lowest GOGC value that a node uses.
 	//
-	// Most of what a node keeps are its agents. What it makes in passing, strings of
-	// reports and of groups, is large and soon over, so that with Go's own 100 a node
-	// would take almost twice what it needs, and stay there. At 50 there are twice as
-	// many collections, which cost little: there are few pointers among the agents.
-	// It is a share, not a bound in bytes, so that it fits a node of a million agents
-	// as well: no node collects without end because its agents do not fit.
+	// Most live memory holds agents, while reports and group lists are large and
+	// short-lived. With Go's default of 100, a node would keep almost twice the memory
+	// it needs. At 50 it collects twice as often, which is cheap because the agents
+	// hold few pointers. A percentage, unlike a memory limit, also suits a million
+	// agents: the collector can't thrash because they don't fit.
 	garbagePercent = 50
 
-	// leastGarbage is how many bytes of it there may be in any case. Half of the
-	// little that a small node has in use is made by a few hundred requests of the
-	// API, and to collect it for each of these would cost a fifth of their time.
+	// leastGarbage is the number of bytes that may be allocated between two
+	// collections, however small the heap. Otherwise a small node would collect every
+	// few hundred API requests, at a fifth of their cost.
 	leastGarbage = 16 << 20
 )
 
-// LimitGarbage sets that for the process, unless its environment has GOGC.
+// LimitGarbage makes the process adapt its GC percentage to the size of its live heap.
+// It does nothing if GOGC is set.
 func LimitGarbage() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	debug.SetGCPercent(percentFor(leastGarbage)) // what little there is at the start is not worth a collection
+	debug.SetGCPercent(percentFor(leastGarbage)) // the heap at the start is too small to be worth collecting
 	adjustAfterCollections()
 }
 
-// adjustAfterCollections fits the share to what is in use, each time that this
-// was found out: then a collected becomes garbage, and the next one is made.
+// adjustAfterCollections updates the GC percentage after each collection. It uses a
+// finaliser that re-arms itself on a new object each time it runs.
 func adjustAfterCollections() {
-	type collected struct{ percent *int } // not so small that it shares its place in memory
+	type collected struct{ percent *int } // the pointer keeps it out of the tiny allocator, whose objects may never be finalised
 	var found func(*collected)
 	found = func(c *collected) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
@@ -51,8 +50,8 @@ func adjustAfterCollections() {
 	runtime.SetFinalizer(&collected{new(int)}, found)
 }
 
-// percentFor is the share of garbage beside so many bytes in use, in steps that
-// are not crossed all the time.
+// percentFor returns the GC percentage for a live heap of this many bytes. It is
+// rounded to steps of 25, so that it rarely changes.
 func percentFor(live uint64) int {
 	const step, most = 25, 800
 	percent := int(leastGarbage * 100 / max(live, 1<<20) / step * step)

@@ -43,7 +43,8 @@ func NewRegistry(name, role string) *status.Registry {
 	return r
 }
 
-// gauge brings those figures up to date that nobody tells the metrics of.
+// gauge updates the gauges of the bundle cache and of the files by state every ten
+// seconds.
 func (n *Node) gauge(ctx context.Context) error {
 	tick := time.NewTicker(10 * time.Second)
 	defer tick.Stop()

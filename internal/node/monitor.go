@@ -8,13 +8,14 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// addMonitor adds the task that tells the analysis of silent and removed agents.
+// addMonitor adds the task that sends the analysis events about silent and removed
+// agents.
 func (n *Node) addMonitor() {
 	if n.agents.store == nil || n.analysis.service == nil {
 		return
 	}
 	c := monitor.Config{Store: n.agents.store, Events: n.events(), AlertAfter: n.cfg.Agents.DisconnectionAlertTime, Log: n.log}
-	if n.cfg.Cluster.Role != config.Worker { // its agents may be at another node
+	if n.cfg.Cluster.Role != config.Worker { // a worker can't tell whether its agents have moved to another node
 		c.Report = n.cfg.Monitor.Report
 		c.RemoveAfter = time.Duration(n.cfg.Monitor.DeleteOld) * time.Minute
 		c.Remove = monitor.RemoveThrough(n.cfg.Home)
@@ -23,7 +24,7 @@ func (n *Node) addMonitor() {
 	n.group.Add("events about agents", n.monitor.Run)
 }
 
-// agentsSilent takes agents that have become disconnected by the timer.
+// agentsSilent passes agents that have timed out to the monitor.
 func (n *Node) agentsSilent(ids []agent.ID) {
 	if n.monitor != nil {
 		n.monitor.Disconnected(ids)

@@ -1,5 +1,5 @@
-// Package node builds one node of a cluster from its configuration and runs
-// it: straight-line wiring of the packages below, no logic of its own.
+// Package node builds one cluster node from its configuration and runs it. It connects
+// the other packages and leaves the logic to them.
 package node
 
 import (
@@ -34,26 +34,27 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Files below the home that are ours alone.
+// Files that Wazuh doesn't have, relative to the home.
 const (
 	stateFile  = "queue/db/cluster.db"
 	digestFile = "queue/db/testudo-digests"
 	spoolDir   = "queue/cluster/.spool"
 )
 
-// Options is what a node needs besides its configuration.
+// Options holds the arguments of New.
 type Options struct {
 	Config  *config.Config
 	Log     *slog.Logger
 	Metrics *status.Registry // from NewRegistry, for this node alone; may be nil
-	UID     int              // owner of the files the node writes, -1 to leave it
+	UID     int              // the owner of new files; -1 keeps the process's user
 	GID     int
 	Lock    *home.Hold // the caller's lock on the home, which the node renews; may be nil
-	// SteppedAside lists the services that this process has left to others since its start.
+	// SteppedAside lists the services whose sockets other processes have taken since
+	// this process started. The node treats them as external.
 	SteppedAside []*upkeep.TakenError
 }
 
-// Node is one node, built but not yet running.
+// Node is one node of a cluster. New builds it and Run runs it.
 type Node struct {
 	cfg     *config.Config
 	log     *slog.Logger
@@ -62,28 +63,28 @@ type Node struct {
 	home    confine.Dir
 	tree    *filetree.Tree
 	states  *filestate.Store
-	spool   *bundle.Spool     // of a master
-	files   *integrity.Master // of a master
-	master  *member.Master    // of a master
-	worker  *member.Worker    // of a worker
+	spool   *bundle.Spool     // master only
+	files   *integrity.Master // master only
+	master  *member.Master    // master only
+	worker  *member.Worker    // worker only
 	agents  agents
 	enrol   enroller
 	api     api
 
 	analysis analysis
-	monitor  *monitor.Monitor // nil where other programs keep the agents or analyse events
+	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	line     line
 
-	standIns []string // daemons that get a pid file though nobody does their work
+	standIns []string // missing daemons that get a pid file anyway; see missingDaemons
 	pidFiles []string // daemons whose pid files this node has written
 
-	cluster net.Listener // of a master
+	cluster net.Listener // master only: the cluster port
 	group   *lifecycle.Group
 	ready   func() bool
 }
 
-// New builds a node. The home must be locked and clean (package home); Close
-// gives back what New opened.
+// New builds a node. The caller must have locked and prepared the home (see package
+// home), and must call Close on the node.
 func New(ctx context.Context, o Options) (n *Node, err error) {
 	cfg := o.Config
 	n = &Node{cfg: cfg, board: status.NewBoard(), metrics: o.Metrics}
@@ -117,7 +118,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if _, err = n.tree.CleanTemporary(ctx); err != nil {
 		return n, fmt.Errorf("clean file tree: %w", err)
 	}
-	if err := groups.CleanRemoved(n.home); err != nil { // it takes room, and is in nobody's way
+	if err := groups.CleanRemoved(n.home); err != nil { // the leftovers only waste space
 		n.log.Warn("Files of removed groups are left.", slog.Any("error", err))
 	}
 	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
@@ -161,7 +162,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	return n, n.addUpkeep(o)
 }
 
-// Run runs the node until ctx ends or a part of it fails.
+// Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
 	if err := sdnotify.Ready(); err != nil {
 		n.log.Debug("systemd was not told of readiness", "error", err)
@@ -173,10 +174,11 @@ func (n *Node) Run(ctx context.Context) error {
 	return err
 }
 
-// Close gives back what New opened. Run has returned.
+// Close releases the resources that New opened. It must not be called while Run is
+// running.
 func (n *Node) Close() {
 	if n.cluster != nil {
-		_ = n.cluster.Close() // nobody serves it when another part of the node could not be built
+		_ = n.cluster.Close() // still open if New failed and the master never ran
 	}
 	if err := n.line.close(); err != nil {
 		n.log.Error("Closing the sockets of the listener failed", "error", err)
@@ -207,7 +209,8 @@ func (n *Node) Close() {
 	if n.home != nil {
 		_ = n.home.Close()
 	}
-	// Last of all: whoever waits for the pid files to go may then start the next node.
+	// The pid files go last, because a script that waits for their removal may then
+	// start a new node.
 	if err := home.RemovePIDs(n.cfg.Home, os.Getpid(), n.pidFiles...); err != nil {
 		n.log.Error("Removing the pid files failed", "error", err)
 	}
@@ -243,7 +246,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)
 	}
 	n.master, n.cluster = master, listener
-	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: groups come as files
+	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: they bring the groups that partsReady waits for
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", func(ctx context.Context) error { return master.Serve(ctx, listener) })
 	return nil
@@ -269,7 +272,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: n.log, Metrics: n.metrics,
 	}, slices.Concat(exchanges, more, n.workerOfSightings())...)
-	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: groups come as files
+	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: they bring the groups that partsReady waits for
 	n.worker = worker
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", worker.Run)
@@ -277,21 +280,21 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 	return nil
 }
 
-// partsReady tells whether the agent database is in step with the files and agents are
-// served: they can connect, and their events are analysed. An analysis that waits for
-// its ruleset to be mended is not ready: other nodes can serve the agents.
+// partsReady reports whether the agent database matches the files, agents can connect,
+// and their events are analysed. A node whose analysis waits for a working ruleset
+// isn't ready, so that other nodes serve the agents.
 func (n *Node) partsReady() bool {
 	return n.agents.ready() && n.line.ready() && (n.analysis.ready() || !n.agentsConnect())
 }
 
-// ready tells whether agents can connect, if they are to.
+// ready reports whether the agents' port is being served, or isn't configured.
 func (l *line) ready() bool { return l.listener == nil || l.listener.Serving() }
 
-// ready tells whether events are analysed, if that is the node's work.
+// ready reports whether the embedded analysis is running, or the analysis is external.
 func (a *analysis) ready() bool { return a.service == nil || a.service.Running() }
 
-// agentsConnect tells whether agents and devices send events to this machine, to this
-// process or to another one.
+// agentsConnect reports whether this machine receives events, through the embedded or
+// an external listener.
 func (n *Node) agentsConnect() bool {
 	return n.cfg.ListenerEmbedded() || n.cfg.Testudo.Services.Listener == config.External
 }
@@ -311,8 +314,8 @@ func (n *Node) sessionConfig(key *wire.Key, uploadBytes int64) session.Config {
 	}
 }
 
-// bytesPerFile is what one file's entry takes at most in a worker's metadata,
-// with a path of usual length.
+// bytesPerFile is an upper estimate of one file's entry in a worker's metadata, for a
+// path of usual length.
 const bytesPerFile = 1 << 10
 
 func (n *Node) metadataLimit() config.ByteSize {

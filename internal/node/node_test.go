@@ -23,8 +23,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// homeOf makes the home of a node and its configuration. The path is short, for
-// the socket.
+// homeOf creates a home and returns its configuration. The path is short enough for
+// Unix sockets.
 func homeOf(t *testing.T, name string, role config.Role, port int) *config.Config {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -74,7 +74,7 @@ func run(t *testing.T, c *config.Config) *Node {
 	return n
 }
 
-// taken listens on a free port.
+// taken returns a listener on a free port, and the port's number.
 func taken(t *testing.T) (ln net.Listener, port int) {
 	t.Helper()
 	port = freeport.New(t)
@@ -86,7 +86,7 @@ func taken(t *testing.T) (ln net.Listener, port int) {
 	return ln, port
 }
 
-// A node that cannot be built leaves no socket that nobody answers.
+// If New fails, it leaves no stale socket behind.
 func TestNew_LeavesNoSocket(t *testing.T) {
 	_, port := taken(t)
 	c := homeOf(t, "m", config.Master, port)
@@ -98,7 +98,7 @@ func TestNew_LeavesNoSocket(t *testing.T) {
 	}
 }
 
-// What a removal of a group left that a crash cut short is gone with the next start.
+// New deletes the leftovers of a group removal that a crash interrupted.
 func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 	_, port := taken(t)
 	c := homeOf(t, "m", config.Master, port)
@@ -114,7 +114,7 @@ func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 	}
 }
 
-// The master's status says how agents' states and groups travel.
+// The master's /status shows the transfers of agent states and groups for each worker.
 func TestStatus_Agents(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -124,7 +124,7 @@ func TestStatus_Agents(t *testing.T) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		// The agent comes with its key; until then there is nothing to update.
+		// The update does nothing until the agent's key has created its row.
 		if err := worker.agents.store.UpdateKeepalive(t.Context(), 1, "active", "syncreq"); err != nil {
 			t.Fatal(err)
 		}
@@ -143,7 +143,7 @@ func TestStatus_Agents(t *testing.T) {
 	}
 }
 
-// Who finds a node ready finds the groups of its directories in the database.
+// Once a node is ready, every group directory has its row in the database.
 func TestReady_GroupsOfAFirstStart(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()

@@ -39,7 +39,7 @@ type masterStatus struct {
 	Workers []WorkerStatus `json:"workers,omitempty"`
 }
 
-// WorkerStatus is one worker, as its master sees it.
+// WorkerStatus is one connected worker in a master's /status.
 type WorkerStatus struct {
 	Name          string     `json:"name"`
 	Version       string     `json:"version"`
@@ -48,18 +48,18 @@ type WorkerStatus struct {
 	Connected     time.Time  `json:"connected_since"`
 	LastKeepAlive *time.Time `json:"last_keep_alive,omitempty"`
 
-	// docs/agentsync.md §10
+	// The exchanges of agent data; see docs/agentsync.md §10.
 	AgentInfoFree  *bool      `json:"sync_agent_info_free,omitempty"`
 	LastAgentInfo  *AgentSync `json:"last_sync_agentinfo,omitempty"`
 	LastAgentGroup *AgentSync `json:"last_sync_agentgroup,omitempty"`
 	LastFullGroups *AgentSync `json:"last_sync_full_agentgroup,omitempty"`
 }
 
-// AgentSync is the last time that agents' data went from one node to the other.
+// AgentSync describes the last transfer of agent data between two nodes.
 type AgentSync struct {
 	Started time.Time  `json:"started"`
-	Ended   *time.Time `json:"ended,omitempty"` // absent while there is no result
-	Chunks  int        `json:"chunks"`          // that were stored
+	Ended   *time.Time `json:"ended,omitempty"` // absent until the result has arrived
+	Chunks  int        `json:"chunks"`          // the number of chunks stored
 }
 
 func agentSync(started, ended time.Time, chunks int) *AgentSync {
@@ -99,8 +99,8 @@ func set(t time.Time) *time.Time {
 	return &t
 }
 
-// addOps adds the page for operators. A node whose page cannot be served is
-// still a good node: it says so and goes on.
+// addOps publishes the components' snapshots and adds the HTTP server for metrics and
+// health. If its port can't be opened, the node raises a warning and runs without it.
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.gauge)
 	n.publish()

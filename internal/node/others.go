@@ -9,16 +9,16 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// leftService is a service that a running daemon of the installation does.
+// leftService is a service that a running Wazuh daemon already provides.
 type leftService struct {
 	setting string
-	who     *string // the setting's value
-	text    string  // what the operator should know
+	who     *string // points to the setting's value
+	text    string  // the warning for the operator
 }
 
-// leftToOthers returns the services of events and agents that daemons of the
-// installation do already, unless the configuration says whose work they are. No node
-// runs in the home.
+// leftToOthers returns the listener and analysis services that running Wazuh daemons
+// already provide, unless a configuration file sets them explicitly. No node may be
+// running in the home.
 func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) {
 	services := &cfg.Testudo.Services
 	for _, service := range []struct {
@@ -44,8 +44,9 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 	return left
 }
 
-// leaveToOthers leaves agents and the analysis of events to daemons that do this work
-// already. A node that did only cluster work before an upgrade goes on like that.
+// leaveToOthers makes the listener and the analysis external if Wazuh daemons already
+// provide them. A node that only did cluster work before an upgrade therefore keeps
+// that role.
 func (n *Node) leaveToOthers(ctx context.Context) {
 	for _, service := range leftToOthers(ctx, n.cfg) {
 		*service.who = config.External
@@ -53,9 +54,9 @@ func (n *Node) leaveToOthers(ctx context.Context) {
 	}
 }
 
-// ReadAgain reads the configuration again if it has errors and running daemons of the
-// installation do some of the work: what is wrong in their sections is no error of this
-// node. Otherwise it returns what it was given.
+// ReadAgain reloads a configuration that has errors if running Wazuh daemons provide
+// some of the services, because errors in their sections don't concern this node.
+// Otherwise it returns its arguments unchanged.
 func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Problem) (*config.Config, []config.Problem) {
 	if !config.HasErrors(problems) {
 		return cfg, problems
@@ -76,8 +77,8 @@ func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Proble
 	return cfg, append(problems, c.problems...)
 }
 
-// loadOptions returns the options that read the files of cfg again, for the services
-// that this node has now.
+// loadOptions returns options that reload the files of cfg and keep its choice of
+// embedded and external services.
 func loadOptions(cfg *config.Config) config.LoadOptions {
 	services := &cfg.Testudo.Services
 	return config.LoadOptions{
@@ -86,7 +87,7 @@ func loadOptions(cfg *config.Config) config.LoadOptions {
 	}
 }
 
-// serves tells whether a program serves the socket at path. It sends nothing.
+// serves reports whether the socket at path accepts connections. It sends nothing.
 func serves(ctx context.Context, network, path string) bool {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, network, path)

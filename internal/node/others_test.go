@@ -10,8 +10,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// A node beside the original's daemons leaves their work to them, as long as nobody
-// has said otherwise.
+// Without an explicit setting, a node leaves a service to the Wazuh daemon that already
+// provides it.
 func TestNew_BesideOtherDaemons(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -31,7 +31,7 @@ func TestNew_BesideOtherDaemons(t *testing.T) {
 	}
 }
 
-// otherAnalysis serves the socket for events of a home, as wazuh-analysisd does.
+// otherAnalysis listens on a home's event socket, as wazuh-analysisd does.
 func otherAnalysis(t *testing.T, home string) {
 	t.Helper()
 	queue := filepath.Join(home, eventQueue)
@@ -45,14 +45,14 @@ func otherAnalysis(t *testing.T, home string) {
 	t.Cleanup(func() { analysis.Close() })
 }
 
-// What is wrong in the sections of a running daemon doesn't keep the node from
-// starting, nor from reading its own sections again.
+// An error in a section that a running Wazuh daemon uses keeps the node neither from
+// starting nor from reloading its own sections.
 func TestReadAgain(t *testing.T) {
 	const badAnalysis, badListener = "<global><logall>1</logall></global>", "<remote><port>x</port></remote>"
 	for name, test := range map[string]struct {
 		sections, settings string
-		listener           string // as the node was started
-		beside             bool   // a running analysis
+		listener           string // the value of services.listener that the node was started with
+		beside             bool   // an external analysis is running
 		errors             int
 	}{
 		"nobody else":            {sections: badAnalysis, errors: 1},

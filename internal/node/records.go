@@ -11,31 +11,31 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// records shows the agent database as the tasks around it want to see it.
+// records adapts the embedded agent database to the interfaces of reconcile, groups and
+// census.
 type records struct{ *agentdb.Store }
 
-// reported is the database as the exchange of agents' state wants it: one that
-// says when something has changed.
+// reported adds the change signal of agent-info to the embedded database.
 type reported struct{ *agentdb.Store }
 
 // Changed implements agentinfo.Changer.
 func (r reported) Changed() <-chan struct{} { return r.InfoChanged() }
 
-// grouped is the same for the exchange of groups.
+// grouped adds the change signal of agent-groups to the embedded database.
 type grouped struct{ *agentdb.Store }
 
 // Changed implements agentgroups.Changer.
 func (g grouped) Changed() <-chan struct{} { return g.GroupsChanged() }
 
-// received is the database as the master stores its workers' reports in it.
+// received is the embedded database as the sink for workers' reports on a master.
 type received struct {
 	*agentdb.Store
-	complete func() bool // the database has had a row for every key
+	complete func() bool // reports whether every key has had a row in the database
 }
 
-// SetSyncInfo implements agentinfo.Sink. A worker reports a removed agent until it has the
-// new client.keys, which is no error. While rows are still missing, the error makes the
-// worker repeat its report.
+// SetSyncInfo implements agentinfo.Sink. It ignores unknown agents, because a worker
+// reports a removed agent until it has the new client.keys. While rows are still
+// missing it returns the error, which makes the worker repeat its report.
 func (r received) SetSyncInfo(ctx context.Context, list []byte) error {
 	complete := r.complete()
 	err := r.Store.SetSyncInfo(ctx, list)
@@ -53,8 +53,8 @@ func (r records) AddAgent(ctx context.Context, key agent.Key, added int64) error
 	})
 }
 
-// InsertGroup implements reconcile.Groups. Who made the directory may have
-// inserted the group, too.
+// InsertGroup implements reconcile.Groups. An existing group is no error, because the
+// program that created the directory may have inserted it too.
 func (r records) InsertGroup(ctx context.Context, name string) error {
 	err := r.Store.InsertGroup(ctx, name)
 	if err == nil {

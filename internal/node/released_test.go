@@ -18,12 +18,12 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// releasedHomes holds the homes of a master and a worker that commit d6aec43 made:
-// six agents, one of them with a group and one with a reported state, a rule of their
-// own, backups.
+// releasedHomes is an archive of a master's and a worker's home, written by commit
+// d6aec43. They have six agents (one with a group, one with a reported state), a local
+// rule and backups.
 const releasedHomes = "testdata/homes-d6aec43.tar.gz"
 
-// unpackReleased unpacks the homes and gives their cluster another port.
+// unpackReleased unpacks the homes and changes their cluster port.
 func unpackReleased(t *testing.T, port int) (dir string) {
 	t.Helper()
 	dir = shortdir.New(t)
@@ -64,7 +64,7 @@ func unpackReleased(t *testing.T, port int) (dir string) {
 	}
 }
 
-// What a released version has written, this one opens and keeps.
+// Homes written by a released version still open, and keep their data.
 func TestReleasedHomes(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -97,7 +97,7 @@ func checkReleased(t *testing.T, n *Node) {
 			t.Errorf("%s lost the agent %s: %v", name, want, names)
 		}
 	}
-	if n.cfg.Cluster.Role == config.Master { // the worker had not heard of the group yet
+	if n.cfg.Cluster.Role == config.Master { // the worker's home was saved before it received the group
 		groups, err := store.GroupsOf(t.Context(), []agent.ID{6})
 		if err != nil || !slices.Equal(groups[6], []string{"web"}) {
 			t.Errorf("groups of agent 006: %v, %v", groups, err)

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// A rule and a list that are uploaded by way of a worker are written by the
-// master and come to the worker as files.
+// A rule and a list uploaded through a worker are written on the master and then
+// synchronised to the worker.
 func TestRuleset_UploadedOnAWorker(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -62,8 +62,8 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 	})
 }
 
-// A rule that is saved on the master raises alerts on the worker, and a broken one
-// leaves the worker's ruleset as it is.
+// A rule saved on the master raises alerts on the worker. A broken rule file leaves the
+// worker's ruleset unchanged.
 func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()

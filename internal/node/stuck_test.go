@@ -12,8 +12,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Who asks for nodes and health is answered while the agent database cannot be
-// written: nothing on that way waits for it.
+// get_nodes, get_health, t_why and get_config are answered while writes to the agent
+// database are blocked.
 func TestHealth_WhileTheDatabaseIsStuck(t *testing.T) {
 	ln, port := taken(t)
 	ln.Close()
@@ -28,7 +28,7 @@ func TestHealth_WhileTheDatabaseIsStuck(t *testing.T) {
 	client := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})
 	t.Cleanup(func() { _ = errors.Join(client.Close(), other.Close()) })
 	written := make(chan error, 1)
-	err = other.Write(t.Context(), func(*sqlitedb.Conn) error { // until it returns, nobody else writes
+	err = other.Write(t.Context(), func(*sqlitedb.Conn) error { // holds the write lock until it returns
 		go func() {
 			_, _, err := client.Call(context.Background(), `global insert-agent {"id":1,"name":"a","ip":"any","date_add":1}`)
 			written <- err

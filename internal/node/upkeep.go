@@ -11,8 +11,9 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// addUpkeep writes the pid files, and adds the task that restores them, the sockets and
-// the directories. It comes last, so that it ends before the sockets close.
+// addUpkeep writes the pid files and adds the task that restores deleted pid files,
+// sockets and directories. The task is added last, so that it stops before the sockets
+// close.
 func (n *Node) addUpkeep(o Options) error {
 	n.pidFiles = n.daemonsWithPIDFile()
 	keeper := upkeep.New(upkeep.Config{
@@ -49,7 +50,8 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	return all
 }
 
-// stepAside makes the services external whose sockets other processes have taken.
+// stepAside switches the services whose sockets other processes have taken to external,
+// and raises a warning for each.
 func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	set := &n.cfg.Testudo.Services
 	settings := map[string]*string{

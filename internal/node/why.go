@@ -10,8 +10,8 @@ import (
 	"testudo/internal/cluster/why"
 )
 
-// whyOfMaster adds the answer to why a node is behind or gone. It comes after
-// masterOfAPI.
+// whyOfMaster builds the master's handlers for `ctl why` and `ctl forget`. It must be
+// called after masterOfAPI.
 func (n *Node) whyOfMaster(files *integrity.Master, master func() *member.Master) member.Exchange {
 	m := why.NewMaster(why.MasterConfig{
 		Name: n.cfg.Cluster.NodeName, Snapshot: n.api.nodes.Snapshot, LeftOut: files.LeftOut,
@@ -25,7 +25,8 @@ func (n *Node) whyOfMaster(files *integrity.Master, master func() *member.Master
 	return m
 }
 
-// whyOfWorker is the same for a worker. It comes after workerOfAPI.
+// whyOfWorker builds a worker's handlers for `ctl why` and `ctl forget`. It must be
+// called after workerOfAPI.
 func (n *Node) whyOfWorker(files *integrity.Worker, link func() why.Link) member.Exchange {
 	health := n.api.commands.Health
 	var keys why.Enrolment

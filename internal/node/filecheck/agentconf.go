@@ -15,8 +15,9 @@ import (
 
 const agentConf = "agent.conf"
 
-// AgentConf returns why every agent would refuse an agent.conf, or never get it. It doesn't
-// judge options, which depend on an agent's version and system.
+// AgentConf returns an error if every agent would reject an agent.conf or would never
+// receive it. It doesn't validate options, which depend on an agent's version and
+// system.
 func AgentConf(content []byte) error {
 	roots, problem := rulexml.ParseStrict(content)
 	if problem != nil {
@@ -52,7 +53,7 @@ func BrokenAgentConfs(home string) iter.Seq2[string, error] {
 	}
 }
 
-// checkMerged judges the agent.conf in a merged.mg, if it finds one.
+// checkMerged checks the agent.conf inside a merged.mg, if there is one.
 func checkMerged(rest []byte) error {
 	for len(rest) > 0 {
 		var line []byte

@@ -1,5 +1,5 @@
-// Package filecheck judges the content of synchronised files before they travel: the agents'
-// keys, the ruleset and the agent.conf of groups (docs/held-files.md).
+// Package filecheck validates synchronised files before a master distributes them:
+// client.keys, the ruleset and the agent.conf of each group (docs/held-files.md).
 package filecheck
 
 import (
@@ -21,14 +21,14 @@ type Checker struct {
 	cfg           *config.Config
 	foreignMerger bool
 
-	conf     ruleset.FileStamp // ossec.conf when settings were read
+	conf     ruleset.FileStamp // the state of ossec.conf when settings was read
 	settings ruleset.Settings
 	kindOf   func(path string) ruleset.Kind
 	compiled compilation
 }
 
-// New returns the Checker of a node. foreignMerger says that another program makes the
-// files merged.mg, so that they can hold a broken agent.conf.
+// New returns the Checker of a node. Set foreignMerger if another program writes the
+// merged.mg files, which may then contain a broken agent.conf.
 func New(cfg *config.Config, foreignMerger bool) *Checker {
 	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
 	if cfg.AnalysisEmbedded() { // otherwise cfg lacks <ruleset>, and Select reads it
@@ -61,7 +61,7 @@ func (c *Checker) isForeignMerged(file string) bool {
 	return c.foreignMerger && path.Base(file) == "merged.mg"
 }
 
-// Check implements integrity.Checker. Select comes first.
+// Check implements integrity.Checker. Select must be called first.
 func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 	var ofRuleset []*integrity.Change
 	for _, change := range changes {
@@ -85,7 +85,8 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 	c.checkRuleset(ctx, ofRuleset)
 }
 
-// lineError returns the reason why a file is broken, in a form that is safe for a log.
+// lineError returns an error for a line of a broken file. The reason is escaped, so
+// that it is safe to log.
 func lineError(line int, reason string) error {
 	return fmt.Errorf("line %d: %s", max(line, 1), logging.Quote(strings.TrimSuffix(reason, ".")))
 }

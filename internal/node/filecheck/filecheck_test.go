@@ -52,7 +52,8 @@ func changeOf(path, content, previous string) *integrity.Change {
 	return &integrity.Change{Path: path, Content: []byte(content), Previous: func() ([]byte, bool) { return []byte(previous), previous != "" }}
 }
 
-// verdicts saves the changes and returns their errors, "ok" for none.
+// verdicts writes the changed files, checks them and returns each error as text, or
+// "ok".
 func verdicts(t *testing.T, c *Checker, changes ...*integrity.Change) (texts []string) {
 	t.Helper()
 	var selected []*integrity.Change
@@ -122,7 +123,7 @@ func TestCheck_CleansKeys(t *testing.T) {
 	}
 }
 
-// A rule is judged with the decoders that the workers would have.
+// A rule is checked against the decoders that the workers would have.
 func TestCheck_RuleNeedsAHeldDecoder(t *testing.T) {
 	const good = `<decoder name="own"><prematch>own</prematch></decoder>`
 	c := newChecker(t)
@@ -137,7 +138,7 @@ func TestCheck_RuleNeedsAHeldDecoder(t *testing.T) {
 	}
 }
 
-// FuzzCheck checks that no content causes a panic or a reason of several lines.
+// FuzzCheck checks that no content causes a panic or a multi-line error.
 func FuzzCheck(f *testing.F) {
 	f.Add(twoKeys[:31], twoKeys)
 	f.Add("#web\n!14 agent.conf\n<agent_config>", "")

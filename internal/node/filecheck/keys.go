@@ -9,16 +9,17 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// checkKeys judges client.keys, and gives a good file the form that 4.7.5 workers read
-// correctly. Single bad lines pass, since all readers skip them. So does damage that the
-// workers have already, or else each enrolment would need the operator's decision again.
+// checkKeys validates client.keys and normalises a good file, so that Wazuh 4.7.5
+// workers read it correctly. It accepts a few bad lines, because all readers skip them.
+// It also accepts damage that the workers already have; otherwise every enrolment would
+// need the operator's confirmation again.
 func checkKeys(change *integrity.Change) error {
 	text := string(change.Content)
 	if err := agent.CheckKeysEncoding(text); err != nil {
 		return err
 	}
 	if text = agent.CleanKeys(text); strings.TrimSpace(text) == "" {
-		text = "" // for the guard against loss
+		text = "" // so that the check for lost files sees an empty file
 	}
 	previous, _ := change.Previous()
 	appended := len(previous) > 0 && len(text) >= len(previous) && text[:len(previous)] == string(previous)
@@ -57,8 +58,9 @@ func countKeys(text string) (keys int, bad []agent.LineError, err error) {
 	return keys, bad, err
 }
 
-// cutAt returns the index at which text is the previous version cut off inside a key's line,
-// or 0. Lines that were appended after the cut don't hide it.
+// cutAt detects a truncated key. If text equals previous up to a point inside a key's
+// line and that line ends there, it returns the index of that point, and otherwise 0.
+// Lines appended after the cut don't hide it.
 func cutAt(text, previous string) int {
 	at := 0
 	for at < min(len(text), len(previous)) && text[at] == previous[at] {

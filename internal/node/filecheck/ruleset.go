@@ -16,11 +16,13 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// fewLines is the number of bad lines that a list with entries may always have.
+// fewLines is the number of bad lines that are always tolerated in a list that has
+// entries.
 const fewLines = 3
 
-// checkList returns why a CDB list is of no use. The original skips bad lines, so a list is
-// broken only if it has nothing else, or if it is binary and has mostly bad lines.
+// checkList returns an error if a CDB list is unusable. Wazuh skips bad lines, so a
+// list is broken only if all its lines are bad, or if it is binary and most of them
+// are.
 func checkList(content []byte) error {
 	text, _, err := textfile.Decode(content)
 	number, entries, bad, firstBad := 0, 0, 0, 0
@@ -42,8 +44,8 @@ func checkList(content []byte) error {
 	return nil
 }
 
-// checkSyntax judges the XML of a decoder or rule file. An external analysis is the
-// original's, which reads fewer forms than ours.
+// checkSyntax checks the XML of a decoder or rule file. With an external analysis it
+// applies Wazuh's syntax, which is stricter than ours.
 func (c *Checker) checkSyntax(change *integrity.Change) error {
 	_, problem := rulexml.ParseStrict(change.Content)
 	if problem == nil {
@@ -55,7 +57,7 @@ func (c *Checker) checkSyntax(change *integrity.Change) error {
 		if !refused {
 			return nil
 		}
-		if ours.Line != problem.Line { // otherwise the same reason in more words
+		if ours.Line != problem.Line { // on the same line, the strict parser's shorter message says the same
 			problem = ours
 		}
 	}
@@ -70,7 +72,8 @@ type compilation struct {
 	errs    map[string]error
 }
 
-// checkRuleset finds the changed files with which the workers' ruleset wouldn't load.
+// checkRuleset sets Err in each change that would keep the workers' ruleset from
+// loading.
 func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change) {
 	if !slices.ContainsFunc(changes, func(change *integrity.Change) bool { return change.Err == nil }) {
 		return
@@ -117,7 +120,7 @@ func (c *Checker) blameNext(source ruleset.Source, changes map[string]*integrity
 		if roots, _ := rulexml.Parse(change.Path, change.Content); hasUnsupportedPattern(roots) {
 			return false
 		}
-		var reasons []string // the original says some things in two messages
+		var reasons []string // like Wazuh, the compiler reports some errors as two messages
 		for _, other := range problems {
 			if !other.Warning && other.File == p.File {
 				reasons = append(reasons, other.Text)
@@ -147,8 +150,8 @@ func (c *Checker) asSent(files []ruleset.File, changes map[string]*integrity.Cha
 	return sent
 }
 
-// hasUnsupportedPattern returns whether the elements use a part of PCRE2 that we lack. The
-// original may load such a file.
+// hasUnsupportedPattern reports whether the elements use a PCRE2 feature that we lack.
+// Wazuh may be able to load such a file.
 func hasUnsupportedPattern(elements []*rulexml.Element) bool {
 	return slices.ContainsFunc(elements, func(e *rulexml.Element) bool {
 		if language, _ := e.Attr("type"); strings.EqualFold(language, "pcre2") {
