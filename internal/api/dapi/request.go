@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // Limits of a request, besides Config.RequestBytes.
@@ -145,31 +146,36 @@ func readBool(v json.RawMessage, to *bool) error {
 }
 
 func readText(v json.RawMessage, to *string) error {
-	if err := json.Unmarshal(v, to); err != nil {
-		return err
-	}
-	if len(*to) > maxNameText {
-		return fmt.Errorf("a string of %d bytes, at most %d", len(*to), maxNameText)
-	}
-	return nil
+	s := jsontext.NewScanner([]byte(v), jsontext.Strict)
+	*to = scanName(&s)
+	return s.End()
 }
 
+// readTexts decodes a list of names. An empty list yields nil, like an absent one.
 func readTexts(v json.RawMessage, to *[]string) error {
-	if err := json.Unmarshal(v, to); err != nil {
-		return err
-	}
-	if len(*to) == 0 {
-		*to = nil // an empty list is forwarded like an absent one
-	}
-	if len(*to) > maxNames {
-		return fmt.Errorf("a list of %d, at most %d", len(*to), maxNames)
-	}
-	for _, s := range *to {
-		if len(s) > maxNameText {
-			return fmt.Errorf("a string of %d bytes, at most %d", len(s), maxNameText)
+	s := jsontext.NewScanner([]byte(v), jsontext.Strict)
+	var names []string
+	for s.Enter('['); s.More(']'); {
+		if len(names) == maxNames {
+			return fmt.Errorf("a list of more than %d names", maxNames)
 		}
+		names = append(names, scanName(&s))
 	}
-	return nil
+	*to = names
+	return s.End()
+}
+
+// scanName consumes a string of at most maxNameText bytes. It reads null as "".
+func scanName(s *jsontext.Scanner[[]byte]) string {
+	if s.Accept("null") {
+		return ""
+	}
+	name := s.String()
+	if len(name) > maxNameText {
+		s.Fail(fmt.Errorf("a string of %d bytes, at most %d", len(name), maxNameText))
+		return ""
+	}
+	return string(name)
 }
 
 // maxTimeout is the upper limit for api_timeout.
