@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"testudo/internal/platform/spelling"
 )
 
 // decoder applies the values of a parsed file to a Config, using a table of fields.
@@ -78,12 +80,12 @@ func (d *decoder) field(f *field, n *node) {
 
 // suggest returns a "did you mean" hint for an unknown key, or "".
 func (d *decoder) suggest(parent, unknown string) string {
-	best, bestDistance := "", 4
+	best, bestDistance := "", maxTypos+1
 	try := func(path string) {
 		if parentOf(path) != parent {
 			return
 		}
-		if n := distance(path, strings.ToLower(unknown)); n < bestDistance || n == bestDistance && path < best {
+		if n := spelling.Distance(path, strings.ToLower(unknown), maxTypos); n < bestDistance || n == bestDistance && path < best {
 			best, bestDistance = path, n
 		}
 	}
@@ -124,31 +126,6 @@ func parentOf(path string) string {
 		return path[:dot]
 	}
 	return ""
-}
-
-// distance returns the edit distance between a and b, capped at 4.
-func distance(a, b string) int {
-	const far = 4
-	if len(a)-len(b) >= far || len(b)-len(a) >= far {
-		return far
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			next := min(row[j]+1, row[j+1]+1, diagonal+cost)
-			diagonal, row[j+1] = row[j+1], next
-		}
-	}
-	return min(row[len(b)], far)
 }
 
 // printable shortens and, if necessary, quotes a key for use in a message.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/spelling"
 )
 
 // confRoot is the element that holds the sections of ossec.conf.
@@ -111,12 +112,15 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
+// maxTypos is the largest edit distance at which a known name is suggested.
+const maxTypos = 3
+
 // closest returns the known name that name is probably a misspelling of, or "".
 func closest(name string, known []string) (best string) {
 	name = strings.ToLower(name)
-	limit := min((len(name)+1)/3, 3)
+	limit := min((len(name)+1)/3, maxTypos)
 	for _, candidate := range known {
-		if n := distance(name, candidate); n <= limit {
+		if n := spelling.Distance(name, candidate, maxTypos); n <= limit {
 			best, limit = candidate, n-1
 		}
 	}

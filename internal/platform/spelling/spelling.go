@@ -19,7 +19,7 @@ func Closest(word string, known []string) []string {
 	var found []string
 	for _, name := range known {
 		lower := strings.ToLower(name)
-		rank := distance(word, lower, allowed)
+		rank := Distance(word, lower, allowed)
 		if rank > best || rank > allowed && (len(word) < 2 || !strings.HasPrefix(lower, word)) {
 			continue
 		}
@@ -45,18 +45,18 @@ func Question(names []string) string {
 	return "; did you mean " + strings.Join(names, " or ") + "?"
 }
 
-// distance counts the bytes to insert, delete, replace or swap with a neighbour to
+// Distance counts the bytes to insert, delete, replace or swap with a neighbour to
 // turn a into b. It returns limit+1 for every distance above limit.
-func distance(a, b string, limit int) int {
+func Distance(a, b string, limit int) int {
 	for a != "" && b != "" && a[0] == b[0] {
 		a, b = a[1:], b[1:]
 	}
 	if a == "" || b == "" || limit == 0 {
 		return min(len(a)+len(b), limit+1)
 	}
-	rest := min(distance(a[1:], b, limit-1), distance(a, b[1:], limit-1), distance(a[1:], b[1:], limit-1))
+	rest := min(Distance(a[1:], b, limit-1), Distance(a, b[1:], limit-1), Distance(a[1:], b[1:], limit-1))
 	if len(a) > 1 && len(b) > 1 && a[0] == b[1] && a[1] == b[0] {
-		rest = min(rest, distance(a[2:], b[2:], limit-1))
+		rest = min(rest, Distance(a[2:], b[2:], limit-1))
 	}
 	return 1 + rest
 }
