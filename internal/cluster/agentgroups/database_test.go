@@ -130,7 +130,7 @@ func TestDatabases_AgreeInBothDirections(t *testing.T) {
 				_, end, _ := pairtest.Connect(t, "w1", plain, masterEnd, workerEnd)
 				pairtest.Quiet(35 * time.Second)
 				sameGroups(t, master, worker, n)
-				end.Log.Want(t, `level=WARN msg="Groups of 1 agents were not the master's: 002 (was db,default, is db)`)
+				end.Log.Want(t, `level=WARN msg="Groups of 1 agents differed from the master's: 002 (was db,default, is db)`)
 			})
 		})
 	}

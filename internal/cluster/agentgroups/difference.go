@@ -75,7 +75,7 @@ func list(groups []string) string {
 
 // String returns the log line that names the agents.
 func (d *difference) String() string {
-	text := fmt.Sprintf("Groups of %d agents were not the master's: %s", d.count, strings.Join(d.named, "; "))
+	text := fmt.Sprintf("Groups of %d agents differed from the master's: %s", d.count, strings.Join(d.named, "; "))
 	if d.count > len(d.named) {
 		text += "; ..."
 	}

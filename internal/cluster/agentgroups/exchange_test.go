@@ -117,7 +117,7 @@ func TestMaster_WaitsForAllWorkers(t *testing.T) {
 		if src.left() != 1 || good.sets != 1 {
 			t.Errorf("%d agents left, the good worker stored %d lists", src.left(), good.sets)
 		}
-		master.Log.Want(t, "There were 1 chunks with errors: ['Error 2003 - ", "The worker has not stored all of it; it gets it again.")
+		master.Log.Want(t, "There were 1 chunks with errors: ['Error 2003 - ", "The worker didn't store all groups; sending them again.")
 		bad.mu.Lock()
 		bad.err = nil
 		bad.mu.Unlock()
@@ -139,7 +139,7 @@ func TestMaster_DoesNotWaitForEver(t *testing.T) {
 		master, _, _ := pairtest.Connect(t, "w2", true, pairtest.Of(m.Offer), pairtest.Of(NewWorker(WorkerConfig{}, bad).Offer))
 		src.set(1, "default")
 		pairtest.Quiet(25 * time.Second)
-		master.Log.Want(t, "The worker does not store what it is sent; it is no longer waited for.")
+		master.Log.Want(t, "The worker keeps failing to store groups; the master has stopped waiting for it.")
 		if src.left() != 0 {
 			t.Errorf("%d agents left", src.left())
 		}
@@ -219,7 +219,7 @@ func TestExchange_MismatchLeadsToFullSync(t *testing.T) {
 		worker.Log.Want(t, "The checksum of master ("+src.groups.hash()+") and worker ("+dst.groups.hash()+") are different.", "Checksum comparison failed (1/3).")
 		pairtest.Quiet(20 * time.Second)
 		worker.Log.Want(t, "Checksum comparison failed (3/3).", "Sent request to obtain all agent-groups information from the master node.",
-			`task="Agent-groups recv full"`, "Groups of 2 agents were not the master's: 002 (was default,web, is default); 004 (was none, is default)",
+			`task="Agent-groups recv full"`, "Groups of 2 agents differed from the master's: 002 (was default,web, is default); 004 (was none, is default)",
 			"Recalculating agent-group hash.")
 		master.Log.Want(t, `task="Agent-groups send full"`, "Recalculating agent-group hash.", "Obtained 2 chunks of data", "Updated 2 chunks.")
 		dst.same(t, src)
@@ -236,7 +236,7 @@ func TestExchange_MismatchLeadsToFullSync(t *testing.T) {
 		worker.Log.Want(t, "The checksum of both databases match. Counter reset.")
 		dst.set(9, "default") // an agent that the master doesn't know
 		pairtest.Quiet(30 * time.Second)
-		worker.Log.Want(t, "No agent of the master's had other groups here, but the checksums differ: this node has agents that the master has not.")
+		worker.Log.Want(t, "All groups match the master's, but the checksums differ: this node has agents that the master doesn't have.")
 	})
 }
 

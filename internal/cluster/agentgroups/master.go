@@ -333,11 +333,11 @@ func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 	}
 	if err := done.confirm(ctx); err != nil {
 		if ctx.Err() == nil { // the changes stay pending and are sent again
-			m.unmarked.Fail(log, slog.LevelError, "Could not take down that the workers have the groups: "+logging.Quote(err.Error()))
+			m.unmarked.Fail(log, slog.LevelError, "Can't mark the groups as sent to the workers; they will be sent again: "+logging.Quote(err.Error()))
 		}
 		return
 	}
-	m.unmarked.Recovered(log, "What the workers have is taken down again.")
+	m.unmarked.Recovered(log, "Groups can be marked as sent again.")
 }
 
 // reachedLocked reports whether all workers of a message, and at least one, have stored

@@ -96,7 +96,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 		if seen[cmdChanges] != 9 || seen[cmdFull] != 1 || seen[cmdAsk] != 1 || seen["broken"] != 1 || dst.groups.hash() != hash {
 			t.Errorf("played %v, the checksum is %s, want %s", seen, dst.groups.hash(), hash)
 		}
-		worker.Log.Want(t, "Checksum comparison failed (1/2).", "Checksum comparison failed (2/2).", "Groups of 1 agents were not the master's: 001 (was web, is ")
+		worker.Log.Want(t, "Checksum comparison failed (1/2).", "Checksum comparison failed (2/2).", "Groups of 1 agents differed from the master's: 001 (was web, is ")
 	})
 }
 

@@ -194,7 +194,7 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	failures := c.failures
 	c.mu.Unlock()
 	if failures == maxFailures {
-		log.Warn("The worker does not store what it is sent; it is no longer waited for.")
+		log.Warn("The worker keeps failing to store groups; the master has stopped waiting for it.")
 	}
 }
 
@@ -228,9 +228,9 @@ func (c *workerLink) transfer(ctx context.Context, log *slog.Logger, box *chunks
 		log.Info(line)
 	}
 	if !r.All(n) {
-		c.partial.Fail(log, slog.LevelWarn, "The worker has not stored all of it; it gets it again.")
+		c.partial.Fail(log, slog.LevelWarn, "The worker didn't store all groups; sending them again.")
 		return r, false
 	}
-	c.partial.Recovered(log, "The worker has stored all of it.")
+	c.partial.Recovered(log, "The worker has stored all groups.")
 	return r, true
 }

@@ -47,6 +47,6 @@ func TestWorker_WarnsOfAnAgentThatNeverComes(t *testing.T) {
 			t.Error(end.Log)
 		}
 		pairtest.Quiet(2 * time.Minute)
-		end.Log.Want(t, `level=WARN msg="Groups of 1 agents were not the master's: 001 (unknown here`)
+		end.Log.Want(t, `level=WARN msg="Groups of 1 agents differed from the master's: 001 (unknown here`)
 	})
 }

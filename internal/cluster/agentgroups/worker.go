@@ -216,7 +216,7 @@ func (c *masterLink) explain(ctx context.Context, log *slog.Logger, began time.T
 	case c.diff.count > 0:
 		log.Log(ctx, level, c.diff.String())
 	case c.asked:
-		log.Log(ctx, level, "No agent of the master's had other groups here, but the checksums differ: this node has agents that the master has not.")
+		log.Log(ctx, level, "All groups match the master's, but the checksums differ: this node has agents that the master doesn't have.")
 	}
 	c.asked = false
 }

@@ -17,7 +17,7 @@ import (
 const wholeAgents = 4000
 
 // errNotBrief is returned when the master does not accept brief rows.
-var errNotBrief = errors.New("the master takes no agents in brief")
+var errNotBrief = errors.New("the master doesn't accept brief agent rows")
 
 // portion is one batch of agents read from the database.
 type portion struct {
@@ -52,7 +52,7 @@ func (c *masterLink) sendBoth(ctx context.Context, log *slog.Logger, total *chun
 		if ctx.Err() != nil || errors.Is(err, session.ErrClosed) {
 			return err
 		}
-		log.Debug("The master does not take agents in brief.", "error", logging.Cut(err.Error()))
+		log.Debug("The master doesn't accept brief agent rows; sending complete ones.", "error", logging.Cut(err.Error()))
 		return errNotBrief
 	}
 	err = c.stream(ctx, log, total, flow{cmdString, setCommand, func(ctx context.Context, after agent.ID) (*portion, error) {
@@ -63,7 +63,7 @@ func (c *masterLink) sendBoth(ctx context.Context, log *slog.Logger, total *chun
 		return &portion{chunks: list, last: last, confirm: func(ctx context.Context, _ []agent.ID) error { return confirm(ctx) }}, nil
 	}})
 	if err == nil {
-		c.w.partial.Recovered(log, "The master has stored all of it.")
+		c.w.partial.Recovered(log, "The master has stored all agents.")
 	}
 	return err
 }
@@ -98,7 +98,7 @@ func (c *masterLink) stream(ctx context.Context, log *slog.Logger, total *chunks
 			fewer = chunks.ErrFewer
 		case p.of.open == 0 && len(p.of.chunks) == 0:
 			if err := p.of.confirm(ctx, p.of.whole); err != nil {
-				return fmt.Errorf("take down what the master has stored: %w", err)
+				return fmt.Errorf("mark agents as sent: %w", err)
 			}
 		}
 		return nil

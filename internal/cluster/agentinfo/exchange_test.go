@@ -75,7 +75,7 @@ func TestExchange_PartlyStored(t *testing.T) {
 		w := NewWorker(WorkerConfig{Node: "w1", Agents: 100}, src)
 		_, worker, _ := pairtest.Connect(t, "w1", false, pairtest.Of(NewMaster(MasterConfig{}, dst).Offer), pairtest.Of(w.Offer))
 		pairtest.Quiet(time.Second)
-		worker.Log.Want(t, "Updated 9 chunks. There were 1 chunks with errors: ['Error 2003 - ", "disk I/O error", "The master has not stored all of it; all of it is sent again.")
+		worker.Log.Want(t, "Updated 9 chunks. There were 1 chunks with errors: ['Error 2003 - ", "disk I/O error", "The master didn't store all agents; sending them again.")
 		if src.left() != 1000 || dst.count() != 94 {
 			t.Errorf("%d agents are still to be sent, %d stored", src.left(), dst.count())
 		}
@@ -83,7 +83,7 @@ func TestExchange_PartlyStored(t *testing.T) {
 		if src.left() != 1000 || dst.count() != 994 {
 			t.Errorf("%d agents are still to be sent, %d stored", src.left(), dst.count())
 		}
-		if worker.Log.Count("The master has not stored all of it") != 1 {
+		if worker.Log.Count("The master didn't store all agents") != 1 {
 			t.Errorf("said again and again:\n%s", worker.Log)
 		}
 		dst.mu.Lock()
@@ -94,7 +94,7 @@ func TestExchange_PartlyStored(t *testing.T) {
 		if src.left() != 0 {
 			t.Errorf("%d agents are still to be sent", src.left())
 		}
-		worker.Log.Want(t, "The master has stored all of it.")
+		worker.Log.Want(t, "The master has stored all agents.")
 	})
 }
 
@@ -150,7 +150,7 @@ func TestExchange_SlowDatabase(t *testing.T) {
 		}
 		pairtest.Quiet(12 * time.Second)
 		master.Log.Want(t, "Timeout while processing agent-info chunks.", "Updated 6 chunks.")
-		worker.Log.Want(t, "Updated 6 chunks.", "The master has not stored all of it")
+		worker.Log.Want(t, "Updated 6 chunks.", "The master didn't store all agents")
 		if src.left() != 100 {
 			t.Errorf("%d agents are still to be sent", src.left())
 		}

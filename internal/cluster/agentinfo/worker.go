@@ -197,7 +197,7 @@ func (c *masterLink) explain(log *slog.Logger, err error) {
 	case errors.Is(err, errNoPermission):
 		log.Debug("Master didn't grant permission for the rest, which goes with the next synchronization.")
 	case errors.Is(err, chunks.ErrFewer):
-		c.w.partial.Fail(log, slog.LevelWarn, "The master has not stored all of it; all of it is sent again.")
+		c.w.partial.Fail(log, slog.LevelWarn, "The master didn't store all agents; sending them again.")
 	default:
 		c.w.failed.Fail(log, slog.LevelError, "Error synchronizing agent info: "+logging.Quote(err.Error()))
 	}
@@ -248,9 +248,9 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 			return total, err
 		}
 		c.w.ahead = 1
-		c.w.partial.Recovered(log, "The master has stored all of it.")
+		c.w.partial.Recovered(log, "The master has stored all agents.")
 		if err := confirm(ctx); err != nil {
-			return total, fmt.Errorf("take down what the master has stored: %w", err)
+			return total, fmt.Errorf("mark agents as sent: %w", err)
 		}
 		more = left
 	}

@@ -117,9 +117,9 @@ func TestMaster_Handshake(t *testing.T) {
 			g.Key = peertest.NewKey(t, strings.Repeat("k", 32))
 			g.Send(1, "hello", "w1 wazuh worker 4.7.5")
 		}, "Error during handshake with incoming connection: Error 3025 - Could not decrypt message."},
-		"closed at once": {func(g *peertest.Peer) { g.Close() }, "level=DEBUG msg=\"A connection was closed before it said anything.\""},
+		"closed at once": {func(g *peertest.Peer) { g.Close() }, "level=DEBUG msg=\"A connection was closed before it sent a hello.\""},
 		"reset": {func(g *peertest.Peer) { g.Conn.(*memnet.Conn).SetLinger(0); g.Close() },
-			"level=DEBUG msg=\"A connection was closed before it said anything.\""}, // a load balancer's health check
+			"level=DEBUG msg=\"A connection was closed before it sent a hello.\""}, // a load balancer's health check
 		"another command":  {func(g *peertest.Peer) { g.Send(1, "echo", "") }, "Error during handshake with incoming connection: no hello."},
 		"nothing":          {func(*peertest.Peer) {}, "Error during handshake with incoming connection: no hello."},
 		"far too long":     {func(g *peertest.Peer) { g.Send(1, "hello", strings.Repeat("x", 5000)) }, "incoming connection: frame refused: too_large."},

@@ -145,11 +145,11 @@ func (m *history) left(w *member, err error, silence time.Duration) {
 	}
 	switch {
 	case errors.Is(err, errSilent):
-		d.Reason = fmt.Sprintf("nothing was heard of it for more than %s, so the connection was closed", silence)
+		d.Reason = fmt.Sprintf("it was silent for more than %s, so the master closed the connection", silence)
 	case errors.Is(err, errReplaced):
 		d.Reason = "it connected again, and its old connection no longer answered"
 	case err == nil, errors.Is(err, io.EOF):
-		d.Reason = "the worker closed the connection, as it does when it stops, and as its system does when its process dies"
+		d.Reason = "the worker closed the connection; it has stopped or crashed"
 	default:
 		d.Reason = connectionText(err)
 	}

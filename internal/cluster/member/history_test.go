@@ -32,7 +32,7 @@ func TestMaster_RemembersWhoLeft(t *testing.T) {
 		}
 		w.join("w2")
 		time.Sleep(4 * time.Minute)
-		if d, known := w.Departed("w2"); !known || d.Reason != "nothing was heard of it for more than 2m0s, so the connection was closed" {
+		if d, known := w.Departed("w2"); !known || d.Reason != "it was silent for more than 2m0s, so the master closed the connection" {
 			t.Errorf("%+v, %v", d, known)
 		}
 		if absent := w.Absent(); len(absent) != 2 || absent[0].Name != "w1" {
@@ -135,7 +135,7 @@ func TestWorker_Problem(t *testing.T) {
 		began := time.Now()
 		time.Sleep(time.Minute)
 		problem := worker.Problem()
-		if worker.MasterAddress() != masterAddress || problem.Text != "nobody listens there" || problem.Failures < 3 || problem.Since.Before(began) || problem.Since.After(began.Add(time.Second)) || problem.Remedy == "" {
+		if worker.MasterAddress() != masterAddress || problem.Text != "the connection is refused" || problem.Failures < 3 || problem.Since.Before(began) || problem.Since.After(began.Add(time.Second)) || problem.Remedy == "" {
 			t.Errorf("%+v", problem)
 		}
 	})
@@ -148,7 +148,7 @@ func TestWorker_ProblemHasItsNumber(t *testing.T) {
 		text   string
 	}{
 		"refused":   {func(c *WorkerConfig) { c.Hello.Version = "4.7.4" }, fault.WrongVersion, "the master refuses this worker: Error 3031"},
-		"other key": {func(c *WorkerConfig) { c.Session.Key, _ = wire.NewKey(strings.Repeat("x", 32)) }, 0, "without a word"},
+		"other key": {func(c *WorkerConfig) { c.Session.Key, _ = wire.NewKey(strings.Repeat("x", 32)) }, 0, "without a reply"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {

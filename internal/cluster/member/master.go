@@ -158,7 +158,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	}
 	if isClosed(err) {
 		// This is normal for health checks of load balancers and of testudo doctor.
-		stranger.Debug("A connection was closed before it said anything.", address(conn))
+		stranger.Debug("A connection was closed before it sent a hello.", address(conn))
 		return
 	}
 	if err != nil && !session.IsHelloFields(err) {

@@ -33,10 +33,10 @@ func (w *Worker) fail(text, remedy string, f *fault.Error) {
 // undialled takes down a failed try to connect.
 func (w *Worker) undialled(err error) {
 	text := dialText(err)
-	hint := "See whether the address and the port are right and nothing between the nodes refuses them."
+	hint := "Check the master's address and port, and any firewall between the nodes."
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		text = "nobody listens there"
-		hint = "See whether the master runs, and whether <nodes> and <port> of this worker name it."
+		text = "the connection is refused"
+		hint = "Check that the master runs, and that <nodes> and <port> of this worker point to it."
 	}
 	w.fail(text, hint, nil)
 }
@@ -48,9 +48,9 @@ func (w *Worker) ended(err error, try *attempt) {
 	case errors.As(try.refused, &remote):
 		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
 	case try.refused != nil:
-		w.fail("it takes connections but does not answer", "See whether it is a cluster master that listens there, and how busy it is.", fault.From(try.refused))
+		w.fail("it accepts connections but does not answer", "Check that a cluster master listens there, and that it isn't overloaded.", fault.From(try.refused))
 	case !try.welcome && isClosed(err):
-		w.fail("the master closes the connection without a word, probably because the cluster keys differ",
+		w.fail("the master closes the connection without a reply, probably because the cluster keys differ",
 			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. If the keys are equal, see the master's log: its limit of connections may be reached.", nil)
 	case errors.Is(err, io.EOF):
 		w.fail("the master closed the connection", "It has probably stopped or is starting again.", nil)

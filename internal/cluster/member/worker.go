@@ -209,7 +209,7 @@ func (w *Worker) explain(err error, try *attempt) {
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(remote.Error())+".", hint(remote.Fault, w.cfg.Hello)...)
 	case try.refused != nil:
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
-			slog.String("hint", "it takes connections but does not answer hello"))
+			slog.String("hint", "it accepts connections but does not answer hello"))
 	case !try.welcome && isClosed(err):
 		w.trouble.Fail(log, slog.LevelError, "The master closed the connection",
 			slog.String("hint", "it did not answer hello: the cluster keys of the two nodes probably differ, or its limit of connections is reached"))

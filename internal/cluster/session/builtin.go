@@ -80,7 +80,7 @@ func (s *Session) Introduce(ctx context.Context) error {
 		return err
 	}
 	if err := s.setPeer(answer, true); err != nil {
-		s.log.Debug("The master's introduction makes no sense", "error", logging.Cut(err.Error()))
+		s.log.Debug("Can't parse the master's capabilities; treating it as a 4.7.5 node", "error", logging.Cut(err.Error()))
 	}
 	return nil
 }

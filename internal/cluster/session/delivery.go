@@ -103,7 +103,7 @@ func (d *Delivery) giveUp(ctx context.Context) (*Upload, error) {
 	}
 	payload := append([]byte(d.task+" "), late.JSON()...)
 	if _, err := d.session.RequestControl(ctx, "cancel_task", payload); err != nil {
-		d.session.log.Debug("cancel_task was not taken", "error", err)
+		d.session.log.Debug("The peer didn't accept cancel_task", "error", err)
 	}
 	return nil, late
 }

@@ -33,7 +33,7 @@ const (
 )
 
 // ErrTask is returned when a peer answers an announcement with an invalid task id.
-var ErrTask = errors.New("the peer's task id makes no sense")
+var ErrTask = errors.New("invalid task id from the peer")
 
 // Sent holds the size and the duration of a file transfer, without its announcement.
 type Sent struct {
@@ -154,7 +154,7 @@ func (s *Session) reportFailure(ctx context.Context, kind, task string, err erro
 		report.Class = fault.ClassCluster
 	}
 	if _, err := s.Request(ctx, kind+"_r", append([]byte(task+" "), report.JSON()...)); err != nil {
-		s.log.Debug("failure report was not taken", "command", kind+"_r", "error", err)
+		s.log.Debug("The peer didn't accept the failure report", "command", kind+"_r", "error", err)
 	}
 }
 

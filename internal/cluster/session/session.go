@@ -26,7 +26,7 @@ var (
 	// does not arrive in time.
 	ErrNoHello = errors.New("no hello")
 	// ErrSlowPeer ends a session whose peer has stopped reading.
-	ErrSlowPeer = errors.New("peer does not take data")
+	ErrSlowPeer = errors.New("the peer has stopped reading")
 	// ErrLate ends a session whose peer started a frame and did not finish it in time.
 	ErrLate = errors.New("frame not finished in time")
 )

@@ -32,7 +32,7 @@ const maxFile = 1 << 20
 
 var (
 	// ErrExists is returned by Make if a certificate already exists.
-	ErrExists = errors.New("there is a certificate already")
+	ErrExists = errors.New("a certificate already exists")
 
 	// ErrNoCertificate is wrapped in the error for a file without a PEM certificate.
 	ErrNoCertificate = errors.New("no certificate in PEM form")

@@ -59,7 +59,7 @@ func TestAnalysis_Problems(t *testing.T) {
 	tests := []struct{ name, section, want string }{
 		{"truth", "<global><logall>1</logall></global>", `error: global.logall: must be yes or no, not "1"`},
 		{"level", "<alerts><log_alert_level>high</log_alert_level></alerts>", `error: alerts.log_alert_level: must be a whole number, not "high"`},
-		{"size", "<global><max_output_size>2T</max_output_size></global>", `error: global.max_output_size: "2T" is no size such as 1000000, 500M or 2G`},
+		{"size", "<global><max_output_size>2T</max_output_size></global>", `error: global.max_output_size: "2T" is not a size such as 1000000, 500M or 2G`},
 		{"small size", "<global><max_output_size>10K</max_output_size></global>", "error: global.max_output_size: 10KiB is neither 0 nor at least 1000000 bytes"},
 		{"rotation", "<global><rotate_interval>5m</rotate_interval></global>", "error: global.rotate_interval: 5m is less than analysisd.min_rotate_interval, 10m"},
 		{"rare rotation", "<global><rotate_interval>2d</rotate_interval></global>", "error: global.rotate_interval: 172800 is not between 0 s and 86400 s"},
@@ -85,7 +85,7 @@ func TestAnalysis_Problems(t *testing.T) {
 		{"response with timeout", response("<location>all</location><timeout>5</timeout>"),
 			"warning: active-response.timeout: (1305): Timeout not allowed for command: 'drop'.\netc/ossec.conf:2: " + noEffect},
 		{"response with a unit", response("<location>all</location><timeout>0m</timeout>"),
-			`warning: active-response.timeout: "0m" is no whole number; it counts as 0` + "\netc/ossec.conf:2: " + noEffect},
+			`warning: active-response.timeout: "0m" is not a whole number; it counts as 0` + "\netc/ossec.conf:2: " + noEffect},
 		{"response at two places", response("<location>local,Server</location>"), noEffect},
 		{"response at no agent and here", response("<location>server defined-agent</location>"), "error: active-response.agent_id: is missing; the location defined-agent needs it"},
 		{"settings of execd and more", "<active-response><repeated_offenders>1,5</repeated_offenders><timeout>5</timeout></active-response>", ""},

@@ -160,7 +160,7 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 			auth.KeyRequest.Present = true
 			d.part(option, path, at)
 			if auth.KeyRequest.Enabled {
-				d.warnf(option.Line, path, "this node asks no other program for keys of agents that it does not know; the section has no effect")
+				d.warnf(option.Line, path, "this node doesn't request keys of unknown agents from other programs; the section has no effect")
 			}
 		case "force_insert", "force_time":
 			d.oldForce = append(d.oldForce, option)

@@ -121,12 +121,12 @@ func (ch *checker) names() {
 func (ch *checker) addresses() {
 	if ch.cluster.Role == Master {
 		if addr := ch.cluster.BindAddr; !plausibleHost(addr) {
-			ch.warn("bind_addr", "'%s' is no address and no host name; listening will not succeed", printable(addr))
+			ch.warn("bind_addr", "'%s' is neither an IP address nor a host name; the node can't listen on it", printable(addr))
 		}
 		return
 	}
 	if addr := ch.cluster.MasterAddress(); !plausibleHost(addr) {
-		ch.warn("nodes", "'%s' is no address and no host name; the master will not be found", printable(addr))
+		ch.warn("nodes", "'%s' is neither an IP address nor a host name; the master can't be reached", printable(addr))
 	}
 }
 
@@ -140,7 +140,7 @@ func (ch *checker) others() {
 		switch name {
 		case "interval", "socket_timeout", "connection_timeout": // obsolete options
 		default:
-			ch.warn(name, "option '%s' is not known to the cluster and is left alone%s", printable(name), didYouMean(name, clusterOptions))
+			ch.warn(name, "option '%s' is not a cluster option and is ignored%s", printable(name), didYouMean(name, clusterOptions))
 		}
 	}
 }

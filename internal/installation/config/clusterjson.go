@@ -65,7 +65,7 @@ func (c *Config) clusterRelations() (problems []Problem) {
 	alive, allowed := c.Intervals.Worker.KeepAlive, c.Intervals.Master.MaxAllowedTimeWithoutKeepAlive
 	if alive >= allowed {
 		r, line := c.place(0, keepAlive, allowedSilence)
-		r.warnf(line, keepAlive, "%s is not less than %s, %s: workers will be disconnected while they live",
+		r.warnf(line, keepAlive, "%s is not less than %s, %s: healthy workers will be disconnected",
 			alive, allowedSilence, allowed)
 		problems = append(problems, r.problems...)
 	}

@@ -146,7 +146,7 @@ func confSize(text string, line int) (*node, error) {
 	}
 	number, err := parseDigits(digits)
 	if err != nil {
-		return nil, fmt.Errorf("%.32q is no size such as 1000000, 500M or 2G", text)
+		return nil, fmt.Errorf("%.32q is not a size such as 1000000, 500M or 2G", text)
 	}
 	return &node{kind: kindNumber, text: strconv.FormatInt(number*unit, 10), line: line}, nil
 }
@@ -162,7 +162,7 @@ func parseConfTime(text string) (seconds int64, err error) {
 	}
 	number, err := parseDigits(digits)
 	if err != nil {
-		return 0, fmt.Errorf("%.32q is no time such as 600, 10m or 1h", text)
+		return 0, fmt.Errorf("%.32q is not a time such as 600, 10m or 1h", text)
 	}
 	return number * unit, nil
 }

@@ -216,16 +216,16 @@ func TestClusterJSON_Refused(t *testing.T) {
 		{"extra_valid", item(`, "extra_valid": true`), "1: files.etc/custom/.extra_valid: is not supported: no node sends files to its master"},
 		{"description", item(`, "description": 1`), "1: files.etc/custom/.description: must be a text, not 1"},
 		{"mode as a number", `{"files": {"etc/rules/": {"permissions": 660}}}`, `1: files.etc/rules/.permissions: must be a text such as "0o640", not 660`},
-		{"mode as words", `{"files": {"etc/rules/": {"permissions": "rw"}}}`, `1: files.etc/rules/.permissions: "rw" is no mode such as "0o640"`},
-		{"mode with set-user-id", `{"files": {"etc/rules/": {"permissions": "0o4755"}}}`, `1: files.etc/rules/.permissions: "0o4755" is no mode of a file that its owner can read (0o400 to 0o777)`},
-		{"mode nobody can read", `{"files": {"etc/rules/": {"permissions": "0"}}}`, `1: files.etc/rules/.permissions: "0" is no mode of a file that its owner can read (0o400 to 0o777)`},
+		{"mode as words", `{"files": {"etc/rules/": {"permissions": "rw"}}}`, `1: files.etc/rules/.permissions: "rw" is not a mode such as "0o640"`},
+		{"mode with set-user-id", `{"files": {"etc/rules/": {"permissions": "0o4755"}}}`, `1: files.etc/rules/.permissions: "0o4755" is not a mode that lets the owner read the file (0o400 to 0o777)`},
+		{"mode nobody can read", `{"files": {"etc/rules/": {"permissions": "0"}}}`, `1: files.etc/rules/.permissions: "0" is not a mode that lets the owner read the file (0o400 to 0o777)`},
 		{"no files", `{"files": {"etc/rules/": {"files": []}}}`, `1: files.etc/rules/.files: must name files, or be ["all"]`},
 		{"all and one", `{"files": {"etc/rules/": {"files": ["all", "x"]}}}`, `1: files.etc/rules/.files: must name files, or be ["all"]`},
-		{"file with a slash", `{"files": {"etc/rules/": {"files": ["a/b"]}}}`, `1: files.etc/rules/.files: "a/b" is no file name`},
-		{"exclusion is a number", `{"files": {"excluded_files": [1]}}`, "1: files.excluded_files: 1 is no file name"},
+		{"file with a slash", `{"files": {"etc/rules/": {"files": ["a/b"]}}}`, `1: files.etc/rules/.files: "a/b" is not a file name`},
+		{"exclusion is a number", `{"files": {"excluded_files": [1]}}`, "1: files.excluded_files: 1 is not a file name"},
 		{"exclusions as a text", `{"files": {"excluded_extensions": ".tmp"}}`, `1: files.excluded_extensions: must be a list, not ".tmp"`},
 		{"taking in the configuration", `{"files": {"etc/": {"files": ["all"]}, "excluded_files": []}}`, "1: files.etc/: would synchronise etc/ossec.conf, which is different on each node"},
-		{"taking in working directories", `{"files": {"var/": {"permissions": "0o660", "files": ["x"], "recursive": true}, "var/multigroups/": null}}`, "1: files.var/: would take in var/run, which is kept by each node itself"},
+		{"taking in working directories", `{"files": {"var/": {"permissions": "0o660", "files": ["x"], "recursive": true}, "var/multigroups/": null}}`, "1: files.var/: would include var/run, which each node keeps for itself"},
 		{"one inside the other", `{"files": {"etc/rules/own/": {"permissions": "0o660", "files": ["all"], "recursive": true}}}`, "1: files.etc/rules/own/: lies inside etc/rules/, which is recursive already"},
 	}
 	for _, test := range tests {
@@ -264,7 +264,7 @@ func TestClusterJSON_Bounds(t *testing.T) {
 func TestClusterJSON_KeepAliveLongerThanAllowed(t *testing.T) {
 	_, problems := loadJSON(t, OwnJSONPath, "{\"intervals\":\n{\"worker\": {\"keep_alive\": 120}}}")
 	want := "etc/cluster.json:2: warning: intervals.worker.keep_alive: 2m0s is not less than " +
-		"intervals.master.max_allowed_time_without_keepalive, 2m0s: workers will be disconnected while they live\n"
+		"intervals.master.max_allowed_time_without_keepalive, 2m0s: healthy workers will be disconnected\n"
 	if diff := cmp.Diff(want, problems); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}

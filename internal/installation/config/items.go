@@ -147,7 +147,7 @@ func (d *itemsDecoder) names(n *node, at string, to *[]string) bool {
 	names := []string{}
 	for _, e := range n.list {
 		if e.kind != kindText || e.text == "" || strings.Contains(e.text, "/") || manifest.CheckPath("x"+e.text) != nil {
-			d.errorf(e.line, at, "%s is no file name", e.describe())
+			d.errorf(e.line, at, "%s is not a file name", e.describe())
 			return false
 		}
 		names = append(names, e.text)
@@ -164,10 +164,10 @@ func permissions(n *node) (fs.FileMode, error) {
 	}
 	bits, err := strconv.ParseUint(n.text, 0, 32)
 	if err != nil {
-		return 0, fmt.Errorf("%s is no mode such as \"0o640\"", n.describe())
+		return 0, fmt.Errorf("%s is not a mode such as \"0o640\"", n.describe())
 	}
 	if bits > 0o777 || bits&0o400 == 0 {
-		return 0, fmt.Errorf("%s is no mode of a file that its owner can read (0o400 to 0o777)", n.describe())
+		return 0, fmt.Errorf("%s is not a mode that lets the owner read the file (0o400 to 0o777)", n.describe())
 	}
 	return fs.FileMode(bits), nil
 }
@@ -205,7 +205,7 @@ func (d *itemsDecoder) checkOverlaps() {
 		}
 		for _, own := range ownDirectories {
 			if strings.HasPrefix(own+"/", outer.Key) {
-				d.errorf(line(outer.Key), "files."+outer.Key, "would take in %s, which is kept by each node itself", own)
+				d.errorf(line(outer.Key), "files."+outer.Key, "would include %s, which each node keeps for itself", own)
 			}
 		}
 		for _, inner := range d.items.List {

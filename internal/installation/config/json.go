@@ -83,7 +83,7 @@ func (p *jsonParser) object(n *node, depth int) error {
 		}
 		key, ok := t.(string)
 		if !ok {
-			return &lineError{p.line, "a key is no text"}
+			return &lineError{p.line, "a key is not a string"}
 		}
 		line := p.line
 		value, err := p.value(depth + 1)

@@ -87,7 +87,7 @@ func TestLoad_Cluster(t *testing.T) {
 		{"no section", "<ossec_config><global/></ossec_config>", defaultCluster(), ""},
 		{"empty file", "", defaultCluster(), ""},
 		{"section outside a root", "<cluster><disabled>no</disabled></cluster>", defaultCluster(),
-			"etc/ossec.conf:1: error: <cluster> stands outside <ossec_config> and is ignored\n"},
+			"etc/ossec.conf:1: error: <cluster> is outside <ossec_config> and is ignored\n"},
 		{"least that works", conf(keyOption, nodesOption), with(func(*Cluster) {}), ""},
 		{
 			"every option", conf("<name>prod</name>", "<node_name>w-1</node_name>", "<node_type>worker</node_type>",
@@ -141,7 +141,7 @@ func TestLoad_ClusterOddities(t *testing.T) {
 		{
 			"options of old versions and of others", conf(keyOption, nodesOption, "<interval>2m</interval>", "<nice>1</nice>"),
 			with(func(c *Cluster) { c.Extra = map[string]string{"interval": "2m", "nice": "1"} }),
-			"etc/ossec.conf:6: warning: cluster.nice: option 'nice' is not known to the cluster and is left alone\n",
+			"etc/ossec.conf:6: warning: cluster.nice: option 'nice' is not a cluster option and is ignored\n",
 		},
 		{
 			"leading zeros", conf(keyOption, nodesOption, "<port>01700</port>"), with(func(c *Cluster) { c.Port = 1700 }), "",
@@ -153,7 +153,7 @@ func TestLoad_ClusterOddities(t *testing.T) {
 		{
 			"reserved text with blanks passes", conf(keyOption, "<node_type>worker</node_type>", "<nodes><node> localhost </node></nodes>"),
 			with(func(c *Cluster) { c.Role, c.Nodes = Worker, []string{" localhost "} }),
-			"etc/ossec.conf:5: warning: cluster.nodes: ' localhost ' is no address and no host name; the master will not be found\n",
+			"etc/ossec.conf:5: warning: cluster.nodes: ' localhost ' is neither an IP address nor a host name; the master can't be reached\n",
 		},
 	}
 	for _, test := range tests {
@@ -228,9 +228,9 @@ func TestLoad_ClusterRefused(t *testing.T) {
 func TestLoad_NameWarnings(t *testing.T) {
 	tests := []struct{ name, role, node, want string }{
 		{"blank on a master", "master", "my node", "a blank in 'node_name' keeps workers from introducing themselves"},
-		{"the name master", "worker", "master", "a worker called 'master' is refused by careful masters and ends careless ones"},
-		{"leading dot", "worker", ".w", "careful masters accept only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"},
-		{"other characters", "worker", "w#1", "careful masters accept only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"},
+		{"the name master", "worker", "master", "a worker called 'master' is refused by a Testudo master and crashes a 4.7.5 master"},
+		{"leading dot", "worker", ".w", "a Testudo master accepts only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"},
+		{"other characters", "worker", "w#1", "a Testudo master accepts only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -32,11 +32,11 @@ func nodeNameWarning(name string, role Role) string {
 	case err == nil, name == "master" && role != Worker:
 		return ""
 	case name == "master":
-		return "a worker called 'master' is refused by careful masters and ends careless ones"
+		return "a worker called 'master' is refused by a Testudo master and crashes a 4.7.5 master"
 	case nodeNameForm.MatchString(name):
 		return err.Error() + "; choose another one"
 	case role != Worker:
 		return "use 1 to 128 letters, digits, '_', '.', '-' and no leading dot"
 	}
-	return "careful masters accept only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"
+	return "a Testudo master accepts only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"
 }

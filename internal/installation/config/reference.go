@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-const referenceHead = `# Settings of Testudo itself. What the cluster is (its key, its port, who is
-# master) stands in ossec.conf; periods and synchronised directories stand in
-# cluster.json. Every line below is commented out and shows the default.
+const referenceHead = `# Settings of Testudo itself. The cluster's key, port and master are set in
+# ossec.conf; intervals and synchronised directories are set in
+# cluster.json. A line that is commented out shows the default.
 #
 # Sizes: bytes, or with KiB, MiB, GiB, TiB. Times: 500ms, 30s, 10m, 1h.
-# An unknown key is an error. "testudo node -t -v" shows what is in force.
+# An unknown key is an error. "testudo node -t -v" shows the effective settings.
 `
 
 // Reference returns a testudo.yaml that documents every setting. Settings whose path is

@@ -208,7 +208,7 @@ func maskBits(mask netip.Addr) (int, error) {
 			return bits, nil
 		}
 	}
-	return 0, fmt.Errorf("%v is no mask of a network", mask)
+	return 0, fmt.Errorf("%v is not a network mask", mask)
 }
 
 // protocols reads <protocol>. The default is TCP, and only the agents' port may use

@@ -107,7 +107,7 @@ func (d *daemonReader) leadingNumber(option *ossecxml.Element) *ossecxml.Element
 	text := strings.TrimSpace(option.Text)
 	number := cmp.Or(text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], "0")
 	if number != text {
-		d.warnf(option.Line, "active-response."+option.Name, "%.32q is no whole number; it counts as %.32s", text, number)
+		d.warnf(option.Line, "active-response."+option.Name, "%.32q is not a whole number; it counts as %.32s", text, number)
 	}
 	changed := *option
 	changed.Text = number

@@ -219,7 +219,7 @@ var byteForm = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)(?: ?([KMGT]iB|B))?$`)
 func ParseByteSize(text string) (ByteSize, error) {
 	parts := byteForm.FindStringSubmatch(text)
 	if parts == nil {
-		return 0, fmt.Errorf("%q is no size; write bytes, or a number with KiB, MiB, GiB or TiB", text)
+		return 0, fmt.Errorf("%q is not a size; write bytes, or a number with KiB, MiB, GiB or TiB", text)
 	}
 	unit := int64(1)
 	for _, u := range byteUnits {
@@ -234,5 +234,5 @@ func ParseByteSize(text string) (ByteSize, error) {
 	if bytes := number * float64(unit); err == nil && bytes < 1<<62 && bytes == math.Trunc(bytes) {
 		return ByteSize(bytes), nil
 	}
-	return 0, fmt.Errorf("%q is no whole number of bytes, or too many", text)
+	return 0, fmt.Errorf("%q is not a whole number of bytes, or is too large", text)
 }

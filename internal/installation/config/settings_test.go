@@ -109,15 +109,15 @@ func TestSettings_Refused(t *testing.T) {
 		{"service", "services:\n  agentdb: none\n", `2: services.agentdb: "none" is neither "embedded" nor "external"`},
 		{"key twice", "log:\n  format: json\n  format: text\n", `3: key "format" is given twice, first on line 2`},
 		{"alias", "log: &x\n  format: json\nlimits: *x\n", "1: anchors and aliases are not supported"},
-		{"key is a list", "? [a]\n: 1\n", "1: a key is no text"},
+		{"key is a list", "? [a]\n: 1\n", "1: a key is not a string"},
 		{"time without unit", "limits:\n  hello_timeout: 30\n", "2: limits.hello_timeout: 30 has no unit; write 30s, 30m or the like"},
 		{"time is a word", "limits:\n  hello_timeout: soon\n", `2: limits.hello_timeout: must be a time such as 30s or 1m30s, not "soon"`},
 		{"time out of range", "limits:\n  hello_timeout: 0s\n", `2: limits.hello_timeout: "0s" is not between 100ms and 1h0m0s`},
 		{"time negative", "limits:\n  hello_timeout: -30s\n", `2: limits.hello_timeout: "-30s" is not between 100ms and 1h0m0s`},
-		{"size is a word", "limits:\n  queue_bytes: big\n", `2: limits.queue_bytes: "big" is no size; write bytes, or a number with KiB, MiB, GiB or TiB`},
-		{"size in other units", "limits:\n  queue_bytes: 64MB\n", `2: limits.queue_bytes: "64MB" is no size; write bytes, or a number with KiB, MiB, GiB or TiB`},
+		{"size is a word", "limits:\n  queue_bytes: big\n", `2: limits.queue_bytes: "big" is not a size; write bytes, or a number with KiB, MiB, GiB or TiB`},
+		{"size in other units", "limits:\n  queue_bytes: 64MB\n", `2: limits.queue_bytes: "64MB" is not a size; write bytes, or a number with KiB, MiB, GiB or TiB`},
 		{"size too small", "limits:\n  queue_bytes: 1KiB\n", `2: limits.queue_bytes: "1KiB" is not between 8MiB and 64GiB`},
-		{"size negative", "limits:\n  queue_bytes: -1\n", `2: limits.queue_bytes: "-1" is no size; write bytes, or a number with KiB, MiB, GiB or TiB`},
+		{"size negative", "limits:\n  queue_bytes: -1\n", `2: limits.queue_bytes: "-1" is not a size; write bytes, or a number with KiB, MiB, GiB or TiB`},
 		{"size is a list", "limits:\n  queue_bytes: []\n", "2: limits.queue_bytes: must be a size such as 256MiB, not a list"},
 		{"count is quoted", "limits:\n  uploads: \"8\"\n", `2: limits.uploads: must be a whole number, not "8"`},
 		{"count is broken", "limits:\n  uploads: 1.5\n", "2: limits.uploads: must be a whole number, not 1.5"},
@@ -126,12 +126,12 @@ func TestSettings_Refused(t *testing.T) {
 		{"ratio", "integrity:\n  shrink_ratio: 50\n", "2: integrity.shrink_ratio: 50 is not between 0.01 and 1"},
 		{"ratio is no number", "integrity:\n  shrink_ratio: .nan\n", "2: integrity.shrink_ratio: must be a number, not .nan"},
 		{"nothing after the key", "metrics:\n  address:\n", "2: metrics.address: must be a text, not nothing"},
-		{"version", "version: 4.7\n", `1: version: "4.7" is no version such as 4.7.5`},
+		{"version", "version: 4.7\n", `1: version: "4.7" is not a version such as 4.7.5`},
 		{"format", "log: {format: xml}\n", `1: log.format: "xml" is neither "text" nor "json"`},
-		{"address without port", "metrics: {address: localhost}\n", `1: metrics.address: "localhost" is no address such as 127.0.0.1:9616`},
-		{"port", "metrics: {address: \"localhost:99999\"}\n", `1: metrics.address: "99999" is no port`},
-		{"address", "enrolment: {address: localhost}\n", `1: enrolment.address: "localhost" is no IP address`},
-		{"host", "metrics: {address: \"a b:9616\"}\n", "1: metrics.address: its host is no address and no host name"},
+		{"address without port", "metrics: {address: localhost}\n", `1: metrics.address: "localhost" is not an address such as 127.0.0.1:9616`},
+		{"port", "metrics: {address: \"localhost:99999\"}\n", `1: metrics.address: "99999" is not a port`},
+		{"address", "enrolment: {address: localhost}\n", `1: enrolment.address: "localhost" is not an IP address`},
+		{"host", "metrics: {address: \"a b:9616\"}\n", "1: metrics.address: its host is neither an IP address nor a host name"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -155,7 +155,7 @@ func TestSettings_Relations(t *testing.T) {
 		SettingsPath: "metrics:\n  address: \":9616\"\n",
 	})
 	_, problems := Load(LoadOptions{Home: home})
-	want := `etc/testudo.yaml:2: warning: metrics.address: metrics have no password, and ":9616" is more than the loopback address
+	want := `etc/testudo.yaml:2: warning: metrics.address: metrics have no password, and ":9616" is not a loopback address
 etc/cluster.json:1: warning: limits.upload_bytes: 2GiB is less than max_zip_size, 4GiB: packages between the two will be refused
 `
 	if diff := cmp.Diff(want, lines(home, problems)); diff != "" {

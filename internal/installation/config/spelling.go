@@ -57,14 +57,14 @@ func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	}
 	for _, root := range roots {
 		if root.Name != confRoot {
-			stray(root, "stands outside <"+confRoot+"> and is ignored"+didYouMean(root.Name, []string{confRoot}))
+			stray(root, "is outside <"+confRoot+"> and is ignored"+didYouMean(root.Name, []string{confRoot}))
 			continue
 		}
 		for _, section := range root.Children {
 			if !slices.Contains(knownSections, section.Name) {
 				stray(section, "is an unknown section and is ignored"+didYouMean(section.Name, knownSections))
 			} else if inner := section.Child("cluster"); inner != nil && !hasCluster {
-				stray(inner, "stands inside <"+section.Name+"> and is ignored; move it into <"+confRoot+">")
+				stray(inner, "is inside <"+section.Name+"> and is ignored; move it into <"+confRoot+">")
 			}
 		}
 	}
@@ -90,7 +90,7 @@ func (r *report) strayOptions(e *ossecxml.Element, path string) {
 }
 
 func (r *report) unknownOption(option *ossecxml.Element, path string, known []string) {
-	r.warnf(option.Line, printable(path), "there is no such option; it is passed over%s", didYouMean(option.Name, known))
+	r.warnf(option.Line, printable(path), "there is no such option; it is ignored%s", didYouMean(option.Name, known))
 }
 
 // namesBelow returns the names that follow parent in the paths of fields.

@@ -62,11 +62,11 @@ func intervalFields() []field {
 func settingFields() []field {
 	general := []field{
 		{path: "version", check: checkVersion, at: func(c *Config) any { return &c.Testudo.Version },
-			doc: "The version shown to other nodes. A cluster takes in nodes of one version only:\nset it to that of the others when they are not Testudo."},
+			doc: "The version presented to other nodes. All nodes of a cluster must have the same\nversion, so set it to that of your Wazuh nodes, if there are any."},
 		{path: "metrics.address", check: checkListen, at: func(c *Config) any { return &c.Testudo.Metrics.Address },
 			doc: "Where /metrics, /healthz and /readyz are served, as host:port. \"\" turns them off.\nThere is no password: keep it on the loopback address or behind a firewall."},
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
-			doc: "How logs/cluster.log is written: \"text\" (as the original does) or \"json\"."},
+			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}
 	return slices.Concat(general, serviceFields(), componentFields(), limitFields())
 }
@@ -75,13 +75,13 @@ func settingFields() []field {
 func serviceFields() []field {
 	return []field{
 		{path: agentDBService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.AgentDB },
-			doc: "Who keeps the database of agents: \"embedded\" (this node) or \"external\" (the wazuh-db of\nthe installation, which must run). Started as wazuh-clusterd it is external unless said here."},
+			doc: "The agent database: \"embedded\" (this node) or \"external\" (the installation's wazuh-db,\nwhich must run). If the node is started as wazuh-clusterd, the default is external."},
 		{path: enrolmentService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Enrolment },
-			doc: "Who enrols agents: \"embedded\" (this node, if ossec.conf has a section <auth> that is not\ndisabled) or \"external\" (the wazuh-authd of the installation). Started as\nwazuh-clusterd it is external unless said here."},
+			doc: "Agent enrolment: \"embedded\" (this node, if ossec.conf has an enabled section <auth>)\nor \"external\" (the installation's wazuh-authd). If the node is started as\nwazuh-clusterd, the default is external."},
 		{path: listenerService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Listener },
-			doc: "Who agents connect to: \"embedded\" (this node, if ossec.conf has a section <remote>) or\n\"external\" (the wazuh-remoted of the installation). Started as wazuh-clusterd it is\nexternal unless said here."},
+			doc: "The agents' port: \"embedded\" (this node, if ossec.conf has a section <remote>) or\n\"external\" (the installation's wazuh-remoted). If the node is started as\nwazuh-clusterd, the default is external."},
 		{path: analysisService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Analysis },
-			doc: "Who analyses events and writes alerts: \"embedded\" (this node) or \"external\" (the\nwazuh-analysisd of the installation). Started as wazuh-clusterd it is external unless\nsaid here."},
+			doc: "Event analysis and alerts: \"embedded\" (this node) or \"external\" (the installation's\nwazuh-analysisd). If the node is started as wazuh-clusterd, the default is external."},
 		{path: "services.socket_taken", check: checkSocketTaken, at: func(c *Config) any { return &c.Testudo.Services.SocketTaken },
 			doc: "What the node does when another process takes the socket of an embedded service:\n\"reclaim\" (take it back) or \"step_aside\" (leave the service to that process until the\nnode restarts)."},
 	}
@@ -91,67 +91,67 @@ func serviceFields() []field {
 func componentFields() []field {
 	return []field{
 		{path: "agentdb.sql_writes", at: func(c *Config) any { return &c.Testudo.AgentDB.SQLWrites },
-			doc: "Let \"global sql\" on the database socket change data, as the original does."},
+			doc: "Let \"global sql\" on the database socket change data, as Wazuh does."},
 		{path: "agentdb.connections", min: 8, max: 1e5, at: func(c *Config) any { return &c.Testudo.AgentDB.Connections },
-			doc: "Connections to the database socket."},
+			doc: "Most connections to the database socket."},
 		{path: "agentdb.message_bytes", min: 64 << 10, max: 64 * mebi, at: func(c *Config) any { return &c.Testudo.AgentDB.MessageBytes },
-			doc: "Size of a request there. The original takes 64KiB; answers are never larger than that."},
+			doc: "Largest request on the database socket. Wazuh accepts 64KiB; answers never exceed that."},
 		{path: "agentdb.message_time", min: 0.1, max: hour, at: func(c *Config) any { return &c.Testudo.AgentDB.MessageTime },
-			doc: "Time from a message's first byte to its last, in either direction. A connection may be\nsilent between two requests for as long as it likes."},
+			doc: "Timeout for sending or receiving one message. A connection may be idle between\nrequests for any length of time."},
 		{path: "agentdb.query_time", min: 0.1, max: hour, at: func(c *Config) any { return &c.Testudo.AgentDB.QueryTime },
-			doc: "Time one request may take until it is broken off."},
+			doc: "Timeout of one request."},
 		{path: "local.connections", min: 8, max: 1e5, at: func(c *Config) any { return &c.Testudo.Local.Connections },
-			doc: "Connections to the socket of local programs, queue/cluster/c-internal.sock."},
+			doc: "Most connections to the local socket, queue/cluster/c-internal.sock."},
 		{path: "local.requests", min: 1, max: 1e4, at: func(c *Config) any { return &c.Testudo.Local.Requests },
-			doc: "Requests of one program that may be under way at a time."},
+			doc: "Most concurrent requests of one program."},
 		{path: "local.message_bytes", min: mebi, max: gibi, at: func(c *Config) any { return &c.Testudo.Local.MessageBytes },
-			doc: "Size of one request there. Answers have no limit."},
+			doc: "Largest request on the local socket. Answers have no limit."},
 		{path: "local.message_time", min: 0.1, max: hour, at: func(c *Config) any { return &c.Testudo.Local.MessageTime },
-			doc: "Time from a frame's first byte to its last, in either direction."},
+			doc: "Timeout for sending or receiving one frame."},
 		{path: "local.idle_time", min: 1, max: day, at: func(c *Config) any { return &c.Testudo.Local.IdleTime },
-			doc: "Silence after which a program that waits for nothing is disconnected."},
+			doc: "Disconnect a program without pending requests after this much idle time."},
 		{path: "local.show_key", at: func(c *Config) any { return &c.Testudo.Local.ShowKey },
-			doc: "Show the key of the cluster to programs that ask for its configuration, as the\noriginal does. Who may use the socket can read it then."},
+			doc: "Include the cluster key when a program asks for the configuration, as Wazuh does.\nEvery user with access to the socket can then read the key."},
 		{path: "sendsync.parallel", min: 1, max: 1000, at: func(c *Config) any { return &c.Testudo.SendSync.Parallel },
-			doc: "On the master: questions of workers' daemons that one daemon gets at a time."},
+			doc: "On the master: most concurrent requests from workers to one of its daemons."},
 		{path: "sendsync.waiting", min: 1, max: 1e5, at: func(c *Config) any { return &c.Testudo.SendSync.Waiting },
-			doc: "On the master: such questions of one worker that may be under way."},
+			doc: "On the master: most pending requests from one worker to its daemons."},
 		{path: "sendsync.answer_time", min: 0.1, max: hour, at: func(c *Config) any { return &c.Testudo.SendSync.AnswerTime },
-			doc: "Time a daemon of the master has for its answer. A worker waits a minute longer."},
+			doc: "Timeout for the answer of a daemon on the master. A worker waits a minute longer."},
 		{path: "enrolment.address", check: checkAddress, at: func(c *Config) any { return &c.Testudo.Enrolment.Address },
-			doc: "Address at which agents may enrol; \"\" is all of this machine's. The port and whether\nIPv6 is among them stand in ossec.conf, section <auth>."},
+			doc: "Address of the enrolment port; \"\" means all addresses. The port number and IPv6\nare set in ossec.conf, section <auth>."},
 		{path: "enrolment.connections", min: 8, max: 1e6, at: func(c *Config) any { return &c.Testudo.Enrolment.Connections },
-			doc: "Connections of agents that enrol. Beyond that the most silent ones are closed."},
+			doc: "Most connections to the enrolment port. At the limit, the longest idle one is closed."},
 		{path: "enrolment.rate_per_address", max: 1e6, at: func(c *Config) any { return &c.Testudo.Enrolment.RatePerAddress },
-			doc: "Connections of one address in a second, on the average; 0 is any number. All agents\nbehind one load balancer or translated address have one address."},
+			doc: "Average connections a second from one address; 0 is no limit. All agents behind\none load balancer or NAT share one address."},
 		{path: "enrolment.burst_per_address", min: 1, max: 1e6, at: func(c *Config) any { return &c.Testudo.Enrolment.BurstPerAddress },
-			doc: "Connections of one address that may come at once."},
+			doc: "Most connections in a burst from one address."},
 		{path: "enrolment.handshake_time", min: 0.1, max: hour, at: func(c *Config) any { return &c.Testudo.Enrolment.HandshakeTime },
-			doc: "Time from a connection to the end of its TLS handshake. How long a request may take\nthen is the internal option auth.timeout_seconds."},
+			doc: "Timeout of the TLS handshake. The internal option auth.timeout_seconds sets the\ntimeout of the request that follows."},
 		{path: "requests.running", max: 1e4, at: func(c *Config) any { return &c.Testudo.Requests.Running },
-			doc: "Functions of the distributed API that run at once; 0 is 4 for each processor, at\nleast 16. Three quarters of them for one asker, half for one function."},
+			doc: "Most API functions that run at once; 0 is 4 for each processor, but at least 16.\nOne client may use three quarters of them, and one function half."},
 		{path: "requests.open", min: 16, max: 1e6, at: func(c *Config) any { return &c.Testudo.Requests.Open },
-			doc: "Requests of one asker (another node, or all programs of this one) that may be open;\nfour times as many of all askers. What is beyond is answered that the node is busy."},
+			doc: "Most open API requests of one client (another node, or all local programs together).\nAll clients may have four times as many. Further requests get a \"busy\" error."},
 		{path: "requests.owed", min: 1, max: 1e6, at: func(c *Config) any { return &c.Testudo.Requests.Owed },
-			doc: "Requests that another node may have to answer."},
+			doc: "Most unanswered API requests to one other node."},
 		{path: "requests.answer_bytes", min: mebi, max: 64 * gibi, at: func(c *Config) any { return &c.Testudo.Requests.AnswerBytes },
-			doc: "Size of all answers that the node holds at once, and of a single one. Half of it for\none asker."},
+			doc: "Most memory for API answers, and so the largest single answer. One client may use\nhalf of it."},
 		{path: "executor.program", check: checkProgram, at: func(c *Config) any { return &c.Testudo.Executor.Program },
-			doc: "Program that runs functions of the distributed API that this node does not have, for\nnodes that stand in an existing installation: its absolute path. \"\" is none."},
+			doc: "Absolute path of a program that runs the API functions that this node lacks, for a\nnode inside a Wazuh installation. \"\" disables it."},
 		{path: "executor.processes", min: 1, max: 256, at: func(c *Config) any { return &c.Testudo.Executor.Processes },
-			doc: "Processes of that program at once. Each answers one request at a time."},
+			doc: "Most processes of that program. Each answers one request at a time."},
 		{path: "executor.idle_time", min: 1, max: day, at: func(c *Config) any { return &c.Testudo.Executor.IdleTime },
-			doc: "A process that nobody has needed for so long is ended."},
+			doc: "End a process after it has been idle for this long."},
 		{path: "executor.answer_bytes", min: 64 << 10, max: 4*gibi - 1, at: func(c *Config) any { return &c.Testudo.Executor.AnswerBytes },
-			doc: "Size of one of its answers."},
+			doc: "Largest answer of the program."},
 		{path: "executor.memory_bytes", min: 16 * mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Executor.MemoryBytes },
-			doc: "Memory that one process may allocate, where the system can bound it."},
+			doc: "Memory limit of one process, where the system supports it."},
 		{path: "integrity.hold_broken", at: func(c *Config) any { return &c.Testudo.Integrity.HoldBroken },
 			doc: "On the master: workers and agents keep the last good version of a broken\nclient.keys, rule file, decoder file, list or agent.conf."},
 		{path: "integrity.hold_shrink", at: func(c *Config) any { return &c.Testudo.Integrity.HoldShrink },
-			doc: "On the master: when many synchronised files vanish at once, or client.keys becomes\nempty, keep the workers as they are until somebody says that this is meant."},
+			doc: "On the master: when many synchronised files vanish at once, or client.keys becomes\nempty, keep the workers as they are until an operator confirms the loss."},
 		{path: "integrity.shrink_ratio", min: 0.01, max: 1, at: func(c *Config) any { return &c.Testudo.Integrity.ShrinkRatio },
-			doc: "The part of the files whose loss counts as many: 0.5 is more than half."},
+			doc: "The fraction of files whose loss counts as many: 0.5 means more than half."},
 		{path: "integrity.watch", at: func(c *Config) any { return &c.Testudo.Integrity.Watch },
 			doc: "Notice changed files at once. The periodic scan finds them in any case."},
 		{path: "integrity.cache_bytes", min: mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Integrity.CacheBytes },
@@ -169,31 +169,31 @@ func limitFields() []field {
 			at: func(c *Config) any { return at(&c.Testudo.Limits) }}
 	}
 	return []field{
-		limit("hello_timeout", "Time from connecting to a complete hello.", 0.1, hour, func(l *Limits) any { return &l.HelloTimeout }),
-		limit("hello_bytes", "Size of a frame before the hello is accepted.", 512, mebi, func(l *Limits) any { return &l.HelloBytes }),
-		limit("frame_timeout", "Time from the first byte of a frame to its last.", 0.1, hour, func(l *Limits) any { return &l.FrameTimeout }),
-		limit("connections", "Connections in all.", 1, 1e6, func(l *Limits) any { return &l.Connections }),
-		limit("connections_per_address", "Workers connected from one address. Many may sit behind one address.", 1, 1e6,
+		limit("hello_timeout", "Timeout for a new connection's hello.", 0.1, hour, func(l *Limits) any { return &l.HelloTimeout }),
+		limit("hello_bytes", "Largest frame before the hello is accepted.", 512, mebi, func(l *Limits) any { return &l.HelloBytes }),
+		limit("frame_timeout", "Timeout for sending or receiving one frame.", 0.1, hour, func(l *Limits) any { return &l.FrameTimeout }),
+		limit("connections", "Most connections to the cluster port.", 1, 1e6, func(l *Limits) any { return &l.Connections }),
+		limit("connections_per_address", "Most connections from one address. Many workers may share an address.", 1, 1e6,
 			func(l *Limits) any { return &l.ConnectionsPerAddress }),
-		limit("strangers_per_address", "Connections from one address that have not said hello yet.", 1, 1e6,
+		limit("strangers_per_address", "Most connections from one address that have not sent a hello yet.", 1, 1e6,
 			func(l *Limits) any { return &l.StrangersPerAddress }),
-		limit("divided_messages", "Messages in several frames that one peer may have under way.", 1, 1e4, func(l *Limits) any { return &l.DividedMessages }),
-		limit("divided_bytes", "Size of these together.", 8*mebi, 64*gibi, func(l *Limits) any { return &l.DividedBytes }),
-		limit("divided_age", "Time from the first frame of such a message to its last.", 0.1, hour, func(l *Limits) any { return &l.DividedAge }),
-		limit("uploads", "Files that one peer may have under way.", 1, 1e4, func(l *Limits) any { return &l.Uploads }),
-		limit("upload_bytes", "Size of one such file. Not less than communication.max_zip_size of the sender.", mebi, tebi,
+		limit("divided_messages", "Most incomplete multi-frame messages of one peer.", 1, 1e4, func(l *Limits) any { return &l.DividedMessages }),
+		limit("divided_bytes", "Total size of one peer's incomplete messages.", 8*mebi, 64*gibi, func(l *Limits) any { return &l.DividedBytes }),
+		limit("divided_age", "Timeout for completing a multi-frame message.", 0.1, hour, func(l *Limits) any { return &l.DividedAge }),
+		limit("uploads", "Most concurrent uploads of one peer.", 1, 1e4, func(l *Limits) any { return &l.Uploads }),
+		limit("upload_bytes", "Largest upload. Keep it at or above the sender's communication.max_zip_size.", mebi, tebi,
 			func(l *Limits) any { return &l.UploadBytes }),
-		limit("upload_age", "Time such a file may stay without progress.", 1, day, func(l *Limits) any { return &l.UploadAge }),
-		limit("strings", "Long strings that one peer may have under way.", 1, 1e4, func(l *Limits) any { return &l.Strings }),
-		limit("string_bytes", "Size of these together.", mebi, 64*gibi, func(l *Limits) any { return &l.StringBytes }),
-		limit("string_age", "Time such a string may stay without progress.", 1, day, func(l *Limits) any { return &l.StringAge }),
-		limit("queue_bytes", "Bytes waiting to be sent to one peer. A peer slower than that is disconnected.", 8*mebi, 64*gibi,
+		limit("upload_age", "Drop an upload that makes no progress for this long.", 1, day, func(l *Limits) any { return &l.UploadAge }),
+		limit("strings", "Most long strings (chunked payloads) that one peer may be sending.", 1, 1e4, func(l *Limits) any { return &l.Strings }),
+		limit("string_bytes", "Total size of one peer's long strings.", mebi, 64*gibi, func(l *Limits) any { return &l.StringBytes }),
+		limit("string_age", "Drop a long string that makes no progress for this long.", 1, day, func(l *Limits) any { return &l.StringAge }),
+		limit("queue_bytes", "Most bytes queued for one peer. A peer that stops reading is disconnected.", 8*mebi, 64*gibi,
 			func(l *Limits) any { return &l.QueueBytes }),
-		limit("manifest_files", "Files in the list that a peer sends.", 1000, 1e8, func(l *Limits) any { return &l.ManifestFiles }),
-		limit("bundle_bytes", "Size of a package after decompression.", mebi, 64*tebi, func(l *Limits) any { return &l.BundleBytes }),
-		limit("probe_timeout", "When a worker comes back while its old connection hangs: time for the old one to\nshow that it lives.",
+		limit("manifest_files", "Most files in a peer's manifest.", 1000, 1e8, func(l *Limits) any { return &l.ManifestFiles }),
+		limit("bundle_bytes", "Largest package after decompression.", mebi, 64*tebi, func(l *Limits) any { return &l.BundleBytes }),
+		limit("probe_timeout", "When a worker reconnects, its old connection must answer within this time to keep\nthe worker's name.",
 			0.1, hour, func(l *Limits) any { return &l.ProbeTimeout }),
-		limit("token_age", "Refuse what was encrypted longer ago than this, or comes twice. Needs clocks that agree;\n0s takes anything, as the original does.",
+		limit("token_age", "Refuse messages that are older than this, or replayed. The nodes' clocks must agree.\n0s accepts all messages, as Wazuh does.",
 			0, day, func(l *Limits) any { return &l.TokenAge }),
 	}
 }
@@ -202,7 +202,7 @@ var versionForm = regexp.MustCompile(`^[0-9]{1,5}\.[0-9]{1,5}\.[0-9]{1,5}$`)
 
 func checkVersion(text string) error {
 	if !versionForm.MatchString(text) {
-		return fmt.Errorf("%.64q is no version such as 4.7.5", text)
+		return fmt.Errorf("%.64q is not a version such as 4.7.5", text)
 	}
 	return nil
 }
@@ -231,7 +231,7 @@ func checkSocketTaken(text string) error {
 // checkAddress accepts an IP address or an empty text.
 func checkAddress(text string) error {
 	if _, err := netip.ParseAddr(text); err != nil && text != "" {
-		return fmt.Errorf("%.64q is no IP address", text)
+		return fmt.Errorf("%.64q is not an IP address", text)
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func checkAddress(text string) error {
 // checkProgram accepts an absolute path or an empty text.
 func checkProgram(text string) error {
 	if text != "" && !filepath.IsAbs(text) {
-		return fmt.Errorf("%.64q is no absolute path of a program", text)
+		return fmt.Errorf("%.64q is not an absolute path", text)
 	}
 	return nil
 }
@@ -258,13 +258,13 @@ func checkListen(text string) error {
 	}
 	host, port, err := net.SplitHostPort(text)
 	if err != nil {
-		return fmt.Errorf("%.64q is no address such as 127.0.0.1:9616", text)
+		return fmt.Errorf("%.64q is not an address such as 127.0.0.1:9616", text)
 	}
 	if number, err := strconv.ParseUint(port, 10, 16); err != nil || port != strconv.FormatUint(number, 10) {
-		return fmt.Errorf("%.16q is no port", port)
+		return fmt.Errorf("%.16q is not a port", port)
 	}
 	if host != "" && !plausibleHost(host) {
-		return errors.New("its host is no address and no host name")
+		return errors.New("its host is neither an IP address nor a host name")
 	}
 	return nil
 }

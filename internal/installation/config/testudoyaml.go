@@ -39,7 +39,7 @@ func (c *Config) settingsRelations() (problems []Problem) {
 	}
 	s := &c.Testudo
 	if address := s.Metrics.Address; metricsExposed(address) {
-		warn([]string{metricsAddress}, "metrics have no password, and %q is more than the loopback address", address)
+		warn([]string{metricsAddress}, "metrics have no password, and %q is not a loopback address", address)
 	}
 	if largest := ByteSize(c.Intervals.Communication.MaxZipSize); s.Limits.UploadBytes < largest {
 		warn([]string{uploadBytes, maxZip}, "%s is less than max_zip_size, %s: packages between the two will be refused",

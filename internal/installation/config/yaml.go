@@ -74,7 +74,7 @@ func fromYAML(y *yaml.Node, depth int) (*node, error) {
 		for i := 0; i+1 < len(y.Content); i += 2 {
 			key := y.Content[i]
 			if key.Kind != yaml.ScalarNode {
-				return nil, &lineError{key.Line, "a key is no text"}
+				return nil, &lineError{key.Line, "a key is not a string"}
 			}
 			value, err := fromYAML(y.Content[i+1], depth+1)
 			if err != nil {

@@ -279,7 +279,7 @@ func TestInit_Refused(t *testing.T) {
 		{"name with a blank", with(workerSpec(), func(s *Spec) { s.Name = "w 1" }), "cluster.node_name"},
 		{"name a careful master refuses", with(workerSpec(), func(s *Spec) { s.Name = "w#1" }), "cluster.node_name"},
 		{"worker called master", with(workerSpec(), func(s *Spec) { s.Name = "master" }), "cluster.node_name"},
-		{"markup in a name", with(masterSpec(), func(s *Spec) { s.Cluster = "a&amp;b" }), "no place for"},
+		{"markup in a name", with(masterSpec(), func(s *Spec) { s.Cluster = "a&amp;b" }), "can't store"},
 		{"options in a name", with(masterSpec(), func(s *Spec) { s.Cluster = "a</name><key>" + goodKey + "</key><name>b" }), "cluster."},
 		{"bad bind address", with(masterSpec(), func(s *Spec) { s.Bind = "no where" }), "cluster.bind_addr"},
 		{"bad metrics address", with(masterSpec(), func(s *Spec) { s.Metrics = "here" }), "metrics.address"},

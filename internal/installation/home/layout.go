@@ -198,7 +198,7 @@ func makeDirectory(root confine.Dir, d directory, own owner) (made bool, err err
 	if err := root.Mkdir(d.path, 0o700); errors.Is(err, fs.ErrExist) {
 		info, err := root.Stat(d.path)
 		if err == nil && !info.IsDir() {
-			err = &fs.PathError{Op: "mkdir", Path: d.path, Err: errors.New("is there and is no directory")}
+			err = &fs.PathError{Op: "mkdir", Path: d.path, Err: errors.New("exists and is not a directory")}
 		}
 		return false, err
 	} else if err != nil {

@@ -34,7 +34,7 @@ type Spec struct {
 }
 
 // ErrSpec is wrapped in the error for an invalid Spec.
-var ErrSpec = errors.New("home cannot be made as asked for")
+var ErrSpec = errors.New("invalid settings for a new home")
 
 // starterFile is a file of a new home.
 type starterFile struct {
@@ -168,7 +168,7 @@ func (s Spec) conf() ([]byte, error) {
 	}
 	if got.Name != s.Cluster || got.NodeName != s.Name || string(got.Role) != s.Role || got.Key.Reveal() != s.Key ||
 		got.Port != s.Port || got.BindAddr != s.Bind || !slices.Equal(got.Nodes, []string{s.Master}) {
-		return nil, fmt.Errorf("%w: a name or an address holds characters that ossec.conf has no place for", ErrSpec)
+		return nil, fmt.Errorf("%w: a name or an address has characters that ossec.conf can't store", ErrSpec)
 	}
 	return b.Bytes(), nil
 }

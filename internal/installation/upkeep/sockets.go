@@ -58,7 +58,7 @@ func (k *Keeper) keepSocket(s Socket, now time.Time) error {
 	switch {
 	case errors.Is(err, unixsock.ErrVanished):
 		if err = s.Renew(); err == nil {
-			k.cfg.Log.Warn("Somebody deleted a socket of this node; it has made it again: " + s.Path())
+			k.cfg.Log.Warn("A socket of this node was deleted and has been recreated: " + s.Path())
 		}
 	case errors.Is(err, unixsock.ErrInUse), errors.Is(err, unixsock.ErrForeign):
 		pid := serverPID(s.Path())

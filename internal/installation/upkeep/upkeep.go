@@ -114,7 +114,7 @@ func (k *Keeper) keepDirectories() (settled bool, err error) {
 		}
 	}
 	if len(made) > 0 {
-		k.cfg.Log.Warn("Somebody deleted directories of this node; it has made them again: " + strings.Join(made, ", "))
+		k.cfg.Log.Warn("Directories of this node were deleted and have been recreated: " + strings.Join(made, ", "))
 	}
 	return settled, err
 }

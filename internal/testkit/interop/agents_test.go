@@ -9,7 +9,7 @@ import (
 const (
 	askedForAll = `INFO: \[Worker [^\]]+\] \[Agent-groups recv\] Sent request to obtain all agent-groups information from the master node\.`
 	// Ours also say whose groups they were.
-	namesDiffering = `WARNING: \[Worker [^\]]+\] \[Agent-groups recv full\] Groups of \d+ agents were not the master's: \d{3,} \(was \S+, is \S+\)`
+	namesDiffering = `WARNING: \[Worker [^\]]+\] \[Agent-groups recv full\] Groups of \d+ agents differed from the master's: \d{3,} \(was \S+, is \S+\)`
 	gotAll         = `INFO: \[Worker [^\]]+\] \[Agent-groups recv full\] Finished in \d+\.\d{3}s\. Updated [1-9]\d* chunks\.`
 )
 

@@ -2,7 +2,7 @@
   Decoders of this cluster. Edit them on the master: every worker has the change
   a moment later.
 
-  The example takes apart lines such as
+  The example decodes lines such as
 
     Nov 22 03:10:44 db1 backup-job[812]: job payroll on db1: failed after 35 s
 -->

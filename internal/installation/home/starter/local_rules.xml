@@ -2,14 +2,14 @@
   Rules of this cluster. Edit them on the master: every worker has the change a
   moment later. Identifiers from 100000 to 120000 are yours.
 
-  The rules below are examples. They go with local_decoder.xml, which takes
-  apart lines such as
+  The rules below are examples. They belong to local_decoder.xml, which
+  decodes lines such as
 
     Nov 22 03:10:44 db1 backup-job[812]: job payroll on db1: failed after 35 s
 -->
 <group name="local,backup,">
 
-  <!-- Everything of this program; silent by itself. -->
+  <!-- Parent of the rules below; raises no alert itself. -->
   <rule id="100100" level="0">
     <decoded_as>backup-job</decoded_as>
     <description>Backup: message of a job.</description>
