@@ -14,14 +14,14 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// BenchmarkServer_Enrol is a whole enrolment, handshake to key, with a registrar
-// that does nothing: what is left is the port. Both ends run here.
+// BenchmarkServer_Enrol measures a whole enrolment, from the handshake to the key. The
+// registrar does nothing. The figures include both client and server.
 func BenchmarkServer_Enrol(b *testing.B) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		b.Run(tls.VersionName(version), func(b *testing.B) {
 			p := open(b)
 			go func() {
-				for range p.desk.events { // nobody else takes them
+				for range p.desk.events { // drain the channel so that the registrar never blocks
 				}
 			}()
 			b.Cleanup(func() { close(p.desk.events) })
@@ -46,8 +46,8 @@ func BenchmarkServer_Enrol(b *testing.B) {
 	}
 }
 
-// BenchmarkServer_Idle is what a connection costs that says nothing, and one that
-// does so after its handshake: memory of the server's end and the other one.
+// BenchmarkServer_Idle measures the memory of an idle connection, before and after the
+// handshake. The figures include both client and server.
 func BenchmarkServer_Idle(b *testing.B) {
 	const connections = 5000
 	for name, handshake := range map[string]bool{"silent": false, "after the handshake": true} {
@@ -83,7 +83,7 @@ func BenchmarkServer_Idle(b *testing.B) {
 	}
 }
 
-// processor is the time that this process has had the processor, both ends.
+// cpuTime returns the user and system CPU time of this process.
 func processor() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

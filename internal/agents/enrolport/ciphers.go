@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// suite is a cipher suite of TLS 1.2 and before, under the name and with the
-// words by which OpenSSL's lists choose it.
+// suite is a cipher suite of TLS 1.2 or older, with the name and the keywords that
+// select it in an OpenSSL cipher list.
 type suite struct {
 	id    uint16
 	name  string
-	words string // with a blank before and behind each
+	words string // each keyword has a space before and after it
 }
 
-// suites are all those that the program has, better ones first. Words that
-// choose none of them stand in emptyWords.
-var suites = [...]suite{ // read only
+// suites lists all suites that Go implements, strongest first. Keywords that select
+// none of them are in emptyWords.
+var suites = [...]suite{ // read-only
 	{tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, "ECDHE-ECDSA-AES256-GCM-SHA384", ecdhe + ecdsaWords + gcm256},
 	{tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, "ECDHE-RSA-AES256-GCM-SHA384", ecdhe + rsaWords + gcm256},
 	{tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, "ECDHE-ECDSA-CHACHA20-POLY1305", ecdhe + ecdsaWords + chacha},
@@ -44,7 +44,7 @@ var suites = [...]suite{ // read only
 	{tls.TLS_RSA_WITH_RC4_128_SHA, "RC4-SHA", krsa + rsaWords + rc4 + ssl3},
 }
 
-// The words of OpenSSL's lists that are true of a suite.
+// OpenSSL keywords, grouped by the property of a suite that they describe.
 const (
 	ecdhe = " ECDHE EECDH kECDHE kEECDH ECDH "
 	krsa  = " kRSA RSA "
@@ -65,7 +65,7 @@ const (
 	ssl3   = " SSLv3 SHA SHA1 "
 )
 
-// emptyWords are those that OpenSSL knows and that choose no suite that we have.
+// emptyWords are valid OpenSSL keywords that select no suite that Go implements.
 const emptyWords = " LOW EXP EXPORT EXPORT40 EXPORT56 eNULL NULL aNULL COMPLEMENTOFALL DHE EDH kDHE kEDH DH kDH kDHr kDHd ADH AECDH aDH" +
 	" aDSS DSS kECDHr kECDHe aECDH AESCCM AESCCM8 CCM ARIA ARIA128 ARIA256 ARIAGCM CAMELLIA CAMELLIA128 CAMELLIA256 DES RC2 IDEA SEED" +
 	" MD5 PSK kPSK aPSK kECDHEPSK kDHEPSK kRSAPSK SRP kSRP aSRP GOST kGOST aGOST aGOST01 aGOST12 GOST94 GOST89MAC GOST2012" +
@@ -92,12 +92,10 @@ func (s suite) is(word string) bool {
 	return s.name == word || tls.CipherSuiteName(s.id) == word || strings.Contains(s.words, " "+word+" ")
 }
 
-// Ciphers reads a list of ciphers as OpenSSL writes it, such as
-// "HIGH:!ADH:@STRENGTH", and gives those of TLS 1.2 and before that it leaves.
-// The suites of TLS 1.3 are always on, and of the others Go chooses the best by
-// itself, so what a list says about their order has no effect. unknown are the
-// words that mean nothing to OpenSSL or to us; as with OpenSSL they are passed
-// over.
+// Ciphers parses an OpenSSL cipher list, such as "HIGH:!ADH:@STRENGTH", and returns the
+// suites of TLS 1.2 and older that it enables. TLS 1.3 suites are always enabled. Go
+// picks the order of preference itself, so ordering rules have no effect. unknown holds
+// the rules that weren't recognised; like OpenSSL, Ciphers skips them.
 func Ciphers(list string) (ids []uint16, unknown []string) {
 	if ids, _ := suiteB(list); ids != nil {
 		return ids, nil
@@ -140,7 +138,8 @@ func Ciphers(list string) (ids []uint16, unknown []string) {
 	return ids, unknown
 }
 
-// choose gives the suites of which all the words, joined by '+', are true.
+// choose marks the suites that match all of the keywords, which are joined by '+'.
+// known is false if a keyword isn't recognised.
 func choose(words string) (chosen [len(suites)]bool, known bool) {
 	for i := range chosen {
 		chosen[i] = true
@@ -164,14 +163,14 @@ func choose(words string) (chosen [len(suites)]bool, known bool) {
 	return chosen, true
 }
 
-// usable tells whether any of the suites goes with the key of a certificate.
+// usable reports whether any of the suites works with the certificate's key type.
 func usable(leaf *x509.Certificate, ids []uint16) bool {
 	word := "aRSA"
 	switch leaf.PublicKey.(type) {
 	case *rsa.PublicKey:
 	case *ecdsa.PublicKey:
 		word = "aECDSA"
-	default: // Ed25519 goes where ECDSA does
+	default: // Ed25519 keys use the ECDSA suites
 		word = "aECDSA"
 	}
 	return slices.ContainsFunc(suites[:], func(s suite) bool { return s.is(word) && slices.Contains(ids, s.id) })

@@ -20,36 +20,37 @@ import (
 )
 
 const (
-	// DefaultTimeout is what one enrolment may take: a worker asks its master for
-	// up to ten seconds.
+	// DefaultTimeout limits one enrolment. It leaves time for a worker to ask its
+	// master, which can take ten seconds.
 	DefaultTimeout = 30 * time.Second
 
-	// mostReply is what a server may say, in bytes; mostTexts how many errors of
-	// it are told.
+	// maxReply limits a server's reply, in bytes. maxTexts limits how many of its error
+	// messages are kept.
 	mostReply = 64 << 10
 	mostTexts = 8
 )
 
-// ClientConfig says where an agent enrols and who it is.
+// ClientConfig holds the server to enrol at and the identity of the agent.
 type ClientConfig struct {
 	Address string // host, or host:port; the port is enrolment.DefaultPort unless given
 
-	CA          string // file: the server must have a certificate of one of these authorities, for the host of Address; empty for any server
-	Certificate string // file: what the agent shows, with Key; empty for nothing
-	Key         string // file
+	CA          string // path of the CA certificates; the server's certificate must be signed by one and match the host of Address. Empty accepts any server
+	Certificate string // path of the client certificate; empty for none
+	Key         string // path of the client certificate's private key
 
 	Request  enrolment.Request
 	Password agent.Secret // empty for none
 
-	Timeout time.Duration // for all of it; DefaultTimeout unless set
+	Timeout time.Duration // for the whole enrolment; DefaultTimeout unless set
 }
 
-// RefusedError is the answer of a server that gives no key.
+// RefusedError is returned when the server refuses to issue a key.
 type RefusedError struct {
-	Texts []string // as sent, without enrolment.ErrorPrefix; the last is mostly "Unable to add agent"
+	Texts []string // the server's messages without enrolment.ErrorPrefix; the last is usually "Unable to add agent"
 }
 
-// Error gives the texts, safe for a terminal.
+// Error returns the messages with control characters escaped, so they are safe to
+// print.
 func (e *RefusedError) Error() string {
 	quoted := make([]string, len(e.Texts))
 	for i, text := range e.Texts {
@@ -58,7 +59,7 @@ func (e *RefusedError) Error() string {
 	return "the server refuses: " + strings.Join(quoted, "; ")
 }
 
-// Reason is the text that says why, the first one.
+// Reason returns the first message, which explains the refusal, or "" if there is none.
 func (e *RefusedError) Reason() string {
 	if len(e.Texts) == 0 {
 		return ""
@@ -66,11 +67,11 @@ func (e *RefusedError) Reason() string {
 	return e.Texts[0]
 }
 
-// ErrNoAnswer is in an error when the server closed the connection and had given
-// neither a key nor a reason.
+// ErrNoAnswer is returned, wrapped, when the server closes the connection without
+// sending a key or an error message.
 var ErrNoAnswer = errors.New("the server closed the connection without an answer")
 
-// Client enrols agents, one after the other or many at once.
+// Client enrols agents. It is safe for concurrent use.
 type Client struct {
 	cfg  ClientConfig
 	host string
@@ -78,8 +79,8 @@ type Client struct {
 	tls  *tls.Config
 }
 
-// NewClient reads the files that cfg names. cfg.Request and cfg.Password are what
-// Enrol takes.
+// NewClient returns a client and loads the certificate files named in cfg. It ignores
+// cfg.Request and cfg.Password; pass them to Client.Enrol.
 func NewClient(cfg ClientConfig) (*Client, error) {
 	cfg.Timeout = orTime(cfg.Timeout, DefaultTimeout)
 	c := &Client{cfg: cfg}
@@ -89,12 +90,14 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	c.tls = &tls.Config{
 		ServerName: c.host,
 		MinVersion: tls.VersionTLS12,
-		// What agents offer, so that a server meets with what it will meet.
+		// Offer the same curves as Wazuh agents, so that the server sees a realistic
+		// handshake.
 		CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256, tls.CurveP384},
-		// Servers take the first short record for the whole request.
+		// Send the request as one TLS record: Wazuh servers read only the first record.
 		DynamicRecordSizingDisabled: true,
-		// Certificates are checked by verify, which takes those without alternative
-		// names as well; without an authority every server will do, as for agents.
+		// verify checks the certificate instead, because it also accepts certificates
+		// without subject alternative names. Without a CA any server is accepted, as
+		// Wazuh agents do.
 		InsecureSkipVerify: true, //nolint:gosec // see above
 	}
 	if cfg.CA != "" {
@@ -115,7 +118,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	return c, nil
 }
 
-// splitAddress takes host:port, host, or an IPv6 address with or without brackets.
+// splitAddress parses host:port, a host alone, or an IPv6 address with or without
+// brackets. The default port is enrolment.DefaultPort.
 func splitAddress(text string) (host, port string) {
 	if host, port, err := net.SplitHostPort(text); err == nil && port != "" {
 		return host, port
@@ -123,7 +127,7 @@ func splitAddress(text string) (host, port string) {
 	return strings.Trim(strings.TrimSuffix(text, "]:"), "[]"), strconv.Itoa(enrolment.DefaultPort)
 }
 
-// verify checks a server's certificate.
+// verify checks that the server's certificate chains to roots and is valid for host.
 func verify(s tls.ConnectionState, roots *x509.CertPool, host string) error {
 	between := x509.NewCertPool()
 	for _, c := range s.PeerCertificates[1:] {
@@ -138,7 +142,8 @@ func verify(s tls.ConnectionState, roots *x509.CertPool, host string) error {
 	return nil
 }
 
-// namesOf tells for whom a certificate is.
+// namesOf returns the host names and addresses in a certificate, quoted for an error
+// message.
 func namesOf(c *x509.Certificate) string {
 	names := slices.Clone(c.DNSNames)
 	for _, address := range c.IPAddresses {
@@ -150,7 +155,7 @@ func namesOf(c *x509.Certificate) string {
 	return fmt.Sprintf("%.200q", strings.Join(names, ", "))
 }
 
-// Enrol asks the server of cfg for a key. A refusal is a *RefusedError.
+// Enrol requests a key from the server in cfg. A refusal is a *RefusedError.
 func Enrol(ctx context.Context, cfg ClientConfig) (agent.Key, error) {
 	c, err := NewClient(cfg)
 	if err != nil {
@@ -159,8 +164,8 @@ func Enrol(ctx context.Context, cfg ClientConfig) (agent.Key, error) {
 	return c.Enrol(ctx, cfg.Request, cfg.Password)
 }
 
-// Enrol asks the server for a key for one agent, on a connection of its own. A
-// refusal is a *RefusedError.
+// Enrol requests a key for one agent over a new connection. A refusal is a
+// *RefusedError.
 func (c *Client) Enrol(ctx context.Context, r enrolment.Request, password agent.Secret) (agent.Key, error) {
 	if err := r.Check(); err != nil {
 		return agent.Key{}, fmt.Errorf("enrol: %w", err)
@@ -176,8 +181,8 @@ func (c *Client) Enrol(ctx context.Context, r enrolment.Request, password agent.
 	return key, nil
 }
 
-// Exchange sends a request line as it is and returns the reply that holds a key.
-// A refusal is a *RefusedError.
+// Exchange sends a request line without checking it and returns the raw reply that
+// contains the key. A refusal is a *RefusedError.
 func (c *Client) Exchange(ctx context.Context, line []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
@@ -209,11 +214,11 @@ func exchange(secured *tls.Conn, line []byte) ([]byte, error) {
 	return readReply(secured)
 }
 
-// readReply reads until there is a key or the connection closes. Each record is a
-// text of its own.
+// readReply reads until it has a complete key or the connection closes. Each TLS record
+// holds one message.
 func readReply(r io.Reader) ([]byte, error) {
 	refused := &RefusedError{}
-	var accepted []byte // of a reply with a key, what is there
+	var accepted []byte // the part of a successful reply read so far
 	record := make([]byte, 16<<10)
 	for total := 0; total < mostReply; {
 		n, err := r.Read(record)

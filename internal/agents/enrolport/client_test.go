@@ -90,8 +90,8 @@ func TestEnrol_Servers(t *testing.T) {
 	}
 }
 
-// A server hears of it when an agent does not like its certificate, in TLS 1.3
-// after the handshake.
+// The server counts a TLS failure when an agent rejects its certificate. In TLS 1.3 the
+// rejection can arrive after the handshake.
 func TestEnrol_StrangerIsReported(t *testing.T) {
 	p := open(t)
 	if _, err := Enrol(t.Context(), ClientConfig{Address: p.address(), CA: newAuthority(t).file, Request: web01}); err == nil {

@@ -16,57 +16,57 @@ import (
 
 // Registrar decides who gets a key.
 type Registrar interface {
-	// Register takes an agent in, or not: the error is then an
-	// *enrolment.Refusal, or something that broke and is not the agent's to know.
-	// from is the address of the agent. It is called for many agents at once.
+	// Register registers an agent that connected from the IP address from. The error is
+	// an *enrolment.Refusal, which is sent to the agent, or an internal error, which is
+	// only logged. Register is called concurrently.
 	Register(ctx context.Context, r enrolment.Request, from string) (Registration, error)
 }
 
-// Registration is one agent that was taken in and waits for its key. Of Delivered
-// and Lost at most one is called, at most once. Neither is when nobody can know
-// whether the answer arrived.
+// Registration is a registered agent whose key hasn't been sent yet. The server calls
+// either Delivered or Lost, once. It calls neither if it can't determine whether the
+// key arrived.
 type Registration interface {
-	Answer() []byte           // what the agent is told, enrolment.Accepted
-	Delivered()               // the agent has its key
-	Lost(ctx context.Context) // the agent has no key: not a byte of the answer left this node
+	Answer() []byte           // returns the reply for the agent, built by enrolment.Accepted
+	Delivered()               // the agent has received its key
+	Lost(ctx context.Context) // sending failed, so the agent can't have received its key
 }
 
-// What applies where Config says nothing.
+// Defaults for the fields of Config.
 const (
 	DefaultReadTime      = time.Second
 	DefaultHandshakeTime = 10 * time.Second
 	DefaultConnections   = 16384
-	DefaultRate          = 1000 // a second
+	DefaultRate          = 1000 // connections per second
 	DefaultBurst         = 4000
 
 	defaultGrace = 5 * time.Second
 )
 
-// Config says where a server listens, with what, and for whom.
+// Config configures a Server.
 type Config struct {
-	Addresses []string // where to listen; all of this machine's unless given
-	Port      int      // of all of them; 0 for one that is free
-	IPv6      bool     // without Addresses: IPv6 as well as IPv4
+	Addresses []string // IP addresses to listen on; all interfaces if empty
+	Port      int      // used for every address; 0 picks a free port
+	IPv6      bool     // if Addresses is empty, listen on IPv6 as well as IPv4
 
-	Home        string // the directory below which the files are whose names are not absolute
-	Certificate string // file; certificate.DefaultCertificate unless set
-	Key         string // file; certificate.DefaultKey unless set
-	ClientCA    string // file; who enrols must have a certificate of one of these authorities; empty for anybody
-	VerifyHost  bool   // with ClientCA: the certificate must be for the address the connection comes from
-	// AutoNegotiate takes versions of TLS before 1.2, too.
+	Home        string // base directory for the relative paths below
+	Certificate string // path of the server certificate; certificate.DefaultCertificate unless set
+	Key         string // path of its private key; certificate.DefaultKey unless set
+	ClientCA    string // path of the CA certificates that must have signed an agent's certificate; empty requires no certificate
+	VerifyHost  bool   // with ClientCA, the agent's certificate must also match its IP address
+	// AutoNegotiate also allows TLS 1.0 and 1.1.
 	AutoNegotiate bool
-	Ciphers       string // for TLS 1.2 and before, as OpenSSL writes it; enrolment.DefaultCiphers unless set
+	Ciphers       string // OpenSSL cipher list for TLS 1.2 and older; enrolment.DefaultCiphers unless set
 
 	Line enrolment.LineOptions
 
 	ReadTime      time.Duration // from the handshake to the end of the request; DefaultReadTime unless set
 	HandshakeTime time.Duration // from the connection to the end of the handshake; DefaultHandshakeTime unless set
-	Grace         time.Duration // for registrations under way when the server ends; 5 s unless set
+	Grace         time.Duration // time that running registrations get to finish at shutdown; 5 s unless set
 
-	Connections int // at once; DefaultConnections unless set
-	// Rate and Burst bound the connections of one address (of one /64 in IPv6), a
-	// second and at once; DefaultRate and DefaultBurst unless set. A negative Rate
-	// is no bound.
+	Connections int // limit on open connections; DefaultConnections unless set
+	// Rate (per second) and Burst limit the new connections from one IPv4 address or
+	// one IPv6 /64. They default to DefaultRate and DefaultBurst. A negative Rate
+	// disables the limit.
 	Rate  float64
 	Burst int
 
@@ -111,15 +111,15 @@ func orTime(v, otherwise time.Duration) time.Duration {
 	return v
 }
 
-// endpoint is one place to listen at.
+// endpoint is a network and an address for net.Listen.
 type endpoint struct{ network, address string }
 
-// endpoints gives the places to listen at.
+// endpoints returns the endpoints to listen on.
 func (c Config) endpoints() ([]endpoint, error) {
 	port := strconv.Itoa(c.Port)
 	if len(c.Addresses) == 0 {
 		if c.IPv6 {
-			return []endpoint{{"tcp", net.JoinHostPort("::", port)}}, nil // IPv4 as well
+			return []endpoint{{"tcp", net.JoinHostPort("::", port)}}, nil // dual stack: this accepts IPv4 too
 		}
 		return []endpoint{{"tcp4", net.JoinHostPort("0.0.0.0", port)}}, nil
 	}

@@ -16,42 +16,44 @@ import (
 )
 
 const (
-	// writeTime is what an answer may take to leave.
+	// writeTime is the timeout for sending an answer.
 	writeTime = 5 * time.Second
-	// lingerTime is how long an agent may take to close the connection.
+	// lingerTime is how long the server waits for an agent to close the connection.
 	lingerTime = 2 * time.Second
-	// lostTime is what the registrar may take to undo a registration.
+	// lostTime is the timeout for undoing a registration.
 	lostTime = 10 * time.Second
-	// lingerBytes is what a peer may go on to send after its request.
+	// lingerBytes limits the data that is read and discarded after the request.
 	lingerBytes = 256 << 10
 
-	// recordHandshake is the first byte of TLS.
+	// recordHandshake is the first byte of a TLS handshake record.
 	recordHandshake = 0x16
 )
 
-// errCut is returned when the server itself has ended a connection.
+// errInterrupted is returned when the server has evicted a connection or is shutting
+// down.
 var errCut = errors.New("the connection was closed for another or for the end")
 
-// conn is one connection.
+// conn is an accepted connection.
 type conn struct {
 	net  *net.TCPConn
 	peer netip.AddrPort
 
-	answered time.Time // when the answer left; zero before
+	answered time.Time // when the answer was sent; zero until then
 
 	mu   sync.Mutex
 	gone bool
 }
 
-// cut ends whatever waits for the peer, now and later.
+// interrupt makes pending and future reads and writes fail.
 func (c *conn) cut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.gone = true
-	_ = c.net.SetDeadline(time.Unix(1, 0)) // else it is closed already
+	_ = c.net.SetDeadline(time.Unix(1, 0)) // fails only on a closed connection
 }
 
-// until bounds the reads and writes to come.
+// setDeadline sets the deadline for reads and writes. It returns errInterrupted after
+// interrupt.
 func (c *conn) until(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,24 +69,25 @@ func (c *conn) wasCut() bool {
 	return c.gone
 }
 
-// begun is a connection whose first byte has been read. It counts what is sent.
+// peekedConn is a connection whose first byte has already been read. It also counts the
+// bytes sent, so that the server can check whether the peer acknowledged the answer.
 type begun struct {
 	*net.TCPConn
-	first    []byte // what Read gives before all else
+	first    []byte // data that Read returns before it reads from the connection
 	sent     int
-	answered int  // of sent, what ends with the answer
-	ended    bool // the peer had ended its half of the connection before the answer
-	reset    bool // the peer has reset the connection after it
+	answered int  // the value of sent just after the answer was written
+	ended    bool // the peer had closed its side before the answer was written
+	reset    bool // the peer reset the connection after the answer was written
 }
 
-// Write counts.
+// Write writes p and counts the bytes sent.
 func (b *begun) Write(p []byte) (int, error) {
 	n, err := b.TCPConn.Write(p)
 	b.sent += n
 	return n, err
 }
 
-// Read gives the first byte again, and then what follows it.
+// Read returns the peeked byte first, and then reads from the connection.
 func (b *begun) Read(p []byte) (int, error) {
 	if len(b.first) > 0 && len(p) > 0 {
 		n := copy(p, b.first)
@@ -94,7 +97,7 @@ func (b *begun) Read(p []byte) (int, error) {
 	return b.TCPConn.Read(p)
 }
 
-// serve is the life of one connection.
+// serve handles one connection from the handshake until it is closed.
 func (s *Server) serve(ctx context.Context, c *conn) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -126,7 +129,8 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 	s.cfg.Metrics.Observe(requestSeconds, c.answered.Sub(accepted))
 }
 
-// handshake reads the first byte before it spends anything on the connection.
+// handshake performs the TLS handshake. It waits for the first byte before it allocates
+// any TLS state, which keeps silent connections cheap.
 func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 	if err := c.until(time.Now().Add(s.cfg.HandshakeTime)); err != nil {
 		return nil, err
@@ -152,12 +156,13 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 	return secured, nil
 }
 
-// read reads one request.
+// read reads the request line within Config.ReadTime.
 func (s *Server) read(c *conn, secured *tls.Conn) ([]byte, error) {
 	return readRequest(secured, time.Now().Add(s.cfg.ReadTime), c.until, func() { s.room.heard(c) })
 }
 
-// answer has the registrar decide and tells the agent. result is for the metrics.
+// answer passes the request to the registrar and sends the key or the refusal. result
+// is the label for the metrics.
 func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []byte) (result string) {
 	options := s.cfg.Line
 	options.Password = s.shown.Load().password
@@ -196,7 +201,8 @@ func (s *Server) register(ctx context.Context, c *conn, r enrolment.Request) (Re
 	return s.cfg.Registrar.Register(ctx, r, c.peer.Addr().String())
 }
 
-// refuse tells an agent that it gets no key, in two writes (docs/enrolment.md §4).
+// refuse sends a refusal in two writes: the reason, then a fixed text
+// (docs/enrolment.md §4).
 func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (result string) {
 	refusal, isRefusal := errors.AsType[*enrolment.Refusal](err)
 	if !isRefusal {
@@ -207,7 +213,7 @@ func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (res
 	}
 	s.stats.refused.Add(1)
 	if err := s.write(c, secured, refusal.Line(), []byte(enrolment.TextUnable)); err == nil {
-		_ = s.linger(c) // however it ends
+		_ = s.linger(c) // it doesn't matter whether a refusal arrives
 	}
 	if !isRefusal {
 		return "error"
@@ -215,8 +221,8 @@ func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (res
 	return "refused"
 }
 
-// write sends each text as a record of its own and ends our half of the
-// connection. After an error the peer has nothing of the last text.
+// write sends each text as a separate TLS record and then closes the sending side of
+// the connection. If it returns an error, the peer hasn't received the last text.
 func (s *Server) write(c *conn, secured *tls.Conn, texts ...[]byte) error {
 	if err := c.until(time.Now().Add(writeTime)); err != nil {
 		return err
@@ -229,15 +235,16 @@ func (s *Server) write(c *conn, secured *tls.Conn, texts ...[]byte) error {
 	wire := secured.NetConn().(*begun)
 	wire.answered = wire.sent
 	c.answered = time.Now()
-	// An agent may have read its answer and be gone by now: that is no failure.
+	// The agent may already have read the answer and disconnected, so an error here is
+	// not a failure.
 	err := errors.Join(secured.CloseWrite(), c.net.CloseWrite())
 	wire.reset = err != nil && !isTimeout(err)
 	return nil
 }
 
-// linger waits for the peer to close, so that the kernel does not throw the
-// answer away for what the peer has still sent. The error is nil for its regular
-// end.
+// linger discards input until the peer closes the connection. Closing with unread input
+// would make the kernel reset the connection, and the answer could be lost. linger
+// returns nil on a clean close.
 func (s *Server) linger(c *conn) error {
 	s.room.heard(c)
 	if err := c.until(time.Now().Add(lingerTime)); err != nil {
@@ -247,11 +254,12 @@ func (s *Server) linger(c *conn) error {
 	return err
 }
 
-// arrived waits for the peer to close and tells whether its system has taken the
-// answer. Agents close when they have read their key; what they have not read, the
-// end of TLS, makes their system reset the connection without a word about what
-// was read. So a reset, too, is the sign of a peer that was there, unless it
-// had ended its half before.
+// arrived waits for the peer to close and reports whether its kernel received the
+// answer.
+//
+// Agents close as soon as they have read the key and leave the TLS close alert unread.
+// Their kernel then sends a reset, which acknowledges nothing. So a reset also counts
+// as delivery, unless the peer had closed its side before the answer was sent.
 func (s *Server) arrived(c *conn, wire *begun) bool {
 	err := s.linger(c)
 	reset := wire.reset || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
@@ -267,11 +275,11 @@ func (s *Server) arrived(c *conn, wire *begun) bool {
 		case pause > lingerTime/2 || c.wasCut():
 			return false
 		}
-		time.Sleep(pause) // an acknowledgement has no event to wait for
+		time.Sleep(pause) // poll, since the kernel has no event for a TCP acknowledgement
 	}
 }
 
-// noRequest books a connection that came to nothing.
+// noRequest counts a connection that ended without a request, and logs TLS failures.
 func (s *Server) noRequest(c *conn, err error) {
 	switch {
 	case c.wasCut():
@@ -279,7 +287,7 @@ func (s *Server) noRequest(c *conn, err error) {
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")
-	default: // also an agent that does not like our certificate, which TLS 1.3 tells late
+	default: // includes agents that reject our certificate; TLS 1.3 reports that after the handshake
 		s.stats.noTLS.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "no tls")
 		s.report.noTLS(c.peer, err)

@@ -1,6 +1,8 @@
-// Package enrolport is the TLS port at which agents ask for a key, and the client
-// of it (docs/enrolment.md §2, §3, §4, §12). The server reads one request from a
-// connection, has a Registrar decide and tells the agent; it knows for each key
-// whether the agent has it. What it holds for strangers is bounded: connections,
-// the time each may take, how often one address may come, lines in the log.
+// Package enrolport implements the server and the client of the TLS port at which
+// agents request a key (docs/enrolment.md §2, §3, §4, §12).
+//
+// The server reads one request per connection, lets a Registrar decide, and sends the
+// answer. It then reports to the Registrar whether the key reached the agent. Clients
+// are unauthenticated, so the server limits the number of connections, their duration,
+// the connection rate per address, and the log lines that clients can cause.
 package enrolport

@@ -20,7 +20,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// dial opens a connection that says nothing by itself.
+// dial opens a TCP connection and sends nothing.
 func (p *port) dial(t testing.TB) net.Conn {
 	t.Helper()
 	nc, err := net.Dial("tcp", p.address())
@@ -31,7 +31,8 @@ func (p *port) dial(t testing.TB) net.Conn {
 	return nc
 }
 
-// hold makes the registrar wait. inside tells that a request has come to it.
+// hold makes the registrar block until release is called. inside is closed when a
+// request reaches the registrar.
 func (d *desk) hold(t testing.TB) (inside <-chan struct{}, release func()) {
 	t.Helper()
 	in, out := make(chan struct{}), make(chan struct{})
@@ -45,8 +46,8 @@ func (d *desk) hold(t testing.TB) (inside <-chan struct{}, release func()) {
 	return in, release
 }
 
-// knock opens a connection that the server closes at once; it may be gone before
-// it is there.
+// wantRefused checks that the server closes a new connection without sending anything.
+// The reset may arrive so early that Dial fails.
 func (p *port) knock(t testing.TB) {
 	t.Helper()
 	nc, err := net.Dial("tcp", p.address())
@@ -59,7 +60,8 @@ func (p *port) knock(t testing.TB) {
 	}
 }
 
-// closed waits until the server has closed a connection and returns what it said.
+// readUntilClosed returns everything that the server sends until it closes the
+// connection.
 func closed(t testing.TB, nc net.Conn) string {
 	t.Helper()
 	said, err := io.ReadAll(nc)
@@ -127,7 +129,7 @@ func TestServer_Garbage(t *testing.T) {
 	}
 }
 
-// Floods of refused requests leave a bounded number of lines.
+// A flood of refused requests causes only a limited number of log lines.
 func TestServer_FloodOfRefusals(t *testing.T) {
 	var book logbook
 	r := newReporter(slog.New(logging.NewHandler(&book, slog.LevelInfo, false)))
@@ -148,7 +150,7 @@ func TestServer_MostSilentMakesRoom(t *testing.T) {
 	inside, release := p.desk.hold(t)
 	asking := p.secure(t)
 	io.WriteString(asking, "OSSEC A:'web-01'\n")
-	<-inside // it is the oldest, but it is not the one who is waited for
+	<-inside // the oldest connection is now busy, so it can't be evicted
 	silent := p.dial(t)
 	spoke := p.secure(t)
 	if err := spoke.Handshake(); err != nil {
@@ -196,7 +198,8 @@ func TestServer_AddressThatComesTooOften(t *testing.T) {
 	}
 }
 
-// An agent that is gone when its key comes does not have it.
+// If an agent resets the connection before its key is sent, the registrar is told that
+// the key is lost.
 func TestServer_AgentThatWentIsToldOfAsLost(t *testing.T) {
 	p := open(t)
 	inside, release := p.desk.hold(t)
@@ -204,7 +207,7 @@ func TestServer_AgentThatWentIsToldOfAsLost(t *testing.T) {
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	<-inside
 	c.NetConn().(*net.TCPConn).SetLinger(0)
-	c.NetConn().Close() // a reset
+	c.NetConn().Close() // with linger 0, this sends a reset
 	release()
 	p.desk.wait(t, "lost web-01")
 	p.stop()
@@ -213,8 +216,8 @@ func TestServer_AgentThatWentIsToldOfAsLost(t *testing.T) {
 	}
 }
 
-// An agent that closed, and whose system refuses the answer, is not taken for one
-// that has its key.
+// If an agent closes before its key is sent, its kernel rejects the answer. The key
+// must not count as delivered.
 func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells what has been acknowledged")
@@ -237,8 +240,8 @@ func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 	}
 }
 
-// Agents close as soon as they have read the key; what they have not read makes
-// their system reset the connection. They have their key all the same.
+// Agents close as soon as they have read the key, and the unread rest makes their
+// kernel reset the connection. The key still counts as delivered.
 func TestServer_AgentThatResetsAfterTheKeyHasIt(t *testing.T) {
 	p := open(t)
 	for i := range 40 {
@@ -256,7 +259,7 @@ func TestServer_AgentThatResetsAfterTheKeyHasIt(t *testing.T) {
 	}
 }
 
-// What a peer goes on to send does not take its answer away.
+// A client that sends more data after its request still receives the answer.
 func TestServer_PeerThatGoesOn(t *testing.T) {
 	p := open(t)
 	c := p.secure(t)
@@ -309,7 +312,7 @@ func TestServer_GraceEnds(t *testing.T) {
 	c := p.secure(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	<-inside
-	p.stop() // returns
+	p.stop() // must not hang
 }
 
 func TestServer_RegistrarThatPanics(t *testing.T) {
@@ -328,7 +331,7 @@ func TestServer_RegistrarThatPanics(t *testing.T) {
 	}
 }
 
-// Thousands of connections that say nothing cost little and keep nobody out.
+// Thousands of silent connections use little memory and don't block other agents.
 func TestServer_IdleConnections(t *testing.T) {
 	n := 2000
 	if testing.Short() {

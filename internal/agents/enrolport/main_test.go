@@ -32,13 +32,13 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const aKey = "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff"
 
-// desk is a registrar that takes everybody, unless it is told otherwise.
+// fakeRegistrar accepts every agent, unless decide returns an error.
 type desk struct {
 	mu       sync.Mutex
 	decide   func(ctx context.Context, r enrolment.Request) error // may be nil
 	requests []enrolment.Request
 	from     []string
-	events   chan string // what became of each key
+	events   chan string // receives "delivered NAME" or "lost NAME" for each key
 }
 
 func newDesk() *desk { return &desk{events: make(chan string, 10_000)} }
@@ -80,17 +80,17 @@ func (p *pending) Answer() []byte {
 func (p *pending) Delivered()           { p.desk.events <- "delivered " + p.r.Name }
 func (p *pending) Lost(context.Context) { p.desk.events <- "lost " + p.r.Name }
 
-// port is a server that is served.
+// testServer is a running Server with its registrar and home.
 type port struct {
 	*Server
 	desk *desk
 	home string
-	stop func() // ends it and waits
+	stop func() // stops the server and waits for Serve to return
 }
 
 func (p *port) address() string { return p.Addresses()[0] }
 
-// open serves a port on the loopback.
+// open starts a server on the loopback interface.
 func open(t testing.TB, change ...func(*Config)) *port {
 	t.Helper()
 	home := t.TempDir()
@@ -141,7 +141,7 @@ func makeCertificate(t testing.TB, home string) {
 	}
 }
 
-// secure connects with TLS, whoever the server is.
+// dialTLS returns a TLS connection that doesn't verify the server's certificate.
 func (p *port) secure(t testing.TB, change ...func(*tls.Config)) *tls.Conn {
 	t.Helper()
 	cfg := &tls.Config{InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}
@@ -156,7 +156,7 @@ func (p *port) secure(t testing.TB, change ...func(*tls.Config)) *tls.Conn {
 	return tls.Client(nc, cfg)
 }
 
-// records is what the server says until it closes the connection.
+// records returns the TLS records that the server sends until it closes the connection.
 func records(t testing.TB, c *tls.Conn) (list []string) {
 	t.Helper()
 	b := make([]byte, 20_000)
@@ -198,8 +198,8 @@ func (d *desk) wait(t testing.TB, want string) {
 	}
 }
 
-// waitFor waits until the counts are as they shall be: the server books a
-// connection after its peer has heard of its end.
+// waitFor polls the statistics until done returns true. The server updates them only
+// after the client has seen the connection close.
 func (p *port) waitFor(t testing.TB, done func(Stats) bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); !done(p.Stats()); runtime.Gosched() {
@@ -213,7 +213,7 @@ func accepted(name, address string) string {
 	return "OSSEC K:'007 " + name + " " + address + " " + aKey + "'"
 }
 
-// authority makes certificates for tests.
+// authority is a certificate authority for tests.
 type authority struct {
 	dir  string
 	file string
@@ -272,7 +272,7 @@ func writePEM(t testing.TB, file, kind string, der []byte) string {
 	return file
 }
 
-// logbook keeps what is logged.
+// logBuffer collects log output. It is safe for concurrent use.
 type logbook struct {
 	mu   sync.Mutex
 	text strings.Builder

@@ -25,9 +25,9 @@ var netAddr = netip.MustParseAddrPort("192.0.2.7:4711")
 
 type clientCertificate struct {
 	name       string
-	template   *x509.Certificate // nil for none
-	stranger   bool              // of another authority
-	ok, strict bool              // gets a key without, with host check
+	template   *x509.Certificate // nil to send no certificate
+	stranger   bool              // signed by a CA that the server doesn't trust
+	ok, strict bool              // whether the agent gets a key without VerifyHost, and with it
 }
 
 func clientCertificates() []clientCertificate {
@@ -133,8 +133,8 @@ func TestCiphers(t *testing.T) {
 	}
 }
 
-// What OpenSSL makes of lists, where it is present: of the suites that both have
-// the same are left.
+// Ciphers selects the same suites as the openssl command, among the suites that both
+// implement.
 func TestCiphers_AsOpenSSL(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {
@@ -171,7 +171,7 @@ func TestCiphers_AsOpenSSL(t *testing.T) {
 func opensslNames(t *testing.T, openssl, list string) []string {
 	t.Helper()
 	out, err := exec.Command(openssl, "ciphers", "-tls1_2", "-s", list).Output()
-	if err != nil { // a list that leaves nothing
+	if err != nil { // openssl fails if the list selects no suite
 		return nil
 	}
 	return strings.Split(string(bytes.TrimSpace(out)), ":")
@@ -239,7 +239,7 @@ func passwordRoot(t *testing.T) *os.Root {
 	return root
 }
 
-// OpenSSL's client gets a key, with the list of ciphers that we have by default.
+// The OpenSSL client can enrol with the server's default cipher list.
 func TestServer_OpenSSL(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {

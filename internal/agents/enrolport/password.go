@@ -20,24 +20,24 @@ import (
 )
 
 const (
-	// PasswordPath is the file of the password, relative to the home.
-	PasswordPath = "etc/authd.pass" //nolint:gosec // where it is, not what it is
+	// PasswordPath is the path of the password file, relative to the home.
+	PasswordPath = "etc/authd.pass" //nolint:gosec // a path, not a credential
 
 	maxPassword = 4096
-	// passwordBytes is how much chance is in a password that we make.
+	// passwordBytes is the number of random bytes in a generated password.
 	passwordBytes = 16
 	passwordMode  = 0o640
 )
 
-// ErrPassword is in an error about a file that holds no password.
+// ErrPassword is returned, wrapped, when the password file has no usable password.
 var ErrPassword = errors.New("the first line must be a password of at least two bytes")
 
-// Owner says to whom a new file belongs; atomicfile.Keep leaves it.
+// Owner is the owner of a new file. An id of atomicfile.Keep leaves that id unchanged.
 type Owner struct{ UID, GID int }
 
-// Password is ReadPassword; when there is no such file it makes one with a random
-// password and logs that, as an operator who has asked for one needs it
-// (docs/enrolment.md §14).
+// Password returns the enrolment password, like ReadPassword. If the file doesn't
+// exist, Password creates it with a random password and logs that password, because the
+// operator needs it to enrol agents (docs/enrolment.md §14).
 func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
 	password, err := ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -61,10 +61,10 @@ func warnOfPassword(password agent.Secret, log *slog.Logger) {
 	}
 }
 
-// ReadPassword reads the password of a home: the first line of etc/authd.pass. The
-// error is fs.ErrNotExist, ErrPassword, certificate.ErrSpecial, or of reading.
+// ReadPassword returns the first line of etc/authd.pass in a home. Its errors include
+// fs.ErrNotExist, ErrPassword and certificate.ErrSpecial.
 func ReadPassword(root confine.Dir) (agent.Secret, error) {
-	f, err := root.OpenFile(PasswordPath, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it waits for nobody
+	f, err := root.OpenFile(PasswordPath, os.O_RDONLY|syscall.O_NONBLOCK, 0) // O_NONBLOCK: don't hang on a FIFO
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
 	}

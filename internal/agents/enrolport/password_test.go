@@ -10,7 +10,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Node and agent may each have the password in any form.
+// A password matches regardless of the line ending, byte-order mark or encoding with
+// which the node or the agent saved it.
 func TestPassword_SavedForms(t *testing.T) {
 	root, err := os.OpenRoot(t.TempDir())
 	if err != nil {

@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	// mostAddresses bounds the addresses whose rate is known. Beyond it, the one
-	// that has not come for longest is forgotten.
+	// maxAddresses limits the number of tracked addresses. Beyond it, the least
+	// recently seen address is dropped.
 	mostAddresses = 16384
-	// networkBits of an IPv6 address are whom we take it for: whoever has one has
-	// 2^64 of them.
+	// networkBits is the length of the IPv6 prefix that counts as one client. A single
+	// host usually controls a whole /64.
 	networkBits = 64
 )
 
-// rates bounds how often each address may come.
+// rates limits the connection rate of each client address.
 type rates struct {
-	limit rate.Limit // negative for no bound
+	limit rate.Limit // negative for no limit
 	burst int
 
 	mu     sync.Mutex
 	known  map[netip.Addr]*list.Element
-	recent *list.List // of *visitor: the one that has not come for longest first
+	recent *list.List // of *visitor, least recently seen first
 }
 
 type visitor struct {
@@ -37,7 +37,7 @@ func newRates(limit float64, burst int) *rates {
 	return &rates{limit: rate.Limit(limit), burst: burst, known: make(map[netip.Addr]*list.Element), recent: list.New()}
 }
 
-// allow notes that an address has come, and tells whether it may.
+// allow records a connection from a and reports whether it is within the limit.
 func (r *rates) allow(a netip.Addr, now time.Time) bool {
 	if r.limit < 0 {
 		return true

@@ -15,28 +15,28 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// renewEvery is how often the files of the port are looked at. One that has
-// changed is read when it has rested from one look to the next.
+// renewEvery is the interval between checks of the certificate and password files. A
+// changed file is reloaded once two checks in a row find it the same.
 const renewEvery = 2 * time.Second
 
-// shown is what connections to come are met with.
+// credentials holds the TLS configuration and the password for new connections.
 type shown struct {
 	tls      *tls.Config
 	info     certificate.Info
 	password agent.Secret
 }
 
-// renewal is a few files that belong together.
+// watchedFiles is a set of files that are reloaded together.
 type renewal struct {
-	what    string // for the log
+	what    string // "certificate" or "password", for the log
 	files   []string
-	read    func(*shown) error // puts what they hold in
-	used    []fs.FileInfo      // as they were read; nil for one that is not there
-	seen    []fs.FileInfo      // as they were at the last look
+	read    func(*shown) error // loads the files into the credentials
+	used    []fs.FileInfo      // state of each file when it was last loaded; nil for a missing file
+	seen    []fs.FileInfo      // state of each file at the last check
 	failing logging.Recurring
 }
 
-// renewals are the files of a server, as they are now.
+// filesToWatch returns the server's sets of files with their current state.
 func (s *Server) renewals() []*renewal {
 	pair := &renewal{what: "certificate", files: []string{s.cfg.Certificate, s.cfg.Key}, read: func(n *shown) (err error) {
 		n.tls, n.info, err = serverTLS(s.cfg, s.report)
@@ -56,7 +56,7 @@ func (s *Server) renewals() []*renewal {
 	return list
 }
 
-// readPassword reads the password; one that cannot be read stays.
+// readPassword loads the password into n. After an error, n keeps the old password.
 func (s *Server) readPassword(n *shown) error {
 	root, err := confine.Open(s.cfg.Home)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Server) readPassword(n *shown) error {
 	return err
 }
 
-// renew reads files that have changed, until ctx ends.
+// renew reloads changed files until ctx ends.
 func (s *Server) renew(ctx context.Context) {
 	tick := time.NewTicker(renewEvery)
 	defer tick.Stop()
@@ -85,7 +85,8 @@ func (s *Server) renew(ctx context.Context) {
 	}
 }
 
-// look reads what has changed and rests.
+// reloadChanged reloads the files that differ from the loaded version and haven't
+// changed since the previous check.
 func (s *Server) look() {
 	s.looking.Lock()
 	defer s.looking.Unlock()
@@ -120,7 +121,8 @@ func (r *renewal) look(home string) []fs.FileInfo {
 	return list
 }
 
-// alike tells whether two looks saw the same files.
+// sameFiles reports whether two checks found the same files, with the same sizes and
+// modification times.
 func alike(a, b []fs.FileInfo) bool {
 	for i := range a {
 		if (a[i] == nil) != (b[i] == nil) {

@@ -16,7 +16,8 @@ import (
 	"testudo/internal/installation/certificate"
 )
 
-// rested has the server find what has changed, and that it rests.
+// reload makes the server load changed files. That takes two checks: one finds the
+// change, and the next finds the file stable.
 func (p *port) rested() {
 	p.look()
 	p.look()
@@ -39,7 +40,7 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 	}
 	enrols(before)
 
-	// Another pair, of which the certificate comes first.
+	// Install another certificate, and then its key.
 	other := t.TempDir()
 	makeCertificate(t, other)
 	for _, name := range []string{certificate.DefaultCertificate, certificate.DefaultKey} {
@@ -72,7 +73,7 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 	}
 	enrols(info.Fingerprint)
 
-	// One that is gone stays in use; who has put it back hears so.
+	// When the key file disappears, the loaded key stays in use. Its return is logged.
 	if err := os.Rename(key, key+".away"); err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +123,8 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 	}
 }
 
-// A pipe in the place of a file keeps nobody waiting: the one before stays in use.
+// A FIFO in place of the key or password file doesn't block the reload; it is logged as
+// an error.
 func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 	var book logbook
 	p := open(t, func(c *Config) {
@@ -149,7 +151,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 		for _, name := range []string{certificate.DefaultKey, PasswordPath} {
 			pipe := filepath.Join(p.home, name)
 			end, err := os.OpenFile(pipe, os.O_RDWR, 0)
-			if err = errors.Join(err, os.Remove(pipe), end.Close()); err != nil { // the look goes on
+			if err = errors.Join(err, os.Remove(pipe), end.Close()); err != nil { // opening the FIFO unblocks the reload
 				t.Error(err)
 			}
 		}
@@ -163,8 +165,8 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 	}
 }
 
-// A password whose file is gone stays in use, and nobody says that it was read; who
-// puts the file back hears so.
+// When the password file disappears, the old password stays in use and no reload is
+// logged. The file's return is logged.
 func TestServer_PasswordIsGone(t *testing.T) {
 	var book logbook
 	p := open(t, func(c *Config) {

@@ -14,19 +14,19 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Of lines that a stranger can cause, so many come one by one; what is beyond is
-// counted, and that is told every ten minutes.
+// Rate limit for log lines that clients can cause. Further lines are only counted, and
+// the count is logged every ten minutes.
 const (
 	linesPerSecond = 10
 	linesAtOnce    = 100
 )
 
-// reporter writes what an operator needs to know (docs/logs.md, "Enrolment port").
+// reporter writes the log lines of the enrolment port (docs/logs.md, "Enrolment port").
 type reporter struct {
 	log      *slog.Logger
 	again    logging.Recurring
-	requests *rate.Limiter // of lines that requests came
-	troubles *rate.Limiter // of all others that strangers cause
+	requests *rate.Limiter // limits the lines about received requests
+	troubles *rate.Limiter // limits the lines about refused and failed requests
 }
 
 func newReporter(log *slog.Logger) *reporter {
@@ -36,7 +36,7 @@ func newReporter(log *slog.Logger) *reporter {
 	}
 }
 
-// trouble writes a line that a stranger caused, while there are few of them.
+// trouble logs a problem with one request, unless the rate limit is exceeded.
 func (r *reporter) trouble(level slog.Level, msg string, attrs ...slog.Attr) {
 	if r.troubles.Allow() {
 		r.log.LogAttrs(context.Background(), level, msg, attrs...)
@@ -96,7 +96,8 @@ func (r *reporter) noTLS(peer netip.AddrPort, err error) {
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
-// mostWhy is how much of a refusal, which quotes the request, a line shows.
+// maxReasonLen limits the logged reason of a refusal, in bytes. The reason can quote
+// the request.
 const mostWhy = 300
 
 func (r *reporter) refused(peer netip.AddrPort, name string, why *enrolment.Refusal) {

@@ -11,18 +11,19 @@ import (
 )
 
 const (
-	// settleTime is how long a request that lacks only its newline is waited for.
+	// settleTime is how long the server waits for more data when a request lacks only
+	// its newline.
 	settleTime = 100 * time.Millisecond
-	// firstRead is the room for a request at first, in bytes.
+	// firstRead is the initial size of the request buffer, in bytes.
 	firstRead = 1024
 )
 
-// errNothing is returned when no request came.
+// errNothing is returned when the client sent no request.
 var errNothing = errors.New("no request came")
 
-// readRequest reads one request before end. Pieces of it are put together as long
-// as time lasts; then what is there has to do. until bounds the reads to come,
-// heard is told of each piece.
+// readRequest reads one request, which may arrive in several pieces. At the deadline
+// end it returns the data read so far. It calls until to set the read deadline, and
+// heard after each piece.
 func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard func()) ([]byte, error) {
 	if err := until(end); err != nil {
 		return nil, err
@@ -54,7 +55,8 @@ func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard
 	}
 }
 
-// readEnded tells what an error means after n bytes of a request.
+// readEnded interprets a read error after n bytes. A timeout or EOF ends a request
+// normally, or gives errNothing if n is 0.
 func readEnded(n int, err error) error {
 	switch {
 	case !isTimeout(err) && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
@@ -73,32 +75,32 @@ func earlier(a, b time.Time) time.Time {
 }
 
 const (
-	passwordWord = "OSSEC PASS: " //nolint:gosec // what stands before one
+	passwordWord = "OSSEC PASS: " //nolint:gosec // a field prefix, not a credential
 	nameWord     = "OSSEC A:'"
 )
 
-// parts may follow the name.
+// fieldPrefixes start the optional fields that may follow the name.
 var parts = [...]string{" V:'", " G:'", " IP:'", " K:'"}
 
-// extent is how far a request has come.
+// extent describes how much of a request has arrived.
 type extent int
 
 const (
-	partial extent = iota // more is to come
-	perhaps               // nothing is missing, but something might follow
-	whole                 // nothing that follows would count
+	partial extent = iota // more data is needed
+	perhaps               // the request is complete, but optional fields may follow
+	whole                 // further data would not change the request
 )
 
-// extentOf tells whether a request is all there: its end is a newline, which
-// agents send, but which the protocol does not need (docs/enrolment.md §3). The
-// answer says nothing about whether a password is the right one.
+// extentOf returns how much of a request has arrived. Agents end a request with a
+// newline, but the protocol doesn't require one (docs/enrolment.md §3). The result
+// doesn't depend on whether the password is correct.
 func extentOf(line []byte) extent {
 	if bytes.HasSuffix(line, []byte("\n")) {
 		return whole
 	}
 	rest := string(line)
 	if strings.HasPrefix(rest, passwordWord) {
-		// Where the password ends is not for this function to know.
+		// The password may contain any text, so skip to the name field.
 		i := strings.Index(rest, nameWord)
 		if i < 0 {
 			return partial
@@ -115,7 +117,7 @@ func extentOf(line []byte) extent {
 	return extentOfParts(after)
 }
 
-// extentOfParts goes on within the name.
+// extentOfParts continues extentOf after the opening quote of the name.
 func extentOfParts(rest string) extent {
 	for {
 		_, tail, closed := strings.Cut(rest, "'")

@@ -46,7 +46,7 @@ func TestExtentOf(t *testing.T) {
 	}
 }
 
-// pieces gives one piece at a time, then end.
+// pieces is a reader that returns one piece per Read, and then the error end.
 type pieces struct {
 	list [][]byte
 	end  error
@@ -106,8 +106,9 @@ func TestReadRequest_GivesUpWhenCut(t *testing.T) {
 	}
 }
 
-// FuzzReadRequest sends bytes in pieces: what is read is their beginning, within
-// bounds, and a request as agents write it is read whole however it is cut.
+// FuzzReadRequest splits input into pieces. It checks that readRequest returns a prefix
+// of the input within the size limit, and that it reads a valid request completely
+// wherever that is split.
 func FuzzReadRequest(f *testing.F) {
 	f.Add([]byte("OSSEC A:'web-01' V:'v4.7.5'\n"), "web-01", "web", byte(3), byte(9))
 	f.Add([]byte("OSSEC PASS: x OSSEC A:'"), "a", "", byte(0), byte(0))

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/platform/admit"
 )
 
-// room holds the open connections. A connection is idle while it waits for its peer, and
-// may then be evicted for a new one.
+// connTable holds the open connections. A connection is idle while it waits for its
+// peer, and may then be evicted for a new one.
 type room struct {
 	admit.Conns[*conn]
 	limit    int

@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unacknowledged tells how many bytes of what was sent on a connection the peer's
-// system has not taken yet, or not taken before the connection ended. Our sending
-// half is closed: its end counts as a byte for the system, but is none here.
+// unacknowledged returns the number of sent bytes that the peer's kernel hasn't
+// acknowledged; it also works after a reset. The sending side must be closed. The
+// kernel counts the FIN as one byte, which is subtracted.
 func unacknowledged(c *net.TCPConn) (int, error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
@@ -22,7 +22,7 @@ func unacknowledged(c *net.TCPConn) (int, error) {
 	return max(left-1, 0), failed
 }
 
-// peerEnded tells whether the peer has ended its half of a connection, or all of
+// peerEnded reports whether the peer has closed its side of the connection, or all of
 // it.
 func peerEnded(c *net.TCPConn) bool {
 	raw, err := c.SyscallConn()
@@ -30,7 +30,7 @@ func peerEnded(c *net.TCPConn) bool {
 		return true
 	}
 	ended := true
-	_ = raw.Control(func(fd uintptr) { // without effect only on a closed connection
+	_ = raw.Control(func(fd uintptr) { // fails only on a closed connection
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		ended = err != nil || info.State != unix.BPF_TCP_ESTABLISHED
 	})

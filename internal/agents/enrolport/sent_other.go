@@ -4,8 +4,8 @@ package enrolport
 
 import "net"
 
-// unacknowledged cannot be asked of this system: what was sent counts as taken.
+// unacknowledged always returns 0, because only Linux reports unacknowledged bytes.
 func unacknowledged(*net.TCPConn) (int, error) { return 0, nil }
 
-// peerEnded cannot be asked of this system either.
+// peerEnded always returns false, because only Linux reports the TCP state.
 func peerEnded(*net.TCPConn) bool { return false }

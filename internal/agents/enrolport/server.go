@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-// Server serves the port.
+// Server serves the enrolment port.
 type Server struct {
 	cfg       Config
 	shown     atomic.Pointer[shown]
 	files     []*renewal
-	looking   sync.Mutex // held during a look at the files
+	looking   sync.Mutex // held while the files are checked and reloaded
 	listeners []*net.TCPListener
 	rates     *rates
 	room      room
@@ -26,29 +26,29 @@ type Server struct {
 	stats     counters
 }
 
-// Stats is what a server has met since it was made.
+// Stats holds a server's state and its counters since Listen.
 type Stats struct {
-	Addresses   []string `json:"addresses"`   // host:port of each place it listens at
-	Certificate string   `json:"certificate"` // fingerprint
+	Addresses   []string `json:"addresses"`   // host:port of each listener
+	Certificate string   `json:"certificate"` // fingerprint of the server certificate
 	Open        int64    `json:"open"`        // connections open now
-	Registering int64    `json:"registering"` // of these, those whose request is with the registrar
-	Accepted    int64    `json:"accepted"`    // connections taken
-	TooOften    int64    `json:"too_often"`   // connections refused because their address came too often
-	Evicted     int64    `json:"evicted"`     // connections closed, as the most silent, for new ones
-	Silent      int64    `json:"silent"`      // connections that never said a thing, or no request
-	NoTLS       int64    `json:"no_tls"`      // connections without a handshake, or with one that failed
+	Registering int64    `json:"registering"` // open connections that wait for the registrar
+	Accepted    int64    `json:"accepted"`    // connections accepted
+	TooOften    int64    `json:"too_often"`   // connections refused by the rate limit per address
+	Evicted     int64    `json:"evicted"`     // connections closed or refused because of the connection limit
+	Silent      int64    `json:"silent"`      // connections that ended without sending a request
+	NoTLS       int64    `json:"no_tls"`      // connections that didn't speak TLS or failed the handshake
 	Requests    int64    `json:"requests"`    // requests read
 	Refused     int64    `json:"refused"`     // requests refused
-	Keys        int64    `json:"keys"`        // keys that agents have got
+	Keys        int64    `json:"keys"`        // keys delivered to agents
 	Lost        int64    `json:"lost"`        // keys that could not be sent
-	Unknown     int64    `json:"unknown"`     // keys sent of which nobody knows whether they arrived
+	Unknown     int64    `json:"unknown"`     // keys that were sent but may not have arrived
 }
 
 type counters struct {
 	registering, accepted, tooOften, evicted, silent, noTLS, requests, refused, keys, lost, unknown atomic.Int64
 }
 
-// Stats returns the counts of this moment.
+// Stats returns the current statistics.
 func (s *Server) Stats() Stats {
 	return Stats{
 		Addresses: s.Addresses(), Certificate: s.shown.Load().info.Fingerprint, Open: int64(s.room.Len()),
@@ -59,7 +59,7 @@ func (s *Server) Stats() Stats {
 	}
 }
 
-// Addresses gives host:port of each place the server listens at.
+// Addresses returns the host:port of each listener.
 func (s *Server) Addresses() []string {
 	list := make([]string, 0, len(s.listeners))
 	for _, ln := range s.listeners {
@@ -68,9 +68,8 @@ func (s *Server) Addresses() []string {
 	return list
 }
 
-// Listen opens the port. Nobody is answered before Serve, which must follow, or
-// Close. The error says what is wrong with the certificate, the list of ciphers
-// or the port.
+// Listen loads the certificate and opens the port. The caller must then call Serve or
+// Close. Listen fails if the certificate, the cipher list or an address is unusable.
 func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
 	s := &Server{cfg: cfg, report: newReporter(cfg.Log)}
@@ -90,7 +89,7 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// listen opens the port.
+// listen opens a listener for each endpoint.
 func (s *Server) listen(ctx context.Context) error {
 	ends, err := s.cfg.endpoints()
 	if err != nil {
@@ -109,16 +108,16 @@ func (s *Server) listen(ctx context.Context) error {
 	return nil
 }
 
-// Close closes the port of a server that is not served.
+// Close closes the listeners. Call it if Serve won't be called.
 func (s *Server) Close() {
 	for _, ln := range s.listeners {
 		ln.Close()
 	}
 }
 
-// Serve answers agents until ctx ends, which is no error, or the port fails; then
-// it closes the port. Registrations under way have Config.Grace to end. It returns
-// when all connections are gone.
+// Serve answers agents until ctx ends or a listener fails, and then closes the port.
+// Running registrations get Config.Grace to finish. Serve returns when all connections
+// are closed, with the listener's error or nil.
 func (s *Server) Serve(ctx context.Context) error {
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -157,8 +156,8 @@ func (s *Server) Serve(ctx context.Context) error {
 	}
 }
 
-// accept hands on the connections of one listener until ctx ends or ln fails. A
-// shortage of descriptors or of memory is waited out.
+// accept calls each for every admitted connection until ctx ends or ln fails. It backs
+// off and retries when descriptors or memory run out.
 func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*conn)) error {
 	pause := time.Duration(0)
 	for {
@@ -170,7 +169,7 @@ func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*con
 				each(c)
 			}
 		case ctx.Err() != nil:
-			return nil //nolint:nilerr // the listener ended because it should
+			return nil //nolint:nilerr // the listener was closed on purpose
 		case passing(err):
 			s.report.cannotAccept(err)
 			pause = min(max(2*pause, 10*time.Millisecond), time.Second)
@@ -194,7 +193,8 @@ func passing(err error) bool {
 	return false
 }
 
-// admit takes a connection in, or closes it and returns nil.
+// admit applies the rate limit and the connection limit. If it refuses the connection,
+// it closes it and returns nil.
 func (s *Server) admit(nc *net.TCPConn) *conn {
 	peer := nc.RemoteAddr().(*net.TCPAddr).AddrPort()
 	peer = netip.AddrPortFrom(peer.Addr().Unmap().WithZone(""), peer.Port())
@@ -224,11 +224,11 @@ func (s *Server) admit(nc *net.TCPConn) *conn {
 	return c
 }
 
-// drop closes a connection so that nothing of it stays in the kernel.
+// drop resets a connection, so that the kernel keeps no state for it.
 func (*Server) drop(nc *net.TCPConn) {
-	_ = nc.SetLinger(0) // at worst it stays for a minute
+	_ = nc.SetLinger(0) // if this fails, the socket stays in TIME_WAIT for a minute
 	nc.Close()
 }
 
-// isTimeout tells whether a read or a write took too long.
+// isTimeout reports whether a read or a write exceeded its deadline.
 func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }

@@ -23,7 +23,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// Every answer that an agent can get (docs/enrolment.md §3, §4).
+// This test covers every answer that an agent can get (docs/enrolment.md §3, §4).
 func TestServer_Answers(t *testing.T) {
 	tests := []struct {
 		line   string
@@ -105,7 +105,7 @@ func TestServer_Password(t *testing.T) {
 	}
 }
 
-// What the original's agents sent, recorded.
+// The server accepts requests that were recorded from Wazuh agents.
 func TestServer_Recorded(t *testing.T) {
 	type exchange struct{ Request string }
 	recorded := recording.Lines[exchange](t, "golden/enrol/agent-auth-requests.jsonl")
@@ -148,7 +148,7 @@ func TestServer_PutsPiecesTogether(t *testing.T) {
 	}
 }
 
-// Whoever ends its half of the connection still gets its answer.
+// A client that closes its sending side after the request still receives the answer.
 func TestServer_PeerThatSaysItWasAll(t *testing.T) {
 	p := open(t)
 	for _, wholly := range []bool{false, true} {
@@ -188,7 +188,7 @@ func TestServer_Versions(t *testing.T) {
 		}
 		if err == nil {
 			io.WriteString(c, "OSSEC A:'web-01'\n")
-			if got := strings.Join(records(t, c), ""); got != accepted("web-01", "any") { // TLS 1.0 cuts records
+			if got := strings.Join(records(t, c), ""); got != accepted("web-01", "any") { // TLS 1.0 splits a write into several records
 				t.Errorf("%s: %q", tls.VersionName(tt.version), got)
 			}
 		}

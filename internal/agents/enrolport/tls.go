@@ -12,10 +12,11 @@ import (
 	"testudo/internal/installation/certificate"
 )
 
-// errNoTLS is returned when a connection does not begin as TLS does.
+// errNoTLS is returned when a connection doesn't start with a TLS handshake.
 var errNoTLS = errors.New("what came is not TLS")
 
-// serverTLS makes the server's half of the handshake of what is configured.
+// serverTLS builds the server's TLS configuration from cfg and describes its
+// certificate.
 func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, error) {
 	pair, err := certificate.ReadPair(cfg.Home, cfg.Certificate, cfg.Key)
 	if err != nil {
@@ -36,9 +37,10 @@ func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, err
 		Certificates: []tls.Certificate{pair},
 		MinVersion:   tls.VersionTLS12,
 		CipherSuites: suites,
-		// Agents come once: a ticket would only cost.
+		// An agent connects only once, so session tickets would be wasted work.
 		SessionTicketsDisabled: true,
-		// A text is one record, however long: agents take it for one.
+		// Send each message as one TLS record, because agents treat each record as a
+		// message.
 		DynamicRecordSizingDisabled: true,
 	}
 	_, t.CurvePreferences = suiteB(cfg.Ciphers)
@@ -66,10 +68,10 @@ func pool(authorities []*x509.Certificate) *x509.CertPool {
 	return p
 }
 
-// errOtherHost is returned when a certificate is for somebody else.
+// errOtherHost is returned when a certificate doesn't match the host.
 var errOtherHost = errors.New("the certificate is for another host")
 
-// checkPeer finds the peer's address among the names of its certificate.
+// checkPeer checks that the peer's certificate is valid for the peer's IP address.
 func checkPeer(state tls.ConnectionState, peer netip.Addr) error {
 	if len(state.PeerCertificates) == 0 {
 		return errOtherHost
@@ -77,9 +79,9 @@ func checkPeer(state tls.ConnectionState, peer netip.Addr) error {
 	return checkName(state.PeerCertificates[0], peer.String())
 }
 
-// checkName finds a name or an address among those of a certificate. A
-// certificate made by hand for an address often has it in the wrong place: as a
-// name, or as the common name.
+// checkName checks that a certificate is valid for a host name or an IP address.
+// Hand-made certificates often have an IP address as a DNS name or as the common name,
+// so checkName accepts both.
 func checkName(c *x509.Certificate, name string) error {
 	if c.VerifyHostname(name) == nil || sameHost(c.Subject.CommonName, name) {
 		return nil

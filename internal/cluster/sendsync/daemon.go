@@ -18,15 +18,15 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// question is what a worker's program asks.
+// question is the JSON request that a local program on a worker sends to a daemon.
 type question struct {
 	Daemon  string          `json:"daemon_name"`
 	Message json.RawMessage `json:"message"`
 }
 
-// parse reads a question: an object as message is passed on as it came, a text
-// without its quotes. What is no JSON gets a plain sentence, as from the
-// original.
+// parse returns the daemon's name and the message of a request. A message that is a
+// JSON object is returned unchanged, and a string is returned unquoted. Invalid JSON
+// gives a session.PlainError without an error number, as in Wazuh.
 func parse(request []byte) (daemon string, message []byte, err error) {
 	var q question
 	dec := json.NewDecoder(bytes.NewReader(request))
@@ -47,19 +47,21 @@ func parse(request []byte) (daemon string, message []byte, err error) {
 	return q.Daemon, []byte(*text), nil
 }
 
-// daemon is one that can be asked: behind a socket, or in this process.
+// daemon is a service on the master that workers can ask. It listens on a socket or
+// runs in this process.
 type daemon struct {
 	path    string
-	slots   *admit.Slots[*asking] // for the questions that it has
-	waiting int                   // questions of one worker that are under way
+	slots   *admit.Slots[*asking] // limits the requests that the daemon handles at once
+	waiting int                   // limit on one worker's running and waiting requests
 	limit   unixsock.Limits
-	within  Embedded // in this process; nil: behind the socket
+	within  Embedded // nil if the daemon is reached through its socket
 }
 
-// name is that of its socket, by which errors tell it.
+// name returns the file name of the daemon's socket, for error messages.
 func (d *daemon) name() string { return filepath.Base(d.path) }
 
-// ask sends a worker's message on a connection of its own and returns the answer.
+// ask sends a worker's message to the daemon and returns the answer. Each message to a
+// socket uses a new connection.
 func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte, error) {
 	if d.within != nil {
 		return d.askWithin(ctx, worker, message)
@@ -83,7 +85,7 @@ func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte
 	return nil, fault.Wrap(fault.SocketTalk, d.name()+" closed the connection without an answer", err)
 }
 
-// askWithin asks a daemon of this process.
+// askEmbedded calls a daemon that runs in this process.
 func (d *daemon) askWithin(ctx context.Context, worker string, message []byte) ([]byte, error) {
 	if d.limit.Message < len(message) {
 		return nil, fault.New(fault.SocketTalk, d.name()+": message longer than the limit")
@@ -98,8 +100,8 @@ func (d *daemon) askWithin(ctx context.Context, worker string, message []byte) (
 	return nil, fault.New(fault.SocketTalk, d.name()+" does not answer")
 }
 
-// connect waits while the daemon does not keep up with accepting, which the
-// system reports at once.
+// connect dials the daemon's socket. While the listen backlog is full the dial fails
+// with EAGAIN, and connect retries with backoff until ctx ends.
 func (d *daemon) connect(ctx context.Context) (*unixsock.Client, error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		conn, err := unixsock.Dial(ctx, d.path, unixsock.LengthPrefix(), d.limit)
@@ -111,7 +113,7 @@ func (d *daemon) connect(ctx context.Context) (*unixsock.Client, error) {
 			return nil, fault.Wrap(fault.SocketRefused, "Socket '"+d.name()+"' cannot receive connections", err)
 		case errors.Is(err, fs.ErrNotExist):
 			return nil, fault.Wrap(fault.SocketMissing, d.name(), err)
-		case ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded): // the second may be a moment before the first
+		case ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded): // the dial can time out just before ctx does
 			return nil, d.busy(ctx)
 		default:
 			return nil, fault.Wrap(fault.SocketMissing, d.name(), err)
@@ -126,7 +128,8 @@ func (d *daemon) connect(ctx context.Context) (*unixsock.Client, error) {
 	}
 }
 
-// busy is the error of a question whose time ended before its turn came.
+// busy returns the error for a request whose context ended before it reached the
+// daemon.
 func (d *daemon) busy(ctx context.Context) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.DeadlineExceeded) {
 		return cause

@@ -1,21 +1,22 @@
-// Package sendsync lets local programs of a worker ask a daemon of the master:
-// one that enrols an agent at a worker, for example, asks the master's
-// authentication daemon for its key (docs/local.md §7). Both ends are here.
+// Package sendsync forwards requests from local programs on a worker to a daemon on the
+// master. For example, a worker that enrols an agent asks the master's authentication
+// daemon for the key (docs/local.md §7). The package implements both ends.
 package sendsync
 
-// Commands, and what answers them (docs/local.md §7).
+// Commands of the exchange, and the texts that acknowledge them (docs/local.md §7).
 const (
 	cmdAsk    = "sendsync"
 	cmdAnswer = "sendsyn_res"
 	cmdError  = "sendsyn_err"
-	cmdInline = "t_sync_res" // a small answer without a string, between Testudo nodes (docs/extensions.md)
+	cmdInline = "t_sync_res" // carries a small answer in one frame; only between Testudo nodes (docs/extensions.md)
 
 	textQueued         = "Added request to SendSync requests queue"
 	textForwarded      = "Response forwarded to worker"
 	textErrorForwarded = "SendSync error forwarded to worker"
 )
 
-// daemons are those that can be asked, with their sockets below the home.
+// daemons maps the name of each daemon that workers may ask to its socket, relative to
+// the home.
 func daemons() map[string]string {
 	return map[string]string{
 		"authd":        "queue/sockets/auth",

@@ -14,14 +14,14 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// embedding is a change of a master that has authd in its own process.
+// withEmbedded returns an option that makes f the master's embedded authd.
 func embedding(f Embedded) func(*MasterConfig) {
 	return func(c *MasterConfig) {
 		c.Embedded, c.Features = map[string]Embedded{"authd": f}, []string{session.FeatureEnrol}
 	}
 }
 
-// introduced is a worker's end of a Testudo node.
+// testudoWorker connects a worker that negotiates the Testudo features.
 func introduced(t *testing.T, m *Master, name string) *Worker {
 	t.Helper()
 	w := NewWorker(WorkerConfig{})
@@ -32,8 +32,8 @@ func introduced(t *testing.T, m *Master, name string) *Worker {
 
 var authd = []byte(`{"daemon_name": "authd", "message": {"function":"get"}}`)
 
-// A daemon of the master's own process is asked without its socket, by old
-// workers as by new ones, and large answers go as strings.
+// An embedded daemon is called instead of its socket, for 4.7.5 and Testudo workers
+// alike. Answers that are too large for one frame arrive too.
 func TestEmbedded_Answers(t *testing.T) {
 	home := newHome(t)
 	daemonOf(t, home, "authd", func(context.Context, string) string { return "from the socket" })
@@ -56,7 +56,7 @@ func TestEmbedded_Answers(t *testing.T) {
 	}
 }
 
-// A master without it offers nothing.
+// A master without an embedded authd doesn't offer the enrolment feature.
 func TestEmbedded_NoFeature(t *testing.T) {
 	m, _ := master(newHome(t))
 	if introduced(t, m, "w1").PeerHas(session.FeatureEnrol) {
@@ -64,8 +64,8 @@ func TestEmbedded_NoFeature(t *testing.T) {
 	}
 }
 
-// Many are asked at a time; what one worker has under way leaves room for others,
-// and its own number is bounded.
+// An embedded daemon handles many requests at once. One worker's requests are limited
+// in number and leave slots for other workers.
 func TestEmbedded_ManyAtATime(t *testing.T) {
 	arrived, may := make(chan string, 2*embeddedWaiting), make(chan struct{})
 	m, _ := master(newHome(t), embedding(func(ctx context.Context, _ string, message []byte) []byte {
@@ -98,7 +98,7 @@ func TestEmbedded_ManyAtATime(t *testing.T) {
 			t.Errorf("%q, %v of the other worker", answer, err)
 		}
 	})
-	<-arrived // that of the second, whose turn does not wait for the first one's
+	<-arrived // the second worker's request doesn't wait for those of the first
 	close(may)
 	asking.Wait()
 	close(busy)

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// A worker asks what cannot be answered, and never takes the errors: what waits for
-// it is bounded.
+// The master limits the error reports that it holds for a worker that never
+// acknowledges them.
 func TestMaster_WorkerThatTakesNoErrors(t *testing.T) {
 	const most = 8
 	m, _ := master(newHome(t), func(c *MasterConfig) { c.Failing = most })
@@ -36,12 +36,12 @@ func TestMaster_WorkerThatTakesNoErrors(t *testing.T) {
 	}
 }
 
-// A message that is too long is not kept until its turn comes.
+// An oversized message is refused at once instead of waiting for a slot.
 func TestEmbedded_TooLongAtOnce(t *testing.T) {
 	busy := make(chan struct{}, embeddedParallel)
 	m, _ := master(newHome(t), embedding(func(ctx context.Context, _ string, _ []byte) []byte {
 		busy <- struct{}{}
-		<-ctx.Done() // at the end of the session
+		<-ctx.Done() // ends with the session
 		return nil
 	}))
 	w := introduced(t, m, "w1")

@@ -18,43 +18,44 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// MasterConfig is what the master's end needs. Zero values are replaced by those
-// named.
+// MasterConfig configures a Master. A zero field gets the default named in its comment.
 type MasterConfig struct {
-	Home         string        // below which the daemons' sockets are
-	Parallel     int           // questions that one daemon has at a time; 4
-	Waiting      int           // questions of one worker to one daemon that are under way; 64
-	Failing      int           // errors of one worker that it has not taken; 1,024
-	AnswerTime   time.Duration // for an answer, with the time until the question's turn; 1 min
-	MessageBytes int           // of a question or an answer; 32 MiB
+	Home         string        // base directory of the daemons' sockets
+	Parallel     int           // requests that one daemon handles at once; 4
+	Waiting      int           // running and waiting requests of one worker to one daemon; 64
+	Failing      int           // error reports that one worker hasn't acknowledged; 1,024
+	AnswerTime   time.Duration // timeout of a request, including the wait for a slot; 1 min
+	MessageBytes int           // size limit of a request or an answer; 32 MiB
 	Log          *slog.Logger
 
-	// Embedded are the daemons that are a part of this process, by their names.
-	// They are asked in the place of the sockets, and many questions at a time.
+	// Embedded holds the daemons that run in this process, by name. They are called
+	// directly instead of through their sockets, and handle many more requests at once.
 	Embedded map[string]Embedded
-	// Features are offered to Testudo workers, because of what is embedded.
+	// Features lists the protocol features that the embedded daemons provide. The
+	// master offers them to Testudo workers.
 	Features []string
 }
 
-// Embedded answers a worker's message as a daemon does behind its socket. It
-// returns when it has the answer or ctx ends; nil is no answer. It is called by
-// many at once.
+// Embedded is a daemon that runs in this process. It returns its answer to a worker's
+// message, or nil if it has none, and must return when ctx ends. It is called
+// concurrently.
 type Embedded func(ctx context.Context, worker string, message []byte) []byte
 
-// How many questions a daemon of this process has at a time, and how many one
-// worker may have under way.
-// The bytes of one are as many as their sockets take.
+// Limits for embedded daemons: the requests handled at once, the running and waiting
+// requests of one worker, and the size of a request. The size is the same as on the
+// daemons' sockets.
 const (
 	embeddedParallel = 256
 	embeddedWaiting  = 1024
 	embeddedBytes    = 64 << 10
 )
 
-// shownDaemon is how much of the name of an unknown daemon is told, in bytes.
+// maxDaemonName limits the name of an unknown daemon in errors and logs, in bytes.
 const shownDaemon = 64
 
-// Master asks the daemons of its home. A daemon that hangs keeps up nobody but
-// those who ask it, and one worker's many questions do not keep up another's.
+// Master forwards the requests of workers to the daemons of its home. A daemon that
+// hangs delays only the requests for that daemon, and one worker's requests don't block
+// another's.
 type Master struct {
 	cfg      MasterConfig
 	daemons  map[string]*daemon
@@ -62,7 +63,7 @@ type Master struct {
 	refusals logging.Refusals
 }
 
-// NewMaster returns the master's end.
+// NewMaster returns the master's end of the exchange.
 func NewMaster(cfg MasterConfig) *Master {
 	cfg.Parallel, cfg.Waiting = cmp.Or(cfg.Parallel, 4), cmp.Or(cfg.Waiting, 64)
 	cfg.AnswerTime, cfg.MessageBytes = cmp.Or(cfg.AnswerTime, time.Minute), cmp.Or(cfg.MessageBytes, 32<<20)
@@ -88,16 +89,16 @@ func newSlots(parallel int) *admit.Slots[*asking] {
 	return admit.NewSlots[*asking](admit.SlotsConfig{Total: parallel, PerClient: max(1, parallel/2)})
 }
 
-// asking is the conversation with one worker.
+// workerSession holds the master's state for one connected worker.
 type asking struct {
 	m *Master
 	s *session.Session
 
-	open    admit.Quota[*daemon]  // questions under way, by daemon
-	failing admit.Quota[struct{}] // errors under way
+	open    admit.Quota[*daemon]  // running and waiting requests, by daemon
+	failing admit.Quota[struct{}] // error reports that the worker hasn't acknowledged
 }
 
-// Offer implements cluster.Exchange.
+// Offer registers the master's commands and features on a new session.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &asking{m: m, s: s}
 	mux.Handle(cmdAsk, c.take)
@@ -107,7 +108,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// take answers "CLIENT question".
+// handleAsk handles cmdAsk, whose payload is "CLIENT REQUEST". It acknowledges the
+// request at once; a task of the session sends the answer or the error later.
 func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	name, request, ok := bytes.Cut(payload, []byte{' '})
 	if !ok || len(name) > maxName {
@@ -146,8 +148,9 @@ func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (se
 	return session.OK(textQueued), nil
 }
 
-// failLater reports an error to the worker, unless there are too many that it has
-// not taken: then the request itself has failed.
+// failLater acknowledges a request and reports its failure in the background. If the
+// worker has too many unacknowledged error reports, failLater returns fault.Busy
+// instead.
 func (c *asking) failLater(client, daemon string, why error) (session.Reply, error) {
 	leave, err := c.failing.Take(struct{}{}, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= c.m.cfg.Failing {
@@ -167,7 +170,8 @@ func (c *asking) failLater(client, daemon string, why error) (session.Reply, err
 	return session.OK(textQueued), nil
 }
 
-// enter counts a question, unless there are too many.
+// enter counts a request to d until leave is called. It returns fault.Busy if the
+// worker has too many.
 func (c *asking) enter(d *daemon) (leave func(), err error) {
 	return c.open.Take(d, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= d.waiting {
@@ -177,7 +181,7 @@ func (c *asking) enter(d *daemon) (leave func(), err error) {
 	})
 }
 
-// ask waits for the question's turn and asks.
+// ask waits for one of the daemon's slots and sends the message, all within AnswerTime.
 func (c *asking) ask(ctx context.Context, d *daemon, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.AnswerTime)
 	defer cancel()
@@ -189,7 +193,7 @@ func (c *asking) ask(ctx context.Context, d *daemon, message []byte) ([]byte, er
 	return d.ask(ctx, c.s.Name(), message)
 }
 
-// inline is the longest answer that travels in one frame, in bytes.
+// maxInline is the size of the largest answer that is sent with cmdInline, in bytes.
 const inline = 64 << 10
 
 // answer sends a daemon's answer to the worker.
@@ -210,7 +214,7 @@ func (c *asking) answer(ctx context.Context, client string, answer []byte) {
 	}
 }
 
-// fail reports to the worker that there is no answer, and why.
+// fail logs why a request failed and reports that to the worker.
 func (c *asking) fail(ctx context.Context, client, daemon string, why error) {
 	if ctx.Err() != nil {
 		return
@@ -224,13 +228,14 @@ func (c *asking) fail(ctx context.Context, client, daemon string, why error) {
 	}
 }
 
-// undelivered logs that an answer has not reached its worker.
+// undelivered logs that an answer couldn't be sent to the worker.
 func (c *asking) undelivered(client string, err error) {
 	c.m.refusals.Log(c.m.log, slog.LevelError, "Error sending sendsync response to worker: "+logging.Quote(err.Error()),
 		slog.String("worker", c.s.Name()), slog.String("client", logging.Cut(client)))
 }
 
-// sentence is an error as the original sends it: printed.
+// errorText formats an error as Wazuh sends it in this exchange: as plain text, not
+// JSON.
 func sentence(err error) string {
 	if text, ok := errors.AsType[session.PlainError](err); ok {
 		return string(text)

@@ -9,10 +9,10 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// exchange is one question of the recording.
+// exchange is one recorded request with its answer or error text.
 type exchange struct{ client, request, answer, text string }
 
-// recorded gives the questions of the recording with their answers.
+// recorded returns the sendsync exchanges in the recording of real 4.7.5 nodes.
 func recorded(t *testing.T) (list []*exchange) {
 	t.Helper()
 	open, last := map[string]*exchange{}, ""
@@ -37,8 +37,8 @@ func recorded(t *testing.T) (list []*exchange) {
 	return list
 }
 
-// The worker's half of the recording, played to our master, whose daemon answers
-// as the recorded one.
+// This test replays the recorded worker against our master, whose daemon gives the
+// recorded answers.
 func TestRecording_WorkerToOurMaster(t *testing.T) {
 	for _, x := range recorded(t) {
 		home := newHome(t)
@@ -73,7 +73,8 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 	}
 }
 
-// The master's half of the recording, played to our worker, which asks the same.
+// This test replays the recorded master against our worker, which sends the recorded
+// requests.
 func TestRecording_MasterToOurWorker(t *testing.T) {
 	for _, x := range recorded(t) {
 		got := make(chan string, 1)

@@ -37,7 +37,7 @@ func TestAsk_Answered(t *testing.T) {
 	}
 }
 
-// The texts are the original's, which programs and people look for.
+// The error texts match Wazuh's, because programs and operators search for them.
 func TestAsk_Fails(t *testing.T) {
 	home := newHome(t)
 	deadDaemon(t, home, "authd")
@@ -73,11 +73,12 @@ func TestAsk_Fails(t *testing.T) {
 	}
 }
 
-// A daemon that closes instead of answering, and one that answers too much.
+// Ask fails if a daemon closes the connection without an answer, or sends an oversized
+// answer.
 func TestAsk_DaemonMisbehaves(t *testing.T) {
 	home := newHome(t)
 	daemonOf(t, home, "remoted", func(context.Context, string) string { return strings.Repeat("x", 100) })
-	daemonOf(t, home, "authd", func(context.Context, string) string { return strings.Repeat("x", 1<<21) }) // its server closes
+	daemonOf(t, home, "authd", func(context.Context, string) string { return strings.Repeat("x", 1<<21) }) // too large for the daemon's own server, which closes the connection
 	m, _ := master(home, func(c *MasterConfig) { c.MessageBytes = 99 })
 	w, _, _ := worker(t, m, "w1")
 	for name, want := range map[string]string{
@@ -90,8 +91,8 @@ func TestAsk_DaemonMisbehaves(t *testing.T) {
 	}
 }
 
-// A daemon that hangs keeps up nobody who asks another, or who asks for another
-// worker; what is too much is refused at once, and time ends all waiting.
+// A daemon that hangs doesn't delay requests to other daemons, and one worker can't
+// take all of its slots. Requests over the limit are refused at once.
 func TestMaster_HangingDaemon(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 9), make(chan struct{})
@@ -114,13 +115,13 @@ func TestMaster_HangingDaemon(t *testing.T) {
 		}
 		return texts
 	}
-	first := ask(w1, 4) // one has w1's turn, two wait, the fourth is too much
+	first := ask(w1, 4) // one request runs, two wait, and the fourth is refused
 	<-got
 	if text := <-first; !strings.HasPrefix(text, "Error 3090 - ") {
 		t.Errorf("%s, want busy", text)
 	}
 	second := ask(w2, 1)
-	<-got // it has a turn of its own
+	<-got // w2 has its own share of the slots
 	if answer, err := w1.Ask(t.Context(), "18", []byte(`{"daemon_name": "remoted", "message": "x"}`)); err != nil || string(answer) != "answer to x" {
 		t.Errorf("%q, %v of another daemon", answer, err)
 	}
@@ -132,8 +133,9 @@ func TestMaster_HangingDaemon(t *testing.T) {
 	}
 }
 
-// The one that has the daemon's turn waits in vain, the other for the turn: which
-// is free at the very end, perhaps.
+// Both requests time out: one while it waits for the daemon, the other while it waits
+// for the slot. The second may get the slot at the last moment, so either error is
+// valid for it.
 func TestMaster_AnswerTime(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 9), make(chan struct{})
@@ -161,7 +163,7 @@ func TestMaster_AnswerTime(t *testing.T) {
 	}
 }
 
-// Whoever asked has gone: the answer is reported, not dropped in silence.
+// An answer for a client that has stopped waiting is logged.
 func TestWorker_AskerGone(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 1), make(chan struct{})
@@ -187,7 +189,7 @@ func TestWorker_AskerGone(t *testing.T) {
 	stop()
 }
 
-// The connection to the master ends while an answer is owed.
+// Ask fails if the connection to the master ends before the answer arrives.
 func TestWorker_MasterGone(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 1), make(chan struct{})
@@ -208,7 +210,8 @@ func TestWorker_MasterGone(t *testing.T) {
 	}
 }
 
-// peerMaster is a worker's end whose master is played by hand.
+// peerMaster returns a worker and the master's end of its session, which the test
+// controls.
 func peerMaster(t *testing.T, patience time.Duration, commands func(*pairtest.End)) (*Worker, *pairtest.End) {
 	t.Helper()
 	w := NewWorker(WorkerConfig{Patience: patience})
@@ -232,7 +235,7 @@ func TestWorker_MasterRefusesOrIsSilent(t *testing.T) {
 	if _, err := w.Ask(t.Context(), "17", []byte("{}")); !fault.Has(err, fault.RequestTimeout) {
 		t.Errorf("%v, want 3020", err)
 	}
-	// What comes late, or for nobody, is answered as the original does.
+	// Late answers and errors get the same replies as from a Wazuh worker.
 	if answer, err := m.Request(t.Context(), cmdAnswer, []byte("17 "+m.SendText(t, "x"))); err != nil || string(answer) != textForwarded {
 		t.Errorf("%q, %v", answer, err)
 	}
@@ -246,8 +249,8 @@ func TestWorker_MasterRefusesOrIsSilent(t *testing.T) {
 	}
 }
 
-// Two questions of one client are told apart; a string that is not there, or an
-// error in its place, ends only the question.
+// Concurrent requests of one client get different ids. An unknown string id, or an
+// error in place of the id, fails only the request concerned.
 func TestWorker_SeveralQuestions(t *testing.T) {
 	got := make(chan string, 9)
 	w, m := peerMaster(t, time.Minute, pairtest.ByHand(got, cmdAsk))
@@ -292,7 +295,8 @@ func TestWorker_SeveralQuestions(t *testing.T) {
 	}
 }
 
-// What would end the original's daemon is an error for who sent it.
+// A payload without a valid client name gets an error. In Wazuh it would crash the
+// daemon.
 func TestMaster_NoClient(t *testing.T) {
 	m, _ := master(newHome(t))
 	_, w, _ := pairtest.Connect(t, "w1", true, pairtest.Of(m.Offer), pairtest.ByHand(make(chan string, 9)))

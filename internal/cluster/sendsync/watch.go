@@ -7,18 +7,17 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Watch asks, and remembers what the questions have met since the last answer.
-// That there is no master is not remembered here: whoever asks knows when there
-// is one again.
+// Watch sends requests through a Worker and records their failures since the last
+// success. It doesn't record a missing master, because the caller tracks that itself.
 type Watch struct {
 	ask     func(ctx context.Context, client string, request []byte) ([]byte, error)
 	problem status.Tracker
 }
 
-// NewWatch watches the questions of one part of this node.
+// NewWatch returns a Watch for the requests of one component.
 func (w *Worker) NewWatch() *Watch { return &Watch{ask: w.Ask} }
 
-// Ask is Worker.Ask.
+// Ask calls Worker.Ask and records the outcome.
 func (w *Watch) Ask(ctx context.Context, client string, request []byte) ([]byte, error) {
 	answer, err := w.ask(ctx, client, request)
 	if err == nil || ctx.Err() == nil && !fault.Has(err, fault.NotConnected) {

@@ -17,36 +17,35 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// maxName is the longest name of a client, in bytes.
+// maxName limits the name of a client, in bytes.
 const maxName = 64
 
-// WorkerConfig is what the worker's end needs. Zero values are replaced by those
-// named.
+// WorkerConfig configures a Worker. A zero field gets the default named in its comment.
 type WorkerConfig struct {
-	Patience time.Duration // for the answer to a question; 2 min
-	Open     int           // questions under way; 1024
+	Patience time.Duration // timeout of a request; 2 min
+	Open     int           // limit on pending requests; 1024
 	Log      *slog.Logger
 }
 
-// Worker asks the master's daemons for the local programs of a worker.
+// Worker sends the requests of local programs to the master's daemons.
 type Worker struct {
 	cfg      WorkerConfig
 	log      *slog.Logger
 	refusals logging.Refusals
 
 	mu      sync.Mutex
-	session *session.Session // nil without a master
+	session *session.Session // nil while no master is connected
 	open    map[string]chan answer
-	number  uint64 // of the last question whose client was asking already
+	number  uint64 // last suffix used to make a client's name unique
 }
 
-// answer is what the master has said.
+// answer is the master's response to one request.
 type answer struct {
 	data []byte
 	err  error
 }
 
-// NewWorker returns the worker's end.
+// NewWorker returns the worker's end of the exchange.
 func NewWorker(cfg WorkerConfig) *Worker {
 	cfg.Patience, cfg.Open = cmp.Or(cfg.Patience, 2*time.Minute), cmp.Or(cfg.Open, 1024)
 	if cfg.Log == nil {
@@ -55,7 +54,8 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	return &Worker{cfg: cfg, log: cfg.Log.With(logging.Task("SendSync")), open: make(map[string]chan answer)}
 }
 
-// Offer implements cluster.Exchange.
+// Offer registers the worker's commands on a new session. The returned task makes that
+// session the current one until it ends.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Handle(cmdAnswer, w.answered)
 	mux.Handle(cmdError, w.failed)
@@ -74,7 +74,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
-// PeerHas says whether there is a master, a Testudo node with a feature.
+// PeerHas reports whether a master is connected and supports the feature.
 func (w *Worker) PeerHas(feature string) bool {
 	w.mu.Lock()
 	s := w.session
@@ -82,10 +82,9 @@ func (w *Worker) PeerHas(feature string) bool {
 	return s != nil && s.PeerHas(feature)
 }
 
-// Ask sends a local client's question, {"daemon_name": …, "message": …}, to the
-// master and waits for the daemon's answer. Without a master, or when it is lost
-// meanwhile, the error is fault 3023; what the master has to say is a
-// session.PlainError.
+// Ask sends a local client's request, {"daemon_name": …, "message": …}, to the master
+// and returns the daemon's answer. It returns fault 3023 if no master is connected or
+// the connection is lost. A failure that the master reports is a session.PlainError.
 func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte, error) {
 	s, id, reply, err := w.enter(client)
 	if err != nil {
@@ -108,8 +107,7 @@ func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte
 	}
 }
 
-// lost is the error of a request: the end of the session is that of the
-// connection to the master.
+// wrapClosed turns the error of a closed session into fault.NotConnected.
 func lost(err error) error {
 	if errors.Is(err, session.ErrClosed) {
 		return fault.Wrap(fault.NotConnected, nil, err)
@@ -117,8 +115,8 @@ func lost(err error) error {
 	return err
 }
 
-// enter opens a question under the client's name, or under one of its own when
-// the client has one open already: the master returns the name with the answer.
+// enter registers a pending request under an id, which the master returns with the
+// answer. The id is the client's name, plus a suffix if that name is in use.
 func (w *Worker) enter(client string) (s *session.Session, id string, reply chan answer, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -139,12 +137,12 @@ func (w *Worker) enter(client string) (s *session.Session, id string, reply chan
 func (w *Worker) leave(id string, reply chan answer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.open[id] == reply { // not that of a later question
+	if w.open[id] == reply { // a later request may already have reused the id
 		delete(w.open, id)
 	}
 }
 
-// settle hands an answer to whoever asked, and says whether there is somebody.
+// deliver passes an answer to the waiting request and reports whether there was one.
 func (w *Worker) settle(client string, a answer) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -157,7 +155,8 @@ func (w *Worker) settle(client string, a answer) bool {
 	return true
 }
 
-// answered takes "CLIENT STRING".
+// handleAnswer handles cmdAnswer, whose payload is "CLIENT STRING_ID". The master has
+// uploaded the answer as that string.
 func (w *Worker) answered(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	client, id, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -167,7 +166,7 @@ func (w *Worker) answered(_ context.Context, s *session.Session, payload []byte)
 	a.data, a.err = s.TakeString(string(id))
 	switch {
 	case a.err == nil:
-	case strings.HasPrefix(string(id), "Error "): // a 4.7.5 master that could not send the string says why
+	case strings.HasPrefix(string(id), "Error "): // a 4.7.5 master that failed to upload the string sends its error in place of the id
 		a.err = session.PlainError(id)
 	default:
 		a.err = fault.Wrap(fault.StringAbsent, nil, a.err)
@@ -178,7 +177,7 @@ func (w *Worker) answered(_ context.Context, s *session.Session, payload []byte)
 	return session.OK(textForwarded), nil
 }
 
-// inline takes "CLIENT answer".
+// handleInline handles cmdInline, whose payload is "CLIENT ANSWER".
 func (w *Worker) inline(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	client, data, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -190,7 +189,7 @@ func (w *Worker) inline(_ context.Context, _ *session.Session, payload []byte) (
 	return session.OK(textForwarded), nil
 }
 
-// failed takes "CLIENT text".
+// handleError handles cmdError, whose payload is "CLIENT TEXT".
 func (w *Worker) failed(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	client, text, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -203,8 +202,8 @@ func (w *Worker) failed(_ context.Context, _ *session.Session, payload []byte) (
 	return session.OK(textErrorForwarded), nil
 }
 
-// undelivered logs that an answer came for a client that has gone: what it asked
-// for has been done, and it does not know.
+// undelivered logs an answer whose client has stopped waiting. The master may have
+// carried out the request, and the client won't learn of it.
 func (w *Worker) undelivered(client string) {
 	w.refusals.Log(w.log, slog.LevelError, "Error sending sendsync response to local client: it has gone",
 		slog.String("client", logging.Cut(client)))

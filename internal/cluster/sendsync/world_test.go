@@ -21,15 +21,14 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// newHome is a home whose path is short enough for sockets.
+// newHome returns a home whose path is short enough for sockets.
 func newHome(t *testing.T) string {
 	t.Helper()
 	dir := shortdir.New(t)
 	return dir
 }
 
-// daemonOf runs a daemon of a home until the test ends; it answers as its
-// function says.
+// startDaemon serves the named daemon's socket with answer until the test ends.
 func daemonOf(t *testing.T, home, name string, answer func(ctx context.Context, message string) string) {
 	t.Helper()
 	path := filepath.Join(home, daemons()[name])
@@ -54,7 +53,7 @@ func daemonOf(t *testing.T, home, name string, answer func(ctx context.Context, 
 	})
 }
 
-// deadDaemon leaves the socket of a daemon that has died.
+// deadDaemon creates a socket file on which no process listens.
 func deadDaemon(t *testing.T, home, name string) {
 	t.Helper()
 	path := filepath.Join(home, daemons()[name])
@@ -71,8 +70,8 @@ func deadDaemon(t *testing.T, home, name string) {
 
 func echo(_ context.Context, message string) string { return "answer to " + message }
 
-// hang gives a daemon that says when it has got a question, and answers when it
-// may.
+// hang returns a daemon handler that sends each message to got and answers once may is
+// closed.
 func hang(got chan<- string, may <-chan struct{}) func(context.Context, string) string {
 	return func(ctx context.Context, message string) string {
 		got <- message
@@ -84,7 +83,7 @@ func hang(got chan<- string, may <-chan struct{}) func(context.Context, string) 
 	}
 }
 
-// worker is a worker's end that is connected to the master.
+// worker connects a worker to m, without the Testudo features.
 func worker(t *testing.T, m *Master, name string, change ...func(*WorkerConfig)) (w *Worker, log *peertest.Lines, stop func()) {
 	t.Helper()
 	log = peertest.NewLines()
@@ -98,7 +97,7 @@ func worker(t *testing.T, m *Master, name string, change ...func(*WorkerConfig))
 	return w, log, stop
 }
 
-// ready waits until the worker's end has taken the session.
+// awaitSession waits until the worker has a current session.
 func ready(w *Worker) {
 	for {
 		w.mu.Lock()

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Each hands on connections until ctx ends, which is no error, or the listener
-// fails. A shortage of descriptors or of memory is waited out. each runs on the
-// goroutine that accepts.
+// Each calls each for every accepted connection, on the calling goroutine. It returns
+// nil when the listener is closed after ctx has ended, or else the listener's error. It
+// backs off and retries when descriptors or memory run out.
 func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.UnixConn)) error {
 	pause := time.Duration(0)
 	for {
@@ -20,7 +20,7 @@ func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.Un
 		switch {
 		case err == nil:
 		case passing(err):
-			// Some will come back.
+			// Back off until descriptors or memory are free again.
 			if pause == 0 {
 				log.Warn("Could not accept a connection.", "socket", l.Path(), "err", err)
 			}
@@ -31,7 +31,7 @@ func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.Un
 			continue
 		default:
 			if ctx.Err() != nil {
-				return nil //nolint:nilerr // the listener ended because it should
+				return nil //nolint:nilerr // the listener was closed on purpose
 			}
 			return fmt.Errorf("accept connections on socket %s: %w", l.Path(), err)
 		}

@@ -12,32 +12,32 @@ import (
 	"time"
 )
 
-// UnsentError is a failure of which it is certain that the other end did not
-// take the request whole: it may be sent again on another connection.
+// UnsentError means that the server certainly didn't receive the whole request. It is
+// safe to send the request again on a new connection.
 type UnsentError struct{ Err error }
 
 func (e *UnsentError) Error() string { return "the request did not arrive: " + e.Err.Error() }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *UnsentError) Unwrap() error { return e.Err }
 
-// Client is one connection to a server. Calls wait for one another. After a call
-// that failed the connection is of no use and closed.
+// Client is one connection to a server. Concurrent calls run one at a time. A call that
+// fails after it has started to send closes the connection.
 type Client struct {
 	conn   *net.UnixConn
 	limits Limits
 
-	turn    chan struct{} // holds a token while nobody calls
+	turn    chan struct{} // holds a token while no call is running
 	r       *reader
 	out     *sender
-	limited bool // what is read next has a time
+	limited bool // a read deadline is set
 
 	closing sync.Once
 	closed  chan struct{}
 }
 
-// Dial connects to the socket at path. Limits.Message bounds the replies, Reply
-// the requests.
+// Dial connects to the socket at path. The limits are named for a server, so here
+// Limits.Message limits replies and Limits.Reply limits requests.
 func Dial(ctx context.Context, path string, framing Framing, limits Limits) (*Client, error) {
 	if len(path) > maxPath {
 		return nil, fmt.Errorf("connect to socket %s: %w: %d bytes, limit %d", path, ErrPathTooLong, len(path), maxPath)
@@ -63,8 +63,8 @@ func Dial(ctx context.Context, path string, framing Framing, limits Limits) (*Cl
 // Peer returns the process that serves the socket.
 func (c *Client) Peer() (Credentials, error) { return PeerOf(c.conn) }
 
-// Call sends a request and returns the reply, which is the caller's. Time is
-// bounded by ctx; from the first byte of the reply to the last by Limits.Read.
+// Call sends a request and returns a copy of the reply. ctx limits the whole call, and
+// Limits.Read limits the time from the reply's first byte to its last.
 func (c *Client) Call(ctx context.Context, request []byte) ([]byte, error) {
 	select {
 	case <-c.turn:
@@ -103,7 +103,8 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	// A call that is given up leaves a reply on the way, so the connection goes.
+	// Close the connection if the call is cancelled, or the next call would read this
+	// call's reply.
 	unhook := context.AfterFunc(ctx, func() { c.Close() })
 	defer unhook()
 	if err := c.out.send(request); err != nil {
@@ -114,13 +115,14 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	reply, err := c.r.next(func() {
 		c.limited = true
-		_ = c.conn.SetReadDeadline(after(c.limits.Read)) // the read that follows has the error
+		_ = c.conn.SetReadDeadline(after(c.limits.Read)) // if this fails, so does the next read
 	})
 	switch {
 	case err == nil:
 		return reply, nil
 	case errors.Is(err, syscall.ECONNRESET):
-		// The other end closed with our request, or a part of it, unread.
+		// A reset means that the server closed the socket before it had read the whole
+		// request.
 		return nil, &UnsentError{Err: err}
 	case errors.Is(err, io.EOF):
 		return nil, fmt.Errorf("wait for the reply: %w", io.ErrUnexpectedEOF)
@@ -128,8 +130,8 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 	return nil, fmt.Errorf("wait for the reply: %w", err)
 }
 
-// Usable tells whether the connection is still good for a call, as far as this
-// end knows.
+// Usable reports whether the client is still open. It doesn't detect that the server
+// has closed its end.
 func (c *Client) Usable() bool {
 	select {
 	case <-c.closed:
@@ -139,7 +141,7 @@ func (c *Client) Usable() bool {
 	}
 }
 
-// Close ends the connection and a call that is under way.
+// Close closes the connection and aborts a running call.
 func (c *Client) Close() error {
 	var err error
 	c.closing.Do(func() {

@@ -126,7 +126,7 @@ func TestClient_LongMessages(t *testing.T) {
 	if _, err := c.Call(t.Context(), make([]byte, 21)); !errors.Is(err, ErrTooLong) {
 		t.Errorf("request: %v", err)
 	}
-	s.check(t, c) // nothing of it was sent
+	s.check(t, c) // the oversized request wasn't sent, so the connection still works
 	if _, err := c.Call(t.Context(), make([]byte, 20)); !errors.Is(err, ErrTooLong) {
 		t.Errorf("reply: %v", err)
 	}

@@ -8,49 +8,50 @@ import (
 	"time"
 )
 
-// Conn is one client of a server. Its methods are for the handler of a request
-// of this client, during that request.
+// Conn is the server's end of a client connection. Only a Handler may call its methods,
+// while it handles a request from that client.
 type Conn struct {
 	net     *net.UnixConn
 	number  uint64
-	leaving bool // set by the handler; read after it
+	leaving bool // set by Hangup; read after the handler returns
 
-	gone chan struct{} // closed when the server has forgotten it
+	gone chan struct{} // closed when the server has removed the connection
 	peer func() (Credentials, error)
 
 	mu       sync.Mutex
-	stopping bool // no message is read any more
-	limited  bool // what is read next has a time
+	stopping bool // no further message will be read
+	limited  bool // a read deadline is set
 }
 
 func newConn(nc *net.UnixConn, number uint64) *Conn {
 	c := &Conn{net: nc, number: number, gone: make(chan struct{})}
-	c.peer = sync.OnceValues(c.askPeer) // it stays who has connected
+	c.peer = sync.OnceValues(c.askPeer) // a connection's credentials never change
 	return c
 }
 
 type connKey struct{}
 
-// ConnOf is the client whose request is answered in ctx; nil when none is.
+// ConnOf returns the connection from a Handler's context, or nil for any other context.
 func ConnOf(ctx context.Context) *Conn {
 	c, _ := ctx.Value(connKey{}).(*Conn)
 	return c
 }
 
-// Number tells clients of one server apart. It starts at 1 and is never reused.
+// Number identifies the connection within its server. Numbers start at 1 and are never
+// reused.
 func (c *Conn) Number() uint64 { return c.number }
 
-// Hangup ends the connection once the reply to the current request is out.
+// Hangup closes the connection after the reply to the current request has been sent.
 func (c *Conn) Hangup() { c.leaving = true }
 
-// Credentials are the process at the other end, as the system vouches for it at
-// the time of its connecting.
+// Credentials identify the process at the other end of a socket, as the kernel recorded
+// it when the connection was made.
 type Credentials struct {
-	PID      int32 // 0 where the system does not say
+	PID      int32 // 0 if the system doesn't report it
 	UID, GID uint32
 }
 
-// Peer returns who the client is.
+// Peer returns the credentials of the client process.
 func (c *Conn) Peer() (Credentials, error) { return c.peer() }
 
 func (c *Conn) askPeer() (Credentials, error) { return PeerOf(c.net) }
@@ -72,7 +73,8 @@ func PeerOf(conn *net.UnixConn) (Credentials, error) {
 	return who, nil
 }
 
-// readWithin limits the time for what is read next; 0 takes the limit away.
+// readWithin sets the read deadline to d from now; 0 clears it. After stop it returns
+// ErrClosed.
 func (c *Conn) readWithin(d time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,7 +88,7 @@ func (c *Conn) readWithin(d time.Duration) error {
 	return c.net.SetReadDeadline(after(d))
 }
 
-// stop ends reading at once. A reply under way still goes out.
+// stop interrupts reading. The reply to a running request is still sent.
 func (c *Conn) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,7 +18,7 @@ var errUnread = errors.New("the datagrams of the sockets before it haven't been 
 // Datagrams is a datagram socket with a name in the file system. It implements Named.
 type Datagrams struct {
 	socketFile
-	sockets []*net.UnixConn // the last has the name; the others are replaced and still unread
+	sockets []*net.UnixConn // the last one is bound to the path; the others were replaced but may hold unread datagrams
 }
 
 // ListenDatagrams makes a datagram socket at path, in the same way as Listen.
@@ -60,14 +60,14 @@ func (d *Datagrams) retire() {
 // Serve calls read with the socket, and again after each Renew, until ctx ends or read
 // fails. Then it closes d.
 //
-// A read that fails with os.ErrDeadlineExceeded means that nobody can send to this socket
-// any more. The function should then take the remaining datagrams and return nil.
+// A read that fails with os.ErrDeadlineExceeded means that the socket accepts no more
+// datagrams. The function should then read the remaining ones and return nil.
 func (d *Datagrams) Serve(ctx context.Context, read func(*net.UnixConn) error) (err error) {
 	defer func() { err = errors.Join(err, d.Close()) }()
 	defer context.AfterFunc(ctx, func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		_ = d.release() // the next start replaces a file that stays
+		_ = d.release() // if the file can't be removed, the next start replaces it
 		d.retire()
 	})()
 	for socket := d.next(nil); socket != nil; socket = d.next(socket) {
@@ -78,7 +78,8 @@ func (d *Datagrams) Serve(ctx context.Context, read func(*net.UnixConn) error) (
 	return nil
 }
 
-// next closes the socket that has been read and returns the one after it, nil at the end.
+// next closes the drained socket done and returns the next socket, or nil if there is
+// none.
 func (d *Datagrams) next(done *net.UnixConn) *net.UnixConn {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -92,8 +93,8 @@ func (d *Datagrams) next(done *net.UnixConn) *net.UnixConn {
 	return d.sockets[0]
 }
 
-// Each calls take with every datagram, cut to limit bytes, until ctx ends. The datagram is
-// valid during the call. Then Each closes d.
+// Each calls take with every datagram, truncated to limit bytes, until ctx ends. Then
+// it closes d. A datagram is valid only during the call.
 func (d *Datagrams) Each(ctx context.Context, limit int, take func([]byte)) error {
 	buffer := make([]byte, limit)
 	return d.Serve(ctx, func(socket *net.UnixConn) error {
@@ -104,7 +105,7 @@ func (d *Datagrams) Each(ctx context.Context, limit int, take func([]byte)) erro
 			}
 			switch {
 			case ctx.Err() != nil, errors.Is(err, net.ErrClosed), errors.Is(err, syscall.EAGAIN):
-				return nil //nolint:nilerr // these are the ordinary ends of a socket
+				return nil //nolint:nilerr // the socket was closed or is drained
 			case err != nil:
 				return err
 			}
@@ -113,7 +114,8 @@ func (d *Datagrams) Each(ctx context.Context, limit int, take func([]byte)) erro
 	})
 }
 
-// readNow reads a datagram whatever the deadline. An empty socket is EAGAIN.
+// readNow reads a datagram, ignoring the deadline. It returns EAGAIN if none is
+// waiting.
 func readNow(socket *net.UnixConn, buffer []byte) (n int, err error) {
 	raw, err := socket.SyscallConn()
 	if err != nil {
@@ -123,8 +125,8 @@ func readNow(socket *net.UnixConn, buffer []byte) (n int, err error) {
 	return n, errors.Join(closed, err)
 }
 
-// Close closes the socket and removes its file, unless it is another's by now.
-// Later calls do nothing.
+// Close closes the socket and removes its file, unless another socket has replaced that
+// file. Later calls do nothing.
 func (d *Datagrams) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package unixsock is local stream sockets that carry messages: a server that
-// bounds everything a client can make it hold, and a client that asks one thing
-// at a time. How a message is told from the next is a Framing; LengthPrefix is
-// the one of the agent database's socket (docs/agentdb.md §2).
+// Package unixsock exchanges messages over Unix domain sockets. Server limits the
+// memory, time and connections that a client can use. Client sends one request at a
+// time. A Framing splits the stream into messages; the agent database's socket uses
+// LengthPrefix (docs/agentdb.md §2).
 package unixsock

@@ -19,22 +19,24 @@ import (
 // maxPath is the longest path of a socket: 107 bytes on Linux.
 const maxPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
-// answerTime is how long Listen waits for somebody to answer at its path.
+// probeTimeout limits the dial that checks whether a process serves an existing socket
+// file.
 const answerTime = time.Second
 
-// Named is a socket with a name in the file system. Others can delete or take the name.
+// Named is a socket with a name in the file system. Other processes can delete or
+// replace that file.
 type Named interface {
 	// Path returns the name.
 	Path() string
-	// Check returns nil if the name leads to this socket or the socket is closed,
-	// ErrVanished if nobody answers there, and ErrInUse or ErrForeign if another
-	// process has taken it.
+	// Check returns nil if the name leads to this socket or the socket is closed. It
+	// returns ErrVanished if no process listens there, and ErrInUse or ErrForeign if
+	// another process has taken the name.
 	Check() error
 	// Renew binds the name again, even if another process has taken it.
 	Renew() error
 }
 
-// socketFile is the name of a socket.
+// socketFile tracks the file of a socket.
 type socketFile struct {
 	path     string
 	network  string
@@ -67,7 +69,7 @@ func (f *socketFile) isOurs() bool {
 	return err == nil && os.SameFile(now, f.id)
 }
 
-// release removes the file, unless it is another's by now.
+// release removes the file, unless another socket has replaced it.
 func (f *socketFile) release() error {
 	isOurs := !f.released && f.isOurs()
 	f.released = true
@@ -77,7 +79,7 @@ func (f *socketFile) release() error {
 	return removeIfThere(f.path)
 }
 
-// claim binds a new socket, unless somebody answers at its name.
+// claim binds a new socket, unless another process listens at its path.
 func claim(socket Named) error {
 	err := socket.Check()
 	if errors.Is(err, ErrVanished) {
@@ -118,13 +120,13 @@ func bindError(err error, path string) error {
 		return fmt.Errorf("this account may not make files in %s: give it the directory (chown): %w", filepath.Dir(path), syscall.EACCES)
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok {
-		return op.Err // without the temporary name
+		return op.Err // drop the wrapper, which names the temporary path
 	}
 	return err
 }
 
-// settle gives a socket its mode, its owner and then its name. If that fails it
-// removes the socket's file.
+// install sets the mode and owner of the socket file tmp and renames it to path. If
+// that fails, it removes tmp.
 func settle(birth, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, err error) {
 	defer func() {
 		if err != nil {
@@ -145,8 +147,8 @@ func settle(birth, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo,
 	return id, os.Rename(birth, path)
 }
 
-// CheckPath returns the error that listening at path would give for its length or for
-// the file that is there. network is "unix" or "unixgram".
+// CheckPath returns the error that listening at path would give because the path is too
+// long or already taken. network is "unix" or "unixgram".
 func CheckPath(path, network string) error {
 	if len(path) > maxPath {
 		return fmt.Errorf("%w: %d bytes, limit %d", ErrPathTooLong, len(path), maxPath)
@@ -154,7 +156,8 @@ func CheckPath(path, network string) error {
 	return makeWay(path, network)
 }
 
-// makeWay checks that nobody answers at path and nothing but a socket is there.
+// checkFree returns nil if path doesn't exist or is a socket on which no process
+// listens.
 func makeWay(path, network string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -171,10 +174,11 @@ func makeWay(path, network string) error {
 		conn.Close()
 		return ErrInUse
 	}
-	if errors.Is(err, syscall.EPROTOTYPE) { // a socket of another kind
+	if errors.Is(err, syscall.EPROTOTYPE) { // a live socket of another type
 		return ErrInUse
 	}
-	// A full queue of connections is a sign of life as well.
+	// A refused connection means a stale file. A full backlog or a timeout means a live
+	// process.
 	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -188,8 +192,8 @@ func makeWay(path, network string) error {
 	return fmt.Errorf("look for a process that answers there: %w", err)
 }
 
-// ownerOf names the account that owns a file, after a comma; empty when that is not
-// known.
+// ownerOf returns ", " and the name of the file's owner for an error message, or "" if
+// the owner is unknown.
 func ownerOf(info fs.FileInfo) string {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {

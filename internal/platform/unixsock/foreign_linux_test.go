@@ -14,8 +14,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// A dead socket that root left behind keeps an account from its place: the error
-// names the file, its owner and what to do.
+// If a stale socket of root blocks another user, the error names the file, its owner
+// and the remedy.
 func TestListen_SocketOfAnotherAccount(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root: the owner of a socket")
@@ -41,13 +41,13 @@ func TestListen_SocketOfAnotherAccount(t *testing.T) {
 	}
 }
 
-// listenAs listens as another account, on a thread of its own that ends with that.
+// listenAs calls Listen as another user, on an OS thread that exits afterwards.
 func listenAs(t *testing.T, uid int, path string) (err error) {
 	t.Helper()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // and never unlocked: no other goroutine gets this thread
+		runtime.LockOSThread() // never unlocked, so that no other goroutine runs as this user
 		if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, ^uintptr(0), uintptr(uid), 0); errno != 0 {
 			err = errno
 			return

@@ -2,19 +2,19 @@ package unixsock
 
 import "encoding/binary"
 
-// Framing says where a message ends. The zero value is of no use.
+// Framing describes how a stream is split into messages. The zero value is not usable.
 type Framing struct {
 	// Header is the number of bytes before the body of each message.
 	Header int
-	// Size gives the length of the body from the header.
+	// Size returns the length of the body that follows the header.
 	Size func(header []byte) uint64
-	// Append adds to dst the header of a body of n bytes. Where it is nil, headers
-	// hold more than a length and are the handler's matter: requests come with
-	// their header, replies must begin with theirs.
+	// Append appends the header for a body of n bytes to dst. Leave it nil if headers
+	// hold more than a length: the handler then receives requests with their header,
+	// and must start each reply with a header.
 	Append func(dst []byte, n int) []byte
 }
 
-// LengthPrefix is the framing of a 4-byte little-endian length
+// LengthPrefix returns the framing whose header is a 4-byte little-endian length
 // (docs/agentdb.md §2).
 func LengthPrefix() Framing {
 	return Framing{

@@ -7,15 +7,15 @@ import (
 )
 
 var (
-	// ErrInUse is returned when somebody answers at the path already.
+	// ErrInUse is returned when another process already listens at the path.
 	ErrInUse = errors.New("another process answers at this socket")
-	// ErrNotSocket is returned when the path is a file of another kind, which is
+	// ErrNotSocket is returned when the path exists and is not a socket. The file is
 	// left alone.
 	ErrNotSocket = errors.New("the path is taken by something that is no socket")
-	// ErrForeign is returned when the socket there may not be used by this account,
-	// so that nobody can say whether it is dead.
+	// ErrForeign is returned when this user may not connect to the existing socket, and
+	// so can't check whether it is stale.
 	ErrForeign = errors.New("there is a socket of another account")
-	// ErrVanished is returned when somebody has deleted the name of a socket.
+	// ErrVanished is returned when a socket's file has been deleted.
 	ErrVanished = errors.New("the socket's file is gone")
 	// ErrPathTooLong is returned when the path does not fit into a socket address.
 	ErrPathTooLong = errors.New("the path is too long for a socket")
@@ -27,18 +27,18 @@ var (
 	ErrClosed = errors.New("connection closed")
 )
 
-// Limits bounds what one end can make the other hold. A zero value is replaced
-// by that of DefaultLimits, except where it says otherwise.
+// Limits bounds the memory and time that a peer can use. A zero field gets its value
+// from DefaultLimits.
 type Limits struct {
 	Message     int           // bytes of a received body
 	Reply       int           // bytes of a sent body
-	Connections int           // open at a time; more are closed at once, unless one is silent
-	Silent      time.Duration // silence after which a connection makes room for a new one, when all are taken
+	Connections int           // open connections; at the limit a new one replaces an idle one or is closed
+	Silent      time.Duration // minimum idle time before a connection can be evicted for a new one
 	Keep        int           // bytes of buffer a connection may keep between messages
-	Idle        time.Duration // silence between messages; 0 is no limit
-	Read        time.Duration // from the first byte of a message to its last
-	Write       time.Duration // for the other end to take a message
-	Grace       time.Duration // for requests under way when the server stops
+	Idle        time.Duration // timeout between messages; 0 means none
+	Read        time.Duration // timeout from the first byte of a message to its last
+	Write       time.Duration // timeout for sending a message
+	Grace       time.Duration // time that running requests get to finish at shutdown
 }
 
 // DefaultLimits returns limits for messages of up to 64 KiB.

@@ -14,10 +14,9 @@ type Listener struct {
 	closeErr error
 }
 
-// Listen makes a socket at path with the mode and the owner given; a uid or gid
-// below 0 is left as it is. The socket appears with mode and owner set. The file
-// of a dead socket is replaced; a living one is ErrInUse, one that cannot be asked
-// ErrForeign.
+// Listen creates a socket at path. The file appears with its mode and owner already
+// set; a negative uid or gid is left unchanged. Listen replaces a stale socket file. It
+// returns ErrInUse if a process listens there, and ErrForeign if it may not check that.
 func Listen(path string, mode fs.FileMode, uid, gid int) (*Listener, error) {
 	l := &Listener{socketFile: socketFile{path: path, network: "unix", mode: mode, uid: uid, gid: gid}}
 	if err := claim(l); err != nil {
@@ -59,7 +58,7 @@ func (l *Listener) AcceptUnix() (*net.UnixConn, error) {
 	}
 }
 
-// Accept is AcceptUnix for a net.Listener.
+// Accept implements net.Listener.
 func (l *Listener) Accept() (net.Conn, error) {
 	conn, err := l.AcceptUnix()
 	if err != nil {
@@ -71,8 +70,8 @@ func (l *Listener) Accept() (net.Conn, error) {
 // Addr returns the name of the socket.
 func (l *Listener) Addr() net.Addr { return &net.UnixAddr{Name: l.path, Net: l.network} }
 
-// Close ends listening and removes the file, unless it is another's by now.
-// Later calls return what the first did.
+// Close stops listening and removes the file, unless another socket has replaced it.
+// Later calls return the result of the first.
 func (l *Listener) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// running is a server that ends with its test.
+// testServer is a running Server that stops when its test ends.
 type running struct {
 	*Server
 	path string
@@ -80,7 +80,7 @@ func (r *running) check(t testing.TB, c *Client) {
 	}
 }
 
-// raw is a connection without manners.
+// raw opens a plain connection, on which a test can send arbitrary bytes.
 func (r *running) raw(t testing.TB) *net.UnixConn {
 	t.Helper()
 	c, err := net.Dial("unix", r.path)
@@ -95,7 +95,7 @@ func frame(body string) []byte {
 	return append(binary.LittleEndian.AppendUint32(nil, uint32(len(body))), body...)
 }
 
-// gone waits until the other end has closed.
+// awaitClosed waits until the server has closed c.
 func gone(t testing.TB, c net.Conn) {
 	t.Helper()
 	_ = c.SetReadDeadline(time.Now().Add(20 * time.Second))

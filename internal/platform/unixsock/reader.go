@@ -8,26 +8,27 @@ import (
 // firstBuffer is the size of a connection's buffer at its first message.
 const firstBuffer = 1 << 10
 
-// reader takes messages off a stream. Its buffer grows with the bytes that have
-// come, never with those that a header announces.
+// reader splits a stream into messages. Its buffer grows only as data arrives, so a
+// header that announces a huge message allocates nothing.
 type reader struct {
 	src     io.Reader
 	framing Framing
-	limit   int // of a body
-	keep    int // bytes of buffer between messages
+	limit   int // maximum size of a body
+	keep    int // maximum size of the buffer between messages
 
 	buf        []byte
-	start, end int // of the bytes not yet taken
+	start, end int // bounds of the unconsumed data in buf
 }
 
-// pending tells whether bytes of the next message have come already.
+// pending reports whether part of the next message is already buffered.
 func (r *reader) pending() bool { return r.end > r.start }
 
-// next returns the next message: its body, with the header before it when the
-// framing leaves headers to others. It is valid until the next call. began is
-// called when the first bytes of a message have come and more are needed. The
-// error is io.EOF at an end between two messages, ErrCut at any other, ErrTooLong,
-// or that of the stream.
+// next returns the body of the next message, including the header if Framing.Append is
+// nil. The slice is valid until the next call. next calls began once if it has to wait
+// for the rest of a partly received message.
+//
+// The error is io.EOF if the stream ends between messages, ErrCut if it ends inside
+// one, ErrTooLong, or the stream's own error.
 func (r *reader) next(began func()) ([]byte, error) {
 	r.shrink()
 	told := false
@@ -46,8 +47,8 @@ func (r *reader) next(began func()) ([]byte, error) {
 	}
 }
 
-// take cuts a whole message off the buffer. Without one it says how many bytes
-// the message has, as far as is known.
+// take consumes a complete message from the buffer. If there is none, it returns nil
+// and the number of bytes needed, as far as that is known.
 func (r *reader) take() (message []byte, size int, err error) {
 	have := r.buf[r.start:r.end]
 	head := r.framing.Header
@@ -69,7 +70,7 @@ func (r *reader) take() (message []byte, size int, err error) {
 	return have[head:size:size], size, nil
 }
 
-// fill reads what has come, towards a message of size bytes.
+// fill reads once from the stream. size is the length of the message being read.
 func (r *reader) fill(size int) error {
 	if r.start == r.end {
 		r.start, r.end = 0, 0
@@ -90,8 +91,8 @@ func (r *reader) fill(size int) error {
 	return io.EOF
 }
 
-// grow makes room behind the bytes that are there: by moving them, or in a
-// buffer twice as large as these, but never more than the message needs.
+// grow makes space after the buffered data. It moves the data to the front or into a
+// buffer of twice its length, but allocates no more than a message of size bytes needs.
 func (r *reader) grow(size int) {
 	have := r.buf[r.start:r.end]
 	want := max(2*len(have), firstBuffer)
@@ -107,7 +108,7 @@ func (r *reader) grow(size int) {
 	r.buf = into
 }
 
-// shrink gives a buffer back that a large message made large.
+// shrink replaces a buffer that grew for a large message with a small one.
 func (r *reader) shrink() {
 	if have := r.buf[r.start:r.end]; len(r.buf) > r.keep && len(have) <= r.keep/2 {
 		r.buf = append(make([]byte, 0, max(firstBuffer, len(have))), have...)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestReader_BufferFollowsWhatCame(t *testing.T) {
-	// A header that announces 1 MiB, and little behind it.
+	// The header announces 1 MiB, but only 3,000 bytes follow.
 	stream := append(binary.LittleEndian.AppendUint32(nil, 1<<20), make([]byte, 3000)...)
 	r := &reader{src: bytes.NewReader(stream), framing: LengthPrefix(), limit: 1 << 20, keep: 8 << 10}
 	if _, err := r.next(func() {}); !errors.Is(err, ErrCut) {
@@ -35,8 +35,8 @@ func TestReader_GivesALargeBufferBack(t *testing.T) {
 	}
 }
 
-// Whatever comes and in whatever portions, the messages are those of a reader
-// that sees all at once.
+// FuzzReader checks that reader returns the same messages as splitMessage, however the
+// stream is divided into reads.
 func FuzzReader(f *testing.F) {
 	f.Add(append(frame("abc"), frame("")...), uint8(1))
 	f.Add(append(frame("abc"), 9, 0), uint8(3))
@@ -71,7 +71,8 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// plain is the reader as one would write it without a stream.
+// splitMessage is the reference for reader: it splits the first message off a complete
+// buffer.
 func plain(b []byte, limit uint32) (message, rest []byte, err error) {
 	if len(b) == 0 {
 		return nil, nil, io.EOF

@@ -5,13 +5,12 @@ import (
 	"time"
 )
 
-// leaveTime is how long a silent connection may take to be gone. It takes longer
-// only when a request has come at this very moment, which is then answered.
+// evictTimeout is how long makeRoom waits for an evicted connection to close. Closing
+// takes longer only if a request has just arrived and is being answered.
 const leaveTime = 100 * time.Millisecond
 
-// makeRoom ends the connection that has been silent longest, so that whoever
-// holds all connections and says nothing shuts nobody out. It tells whether there
-// is room now.
+// makeRoom closes the connection that has been idle longest, so that idle connections
+// can't shut out new clients. It reports whether that freed a place.
 func (s *Server) makeRoom(socket string) bool {
 	c := s.evictSilent(time.Now())
 	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", s.limits.Connections)}
@@ -34,7 +33,7 @@ func (s *Server) makeRoom(socket string) bool {
 	}
 }
 
-// evictSilent picks the connection that has been silent longest, at least for
+// evictIdle picks the connection that has been idle longest, at least for
 // Limits.Silent. It returns nil if there is none.
 func (s *Server) evictSilent(now time.Time) *Conn {
 	c, _ := s.conns.Evict(func(_ *Conn, since time.Time) bool { return now.Sub(since) >= s.limits.Silent })

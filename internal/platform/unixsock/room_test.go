@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// awaitSilent waits until so many connections are silent, as the server sees it.
+// awaitSilent waits until the server has exactly want idle connections.
 func (r *running) awaitSilent(t *testing.T, want int) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
@@ -33,7 +33,8 @@ func (r *running) awaitSilent(t *testing.T, want int) {
 	}
 }
 
-// taken connects and says nothing; the server has it when this returns.
+// dialAccepted connects and exchanges one message, to be sure that the server has
+// accepted the connection.
 func (r *running) taken(t *testing.T) *net.UnixConn {
 	t.Helper()
 	c := r.raw(t)
@@ -58,7 +59,7 @@ func TestServer_SilentOnesMakeRoom(t *testing.T) {
 			t.Fatalf("%d connections are open, limit %d", open, limit)
 		}
 	}
-	// The oldest are gone, each in its turn.
+	// The oldest connections were evicted.
 	for _, c := range held[:comers] {
 		gone(t, c)
 	}
@@ -77,7 +78,8 @@ func TestServer_WhoHasJustSpokenStays(t *testing.T) {
 	s.check(t, a)
 	s.check(t, b)
 	s.awaitSilent(t, 2)
-	// Silent for less than the limit, and for as long as it.
+	// A connection can be evicted only after it has been idle for Limits.Silent, which
+	// is 10 s.
 	now := time.Now()
 	if c := s.evictSilent(now.Add(9 * time.Second)); c != nil {
 		t.Errorf("connection %d may be closed too soon", c.Number())
@@ -103,7 +105,7 @@ func TestServer_WhoIsServedStays(t *testing.T) {
 		answered <- err
 	}()
 	<-entered
-	coming := s.raw(t) // half of a message
+	coming := s.raw(t) // this connection sends half of a message
 	if _, err := coming.Write(frame("abc")[:5]); err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +128,7 @@ func TestServer_WhoIsServedStays(t *testing.T) {
 	}
 }
 
-// awaitOpen waits until so many connections are taken.
+// awaitOpen waits until the server has exactly want open connections.
 func (r *running) awaitOpen(t *testing.T, want int64) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
@@ -141,8 +143,8 @@ func (r *running) awaitOpen(t *testing.T, want int64) {
 	}
 }
 
-// A client whose connection was closed for another's knows that its next request
-// did not arrive, and may send it again.
+// After an eviction, the client's next call returns an UnsentError, so the request can
+// be retried.
 func TestClient_KnowsThatItMadeRoom(t *testing.T) {
 	s := start(t, Limits{Connections: 1, Silent: time.Nanosecond}, echo)
 	c := s.dial(t)

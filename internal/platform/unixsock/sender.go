@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// joined is up to which length a message is copied behind its header, so that
-// both go out in one piece of memory.
+// maxCopied is the size up to which a message is copied after its header, so that one
+// plain write sends both.
 const joined = 4 << 10
 
-// sender puts messages on a connection, one at a time. What the socket takes at
-// once, which is nearly everything, needs no deadline.
+// sender writes messages to a connection, one at a time. It first tries a non-blocking
+// write, which nearly always succeeds and avoids the cost of setting a deadline.
 type sender struct {
 	conn    *net.UnixConn
 	raw     syscall.RawConn
 	framing Framing
-	limit   time.Duration // for the other end to take a message
+	limit   time.Duration // timeout for sending a message
 
 	buf     []byte
-	data    []byte // what attempt sends
+	data    []byte // the data for attempt to write
 	sent    int
 	failed  error
 	attempt func(fd uintptr) bool
@@ -36,12 +36,12 @@ func newSender(conn *net.UnixConn, framing Framing, limit time.Duration) (*sende
 	s := &sender{conn: conn, raw: raw, framing: framing, limit: limit}
 	s.attempt = func(fd uintptr) bool {
 		s.sent, s.failed = writeSome(int(fd), s.data)
-		return true // whoever has to wait does it with a deadline
+		return true // never block here; writeBlocking waits with a deadline
 	}
 	return s, nil
 }
 
-// send sends one message in one go.
+// send writes one message, with its header.
 func (s *sender) send(message []byte) error {
 	switch {
 	case s.framing.Append == nil:
@@ -54,7 +54,7 @@ func (s *sender) send(message []byte) error {
 	return s.wait(net.Buffers{s.buf, message})
 }
 
-// sendPiece sends what lies in one piece.
+// sendPiece writes a contiguous buffer, and blocks only if the socket is full.
 func (s *sender) sendPiece(data []byte) error {
 	rest, err := s.atOnce(data)
 	if len(rest) == 0 || err != nil {
@@ -63,7 +63,7 @@ func (s *sender) sendPiece(data []byte) error {
 	return s.wait(net.Buffers{rest})
 }
 
-// wait sends parts and waits for the other end as long as it may take.
+// writeBlocking writes parts within the write timeout.
 func (s *sender) wait(parts net.Buffers) error {
 	if err := s.conn.SetWriteDeadline(after(s.limit)); err != nil {
 		return err
@@ -74,7 +74,7 @@ func (s *sender) wait(parts net.Buffers) error {
 	return s.conn.SetWriteDeadline(time.Time{})
 }
 
-// atOnce sends as much as goes without waiting and returns the rest.
+// tryWrite writes as much as it can without blocking and returns the rest.
 func (s *sender) atOnce(data []byte) (rest []byte, err error) {
 	s.data = data
 	if err := s.raw.Write(s.attempt); err != nil {
@@ -87,7 +87,7 @@ func (s *sender) atOnce(data []byte) (rest []byte, err error) {
 	return data[s.sent:], nil
 }
 
-// writeSome writes until the socket takes no more.
+// writeSome writes until all data is sent or a write fails, for example with EAGAIN.
 func writeSome(fd int, data []byte) (sent int, err error) {
 	for sent < len(data) {
 		n, err := syscall.Write(fd, data[sent:])

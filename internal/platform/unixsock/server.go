@@ -17,39 +17,39 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Handler answers one request of conn. The request is valid during the call
-// only. A nil reply sends nothing. ctx ends when the server must be gone.
+// Handler returns the reply to one request, or nil to send none. request is valid only
+// during the call. ctx ends when the grace period at shutdown is over.
 type Handler func(ctx context.Context, conn *Conn, request []byte) (reply []byte)
 
-// Server answers the messages of many clients, those of each in their order. Each
-// client has its own goroutine, which is all that a slow or silent one can hold.
+// Server answers the requests of many clients, each client's in order. Every client has
+// its own goroutine, so a slow client delays no other.
 type Server struct {
 	framing Framing
 	limits  Limits
 	log     *slog.Logger
 	stats   counters
 	full    logging.Recurring
-	conns   admit.Conns[*Conn] // idle between two messages
+	conns   admit.Conns[*Conn] // a connection is idle between two messages
 }
 
-// Stats counts what a server has met since it was made.
+// Stats holds a server's counters since NewServer.
 type Stats struct {
 	Open     int64 // connections open now
-	Accepted int64 // connections taken
+	Accepted int64 // connections accepted
 	Refused  int64 // connections closed at once because too many were open
-	Requests int64 // whole messages received
+	Requests int64 // complete messages received
 	TooLong  int64 // connections closed for a message longer than the limit
 	Cut      int64 // connections that ended within a message
-	Slow     int64 // connections closed because a message took too long to come or go
-	Idle     int64 // connections closed because nothing came
-	Evicted  int64 // connections closed, as the most silent ones, for new ones
+	Slow     int64 // connections closed because reading or writing a message timed out
+	Idle     int64 // connections closed by the idle timeout
+	Evicted  int64 // idle connections closed to make room for new ones
 }
 
 type counters struct {
 	accepted, refused, requests, tooLong, cut, slow, idle, evicted atomic.Int64
 }
 
-// NewServer makes a server; log may be nil.
+// NewServer returns a server; log may be nil.
 func NewServer(framing Framing, limits Limits, log *slog.Logger) *Server {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -57,11 +57,11 @@ func NewServer(framing Framing, limits Limits, log *slog.Logger) *Server {
 	return &Server{framing: framing, limits: limits.withDefaults(), log: log}
 }
 
-// Watch has f told how many connections are open whenever that changes. It must
-// be called before Serve.
+// Watch registers f to receive the number of open connections whenever it changes. Call
+// it before Serve. f must not call the server's methods.
 func (s *Server) Watch(f func(open int)) { s.conns.OnLen = f }
 
-// Stats returns the counts of this moment.
+// Stats returns the current counters.
 func (s *Server) Stats() Stats {
 	return Stats{
 		Open: int64(s.conns.Len()), Accepted: s.stats.accepted.Load(), Refused: s.stats.refused.Load(),
@@ -70,9 +70,9 @@ func (s *Server) Stats() Stats {
 	}
 }
 
-// Serve takes connections from ln until ctx ends, and closes it. Requests under
-// way then have Limits.Grace to end; Serve returns when all clients are gone. The
-// error is that of ln when it fails by itself.
+// Serve accepts connections from ln until ctx ends or ln fails, and then closes ln.
+// Running requests get Limits.Grace to finish. Serve returns when all connections are
+// closed. The end of ctx is not an error.
 func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error {
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -83,13 +83,13 @@ func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error
 		clients.Go(func() { s.serve(inner, conn, handler) })
 	})
 	if ctx.Err() != nil {
-		err = nil // the listener ended because it should
+		err = nil // the listener was closed on purpose
 	}
 	closed := ln.Close()
 	for _, c := range s.conns.All() {
 		c.stop()
 	}
-	// Whoever is not done in time is cut off.
+	// Close the connections that are still busy after the grace period.
 	grace := time.AfterFunc(s.limits.Grace, func() {
 		cancel()
 		for _, c := range s.conns.All() {
@@ -101,8 +101,7 @@ func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error
 	return errors.Join(err, closed)
 }
 
-// accept hands on connections, as many as there may be, until ctx ends or ln
-// fails.
+// accept calls each for every connection within the limit, until ctx ends or ln fails.
 func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) error {
 	var number uint64
 	limit := s.limits.Connections
@@ -113,7 +112,7 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 			nc.Close()
 			return
 		}
-		if s.conns.Len() <= limit/2 { // not at each connection around the limit
+		if s.conns.Len() <= limit/2 { // wait for half the limit, so that the log doesn't flap
 			s.full.Recovered(s.log, "Connections are taken again.", slog.String("socket", ln.Path()))
 		}
 		number++
@@ -122,7 +121,7 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 	})
 }
 
-// serve is the life of one client.
+// serve answers one client's requests until the connection ends.
 func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 	defer func() {
 		c.net.Close()
@@ -154,7 +153,7 @@ func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 	}
 }
 
-// errIdle marks a time-out between two messages.
+// errIdle is a timeout between two messages.
 var errIdle = errors.New("nothing came for too long")
 
 func (s *Server) receive(c *Conn, r *reader) ([]byte, error) {
@@ -167,7 +166,7 @@ func (s *Server) receive(c *Conn, r *reader) ([]byte, error) {
 	request, err := r.next(func() {
 		began = true
 		s.conns.MarkBusy(c)
-		_ = c.readWithin(s.limits.Read) // the read that follows has the error
+		_ = c.readWithin(s.limits.Read) // if this fails, so does the next read
 	})
 	if err != nil && !began && errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, errIdle
@@ -182,7 +181,7 @@ func (s *Server) send(out *sender, reply []byte) error {
 	return out.send(reply)
 }
 
-// count books why a connection ended.
+// count records why a connection ended, in the statistics and the debug log.
 func (s *Server) count(c *Conn, err error) {
 	c.mu.Lock()
 	stopping := c.stopping

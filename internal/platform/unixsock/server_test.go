@@ -56,7 +56,7 @@ func TestServer_ClosesHostileConnections(t *testing.T) {
 	for name, c := range map[string]struct {
 		limits  Limits
 		send    []byte
-		hangup  bool // the client ends its side
+		hangup  bool // the client closes its sending side
 		counted func(Stats) int64
 	}{
 		"one byte too long":  {Limits{Message: 10}, frame("12345678901"), false, func(s Stats) int64 { return s.TooLong }},
@@ -79,7 +79,7 @@ func TestServer_ClosesHostileConnections(t *testing.T) {
 				}
 			}
 			gone(t, bad)
-			s.check(t, s.dial(t)) // the next one is not disturbed
+			s.check(t, s.dial(t)) // other clients are unaffected
 			if err := s.stop(); err != nil {
 				t.Fatal(err)
 			}
@@ -143,7 +143,8 @@ func TestServer_ManyConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		// Taken or closed for sure before the next one comes.
+		// Wait until the server has answered or closed this connection before opening
+		// the next.
 		_ = c.SetDeadline(time.Now().Add(20 * time.Second))
 		_, err = c.Write(frame("x"))
 		if err == nil {
@@ -161,9 +162,9 @@ func TestServer_ManyConnections(t *testing.T) {
 	}
 }
 
-// That the socket is full is told each time that it has become so.
+// The server logs a warning each time it reaches the connection limit.
 func TestServer_FullIsToldAgain(t *testing.T) {
-	var lines strings.Builder // written by the one who accepts, read when he is gone
+	var lines strings.Builder // written by the accept loop; read only after the server has stopped
 	path := filepath.Join(shortdir.New(t), "s")
 	ln, err := Listen(path, 0o660, -1, -1)
 	if err != nil {
@@ -225,7 +226,7 @@ func TestServer_NilReplySendsNothing(t *testing.T) {
 }
 
 func TestServer_HeadersThatAreTheHandlers(t *testing.T) {
-	// A header of two bytes: a tag that comes back, and the length.
+	// The header has two bytes: a tag that the reply repeats, and the length.
 	framing := Framing{Header: 2, Size: func(h []byte) uint64 { return uint64(h[1]) }}
 	s := start(t, Limits{}, nil)
 	s.framing = framing
