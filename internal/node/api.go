@@ -97,7 +97,7 @@ func (n *Node) workerOfAPI(connected func() bool) ([]member.Exchange, error) {
 		return nil, err
 	}
 	requests := dapi.NewWorker(n.requestsConfig(), registry)
-	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Patience: set.SendSync.AnswerTime + patience, Log: n.log})
+	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: set.SendSync.AnswerTime + patience, Log: n.log})
 	n.api.requests, n.api.daemons, n.api.keys = requests, daemons, daemons.NewWatch()
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,

@@ -21,10 +21,10 @@ func BenchmarkServer_Enrol(b *testing.B) {
 		b.Run(tls.VersionName(version), func(b *testing.B) {
 			p := open(b)
 			go func() {
-				for range p.desk.events { // drain the channel so that the registrar never blocks
+				for range p.registrar.events { // drain the channel so that the registrar never blocks
 				}
 			}()
-			b.Cleanup(func() { close(p.desk.events) })
+			b.Cleanup(func() { close(p.registrar.events) })
 			b.Cleanup(p.stop)
 			client, err := NewClient(ClientConfig{Address: p.address(), Timeout: time.Minute})
 			if err != nil {
@@ -32,7 +32,7 @@ func BenchmarkServer_Enrol(b *testing.B) {
 			}
 			client.tls.MaxVersion = version
 			b.SetParallelism(8)
-			before := processor()
+			before := cpuTime()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
 					if _, err := client.Enrol(b.Context(), web01, agent.Secret{}); err != nil {
@@ -41,7 +41,7 @@ func BenchmarkServer_Enrol(b *testing.B) {
 				}
 			})
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "enrolments/s")
-			b.ReportMetric(float64((processor()-before).Microseconds())/float64(b.N), "cpu-µs/op")
+			b.ReportMetric(float64((cpuTime()-before).Microseconds())/float64(b.N), "cpu-µs/op")
 		})
 	}
 }
@@ -58,7 +58,7 @@ func BenchmarkServer_Idle(b *testing.B) {
 				open := make([]io.Closer, 0, connections)
 				for range connections {
 					if handshake {
-						c := p.secure(b)
+						c := p.dialTLS(b)
 						if err := c.Handshake(); err != nil {
 							b.Fatal(err)
 						}
@@ -84,7 +84,7 @@ func BenchmarkServer_Idle(b *testing.B) {
 }
 
 // cpuTime returns the user and system CPU time of this process.
-func processor() time.Duration {
+func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		return 0

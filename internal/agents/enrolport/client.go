@@ -26,8 +26,8 @@ const (
 
 	// maxReply limits a server's reply, in bytes. maxTexts limits how many of its error
 	// messages are kept.
-	mostReply = 64 << 10
-	mostTexts = 8
+	maxReply = 64 << 10
+	maxTexts = 8
 )
 
 // ClientConfig holds the server to enrol at and the identity of the agent.
@@ -129,11 +129,11 @@ func splitAddress(text string) (host, port string) {
 
 // verify checks that the server's certificate chains to roots and is valid for host.
 func verify(s tls.ConnectionState, roots *x509.CertPool, host string) error {
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, c := range s.PeerCertificates[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	if _, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between}); err != nil {
+	if _, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates}); err != nil {
 		return err
 	}
 	if err := checkName(s.PeerCertificates[0], host); err != nil {
@@ -220,7 +220,7 @@ func readReply(r io.Reader) ([]byte, error) {
 	refused := &RefusedError{}
 	var accepted []byte // the part of a successful reply read so far
 	record := make([]byte, 16<<10)
-	for total := 0; total < mostReply; {
+	for total := 0; total < maxReply; {
 		n, err := r.Read(record)
 		total += n
 		text := record[:n]
@@ -230,7 +230,7 @@ func readReply(r io.Reader) ([]byte, error) {
 			if bytes.IndexByte(accepted[len(enrolment.AcceptedPrefix):], '\'') >= 0 {
 				return accepted, nil
 			}
-		case bytes.HasPrefix(text, []byte(enrolment.ErrorPrefix)) && len(refused.Texts) < mostTexts:
+		case bytes.HasPrefix(text, []byte(enrolment.ErrorPrefix)) && len(refused.Texts) < maxTexts:
 			refused.Texts = append(refused.Texts, string(text[len(enrolment.ErrorPrefix):]))
 		}
 		switch {

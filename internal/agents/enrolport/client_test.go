@@ -25,12 +25,12 @@ func TestEnrol(t *testing.T) {
 		Address: p.address(), CA: filepath.Join(p.home, "etc/sslmanager.cert"),
 		Request: web01, Password: agent.NewSecret("top secret"),
 	})
-	if err != nil || key.ID != 7 || key.Name != "web-01" || key.Address != "any" || key.Secret.Reveal() != aKey {
+	if err != nil || key.ID != 7 || key.Name != "web-01" || key.Address != "any" || key.Secret.Reveal() != testKey {
 		t.Errorf("%+v, %v", key, err)
 	}
-	p.desk.wait(t, "delivered web-01")
-	if got := p.desk.seen(); len(got) != 1 || !slices.Equal(got[0].Groups, web01.Groups) || p.desk.from[0] != "127.0.0.1" {
-		t.Errorf("%+v from %v", got, p.desk.from)
+	p.registrar.wait(t, "delivered web-01")
+	if got := p.registrar.seen(); len(got) != 1 || !slices.Equal(got[0].Groups, web01.Groups) || p.registrar.from[0] != "127.0.0.1" {
+		t.Errorf("%+v from %v", got, p.registrar.from)
 	}
 }
 
@@ -43,14 +43,14 @@ func TestEnrol_LongRequest(t *testing.T) {
 	if _, err := Enrol(t.Context(), ClientConfig{Address: p.address(), Request: r}); err != nil {
 		t.Fatal(err)
 	}
-	if got := p.desk.seen(); len(got[0].Groups) != len(r.Groups) {
+	if got := p.registrar.seen(); len(got[0].Groups) != len(r.Groups) {
 		t.Errorf("%d groups arrived", len(got[0].Groups))
 	}
 }
 
 func TestEnrol_Refused(t *testing.T) {
 	p := open(t)
-	p.desk.deciding(func(context.Context, enrolment.Request) error { return enrolment.DuplicateName("web\x1b01") })
+	p.registrar.setDecide(func(context.Context, enrolment.Request) error { return enrolment.DuplicateName("web\x1b01") })
 	_, err := Enrol(t.Context(), ClientConfig{Address: p.address(), Request: web01})
 	refused, ok := errors.AsType[*RefusedError](err)
 	if !ok || !slices.Equal(refused.Texts, []string{"Duplicate agent name: web\x1b01", "Unable to add agent"}) ||
@@ -92,7 +92,7 @@ func TestEnrol_Servers(t *testing.T) {
 
 // The server counts a TLS failure when an agent rejects its certificate. In TLS 1.3 the
 // rejection can arrive after the handshake.
-func TestEnrol_StrangerIsReported(t *testing.T) {
+func TestEnrol_RejectedCertificateIsCounted(t *testing.T) {
 	p := open(t)
 	if _, err := Enrol(t.Context(), ClientConfig{Address: p.address(), CA: newAuthority(t).file, Request: web01}); err == nil {
 		t.Error("no error")
@@ -126,9 +126,9 @@ func TestEnrol_OtherHost(t *testing.T) {
 	}
 }
 
-func TestEnrol_ServerThatSaysNothing(t *testing.T) {
+func TestEnrol_SilentServer(t *testing.T) {
 	p := open(t, func(c *Config) { c.Grace = time.Millisecond })
-	p.desk.deciding(func(ctx context.Context, _ enrolment.Request) error {
+	p.registrar.setDecide(func(ctx context.Context, _ enrolment.Request) error {
 		<-ctx.Done()
 		return ctx.Err()
 	})

@@ -31,7 +31,7 @@ const (
 
 // errInterrupted is returned when the server has evicted a connection or is shutting
 // down.
-var errCut = errors.New("the connection was closed for another or for the end")
+var errInterrupted = errors.New("the connection was closed for another or for the end")
 
 // conn is an accepted connection.
 type conn struct {
@@ -40,38 +40,38 @@ type conn struct {
 
 	answered time.Time // when the answer was sent; zero until then
 
-	mu   sync.Mutex
-	gone bool
+	mu          sync.Mutex
+	interrupted bool
 }
 
 // interrupt makes pending and future reads and writes fail.
-func (c *conn) cut() {
+func (c *conn) interrupt() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.gone = true
+	c.interrupted = true
 	_ = c.net.SetDeadline(time.Unix(1, 0)) // fails only on a closed connection
 }
 
 // setDeadline sets the deadline for reads and writes. It returns errInterrupted after
 // interrupt.
-func (c *conn) until(t time.Time) error {
+func (c *conn) setDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.gone {
-		return errCut
+	if c.interrupted {
+		return errInterrupted
 	}
 	return c.net.SetDeadline(t)
 }
 
-func (c *conn) wasCut() bool {
+func (c *conn) isInterrupted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.gone
+	return c.interrupted
 }
 
 // peekedConn is a connection whose first byte has already been read. It also counts the
 // bytes sent, so that the server can check whether the peer acknowledged the answer.
-type begun struct {
+type peekedConn struct {
 	*net.TCPConn
 	first    []byte // data that Read returns before it reads from the connection
 	sent     int
@@ -81,14 +81,14 @@ type begun struct {
 }
 
 // Write writes p and counts the bytes sent.
-func (b *begun) Write(p []byte) (int, error) {
+func (b *peekedConn) Write(p []byte) (int, error) {
 	n, err := b.TCPConn.Write(p)
 	b.sent += n
 	return n, err
 }
 
 // Read returns the peeked byte first, and then reads from the connection.
-func (b *begun) Read(p []byte) (int, error) {
+func (b *peekedConn) Read(p []byte) (int, error) {
 	if len(b.first) > 0 && len(p) > 0 {
 		n := copy(p, b.first)
 		b.first = b.first[n:]
@@ -101,9 +101,9 @@ func (b *begun) Read(p []byte) (int, error) {
 func (s *Server) serve(ctx context.Context, c *conn) {
 	defer func() {
 		if r := recover(); r != nil {
-			s.report.brokeOff(r, debug.Stack())
+			s.report.panicked(r, debug.Stack())
 		}
-		s.room.Remove(c)
+		s.conns.Remove(c)
 		c.net.Close()
 	}()
 	accepted := time.Now()
@@ -117,7 +117,7 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 		s.noRequest(c, err)
 		return
 	}
-	if !s.room.busy(c) {
+	if !s.conns.markBusy(c) {
 		return
 	}
 	s.stats.requests.Add(1)
@@ -132,7 +132,7 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 // handshake performs the TLS handshake. It waits for the first byte before it allocates
 // any TLS state, which keeps silent connections cheap.
 func (s *Server) handshake(c *conn) (*tls.Conn, error) {
-	if err := c.until(time.Now().Add(s.cfg.HandshakeTime)); err != nil {
+	if err := c.setDeadline(time.Now().Add(s.cfg.HandshakeTime)); err != nil {
 		return nil, err
 	}
 	first := make([]byte, 1)
@@ -142,8 +142,8 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 	if first[0] != recordHandshake {
 		return nil, errNoTLS
 	}
-	s.room.heard(c)
-	secured := tls.Server(&begun{TCPConn: c.net, first: first}, s.shown.Load().tls)
+	s.conns.markIdle(c)
+	secured := tls.Server(&peekedConn{TCPConn: c.net, first: first}, s.credentials.Load().tls)
 	if err := secured.Handshake(); err != nil {
 		return nil, err
 	}
@@ -152,20 +152,20 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 			return nil, err
 		}
 	}
-	s.room.heard(c)
+	s.conns.markIdle(c)
 	return secured, nil
 }
 
 // read reads the request line within Config.ReadTime.
 func (s *Server) read(c *conn, secured *tls.Conn) ([]byte, error) {
-	return readRequest(secured, time.Now().Add(s.cfg.ReadTime), c.until, func() { s.room.heard(c) })
+	return readRequest(secured, time.Now().Add(s.cfg.ReadTime), c.setDeadline, func() { s.conns.markIdle(c) })
 }
 
 // answer passes the request to the registrar and sends the key or the refusal. result
 // is the label for the metrics.
 func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []byte) (result string) {
 	options := s.cfg.Line
-	options.Password = s.shown.Load().password
+	options.Password = s.credentials.Load().password
 	request, err := enrolment.ParseLine(line, c.peer.Addr(), options)
 	var registration Registration
 	if err == nil {
@@ -175,7 +175,7 @@ func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []
 	if err != nil {
 		return s.refuse(c, secured, request.Name, err)
 	}
-	wire := secured.NetConn().(*begun)
+	wire := secured.NetConn().(*peekedConn)
 	wire.ended = peerEnded(c.net)
 	if err := s.write(c, secured, registration.Answer()); err != nil {
 		s.stats.lost.Add(1)
@@ -224,7 +224,7 @@ func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (res
 // write sends each text as a separate TLS record and then closes the sending side of
 // the connection. If it returns an error, the peer hasn't received the last text.
 func (s *Server) write(c *conn, secured *tls.Conn, texts ...[]byte) error {
-	if err := c.until(time.Now().Add(writeTime)); err != nil {
+	if err := c.setDeadline(time.Now().Add(writeTime)); err != nil {
 		return err
 	}
 	for _, text := range texts {
@@ -232,7 +232,7 @@ func (s *Server) write(c *conn, secured *tls.Conn, texts ...[]byte) error {
 			return err
 		}
 	}
-	wire := secured.NetConn().(*begun)
+	wire := secured.NetConn().(*peekedConn)
 	wire.answered = wire.sent
 	c.answered = time.Now()
 	// The agent may already have read the answer and disconnected, so an error here is
@@ -246,8 +246,8 @@ func (s *Server) write(c *conn, secured *tls.Conn, texts ...[]byte) error {
 // would make the kernel reset the connection, and the answer could be lost. linger
 // returns nil on a clean close.
 func (s *Server) linger(c *conn) error {
-	s.room.heard(c)
-	if err := c.until(time.Now().Add(lingerTime)); err != nil {
+	s.conns.markIdle(c)
+	if err := c.setDeadline(time.Now().Add(lingerTime)); err != nil {
 		return err
 	}
 	_, err := io.Copy(io.Discard, io.LimitReader(c.net, lingerBytes))
@@ -260,7 +260,7 @@ func (s *Server) linger(c *conn) error {
 // Agents close as soon as they have read the key and leave the TLS close alert unread.
 // Their kernel then sends a reset, which acknowledges nothing. So a reset also counts
 // as delivery, unless the peer had closed its side before the answer was sent.
-func (s *Server) arrived(c *conn, wire *begun) bool {
+func (s *Server) arrived(c *conn, wire *peekedConn) bool {
 	err := s.linger(c)
 	reset := wire.reset || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 	for pause := time.Millisecond; ; pause *= 2 {
@@ -272,7 +272,7 @@ func (s *Server) arrived(c *conn, wire *begun) bool {
 			return true
 		case reset:
 			return !wire.ended
-		case pause > lingerTime/2 || c.wasCut():
+		case pause > lingerTime/2 || c.isInterrupted():
 			return false
 		}
 		time.Sleep(pause) // poll, since the kernel has no event for a TCP acknowledgement
@@ -282,8 +282,8 @@ func (s *Server) arrived(c *conn, wire *begun) bool {
 // noRequest counts a connection that ended without a request, and logs TLS failures.
 func (s *Server) noRequest(c *conn, err error) {
 	switch {
-	case c.wasCut():
-	case errors.Is(err, errNothing), errors.Is(err, errCut), isTimeout(err), errors.Is(err, io.EOF),
+	case c.isInterrupted():
+	case errors.Is(err, errNothing), errors.Is(err, errInterrupted), isTimeout(err), errors.Is(err, io.EOF),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")

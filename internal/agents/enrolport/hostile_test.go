@@ -21,7 +21,7 @@ import (
 )
 
 // dial opens a TCP connection and sends nothing.
-func (p *port) dial(t testing.TB) net.Conn {
+func (p *testServer) dial(t testing.TB) net.Conn {
 	t.Helper()
 	nc, err := net.Dial("tcp", p.address())
 	if err != nil {
@@ -33,10 +33,10 @@ func (p *port) dial(t testing.TB) net.Conn {
 
 // hold makes the registrar block until release is called. inside is closed when a
 // request reaches the registrar.
-func (d *desk) hold(t testing.TB) (inside <-chan struct{}, release func()) {
+func (d *fakeRegistrar) hold(t testing.TB) (inside <-chan struct{}, release func()) {
 	t.Helper()
 	in, out := make(chan struct{}), make(chan struct{})
-	d.deciding(func(context.Context, enrolment.Request) error {
+	d.setDecide(func(context.Context, enrolment.Request) error {
 		close(in)
 		<-out
 		return nil
@@ -48,21 +48,21 @@ func (d *desk) hold(t testing.TB) (inside <-chan struct{}, release func()) {
 
 // wantRefused checks that the server closes a new connection without sending anything.
 // The reset may arrive so early that Dial fails.
-func (p *port) knock(t testing.TB) {
+func (p *testServer) wantRefused(t testing.TB) {
 	t.Helper()
 	nc, err := net.Dial("tcp", p.address())
 	if err != nil {
 		return
 	}
 	defer nc.Close()
-	if said := closed(t, nc); said != "" {
+	if said := readUntilClosed(t, nc); said != "" {
 		t.Errorf("%q", said)
 	}
 }
 
 // readUntilClosed returns everything that the server sends until it closes the
 // connection.
-func closed(t testing.TB, nc net.Conn) string {
+func readUntilClosed(t testing.TB, nc net.Conn) string {
 	t.Helper()
 	said, err := io.ReadAll(nc)
 	if err != nil && !errors.Is(err, syscall.ECONNRESET) {
@@ -73,15 +73,15 @@ func closed(t testing.TB, nc net.Conn) string {
 
 func TestServer_SilentPeersAreClosedWithoutAnAnswer(t *testing.T) {
 	p := open(t, func(c *Config) { c.HandshakeTime, c.ReadTime = 50*time.Millisecond, 50*time.Millisecond })
-	if said := closed(t, p.dial(t)); said != "" {
+	if said := readUntilClosed(t, p.dial(t)); said != "" {
 		t.Errorf("before the handshake: %q", said)
 	}
 	slow := p.dial(t)
 	slow.Write([]byte{recordHandshake, 3, 1})
-	if said := closed(t, slow); said != "" {
+	if said := readUntilClosed(t, slow); said != "" {
 		t.Errorf("within the handshake: %q", said)
 	}
-	c := p.secure(t)
+	c := p.dialTLS(t)
 	if err := c.Handshake(); err != nil {
 		t.Fatal(err)
 	}
@@ -94,9 +94,9 @@ func TestServer_SilentPeersAreClosedWithoutAnAnswer(t *testing.T) {
 	}
 }
 
-func TestServer_SlowWriterIsAnsweredWithWhatIsThere(t *testing.T) {
+func TestServer_PartialRequestIsAnswered(t *testing.T) {
 	p := open(t, func(c *Config) { c.ReadTime = 100 * time.Millisecond })
-	c := p.secure(t)
+	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01' G:'we")
 	if got := records(t, c); len(got) != 2 || got[0] != "ERROR: Unterminated group field" {
 		t.Errorf("%q", got)
@@ -104,7 +104,7 @@ func TestServer_SlowWriterIsAnsweredWithWhatIsThere(t *testing.T) {
 }
 
 func TestServer_Garbage(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false)) })
 	const times = 200
 	for i := range times {
@@ -115,7 +115,7 @@ func TestServer_Garbage(t *testing.T) {
 		nc := p.dial(t)
 		nc.Write(garbage)
 		nc.(*net.TCPConn).CloseWrite()
-		closed(t, nc)
+		readUntilClosed(t, nc)
 	}
 	if got := p.ask(t, "OSSEC A:'web-01'\n"); got[0] != accepted("web-01", "any") {
 		t.Errorf("%q", got)
@@ -131,7 +131,7 @@ func TestServer_Garbage(t *testing.T) {
 
 // A flood of refused requests causes only a limited number of log lines.
 func TestServer_FloodOfRefusals(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	r := newReporter(slog.New(logging.NewHandler(&book, slog.LevelInfo, false)))
 	for i := range 10_000 {
 		r.requested(netAddr, fmt.Sprintf("agent-%d", i))
@@ -145,22 +145,22 @@ func TestServer_FloodOfRefusals(t *testing.T) {
 	}
 }
 
-func TestServer_MostSilentMakesRoom(t *testing.T) {
+func TestServer_EvictsIdlestConnection(t *testing.T) {
 	p := open(t, func(c *Config) { c.Connections = 3 })
-	inside, release := p.desk.hold(t)
-	asking := p.secure(t)
+	inside, release := p.registrar.hold(t)
+	asking := p.dialTLS(t)
 	io.WriteString(asking, "OSSEC A:'web-01'\n")
 	<-inside // the oldest connection is now busy, so it can't be evicted
 	silent := p.dial(t)
-	spoke := p.secure(t)
+	spoke := p.dialTLS(t)
 	if err := spoke.Handshake(); err != nil {
 		t.Fatal(err)
 	}
-	late := p.secure(t)
+	late := p.dialTLS(t)
 	if err := late.Handshake(); err != nil {
 		t.Fatal(err)
 	}
-	closed(t, silent)
+	readUntilClosed(t, silent)
 	if s := p.Stats(); s.Evicted != 1 || s.Open != 3 {
 		t.Errorf("%+v", s)
 	}
@@ -169,30 +169,30 @@ func TestServer_MostSilentMakesRoom(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	asking.Close()
-	p.desk.wait(t, "delivered web-01")
+	p.registrar.wait(t, "delivered web-01")
 }
 
-func TestServer_NobodyMakesRoomWhoseKeyIsUnderWay(t *testing.T) {
+func TestServer_BusyConnectionIsNotEvicted(t *testing.T) {
 	p := open(t, func(c *Config) { c.Connections = 1 })
-	inside, release := p.desk.hold(t)
-	asking := p.secure(t)
+	inside, release := p.registrar.hold(t)
+	asking := p.dialTLS(t)
 	io.WriteString(asking, "OSSEC A:'web-01'\n")
 	<-inside
-	p.knock(t)
+	p.wantRefused(t)
 	release()
 	if got := records(t, asking); got[0] != accepted("web-01", "any") {
 		t.Errorf("%q", got)
 	}
 }
 
-func TestServer_AddressThatComesTooOften(t *testing.T) {
+func TestServer_RateLimit(t *testing.T) {
 	p := open(t, func(c *Config) { c.Rate, c.Burst = 1e-9, 2 })
 	for range 2 {
 		if got := p.ask(t, "OSSEC A:'web-01'\n"); got[0] != accepted("web-01", "any") {
 			t.Errorf("%q", got)
 		}
 	}
-	p.knock(t)
+	p.wantRefused(t)
 	if s := p.Stats(); s.TooOften != 1 || s.Accepted != 2 {
 		t.Errorf("%+v", s)
 	}
@@ -200,16 +200,16 @@ func TestServer_AddressThatComesTooOften(t *testing.T) {
 
 // If an agent resets the connection before its key is sent, the registrar is told that
 // the key is lost.
-func TestServer_AgentThatWentIsToldOfAsLost(t *testing.T) {
+func TestServer_ResetBeforeKeyIsLost(t *testing.T) {
 	p := open(t)
-	inside, release := p.desk.hold(t)
-	c := p.secure(t)
+	inside, release := p.registrar.hold(t)
+	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	<-inside
 	c.NetConn().(*net.TCPConn).SetLinger(0)
 	c.NetConn().Close() // with linger 0, this sends a reset
 	release()
-	p.desk.wait(t, "lost web-01")
+	p.registrar.wait(t, "lost web-01")
 	p.stop()
 	if s := p.Stats(); s.Lost != 1 || s.Keys != 0 {
 		t.Errorf("%+v", s)
@@ -223,8 +223,8 @@ func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 		t.Skip("only Linux tells what has been acknowledged")
 	}
 	p := open(t)
-	inside, release := p.desk.hold(t)
-	c := p.secure(t)
+	inside, release := p.registrar.hold(t)
+	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	<-inside
 	c.NetConn().Close()
@@ -234,7 +234,7 @@ func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	select {
-	case e := <-p.desk.events:
+	case e := <-p.registrar.events:
 		t.Error(e)
 	default:
 	}
@@ -245,7 +245,7 @@ func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 func TestServer_AgentThatResetsAfterTheKeyHasIt(t *testing.T) {
 	p := open(t)
 	for i := range 40 {
-		c := p.secure(t)
+		c := p.dialTLS(t)
 		io.WriteString(c, "OSSEC A:'web-01'\n")
 		b := make([]byte, 1000)
 		if n, err := c.Read(b); err != nil || string(b[:n]) != accepted("web-01", "any") {
@@ -255,14 +255,14 @@ func TestServer_AgentThatResetsAfterTheKeyHasIt(t *testing.T) {
 			c.NetConn().(*net.TCPConn).SetLinger(0)
 		}
 		c.NetConn().Close()
-		p.desk.wait(t, "delivered web-01")
+		p.registrar.wait(t, "delivered web-01")
 	}
 }
 
 // A client that sends more data after its request still receives the answer.
-func TestServer_PeerThatGoesOn(t *testing.T) {
+func TestServer_DataAfterRequest(t *testing.T) {
 	p := open(t)
-	c := p.secure(t)
+	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'x'\n")
 	io.WriteString(c, strings.Repeat("more ", 1000))
 	if got := records(t, c); len(got) != 2 || got[1] != "ERROR: Unable to add agent" {
@@ -270,15 +270,15 @@ func TestServer_PeerThatGoesOn(t *testing.T) {
 	}
 }
 
-func TestServer_StopsWhatWaitsAndLetsRegistrationsEnd(t *testing.T) {
+func TestServer_GracefulShutdown(t *testing.T) {
 	p := open(t, func(c *Config) { c.HandshakeTime, c.ReadTime, c.Grace = time.Hour, time.Hour, time.Hour })
-	inside, release := p.desk.hold(t)
+	inside, release := p.registrar.hold(t)
 	silent := p.dial(t)
-	shaken := p.secure(t)
+	shaken := p.dialTLS(t)
 	if err := shaken.Handshake(); err != nil {
 		t.Fatal(err)
 	}
-	asking := p.secure(t)
+	asking := p.dialTLS(t)
 	io.WriteString(asking, "OSSEC A:'web-01'\n")
 	<-inside
 	stopped := make(chan struct{})
@@ -286,7 +286,7 @@ func TestServer_StopsWhatWaitsAndLetsRegistrationsEnd(t *testing.T) {
 		p.stop()
 		close(stopped)
 	}()
-	closed(t, silent)
+	readUntilClosed(t, silent)
 	if _, err := io.ReadAll(shaken); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, syscall.ECONNRESET) {
 		t.Error(err)
 	}
@@ -304,25 +304,25 @@ func TestServer_StopsWhatWaitsAndLetsRegistrationsEnd(t *testing.T) {
 func TestServer_GraceEnds(t *testing.T) {
 	p := open(t, func(c *Config) { c.Grace = time.Millisecond })
 	inside := make(chan struct{})
-	p.desk.deciding(func(ctx context.Context, _ enrolment.Request) error {
+	p.registrar.setDecide(func(ctx context.Context, _ enrolment.Request) error {
 		close(inside)
 		<-ctx.Done()
 		return ctx.Err()
 	})
-	c := p.secure(t)
+	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	<-inside
 	p.stop() // must not hang
 }
 
 func TestServer_RegistrarThatPanics(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false)) })
-	p.desk.deciding(func(context.Context, enrolment.Request) error { panic("a mistake") })
-	c := p.secure(t)
+	p.registrar.setDecide(func(context.Context, enrolment.Request) error { panic("a mistake") })
+	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	io.ReadAll(c)
-	p.desk.deciding(nil)
+	p.registrar.setDecide(nil)
 	if got := p.ask(t, "OSSEC A:'web-01'\n"); got[0] != accepted("web-01", "any") {
 		t.Errorf("%q", got)
 	}
@@ -348,7 +348,7 @@ func TestServer_IdleConnections(t *testing.T) {
 		if got := p.ask(t, "OSSEC A:'web-01'\n"); got[0] != accepted("web-01", "any") {
 			t.Errorf("%q", got)
 		}
-		p.desk.wait(t, "delivered web-01")
+		p.registrar.wait(t, "delivered web-01")
 	}
 	runtime.GC()
 	runtime.ReadMemStats(&after)
@@ -373,7 +373,7 @@ func TestServer_ClientCertificates(t *testing.T) {
 	strict := open(t, func(c *Config) { c.ClientCA, c.VerifyHost = a.file, true })
 	for _, tt := range clientCertificates() {
 		from := a
-		if tt.stranger {
+		if tt.untrusted {
 			from = stranger
 		}
 		var shown *tls.Certificate
@@ -386,8 +386,8 @@ func TestServer_ClientCertificates(t *testing.T) {
 			shown = &pair
 		}
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
-			for at, want := range map[*port]bool{p: tt.ok, strict: tt.strict} {
-				c := at.secure(t, here(shown), func(c *tls.Config) { c.MaxVersion = version })
+			for at, want := range map[*testServer]bool{p: tt.ok, strict: tt.strict} {
+				c := at.dialTLS(t, here(shown), func(c *tls.Config) { c.MaxVersion = version })
 				io.WriteString(c, "OSSEC A:'web-01'\n")
 				said, _ := io.ReadAll(c)
 				if (string(said) == accepted("web-01", "any")) != want || !want && len(said) > 0 {

@@ -30,10 +30,10 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const aKey = "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff"
+const testKey = "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff"
 
 // fakeRegistrar accepts every agent, unless decide returns an error.
-type desk struct {
+type fakeRegistrar struct {
 	mu       sync.Mutex
 	decide   func(ctx context.Context, r enrolment.Request) error // may be nil
 	requests []enrolment.Request
@@ -41,9 +41,9 @@ type desk struct {
 	events   chan string // receives "delivered NAME" or "lost NAME" for each key
 }
 
-func newDesk() *desk { return &desk{events: make(chan string, 10_000)} }
+func newFakeRegistrar() *fakeRegistrar { return &fakeRegistrar{events: make(chan string, 10_000)} }
 
-func (d *desk) Register(ctx context.Context, r enrolment.Request, from string) (Registration, error) {
+func (d *fakeRegistrar) Register(ctx context.Context, r enrolment.Request, from string) (Registration, error) {
 	d.mu.Lock()
 	d.requests = append(d.requests, r)
 	d.from = append(d.from, from)
@@ -57,45 +57,45 @@ func (d *desk) Register(ctx context.Context, r enrolment.Request, from string) (
 	return &pending{d, r}, nil
 }
 
-func (d *desk) deciding(decide func(ctx context.Context, r enrolment.Request) error) {
+func (d *fakeRegistrar) setDecide(decide func(ctx context.Context, r enrolment.Request) error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.decide = decide
 }
 
-func (d *desk) seen() []enrolment.Request {
+func (d *fakeRegistrar) seen() []enrolment.Request {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return append([]enrolment.Request(nil), d.requests...)
 }
 
 type pending struct {
-	desk *desk
-	r    enrolment.Request
+	registrar *fakeRegistrar
+	r         enrolment.Request
 }
 
 func (p *pending) Answer() []byte {
-	return enrolment.Accepted("007", p.r.Name, p.r.Address, agent.NewSecret(aKey))
+	return enrolment.Accepted("007", p.r.Name, p.r.Address, agent.NewSecret(testKey))
 }
-func (p *pending) Delivered()           { p.desk.events <- "delivered " + p.r.Name }
-func (p *pending) Lost(context.Context) { p.desk.events <- "lost " + p.r.Name }
+func (p *pending) Delivered()           { p.registrar.events <- "delivered " + p.r.Name }
+func (p *pending) Lost(context.Context) { p.registrar.events <- "lost " + p.r.Name }
 
 // testServer is a running Server with its registrar and home.
-type port struct {
+type testServer struct {
 	*Server
-	desk *desk
-	home string
-	stop func() // stops the server and waits for Serve to return
+	registrar *fakeRegistrar
+	home      string
+	stop      func() // stops the server and waits for Serve to return
 }
 
-func (p *port) address() string { return p.Addresses()[0] }
+func (p *testServer) address() string { return p.Addresses()[0] }
 
 // open starts a server on the loopback interface.
-func open(t testing.TB, change ...func(*Config)) *port {
+func open(t testing.TB, change ...func(*Config)) *testServer {
 	t.Helper()
 	home := t.TempDir()
 	makeCertificate(t, home)
-	d := newDesk()
+	d := newFakeRegistrar()
 	cfg := Config{
 		Addresses: []string{"127.0.0.1"}, Home: home, Registrar: d, Rate: -1, ReadTime: 10 * time.Second,
 		Line: enrolment.LineOptions{Version: "4.7.5"},
@@ -110,12 +110,12 @@ func open(t testing.TB, change ...func(*Config)) *port {
 	return serve(t, s, d, home)
 }
 
-func serve(t testing.TB, s *Server, d *desk, home string) *port {
+func serve(t testing.TB, s *Server, d *fakeRegistrar, home string) *testServer {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.Serve(ctx) }()
-	p := &port{Server: s, desk: d, home: home}
+	p := &testServer{Server: s, registrar: d, home: home}
 	p.stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-done; err != nil {
@@ -142,7 +142,7 @@ func makeCertificate(t testing.TB, home string) {
 }
 
 // dialTLS returns a TLS connection that doesn't verify the server's certificate.
-func (p *port) secure(t testing.TB, change ...func(*tls.Config)) *tls.Conn {
+func (p *testServer) dialTLS(t testing.TB, change ...func(*tls.Config)) *tls.Conn {
 	t.Helper()
 	cfg := &tls.Config{InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}
 	for _, c := range change {
@@ -175,9 +175,9 @@ func records(t testing.TB, c *tls.Conn) (list []string) {
 }
 
 // ask sends a request in one piece and returns the records of the answer.
-func (p *port) ask(t testing.TB, line string) []string {
+func (p *testServer) ask(t testing.TB, line string) []string {
 	t.Helper()
-	c := p.secure(t)
+	c := p.dialTLS(t)
 	if _, err := io.WriteString(c, line); err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +186,7 @@ func (p *port) ask(t testing.TB, line string) []string {
 	return got
 }
 
-func (d *desk) wait(t testing.TB, want string) {
+func (d *fakeRegistrar) wait(t testing.TB, want string) {
 	t.Helper()
 	select {
 	case got := <-d.events:
@@ -200,7 +200,7 @@ func (d *desk) wait(t testing.TB, want string) {
 
 // waitFor polls the statistics until done returns true. The server updates them only
 // after the client has seen the connection close.
-func (p *port) waitFor(t testing.TB, done func(Stats) bool) {
+func (p *testServer) waitFor(t testing.TB, done func(Stats) bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); !done(p.Stats()); runtime.Gosched() {
 		if time.Now().After(end) {
@@ -210,7 +210,7 @@ func (p *port) waitFor(t testing.TB, done func(Stats) bool) {
 }
 
 func accepted(name, address string) string {
-	return "OSSEC K:'007 " + name + " " + address + " " + aKey + "'"
+	return "OSSEC K:'007 " + name + " " + address + " " + testKey + "'"
 }
 
 // authority is a certificate authority for tests.
@@ -273,18 +273,18 @@ func writePEM(t testing.TB, file, kind string, der []byte) string {
 }
 
 // logBuffer collects log output. It is safe for concurrent use.
-type logbook struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *logbook) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
 }
 
-func (l *logbook) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()

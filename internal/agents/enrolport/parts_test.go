@@ -26,7 +26,7 @@ var netAddr = netip.MustParseAddrPort("192.0.2.7:4711")
 type clientCertificate struct {
 	name       string
 	template   *x509.Certificate // nil to send no certificate
-	stranger   bool              // signed by a CA that the server doesn't trust
+	untrusted  bool              // signed by a CA that the server doesn't trust
 	ok, strict bool              // whether the agent gets a key without VerifyHost, and with it
 }
 
@@ -72,11 +72,11 @@ func TestRates_AreBounded(t *testing.T) {
 	now := time.Unix(1000, 0)
 	first := netip.MustParseAddr("10.0.0.0")
 	a := first
-	for range 2 * mostAddresses {
+	for range 2 * maxAddresses {
 		r.allow(a, now)
 		a = a.Next()
 	}
-	if len(r.known) != mostAddresses || r.recent.Len() != mostAddresses {
+	if len(r.known) != maxAddresses || r.recent.Len() != maxAddresses {
 		t.Errorf("%d, %d", len(r.known), r.recent.Len())
 	}
 	if !r.allow(first, now) {
@@ -96,7 +96,7 @@ func names(ids []uint16) (list []string) {
 	return list
 }
 
-func TestCiphers_AreAllOfGos(t *testing.T) {
+func TestCiphers_CoverAllGoSuites(t *testing.T) {
 	for _, s := range slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()) {
 		old := slices.ContainsFunc(s.SupportedVersions, func(v uint16) bool { return v <= tls.VersionTLS12 })
 		known := slices.ContainsFunc(suites[:], func(have suite) bool { return have.id == s.ID })
@@ -208,7 +208,7 @@ func TestPassword_DirectoryInItsPlace(t *testing.T) {
 
 func TestPassword_IsMadeOnce(t *testing.T) {
 	root := passwordRoot(t)
-	var book logbook
+	var book logBuffer
 	log := slog.New(slog.NewTextHandler(&book, nil))
 	first, err := Password(root, Owner{-1, -1}, log)
 	if err != nil || len(first.Reveal()) != 32 {
@@ -256,17 +256,17 @@ func TestServer_OpenSSL(t *testing.T) {
 		if err != nil || string(out) != accepted("web-01", "any") {
 			t.Errorf("%s: %q, %v\n%s", version, out, err, stderr.String())
 		}
-		p.desk.wait(t, "delivered web-01")
+		p.registrar.wait(t, "delivered web-01")
 	}
 }
 
-func TestRoom_Watches(t *testing.T) {
+func TestConnTable_EmptyAfterStop(t *testing.T) {
 	p := open(t)
 	for i := range 3 {
 		p.ask(t, fmt.Sprintf("OSSEC A:'web-%d'\n", i))
 	}
 	p.stop()
-	if _, idle := p.room.Evict(nil); p.room.Len() != 0 || idle {
-		t.Errorf("%d open, any idle: %t", p.room.Len(), idle)
+	if _, idle := p.conns.Evict(nil); p.conns.Len() != 0 || idle {
+		t.Errorf("%d open, any idle: %t", p.conns.Len(), idle)
 	}
 }

@@ -43,7 +43,7 @@ func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, erro
 	if errors.Is(err, fs.ErrNotExist) {
 		return newPassword(root, own, log)
 	}
-	warnOfPassword(password, log)
+	warnAboutPassword(password, log)
 	return password, err
 }
 
@@ -55,7 +55,7 @@ func PasswordWarning(password agent.Secret) string {
 	return "The password in " + PasswordPath + " begins or ends with a blank, or has an invisible space. Agents must send that too; remove it unless they do."
 }
 
-func warnOfPassword(password agent.Secret, log *slog.Logger) {
+func warnAboutPassword(password agent.Secret, log *slog.Logger) {
 	if warning := PasswordWarning(password); warning != "" && log != nil {
 		log.Warn(warning)
 	}

@@ -12,7 +12,7 @@ import (
 const (
 	// maxAddresses limits the number of tracked addresses. Beyond it, the least
 	// recently seen address is dropped.
-	mostAddresses = 16384
+	maxAddresses = 16384
 	// networkBits is the length of the IPv6 prefix that counts as one client. A single
 	// host usually controls a whole /64.
 	networkBits = 64
@@ -53,7 +53,7 @@ func (r *rates) allow(a netip.Addr, now time.Time) bool {
 	if e == nil {
 		e = r.recent.PushBack(&visitor{a, rate.NewLimiter(r.limit, r.burst)})
 		r.known[a] = e
-		if len(r.known) > mostAddresses {
+		if len(r.known) > maxAddresses {
 			oldest := r.recent.Front()
 			delete(r.known, r.recent.Remove(oldest).(*visitor).address)
 		}

@@ -20,44 +20,44 @@ import (
 const renewEvery = 2 * time.Second
 
 // credentials holds the TLS configuration and the password for new connections.
-type shown struct {
+type credentials struct {
 	tls      *tls.Config
 	info     certificate.Info
 	password agent.Secret
 }
 
 // watchedFiles is a set of files that are reloaded together.
-type renewal struct {
-	what    string // "certificate" or "password", for the log
+type watchedFiles struct {
+	name    string // "certificate" or "password", for the log
 	files   []string
-	read    func(*shown) error // loads the files into the credentials
-	used    []fs.FileInfo      // state of each file when it was last loaded; nil for a missing file
-	seen    []fs.FileInfo      // state of each file at the last check
+	read    func(*credentials) error // loads the files into the credentials
+	used    []fs.FileInfo            // state of each file when it was last loaded; nil for a missing file
+	seen    []fs.FileInfo            // state of each file at the last check
 	failing logging.Recurring
 }
 
 // filesToWatch returns the server's sets of files with their current state.
-func (s *Server) renewals() []*renewal {
-	pair := &renewal{what: "certificate", files: []string{s.cfg.Certificate, s.cfg.Key}, read: func(n *shown) (err error) {
+func (s *Server) filesToWatch() []*watchedFiles {
+	pair := &watchedFiles{name: "certificate", files: []string{s.cfg.Certificate, s.cfg.Key}, read: func(n *credentials) (err error) {
 		n.tls, n.info, err = serverTLS(s.cfg, s.report)
 		return err
 	}}
 	if s.cfg.ClientCA != "" {
 		pair.files = append(pair.files, s.cfg.ClientCA)
 	}
-	list := []*renewal{pair}
+	list := []*watchedFiles{pair}
 	if s.cfg.Line.WantPassword {
-		list = append(list, &renewal{what: "password", files: []string{PasswordPath}, read: s.readPassword})
+		list = append(list, &watchedFiles{name: "password", files: []string{PasswordPath}, read: s.readPassword})
 	}
 	for _, r := range list {
-		r.used = r.look(s.cfg.Home)
+		r.used = r.stat(s.cfg.Home)
 		r.seen = r.used
 	}
 	return list
 }
 
 // readPassword loads the password into n. After an error, n keeps the old password.
-func (s *Server) readPassword(n *shown) error {
+func (s *Server) readPassword(n *credentials) error {
 	root, err := confine.Open(s.cfg.Home)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (s *Server) readPassword(n *shown) error {
 	password, err := ReadPassword(root)
 	if err == nil {
 		n.password = password
-		warnOfPassword(password, s.cfg.Log)
+		warnAboutPassword(password, s.cfg.Log)
 	}
 	return err
 }
@@ -80,38 +80,38 @@ func (s *Server) renew(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			s.look()
+			s.reloadChanged()
 		}
 	}
 }
 
 // reloadChanged reloads the files that differ from the loaded version and haven't
 // changed since the previous check.
-func (s *Server) look() {
-	s.looking.Lock()
-	defer s.looking.Unlock()
+func (s *Server) reloadChanged() {
+	s.reloadMu.Lock()
+	defer s.reloadMu.Unlock()
 	for _, r := range s.files {
 		before := r.seen
-		r.seen = r.look(s.cfg.Home)
+		r.seen = r.stat(s.cfg.Home)
 		switch {
-		case alike(r.seen, r.used):
-			s.report.renewable(r)
+		case sameFiles(r.seen, r.used):
+			s.report.recovered(r)
 			continue
-		case !alike(r.seen, before):
+		case !sameFiles(r.seen, before):
 			continue
 		}
-		next := *s.shown.Load()
+		next := *s.credentials.Load()
 		if err := r.read(&next); err != nil {
 			s.report.notRenewed(r, err)
 			continue
 		}
 		r.used = r.seen
-		s.shown.Store(&next)
+		s.credentials.Store(&next)
 		s.report.renewed(r, next.info)
 	}
 }
 
-func (r *renewal) look(home string) []fs.FileInfo {
+func (r *watchedFiles) stat(home string) []fs.FileInfo {
 	list := make([]fs.FileInfo, len(r.files))
 	for i, name := range r.files {
 		if info, err := os.Stat(certificate.Path(home, name)); err == nil {
@@ -123,7 +123,7 @@ func (r *renewal) look(home string) []fs.FileInfo {
 
 // sameFiles reports whether two checks found the same files, with the same sizes and
 // modification times.
-func alike(a, b []fs.FileInfo) bool {
+func sameFiles(a, b []fs.FileInfo) bool {
 	for i := range a {
 		if (a[i] == nil) != (b[i] == nil) {
 			return false
@@ -135,24 +135,24 @@ func alike(a, b []fs.FileInfo) bool {
 	return true
 }
 
-func (r *reporter) renewed(n *renewal, info certificate.Info) {
-	r.renewable(n)
-	if n.what == "password" {
+func (r *reporter) renewed(n *watchedFiles, info certificate.Info) {
+	r.recovered(n)
+	if n.name == "password" {
 		r.log.Info("The password for enrolment was read anew; it counts from the next connection on.")
 		return
 	}
 	r.log.Info("The certificate of the enrolment port was read anew; the next connection gets it.", slog.String("fingerprint", info.Fingerprint))
 }
 
-func (r *reporter) renewable(n *renewal) {
-	n.failing.Recovered(r.log, "The "+n.what+" of the enrolment port can be used again.")
+func (r *reporter) recovered(n *watchedFiles) {
+	n.failing.Recovered(r.log, "The "+n.name+" of the enrolment port can be used again.")
 }
 
-func (r *reporter) notRenewed(n *renewal, err error) {
-	if n.what == "password" && errors.Is(err, fs.ErrNotExist) {
+func (r *reporter) notRenewed(n *watchedFiles, err error) {
+	if n.name == "password" && errors.Is(err, fs.ErrNotExist) {
 		n.failing.Fail(r.log, slog.LevelWarn, "The file of the password for enrolment is gone; the password before stays in use until the next start, which makes another.",
 			slog.String("file", PasswordPath))
 		return
 	}
-	n.failing.Fail(r.log, slog.LevelError, "The new "+n.what+" of the enrolment port cannot be used; the one before stays in use.", slog.Any("err", err))
+	n.failing.Fail(r.log, slog.LevelError, "The new "+n.name+" of the enrolment port cannot be used; the one before stays in use.", slog.Any("err", err))
 }

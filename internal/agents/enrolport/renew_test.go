@@ -18,13 +18,13 @@ import (
 
 // reload makes the server load changed files. That takes two checks: one finds the
 // change, and the next finds the file stable.
-func (p *port) rested() {
-	p.look()
-	p.look()
+func (p *testServer) reload() {
+	p.reloadChanged()
+	p.reloadChanged()
 }
 
 func TestServer_CertificateIsRenewed(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&book, nil)) })
 	cert, key := filepath.Join(p.home, certificate.DefaultCertificate), filepath.Join(p.home, certificate.DefaultKey)
 	before := p.Stats().Certificate
@@ -55,18 +55,18 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 		if err = errors.Join(err, os.WriteFile(filepath.Join(p.home, name), text, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		p.look()
+		p.reloadChanged()
 		if p.Stats().Certificate != before {
 			t.Error("it is read while it is being changed")
 		}
 		if name == certificate.DefaultCertificate {
-			p.look()
+			p.reloadChanged()
 			if !strings.Contains(book.String(), "The new certificate of the enrolment port cannot be used; the one before stays in use.") {
 				t.Error(book.String())
 			}
 		}
 	}
-	p.look()
+	p.reloadChanged()
 	info, err := certificate.ReadInfo(p.home, certificate.DefaultCertificate)
 	if err != nil || info.Fingerprint == before {
 		t.Fatal(info, err)
@@ -77,19 +77,19 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 	if err := os.Rename(key, key+".away"); err != nil {
 		t.Fatal(err)
 	}
-	p.rested()
+	p.reload()
 	enrols(info.Fingerprint)
 	if err := os.Rename(key+".away", key); err != nil {
 		t.Fatal(err)
 	}
-	p.rested()
+	p.reload()
 	if !strings.Contains(book.String(), "The certificate of the enrolment port can be used again.") {
 		t.Error(book.String())
 	}
 }
 
 func TestServer_PasswordIsRenewed(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
@@ -113,7 +113,7 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(p.home, PasswordPath), []byte(step.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p.rested()
+		p.reload()
 		if !gets(step.good) || step.bad != "" && gets(step.bad) {
 			t.Errorf("after %q: the password is not %q", step.text, step.good)
 		}
@@ -126,7 +126,7 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 // A FIFO in place of the key or password file doesn't block the reload; it is logged as
 // an error.
 func TestServer_PipeInPlaceOfAFile(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
@@ -141,7 +141,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 	}
 	looked := make(chan struct{})
 	go func() {
-		p.rested()
+		p.reload()
 		close(looked)
 	}()
 	select {
@@ -168,7 +168,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 // When the password file disappears, the old password stays in use and no reload is
 // logged. The file's return is logged.
 func TestServer_PasswordIsGone(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
@@ -177,12 +177,12 @@ func TestServer_PasswordIsGone(t *testing.T) {
 	if err := os.WriteFile(file, []byte("second\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.rested()
+	p.reload()
 	if err := os.Rename(file, file+".away"); err != nil {
 		t.Fatal(err)
 	}
-	p.rested()
-	p.rested()
+	p.reload()
+	p.reload()
 	const read, gone, back = "was read anew", "The file of the password for enrolment is gone", "can be used again"
 	counts := func(want string) {
 		t.Helper()
@@ -190,7 +190,7 @@ func TestServer_PasswordIsGone(t *testing.T) {
 		for _, text := range []string{read, gone, back} {
 			got = append(got, strconv.Itoa(strings.Count(book.String(), text)))
 		}
-		if strings.Join(got, " ") != want || p.shown.Load().password.Reveal() != "second" {
+		if strings.Join(got, " ") != want || p.credentials.Load().password.Reveal() != "second" {
 			t.Errorf("read anew, gone, back: %v, want %s: %s", got, want, book.String())
 		}
 	}
@@ -198,6 +198,6 @@ func TestServer_PasswordIsGone(t *testing.T) {
 	if err := os.Rename(file+".away", file); err != nil {
 		t.Fatal(err)
 	}
-	p.rested()
+	p.reload()
 	counts("1 1 1")
 }

@@ -23,10 +23,10 @@ const (
 
 // reporter writes the log lines of the enrolment port (docs/logs.md, "Enrolment port").
 type reporter struct {
-	log      *slog.Logger
-	again    logging.Recurring
-	requests *rate.Limiter // limits the lines about received requests
-	troubles *rate.Limiter // limits the lines about refused and failed requests
+	log       *slog.Logger
+	recurring logging.Recurring
+	requests  *rate.Limiter // limits the lines about received requests
+	troubles  *rate.Limiter // limits the lines about refused and failed requests
 }
 
 func newReporter(log *slog.Logger) *reporter {
@@ -42,7 +42,7 @@ func (r *reporter) trouble(level slog.Level, msg string, attrs ...slog.Attr) {
 		r.log.LogAttrs(context.Background(), level, msg, attrs...)
 		return
 	}
-	r.again.Fail(r.log, slog.LevelWarn, "More goes wrong at the enrolment port than is written here.")
+	r.recurring.Fail(r.log, slog.LevelWarn, "More goes wrong at the enrolment port than is written here.")
 }
 
 func (r *reporter) opened(addresses []string, password bool) {
@@ -68,15 +68,15 @@ func (r *reporter) uselessCiphers() {
 }
 
 func (r *reporter) cannotAccept(err error) {
-	r.again.Fail(r.log, slog.LevelWarn, "Could not accept a connection.", slog.Any("err", err))
+	r.recurring.Fail(r.log, slog.LevelWarn, "Could not accept a connection.", slog.Any("err", err))
 }
 
 func (r *reporter) tooOften(peer netip.AddrPort) {
-	r.again.Fail(r.log, slog.LevelWarn, "Agents that enrol come too often from one address.", slog.String("address", peer.Addr().String()))
+	r.recurring.Fail(r.log, slog.LevelWarn, "Agents that enrol come too often from one address.", slog.String("address", peer.Addr().String()))
 }
 
 func (r *reporter) full(limit int) {
-	r.again.Fail(r.log, slog.LevelWarn, "Too many agents enrol at once, closing the most silent connections.", slog.Int("limit", limit))
+	r.recurring.Fail(r.log, slog.LevelWarn, "Too many agents enrol at once, closing the most silent connections.", slog.Int("limit", limit))
 }
 
 func (r *reporter) connected(peer netip.AddrPort) {
@@ -88,20 +88,20 @@ func (r *reporter) requested(peer netip.AddrPort, name string) {
 		r.log.Info("Received request for a new agent (" + name + ") from: " + peer.Addr().String())
 		return
 	}
-	r.again.Fail(r.log, slog.LevelInfo, "More agents ask for a key than are written here.")
+	r.recurring.Fail(r.log, slog.LevelInfo, "More agents ask for a key than are written here.")
 }
 
 func (r *reporter) noTLS(peer netip.AddrPort, err error) {
-	r.again.Fail(r.log, slog.LevelWarn, "A connection to the enrolment port came to no handshake.",
+	r.recurring.Fail(r.log, slog.LevelWarn, "A connection to the enrolment port came to no handshake.",
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
 // maxReasonLen limits the logged reason of a refusal, in bytes. The reason can quote
 // the request.
-const mostWhy = 300
+const maxReasonLen = 300
 
 func (r *reporter) refused(peer netip.AddrPort, name string, why *enrolment.Refusal) {
-	attrs := []slog.Attr{slog.String("address", peer.Addr().String()), slog.String("why", why.Text[:min(len(why.Text), mostWhy)])}
+	attrs := []slog.Attr{slog.String("address", peer.Addr().String()), slog.String("why", why.Text[:min(len(why.Text), maxReasonLen)])}
 	if name != "" {
 		attrs = append(attrs, slog.String("name", name))
 	}
@@ -123,6 +123,6 @@ func (r *reporter) unknown(peer netip.AddrPort, name string) {
 		slog.String("name", name), slog.String("address", peer.Addr().String()))
 }
 
-func (r *reporter) brokeOff(what any, stack []byte) {
+func (r *reporter) panicked(what any, stack []byte) {
 	r.log.Error("A connection to the enrolment port broke off.", "err", fmt.Sprint(what), "stack", string(stack))
 }

@@ -42,9 +42,9 @@ func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard
 		}
 		heard()
 		switch reached := extentOf(line); {
-		case reached == whole, len(line) == enrolment.MaxLine:
+		case reached == complete, len(line) == enrolment.MaxLine:
 			return line, nil
-		case reached == perhaps:
+		case reached == maybeComplete:
 			err = until(earlier(end, time.Now().Add(settleTime)))
 		default:
 			err = until(end)
@@ -80,15 +80,15 @@ const (
 )
 
 // fieldPrefixes start the optional fields that may follow the name.
-var parts = [...]string{" V:'", " G:'", " IP:'", " K:'"}
+var fieldPrefixes = [...]string{" V:'", " G:'", " IP:'", " K:'"}
 
 // extent describes how much of a request has arrived.
 type extent int
 
 const (
-	partial extent = iota // more data is needed
-	perhaps               // the request is complete, but optional fields may follow
-	whole                 // further data would not change the request
+	partial       extent = iota // more data is needed
+	maybeComplete               // the request is complete, but optional fields may follow
+	complete                    // further data would not change the request
 )
 
 // extentOf returns how much of a request has arrived. Agents end a request with a
@@ -96,7 +96,7 @@ const (
 // doesn't depend on whether the password is correct.
 func extentOf(line []byte) extent {
 	if bytes.HasSuffix(line, []byte("\n")) {
-		return whole
+		return complete
 	}
 	rest := string(line)
 	if strings.HasPrefix(rest, passwordWord) {
@@ -112,7 +112,7 @@ func extentOf(line []byte) extent {
 	case !named && (strings.HasPrefix(nameWord, rest) || strings.HasPrefix(passwordWord, rest)):
 		return partial
 	case !named:
-		return whole // not a request
+		return complete // not a request
 	}
 	return extentOfParts(after)
 }
@@ -125,10 +125,10 @@ func extentOfParts(rest string) extent {
 			return partial
 		}
 		if tail == "" {
-			return perhaps
+			return maybeComplete
 		}
 		var follows bool
-		for _, part := range parts {
+		for _, part := range fieldPrefixes {
 			if rest, follows = strings.CutPrefix(tail, part); follows {
 				break
 			}
@@ -137,7 +137,7 @@ func extentOfParts(rest string) extent {
 			}
 		}
 		if !follows {
-			return whole
+			return complete
 		}
 	}
 }

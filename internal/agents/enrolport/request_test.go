@@ -20,25 +20,25 @@ func TestExtentOf(t *testing.T) {
 		"OSSEC":                               partial,
 		"OSSEC A:":                            partial,
 		"OSSEC A:'web":                        partial,
-		"OSSEC A:'web'":                       perhaps,
+		"OSSEC A:'web'":                       maybeComplete,
 		"OSSEC A:'web' ":                      partial,
 		"OSSEC A:'web' V":                     partial,
-		"OSSEC A:'web' V:'v4.7.5'":            perhaps,
+		"OSSEC A:'web' V:'v4.7.5'":            maybeComplete,
 		"OSSEC A:'web' V:'v4.7.5' I":          partial,
 		"OSSEC A:'web' IP:'1.2.3.4' K:'12":    partial,
-		"OSSEC A:'web' IP:'1.2.3.4' K:'12'":   perhaps,
-		"OSSEC A:'web' X":                     whole,
-		"OSSEC A:'web'\x00":                   whole,
-		"OSSEC A:'web'\n":                     whole,
-		"OSSEC A:'web\n":                      whole,
-		"\n":                                  whole,
-		"x":                                   whole,
+		"OSSEC A:'web' IP:'1.2.3.4' K:'12'":   maybeComplete,
+		"OSSEC A:'web' X":                     complete,
+		"OSSEC A:'web'\x00":                   complete,
+		"OSSEC A:'web'\n":                     complete,
+		"OSSEC A:'web\n":                      complete,
+		"\n":                                  complete,
+		"x":                                   complete,
 		"OSSEC PASS: ":                        partial,
 		"OSSEC PASS: secret":                  partial,
 		"OSSEC PASS: secret OSSEC A:'web":     partial,
-		"OSSEC PASS: secret OSSEC A:'web'":    perhaps,
+		"OSSEC PASS: secret OSSEC A:'web'":    maybeComplete,
 		"OSSEC PASS: sec'ret OSSEC A:'web' V": partial,
-		"OSSEC PASS: secret OSSEC A:'web' nothin": whole,
+		"OSSEC PASS: secret OSSEC A:'web' nothin": complete,
 	} {
 		if got := extentOf([]byte(text)); got != want {
 			t.Errorf("%q: %d, want %d", text, got, want)
@@ -93,15 +93,15 @@ func TestReadRequest_Ends(t *testing.T) {
 	}
 }
 
-func TestReadRequest_GivesUpWhenCut(t *testing.T) {
+func TestReadRequest_Interrupted(t *testing.T) {
 	left := 1
 	until := func(time.Time) error {
 		if left--; left < 0 {
-			return errCut
+			return errInterrupted
 		}
 		return nil
 	}
-	if _, err := readRequest(&pieces{[][]byte{[]byte("OSSEC A:'")}, io.EOF}, time.Now(), until, func() {}); !errors.Is(err, errCut) {
+	if _, err := readRequest(&pieces{[][]byte{[]byte("OSSEC A:'")}, io.EOF}, time.Now(), until, func() {}); !errors.Is(err, errInterrupted) {
 		t.Error(err)
 	}
 }

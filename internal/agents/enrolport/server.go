@@ -15,15 +15,15 @@ import (
 
 // Server serves the enrolment port.
 type Server struct {
-	cfg       Config
-	shown     atomic.Pointer[shown]
-	files     []*renewal
-	looking   sync.Mutex // held while the files are checked and reloaded
-	listeners []*net.TCPListener
-	rates     *rates
-	room      room
-	report    *reporter
-	stats     counters
+	cfg         Config
+	credentials atomic.Pointer[credentials]
+	files       []*watchedFiles
+	reloadMu    sync.Mutex // held while the files are checked and reloaded
+	listeners   []*net.TCPListener
+	rates       *rates
+	conns       connTable
+	report      *reporter
+	stats       counters
 }
 
 // Stats holds a server's state and its counters since Listen.
@@ -51,7 +51,7 @@ type counters struct {
 // Stats returns the current statistics.
 func (s *Server) Stats() Stats {
 	return Stats{
-		Addresses: s.Addresses(), Certificate: s.shown.Load().info.Fingerprint, Open: int64(s.room.Len()),
+		Addresses: s.Addresses(), Certificate: s.credentials.Load().info.Fingerprint, Open: int64(s.conns.Len()),
 		Registering: s.stats.registering.Load(), Accepted: s.stats.accepted.Load(), TooOften: s.stats.tooOften.Load(),
 		Evicted: s.stats.evicted.Load(), Silent: s.stats.silent.Load(), NoTLS: s.stats.noTLS.Load(),
 		Requests: s.stats.requests.Load(), Refused: s.stats.refused.Load(), Keys: s.stats.keys.Load(),
@@ -73,14 +73,14 @@ func (s *Server) Addresses() []string {
 func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
 	s := &Server{cfg: cfg, report: newReporter(cfg.Log)}
-	s.files = s.renewals()
-	first := &shown{password: cfg.Line.Password}
+	s.files = s.filesToWatch()
+	first := &credentials{password: cfg.Line.Password}
 	var err error
 	if first.tls, first.info, err = serverTLS(cfg, s.report); err != nil {
 		return nil, fmt.Errorf("enrolment port: %w", err)
 	}
-	s.shown.Store(first)
-	s.room.limit, s.room.OnLen = cfg.Connections, func(open int) { cfg.Metrics.Set(connectionsOpen, float64(open)) }
+	s.credentials.Store(first)
+	s.conns.limit, s.conns.OnLen = cfg.Connections, func(open int) { cfg.Metrics.Set(connectionsOpen, float64(open)) }
 	s.rates = newRates(cfg.Rate, cfg.Burst)
 	if err := s.listen(ctx); err != nil {
 		s.Close()
@@ -141,10 +141,10 @@ func (s *Server) Serve(ctx context.Context) error {
 	acceptors.Wait()
 	stopAccepting()
 	renewing.Wait()
-	s.room.stop()
+	s.conns.stop()
 	grace := time.AfterFunc(s.cfg.Grace, func() {
 		cancel()
-		s.room.cut()
+		s.conns.interruptAll()
 	})
 	connections.Wait()
 	grace.Stop()
@@ -170,7 +170,7 @@ func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*con
 			}
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // the listener was closed on purpose
-		case passing(err):
+		case isTemporary(err):
 			s.report.cannotAccept(err)
 			pause = min(max(2*pause, 10*time.Millisecond), time.Second)
 			select {
@@ -184,7 +184,7 @@ func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*con
 	}
 }
 
-func passing(err error) bool {
+func isTemporary(err error) bool {
 	for _, e := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.ECONNABORTED} {
 		if errors.Is(err, e) {
 			return true
@@ -206,7 +206,7 @@ func (s *Server) admit(nc *net.TCPConn) *conn {
 		return nil
 	}
 	c := &conn{net: nc, peer: peer}
-	evicted, ok := s.room.enter(c)
+	evicted, ok := s.conns.enter(c)
 	if evicted {
 		s.stats.evicted.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "evicted")

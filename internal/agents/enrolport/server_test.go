@@ -67,7 +67,7 @@ func TestServer_Answers(t *testing.T) {
 	}
 	p := open(t, func(c *Config) { c.ReadTime = 200 * time.Millisecond })
 	for _, tt := range tests {
-		p.desk.deciding(func(context.Context, enrolment.Request) error { return tt.refuse })
+		p.registrar.setDecide(func(context.Context, enrolment.Request) error { return tt.refuse })
 		want := []string{tt.want}
 		switch {
 		case tt.want == "":
@@ -79,7 +79,7 @@ func TestServer_Answers(t *testing.T) {
 			t.Errorf("%.80q, refused with %v: %s", tt.line, tt.refuse, d)
 		}
 		if len(want) == 1 {
-			p.desk.wait(t, "delivered web-01")
+			p.registrar.wait(t, "delivered web-01")
 		}
 	}
 	s := p.Stats()
@@ -120,7 +120,7 @@ func TestServer_Recorded(t *testing.T) {
 			t.Errorf("%q: %q", x.Request, got)
 		}
 	}
-	if n := len(p.desk.seen()) + len(secret.desk.seen()); n < 5 {
+	if n := len(p.registrar.seen()) + len(secret.registrar.seen()); n < 5 {
 		t.Errorf("only %d requests", n)
 	}
 }
@@ -129,7 +129,7 @@ func TestServer_PutsPiecesTogether(t *testing.T) {
 	p := open(t)
 	const line = "OSSEC A:'web-01' V:'v4.7.5' G:'default,web' IP:'src'\n"
 	for _, size := range []int{1, 7, 16, 30} {
-		c := p.secure(t)
+		c := p.dialTLS(t)
 		for piece := range slices.Chunk([]byte(line), size) {
 			if _, err := c.Write(piece); err != nil {
 				t.Fatal(err)
@@ -139,9 +139,9 @@ func TestServer_PutsPiecesTogether(t *testing.T) {
 			t.Errorf("pieces of %d: %q", size, got)
 		}
 		c.Close()
-		p.desk.wait(t, "delivered web-01")
+		p.registrar.wait(t, "delivered web-01")
 	}
-	for _, r := range p.desk.seen() {
+	for _, r := range p.registrar.seen() {
 		if !slices.Equal(r.Groups, []string{"default", "web"}) || r.Version != "v4.7.5" {
 			t.Errorf("%+v", r)
 		}
@@ -149,10 +149,10 @@ func TestServer_PutsPiecesTogether(t *testing.T) {
 }
 
 // A client that closes its sending side after the request still receives the answer.
-func TestServer_PeerThatSaysItWasAll(t *testing.T) {
+func TestServer_HalfClosedClient(t *testing.T) {
 	p := open(t)
 	for _, wholly := range []bool{false, true} {
-		c := p.secure(t)
+		c := p.dialTLS(t)
 		io.WriteString(c, "OSSEC A:'web-01'")
 		if err := c.CloseWrite(); err != nil {
 			t.Fatal(err)
@@ -166,7 +166,7 @@ func TestServer_PeerThatSaysItWasAll(t *testing.T) {
 			t.Errorf("%q", got)
 		}
 		c.Close()
-		p.desk.wait(t, "delivered web-01")
+		p.registrar.wait(t, "delivered web-01")
 	}
 }
 
@@ -174,14 +174,14 @@ func TestServer_Versions(t *testing.T) {
 	p := open(t)
 	old := open(t, func(c *Config) { c.AutoNegotiate = true })
 	for _, tt := range []struct {
-		at      *port
+		at      *testServer
 		version uint16
 		ok      bool
 	}{
 		{p, tls.VersionTLS13, true}, {p, tls.VersionTLS12, true}, {p, tls.VersionTLS11, false}, {p, tls.VersionTLS10, false},
 		{old, tls.VersionTLS13, true}, {old, tls.VersionTLS12, true}, {old, tls.VersionTLS11, true}, {old, tls.VersionTLS10, true},
 	} {
-		c := tt.at.secure(t, func(c *tls.Config) { c.MinVersion, c.MaxVersion = tt.version, tt.version })
+		c := tt.at.dialTLS(t, func(c *tls.Config) { c.MinVersion, c.MaxVersion = tt.version, tt.version })
 		err := c.Handshake()
 		if (err == nil) != tt.ok {
 			t.Errorf("%s: %v, want %t", tls.VersionName(tt.version), err, tt.ok)
@@ -214,7 +214,7 @@ func TestServer_IPv6(t *testing.T) {
 			t.Errorf("%s: %v, %v", host, key, err)
 		}
 	}
-	if d := cmp.Diff(2, len(p.desk.from)); d != "" {
+	if d := cmp.Diff(2, len(p.registrar.from)); d != "" {
 		t.Error(d)
 	}
 }
@@ -257,7 +257,7 @@ func TestListen_Refusals(t *testing.T) {
 }
 
 func TestServer_Log(t *testing.T) {
-	var book logbook
+	var book logBuffer
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false))
 		c.Ciphers = "HIGH:NONSENSE"
@@ -278,7 +278,7 @@ func TestServer_Log(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
-	for _, secret := range []string{"hunter22", "hunter23", aKey, "\x1b"} {
+	for _, secret := range []string{"hunter22", "hunter23", testKey, "\x1b"} {
 		if strings.Contains(text, secret) {
 			t.Errorf("%q in\n%s", secret, text)
 		}

@@ -50,11 +50,11 @@ func parse(request []byte) (daemon string, message []byte, err error) {
 // daemon is a service on the master that workers can ask. It listens on a socket or
 // runs in this process.
 type daemon struct {
-	path    string
-	slots   *admit.Slots[*asking] // limits the requests that the daemon handles at once
-	waiting int                   // limit on one worker's running and waiting requests
-	limit   unixsock.Limits
-	within  Embedded // nil if the daemon is reached through its socket
+	path     string
+	slots    *admit.Slots[*workerSession] // limits the requests that the daemon handles at once
+	maxOpen  int                          // limit on one worker's running and waiting requests
+	limit    unixsock.Limits
+	embedded Embedded // nil if the daemon is reached through its socket
 }
 
 // name returns the file name of the daemon's socket, for error messages.
@@ -63,8 +63,8 @@ func (d *daemon) name() string { return filepath.Base(d.path) }
 // ask sends a worker's message to the daemon and returns the answer. Each message to a
 // socket uses a new connection.
 func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte, error) {
-	if d.within != nil {
-		return d.askWithin(ctx, worker, message)
+	if d.embedded != nil {
+		return d.askEmbedded(ctx, worker, message)
 	}
 	conn, err := d.connect(ctx)
 	if err != nil {
@@ -86,11 +86,11 @@ func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte
 }
 
 // askEmbedded calls a daemon that runs in this process.
-func (d *daemon) askWithin(ctx context.Context, worker string, message []byte) ([]byte, error) {
+func (d *daemon) askEmbedded(ctx context.Context, worker string, message []byte) ([]byte, error) {
 	if d.limit.Message < len(message) {
 		return nil, fault.New(fault.SocketTalk, d.name()+": message longer than the limit")
 	}
-	answer := d.within(ctx, worker, message)
+	answer := d.embedded(ctx, worker, message)
 	switch cause := context.Cause(ctx); {
 	case answer != nil:
 		return answer, nil

@@ -15,18 +15,18 @@ import (
 )
 
 // withEmbedded returns an option that makes f the master's embedded authd.
-func embedding(f Embedded) func(*MasterConfig) {
+func withEmbedded(f Embedded) func(*MasterConfig) {
 	return func(c *MasterConfig) {
 		c.Embedded, c.Features = map[string]Embedded{"authd": f}, []string{session.FeatureEnrol}
 	}
 }
 
 // testudoWorker connects a worker that negotiates the Testudo features.
-func introduced(t *testing.T, m *Master, name string) *Worker {
+func testudoWorker(t *testing.T, m *Master, name string) *Worker {
 	t.Helper()
 	w := NewWorker(WorkerConfig{})
 	_, _, _ = pairtest.Connect(t, name, false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
-	ready(w)
+	awaitSession(w)
 	return w
 }
 
@@ -36,17 +36,17 @@ var authd = []byte(`{"daemon_name": "authd", "message": {"function":"get"}}`)
 // alike. Answers that are too large for one frame arrive too.
 func TestEmbedded_Answers(t *testing.T) {
 	home := newHome(t)
-	daemonOf(t, home, "authd", func(context.Context, string) string { return "from the socket" })
+	startDaemon(t, home, "authd", func(context.Context, string) string { return "from the socket" })
 	size := 0
-	m, _ := master(home, embedding(func(_ context.Context, _ string, message []byte) []byte {
+	m, _ := master(home, withEmbedded(func(_ context.Context, _ string, message []byte) []byte {
 		return []byte(string(message) + strings.Repeat("x", size))
 	}))
 	old, _, _ := worker(t, m, "old")
-	ours := introduced(t, m, "new")
+	ours := testudoWorker(t, m, "new")
 	if old.PeerHas(session.FeatureEnrol) || !ours.PeerHas(session.FeatureEnrol) || ours.PeerHas("other") || NewWorker(WorkerConfig{}).PeerHas(session.FeatureEnrol) {
 		t.Error("the feature is not known where it should be")
 	}
-	for _, size = range []int{0, inline, 3 * inline} {
+	for _, size = range []int{0, maxInline, 3 * maxInline} {
 		for name, w := range map[string]*Worker{"old": old, "new": ours} {
 			got, err := w.Ask(t.Context(), "17", authd)
 			if want := `{"function":"get"}` + strings.Repeat("x", size); err != nil || string(got) != want {
@@ -59,7 +59,7 @@ func TestEmbedded_Answers(t *testing.T) {
 // A master without an embedded authd doesn't offer the enrolment feature.
 func TestEmbedded_NoFeature(t *testing.T) {
 	m, _ := master(newHome(t))
-	if introduced(t, m, "w1").PeerHas(session.FeatureEnrol) {
+	if testudoWorker(t, m, "w1").PeerHas(session.FeatureEnrol) {
 		t.Error("a master that does not enrol says that it does")
 	}
 }
@@ -68,7 +68,7 @@ func TestEmbedded_NoFeature(t *testing.T) {
 // in number and leave slots for other workers.
 func TestEmbedded_ManyAtATime(t *testing.T) {
 	arrived, may := make(chan string, 2*embeddedWaiting), make(chan struct{})
-	m, _ := master(newHome(t), embedding(func(ctx context.Context, _ string, message []byte) []byte {
+	m, _ := master(newHome(t), withEmbedded(func(ctx context.Context, _ string, message []byte) []byte {
 		arrived <- string(message)
 		select {
 		case <-may:
@@ -76,7 +76,7 @@ func TestEmbedded_ManyAtATime(t *testing.T) {
 		}
 		return message
 	}))
-	first, second := introduced(t, m, "w1"), introduced(t, m, "w2")
+	first, second := testudoWorker(t, m, "w1"), testudoWorker(t, m, "w2")
 	first.cfg.Open = 2 * embeddedWaiting
 	var asking sync.WaitGroup
 	busy := make(chan error, embeddedWaiting)
@@ -109,11 +109,11 @@ func TestEmbedded_ManyAtATime(t *testing.T) {
 
 func TestEmbedded_Fails(t *testing.T) {
 	m, _ := master(newHome(t), func(c *MasterConfig) { c.AnswerTime, c.MessageBytes = 50*time.Millisecond, 100 },
-		embedding(func(ctx context.Context, _ string, _ []byte) []byte {
+		withEmbedded(func(ctx context.Context, _ string, _ []byte) []byte {
 			<-ctx.Done()
 			return nil
 		}))
-	w := introduced(t, m, "w1")
+	w := testudoWorker(t, m, "w1")
 	for request, want := range map[string]string{
 		string(authd): "Error 1014 - Error communicating with socket: auth does not answer",
 		`{"daemon_name": "authd", "message": "` + strings.Repeat("x", 101) + `"}`: "Error 1014 - Error communicating with socket: auth: message longer than the limit",

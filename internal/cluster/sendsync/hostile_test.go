@@ -14,7 +14,7 @@ import (
 
 // The master limits the error reports that it holds for a worker that never
 // acknowledges them.
-func TestMaster_WorkerThatTakesNoErrors(t *testing.T) {
+func TestMaster_LimitsUnacknowledgedErrors(t *testing.T) {
 	const most = 8
 	m, _ := master(newHome(t), func(c *MasterConfig) { c.Failing = most })
 	over := make(chan struct{})
@@ -39,12 +39,12 @@ func TestMaster_WorkerThatTakesNoErrors(t *testing.T) {
 // An oversized message is refused at once instead of waiting for a slot.
 func TestEmbedded_TooLongAtOnce(t *testing.T) {
 	busy := make(chan struct{}, embeddedParallel)
-	m, _ := master(newHome(t), embedding(func(ctx context.Context, _ string, _ []byte) []byte {
+	m, _ := master(newHome(t), withEmbedded(func(ctx context.Context, _ string, _ []byte) []byte {
 		busy <- struct{}{}
 		<-ctx.Done() // ends with the session
 		return nil
 	}))
-	w := introduced(t, m, "w1")
+	w := testudoWorker(t, m, "w1")
 	for range embeddedParallel / 2 {
 		go func() { _, _ = w.Ask(context.Background(), "17", authd) }()
 	}

@@ -51,7 +51,7 @@ const (
 )
 
 // maxDaemonName limits the name of an unknown daemon in errors and logs, in bytes.
-const shownDaemon = 64
+const maxDaemonName = 64
 
 // Master forwards the requests of workers to the daemons of its home. A daemon that
 // hangs delays only the requests for that daemon, and one worker's requests don't block
@@ -74,9 +74,9 @@ func NewMaster(cfg MasterConfig) *Master {
 	m := &Master{cfg: cfg, log: cfg.Log.With(logging.Task("SendSync")), daemons: make(map[string]*daemon)}
 	limit := unixsock.Limits{Message: cfg.MessageBytes, Reply: cfg.MessageBytes, Read: cfg.AnswerTime, Write: cfg.AnswerTime}
 	for name, path := range daemons() {
-		d := &daemon{path: filepath.Join(cfg.Home, path), slots: newSlots(cfg.Parallel), waiting: cfg.Waiting, limit: limit}
+		d := &daemon{path: filepath.Join(cfg.Home, path), slots: newSlots(cfg.Parallel), maxOpen: cfg.Waiting, limit: limit}
 		if within := cfg.Embedded[name]; within != nil {
-			d.within, d.slots, d.waiting = within, newSlots(embeddedParallel), embeddedWaiting
+			d.embedded, d.slots, d.maxOpen = within, newSlots(embeddedParallel), embeddedWaiting
 			d.limit.Message = min(limit.Message, embeddedBytes)
 		}
 		m.daemons[name] = d
@@ -85,12 +85,12 @@ func NewMaster(cfg MasterConfig) *Master {
 }
 
 // newSlots returns a daemon's slots. One worker can take half of them.
-func newSlots(parallel int) *admit.Slots[*asking] {
-	return admit.NewSlots[*asking](admit.SlotsConfig{Total: parallel, PerClient: max(1, parallel/2)})
+func newSlots(parallel int) *admit.Slots[*workerSession] {
+	return admit.NewSlots[*workerSession](admit.SlotsConfig{Total: parallel, PerClient: max(1, parallel/2)})
 }
 
 // workerSession holds the master's state for one connected worker.
-type asking struct {
+type workerSession struct {
 	m *Master
 	s *session.Session
 
@@ -100,8 +100,8 @@ type asking struct {
 
 // Offer registers the master's commands and features on a new session.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &asking{m: m, s: s}
-	mux.Handle(cmdAsk, c.take)
+	c := &workerSession{m: m, s: s}
+	mux.Handle(cmdAsk, c.handleAsk)
 	for _, feature := range m.cfg.Features {
 		mux.Offer(feature)
 	}
@@ -110,7 +110,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // handleAsk handles cmdAsk, whose payload is "CLIENT REQUEST". It acknowledges the
 // request at once; a task of the session sends the answer or the error later.
-func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+func (c *workerSession) handleAsk(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	name, request, ok := bytes.Cut(payload, []byte{' '})
 	if !ok || len(name) > maxName {
 		return session.Reply{}, errors.New("client and request expected")
@@ -118,7 +118,7 @@ func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (se
 	client := string(name)
 	daemon, message, err := parse(request)
 	d := c.m.daemons[daemon]
-	daemon = strings.Clone(daemon[:min(len(daemon), shownDaemon)])
+	daemon = strings.Clone(daemon[:min(len(daemon), maxDaemonName)])
 	switch {
 	case err != nil:
 	case d == nil:
@@ -151,7 +151,7 @@ func (c *asking) take(_ context.Context, s *session.Session, payload []byte) (se
 // failLater acknowledges a request and reports its failure in the background. If the
 // worker has too many unacknowledged error reports, failLater returns fault.Busy
 // instead.
-func (c *asking) failLater(client, daemon string, why error) (session.Reply, error) {
+func (c *workerSession) failLater(client, daemon string, why error) (session.Reply, error) {
 	leave, err := c.failing.Take(struct{}{}, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= c.m.cfg.Failing {
 			return fault.New(fault.Busy, nil)
@@ -172,9 +172,9 @@ func (c *asking) failLater(client, daemon string, why error) (session.Reply, err
 
 // enter counts a request to d until leave is called. It returns fault.Busy if the
 // worker has too many.
-func (c *asking) enter(d *daemon) (leave func(), err error) {
+func (c *workerSession) enter(d *daemon) (leave func(), err error) {
 	return c.open.Take(d, 0, func(own, _ admit.Usage) error {
-		if own.Requests >= d.waiting {
+		if own.Requests >= d.maxOpen {
 			return fault.New(fault.Busy, d.name())
 		}
 		return nil
@@ -182,7 +182,7 @@ func (c *asking) enter(d *daemon) (leave func(), err error) {
 }
 
 // ask waits for one of the daemon's slots and sends the message, all within AnswerTime.
-func (c *asking) ask(ctx context.Context, d *daemon, message []byte) ([]byte, error) {
+func (c *workerSession) ask(ctx context.Context, d *daemon, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.AnswerTime)
 	defer cancel()
 	release, err := d.slots.Acquire(ctx, c, "")
@@ -194,11 +194,11 @@ func (c *asking) ask(ctx context.Context, d *daemon, message []byte) ([]byte, er
 }
 
 // maxInline is the size of the largest answer that is sent with cmdInline, in bytes.
-const inline = 64 << 10
+const maxInline = 64 << 10
 
 // answer sends a daemon's answer to the worker.
-func (c *asking) answer(ctx context.Context, client string, answer []byte) {
-	if len(answer) <= inline && c.s.PeerHas(session.FeatureAnswers) {
+func (c *workerSession) answer(ctx context.Context, client string, answer []byte) {
+	if len(answer) <= maxInline && c.s.PeerHas(session.FeatureAnswers) {
 		payload := append(append(make([]byte, 0, len(client)+1+len(answer)), client...), ' ')
 		if _, err := c.s.Request(ctx, cmdInline, append(payload, answer...)); err != nil {
 			c.undelivered(client, err)
@@ -215,11 +215,11 @@ func (c *asking) answer(ctx context.Context, client string, answer []byte) {
 }
 
 // fail logs why a request failed and reports that to the worker.
-func (c *asking) fail(ctx context.Context, client, daemon string, why error) {
+func (c *workerSession) fail(ctx context.Context, client, daemon string, why error) {
 	if ctx.Err() != nil {
 		return
 	}
-	text := sentence(why)
+	text := errorText(why)
 	c.m.refusals.Log(c.m.log, slog.LevelError,
 		fmt.Sprintf("Error in SendSync (parameters {'daemon_name': '%.64s'}): %s", logging.Quote(daemon), logging.Quote(text)),
 		slog.String("worker", c.s.Name()))
@@ -229,14 +229,14 @@ func (c *asking) fail(ctx context.Context, client, daemon string, why error) {
 }
 
 // undelivered logs that an answer couldn't be sent to the worker.
-func (c *asking) undelivered(client string, err error) {
+func (c *workerSession) undelivered(client string, err error) {
 	c.m.refusals.Log(c.m.log, slog.LevelError, "Error sending sendsync response to worker: "+logging.Quote(err.Error()),
 		slog.String("worker", c.s.Name()), slog.String("client", logging.Cut(client)))
 }
 
 // errorText formats an error as Wazuh sends it in this exchange: as plain text, not
 // JSON.
-func sentence(err error) string {
+func errorText(err error) string {
 	if text, ok := errors.AsType[session.PlainError](err); ok {
 		return string(text)
 	}

@@ -42,7 +42,7 @@ func recorded(t *testing.T) (list []*exchange) {
 func TestRecording_WorkerToOurMaster(t *testing.T) {
 	for _, x := range recorded(t) {
 		home := newHome(t)
-		daemonOf(t, home, "authd", func(_ context.Context, message string) string {
+		startDaemon(t, home, "authd", func(_ context.Context, message string) string {
 			if !strings.Contains(x.request, message) {
 				t.Errorf("the daemon got %s", message)
 			}

@@ -15,7 +15,7 @@ import (
 func TestAsk_Answered(t *testing.T) {
 	home := newHome(t)
 	for name := range daemons() {
-		daemonOf(t, home, name, echo)
+		startDaemon(t, home, name, echo)
 	}
 	m, _ := master(home)
 	w, _, _ := worker(t, m, "w1")
@@ -77,8 +77,8 @@ func TestAsk_Fails(t *testing.T) {
 // answer.
 func TestAsk_DaemonMisbehaves(t *testing.T) {
 	home := newHome(t)
-	daemonOf(t, home, "remoted", func(context.Context, string) string { return strings.Repeat("x", 100) })
-	daemonOf(t, home, "authd", func(context.Context, string) string { return strings.Repeat("x", 1<<21) }) // too large for the daemon's own server, which closes the connection
+	startDaemon(t, home, "remoted", func(context.Context, string) string { return strings.Repeat("x", 100) })
+	startDaemon(t, home, "authd", func(context.Context, string) string { return strings.Repeat("x", 1<<21) }) // too large for the daemon's own server, which closes the connection
 	m, _ := master(home, func(c *MasterConfig) { c.MessageBytes = 99 })
 	w, _, _ := worker(t, m, "w1")
 	for name, want := range map[string]string{
@@ -96,8 +96,8 @@ func TestAsk_DaemonMisbehaves(t *testing.T) {
 func TestMaster_HangingDaemon(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 9), make(chan struct{})
-	daemonOf(t, home, "authd", hang(got, may))
-	daemonOf(t, home, "remoted", echo)
+	startDaemon(t, home, "authd", hang(got, may))
+	startDaemon(t, home, "remoted", echo)
 	m, _ := master(home, func(c *MasterConfig) { c.Parallel, c.Waiting = 2, 3 })
 	w1, _, _ := worker(t, m, "w1")
 	w2, _, _ := worker(t, m, "w2")
@@ -140,7 +140,7 @@ func TestMaster_AnswerTime(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 9), make(chan struct{})
 	defer close(may)
-	daemonOf(t, home, "authd", hang(got, may))
+	startDaemon(t, home, "authd", hang(got, may))
 	m, _ := master(home, func(c *MasterConfig) { c.Parallel, c.AnswerTime = 1, 200*time.Millisecond })
 	w, _, _ := worker(t, m, "w1")
 	request := []byte(`{"daemon_name": "authd", "message": "x"}`)
@@ -164,10 +164,10 @@ func TestMaster_AnswerTime(t *testing.T) {
 }
 
 // An answer for a client that has stopped waiting is logged.
-func TestWorker_AskerGone(t *testing.T) {
+func TestWorker_ClientGone(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 1), make(chan struct{})
-	daemonOf(t, home, "authd", hang(got, may))
+	startDaemon(t, home, "authd", hang(got, may))
 	m, _ := master(home)
 	w, log, stop := worker(t, m, "w1")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -194,7 +194,7 @@ func TestWorker_MasterGone(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 1), make(chan struct{})
 	defer close(may)
-	daemonOf(t, home, "authd", hang(got, may))
+	startDaemon(t, home, "authd", hang(got, may))
 	m, _ := master(home)
 	w, _, stop := worker(t, m, "w1")
 	go func() {
@@ -214,9 +214,9 @@ func TestWorker_MasterGone(t *testing.T) {
 // controls.
 func peerMaster(t *testing.T, patience time.Duration, commands func(*pairtest.End)) (*Worker, *pairtest.End) {
 	t.Helper()
-	w := NewWorker(WorkerConfig{Patience: patience})
+	w := NewWorker(WorkerConfig{Timeout: patience})
 	m, _, _ := pairtest.Connect(t, "w1", true, commands, pairtest.Of(w.Offer))
-	ready(w)
+	awaitSession(w)
 	return w, m
 }
 

@@ -22,9 +22,9 @@ const maxName = 64
 
 // WorkerConfig configures a Worker. A zero field gets the default named in its comment.
 type WorkerConfig struct {
-	Patience time.Duration // timeout of a request; 2 min
-	Open     int           // limit on pending requests; 1024
-	Log      *slog.Logger
+	Timeout time.Duration // timeout of a request; 2 min
+	Open    int           // limit on pending requests; 1024
+	Log     *slog.Logger
 }
 
 // Worker sends the requests of local programs to the master's daemons.
@@ -33,10 +33,10 @@ type Worker struct {
 	log      *slog.Logger
 	refusals logging.Refusals
 
-	mu      sync.Mutex
-	session *session.Session // nil while no master is connected
-	open    map[string]chan answer
-	number  uint64 // last suffix used to make a client's name unique
+	mu         sync.Mutex
+	session    *session.Session // nil while no master is connected
+	open       map[string]chan answer
+	lastSuffix uint64 // last suffix used to make a client's name unique
 }
 
 // answer is the master's response to one request.
@@ -47,7 +47,7 @@ type answer struct {
 
 // NewWorker returns the worker's end of the exchange.
 func NewWorker(cfg WorkerConfig) *Worker {
-	cfg.Patience, cfg.Open = cmp.Or(cfg.Patience, 2*time.Minute), cmp.Or(cfg.Open, 1024)
+	cfg.Timeout, cfg.Open = cmp.Or(cfg.Timeout, 2*time.Minute), cmp.Or(cfg.Open, 1024)
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
@@ -57,9 +57,9 @@ func NewWorker(cfg WorkerConfig) *Worker {
 // Offer registers the worker's commands on a new session. The returned task makes that
 // session the current one until it ends.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	mux.Handle(cmdAnswer, w.answered)
-	mux.Handle(cmdError, w.failed)
-	mux.Handle(cmdInline, w.inline)
+	mux.Handle(cmdAnswer, w.handleAnswer)
+	mux.Handle(cmdError, w.handleError)
+	mux.Handle(cmdInline, w.handleInline)
 	mux.Offer(session.FeatureAnswers)
 	return func(ctx context.Context) {
 		w.mu.Lock()
@@ -91,11 +91,11 @@ func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte
 		return nil, err
 	}
 	defer w.leave(id, reply)
-	ctx, cancel := context.WithTimeoutCause(ctx, w.cfg.Patience, fault.New(fault.RequestTimeout, cmdAsk))
+	ctx, cancel := context.WithTimeoutCause(ctx, w.cfg.Timeout, fault.New(fault.RequestTimeout, cmdAsk))
 	defer cancel()
 	payload := append(append(make([]byte, 0, len(id)+1+len(request)), id...), ' ')
 	if _, err := s.Request(ctx, cmdAsk, append(payload, request...)); err != nil {
-		return nil, lost(err)
+		return nil, wrapClosed(err)
 	}
 	select {
 	case a := <-reply:
@@ -108,7 +108,7 @@ func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte
 }
 
 // wrapClosed turns the error of a closed session into fault.NotConnected.
-func lost(err error) error {
+func wrapClosed(err error) error {
 	if errors.Is(err, session.ErrClosed) {
 		return fault.Wrap(fault.NotConnected, nil, err)
 	}
@@ -126,8 +126,8 @@ func (w *Worker) enter(client string) (s *session.Session, id string, reply chan
 	case len(w.open) >= w.cfg.Open:
 		return nil, "", nil, fault.New(fault.Busy, nil)
 	}
-	for id = client; w.open[id] != nil; id = client + "." + strconv.FormatUint(w.number, 36) {
-		w.number++
+	for id = client; w.open[id] != nil; id = client + "." + strconv.FormatUint(w.lastSuffix, 36) {
+		w.lastSuffix++
 	}
 	ch := make(chan answer, 1)
 	w.open[id] = ch
@@ -143,7 +143,7 @@ func (w *Worker) leave(id string, reply chan answer) {
 }
 
 // deliver passes an answer to the waiting request and reports whether there was one.
-func (w *Worker) settle(client string, a answer) bool {
+func (w *Worker) deliver(client string, a answer) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	reply := w.open[client]
@@ -157,7 +157,7 @@ func (w *Worker) settle(client string, a answer) bool {
 
 // handleAnswer handles cmdAnswer, whose payload is "CLIENT STRING_ID". The master has
 // uploaded the answer as that string.
-func (w *Worker) answered(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+func (w *Worker) handleAnswer(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	client, id, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
 		return session.Reply{}, errors.New("client and string expected")
@@ -171,31 +171,31 @@ func (w *Worker) answered(_ context.Context, s *session.Session, payload []byte)
 	default:
 		a.err = fault.Wrap(fault.StringAbsent, nil, a.err)
 	}
-	if !w.settle(string(client), a) {
+	if !w.deliver(string(client), a) {
 		w.undelivered(string(client))
 	}
 	return session.OK(textForwarded), nil
 }
 
 // handleInline handles cmdInline, whose payload is "CLIENT ANSWER".
-func (w *Worker) inline(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (w *Worker) handleInline(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	client, data, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
 		return session.Reply{}, errors.New("client and answer expected")
 	}
-	if !w.settle(string(client), answer{data: bytes.Clone(data)}) {
+	if !w.deliver(string(client), answer{data: bytes.Clone(data)}) {
 		w.undelivered(string(client))
 	}
 	return session.OK(textForwarded), nil
 }
 
 // handleError handles cmdError, whose payload is "CLIENT TEXT".
-func (w *Worker) failed(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (w *Worker) handleError(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	client, text, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
 		return session.Reply{}, errors.New("client and text expected")
 	}
-	if !w.settle(string(client), answer{err: session.PlainError(text)}) {
+	if !w.deliver(string(client), answer{err: session.PlainError(text)}) {
 		w.undelivered(string(client))
 		return session.Reply{}, fmt.Errorf("no client %.64q", client)
 	}

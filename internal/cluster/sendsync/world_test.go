@@ -29,7 +29,7 @@ func newHome(t *testing.T) string {
 }
 
 // startDaemon serves the named daemon's socket with answer until the test ends.
-func daemonOf(t *testing.T, home, name string, answer func(ctx context.Context, message string) string) {
+func startDaemon(t *testing.T, home, name string, answer func(ctx context.Context, message string) string) {
 	t.Helper()
 	path := filepath.Join(home, daemons()[name])
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -93,12 +93,12 @@ func worker(t *testing.T, m *Master, name string, change ...func(*WorkerConfig))
 	}
 	w = NewWorker(cfg)
 	_, _, stop = pairtest.Connect(t, name, true, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
-	ready(w)
+	awaitSession(w)
 	return w, log, stop
 }
 
 // awaitSession waits until the worker has a current session.
-func ready(w *Worker) {
+func awaitSession(w *Worker) {
 	for {
 		w.mu.Lock()
 		s := w.session

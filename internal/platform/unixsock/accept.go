@@ -19,7 +19,7 @@ func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.Un
 		nc, err := l.AcceptUnix()
 		switch {
 		case err == nil:
-		case passing(err):
+		case isTemporary(err):
 			// Back off until descriptors or memory are free again.
 			if pause == 0 {
 				log.Warn("Could not accept a connection.", "socket", l.Path(), "err", err)
@@ -40,7 +40,7 @@ func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.Un
 	}
 }
 
-func passing(err error) bool {
+func isTemporary(err error) bool {
 	for _, e := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.ECONNABORTED} {
 		if errors.Is(err, e) {
 			return true

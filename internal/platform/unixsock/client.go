@@ -27,10 +27,10 @@ type Client struct {
 	conn   *net.UnixConn
 	limits Limits
 
-	turn    chan struct{} // holds a token while no call is running
-	r       *reader
-	out     *sender
-	limited bool // a read deadline is set
+	turn        chan struct{} // holds a token while no call is running
+	r           *reader
+	out         *sender
+	hasDeadline bool // a read deadline is set
 
 	closing sync.Once
 	closed  chan struct{}
@@ -97,8 +97,8 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 		return nil, ErrClosed
 	default:
 	}
-	if c.limited {
-		c.limited = false
+	if c.hasDeadline {
+		c.hasDeadline = false
 		if err := c.conn.SetReadDeadline(time.Time{}); err != nil {
 			return nil, err
 		}
@@ -114,8 +114,8 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 		return nil, &UnsentError{Err: err}
 	}
 	reply, err := c.r.next(func() {
-		c.limited = true
-		_ = c.conn.SetReadDeadline(after(c.limits.Read)) // if this fails, so does the next read
+		c.hasDeadline = true
+		_ = c.conn.SetReadDeadline(deadlineAfter(c.limits.Read)) // if this fails, so does the next read
 	})
 	switch {
 	case err == nil:

@@ -86,7 +86,7 @@ func TestListener_CloseLeavesASuccessorsSocket(t *testing.T) {
 	}
 }
 
-func TestDial_NobodyThere(t *testing.T) {
+func TestDial_NoSocket(t *testing.T) {
 	_, err := Dial(t.Context(), filepath.Join(shortdir.New(t), "s"), LengthPrefix(), Limits{})
 	if !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v", err)
@@ -132,7 +132,7 @@ func TestClient_LongMessages(t *testing.T) {
 	}
 }
 
-func TestClient_KnowsThatNothingArrived(t *testing.T) {
+func TestClient_UnsentAfterClose(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "s")
 	ln, err := Listen(path, 0o600, -1, -1)
 	if err != nil {

@@ -11,16 +11,16 @@ import (
 // Conn is the server's end of a client connection. Only a Handler may call its methods,
 // while it handles a request from that client.
 type Conn struct {
-	net     *net.UnixConn
-	number  uint64
-	leaving bool // set by Hangup; read after the handler returns
+	net    *net.UnixConn
+	number uint64
+	hangup bool // set by Hangup; read after the handler returns
 
 	gone chan struct{} // closed when the server has removed the connection
 	peer func() (Credentials, error)
 
-	mu       sync.Mutex
-	stopping bool // no further message will be read
-	limited  bool // a read deadline is set
+	mu          sync.Mutex
+	stopping    bool // no further message will be read
+	hasDeadline bool // a read deadline is set
 }
 
 func newConn(nc *net.UnixConn, number uint64) *Conn {
@@ -42,7 +42,7 @@ func ConnOf(ctx context.Context) *Conn {
 func (c *Conn) Number() uint64 { return c.number }
 
 // Hangup closes the connection after the reply to the current request has been sent.
-func (c *Conn) Hangup() { c.leaving = true }
+func (c *Conn) Hangup() { c.hangup = true }
 
 // Credentials identify the process at the other end of a socket, as the kernel recorded
 // it when the connection was made.
@@ -81,11 +81,11 @@ func (c *Conn) readWithin(d time.Duration) error {
 	if c.stopping {
 		return ErrClosed
 	}
-	if d == 0 && !c.limited {
+	if d == 0 && !c.hasDeadline {
 		return nil
 	}
-	c.limited = d != 0
-	return c.net.SetReadDeadline(after(d))
+	c.hasDeadline = d != 0
+	return c.net.SetReadDeadline(deadlineAfter(d))
 }
 
 // stop interrupts reading. The reply to a running request is still sent.
@@ -96,7 +96,7 @@ func (c *Conn) stop() {
 	_ = c.net.SetReadDeadline(time.Unix(1, 0)) // fails only on a closed connection
 }
 
-func after(d time.Duration) time.Time {
+func deadlineAfter(d time.Duration) time.Time {
 	if d == 0 {
 		return time.Time{}
 	}

@@ -21,7 +21,7 @@ const maxPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
 // probeTimeout limits the dial that checks whether a process serves an existing socket
 // file.
-const answerTime = time.Second
+const probeTimeout = time.Second
 
 // Named is a socket with a name in the file system. Other processes can delete or
 // replace that file.
@@ -58,7 +58,7 @@ func (f *socketFile) Check() error {
 	if f.released || f.isOurs() {
 		return nil
 	}
-	if err := makeWay(f.path, f.network); err != nil {
+	if err := checkFree(f.path, f.network); err != nil {
 		return err
 	}
 	return ErrVanished
@@ -100,13 +100,13 @@ func bind[S io.Closer](f *socketFile, listen func(network string, at *net.UnixAd
 	case len(f.path) > maxPath:
 		return none, fmt.Errorf("%w: %d bytes, limit %d", ErrPathTooLong, len(f.path), maxPath)
 	}
-	birth := filepath.Join(filepath.Dir(f.path), ".s"+rand.Text()[:8])
-	birth = birth[:min(len(birth), maxPath)]
-	socket, err := listen(f.network, &net.UnixAddr{Name: birth, Net: f.network})
+	tmp := filepath.Join(filepath.Dir(f.path), ".s"+rand.Text()[:8])
+	tmp = tmp[:min(len(tmp), maxPath)]
+	socket, err := listen(f.network, &net.UnixAddr{Name: tmp, Net: f.network})
 	if err != nil {
 		return none, bindError(err, f.path)
 	}
-	id, err := settle(birth, f.path, f.mode, f.uid, f.gid)
+	id, err := install(tmp, f.path, f.mode, f.uid, f.gid)
 	if err != nil {
 		socket.Close()
 		return none, err
@@ -127,24 +127,24 @@ func bindError(err error, path string) error {
 
 // install sets the mode and owner of the socket file tmp and renames it to path. If
 // that fails, it removes tmp.
-func settle(birth, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, err error) {
+func install(tmp, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, err error) {
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, removeIfThere(birth))
+			err = errors.Join(err, removeIfThere(tmp))
 		}
 	}()
-	if err := os.Chmod(birth, mode); err != nil {
+	if err := os.Chmod(tmp, mode); err != nil {
 		return nil, err
 	}
 	if uid >= 0 || gid >= 0 {
-		if err := os.Lchown(birth, uid, gid); err != nil {
+		if err := os.Lchown(tmp, uid, gid); err != nil {
 			return nil, err
 		}
 	}
-	if id, err = os.Lstat(birth); err != nil {
+	if id, err = os.Lstat(tmp); err != nil {
 		return nil, err
 	}
-	return id, os.Rename(birth, path)
+	return id, os.Rename(tmp, path)
 }
 
 // CheckPath returns the error that listening at path would give because the path is too
@@ -153,12 +153,12 @@ func CheckPath(path, network string) error {
 	if len(path) > maxPath {
 		return fmt.Errorf("%w: %d bytes, limit %d", ErrPathTooLong, len(path), maxPath)
 	}
-	return makeWay(path, network)
+	return checkFree(path, network)
 }
 
 // checkFree returns nil if path doesn't exist or is a socket on which no process
 // listens.
-func makeWay(path, network string) error {
+func checkFree(path, network string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -169,7 +169,7 @@ func makeWay(path, network string) error {
 	if info.Mode().Type() != fs.ModeSocket {
 		return ErrNotSocket
 	}
-	conn, err := net.DialTimeout(network, path, answerTime)
+	conn, err := net.DialTimeout(network, path, probeTimeout)
 	if err == nil {
 		conn.Close()
 		return ErrInUse

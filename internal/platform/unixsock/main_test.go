@@ -19,13 +19,13 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // testServer is a running Server that stops when its test ends.
-type running struct {
+type testServer struct {
 	*Server
 	path string
 	stop func() error
 }
 
-func start(t testing.TB, limits Limits, handler Handler) *running {
+func start(t testing.TB, limits Limits, handler Handler) *testServer {
 	t.Helper()
 	path := filepath.Join(shortdir.New(t), "s")
 	ln, err := Listen(path, 0o660, -1, -1)
@@ -35,7 +35,7 @@ func start(t testing.TB, limits Limits, handler Handler) *running {
 	return serve(t, path, ln, NewServer(LengthPrefix(), limits, nil), handler)
 }
 
-func serve(t testing.TB, path string, ln *Listener, s *Server, handler Handler) *running {
+func serve(t testing.TB, path string, ln *Listener, s *Server, handler Handler) *testServer {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -55,14 +55,14 @@ func serve(t testing.TB, path string, ln *Listener, s *Server, handler Handler) 
 			t.Error(err)
 		}
 	})
-	return &running{Server: s, path: path, stop: stop}
+	return &testServer{Server: s, path: path, stop: stop}
 }
 
 func echo(_ context.Context, _ *Conn, request []byte) []byte {
 	return append([]byte("re: "), request...)
 }
 
-func (r *running) dial(t testing.TB) *Client {
+func (r *testServer) dial(t testing.TB) *Client {
 	t.Helper()
 	c, err := Dial(t.Context(), r.path, LengthPrefix(), Limits{Message: 1 << 20, Reply: 1 << 20})
 	if err != nil {
@@ -72,7 +72,7 @@ func (r *running) dial(t testing.TB) *Client {
 	return c
 }
 
-func (r *running) check(t testing.TB, c *Client) {
+func (r *testServer) check(t testing.TB, c *Client) {
 	t.Helper()
 	reply, err := c.Call(t.Context(), []byte("hello"))
 	if err != nil || string(reply) != "re: hello" {
@@ -81,7 +81,7 @@ func (r *running) check(t testing.TB, c *Client) {
 }
 
 // raw opens a plain connection, on which a test can send arbitrary bytes.
-func (r *running) raw(t testing.TB) *net.UnixConn {
+func (r *testServer) raw(t testing.TB) *net.UnixConn {
 	t.Helper()
 	c, err := net.Dial("unix", r.path)
 	if err != nil {
@@ -96,7 +96,7 @@ func frame(body string) []byte {
 }
 
 // awaitClosed waits until the server has closed c.
-func gone(t testing.TB, c net.Conn) {
+func awaitClosed(t testing.TB, c net.Conn) {
 	t.Helper()
 	_ = c.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {

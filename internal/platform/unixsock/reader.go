@@ -31,14 +31,14 @@ func (r *reader) pending() bool { return r.end > r.start }
 // one, ErrTooLong, or the stream's own error.
 func (r *reader) next(began func()) ([]byte, error) {
 	r.shrink()
-	told := false
+	notified := false
 	for {
 		message, size, err := r.take()
 		if message != nil || err != nil {
 			return message, err
 		}
-		if r.pending() && !told {
-			told = true
+		if r.pending() && !notified {
+			notified = true
 			began()
 		}
 		if err := r.fill(size); err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing/iotest"
 )
 
-func TestReader_BufferFollowsWhatCame(t *testing.T) {
+func TestReader_BufferGrowsWithData(t *testing.T) {
 	// The header announces 1 MiB, but only 3,000 bytes follow.
 	stream := append(binary.LittleEndian.AppendUint32(nil, 1<<20), make([]byte, 3000)...)
 	r := &reader{src: bytes.NewReader(stream), framing: LengthPrefix(), limit: 1 << 20, keep: 8 << 10}
@@ -59,7 +59,7 @@ func FuzzReader(f *testing.F) {
 			if len(r.buf) > 2*limit+firstBuffer {
 				t.Fatalf("a buffer of %d bytes", len(r.buf))
 			}
-			want, then, wantErr := plain(rest, limit)
+			want, then, wantErr := splitMessage(rest, limit)
 			if !errors.Is(err, wantErr) || !bytes.Equal(got, want) {
 				t.Fatalf("got %q, %v; want %q, %v", got, err, want, wantErr)
 			}
@@ -73,7 +73,7 @@ func FuzzReader(f *testing.F) {
 
 // splitMessage is the reference for reader: it splits the first message off a complete
 // buffer.
-func plain(b []byte, limit uint32) (message, rest []byte, err error) {
+func splitMessage(b []byte, limit uint32) (message, rest []byte, err error) {
 	if len(b) == 0 {
 		return nil, nil, io.EOF
 	}

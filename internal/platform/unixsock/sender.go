@@ -11,7 +11,7 @@ import (
 
 // maxCopied is the size up to which a message is copied after its header, so that one
 // plain write sends both.
-const joined = 4 << 10
+const maxCopied = 4 << 10
 
 // sender writes messages to a connection, one at a time. It first tries a non-blocking
 // write, which nearly always succeeds and avoids the cost of setting a deadline.
@@ -19,7 +19,7 @@ type sender struct {
 	conn    *net.UnixConn
 	raw     syscall.RawConn
 	framing Framing
-	limit   time.Duration // timeout for sending a message
+	timeout time.Duration // timeout for sending a message
 
 	buf     []byte
 	data    []byte // the data for attempt to write
@@ -33,7 +33,7 @@ func newSender(conn *net.UnixConn, framing Framing, limit time.Duration) (*sende
 	if err != nil {
 		return nil, fmt.Errorf("use a socket: %w", err)
 	}
-	s := &sender{conn: conn, raw: raw, framing: framing, limit: limit}
+	s := &sender{conn: conn, raw: raw, framing: framing, timeout: limit}
 	s.attempt = func(fd uintptr) bool {
 		s.sent, s.failed = writeSome(int(fd), s.data)
 		return true // never block here; writeBlocking waits with a deadline
@@ -46,26 +46,26 @@ func (s *sender) send(message []byte) error {
 	switch {
 	case s.framing.Append == nil:
 		return s.sendPiece(message)
-	case len(message) <= joined:
+	case len(message) <= maxCopied:
 		s.buf = append(s.framing.Append(s.buf[:0], len(message)), message...)
 		return s.sendPiece(s.buf)
 	}
 	s.buf = s.framing.Append(s.buf[:0], len(message))
-	return s.wait(net.Buffers{s.buf, message})
+	return s.writeBlocking(net.Buffers{s.buf, message})
 }
 
 // sendPiece writes a contiguous buffer, and blocks only if the socket is full.
 func (s *sender) sendPiece(data []byte) error {
-	rest, err := s.atOnce(data)
+	rest, err := s.tryWrite(data)
 	if len(rest) == 0 || err != nil {
 		return err
 	}
-	return s.wait(net.Buffers{rest})
+	return s.writeBlocking(net.Buffers{rest})
 }
 
 // writeBlocking writes parts within the write timeout.
-func (s *sender) wait(parts net.Buffers) error {
-	if err := s.conn.SetWriteDeadline(after(s.limit)); err != nil {
+func (s *sender) writeBlocking(parts net.Buffers) error {
+	if err := s.conn.SetWriteDeadline(deadlineAfter(s.timeout)); err != nil {
 		return err
 	}
 	if _, err := parts.WriteTo(s.conn); err != nil {
@@ -75,7 +75,7 @@ func (s *sender) wait(parts net.Buffers) error {
 }
 
 // tryWrite writes as much as it can without blocking and returns the rest.
-func (s *sender) atOnce(data []byte) (rest []byte, err error) {
+func (s *sender) tryWrite(data []byte) (rest []byte, err error) {
 	s.data = data
 	if err := s.raw.Write(s.attempt); err != nil {
 		return nil, err

@@ -135,7 +135,7 @@ func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 		s.count(c, err)
 		return
 	}
-	for !c.leaving {
+	for !c.hangup {
 		request, err := s.receive(c, r)
 		if err != nil {
 			s.count(c, err)

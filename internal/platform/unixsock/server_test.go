@@ -78,7 +78,7 @@ func TestServer_ClosesHostileConnections(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			gone(t, bad)
+			awaitClosed(t, bad)
 			s.check(t, s.dial(t)) // other clients are unaffected
 			if err := s.stop(); err != nil {
 				t.Fatal(err)
@@ -163,7 +163,7 @@ func TestServer_ManyConnections(t *testing.T) {
 }
 
 // The server logs a warning each time it reaches the connection limit.
-func TestServer_FullIsToldAgain(t *testing.T) {
+func TestServer_LogsLimitEachTime(t *testing.T) {
 	var lines strings.Builder // written by the accept loop; read only after the server has stopped
 	path := filepath.Join(shortdir.New(t), "s")
 	ln, err := Listen(path, 0o660, -1, -1)
@@ -181,7 +181,7 @@ func TestServer_FullIsToldAgain(t *testing.T) {
 	for range 2 {
 		a, b := s.raw(t), s.raw(t)
 		await(2)
-		gone(t, s.raw(t))
+		awaitClosed(t, s.raw(t))
 		a.Close()
 		b.Close()
 		await(0)
@@ -225,7 +225,7 @@ func TestServer_NilReplySendsNothing(t *testing.T) {
 	}
 }
 
-func TestServer_HeadersThatAreTheHandlers(t *testing.T) {
+func TestServer_HandlerOwnsHeaders(t *testing.T) {
 	// The header has two bytes: a tag that the reply repeats, and the length.
 	framing := Framing{Header: 2, Size: func(h []byte) uint64 { return uint64(h[1]) }}
 	s := start(t, Limits{}, nil)
@@ -276,7 +276,7 @@ func TestServe_StopLetsRequestsEnd(t *testing.T) {
 	<-entered
 	stopped := make(chan error, 1)
 	go func() { stopped <- s.stop() }()
-	gone(t, idle)
+	awaitClosed(t, idle)
 	close(leave)
 	if err := <-answered; err != nil {
 		t.Errorf("the request under way: %v", err)
@@ -289,7 +289,7 @@ func TestServe_StopLetsRequestsEnd(t *testing.T) {
 	}
 }
 
-func TestServe_StopCutsOffWhatTakesTooLong(t *testing.T) {
+func TestServe_StopAbortsAfterGrace(t *testing.T) {
 	entered := make(chan struct{})
 	s := start(t, Limits{Grace: 10 * time.Millisecond}, func(ctx context.Context, _ *Conn, _ []byte) []byte {
 		close(entered)

@@ -9,7 +9,7 @@ import (
 
 // connTable holds the open connections. A connection is idle while it waits for its
 // peer, and may then be evicted for a new one.
-type room struct {
+type connTable struct {
 	admit.Conns[*conn]
 	limit    int
 	entering sync.Mutex // keeps another listener from taking the place that enter has freed
@@ -18,7 +18,7 @@ type room struct {
 
 // enter adds c as an idle connection. At the limit it evicts the connection that has been
 // idle longest; ok is false if none is idle.
-func (r *room) enter(c *conn) (evicted, ok bool) {
+func (r *connTable) enter(c *conn) (evicted, ok bool) {
 	r.entering.Lock()
 	defer r.entering.Unlock()
 	if r.Add(c, r.limit) {
@@ -27,36 +27,36 @@ func (r *room) enter(c *conn) (evicted, ok bool) {
 	idlest, evicted := r.Evict(nil)
 	if evicted {
 		r.Remove(idlest)
-		idlest.cut()
+		idlest.interrupt()
 	}
 	return evicted, r.Add(c, r.limit)
 }
 
-// heard restarts the idle time of c, because data has arrived or because the server waits
+// markIdle restarts the idle time of c, because data has arrived or because the server waits
 // for the peer again. During shutdown it interrupts c.
-func (r *room) heard(c *conn) {
+func (r *connTable) markIdle(c *conn) {
 	r.MarkIdle(c)
 	if r.stopping.Load() {
-		c.cut()
+		c.interrupt()
 	}
 }
 
-// busy protects c from eviction while the server works on its request. It returns false
+// markBusy protects c from eviction while the server works on its request. It returns false
 // if c has been evicted or the server is shutting down.
-func (r *room) busy(c *conn) bool { return !r.stopping.Load() && r.MarkBusy(c) }
+func (r *connTable) markBusy(c *conn) bool { return !r.stopping.Load() && r.MarkBusy(c) }
 
 // stop interrupts the idle connections, and the busy ones when they become idle. It is
 // called after the last enter.
-func (r *room) stop() {
+func (r *connTable) stop() {
 	r.stopping.Store(true)
 	for c, ok := r.Evict(nil); ok; c, ok = r.Evict(nil) {
-		c.cut()
+		c.interrupt()
 	}
 }
 
-// cut interrupts all connections.
-func (r *room) cut() {
+// interruptAll interrupts all connections.
+func (r *connTable) interruptAll() {
 	for _, c := range r.All() {
-		c.cut()
+		c.interrupt()
 	}
 }

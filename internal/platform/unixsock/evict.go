@@ -7,12 +7,12 @@ import (
 
 // evictTimeout is how long makeRoom waits for an evicted connection to close. Closing
 // takes longer only if a request has just arrived and is being answered.
-const leaveTime = 100 * time.Millisecond
+const evictTimeout = 100 * time.Millisecond
 
 // makeRoom closes the connection that has been idle longest, so that idle connections
 // can't shut out new clients. It reports whether that freed a place.
 func (s *Server) makeRoom(socket string) bool {
-	c := s.evictSilent(time.Now())
+	c := s.evictIdle(time.Now())
 	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", s.limits.Connections)}
 	if c == nil {
 		s.stats.refused.Add(1)
@@ -22,7 +22,7 @@ func (s *Server) makeRoom(socket string) bool {
 	s.stats.evicted.Add(1)
 	s.full.Fail(s.log, slog.LevelWarn, "Too many connections, closing silent ones for new ones.", about...)
 	c.stop()
-	late := time.NewTimer(leaveTime)
+	late := time.NewTimer(evictTimeout)
 	defer late.Stop()
 	select {
 	case <-c.gone:
@@ -35,7 +35,7 @@ func (s *Server) makeRoom(socket string) bool {
 
 // evictIdle picks the connection that has been idle longest, at least for
 // Limits.Silent. It returns nil if there is none.
-func (s *Server) evictSilent(now time.Time) *Conn {
+func (s *Server) evictIdle(now time.Time) *Conn {
 	c, _ := s.conns.Evict(func(_ *Conn, since time.Time) bool { return now.Sub(since) >= s.limits.Silent })
 	return c
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // awaitSilent waits until the server has exactly want idle connections.
-func (r *running) awaitSilent(t *testing.T, want int) {
+func (r *testServer) awaitSilent(t *testing.T, want int) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -35,7 +35,7 @@ func (r *running) awaitSilent(t *testing.T, want int) {
 
 // dialAccepted connects and exchanges one message, to be sure that the server has
 // accepted the connection.
-func (r *running) taken(t *testing.T) *net.UnixConn {
+func (r *testServer) dialAccepted(t *testing.T) *net.UnixConn {
 	t.Helper()
 	c := r.raw(t)
 	_ = c.SetDeadline(time.Now().Add(20 * time.Second))
@@ -48,12 +48,12 @@ func (r *running) taken(t *testing.T) *net.UnixConn {
 	return c
 }
 
-func TestServer_SilentOnesMakeRoom(t *testing.T) {
+func TestServer_EvictsIdleConnections(t *testing.T) {
 	const limit, comers = 8, 40
 	s := start(t, Limits{Connections: limit, Silent: time.Nanosecond}, echo)
 	var held []*net.UnixConn
 	for i := range limit + comers {
-		held = append(held, s.taken(t))
+		held = append(held, s.dialAccepted(t))
 		s.awaitSilent(t, min(i+1, limit))
 		if open := s.Stats().Open; open > limit {
 			t.Fatalf("%d connections are open, limit %d", open, limit)
@@ -61,35 +61,35 @@ func TestServer_SilentOnesMakeRoom(t *testing.T) {
 	}
 	// The oldest connections were evicted.
 	for _, c := range held[:comers] {
-		gone(t, c)
+		awaitClosed(t, c)
 	}
 	if got := s.Stats(); got.Evicted != comers || got.Refused != 0 || got.Open != limit {
 		t.Errorf("%+v", got)
 	}
 }
 
-func TestServer_WhoHasJustSpokenStays(t *testing.T) {
+func TestServer_RecentlyActiveIsNotEvicted(t *testing.T) {
 	s := start(t, Limits{Connections: 2}, echo)
 	a, b := s.dial(t), s.dial(t)
 	s.check(t, a)
 	s.check(t, b)
 	s.awaitSilent(t, 2)
-	gone(t, s.raw(t))
+	awaitClosed(t, s.raw(t))
 	s.check(t, a)
 	s.check(t, b)
 	s.awaitSilent(t, 2)
 	// A connection can be evicted only after it has been idle for Limits.Silent, which
 	// is 10 s.
 	now := time.Now()
-	if c := s.evictSilent(now.Add(9 * time.Second)); c != nil {
+	if c := s.evictIdle(now.Add(9 * time.Second)); c != nil {
 		t.Errorf("connection %d may be closed too soon", c.Number())
 	}
-	if c := s.evictSilent(now.Add(10 * time.Second)); c == nil || c.Number() != 1 {
+	if c := s.evictIdle(now.Add(10 * time.Second)); c == nil || c.Number() != 1 {
 		t.Errorf("connection %+v is the one silent longest", c)
 	}
 }
 
-func TestServer_WhoIsServedStays(t *testing.T) {
+func TestServer_BusyIsNotEvicted(t *testing.T) {
 	entered, leave := make(chan struct{}), make(chan struct{})
 	s := start(t, Limits{Connections: 2, Silent: time.Nanosecond}, func(_ context.Context, _ *Conn, request []byte) []byte {
 		if string(request) == "long" {
@@ -111,7 +111,7 @@ func TestServer_WhoIsServedStays(t *testing.T) {
 	}
 	s.awaitOpen(t, 2)
 	s.awaitSilent(t, 0)
-	gone(t, s.raw(t))
+	awaitClosed(t, s.raw(t))
 	close(leave)
 	if err := <-answered; err != nil {
 		t.Error(err)
@@ -129,7 +129,7 @@ func TestServer_WhoIsServedStays(t *testing.T) {
 }
 
 // awaitOpen waits until the server has exactly want open connections.
-func (r *running) awaitOpen(t *testing.T, want int64) {
+func (r *testServer) awaitOpen(t *testing.T, want int64) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -145,12 +145,12 @@ func (r *running) awaitOpen(t *testing.T, want int64) {
 
 // After an eviction, the client's next call returns an UnsentError, so the request can
 // be retried.
-func TestClient_KnowsThatItMadeRoom(t *testing.T) {
+func TestClient_UnsentAfterEviction(t *testing.T) {
 	s := start(t, Limits{Connections: 1, Silent: time.Nanosecond}, echo)
 	c := s.dial(t)
 	s.check(t, c)
 	s.awaitSilent(t, 1)
-	s.taken(t)
+	s.dialAccepted(t)
 	_, err := c.Call(t.Context(), []byte("x"))
 	if _, ok := errors.AsType[*UnsentError](err); !ok || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("got %v", err)
