@@ -85,7 +85,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	cfg.Timeout = orTime(cfg.Timeout, DefaultTimeout)
 	c := &Client{cfg: cfg}
 	if c.host, c.port = splitAddress(cfg.Address); c.host == "" {
-		return nil, fmt.Errorf("enrol: %q is no address of a server", cfg.Address)
+		return nil, fmt.Errorf("enrol: %q is not a server address", cfg.Address)
 	}
 	c.tls = &tls.Config{
 		ServerName: c.host,
@@ -243,5 +243,5 @@ func readReply(r io.Reader) ([]byte, error) {
 			return nil, fmt.Errorf("wait for the answer: %w", err)
 		}
 	}
-	return nil, errors.New("the server says too much")
+	return nil, errors.New("the server's reply is too long")
 }

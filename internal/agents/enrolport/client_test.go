@@ -77,7 +77,7 @@ func TestEnrol_Servers(t *testing.T) {
 		{ClientConfig{Address: "ip6-unknown.invalid:" + port, Request: web01}, "enrol at ip6-unknown.invalid"},
 		{ClientConfig{Address: p.address(), CA: "absent", Request: web01}, "authority of the server"},
 		{ClientConfig{Address: p.address(), Certificate: "absent", Request: web01}, "read certificate"},
-		{ClientConfig{Request: web01}, "is no address"},
+		{ClientConfig{Request: web01}, "is not a server address"},
 		{ClientConfig{Address: p.address(), Request: enrolment.Request{Name: "web 01"}}, "Invalid agent name"},
 	} {
 		_, err := Enrol(t.Context(), tt.cfg)
@@ -153,7 +153,7 @@ func TestReadReply(t *testing.T) {
 		{[]string{"hello"}, "", ErrNoAnswer.Error()},
 		{nil, "", ErrNoAnswer.Error()},
 		{[]string{key[:20]}, "", ErrNoAnswer.Error()},
-		{slices.Repeat([]string{"ERROR: " + strings.Repeat("x", 16000)}, 10), "", "says too much"},
+		{slices.Repeat([]string{"ERROR: " + strings.Repeat("x", 16000)}, 10), "", "reply is too long"},
 	} {
 		p := &pieces{end: io.EOF}
 		for _, r := range tt.records {

@@ -127,7 +127,7 @@ func (c Config) endpoints() ([]endpoint, error) {
 	for _, text := range c.Addresses {
 		a, err := netip.ParseAddr(text)
 		if err != nil {
-			return nil, fmt.Errorf("listen for agents that enrol: %q is no address", text)
+			return nil, fmt.Errorf("enrolment port: %q is not an IP address", text)
 		}
 		network := "tcp4"
 		if a.Is6() {

@@ -31,7 +31,7 @@ const (
 
 // errInterrupted is returned when the server has evicted a connection or is shutting
 // down.
-var errInterrupted = errors.New("the connection was closed for another or for the end")
+var errInterrupted = errors.New("the connection was evicted or the server is stopping")
 
 // conn is an accepted connection.
 type conn struct {

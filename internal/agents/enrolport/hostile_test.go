@@ -124,7 +124,7 @@ func TestServer_Garbage(t *testing.T) {
 	if s := p.Stats(); s.NoTLS != times || s.Keys != 1 {
 		t.Errorf("%+v", s)
 	}
-	if n := strings.Count(book.String(), "came to no handshake"); n != 1 {
+	if n := strings.Count(book.String(), "TLS handshake failed"); n != 1 {
 		t.Errorf("%d lines about garbage", n)
 	}
 }
@@ -220,7 +220,7 @@ func TestServer_ResetBeforeKeyIsLost(t *testing.T) {
 // must not count as delivered.
 func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("only Linux tells what has been acknowledged")
+		t.Skip("only Linux reports unacknowledged bytes")
 	}
 	p := open(t)
 	inside, release := p.registrar.hold(t)
@@ -326,7 +326,7 @@ func TestServer_RegistrarThatPanics(t *testing.T) {
 	if got := p.ask(t, "OSSEC A:'web-01'\n"); got[0] != accepted("web-01", "any") {
 		t.Errorf("%q", got)
 	}
-	if !strings.Contains(book.String(), "broke off. err=\"a mistake\" stack=") {
+	if !strings.Contains(book.String(), "an enrolment connection. err=\"a mistake\" stack=") {
 		t.Error(book.String())
 	}
 }

@@ -191,10 +191,10 @@ func (d *fakeRegistrar) wait(t testing.TB, want string) {
 	select {
 	case got := <-d.events:
 		if got != want {
-			t.Errorf("the registrar heard %q, want %q", got, want)
+			t.Errorf("the registrar got %q, want %q", got, want)
 		}
 	case <-time.After(time.Minute):
-		t.Fatalf("the registrar did not hear %q", want)
+		t.Fatalf("the registrar didn't get %q", want)
 	}
 }
 

@@ -63,7 +63,7 @@ func TestRates(t *testing.T) {
 		}
 	}
 	if !newRates(-1, 0).allow(address("::1"), now) {
-		t.Error("no bound is one")
+		t.Error("a negative rate refused a connection")
 	}
 }
 
@@ -80,10 +80,10 @@ func TestRates_AreBounded(t *testing.T) {
 		t.Errorf("%d, %d", len(r.known), r.recent.Len())
 	}
 	if !r.allow(first, now) {
-		t.Error("the one that has not come for longest is not forgotten")
+		t.Error("the least recently seen address is still tracked")
 	}
 	if r.allow(a.Prev(), now) {
-		t.Error("the last one is forgotten")
+		t.Error("the most recent address was dropped")
 	}
 }
 

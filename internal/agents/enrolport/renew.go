@@ -138,10 +138,10 @@ func sameFiles(a, b []fs.FileInfo) bool {
 func (r *reporter) renewed(n *watchedFiles, info certificate.Info) {
 	r.recovered(n)
 	if n.name == "password" {
-		r.log.Info("The password for enrolment was read anew; it counts from the next connection on.")
+		r.log.Info("Reloaded the enrolment password; it applies to new connections.")
 		return
 	}
-	r.log.Info("The certificate of the enrolment port was read anew; the next connection gets it.", slog.String("fingerprint", info.Fingerprint))
+	r.log.Info("Reloaded the certificate of the enrolment port; it applies to new connections.", slog.String("fingerprint", info.Fingerprint))
 }
 
 func (r *reporter) recovered(n *watchedFiles) {
@@ -150,9 +150,9 @@ func (r *reporter) recovered(n *watchedFiles) {
 
 func (r *reporter) notRenewed(n *watchedFiles, err error) {
 	if n.name == "password" && errors.Is(err, fs.ErrNotExist) {
-		n.failing.Fail(r.log, slog.LevelWarn, "The file of the password for enrolment is gone; the password before stays in use until the next start, which makes another.",
+		n.failing.Fail(r.log, slog.LevelWarn, "The enrolment password file is missing; the old password stays in use, and the next start generates a new one.",
 			slog.String("file", PasswordPath))
 		return
 	}
-	n.failing.Fail(r.log, slog.LevelError, "The new "+n.name+" of the enrolment port cannot be used; the one before stays in use.", slog.Any("err", err))
+	n.failing.Fail(r.log, slog.LevelError, "The new "+n.name+" of the enrolment port cannot be used; the previous one stays in use.", slog.Any("err", err))
 }

@@ -57,11 +57,11 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 		}
 		p.reloadChanged()
 		if p.Stats().Certificate != before {
-			t.Error("it is read while it is being changed")
+			t.Error("the certificate was loaded before its files were stable")
 		}
 		if name == certificate.DefaultCertificate {
 			p.reloadChanged()
-			if !strings.Contains(book.String(), "The new certificate of the enrolment port cannot be used; the one before stays in use.") {
+			if !strings.Contains(book.String(), "The new certificate of the enrolment port cannot be used; the previous one stays in use.") {
 				t.Error(book.String())
 			}
 		}
@@ -147,7 +147,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 	select {
 	case <-looked:
 	case <-time.After(5 * time.Second):
-		t.Error("the look waits for a pipe")
+		t.Error("the reload blocks on a FIFO")
 		for _, name := range []string{certificate.DefaultKey, PasswordPath} {
 			pipe := filepath.Join(p.home, name)
 			end, err := os.OpenFile(pipe, os.O_RDWR, 0)
@@ -160,7 +160,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 	}
 	for _, name := range []string{certificate.DefaultKey, PasswordPath} {
 		if want := name + ": no regular file"; !strings.Contains(book.String(), want) {
-			t.Errorf("nobody hears %q: %s", want, book.String())
+			t.Errorf("the log lacks %q: %s", want, book.String())
 		}
 	}
 }
@@ -183,7 +183,7 @@ func TestServer_PasswordIsGone(t *testing.T) {
 	}
 	p.reload()
 	p.reload()
-	const read, gone, back = "was read anew", "The file of the password for enrolment is gone", "can be used again"
+	const read, gone, back = "Reloaded the", "The enrolment password file is missing", "can be used again"
 	counts := func(want string) {
 		t.Helper()
 		var got []string
@@ -191,7 +191,7 @@ func TestServer_PasswordIsGone(t *testing.T) {
 			got = append(got, strconv.Itoa(strings.Count(book.String(), text)))
 		}
 		if strings.Join(got, " ") != want || p.credentials.Load().password.Reveal() != "second" {
-			t.Errorf("read anew, gone, back: %v, want %s: %s", got, want, book.String())
+			t.Errorf("reloaded, missing, restored: %v, want %s: %s", got, want, book.String())
 		}
 	}
 	counts("1 1 0")

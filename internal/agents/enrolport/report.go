@@ -42,7 +42,7 @@ func (r *reporter) trouble(level slog.Level, msg string, attrs ...slog.Attr) {
 		r.log.LogAttrs(context.Background(), level, msg, attrs...)
 		return
 	}
-	r.recurring.Fail(r.log, slog.LevelWarn, "More goes wrong at the enrolment port than is written here.")
+	r.recurring.Fail(r.log, slog.LevelWarn, "Too many enrolment failures to log each one.")
 }
 
 func (r *reporter) opened(addresses []string, password bool) {
@@ -56,15 +56,15 @@ func (r *reporter) opened(addresses []string, password bool) {
 }
 
 func (r *reporter) expired(file string, at time.Time) {
-	r.log.Warn("The certificate of the enrolment port has expired; agents that check it do not enrol.", "file", file, "expired", at)
+	r.log.Warn("The certificate of the enrolment port has expired; agents that verify it can't enrol.", "file", file, "expired", at)
 }
 
 func (r *reporter) unknownCiphers(words []string) {
-	r.log.Warn("Words in the list of ciphers mean nothing.", "words", strings.Join(words, " "))
+	r.log.Warn("Ignoring unknown entries in the cipher list.", "words", strings.Join(words, " "))
 }
 
 func (r *reporter) uselessCiphers() {
-	r.log.Warn("No cipher of the list goes with the certificate; only TLS 1.3 works.")
+	r.log.Warn("No cipher in the list matches the certificate's key type; only TLS 1.3 works.")
 }
 
 func (r *reporter) cannotAccept(err error) {
@@ -72,11 +72,11 @@ func (r *reporter) cannotAccept(err error) {
 }
 
 func (r *reporter) tooOften(peer netip.AddrPort) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "Agents that enrol come too often from one address.", slog.String("address", peer.Addr().String()))
+	r.recurring.Fail(r.log, slog.LevelWarn, "Too many enrolment connections from one address; refusing some.", slog.String("address", peer.Addr().String()))
 }
 
 func (r *reporter) full(limit int) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "Too many agents enrol at once, closing the most silent connections.", slog.Int("limit", limit))
+	r.recurring.Fail(r.log, slog.LevelWarn, "Too many agents are enrolling at once; closing the longest idle connections.", slog.Int("limit", limit))
 }
 
 func (r *reporter) connected(peer netip.AddrPort) {
@@ -88,11 +88,11 @@ func (r *reporter) requested(peer netip.AddrPort, name string) {
 		r.log.Info("Received request for a new agent (" + name + ") from: " + peer.Addr().String())
 		return
 	}
-	r.recurring.Fail(r.log, slog.LevelInfo, "More agents ask for a key than are written here.")
+	r.recurring.Fail(r.log, slog.LevelInfo, "Too many enrolment requests to log each one.")
 }
 
 func (r *reporter) noTLS(peer netip.AddrPort, err error) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "A connection to the enrolment port came to no handshake.",
+	r.recurring.Fail(r.log, slog.LevelWarn, "TLS handshake failed at the enrolment port.",
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
@@ -114,15 +114,15 @@ func (r *reporter) failed(peer netip.AddrPort, name string, err error) {
 }
 
 func (r *reporter) lost(peer netip.AddrPort, name string, err error) {
-	r.trouble(slog.LevelWarn, "An agent went before it had its key; the key is taken back.", slog.String("name", name),
+	r.trouble(slog.LevelWarn, "An agent disconnected before it received its key; undoing the registration.", slog.String("name", name),
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
 func (r *reporter) unknown(peer netip.AddrPort, name string) {
-	r.trouble(slog.LevelWarn, "Nobody knows whether an agent has got its key; it stays, and the agent may enrol anew.",
+	r.trouble(slog.LevelWarn, "Can't confirm that an agent received its key; the key stays valid, and the agent may enrol again.",
 		slog.String("name", name), slog.String("address", peer.Addr().String()))
 }
 
 func (r *reporter) panicked(what any, stack []byte) {
-	r.log.Error("A connection to the enrolment port broke off.", "err", fmt.Sprint(what), "stack", string(stack))
+	r.log.Error("Internal error while serving an enrolment connection.", "err", fmt.Sprint(what), "stack", string(stack))
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // errNothing is returned when the client sent no request.
-var errNothing = errors.New("no request came")
+var errNothing = errors.New("no request received")
 
 // readRequest reads one request, which may arrive in several pieces. At the deadline
 // end it returns the data read so far. It calls until to set the read deadline, and

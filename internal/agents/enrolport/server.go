@@ -179,7 +179,7 @@ func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*con
 				return nil
 			}
 		default:
-			return fmt.Errorf("accept agents that enrol: %w", err)
+			return fmt.Errorf("accept enrolment connections: %w", err)
 		}
 	}
 }

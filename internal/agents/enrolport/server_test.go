@@ -241,7 +241,7 @@ func TestListen_Refusals(t *testing.T) {
 		"do not belong together":   func(c *Config) { c.Key = filepath.Join(other, "etc/sslmanager.key") },
 		"is in use":                func(c *Config) { c.Port = busy.Addr().(*net.TCPAddr).Port },
 		"leaves no cipher":         func(c *Config) { c.Ciphers = "HIGH:!ALL" },
-		"is no address":            func(c *Config) { c.Addresses = []string{"localhost"} },
+		"is not an IP address":     func(c *Config) { c.Addresses = []string{"localhost"} },
 		"authority of agents' cer": func(c *Config) { c.ClientCA = "etc/absent.pem" },
 	} {
 		cfg := Config{Addresses: []string{"127.0.0.1"}, Home: home}
@@ -249,7 +249,7 @@ func TestListen_Refusals(t *testing.T) {
 		s, err := Listen(t.Context(), cfg)
 		if err == nil {
 			s.Close()
-			t.Errorf("nothing is wrong where it should say %q", want)
+			t.Errorf("no error, want %q", want)
 		} else if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q does not say %q", err, want)
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // errNoTLS is returned when a connection doesn't start with a TLS handshake.
-var errNoTLS = errors.New("what came is not TLS")
+var errNoTLS = errors.New("the client doesn't speak TLS")
 
 // serverTLS builds the server's TLS configuration from cfg and describes its
 // certificate.

@@ -44,7 +44,7 @@ func TestEmbedded_Answers(t *testing.T) {
 	old, _, _ := worker(t, m, "old")
 	ours := testudoWorker(t, m, "new")
 	if old.PeerHas(session.FeatureEnrol) || !ours.PeerHas(session.FeatureEnrol) || ours.PeerHas("other") || NewWorker(WorkerConfig{}).PeerHas(session.FeatureEnrol) {
-		t.Error("the feature is not known where it should be")
+		t.Error("PeerHas reports the wrong features")
 	}
 	for _, size = range []int{0, maxInline, 3 * maxInline} {
 		for name, w := range map[string]*Worker{"old": old, "new": ours} {
@@ -60,7 +60,7 @@ func TestEmbedded_Answers(t *testing.T) {
 func TestEmbedded_NoFeature(t *testing.T) {
 	m, _ := master(newHome(t))
 	if testudoWorker(t, m, "w1").PeerHas(session.FeatureEnrol) {
-		t.Error("a master that does not enrol says that it does")
+		t.Error("a master without an embedded authd offers the feature")
 	}
 }
 

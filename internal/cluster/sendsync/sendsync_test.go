@@ -179,7 +179,7 @@ func TestWorker_ClientGone(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	close(may)
-	for log.Count("Error sending sendsync response to local client: it has gone") == 0 {
+	for log.Count("Error sending sendsync response to local client: it has disconnected or timed out") == 0 {
 		select {
 		case <-t.Context().Done():
 			t.Fatal(log)

@@ -205,6 +205,6 @@ func (w *Worker) handleError(_ context.Context, _ *session.Session, payload []by
 // undelivered logs an answer whose client has stopped waiting. The master may have
 // carried out the request, and the client won't learn of it.
 func (w *Worker) undelivered(client string) {
-	w.refusals.Log(w.log, slog.LevelError, "Error sending sendsync response to local client: it has gone",
+	w.refusals.Log(w.log, slog.LevelError, "Error sending sendsync response to local client: it has disconnected or timed out",
 		slog.String("client", logging.Cut(client)))
 }

@@ -13,7 +13,7 @@ import (
 // maxUnread bounds the replaced sockets that wait for a stalled reader.
 const maxUnread = 8
 
-var errUnread = errors.New("the datagrams of the sockets before it haven't been read yet")
+var errUnread = errors.New("too many replaced sockets still have unread datagrams")
 
 // Datagrams is a datagram socket with a name in the file system. It implements Named.
 type Datagrams struct {

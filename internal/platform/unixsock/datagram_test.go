@@ -109,7 +109,7 @@ func TestListen_LongestPath(t *testing.T) {
 	}
 	defer ln.Close()
 	if _, err := Listen(dir+"/wdb", 0o600, -1, -1); !errors.Is(err, ErrInUse) {
-		t.Errorf("nobody answers at the longest path: %v", err)
+		t.Errorf("the socket at the longest path isn't reachable: %v", err)
 	}
 	if _, err := Listen(dir+"/wdb2", 0o600, -1, -1); !errors.Is(err, ErrPathTooLong) {
 		t.Errorf("one byte more: %v", err)

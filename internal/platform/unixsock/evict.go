@@ -16,11 +16,11 @@ func (s *Server) makeRoom(socket string) bool {
 	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", s.limits.Connections)}
 	if c == nil {
 		s.stats.refused.Add(1)
-		s.full.Fail(s.log, slog.LevelWarn, "Too many connections, closing the new ones.", about...)
+		s.full.Fail(s.log, slog.LevelWarn, "Too many connections; refusing new ones.", about...)
 		return false
 	}
 	s.stats.evicted.Add(1)
-	s.full.Fail(s.log, slog.LevelWarn, "Too many connections, closing silent ones for new ones.", about...)
+	s.full.Fail(s.log, slog.LevelWarn, "Too many connections; closing idle ones to make room.", about...)
 	c.stop()
 	late := time.NewTimer(evictTimeout)
 	defer late.Stop()

@@ -85,7 +85,7 @@ func TestServer_RecentlyActiveIsNotEvicted(t *testing.T) {
 		t.Errorf("connection %d may be closed too soon", c.Number())
 	}
 	if c := s.evictIdle(now.Add(10 * time.Second)); c == nil || c.Number() != 1 {
-		t.Errorf("connection %+v is the one silent longest", c)
+		t.Errorf("evicted connection %+v, want number 1", c)
 	}
 }
 

@@ -117,7 +117,7 @@ func bind[S io.Closer](f *socketFile, listen func(network string, at *net.UnixAd
 
 func bindError(err error, path string) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("this account may not make files in %s: give it the directory (chown): %w", filepath.Dir(path), syscall.EACCES)
+		return fmt.Errorf("this account can't create files in %s: make it the directory's owner (chown): %w", filepath.Dir(path), syscall.EACCES)
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Err // drop the wrapper, which names the temporary path
@@ -186,10 +186,10 @@ func checkFree(path, network string) error {
 		return ErrInUse
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%w%s, which this one may not use: end the program that serves it, if one does, then remove the file as root (rm %s)",
+		return fmt.Errorf("%w%s, which this account may not use: stop any program that serves it, then remove the file as root (rm %s)",
 			ErrForeign, ownerOf(info), path)
 	}
-	return fmt.Errorf("look for a process that answers there: %w", err)
+	return fmt.Errorf("check whether a process listens there: %w", err)
 }
 
 // ownerOf returns ", " and the name of the file's owner for an error message, or "" if

@@ -36,7 +36,7 @@ func TestListen_SocketOfAnotherAccount(t *testing.T) {
 	if !errors.Is(foreign, ErrForeign) || !strings.Contains(foreign.Error(), "another account, root") || !strings.Contains(foreign.Error(), "(rm "+path+")") {
 		t.Error(foreign)
 	}
-	if !errors.Is(barred, fs.ErrPermission) || !strings.Contains(barred.Error(), "may not make files in "+closed) {
+	if !errors.Is(barred, fs.ErrPermission) || !strings.Contains(barred.Error(), "can't create files in "+closed) {
 		t.Error(barred)
 	}
 }

@@ -17,7 +17,7 @@ func TestReader_BufferGrowsWithData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.buf) > 8<<10 {
-		t.Errorf("a buffer of %d bytes for 3004 that came", len(r.buf))
+		t.Errorf("a buffer of %d bytes for 3004 received", len(r.buf))
 	}
 }
 

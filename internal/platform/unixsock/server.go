@@ -113,7 +113,7 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 			return
 		}
 		if s.conns.Len() <= limit/2 { // wait for half the limit, so that the log doesn't flap
-			s.full.Recovered(s.log, "Connections are taken again.", slog.String("socket", ln.Path()))
+			s.full.Recovered(s.log, "Accepting connections again.", slog.String("socket", ln.Path()))
 		}
 		number++
 		s.stats.accepted.Add(1)
@@ -154,7 +154,7 @@ func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 }
 
 // errIdle is a timeout between two messages.
-var errIdle = errors.New("nothing came for too long")
+var errIdle = errors.New("idle timeout")
 
 func (s *Server) receive(c *Conn, r *reader) ([]byte, error) {
 	began := false

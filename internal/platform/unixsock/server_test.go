@@ -151,7 +151,7 @@ func TestServer_ManyConnections(t *testing.T) {
 			_, err = io.ReadFull(c, make([]byte, 9))
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatal("neither taken nor closed")
+			t.Fatal("neither accepted nor closed")
 		} else if err != nil {
 			refused++
 		}
@@ -189,7 +189,7 @@ func TestServer_LogsLimitEachTime(t *testing.T) {
 	if err := s.stop(); err != nil {
 		t.Fatal(err)
 	}
-	if got := lines.String(); strings.Count(got, "Too many connections") != 2 || strings.Count(got, "Connections are taken again.") != 1 {
+	if got := lines.String(); strings.Count(got, "Too many connections") != 2 || strings.Count(got, "Accepting connections again.") != 1 {
 		t.Error(got)
 	}
 }
@@ -204,7 +204,7 @@ func TestServer_HangupAfterTheReply(t *testing.T) {
 		t.Fatalf("%q, %v", reply, err)
 	}
 	if _, err := c.Call(t.Context(), []byte("x")); err == nil {
-		t.Fatal("the connection went on")
+		t.Fatal("the connection is still open")
 	}
 }
 
@@ -310,7 +310,7 @@ func TestConn_Peer(t *testing.T) {
 	who := make(chan Credentials, 1)
 	s := start(t, Limits{}, func(ctx context.Context, c *Conn, _ []byte) []byte {
 		if ConnOf(ctx) != c {
-			t.Error("the request is not known to be of its connection")
+			t.Error("ConnOf doesn't return the request's connection")
 		}
 		peer, err := c.Peer()
 		if err != nil && !errors.Is(err, errors.ErrUnsupported) {
@@ -326,6 +326,6 @@ func TestConn_Peer(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	if ConnOf(t.Context()) != nil {
-		t.Error("a connection without a request")
+		t.Error("ConnOf returned a connection outside of a handler")
 	}
 }
