@@ -31,21 +31,21 @@ const (
 	databaseBackups = "backup/db"
 )
 
-// early is the minimum interval between two messages that push changes to a Testudo
+// pushInterval is the minimum interval between two messages that push changes to a Testudo
 // peer ahead of the regular synchronisation.
-const early = time.Second
+const pushInterval = time.Second
 
 // agents holds the node's embedded agent database and its tasks, or the client of an
 // external wazuh-db.
 type agents struct {
-	store     *agentdb.Store   // nil when external
-	inventory *inventory.Store // nil when external
-	hints     *filetree.Tree   // watches client.keys and etc/shared; nil when external
-	client    *wdb.Client      // nil when embedded
-	external  *wdb.External    // wraps client; nil when embedded
-	queries   service.Database // runs queries in the protocol of the database socket
-	listener  *unixsock.Listener
-	follower  *reconcile.Reconciler // nil when external
+	store      *agentdb.Store   // nil when external
+	inventory  *inventory.Store // nil when external
+	watcher    *filetree.Tree   // watches client.keys and etc/shared; nil when external
+	client     *wdb.Client      // nil when embedded
+	external   *wdb.External    // wraps client; nil when embedded
+	queries    service.Database // runs queries in the protocol of the database socket
+	listener   *unixsock.Listener
+	reconciler *reconcile.Reconciler // nil when external
 
 	reports   *agentinfo.Master          // master only
 	groupsOut *agentgroups.Master        // master only
@@ -64,7 +64,7 @@ type database interface {
 // info adapts db for agent-info. The embedded database also signals changes.
 func (a *agents) info(db database) agentinfo.Source {
 	if a.store != nil {
-		return reported{a.store}
+		return infoSource{a.store}
 	}
 	return db
 }
@@ -72,7 +72,7 @@ func (a *agents) info(db database) agentinfo.Source {
 // groups adapts db for agent-groups. The embedded database also signals changes.
 func (a *agents) groups(db database) agentgroups.Source {
 	if a.store != nil {
-		return grouped{a.store}
+		return groupSource{a.store}
 	}
 	return db
 }
@@ -80,7 +80,7 @@ func (a *agents) groups(db database) agentgroups.Source {
 // sink adapts db for storing the reports of workers.
 func (a *agents) sink(db database) agentinfo.Sink {
 	if a.store != nil {
-		return received{a.store, a.ready}
+		return infoSink{a.store, a.ready}
 	}
 	return db
 }
@@ -106,8 +106,8 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	n.group.Add("agent database", store.Run)
 	n.group.Add("agent database socket", func(ctx context.Context) error { return socket.Serve(ctx, listener) })
 	n.group.Add("agent database backups", store.RunBackups)
-	n.agents.follower = n.reconciler()
-	n.group.Add("agents and groups follow files", n.agents.follower.Run)
+	n.agents.reconciler = n.reconciler()
+	n.group.Add("agents and groups follow files", n.agents.reconciler.Run)
 	n.group.Add("groups of releases before 4.4", func(ctx context.Context) error { return store.RunGroupImport(ctx, n.agents.ready) })
 	n.group.Add("agents by state", n.newCensus().Run)
 	if n.cfg.Cluster.Role != config.Worker && n.cfg.Shared.Merge {
@@ -142,7 +142,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	if cfg.Testudo.Integrity.Watch {
 		hints.Log = nil // n.tree already logs directories that can't be watched
 	}
-	n.agents.hints, err = filetree.Open(cfg.Home, hints)
+	n.agents.watcher, err = filetree.Open(cfg.Home, hints)
 	if err != nil {
 		return fmt.Errorf("open files of agents and groups: %w", err)
 	}
@@ -174,10 +174,10 @@ func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error
 }
 
 func (n *Node) reconciler() *reconcile.Reconciler {
-	r := records{n.agents.store}
+	r := storeAdapter{n.agents.store}
 	return reconcile.New(reconcile.Config{
 		Home: n.home, Master: n.cfg.Cluster.Role != config.Worker, NodeName: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version,
-		Agents: r, Groups: r, Self: r, Watch: n.agents.hints.Watch, Replaced: n.agents.store.Replaced(),
+		Agents: r, Groups: r, Self: r, Watch: n.agents.watcher.Watch, Replaced: n.agents.store.Replaced(),
 		Removed: n.removeInventory, Expected: n.enrol.expected,
 		Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
@@ -185,37 +185,37 @@ func (n *Node) reconciler() *reconcile.Reconciler {
 
 func (n *Node) newCensus() *census.Census {
 	return census.New(census.Config{
-		Source: records{n.agents.store}, Silence: n.cfg.Agents.DisconnectionTime, Disconnected: n.agentsSilent,
+		Source: storeAdapter{n.agents.store}, Silence: n.cfg.Agents.DisconnectionTime, Disconnected: n.agentsSilent,
 		Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
 }
 
 func (n *Node) groupBuilder(o Options) *groups.Builder {
 	return groups.NewBuilder(groups.Config{
-		Home: n.home, Source: records{n.agents.store}, Reload: n.cfg.Shared.Reload,
-		Watch: n.agents.hints.Watch, Quiet: n.agents.hints.Quiet,
+		Home: n.home, Source: storeAdapter{n.agents.store}, Reload: n.cfg.Shared.Reload,
+		Watch: n.agents.watcher.Watch, Quiet: n.agents.watcher.Quiet,
 		CheckConf: n.agentConfCheck(), Released: func(path string) ([]byte, bool) { return n.files.Released(path) },
 		Owner: groups.Owner{UID: o.UID, GID: o.GID}, Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
 }
 
-// masterOfAgents builds the master's side of the exchanges agent-info and agent-groups.
-func (n *Node) masterOfAgents(db database) []member.Exchange {
+// masterAgentExchanges builds the master's side of the exchanges agent-info and agent-groups.
+func (n *Node) masterAgentExchanges(db database) []member.Exchange {
 	own := n.cfg.Intervals.Master
 	n.agents.groupsOut = agentgroups.NewMaster(agentgroups.MasterConfig{
-		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: early, Log: n.log,
+		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: pushInterval, Log: n.log,
 	}, n.agents.groups(db))
 	n.agents.reports = agentinfo.NewMaster(agentinfo.MasterConfig{Timeout: own.TimeoutAgentInfo}, n.agents.sink(db))
 	n.group.Add("groups to workers", n.agents.groupsOut.Run)
 	return []member.Exchange{n.agents.reports, n.agents.groupsOut}
 }
 
-// workerOfAgents builds the worker's side of the exchanges agent-info and agent-groups.
-func (n *Node) workerOfAgents(db database) []member.Exchange {
+// workerAgentExchanges builds the worker's side of the exchanges agent-info and agent-groups.
+func (n *Node) workerAgentExchanges(db database) []member.Exchange {
 	own := n.cfg.Intervals.Worker
 	return []member.Exchange{
 		agentinfo.NewWorker(agentinfo.WorkerConfig{
-			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: early,
+			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval,
 		}, n.agents.info(db)),
 		agentgroups.NewWorker(agentgroups.WorkerConfig{
 			Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
@@ -225,7 +225,7 @@ func (n *Node) workerOfAgents(db database) []member.Exchange {
 
 // ready reports whether the database has been reconciled with client.keys and
 // etc/shared.
-func (a *agents) ready() bool { return a.follower == nil || a.follower.Ready() }
+func (a *agents) ready() bool { return a.reconciler == nil || a.reconciler.Ready() }
 
 // close releases the resources that addAgents opened.
 func (a *agents) close() error {
@@ -236,8 +236,8 @@ func (a *agents) close() error {
 	if a.listener != nil { // still open if New failed and the server never ran
 		errs = append(errs, a.listener.Close())
 	}
-	if a.hints != nil {
-		errs = append(errs, a.hints.Close())
+	if a.watcher != nil {
+		errs = append(errs, a.watcher.Close())
 	}
 	if a.inventory != nil {
 		errs = append(errs, a.inventory.Close())

@@ -45,7 +45,7 @@ func (a *analysis) status() *AnalysisStatus {
 	c, ruleset := a.service.Statistics(), a.service.Ruleset()
 	f := &c.Files
 	s := &AnalysisStatus{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, Events: &EventStatus{
-		Rules: c.Rules, Loaded: set(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
+		Rules: c.Rules, Loaded: optionalTime(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
 		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Waiting,
 	}}
 	if a.sightings != nil {

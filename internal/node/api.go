@@ -25,16 +25,16 @@ import (
 // localSocket is the path of the socket for local programs, relative to the home.
 const localSocket = home.QueueDir + "/" + home.Socket
 
-// patience is the margin that a worker adds to the master's timeout when it waits for
+// sendSyncMargin is the margin that a worker adds to the master's timeout when it waits for
 // the answer of a daemon on the master.
-const patience = time.Minute
+const sendSyncMargin = time.Minute
 
 // api holds the components that answer local programs and requests from other nodes.
 type api struct {
 	commands localsock.Commands
 	listener *unixsock.Listener // nil before addAPI
 	server   *localsock.Server  // nil before addAPI
-	requests requests           // nil until masterOfAPI or workerOfAPI has run
+	requests requests           // nil until masterAPI or workerAPI has run
 	nodes    *nodeinfo.Master   // master only
 	daemons  *sendsync.Worker   // worker only: sends requests to the master's daemons
 	keys     *sendsync.Watch    // worker only: sends enrolment requests to the master
@@ -49,20 +49,20 @@ type requests interface {
 	Close()
 }
 
-// masterOfAPI builds the master's handlers for local programs and returns their
+// masterAPI builds the master's handlers for local programs and returns their
 // exchanges. members is called only while the node runs.
-func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Member) ([]member.Exchange, error) {
+func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewMaster(nodeinfo.MasterConfig{
 		Name: cfg.Cluster.NodeName, Version: set.Version, Address: cfg.Cluster.MasterAddress(),
 		Members: members, Files: files, Info: n.agents.reports, Groups: n.agents.groupsOut, Agents: n.activeAgents(),
 		Tree: integrity.NewReader(n.tree), Items: cfg.Items,
 	})
-	registry, err := n.registry(info)
+	registry, err := n.functionRegistry(info)
 	if err != nil {
 		return nil, err
 	}
-	nodes := func() []string { return names(cfg.Cluster.NodeName, members()) }
+	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, members()) }
 	requests := dapi.NewMaster(n.requestsConfig(), registry, agentNodes{n.eachNode()}, nodes)
 	n.api.nodes, n.api.requests = info, requests
 	n.api.commands = localsock.Commands{
@@ -78,7 +78,7 @@ func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Memb
 		if embedded == nil {
 			embedded = make(map[string]sendsync.Embedded)
 		}
-		embedded[remoted] = n.line.answerWorker
+		embedded[remoted] = n.listen.answerWorker
 	}
 	daemons := sendsync.NewMaster(sendsync.MasterConfig{
 		Embedded: embedded, Features: features, Home: cfg.Home, Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
@@ -87,17 +87,17 @@ func (n *Node) masterOfAPI(files *integrity.Master, members func() []member.Memb
 	return []member.Exchange{info, requests, daemons}, nil
 }
 
-// workerOfAPI builds a worker's handlers for local programs and returns their
+// workerAPI builds a worker's handlers for local programs and returns their
 // exchanges.
-func (n *Node) workerOfAPI(connected func() bool) ([]member.Exchange, error) {
+func (n *Node) workerAPI(connected func() bool) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(n.tree), Items: cfg.Items})
-	registry, err := n.registry(info)
+	registry, err := n.functionRegistry(info)
 	if err != nil {
 		return nil, err
 	}
 	requests := dapi.NewWorker(n.requestsConfig(), registry)
-	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: set.SendSync.AnswerTime + patience, Log: n.log})
+	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: set.SendSync.AnswerTime + sendSyncMargin, Log: n.log})
 	n.api.requests, n.api.daemons, n.api.keys = requests, daemons, daemons.NewWatch()
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,
@@ -123,8 +123,8 @@ func (n *Node) requestsConfig() dapi.Config {
 	}
 }
 
-// names returns the names of the master and the workers, in that order.
-func names(master string, workers []member.Member) []string {
+// nodeNames returns the names of the master and the workers, in that order.
+func nodeNames(master string, workers []member.Member) []string {
 	list := append(make([]string, 0, 1+len(workers)), master)
 	for _, w := range workers {
 		list = append(list, w.Name)

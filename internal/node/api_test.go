@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// asker returns a function that sends a command to a node's local socket.
-func asker(t *testing.T, c *config.Config) func(command, payload string) (string, error) {
+// localClient returns a function that sends a command to a node's local socket.
+func localClient(t *testing.T, c *config.Config) func(command, payload string) (string, error) {
 	path := filepath.Join(c.Home, localSocket)
 	return func(command, payload string) (string, error) {
 		t.Helper()
@@ -24,12 +24,12 @@ func asker(t *testing.T, c *config.Config) func(command, payload string) (string
 // Local programs can query a master and its worker. Until the worker is connected, it
 // answers with the error NotConnected.
 func TestLocalPrograms(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	w := homeOf(t, "w1", config.Worker, port)
 	w.Intervals.Worker.ConnectionRetry = 100 * time.Millisecond
 	run(t, w)
-	worker := asker(t, w)
+	worker := localClient(t, w)
 	for _, command := range []string{"get_nodes", "get_health", "dapi", "sendsync", "sendasync"} {
 		if answer, err := worker(command, "{}"); !fault.Has(err, fault.NotConnected) {
 			t.Errorf("%s without a master: %q, %v", command, answer, err)
@@ -37,7 +37,7 @@ func TestLocalPrograms(t *testing.T) {
 	}
 	m := homeOf(t, "m", config.Master, port)
 	run(t, m)
-	master := asker(t, m)
+	master := localClient(t, m)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for soon := time.Now().Add(time.Minute); ; <-tick.C {
@@ -86,11 +86,11 @@ func TestLocalPrograms(t *testing.T) {
 
 // /status shows the counters of the local socket.
 func TestStatus_LocalSocket(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
 	n := run(t, c)
-	ask := asker(t, c)
+	ask := localClient(t, c)
 	for range 2 {
 		if _, err := ask("echo", "x"); err != nil {
 			t.Fatal(err)
@@ -103,15 +103,15 @@ func TestStatus_LocalSocket(t *testing.T) {
 
 // A worker without a master reports in both /status and t_why that agents can't enrol.
 func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
-	c := enrolling(t, "w1", config.Worker, port)
+	c := enrolmentHome(t, "w1", config.Worker, port)
 	n := run(t, c)
 	const text = "Agents that ask this node for a key get none"
 	if s := statusOf(t, n).Enrolment; s == nil || !strings.Contains(s.NoKeys, text) {
 		t.Errorf("status: %+v", s)
 	}
-	if answer, err := asker(t, c)("t_why", "w1"); err != nil || !strings.Contains(answer, text) {
+	if answer, err := localClient(t, c)("t_why", "w1"); err != nil || !strings.Contains(answer, text) {
 		t.Errorf("why: %s, %v", answer, err)
 	}
 }

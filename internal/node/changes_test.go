@@ -38,7 +38,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 // agent. The master runs the first two and synchronises the results to the worker. The
 // worker sends the restart message itself.
 func TestChanges_AskedOnAWorker(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	for _, c := range []*config.Config{m, w} {
@@ -64,7 +64,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 		}
 		return master.agents.store.ActiveAgents("w1") == 1
 	})
-	ask := asker(t, w)
+	ask := localClient(t, w)
 	must := func(payload, part string) {
 		t.Helper()
 		if answer, err := ask("dapi", payload); err != nil || !strings.Contains(answer, part) {
@@ -83,10 +83,10 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 		return slices.Contains(groups[1], "web") && err == nil && strings.Contains(string(text), "<x1>")
 	})
 	must(apiRequest("restart_agents", "distributed_master", `{"agent_list": ["001"]}`), `"affected_items": ["001"]`)
-	told := make([]byte, 1024)
-	n, err := listener.Read(told)
-	if err != nil || !strings.HasPrefix(string(told[:n]), "(msg_to_agent) [] NNS 001 {") {
-		t.Errorf("the listener got %q, %v", told[:n], err)
+	message := make([]byte, 1024)
+	n, err := listener.Read(message)
+	if err != nil || !strings.HasPrefix(string(message[:n]), "(msg_to_agent) [] NNS 001 {") {
+		t.Errorf("the listener got %q, %v", message[:n], err)
 	}
 	must(apiRequest("delete_groups", "local_master", `{"group_list": ["web"]}`), `"affected_items": ["web"]`)
 	eventually(t, "the worker has neither the group nor its files", func() bool {

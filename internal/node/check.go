@@ -25,7 +25,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	}
 	if !c.running {
 		for _, service := range leftToOthers(ctx, c.cfg) {
-			*service.who = config.External
+			*service.value = config.External
 			c.add(config.SeverityWarning, service.setting, config.SettingsPath, service.text)
 		}
 	}

@@ -22,8 +22,8 @@ func checkEnrolment(t *testing.T, c *config.Config) []config.Problem {
 }
 
 func TestCheckEnrolment(t *testing.T) {
-	c := enrolling(t, "m", config.Master, 1600)
-	_, used := taken(t)
+	c := enrolmentHome(t, "m", config.Master, 1600)
+	_, used := listenOnFreePort(t)
 	put := func(name, text string) {
 		t.Helper()
 		if err := os.WriteFile(filepath.Join(c.Home, name), []byte(text), 0o640); err != nil {

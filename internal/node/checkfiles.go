@@ -181,7 +181,7 @@ func (c *startCheck) sockets() {
 			return
 		case errors.Is(err, unixsock.ErrInUse):
 			if !c.running {
-				c.add(config.SeverityError, "sockets", s.name, err.Error()+orLeave(s.service))
+				c.add(config.SeverityError, "sockets", s.name, err.Error()+externalHint(s.service))
 			}
 		case errors.Is(err, unixsock.ErrNotSocket) && s.name == localSocket: // a starting node empties this directory
 		default:

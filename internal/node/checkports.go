@@ -82,7 +82,7 @@ func (c *startCheck) ports(ctx context.Context) {
 		case err == nil:
 		case errors.Is(err, syscall.EADDRINUSE):
 			if _, port := p.split(); !c.running || !holdsPort(c.pid, p.protocol, port) {
-				c.add(severity, p.setting, "", name+" is in use by another program; end that program or choose another port"+orLeave(p.service))
+				c.add(severity, p.setting, "", name+" is in use by another program; end that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
 			if !c.running || c.pid == os.Getpid() { // a service manager may have given the running node a capability that this process lacks
@@ -94,8 +94,8 @@ func (c *startCheck) ports(ctx context.Context) {
 	}
 }
 
-// orLeave returns a suffix for a message that suggests setting a service to external.
-func orLeave(service string) string {
+// externalHint returns a suffix for a message that suggests setting a service to external.
+func externalHint(service string) string {
 	if service == "" {
 		return ""
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func TestCheck_AgreesWithStart(t *testing.T) {
-	_, tcp := taken(t)
+	_, tcp := listenOnFreePort(t)
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 			os.Symlink(".", c.Home)
 		},
 	} {
-		c := enrolling(t, "m", config.Master, 0)
+		c := enrolmentHome(t, "m", config.Master, 0)
 		c.Testudo.Services.Analysis = config.External
 		change(c)
 		checked := config.Error(Check(t.Context(), c, true))
@@ -63,14 +63,14 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 }
 
 func TestCheckConf_RefusesWhatTheStartRefuses(t *testing.T) {
-	c := enrolling(t, "m", config.Master, 0)
+	c := enrolmentHome(t, "m", config.Master, 0)
 	c.Testudo.Services.Analysis = config.External
 	hold, err := home.Lock(c.Home)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer hold.Release()
-	_, own := taken(t)
+	_, own := listenOnFreePort(t)
 	good := fmt.Sprintf("<cluster><key>%s</key><port>%d</port><bind_addr>127.0.0.1</bind_addr><nodes><node>127.0.0.1</node></nodes></cluster>",
 		c.Cluster.Key.Reveal(), own)
 	os.WriteFile(filepath.Join(c.Home, config.SettingsPath), []byte("enrolment: {address: 127.0.0.1}\nmetrics: {address: ''}"), 0o600)

@@ -12,9 +12,9 @@ func (n *Node) countsOverCluster() bool {
 	return n.cfg.Testudo.Correlation.Cluster && n.cfg.AnalysisEmbedded()
 }
 
-// masterOfSightings returns the exchange in which the master receives its workers'
+// masterSightings returns the exchange in which the master receives its workers'
 // events for cluster-wide correlation, if that is enabled.
-func (n *Node) masterOfSightings() []member.Exchange {
+func (n *Node) masterSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
 	}
@@ -23,9 +23,9 @@ func (n *Node) masterOfSightings() []member.Exchange {
 	})}
 }
 
-// workerOfSightings returns the worker's side of that exchange. It must be called
+// workerSightings returns the worker's side of that exchange. It must be called
 // before addAnalysis.
-func (n *Node) workerOfSightings() []member.Exchange {
+func (n *Node) workerSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
 	}

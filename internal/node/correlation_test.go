@@ -13,7 +13,7 @@ import (
 
 // Eight failed logins, two at each of four nodes, trigger one frequency rule.
 func TestCorrelation_OverFourNodes(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	files := map[string]string{
 		"ruleset/decoders/0001.xml": `<decoder name="app"><program_name>^app$</program_name><regex>from (\S+)</regex><order>srcip</order></decoder>
@@ -55,5 +55,5 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 			t.Errorf("the alert lacks attempt %d: %s", i+1, attack)
 		}
 	}
-	eventually(t, "a worker has counted its events", func() bool { return figures(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
+	eventually(t, "a worker has counted its events", func() bool { return metricValues(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
 }

@@ -57,5 +57,5 @@ func (n *Node) missingDaemons() []string {
 // starting reports whether the embedded replacement of a daemon isn't working yet, for
 // example because the ruleset is broken.
 func (n *Node) starting(daemon string) bool {
-	return daemon == home.ListenerDaemon && !n.line.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready()
+	return daemon == home.ListenerDaemon && !n.listen.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready()
 }

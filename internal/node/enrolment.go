@@ -59,7 +59,7 @@ func (n *Node) addKeys(o Options) (err error) {
 		n.log.Warn("The name of this machine is not known: an agent may enrol under it", "error", err)
 	}
 	e.master = registrar.NewMaster(registrar.MasterConfig{
-		Keys: e.keys, Agents: n.enrolRows(), Home: n.home, HostName: host, Settings: n.authSettings(),
+		Keys: e.keys, Agents: n.registrarAgents(), Home: n.home, HostName: host, Settings: n.authSettings(),
 		InCluster: !n.cfg.Cluster.Disabled, Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
 	n.group.Add("agents' keys", e.keys.Run)
@@ -111,13 +111,13 @@ func (e *enroller) ahead() bool { return e.local != nil && e.local.Ahead() }
 // master. It uses the file watch if the node has one, and otherwise polls every second.
 func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 	changed := make(chan struct{}, 1)
-	if n.agents.hints == nil {
+	if n.agents.watcher == nil {
 		return local.Run(ctx, nil)
 	}
 	watching := make(chan struct{})
 	go func() {
 		defer close(watching)
-		if err := n.agents.hints.Watch(ctx, changed); err != nil && ctx.Err() == nil {
+		if err := n.agents.watcher.Watch(ctx, changed); err != nil && ctx.Err() == nil {
 			n.log.Warn("client.keys is not watched for new keys", "error", err)
 		}
 	}()
@@ -174,9 +174,9 @@ func (n *Node) enrolHint(err error) string {
 	return ""
 }
 
-// portOf returns the settings of the enrolment port that come from the configuration
+// enrolPortSettings returns the settings of the enrolment port that come from the configuration
 // files.
-func portOf(cfg *config.Config) enrolport.Config {
+func enrolPortSettings(cfg *config.Config) enrolport.Config {
 	auth, set := &cfg.Auth, cfg.Testudo.Enrolment
 	c := enrolport.Config{
 		Port: auth.Port, IPv6: auth.IPv6, Home: cfg.Home, Certificate: auth.Certificate, Key: auth.CertificateKey,
@@ -199,7 +199,7 @@ func portOf(cfg *config.Config) enrolport.Config {
 // portConfig returns the complete configuration of the enrolment port, including its
 // password.
 func (n *Node) portConfig(o Options) (enrolport.Config, error) {
-	c := portOf(n.cfg)
+	c := enrolPortSettings(n.cfg)
 	c.Registrar, c.Log, c.Metrics = &n.enrol, n.log, n.metrics
 	if !c.Line.WantPassword {
 		return c, nil
@@ -217,7 +217,7 @@ func (e *enroller) Register(ctx context.Context, r enrolment.Request, from strin
 		if err != nil {
 			return nil, err
 		}
-		return learnt{registration, e.local}, nil
+		return localRegistration{registration, e.local}, nil
 	}
 	registration, err := e.master.Register(ctx, r, from)
 	if err != nil {
@@ -226,14 +226,14 @@ func (e *enroller) Register(ctx context.Context, r enrolment.Request, from strin
 	return registration, nil
 }
 
-// learnt is a registration whose key this worker has already added to its client.keys.
-type learnt struct {
+// localRegistration is a registration whose key this worker has already added to its client.keys.
+type localRegistration struct {
 	*registrar.Registration
 	local *keystore.Local
 }
 
 // Lost implements enrolport.Registration.
-func (l learnt) Lost(ctx context.Context) {
+func (l localRegistration) Lost(ctx context.Context) {
 	l.local.Forget(l.Entry.ID)
 	l.Registration.Lost(ctx)
 }
@@ -281,7 +281,7 @@ func (n *Node) enrolmentStatus() *EnrolmentStatus {
 	}
 	if e.port != nil && n.worker != nil {
 		text, since, _ := why.NoKeys(n.worker, n.api.keys)
-		s.NoKeys, s.Since = text, set(since)
+		s.NoKeys, s.Since = text, optionalTime(since)
 	}
 	return s
 }

@@ -22,8 +22,8 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// enrolling returns the configuration of a new home with enrolment on a free port.
-func enrolling(t *testing.T, name string, role config.Role, port int) *config.Config {
+// enrolmentHome returns the configuration of a new home with enrolment on a free port.
+func enrolmentHome(t *testing.T, name string, role config.Role, port int) *config.Config {
 	t.Helper()
 	c := homeOf(t, name, role, port)
 	for _, below := range []string{"var/run", "queue/sockets", "queue/rids", "queue/diff"} {
@@ -55,8 +55,8 @@ func enrol(t *testing.T, n *Node, r enrolment.Request) (agent.Key, error) {
 	})
 }
 
-// tell sends a message to a node's enrolment socket and returns the answer.
-func tell(t *testing.T, c *config.Config, message string) string {
+// callAuthSocket sends a message to a node's enrolment socket and returns the answer.
+func callAuthSocket(t *testing.T, c *config.Config, message string) string {
 	t.Helper()
 	client, err := unixsock.Dial(t.Context(), filepath.Join(c.Home, registrar.SocketPath), unixsock.LengthPrefix(), unixsock.Limits{})
 	if err != nil {
@@ -93,9 +93,9 @@ func rowOf(t *testing.T, n *Node, id agent.ID) string {
 }
 
 func TestEnrolment_AtMasterAndWorker(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
-	m, w := enrolling(t, "m", config.Master, port), enrolling(t, "w1", config.Worker, port)
+	m, w := enrolmentHome(t, "m", config.Master, port), enrolmentHome(t, "w1", config.Worker, port)
 	master, worker := run(t, m), run(t, w)
 	eventually(t, "the worker has its master", func() bool { return worker.ready() && !statusOf(t, worker).Connected.IsZero() })
 
@@ -146,14 +146,14 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 	t.Helper()
 	remove := fmt.Sprintf(`{"function":"remove","arguments":{"id":%q,"purge":true}}`, k.ID)
-	if got := tell(t, worker.cfg, remove); !strings.Contains(got, "9015") {
+	if got := callAuthSocket(t, worker.cfg, remove); !strings.Contains(got, "9015") {
 		t.Errorf("the worker's socket answers %s", got)
 	}
 	rids := filepath.Join(master.cfg.Home, ridsDir, k.ID.String())
 	if err := os.WriteFile(rids, nil, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	if got := tell(t, master.cfg, remove); !strings.Contains(got, "Agent deleted successfully.") {
+	if got := callAuthSocket(t, master.cfg, remove); !strings.Contains(got, "Agent deleted successfully.") {
 		t.Errorf("the master's socket answers %s", got)
 	}
 	if rowOf(t, master, k.ID) != "" || hasKey(t, master.cfg, k) {
@@ -169,9 +169,9 @@ func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 
 // An enrolment that starts while the master is down succeeds once the master is up.
 func TestEnrolment_WithoutMaster(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
-	w := enrolling(t, "w1", config.Worker, port)
+	w := enrolmentHome(t, "w1", config.Worker, port)
 	w.Intervals.Worker.ConnectionRetry = 100 * time.Millisecond
 	worker := run(t, w)
 	done := make(chan error, 1)
@@ -179,7 +179,7 @@ func TestEnrolment_WithoutMaster(t *testing.T) {
 		_, err := enrol(t, worker, enrolment.Request{Name: "early"})
 		done <- err
 	}()
-	run(t, enrolling(t, "m", config.Master, port))
+	run(t, enrolmentHome(t, "m", config.Master, port))
 	if err := <-done; err != nil { // the worker tries ten times, one second apart
 		t.Error(err)
 	}
@@ -191,7 +191,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 		change func(t *testing.T, c *config.Config)
 		want   string
 	}{
-		{"port in use", func(t *testing.T, c *config.Config) { _, c.Auth.Port = taken(t) }, "set services.enrolment to external"},
+		{"port in use", func(t *testing.T, c *config.Config) { _, c.Auth.Port = listenOnFreePort(t) }, "set services.enrolment to external"},
 		{"no certificate", func(t *testing.T, c *config.Config) {
 			if err := os.Remove(filepath.Join(c.Home, certificate.DefaultCertificate)); err != nil {
 				t.Fatal(err)
@@ -213,9 +213,9 @@ func TestEnrolment_CannotStart(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			ln, port := taken(t)
+			ln, port := listenOnFreePort(t)
 			ln.Close()
-			c := enrolling(t, "m", config.Master, port)
+			c := enrolmentHome(t, "m", config.Master, port)
 			test.change(t, c)
 			_, err := build(t, c)
 			if err == nil || !strings.Contains(err.Error(), test.want) {
@@ -228,7 +228,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 // If <auth> is missing or disabled, or enrolment is external, a node opens neither the
 // port nor the socket. The master passes its workers' requests on to the external
 // socket.
-func TestEnrolment_NotHere(t *testing.T) {
+func TestEnrolment_NotEmbedded(t *testing.T) {
 	tests := map[string]func(c *config.Config){
 		"no section": func(c *config.Config) { c.Auth.Present = false },
 		"disabled":   func(c *config.Config) { c.Auth.Disabled = true },
@@ -236,9 +236,9 @@ func TestEnrolment_NotHere(t *testing.T) {
 	}
 	for name, change := range tests {
 		t.Run(name, func(t *testing.T) {
-			ln, port := taken(t)
+			ln, port := listenOnFreePort(t)
 			ln.Close()
-			m, w := enrolling(t, "m", config.Master, port), enrolling(t, "w1", config.Worker, port)
+			m, w := enrolmentHome(t, "m", config.Master, port), enrolmentHome(t, "w1", config.Worker, port)
 			change(m)
 			change(w)
 			master, worker := run(t, m), run(t, w)
@@ -248,7 +248,7 @@ func TestEnrolment_NotHere(t *testing.T) {
 				}
 			}
 			daemon(t, filepath.Join(m.Home, registrar.SocketPath), "from another program")
-			ask := asker(t, w)
+			ask := localClient(t, w)
 			eventually(t, "the worker's question is answered", func() bool {
 				answer, err := ask("sendsync", `{"daemon_name": "authd", "message": {"function": "get"}}`)
 				return err == nil && answer == "from another program"
@@ -279,9 +279,9 @@ func daemon(t *testing.T, path, answer string) {
 
 // With remote enrolment disabled, the local socket works and there is no port.
 func TestEnrolment_LocalOnly(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
-	c := enrolling(t, "m", config.Master, port)
+	c := enrolmentHome(t, "m", config.Master, port)
 	c.Auth.RemoteEnrollment = false
 	n := run(t, c)
 	if n.enrol.port != nil {
@@ -290,10 +290,10 @@ func TestEnrolment_LocalOnly(t *testing.T) {
 	var answer struct {
 		Data struct{ ID, Key string }
 	}
-	if err := json.Unmarshal([]byte(tell(t, c, `{"function":"add","arguments":{"name":"a","ip":"any"}}`)), &answer); err != nil || answer.Data.ID != "002" {
+	if err := json.Unmarshal([]byte(callAuthSocket(t, c, `{"function":"add","arguments":{"name":"a","ip":"any"}}`)), &answer); err != nil || answer.Data.ID != "002" {
 		t.Errorf("%+v, %v", answer, err)
 	}
-	if got := tell(t, c, "getconfig auth"); !strings.Contains(got, `"remote_enrollment":"no"`) || !strings.Contains(got, `"purge":"yes"`) {
+	if got := callAuthSocket(t, c, "getconfig auth"); !strings.Contains(got, `"remote_enrollment":"no"`) || !strings.Contains(got, `"purge":"yes"`) {
 		t.Error(got)
 	}
 }
@@ -304,9 +304,9 @@ func TestEmbedded_Daemons(t *testing.T) {
 		"wazuh-clusterd wazuh-db wazuh-authd wazuh-analysisd wazuh-monitord": true,
 		"wazuh-clusterd wazuh-db wazuh-analysisd wazuh-monitord":             false,
 	} {
-		ln, port := taken(t)
+		ln, port := listenOnFreePort(t)
 		ln.Close()
-		c := enrolling(t, "m", config.Master, port)
+		c := enrolmentHome(t, "m", config.Master, port)
 		c.Auth.Present = present
 		if got := strings.Join(Daemons(run(t, c).cfg), " "); got != want {
 			t.Errorf("embedded are %s, want %s", got, want)
@@ -316,10 +316,10 @@ func TestEmbedded_Daemons(t *testing.T) {
 
 // If New can't open the enrolment port, it closes the cluster port again.
 func TestNew_LeavesNoListener(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
-	_, used := taken(t)
-	c := enrolling(t, "m", config.Master, port)
+	_, used := listenOnFreePort(t)
+	c := enrolmentHome(t, "m", config.Master, port)
 	c.Auth.Port = used
 	if _, err := build(t, c); err == nil {
 		t.Fatal("the port is taken, and nobody minds")

@@ -34,25 +34,25 @@ type agentTable interface {
 	InsertGroup(ctx context.Context, name string) error
 }
 
-// enrolled implements registrar.Agents on top of an agentTable.
-type enrolled struct {
+// registrarAgents implements registrar.Agents on top of an agentTable.
+type registrarAgents struct {
 	table agentTable
 	home  confine.Dir
 	log   *slog.Logger
-	// files removes an agent's inventory database. A missing database is no error.
-	files func(ctx context.Context, id agent.ID) error
+	// removeInventory removes an agent's inventory database. A missing database is no error.
+	removeInventory func(ctx context.Context, id agent.ID) error
 }
 
-// enrolRows returns the agent database as the registrar uses it.
-func (n *Node) enrolRows() registrar.Agents {
-	e := enrolled{home: n.home, log: n.log}
+// registrarAgents returns the agent database as the registrar uses it.
+func (n *Node) registrarAgents() registrar.Agents {
+	e := registrarAgents{home: n.home, log: n.log}
 	if external := n.agents.external; external != nil {
 		e.table = external
-		e.files = func(ctx context.Context, id agent.ID) error { return external.RemoveFiles(ctx, []agent.ID{id}) }
+		e.removeInventory = func(ctx context.Context, id agent.ID) error { return external.RemoveFiles(ctx, []agent.ID{id}) }
 		return e
 	}
 	e.table = n.agents.store
-	e.files = n.removeInventory
+	e.removeInventory = n.removeInventory
 	return e
 }
 
@@ -64,8 +64,8 @@ func (n *Node) removeInventory(ctx context.Context, id agent.ID) error {
 	return nil
 }
 
-// row holds the columns of an agent that enrolment reads.
-type row struct {
+// agentRow holds the columns of an agent that enrolment reads.
+type agentRow struct {
 	Name           string       `json:"name"`
 	Key            string       `json:"internal_key"`
 	Status         agent.Status `json:"connection_status"`
@@ -73,12 +73,12 @@ type row struct {
 	AddedAt        int64        `json:"date_add"`
 }
 
-func (e enrolled) row(ctx context.Context, id agent.ID) (r row, there bool, err error) {
+func (e registrarAgents) readRow(ctx context.Context, id agent.ID) (r agentRow, there bool, err error) {
 	page, err := e.table.AgentInfo(ctx, id)
 	if err != nil {
 		return r, false, err
 	}
-	var rows []row
+	var rows []agentRow
 	if err := json.Unmarshal(page.JSON, &rows); err != nil {
 		return r, false, fmt.Errorf("the answer of the agent database is no list of rows: %w", err)
 	}
@@ -89,8 +89,8 @@ func (e enrolled) row(ctx context.Context, id agent.ID) (r row, there bool, err 
 }
 
 // State implements registrar.Agents.
-func (e enrolled) State(ctx context.Context, id agent.ID) (enrolment.Existing, error) {
-	r, there, err := e.row(ctx, id)
+func (e registrarAgents) State(ctx context.Context, id agent.ID) (enrolment.Existing, error) {
+	r, there, err := e.readRow(ctx, id)
 	if err != nil || !there {
 		return enrolment.Existing{}, err
 	}
@@ -98,7 +98,7 @@ func (e enrolled) State(ctx context.Context, id agent.ID) (enrolment.Existing, e
 }
 
 // Insert implements registrar.Agents.
-func (e enrolled) Insert(ctx context.Context, a registrar.NewAgent) error {
+func (e registrarAgents) Insert(ctx context.Context, a registrar.NewAgent) error {
 	secret := a.Key.Reveal()
 	row := agentdb.NewAgent{ID: a.ID, Name: a.Name, DateAdd: a.Added, RegisterIP: &a.RegisterIP, InternalKey: &secret}
 	if len(a.Groups) > 0 {
@@ -106,7 +106,7 @@ func (e enrolled) Insert(ctx context.Context, a registrar.NewAgent) error {
 		row.Group = &text
 	}
 	if err := e.table.InsertAgent(ctx, row); err != nil {
-		if err = e.inserted(ctx, row, err); err != nil {
+		if err = e.checkFailedInsert(ctx, row, err); err != nil {
 			return fmt.Errorf("insert agent %v: %w", a.ID, err)
 		}
 	}
@@ -119,13 +119,13 @@ func (e enrolled) Insert(ctx context.Context, a registrar.NewAgent) error {
 	return nil
 }
 
-// inserted handles a failed insert. It returns nil if an earlier attempt has already
+// checkFailedInsert handles a failed insert. It returns nil if an earlier attempt has already
 // inserted the same agent, and registrar.ErrRefused if another agent has the id.
-func (e enrolled) inserted(ctx context.Context, want agentdb.NewAgent, cause error) error {
-	if !answered(cause) {
+func (e registrarAgents) checkFailedInsert(ctx context.Context, want agentdb.NewAgent, cause error) error {
+	if !isDatabaseReply(cause) {
 		return cause
 	}
-	r, there, err := e.row(ctx, want.ID)
+	r, there, err := e.readRow(ctx, want.ID)
 	switch {
 	case err != nil || !there:
 		return cause
@@ -135,9 +135,9 @@ func (e enrolled) inserted(ctx context.Context, want agentdb.NewAgent, cause err
 	return fmt.Errorf("%w: %w", registrar.ErrRefused, cause)
 }
 
-// answered reports whether err is a reply of the database, as opposed to a failure to
+// isDatabaseReply reports whether err is a reply of the database, as opposed to a failure to
 // reach it.
-func answered(err error) bool {
+func isDatabaseReply(err error) bool {
 	if _, refused := wdb.Refusal(err); refused {
 		return true
 	}
@@ -146,7 +146,7 @@ func answered(err error) bool {
 
 // setGroups assigns an agent to its groups. If that fails, it inserts groups whose
 // directory is too new to have a row, skipping invalid names, and tries once more.
-func (e enrolled) setGroups(ctx context.Context, a registrar.NewAgent) error {
+func (e registrarAgents) setGroups(ctx context.Context, a registrar.NewAgent) error {
 	change := agentdb.GroupChange{
 		Mode: agentdb.GroupsOverride, Sync: a.GroupSync, Data: []agentdb.AgentGroups{{ID: a.ID, Groups: a.Groups}},
 	}
@@ -163,7 +163,7 @@ func (e enrolled) setGroups(ctx context.Context, a registrar.NewAgent) error {
 	return err
 }
 
-func (e enrolled) addGroups(ctx context.Context, names []string) error {
+func (e registrarAgents) addGroups(ctx context.Context, names []string) error {
 	known, err := e.table.GroupNames(ctx)
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (e enrolled) addGroups(ctx context.Context, names []string) error {
 		if slices.Contains(known, name) || agent.CheckGroupName(name) != nil {
 			continue
 		}
-		if err := e.table.InsertGroup(ctx, name); err != nil && !answered(err) {
+		if err := e.table.InsertGroup(ctx, name); err != nil && !isDatabaseReply(err) {
 			return err
 		}
 	}
@@ -181,14 +181,14 @@ func (e enrolled) addGroups(ctx context.Context, names []string) error {
 
 // Delete implements registrar.Agents. It fails only if the row can't be deleted;
 // leftover files are harmless and only logged.
-func (e enrolled) Delete(ctx context.Context, id agent.ID, name string) error {
+func (e registrarAgents) Delete(ctx context.Context, id agent.ID, name string) error {
 	if id == agent.Manager {
 		return nil // client.keys had a line with id 000, but that row belongs to the node itself
 	}
 	if err := e.table.DeleteAgent(ctx, id); err != nil {
 		return fmt.Errorf("delete agent %v: %w", id, err)
 	}
-	errs := []error{e.files(ctx, id), e.home.Remove(path.Join(ridsDir, id.String()))}
+	errs := []error{e.removeInventory(ctx, id), e.home.Remove(path.Join(ridsDir, id.String()))}
 	if dir, ok := agent.DiffDir(name); ok {
 		errs = append(errs, e.home.RemoveAll(dir))
 	}

@@ -60,9 +60,9 @@ func TestEnrolRows(t *testing.T) {
 	for _, external := range []bool{false, true} {
 		name := map[bool]string{false: "embedded", true: "external"}[external]
 		t.Run(name, func(t *testing.T) {
-			ln, port := taken(t)
+			ln, port := listenOnFreePort(t)
 			ln.Close()
-			c := enrolling(t, "m", config.Master, port)
+			c := enrolmentHome(t, "m", config.Master, port)
 			var store *agentdb.Store
 			if external {
 				store = serveDatabase(t, c)
@@ -90,7 +90,7 @@ func newcomer(id agent.ID, groups ...string) registrar.NewAgent {
 
 func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 	t.Helper()
-	rows := n.enrolRows()
+	rows := n.registrarAgents()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -154,11 +154,11 @@ func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 
 // An unreachable database causes errors other than ErrRefused, so that the registrar
 // retries.
-func TestEnrolRows_Away(t *testing.T) {
-	c := enrolling(t, "m", config.Master, 0)
+func TestEnrolRows_DatabaseUnreachable(t *testing.T) {
+	c := enrolmentHome(t, "m", config.Master, 0)
 	client := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})
 	defer client.Close()
-	rows := enrolled{table: wdb.NewExternal(client, nil), log: slog.New(slog.DiscardHandler)}
+	rows := registrarAgents{table: wdb.NewExternal(client, nil), log: slog.New(slog.DiscardHandler)}
 	_, stateErr := rows.State(t.Context(), 1)
 	for name, err := range map[string]error{
 		"state": stateErr, "insert": rows.Insert(t.Context(), newcomer(1, "default")), "delete": rows.Delete(t.Context(), 1, "a"),

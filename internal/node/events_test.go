@@ -31,11 +31,11 @@ const (
 </group>`
 )
 
-// serving returns the configuration of a new master with an agents' port, a syslog port
+// eventHome returns the configuration of a new master with an agents' port, a syslog port
 // and the given rules.
-func serving(t *testing.T, rules string) *config.Config {
+func eventHome(t *testing.T, rules string) *config.Config {
 	t.Helper()
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
 	for _, below := range []string{"var/run", "queue/sockets", "queue/alerts", "queue/rids", "queue/diff", "queue/fts", "logs", "stats", "ruleset/decoders", "ruleset/rules"} {
@@ -77,7 +77,7 @@ func connect(t *testing.T, n *Node, secret string) (a *agentline.Agent, connecte
 	watcher := acknowledged{done: make(chan struct{})}
 	a, err := agentline.New(agentline.Config{
 		Key:           agent.Key{ID: 1, Text: "001", Name: "web-01", Address: "any", Secret: agent.NewSecret(secret)},
-		Servers:       []agentline.Server{{Address: n.line.listener.Addr().String()}},
+		Servers:       []agentline.Server{{Address: n.listen.listener.Addr().String()}},
 		RetryInterval: time.Hour, // don't retry after a refusal
 		Watcher:       watcher,
 	})
@@ -94,9 +94,9 @@ func connect(t *testing.T, n *Node, secret string) (a *agentline.Agent, connecte
 	return a, watcher.done
 }
 
-// figures returns the node's own metrics, keyed by name and labels, without the prefix
+// metricValues returns the node's own metrics, keyed by name and labels, without the prefix
 // "testudo_".
-func figures(n *Node) map[string]string {
+func metricValues(n *Node) map[string]string {
 	answer := httptest.NewRecorder()
 	n.metrics.Handler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	values := make(map[string]string)
@@ -109,9 +109,9 @@ func figures(n *Node) map[string]string {
 	return values
 }
 
-// eventFigures are the metrics expected after one agent has sent three events, a second
+// eventMetrics are the metrics expected after one agent has sent three events, a second
 // has connected with a wrong key, and a device has sent one syslog message.
-var eventFigures = map[string]string{
+var eventMetrics = map[string]string{
 	`agent_connections`: "1", `agents_connected`: "1",
 	`agent_messages_received_total{kind="startup"}`:    "1",
 	`agent_messages_refused_total{reason="wrong key"}`: "1", `agent_messages_refused_total{reason="in use"}`: "0",
@@ -123,10 +123,10 @@ var eventFigures = map[string]string{
 	`log_records_lost_total{file="alerts"}`: "0",
 }
 
-// wrongFigures returns the differences between /metrics and eventFigures.
-func wrongFigures(n *Node) (wrong []string) {
-	got := figures(n)
-	for name, value := range eventFigures {
+// wrongMetrics returns the differences between /metrics and eventMetrics.
+func wrongMetrics(n *Node) (wrong []string) {
+	got := metricValues(n)
+	for name, value := range eventMetrics {
 		if got[name] != value {
 			wrong = append(wrong, fmt.Sprintf("%s is %q, want %q", name, got[name], value))
 		}
@@ -143,8 +143,8 @@ func wrongFigures(n *Node) (wrong []string) {
 }
 
 // /metrics and /status account for the events that a node receives.
-func TestFigures_OfEvents(t *testing.T) {
-	n := run(t, serving(t, goodRules))
+func TestMetrics_Events(t *testing.T) {
+	n := run(t, eventHome(t, goodRules))
 	awaitReady(t, n)
 	sender, connected := connect(t, n, strings.Repeat("a", 64))
 	for _, text := range []string{"hello", "alarm", "alarm"} {
@@ -152,7 +152,7 @@ func TestFigures_OfEvents(t *testing.T) {
 	}
 	<-connected
 	connect(t, n, strings.Repeat("b", 64)) // an agent with an outdated key
-	device, err := net.Dial("tcp", n.line.syslog[0].Addr().String())
+	device, err := net.Dial("tcp", n.listen.syslog[0].Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,10 +162,10 @@ func TestFigures_OfEvents(t *testing.T) {
 	}
 	defer func() {
 		if t.Failed() {
-			t.Log(strings.Join(wrongFigures(n), "\n"))
+			t.Log(strings.Join(wrongMetrics(n), "\n"))
 		}
 	}()
-	eventually(t, "all figures are right", func() bool { return len(wrongFigures(n)) == 0 })
+	eventually(t, "all figures are right", func() bool { return len(wrongMetrics(n)) == 0 })
 
 	s := statusOf(t, n)
 	if p := s.Listener.Port; s.Listener.Service != config.Embedded || !s.Listener.Running || p.Agents != 1 || p.Events < 3 || p.Refused != 1 || s.Listener.Syslog[0].Messages != 1 {
@@ -179,13 +179,13 @@ func TestFigures_OfEvents(t *testing.T) {
 // With a broken ruleset the node isn't ready and wazuh-analysisd counts as starting.
 // Agents can still connect, and their events are analysed once the ruleset is repaired.
 func TestReady_BrokenRuleset(t *testing.T) {
-	c := serving(t, "<group><rule>")
+	c := eventHome(t, "<group><rule>")
 	n := run(t, c)
 	daemon := func() string {
 		return managerapi.Daemons{Dir: c.Home, Embedded: Daemons(n.cfg), Starting: n.starting}.State("wazuh-analysisd")
 	}
 	eventually(t, "agents can connect, and the ruleset is reported", func() bool {
-		return n.agents.ready() && n.line.ready() && len(n.board.All()) > 0
+		return n.agents.ready() && n.listen.ready() && len(n.board.All()) > 0
 	})
 	if s := statusOf(t, n); s.Ready || s.Analysis.Running || daemon() != managerapi.Starting {
 		t.Errorf("ready %t, analysis %+v, daemon %s", s.Ready, s.Analysis, daemon())
@@ -204,9 +204,9 @@ func TestReady_BrokenRuleset(t *testing.T) {
 // `ctl why` has a finding for the listener and for the analysis, and warns if an
 // external one doesn't answer.
 func TestServices(t *testing.T) {
-	embedded := run(t, serving(t, goodRules))
+	embedded := run(t, eventHome(t, goodRules))
 	awaitReady(t, embedded)
-	c := serving(t, goodRules)
+	c := eventHome(t, goodRules)
 	c.Testudo.Services.Listener, c.Testudo.Services.Analysis = config.External, config.External
 	for _, test := range []struct {
 		node     *Node

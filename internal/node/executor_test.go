@@ -17,7 +17,7 @@ func TestExecutor(t *testing.T) {
 	const answer = `{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"by": "the program"}}}}`
 	const request = `{"f": {"__callable__": {"__name__": "clear", "__module__": "wazuh.syscheck", "__qualname__": "clear", "__type__": "function"}}, "request_type": "local_any"}`
 	for _, with := range []bool{true, false} {
-		ln, port := taken(t)
+		ln, port := listenOnFreePort(t)
 		ln.Close()
 		m := homeOf(t, "m", config.Master, port)
 		if with {
@@ -30,7 +30,7 @@ func TestExecutor(t *testing.T) {
 			}
 		}
 		run(t, m)
-		got, err := asker(t, m)("dapi", request)
+		got, err := localClient(t, m)("dapi", request)
 		if with && (err != nil || got != answer) {
 			t.Errorf("%s, %v", got, err)
 		}

@@ -10,15 +10,15 @@ import (
 )
 
 // With an external agent database, API functions read the agents from that database.
-func TestAgentFunctions_DatabaseOfAnother(t *testing.T) {
-	ln, port := taken(t)
+func TestAgentFunctions_ExternalDatabase(t *testing.T) {
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	keeper := homeOf(t, "keeper", config.Master, port)
 	store := run(t, keeper).agents.store
 	if err := store.UpdateKeepalive(t.Context(), 0, "active", "synced"); err != nil {
 		t.Fatal(err)
 	}
-	ln, port = taken(t)
+	ln, port = listenOnFreePort(t)
 	ln.Close()
 	m := homeOf(t, "m", config.Master, port)
 	m.Testudo.Services.AgentDB = config.External
@@ -26,7 +26,7 @@ func TestAgentFunctions_DatabaseOfAnother(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, m)
-	answer, err := asker(t, m)("dapi", `{"f": {"__callable__": {"__name__": "get_agents", "__module__": "wazuh.agent", "__qualname__": "get_agents", `+
+	answer, err := localClient(t, m)("dapi", `{"f": {"__callable__": {"__name__": "get_agents", "__module__": "wazuh.agent", "__qualname__": "get_agents", `+
 		`"__type__": "function"}}, "request_type": "local_master", "f_kwargs": {"agent_list": ["000"], "select": ["status"]}}`)
 	if err != nil || !strings.Contains(answer, `"affected_items": [{"id":"000","status":"active"}]`) {
 		t.Errorf("%s, %v", answer, err)

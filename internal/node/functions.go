@@ -14,8 +14,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// registry returns the table of API functions that this node can run.
-func (n *Node) registry(info functions.Nodes) (*dapi.Registry, error) {
+// functionRegistry returns the table of API functions that this node can run.
+func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 	agents, changes := n.agentFunctions()
 	section := &n.cfg.Cluster
 	registry, err := dapi.NewRegistry(functions.Table(functions.Deps{
@@ -53,7 +53,7 @@ func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 }
 
 // clusterSection returns the section <cluster> for local programs. The key is masked
-// unless the setting ShowKey allows it.
+// unless local.show_key allows it.
 func (n *Node) clusterSection() *config.Cluster {
 	section := n.cfg.Cluster
 	if !n.cfg.Testudo.Local.ShowKey {

@@ -86,7 +86,7 @@ func (s site) start(c *config.Config) (n *Node, stop func()) {
 // active there.
 func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 	a, err := agentline.New(agentline.Config{
-		Key: key, Servers: []agentline.Server{{Address: at.line.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
+		Key: key, Servers: []agentline.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
 	})
 	s.must(err)
 	stop = s.background(func(ctx context.Context) { a.Run(ctx) })
@@ -99,7 +99,7 @@ func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 
 func (s site) call(n *Node, function, args string) {
 	s.Helper()
-	answer, err := asker(s.T, n.cfg)("dapi", apiRequest(function, "local_master", args))
+	answer, err := localClient(s.T, n.cfg)("dapi", apiRequest(function, "local_master", args))
 	if err != nil || strings.Contains(answer, "exception") {
 		s.Fatalf("%s: %s, %v", function, answer, err)
 	}
@@ -146,7 +146,7 @@ func (s site) edit(path string) {
 }
 
 func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, peertest.NewLines()}
 	s.log.SetLevel(slog.LevelWarn)
@@ -157,7 +157,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	})
 	m, stopMaster := s.start(s.home("m", config.Master))
 	w1, stopW1 := s.start(s.home("w1", config.Worker))
-	s.probe(ln.Addr().String(), m.enrol.port.Addresses()[0], m.line.listener.Addr().String())
+	s.probe(ln.Addr().String(), m.enrol.port.Addresses()[0], m.listen.listener.Addr().String())
 
 	var keys []agent.Key
 	for i := range 8 {
@@ -186,7 +186,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 		`{"function":"add","arguments":{"name":"host3","ip":"any","groups":"g4","force":{"enabled":true,"key_mismatch":false,` +
 			`"disconnected_time":{"enabled":false,"value":0},"after_registration_time":0}}}`,
 	} {
-		if answer := tell(t, m.cfg, message); !strings.Contains(answer, `"error":0`) {
+		if answer := callAuthSocket(t, m.cfg, message); !strings.Contains(answer, `"error":0`) {
 			t.Fatalf("%s: %s", message, answer)
 		}
 	}

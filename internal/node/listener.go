@@ -23,8 +23,8 @@ import (
 // agents.
 const remoted = "remoted"
 
-// line holds the components that serve connected agents and syslog devices.
-type line struct {
+// listenerParts holds the components that serve connected agents and syslog devices.
+type listenerParts struct {
 	listener *listener.Listener // nil without a port for agents
 	handler  *control.Handler
 	files    *push.Pusher
@@ -41,7 +41,7 @@ func (n *Node) addListener(o Options) (err error) {
 	if !n.cfg.ListenerEmbedded() || n.cfg.Remote.Secure == nil {
 		return nil
 	}
-	l := &n.line
+	l := &n.listen
 	if l.listener, err = listener.New(n.listenerConfig()); err != nil {
 		return fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
 	}
@@ -103,7 +103,7 @@ func (n *Node) addSyslog() error {
 		if err != nil {
 			return fmt.Errorf("receive syslog: %w%s", err, listenerHint(err))
 		}
-		n.line.syslog = append(n.line.syslog, port)
+		n.listen.syslog = append(n.listen.syslog, port)
 		n.group.Add("syslog at "+port.Addr().String(), func(ctx context.Context) error { return port.Run(ctx, n.events()) })
 	}
 	return nil
@@ -125,8 +125,8 @@ func (n *Node) listenerConfig() listener.Config {
 		c.OvertakeAfter = -1 // a new connection never replaces an existing one
 	}
 	if !n.cfg.EnrolmentEmbedded() {
-		n.line.keys = remote.NewKeyRequests(n.cfg.Home, n.log)
-		c.UnknownKey = n.line.keys.Ask
+		n.listen.keys = remote.NewKeyRequests(n.cfg.Home, n.log)
+		c.UnknownKey = n.listen.keys.Ask
 	}
 	return c
 }
@@ -166,12 +166,12 @@ func listenerHint(err error) string {
 
 // answerWorker answers a request from a worker's listener, such as which group a new
 // agent gets.
-func (l *line) answerWorker(ctx context.Context, _ string, message []byte) []byte {
+func (l *listenerParts) answerWorker(ctx context.Context, _ string, message []byte) []byte {
 	return l.server.Command(ctx, message)
 }
 
 // close releases the ports and sockets, in case their tasks never ran.
-func (l *line) close() error {
+func (l *listenerParts) close() error {
 	if l.listener != nil {
 		l.listener.Close()
 	}

@@ -53,7 +53,7 @@ func (n *Node) publishListener() {
 }
 
 func (n *Node) listenerStatus() ListenerStatus {
-	l := &n.line
+	l := &n.listen
 	s := ListenerStatus{Service: config.Embedded, Running: n.cfg.ListenerEmbedded() && l.ready()}
 	if l.listener != nil {
 		c := l.listener.Statistics()

@@ -17,10 +17,10 @@ const (
 	// agents: the collector can't thrash because they don't fit.
 	garbagePercent = 50
 
-	// leastGarbage is the number of bytes that may be allocated between two
+	// minGarbage is the number of bytes that may be allocated between two
 	// collections, however small the heap. Otherwise a small node would collect every
 	// few hundred API requests, at a fifth of their cost.
-	leastGarbage = 16 << 20
+	minGarbage = 16 << 20
 )
 
 // LimitGarbage makes the process adapt its GC percentage to the size of its live heap.
@@ -29,7 +29,7 @@ func LimitGarbage() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	debug.SetGCPercent(percentFor(leastGarbage)) // the heap at the start is too small to be worth collecting
+	debug.SetGCPercent(percentFor(minGarbage)) // the heap at the start is too small to be worth collecting
 	adjustAfterCollections()
 }
 
@@ -53,7 +53,7 @@ func adjustAfterCollections() {
 // percentFor returns the GC percentage for a live heap of this many bytes. It is
 // rounded to steps of 25, so that it rarely changes.
 func percentFor(live uint64) int {
-	const step, most = 25, 800
-	percent := int(leastGarbage * 100 / max(live, 1<<20) / step * step)
-	return min(max(percent, garbagePercent), most)
+	const step, maxPercent = 25, 800
+	percent := int(minGarbage * 100 / max(live, 1<<20) / step * step)
+	return min(max(percent, garbagePercent), maxPercent)
 }

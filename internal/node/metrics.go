@@ -43,9 +43,9 @@ func NewRegistry(name, role string) *status.Registry {
 	return r
 }
 
-// gauge updates the gauges of the bundle cache and of the files by state every ten
+// updateGauges updates the gauges of the bundle cache and of the files by state every ten
 // seconds.
-func (n *Node) gauge(ctx context.Context) error {
+func (n *Node) updateGauges(ctx context.Context) error {
 	tick := time.NewTicker(10 * time.Second)
 	defer tick.Stop()
 	for {

@@ -13,13 +13,13 @@ import (
 )
 
 func TestReservedNames_AreRefused(t *testing.T) {
-	c := enrolling(t, "m", config.Master, 0)
+	c := enrolmentHome(t, "m", config.Master, 0)
 	n := run(t, c)
 	awaitReady(t, n)
 	db := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})
 	defer db.Close()
 	refused := func(function, args string) bool {
-		answer, err := asker(t, c)("dapi", apiRequest(function, "local_master", args))
+		answer, err := localClient(t, c)("dapi", apiRequest(function, "local_master", args))
 		return err != nil || strings.Contains(answer, "exception")
 	}
 	for _, name := range []string{"..", ".git", "all", "ar.conf", "agent-template.conf", "files.yml", "merged.mg", "ossec.conf", "a.tmp", "a.lock", "a.swp"} {
@@ -29,7 +29,7 @@ func TestReservedNames_AreRefused(t *testing.T) {
 		}
 	}
 	for _, name := range []string{".", "..", "../rids", "!gone", "#gone"} {
-		answer := tell(t, c, `{"function":"add","arguments":{"name":"`+name+`","ip":"any"}}`)
+		answer := callAuthSocket(t, c, `{"function":"add","arguments":{"name":"`+name+`","ip":"any"}}`)
 		if strings.Contains(answer, `"error":0`) || enrolment.CheckName(name) == nil || !refused("add_agent", `{"name": "`+name+`"}`) {
 			t.Errorf("the agent %s is accepted; the socket says %s", name, answer)
 		}
@@ -45,9 +45,9 @@ func TestReservedNames_AreRefused(t *testing.T) {
 }
 
 func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s, c := site{T: t}, enrolling(t, "m", config.Master, port)
+	s, c := site{T: t}, enrolmentHome(t, "m", config.Master, port)
 	for _, dir := range []string{"etc/shared/all", "etc/shared/agent-template.conf", "etc/shared/ar.conf", "queue/diff/file"} {
 		s.must(os.Mkdir(filepath.Join(c.Home, dir), 0o770))
 	}
@@ -62,15 +62,15 @@ func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
 		return err == nil && len(names) == 2
 	})
 	for _, id := range []string{"000", "002", "003"} {
-		if answer := tell(t, c, `{"function":"remove","arguments":{"id":"`+id+`"}}`); !strings.Contains(answer, `"error":0`) {
+		if answer := callAuthSocket(t, c, `{"function":"remove","arguments":{"id":"`+id+`"}}`); !strings.Contains(answer, `"error":0`) {
 			t.Errorf("removing %s: %s", id, answer)
 		}
 	}
 	if _, err := os.Stat(filepath.Join(c.Home, "queue/diff/file")); err != nil || rowOf(t, n, 0) == "" {
 		t.Errorf("the manager's snapshots: %v; its row: %s", err, rowOf(t, n, 0))
 	}
-	awaitReady(t, run(t, enrolling(t, "unknown", config.Worker, port)))
-	answer, err := asker(t, c)("dapi", `{"f": {"__callable__": {"__name__": "get_node_wrapper", "__module__": "wazuh.cluster", "__qualname__": "get_node_wrapper",`+
+	awaitReady(t, run(t, enrolmentHome(t, "unknown", config.Worker, port)))
+	answer, err := localClient(t, c)("dapi", `{"f": {"__callable__": {"__name__": "get_node_wrapper", "__module__": "wazuh.cluster", "__qualname__": "get_node_wrapper",`+
 		` "__type__": "function"}}, "f_kwargs": {"node_id": "unknown"}, "request_type": "distributed_master"}`)
 	if err != nil || !strings.Contains(answer, `"worker"`) {
 		t.Errorf("a call for the worker called unknown: %s, %v", answer, err)

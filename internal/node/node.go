@@ -73,7 +73,7 @@ type Node struct {
 
 	analysis analysis
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
-	line     line
+	listen   listenerParts
 
 	standIns []string // missing daemons that get a pid file anyway; see missingDaemons
 	pidFiles []string // daemons whose pid files this node has written
@@ -180,7 +180,7 @@ func (n *Node) Close() {
 	if n.cluster != nil {
 		_ = n.cluster.Close() // still open if New failed and the master never ran
 	}
-	if err := n.line.close(); err != nil {
+	if err := n.listen.close(); err != nil {
 		n.log.Error("Closing the sockets of the listener failed", "error", err)
 	}
 	if err := n.analysis.close(); err != nil {
@@ -223,13 +223,13 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		return fmt.Errorf("open spool of compressed files: %w", err)
 	}
 	files := integrityMaster(n)
-	exchanges := append(n.masterOfAgents(db), files)
+	exchanges := append(n.masterAgentExchanges(db), files)
 	var master *member.Master
-	more, err := n.masterOfAPI(files, func() []member.Member { return master.Members() })
+	apiExchanges, err := n.masterAPI(files, func() []member.Member { return master.Members() })
 	if err != nil {
 		return err
 	}
-	more = append(more, n.whyOfMaster(files, func() *member.Master { return master }))
+	apiExchanges = append(apiExchanges, n.masterWhy(files, func() *member.Master { return master }))
 	master = member.NewMaster(member.MasterConfig{
 		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Version: set.Version,
 		Session: n.sessionConfig(key, int64(n.metadataLimit())),
@@ -239,7 +239,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		},
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: n.log, Metrics: n.metrics,
-	}, slices.Concat(exchanges, more, n.masterOfSightings())...)
+	}, slices.Concat(exchanges, apiExchanges, n.masterSightings())...)
 	n.trackLostNodes(ctx, master)
 	listener, err := member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port)))
 	if err != nil {
@@ -256,13 +256,13 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 	cfg := n.cfg
 	own, set := cfg.Intervals.Worker, cfg.Testudo
 	files := integrityWorker(n)
-	exchanges := append(n.workerOfAgents(db), files)
+	exchanges := append(n.workerAgentExchanges(db), files)
 	var worker *member.Worker
-	more, err := n.workerOfAPI(func() bool { return !worker.Connected().IsZero() })
+	apiExchanges, err := n.workerAPI(func() bool { return !worker.Connected().IsZero() })
 	if err != nil {
 		return err
 	}
-	more = append(more, n.whyOfWorker(files, func() why.Link { return worker }))
+	apiExchanges = append(apiExchanges, n.workerWhy(files, func() why.Link { return worker }))
 	worker = member.NewWorker(member.WorkerConfig{
 		Hello: session.Hello{
 			Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker), Version: set.Version,
@@ -271,7 +271,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		Session:   n.sessionConfig(key, int64(set.Limits.BundleBytes)),
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: n.log, Metrics: n.metrics,
-	}, slices.Concat(exchanges, more, n.workerOfSightings())...)
+	}, slices.Concat(exchanges, apiExchanges, n.workerSightings())...)
 	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: they bring the groups that partsReady waits for
 	n.worker = worker
 	n.group.Add("integrity", files.Run)
@@ -284,11 +284,11 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 // and their events are analysed. A node whose analysis waits for a working ruleset
 // isn't ready, so that other nodes serve the agents.
 func (n *Node) partsReady() bool {
-	return n.agents.ready() && n.line.ready() && (n.analysis.ready() || !n.agentsConnect())
+	return n.agents.ready() && n.listen.ready() && (n.analysis.ready() || !n.agentsConnect())
 }
 
 // ready reports whether the agents' port is being served, or isn't configured.
-func (l *line) ready() bool { return l.listener == nil || l.listener.Serving() }
+func (l *listenerParts) ready() bool { return l.listener == nil || l.listener.Serving() }
 
 // ready reports whether the embedded analysis is running, or the analysis is external.
 func (a *analysis) ready() bool { return a.service == nil || a.service.Running() }

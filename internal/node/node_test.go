@@ -74,8 +74,8 @@ func run(t *testing.T, c *config.Config) *Node {
 	return n
 }
 
-// taken returns a listener on a free port, and the port's number.
-func taken(t *testing.T) (ln net.Listener, port int) {
+// listenOnFreePort returns a listener on a free port, and the port's number.
+func listenOnFreePort(t *testing.T) (ln net.Listener, port int) {
 	t.Helper()
 	port = freeport.New(t)
 	ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
@@ -88,7 +88,7 @@ func taken(t *testing.T) (ln net.Listener, port int) {
 
 // If New fails, it leaves no stale socket behind.
 func TestNew_LeavesNoSocket(t *testing.T) {
-	_, port := taken(t)
+	_, port := listenOnFreePort(t)
 	c := homeOf(t, "m", config.Master, port)
 	if _, err := build(t, c); err == nil {
 		t.Fatal("the port is taken, and nobody minds")
@@ -100,7 +100,7 @@ func TestNew_LeavesNoSocket(t *testing.T) {
 
 // New deletes the leftovers of a group removal that a crash interrupted.
 func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
-	_, port := taken(t)
+	_, port := listenOnFreePort(t)
 	c := homeOf(t, "m", config.Master, port)
 	left := filepath.Join(c.Home, "etc/.testudo-removed-"+strings.Repeat("A", 26))
 	if err := os.MkdirAll(filepath.Join(left, "sub"), 0o770); err != nil {
@@ -116,7 +116,7 @@ func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 
 // The master's /status shows the transfers of agent states and groups for each worker.
 func TestStatus_Agents(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	master := run(t, homeOf(t, "m", config.Master, port))
 	worker := run(t, homeOf(t, "w1", config.Worker, port))
@@ -145,7 +145,7 @@ func TestStatus_Agents(t *testing.T) {
 
 // Once a node is ready, every group directory has its row in the database.
 func TestReady_GroupsOfAFirstStart(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	master, worker := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	for i := range 100 {

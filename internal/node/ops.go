@@ -17,7 +17,7 @@ func (n *Node) publish() {
 		status.Publish(r, "", n.masterStatus)
 		status.Publish(r, "", func() why.LostSnapshot { return why.LostNodes(n.master) })
 	} else {
-		status.Publish(r, "connected_to_master_since", func() *time.Time { return set(n.worker.Connected()) })
+		status.Publish(r, "connected_to_master_since", func() *time.Time { return optionalTime(n.worker.Connected()) })
 	}
 	status.Publish(r, "requests", n.api.requests.Status)  // docs/dapi.md §8
 	status.Publish(r, "local_socket", n.api.server.Stats) // docs/local.md §1
@@ -66,14 +66,14 @@ func agentSync(started, ended time.Time, chunks int) *AgentSync {
 	if started.IsZero() {
 		return nil
 	}
-	return &AgentSync{Started: started, Ended: set(ended), Chunks: chunks}
+	return &AgentSync{Started: started, Ended: optionalTime(ended), Chunks: chunks}
 }
 
 func workerStatus(s nodeinfo.Snapshot) WorkerStatus {
 	changes, full := s.Groups.Changes, s.Groups.Full
 	w := WorkerStatus{
 		Name: s.Name, Version: s.Version, Address: s.Address, Testudo: s.Testudo,
-		Connected: s.Connected, LastKeepAlive: set(s.LastKeepAlive),
+		Connected: s.Connected, LastKeepAlive: optionalTime(s.LastKeepAlive),
 		LastAgentInfo:  agentSync(s.Info.Started, s.Info.Ended, s.Info.Chunks),
 		LastAgentGroup: agentSync(changes.Started, changes.Ended, changes.Chunks),
 		LastFullGroups: agentSync(full.Started, full.Ended, full.Chunks),
@@ -92,7 +92,7 @@ func (n *Node) masterStatus() masterStatus {
 	return s
 }
 
-func set(t time.Time) *time.Time {
+func optionalTime(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -102,7 +102,7 @@ func set(t time.Time) *time.Time {
 // addOps publishes the components' snapshots and adds the HTTP server for metrics and
 // health. If its port can't be opened, the node raises a warning and runs without it.
 func (n *Node) addOps(ctx context.Context) {
-	n.group.Add("gauges", n.gauge)
+	n.group.Add("gauges", n.updateGauges)
 	n.publish()
 	address := n.cfg.Testudo.Metrics.Address
 	if address == "" {

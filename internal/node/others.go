@@ -12,7 +12,7 @@ import (
 // leftService is a service that a running Wazuh daemon already provides.
 type leftService struct {
 	setting string
-	who     *string // points to the setting's value
+	value   *string // points to the setting's value
 	text    string  // the warning for the operator
 }
 
@@ -23,20 +23,20 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 	services := &cfg.Testudo.Services
 	for _, service := range []struct {
 		setting         string
-		who             *string
+		value           *string
 		network, socket string
 		daemon          string
 	}{
 		{"services.analysis", &services.Analysis, "unixgram", eventQueue, "wazuh-analysisd"},
 		{"services.listener", &services.Listener, "unix", remote.CommandSocket, "wazuh-remoted"},
 	} {
-		if *service.who == config.External || !cfg.IsBuiltIn(service.setting) {
+		if *service.value == config.External || !cfg.IsBuiltIn(service.setting) {
 			continue
 		}
 		if !serves(ctx, service.network, filepath.Join(cfg.Home, service.socket)) {
 			continue
 		}
-		left = append(left, leftService{service.setting, service.who, "Another program, such as the " + service.daemon +
+		left = append(left, leftService{service.setting, service.value, "Another program, such as the " + service.daemon +
 			" of this installation, serves " + service.socket + ". This node leaves that work to it. To confirm, set " +
 			service.setting + " to external in " + config.SettingsPath +
 			"; to have the node do it, end the program and start the node again."})
@@ -49,7 +49,7 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 // that role.
 func (n *Node) leaveToOthers(ctx context.Context) {
 	for _, service := range leftToOthers(ctx, n.cfg) {
-		*service.who = config.External
+		*service.value = config.External
 		n.log.Warn(service.text)
 	}
 }
@@ -70,7 +70,7 @@ func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Proble
 		return cfg, problems
 	}
 	for _, service := range left {
-		*service.who = config.External
+		*service.value = config.External
 		c.add(config.SeverityWarning, service.setting, config.SettingsPath, service.text)
 	}
 	cfg, problems = config.Load(loadOptions(cfg))

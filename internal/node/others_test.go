@@ -13,7 +13,7 @@ import (
 // Without an explicit setting, a node leaves a service to the Wazuh daemon that already
 // provides it.
 func TestNew_BesideOtherDaemons(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
 	otherAnalysis(t, c.Home)

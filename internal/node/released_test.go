@@ -66,7 +66,7 @@ func unpackReleased(t *testing.T, port int) (dir string) {
 
 // Homes written by a released version still open, and keep their data.
 func TestReleasedHomes(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	dir := unpackReleased(t, port)
 	for _, name := range []string{"master", "worker"} {

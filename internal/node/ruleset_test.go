@@ -17,7 +17,7 @@ import (
 // A rule and a list uploaded through a worker are written on the master and then
 // synchronised to the worker.
 func TestRuleset_UploadedOnAWorker(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	const conf = "<ossec_config><ruleset><rule_dir>etc/rules</rule_dir></ruleset></ossec_config>"
@@ -33,7 +33,7 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 	}
 	run(t, m)
 	run(t, w)
-	ask := asker(t, w)
+	ask := localClient(t, w)
 	must := func(module, function, args, part string) {
 		t.Helper()
 		answer, err := ask("dapi", fmt.Sprintf(`{"f": {"__callable__": {"__name__": %q, "__module__": %q, "__qualname__": %[1]q, "__type__": "function"}},`+
@@ -65,7 +65,7 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 // A rule saved on the master raises alerts on the worker. A broken rule file leaves the
 // worker's ruleset unchanged.
 func TestRuleset_ChangedOnTheMaster(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	write := func(c *config.Config, name, text string) {
@@ -106,7 +106,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	write(m, "etc/shared/default/later", "travels")
 	eventually(t, "the master names the broken files", func() bool {
 		conditions := fmt.Sprint(master.board.All())
-		return strings.Contains(fmt.Sprint(figures(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) &&
+		return strings.Contains(fmt.Sprint(metricValues(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) &&
 			strings.Contains(conditions, "etc/rules/local_rules.xml, line 2") && strings.Contains(conditions, "agent.conf, line 1")
 	})
 	eventually(t, "the worker has the good files only", func() bool {
@@ -116,7 +116,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	})
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Mended"))
 	eventually(t, "the mended rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Mended") })
-	if !strings.Contains(alerts(), "Saved once") || figures(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.board.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
+	if !strings.Contains(alerts(), "Saved once") || metricValues(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.board.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
 		t.Errorf("conditions after the repair: %+v", worker.board.All())
 	}
 }

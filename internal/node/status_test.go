@@ -36,7 +36,7 @@ func statusOf(t *testing.T, n *Node) (page statusPage) {
 
 // A component whose metrics NewRegistry doesn't declare would lack them until their first use.
 func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
-	got := figures(&Node{metrics: NewRegistry("m", "master")})
+	got := metricValues(&Node{metrics: NewRegistry("m", "master")})
 	if got[`node_info{node="m",role="master"}`] != "1" {
 		t.Errorf("node_info is missing: %v", got)
 	}

@@ -15,11 +15,11 @@ import (
 // get_nodes, get_health, t_why and get_config are answered while writes to the agent
 // database are blocked.
 func TestHealth_WhileTheDatabaseIsStuck(t *testing.T) {
-	ln, port := taken(t)
+	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
 	run(t, c)
-	ask := asker(t, c)
+	ask := localClient(t, c)
 	file := filepath.Join(c.Home, databaseFile)
 	other, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: file, Setup: func(*sqlitedb.Conn) error { return nil }})
 	if err != nil {

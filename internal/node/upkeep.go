@@ -41,8 +41,8 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	if n.enrol.socket != nil {
 		add("services.enrolment", home.EnrolmentDaemon, n.enrol.socket.Named())
 	}
-	if n.line.server != nil {
-		add("services.listener", home.ListenerDaemon, n.line.server.Sockets()...)
+	if n.listen.server != nil {
+		add("services.listener", home.ListenerDaemon, n.listen.server.Sockets()...)
 	}
 	if n.analysis.service != nil {
 		add("services.analysis", home.AnalysisDaemon, n.analysis.service.Sockets()...)

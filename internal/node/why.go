@@ -10,9 +10,9 @@ import (
 	"testudo/internal/cluster/why"
 )
 
-// whyOfMaster builds the master's handlers for `ctl why` and `ctl forget`. It must be
-// called after masterOfAPI.
-func (n *Node) whyOfMaster(files *integrity.Master, master func() *member.Master) member.Exchange {
+// masterWhy builds the master's handlers for `ctl why` and `ctl forget`. It must be
+// called after masterAPI.
+func (n *Node) masterWhy(files *integrity.Master, master func() *member.Master) member.Exchange {
 	m := why.NewMaster(why.MasterConfig{
 		Name: n.cfg.Cluster.NodeName, Snapshot: n.api.nodes.Snapshot, LeftOut: files.LeftOut,
 		Board: n.board, Silence: n.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
@@ -25,9 +25,9 @@ func (n *Node) whyOfMaster(files *integrity.Master, master func() *member.Master
 	return m
 }
 
-// whyOfWorker builds a worker's handlers for `ctl why` and `ctl forget`. It must be
-// called after workerOfAPI.
-func (n *Node) whyOfWorker(files *integrity.Worker, link func() why.Link) member.Exchange {
+// workerWhy builds a worker's handlers for `ctl why` and `ctl forget`. It must be
+// called after workerAPI.
+func (n *Node) workerWhy(files *integrity.Worker, link func() why.Link) member.Exchange {
 	health := n.api.commands.Health
 	var keys why.Enrolment
 	if n.cfg.EnrolmentEmbedded() && n.cfg.Auth.RemoteEnrollment {

@@ -42,7 +42,7 @@ func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
 		case now := <-ticks:
 			s := l.Statistics()
 			last = l.examine(last, &s)
-			losses.Look(now, s.Discarded+s.Drops, func() (detail, remedy string) { return lossText(&s), lossRemedy(&s) })
+			losses.Update(now, s.Discarded+s.Drops, func() (detail, remedy string) { return lossText(&s), lossRemedy(&s) })
 		}
 	}
 }

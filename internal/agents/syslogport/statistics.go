@@ -58,7 +58,7 @@ const examineTime = time.Minute
 // examine puts up that messages are lost.
 func (p *Port) examine(now time.Time) {
 	s := p.Statistics()
-	p.losses.Look(now, p.Lost()+s.Drops, func() (detail, remedy string) {
+	p.losses.Update(now, p.Lost()+s.Drops, func() (detail, remedy string) {
 		return fmt.Sprintf("Syslog messages at %s were lost since the start: %d were longer than 64 KiB, %d came while the queue was full, %d were rejected by the analysis, %d were dropped by the system.",
 				p.Addr(), s.Lost[TooLong], s.Lost[QueueFull], s.Lost[Rejected], s.Drops),
 			"Let devices send over TCP, which holds them back instead. For UDP, raise net.core.rmem_max of the system."

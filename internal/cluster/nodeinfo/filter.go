@@ -17,7 +17,7 @@ var columns = []string{"name", "type", "version", "ip"}
 
 const (
 	defaultLimit = 500
-	highestLimit = 100_000
+	maxLimit     = 100_000
 	// maxArgument bounds the size of a command's argument in bytes.
 	maxArgument = 1 << 20
 )
@@ -45,16 +45,16 @@ type NodeFilter struct {
 func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	f := NodeFilter{Limit: defaultLimit}
 	if len(argument) > maxArgument {
-		return f, bad("get_nodes: the argument has more than %d bytes", maxArgument)
+		return f, badArgument("get_nodes: the argument has more than %d bytes", maxArgument)
 	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(argument, &members); err != nil || members == nil {
-		return f, bad("get_nodes: the argument is no JSON object")
+		return f, badArgument("get_nodes: the argument is no JSON object")
 	}
 	for key, value := range members {
 		read, known := filterKeys[key]
 		if !known {
-			return f, bad("get_nodes: there is no argument '%.64s'", key)
+			return f, badArgument("get_nodes: there is no argument '%.64s'", key)
 		}
 		if err := read(&f, value); err != nil {
 			return f, err
@@ -63,7 +63,7 @@ func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	return f, f.check()
 }
 
-func bad(format string, args ...any) error {
+func badArgument(format string, args ...any) error {
 	return fault.New(fault.Unspecified, fmt.Sprintf(format, args...))
 }
 
@@ -96,7 +96,7 @@ var filterKeys = map[string]func(f *NodeFilter, value json.RawMessage) error{
 // decode unmarshals value. JSON null is an error unless orNull is set.
 func decode(key string, value json.RawMessage, into any, orNull bool) error {
 	if err := json.Unmarshal(value, into); err != nil || isNull(value) && !orNull {
-		return bad("get_nodes: '%s' has a wrong type", key)
+		return badArgument("get_nodes: '%s' has a wrong type", key)
 	}
 	return nil
 }
@@ -120,15 +120,15 @@ func readLimit(f *NodeFilter, value json.RawMessage) error {
 	}
 	n, err := strconv.Atoi(string(value))
 	if errors.Is(err, strconv.ErrRange) {
-		n, err = highestLimit+1, nil
+		n, err = maxLimit+1, nil
 		if value[0] == '-' {
 			n = -1
 		}
 	}
 	switch {
 	case err != nil:
-		return bad("get_nodes: 'limit' is no whole number")
-	case n > highestLimit:
+		return badArgument("get_nodes: 'limit' is no whole number")
+	case n > maxLimit:
 		return fault.New(fault.LimitTooHigh, string(value))
 	case n == 0:
 		return fault.New(fault.LimitZero, nil)
@@ -165,7 +165,7 @@ func readSearch(f *NodeFilter, value json.RawMessage) error {
 
 // check validates the parts of the filter that don't depend on which nodes exist.
 func (f *NodeFilter) check() error {
-	if wrong := strange(f.Select); len(wrong) > 0 {
+	if wrong := unknownColumns(f.Select); len(wrong) > 0 {
 		e := fault.New(fault.BadSelect, strings.Join(wrong, ", "))
 		e.Remedy = strings.Join(columns, ", ")
 		return e
@@ -175,7 +175,7 @@ func (f *NodeFilter) check() error {
 	default:
 		return fault.New(fault.BadNodeType, nil)
 	}
-	if wrong := strange(f.Sort); len(wrong) > 0 {
+	if wrong := unknownColumns(f.Sort); len(wrong) > 0 {
 		e := fault.New(fault.BadSortField, nil)
 		e.Remedy = "Allowed sort fields: " + strings.Join(columns, ", ") + ". Wrong fields: " + strings.Join(wrong, ", ")
 		return e
@@ -186,8 +186,8 @@ func (f *NodeFilter) check() error {
 	return nil
 }
 
-// strange returns the names that aren't columns, without duplicates.
-func strange(names []string) (wrong []string) {
+// unknownColumns returns the names that aren't columns, without duplicates.
+func unknownColumns(names []string) (wrong []string) {
 	for _, name := range names {
 		if !slices.Contains(columns, name) && !slices.Contains(wrong, name) {
 			wrong = append(wrong, name)

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ruleset holds the directories that get_hash covers, as keys of manifest items.
-var ruleset = map[string]bool{"etc/rules/": true, "etc/decoders/": true, "etc/lists/": true}
+// rulesetDirs holds the directories that get_hash covers, as keys of manifest items.
+var rulesetDirs = map[string]bool{"etc/rules/": true, "etc/decoders/": true, "etc/lists/": true}
 
 // hashes answers get_hash.
 type hashes struct {
@@ -30,7 +30,7 @@ func (h hashes) answer(ctx context.Context) ([]byte, error) {
 	dst := append(make([]byte, 0, 4<<10), '{')
 	for i := range h.items.List {
 		key := h.items.List[i].Key
-		if !ruleset[key] {
+		if !rulesetDirs[key] {
 			continue
 		}
 		for _, e := range m.Entries() {

@@ -14,13 +14,13 @@ const notYet = "n/a"
 
 // HealthFilter selects the nodes for get_health.
 type HealthFilter struct {
-	everybody bool // all workers and the master
-	workers   bool
-	wanted    func(name string) bool
+	all     bool // all workers and the master
+	workers bool
+	wanted  func(name string) bool
 }
 
-// Everybody returns a filter that selects all workers and the master.
-func Everybody() HealthFilter { return HealthFilter{everybody: true} }
+// AllNodes returns a filter that selects all workers and the master.
+func AllNodes() HealthFilter { return HealthFilter{all: true} }
 
 // Named returns a filter that selects nodes by name. Unknown names are ignored.
 func Named(names []string) HealthFilter { return HealthFilter{wanted: contains(names)} }
@@ -29,15 +29,15 @@ func Named(names []string) HealthFilter { return HealthFilter{wanted: contains(n
 // is a *fault.Error.
 func ParseHealthFilter(argument []byte) (HealthFilter, error) {
 	if len(argument) > maxArgument {
-		return HealthFilter{}, bad("get_health: the argument has more than %d bytes", maxArgument)
+		return HealthFilter{}, badArgument("get_health: the argument has more than %d bytes", maxArgument)
 	}
 	var names any
 	if err := json.Unmarshal(argument, &names); err != nil {
-		return HealthFilter{}, bad("get_health: the argument is not JSON")
+		return HealthFilter{}, badArgument("get_health: the argument is not JSON")
 	}
 	switch names := names.(type) {
 	case nil:
-		return Everybody(), nil
+		return AllNodes(), nil
 	case string:
 		return HealthFilter{wanted: func(name string) bool { return strings.Contains(names, name) }}, nil
 	case []any:
@@ -54,12 +54,12 @@ func ParseHealthFilter(argument []byte) (HealthFilter, error) {
 		}
 		return HealthFilter{wanted: func(name string) bool { _, ok := names[name]; return ok }}, nil
 	}
-	return HealthFilter{}, bad("get_health: names are wanted as a list")
+	return HealthFilter{}, badArgument("get_health: names are wanted as a list")
 }
 
-func (f *HealthFilter) has(name string) bool { return f.everybody || f.wanted != nil && f.wanted(name) }
+func (f *HealthFilter) selects(name string) bool { return f.all || f.wanted != nil && f.wanted(name) }
 
-func (f *HealthFilter) worker(name string) bool { return f.workers || f.has(name) }
+func (f *HealthFilter) selectsWorker(name string) bool { return f.workers || f.selects(name) }
 
 // AppendJSON appends h to dst in the format of get_health.
 func (h Health) AppendJSON(dst []byte) []byte {

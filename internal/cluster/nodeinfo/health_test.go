@@ -26,8 +26,8 @@ func namesOf(h Health) (names []string) {
 	return names
 }
 
-func TestGetHealth_Whose(t *testing.T) {
-	m := small().master()
+func TestGetHealth_Filter(t *testing.T) {
+	m := smallCluster().master()
 	cases := []struct {
 		argument string
 		workers  int
@@ -61,7 +61,7 @@ func TestGetHealth_Whose(t *testing.T) {
 }
 
 func TestGetHealth_Shape(t *testing.T) {
-	got, err := small().master().GetHealth(t.Context(), []byte(`null`))
+	got, err := smallCluster().master().GetHealth(t.Context(), []byte(`null`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,8 +93,8 @@ func TestGetHealth_Shape(t *testing.T) {
 	}
 }
 
-func TestHealth_TravelsWhole(t *testing.T) {
-	want := small().master().HealthOf(nil)
+func TestHealth_RoundTrip(t *testing.T) {
+	want := smallCluster().master().HealthOf(nil)
 	got, err := ParseHealth(want.AppendJSON(nil))
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
@@ -113,8 +113,8 @@ func TestAppendDate(t *testing.T) {
 	}
 }
 
-// bed returns a Worker that is connected to m, and a function that disconnects it.
-func bed(t *testing.T, m *Master) (w *Worker, stop func()) {
+// connectWorker returns a Worker that is connected to m, and a function that disconnects it.
+func connectWorker(t *testing.T, m *Master) (w *Worker, stop func()) {
 	t.Helper()
 	w = NewWorker(WorkerConfig{})
 	_, _, stop = pairtest.Connect(t, "w1", true, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
@@ -124,8 +124,8 @@ func bed(t *testing.T, m *Master) (w *Worker, stop func()) {
 
 func TestWorker_AsksItsMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := small().master()
-		w, stop := bed(t, m)
+		m := smallCluster().master()
+		w, stop := connectWorker(t, m)
 		want, _, _ := m.Nodes(NodeFilter{Type: typeWorker})
 		nodes, total, err := w.Nodes(t.Context(), NodeFilter{Type: typeWorker, Limit: 5})
 		if diff := cmp.Diff(want, nodes); diff != "" || total != 2 || err != nil {
@@ -217,7 +217,7 @@ func TestTally(t *testing.T) {
 func FuzzParseNodeFilter(f *testing.F) {
 	f.Add([]byte(`{"filter_node": ["w1"], "offset": 0, "limit": 500, "sort": {"fields": ["name"], "order": "asc"}, "search": {"value": "x", "negation": true}, "select": ["ip"], "filter_type": "all", "distinct": false}`))
 	f.Add([]byte(`{"limit": null, "sort": null}`))
-	m := small().master()
+	m := smallCluster().master()
 	f.Fuzz(func(t *testing.T, argument []byte) {
 		filter, err := ParseNodeFilter(argument)
 		if err != nil {
@@ -238,7 +238,7 @@ func FuzzParseNodeFilter(f *testing.F) {
 }
 
 func FuzzParseHealth(f *testing.F) {
-	f.Add(small().master().HealthOf(nil).AppendJSON(nil))
+	f.Add(smallCluster().master().HealthOf(nil).AppendJSON(nil))
 	f.Add([]byte(`{"nodes": {"x": {"info": {}}}}`))
 	f.Fuzz(func(t *testing.T, answer []byte) {
 		h, err := ParseHealth(answer)
@@ -260,7 +260,7 @@ func FuzzParseHealthFilter(f *testing.F) {
 	for _, seed := range []string{`null`, `["w1"]`, `{"w1": 1}`, `"w1"`, `7`} {
 		f.Add([]byte(seed))
 	}
-	m := small().master()
+	m := smallCluster().master()
 	f.Fuzz(func(t *testing.T, argument []byte) {
 		if filter, err := ParseHealthFilter(argument); err == nil && len(m.Health(filter).Nodes) > 3 {
 			t.Error("more nodes than there are")
@@ -269,7 +269,7 @@ func FuzzParseHealthFilter(f *testing.F) {
 }
 
 func BenchmarkGetNodes(b *testing.B) {
-	m := small().master()
+	m := smallCluster().master()
 	filter := []byte(`{"filter_node": null, "offset": 0, "limit": 500, "sort": null, "search": null, "select": null, "filter_type": "all", "distinct": false}`)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -281,7 +281,7 @@ func BenchmarkGetNodes(b *testing.B) {
 
 func BenchmarkGetHealth(b *testing.B) {
 	for _, workers := range []int{1, 50} {
-		w := small()
+		w := smallCluster()
 		one := w.members[0]
 		w.members = nil
 		for i := range workers {

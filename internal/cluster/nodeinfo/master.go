@@ -10,9 +10,9 @@ import (
 
 // Master answers the commands of this package on the master node.
 type Master struct {
-	cfg    MasterConfig
-	hashes hashes
-	asked  recentFilters
+	cfg     MasterConfig
+	hashes  hashes
+	filters filterCache
 }
 
 // NewMaster returns a Master that reads from the components in cfg.
@@ -87,12 +87,12 @@ func (m *Master) Names(context.Context) ([]string, error) {
 }
 
 func (m *Master) nodeFilter(argument []byte) (NodeFilter, error) {
-	if f, ok := m.asked.find(argument); ok {
+	if f, ok := m.filters.find(argument); ok {
 		return f, nil
 	}
 	f, err := ParseNodeFilter(argument)
 	if err == nil {
-		m.asked.keep(argument, f)
+		m.filters.add(argument, f)
 	}
 	return f, err
 }
@@ -102,13 +102,13 @@ func (m *Master) Health(f HealthFilter) Health {
 	var h Health
 	members := m.cfg.Members()
 	for i := range members {
-		if f.worker(members[i].Name) {
+		if f.selectsWorker(members[i].Name) {
 			s := m.Snapshot(members[i])
 			h.Nodes = append(h.Nodes, NodeHealth{Node: nodeOf(&members[i]), ActiveAgents: m.activeAgents(s.Name), Status: s.health()})
 		}
 	}
 	h.Workers = len(h.Nodes)
-	if f.has(m.cfg.Name) {
+	if f.selects(m.cfg.Name) {
 		h.Nodes = append(h.Nodes, NodeHealth{Node: m.self(), ActiveAgents: m.activeAgents(m.cfg.Name)})
 	}
 	return h
@@ -117,7 +117,7 @@ func (m *Master) Health(f HealthFilter) Health {
 // HealthOf returns the health of the named nodes, or of all nodes if names is nil.
 func (m *Master) HealthOf(names []string) Health {
 	if names == nil {
-		return m.Health(Everybody())
+		return m.Health(AllNodes())
 	}
 	return m.Health(Named(names))
 }

@@ -16,7 +16,7 @@ func (f *NodeFilter) apply(all []Node) (nodes []Node, total int, err error) {
 	if err := f.check(); err != nil {
 		return nil, 0, err
 	}
-	if nodes, err = f.named(all); err != nil {
+	if nodes, err = f.matchNameAndType(all); err != nil {
 		return nil, 0, err
 	}
 	if f.Search != "" {
@@ -43,8 +43,8 @@ func (f *NodeFilter) apply(all []Node) (nodes []Node, total int, err error) {
 	return nodes, total, nil
 }
 
-// named returns a new slice of the nodes that match f.Names and f.Type.
-func (f *NodeFilter) named(all []Node) ([]Node, error) {
+// matchNameAndType returns a new slice of the nodes that match f.Names and f.Type.
+func (f *NodeFilter) matchNameAndType(all []Node) ([]Node, error) {
 	var known map[string]bool
 	if len(f.Names) > 0 {
 		known = make(map[string]bool, len(all))
@@ -136,8 +136,8 @@ func (f *NodeFilter) sort(nodes []Node) {
 	})
 }
 
-// shown returns the columns of the answer in order, without duplicates.
-func (f *NodeFilter) shown() []string {
+// selectedColumns returns the columns of the answer in order, without duplicates.
+func (f *NodeFilter) selectedColumns() []string {
 	if len(f.Select) == 0 {
 		return columns
 	}
@@ -147,7 +147,7 @@ func (f *NodeFilter) shown() []string {
 
 // appendNodes appends the answer to get_nodes to dst.
 func (f *NodeFilter) appendNodes(dst []byte, nodes []Node, total int) []byte {
-	show := f.shown()
+	show := f.selectedColumns()
 	dst = append(dst, `{"items": [`...)
 	for i := range nodes {
 		if i > 0 {
@@ -161,7 +161,7 @@ func (f *NodeFilter) appendNodes(dst []byte, nodes []Node, total int) []byte {
 
 // items encodes each node as it appears in the answer to get_nodes.
 func (f *NodeFilter) items(nodes []Node) []json.RawMessage {
-	show := f.shown()
+	show := f.selectedColumns()
 	list := make([]json.RawMessage, len(nodes))
 	text := make([]byte, 0, nodeBytes*len(nodes))
 	for i := range nodes {

@@ -15,7 +15,7 @@ import (
 )
 
 func TestGetNodes(t *testing.T) {
-	m := small().master()
+	m := smallCluster().master()
 	const (
 		master = `{"name": "master", "type": "master", "version": "4.7.5", "ip": "192.0.2.1"}`
 		w1     = `{"name": "w1", "type": "worker", "version": "4.7.5", "ip": "192.0.2.2"}`
@@ -75,7 +75,7 @@ func TestGetNodes(t *testing.T) {
 }
 
 func TestGetNodes_Refuses(t *testing.T) {
-	m := small().master()
+	m := smallCluster().master()
 	cases := []struct {
 		argument      string
 		code          fault.Code
@@ -114,7 +114,7 @@ func TestGetNodes_Refuses(t *testing.T) {
 	}
 }
 
-func TestNodeFilter_TravelsWhole(t *testing.T) {
+func TestNodeFilter_RoundTrip(t *testing.T) {
 	for _, f := range []NodeFilter{
 		{},
 		{Names: []string{}},
@@ -137,7 +137,7 @@ func TestNodeFilter_TravelsWhole(t *testing.T) {
 // A filter with a thousand names selects the right nodes; a list this long is looked up
 // in a map.
 func TestNodes_ManyNames(t *testing.T) {
-	w := small()
+	w := smallCluster()
 	var names []string
 	for i := range 1000 {
 		names = append(names, fmt.Sprint("n", i))

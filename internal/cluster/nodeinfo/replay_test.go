@@ -25,7 +25,7 @@ func recordedHealth(t *testing.T) Health {
 // Given the same cluster state, our answers equal those of a Wazuh master byte for
 // byte.
 func TestReplay_LocalSocketOfMaster(t *testing.T) {
-	master := of(recordedHealth(t)).master()
+	master := worldOf(recordedHealth(t)).master()
 	for _, name := range []string{"master-000", "master-001", "master-004", "master-006", "master-007"} {
 		messages := recorded(t, name)
 		ask, want := messages[0], messages[1]
@@ -56,14 +56,14 @@ func TestReplay_Worker(t *testing.T) {
 		if r.Command != "ok" || !strings.HasPrefix(r.Text, `{"items"`) && !strings.HasPrefix(r.Text, `{"n_connected_nodes"`) {
 			continue
 		}
-		master := of(recordedHealth(t)).master()
+		master := worldOf(recordedHealth(t)).master()
 		answer := master.GetNodes
 		if asked[n].Command == cmdHealth {
 			h, err := ParseHealth([]byte(r.Text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			answer = of(h).master().GetHealth
+			answer = worldOf(h).master().GetHealth
 		}
 		got, err := answer(t.Context(), []byte(asked[n].Text))
 		if diff := cmp.Diff(r.Text, string(got)); diff != "" || err != nil {

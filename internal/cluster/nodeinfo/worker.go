@@ -13,9 +13,9 @@ import (
 // Worker answers the commands of this package on a worker. It forwards all but get_hash
 // to the master.
 type Worker struct {
-	hashes hashes
-	asking shared
-	master atomic.Pointer[session.Session] // nil when not connected
+	hashes   hashes
+	requests requestGroup
+	master   atomic.Pointer[session.Session] // nil when not connected
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
@@ -37,11 +37,11 @@ func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]by
 	if s == nil {
 		return nil, fault.New(fault.NotConnected, nil)
 	}
-	q := question{s, command, string(argument)}
-	if len(argument) > maxKept { // too long to be repeated by another caller
+	q := requestKey{s, command, string(argument)}
+	if len(argument) > maxCachedArgument { // too long to be repeated by another caller
 		return q.request(ctx)
 	}
-	return w.asking.ask(ctx, q)
+	return w.requests.ask(ctx, q)
 }
 
 // GetNodes returns the master's answer to get_nodes. The error is a *fault.Error.

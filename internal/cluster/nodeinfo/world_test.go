@@ -67,8 +67,8 @@ func groupStatus(t Transfer) agentgroups.Status {
 	return agentgroups.Status{Started: t.Started, Ended: t.Ended, Chunks: t.Chunks}
 }
 
-// of returns a world whose master reports h.
-func of(h Health) *world {
+// worldOf returns a world whose master reports h.
+func worldOf(h Health) *world {
 	w := &world{status: map[string]*Status{}, active: map[string]int{}}
 	for _, n := range h.Nodes {
 		w.active[n.Name] = n.ActiveAgents
@@ -86,8 +86,8 @@ func of(h Health) *world {
 
 var noon = time.Date(2026, 11, 22, 12, 0, 0, 123456000, time.UTC)
 
-// small returns a master with two workers. W2 has only just connected.
-func small() *world {
+// smallCluster returns a master with two workers. W2 has only just connected.
+func smallCluster() *world {
 	return &world{
 		name: "master", version: "4.7.5", address: "192.0.2.1",
 		members: []member.Member{

@@ -27,16 +27,16 @@ func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string
 		return "", time.Time{}, ""
 	}
 	return fmt.Sprintf("Agents that ask this node for a key get none: the master's enrolment did not answer %s, last at %s: %s.",
-			times(t.Failures), stamp(t.Last), logging.Quote(t.Text)), t.Since,
+			formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)), t.Since,
 		"See on the master whether enrolment runs: 'testudo doctor' there, or its wazuh-authd where that is the original's."
 }
 
-// enrolment adds a warning if agents can't enrol at this worker.
-func (w *Worker) enrolment(r *Report) {
+// addEnrolment adds a warning if agents can't enrol at this worker.
+func (w *Worker) addEnrolment(r *Report) {
 	if w.cfg.Enrolment == nil {
 		return
 	}
 	if text, since, remedy := NoKeys(w.cfg.Link(), w.cfg.Enrolment); text != "" {
-		r.add(Finding{Severity: Warning, Text: text, Since: when(since), Remedy: remedy})
+		r.add(Finding{Severity: Warning, Text: text, Since: optionalTime(since), Remedy: remedy})
 	}
 }

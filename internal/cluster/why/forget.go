@@ -32,7 +32,7 @@ type ForgetResult struct {
 
 // Forget answers ForgetCommand.
 func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
-	name, err := argument(payload)
+	name, err := parseName(payload)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 
 // Forget passes ForgetCommand on to the master.
 func (w *Worker) Forget(ctx context.Context, payload []byte) ([]byte, error) {
-	name, err := argument(payload)
+	name, err := parseName(payload)
 	if err != nil {
 		return nil, err
 	}

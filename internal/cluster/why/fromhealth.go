@@ -53,7 +53,7 @@ func fromHealth(n *nodeinfo.NodeHealth, master string, now time.Time) Report {
 	}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", n.Address)})
 	if now.Sub(s.LastKeepAlive) > lateKeepAlive {
-		r.add(Finding{Severity: Warning, Since: when(s.LastKeepAlive), Text: "It has sent no keep-alive for longer than it should.", Remedy: "See how busy the node is, and the network between."})
+		r.add(Finding{Severity: Warning, Since: optionalTime(s.LastKeepAlive), Text: "It has sent no keep-alive for longer than it should.", Remedy: "See how busy the node is, and the network between."})
 	}
 	switch {
 	case s.Check.Ended.IsZero():
@@ -61,14 +61,14 @@ func fromHealth(n *nodeinfo.NodeHealth, master string, now time.Time) Report {
 	case !s.IntegrityFree:
 		r.add(Finding{Severity: Note, Text: "A check of its files is under way."})
 	default:
-		r.add(Finding{Severity: Note, Since: when(s.Check.Ended), Text: "Its files were compared."})
+		r.add(Finding{Severity: Note, Since: optionalTime(s.Check.Ended), Text: "Its files were compared."})
 	}
 	r.Summary = fmt.Sprintf("%s is connected.", n.Name)
 	return r.sorted()
 }
 
-// numbered returns the *fault.Error in err's chain, or nil.
-func numbered(err error) *fault.Error {
+// asFault returns the *fault.Error in err's chain, or nil.
+func asFault(err error) *fault.Error {
 	if f, ok := errors.AsType[*fault.Error](err); ok {
 		return f
 	}

@@ -90,8 +90,8 @@ func LostNodes(r Registry) LostSnapshot {
 
 func absentWorker(d member.Departure) Finding {
 	return Finding{
-		Node: d.Name, Address: d.Address, Since: when(d.Ended),
-		Text:   fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, stamp(d.Ended)),
+		Node: d.Name, Address: d.Address, Since: optionalTime(d.Ended),
+		Text:   fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, formatTime(d.Ended)),
 		Remedy: fmt.Sprintf("'testudo ctl why %s' says more. %s", d.Name, forgetHint(d.Name)),
 	}
 }
@@ -104,7 +104,7 @@ func forgetHint(name string) string {
 // names absent workers that had the same address.
 func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 	f := Finding{
-		Address: s.Address, Since: when(s.Since), Code: fault.Decrypt,
+		Address: s.Address, Since: optionalTime(s.Since), Code: fault.Decrypt,
 		Text:   fmt.Sprintf("A peer at %s has another cluster key: its hello can't be decrypted", s.Address),
 		Remedy: "Set the master's <key> in the <cluster> section of etc/ossec.conf on that node, and restart it.",
 	}
@@ -113,7 +113,7 @@ func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 		f.Text = fmt.Sprintf("A peer at %s has another time: its hello is outside limits.token_age", s.Address)
 		f.Remedy = "Let the clocks of all nodes follow the same source (NTP)."
 	}
-	f.Text += fmt.Sprintf(" (%s, last at %s).", times(s.Times), stamp(s.Last))
+	f.Text += fmt.Sprintf(" (%s, last at %s).", formatTimes(s.Times), formatTime(s.Last))
 	var names []string
 	for _, d := range absent {
 		if d.Address == s.Address {
@@ -127,14 +127,14 @@ func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 }
 
 func refusedPeer(r member.Refusal) Finding {
-	code, advice := coded(r.Fault)
+	code, advice := codeAndAdvice(r.Fault)
 	return Finding{
-		Node: r.Name, Address: r.Address, Since: when(r.Since), Code: code,
+		Node: r.Name, Address: r.Address, Since: optionalTime(r.Since), Code: code,
 		Text: fmt.Sprintf("Node %s (%s) is refused: %s. It presents cluster %s and version %s.",
 			logging.Quote(r.Name), r.Address, logging.Quote(r.Fault.Error()), logging.Quote(r.Cluster), logging.Quote(r.Version)),
 		Remedy: cmp.Or(advice, "Correct the <cluster> section of etc/ossec.conf on that node."),
 	}
 }
 
-// stamp formats t in UTC for use in a sentence.
-func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
+// formatTime formats t in UTC for use in a sentence.
+func formatTime(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }

@@ -21,7 +21,7 @@ func TestMaster_LostNodesComeFirst(t *testing.T) {
 		kind   Kind
 		text   string
 	}{
-		"absent":            {func(w *world) { w.absent = []member.Departure{left("w2")} }, AbsentWorker, "Worker w2 (192.0.2.3) is absent"},
+		"absent":            {func(w *world) { w.absent = []member.Departure{departure("w2")} }, AbsentWorker, "Worker w2 (192.0.2.3) is absent"},
 		"key":               {func(w *world) { w.undecryptable = []member.Stranger{{}} }, UndecryptablePeer, "another cluster key"},
 		"clock":             {func(w *world) { w.undecryptable = []member.Stranger{{WrongClock: true}} }, UndecryptablePeer, "token_age"},
 		"cluster":           {refusal("w2", fault.WrongCluster), RefusedPeer, "cluster c"},
@@ -29,7 +29,7 @@ func TestMaster_LostNodesComeFirst(t *testing.T) {
 		"a worker's name":   {refusal("w1", fault.DuplicateName), RefusedPeer, "Node w1 (192.0.2.9)"},
 		"the master's name": {refusal("m", fault.SameAsMaster), RefusedPeer, "Node m (192.0.2.9)"},
 	} {
-		w := good()
+		w := healthyWorld()
 		c.change(w)
 		if r := w.master().Report("m"); r.State != Behind {
 			t.Errorf("%s: the master is %s", name, r.State)
@@ -42,7 +42,7 @@ func TestMaster_LostNodesComeFirst(t *testing.T) {
 }
 
 func TestMaster_PortScanIsNoAlarm(t *testing.T) {
-	w := good()
+	w := healthyWorld()
 	w.strangers = []member.Stranger{{Address: "192.0.2.77", Reason: "no hello"}}
 	if r := w.master().Report("m"); r.State != Well || len(r.Findings) > 0 {
 		t.Errorf("%+v", r)
@@ -50,9 +50,9 @@ func TestMaster_PortScanIsNoAlarm(t *testing.T) {
 }
 
 func TestLostNodes_Bounded(t *testing.T) {
-	w := good()
+	w := healthyWorld()
 	for i := range 200 {
-		w.absent = append(w.absent, left(fmt.Sprint("n", i)))
+		w.absent = append(w.absent, departure(fmt.Sprint("n", i)))
 	}
 	lost := LostNodes(w)
 	findings, summary := lost.Findings, lost.summary
@@ -62,8 +62,8 @@ func TestLostNodes_Bounded(t *testing.T) {
 }
 
 func TestLostSnapshot_Metrics(t *testing.T) {
-	w := good()
-	w.absent, w.undecryptable = []member.Departure{left("a"), left("b")}, []member.Stranger{{Address: "192.0.2.7"}}
+	w := healthyWorld()
+	w.absent, w.undecryptable = []member.Departure{departure("a"), departure("b")}, []member.Stranger{{Address: "192.0.2.7"}}
 	r := status.NewRegistry("testudo")
 	status.Publish(r, "", func() LostSnapshot { return LostNodes(w) })
 	page := httptest.NewRecorder()

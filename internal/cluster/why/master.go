@@ -62,7 +62,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 
 // Ask answers Command.
 func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
-	name, err := argument(payload)
+	name, err := parseName(payload)
 	if err != nil {
 		return nil, err
 	}
@@ -77,21 +77,21 @@ func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
 func (m *Master) All() (reports []Report) {
 	r := m.cfg.Registry()
 	members := r.Members()
-	present := append(make([]Report, 0, 1+len(members)), m.self(r))
+	present := append(make([]Report, 0, 1+len(members)), m.reportSelf(r))
 	seen := map[string]bool{m.cfg.Name: true}
 	for _, w := range members {
 		seen[w.Name] = true
-		present = append(present, m.connected(r, w))
+		present = append(present, m.reportConnected(r, w))
 	}
 	for _, d := range r.Absent() {
 		if !seen[d.Name] {
 			seen[d.Name] = true
-			reports = append(reports, m.departed(r, d))
+			reports = append(reports, m.reportDeparted(r, d))
 		}
 	}
 	for _, refusal := range r.Refusals() {
 		if !seen[refusal.Name] {
-			reports = append(reports, m.refused(refusal))
+			reports = append(reports, m.reportRefused(refusal))
 		}
 	}
 	return append(reports, present...)
@@ -101,31 +101,31 @@ func (m *Master) All() (reports []Report) {
 func (m *Master) Report(name string) Report {
 	r := m.cfg.Registry()
 	if name == m.cfg.Name {
-		return m.self(r)
+		return m.reportSelf(r)
 	}
 	if i := slices.IndexFunc(r.Members(), func(w member.Member) bool { return w.Name == name }); i >= 0 {
 		if list := r.Members(); i < len(list) && list[i].Name == name {
-			return m.connected(r, list[i])
+			return m.reportConnected(r, list[i])
 		}
 	}
 	for _, d := range r.Absent() {
 		if d.Name == name {
-			return m.departed(r, d)
+			return m.reportDeparted(r, d)
 		}
 	}
 	for _, refusal := range r.Refusals() {
 		if refusal.Name == name {
-			return m.refused(refusal)
+			return m.reportRefused(refusal)
 		}
 	}
-	return m.unknown(r, name)
+	return m.reportUnknown(r, name)
 }
 
-// self reports on the master itself. Findings about lost nodes come first.
-func (m *Master) self(registry Registry) Report {
-	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: when(m.cfg.Started)}
-	r.conditions(m.cfg.Board, "On this node")
-	r.components(m.cfg.Components)
+// reportSelf reports on the master itself. Findings about lost nodes come first.
+func (m *Master) reportSelf(registry Registry) Report {
+	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started)}
+	r.addConditions(m.cfg.Board, "On this node")
+	r.addComponents(m.cfg.Components)
 	r.Summary = fmt.Sprintf("%s is the master and runs.", m.cfg.Name)
 	if r.State != Well {
 		r.Summary = fmt.Sprintf("%s is the master and runs, but something is wrong with it.", m.cfg.Name)
@@ -145,31 +145,31 @@ func (m *Master) self(registry Registry) Report {
 	return r
 }
 
-// departed reports on a worker that has disconnected.
-func (m *Master) departed(registry Registry, d member.Departure) Report {
-	r := Report{Node: d.Name, ToldBy: m.cfg.Name, State: Gone, Since: when(d.Ended)}
+// reportDeparted reports on a worker that has disconnected.
+func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
+	r := Report{Node: d.Name, ToldBy: m.cfg.Name, State: Gone, Since: optionalTime(d.Ended)}
 	r.Summary = fmt.Sprintf("%s is not connected any more.", d.Name)
-	code, advice := coded(d.Fault)
+	code, advice := codeAndAdvice(d.Fault)
 	f := Finding{
-		Severity: Critical, Since: when(d.Ended), Code: code, Remedy: advice,
-		Text:  fmt.Sprintf("Its session from %s, which had begun at %s, ended: %s.", d.Address, stamp(d.Connected), d.Reason),
+		Severity: Critical, Since: optionalTime(d.Ended), Code: code, Remedy: advice,
+		Text:  fmt.Sprintf("Its session from %s, which had begun at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
 		Waits: "the worker, which tries again by itself as long as it runs",
 	}
 	if d.BeforeStart {
-		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, stamp(d.Ended))
+		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
 	}
 	if f.Remedy == "" {
 		f.Remedy = "See whether the node runs and its network; ask the node itself with 'testudo ctl why' there."
 	}
 	f.Remedy += " " + forgetHint(d.Name)
 	r.add(f)
-	m.refusals(&r, registry, d.Name)
-	m.strangers(&r, registry, d.Address)
+	m.addRefusals(&r, registry, d.Name)
+	m.addStrangers(&r, registry, d.Address)
 	return r.sorted()
 }
 
-// refusals adds a finding for each peer that was refused under this node name.
-func (m *Master) refusals(r *Report, registry Registry, name string) {
+// addRefusals adds a finding for each peer that was refused under this node name.
+func (m *Master) addRefusals(r *Report, registry Registry, name string) {
 	for _, refusal := range registry.Refusals() {
 		if refusal.Name == name {
 			r.add(refusalFinding(refusal))
@@ -178,56 +178,56 @@ func (m *Master) refusals(r *Report, registry Registry, name string) {
 }
 
 func refusalFinding(refusal member.Refusal) Finding {
-	code, advice := coded(refusal.Fault)
+	code, advice := codeAndAdvice(refusal.Fault)
 	return Finding{
-		Severity: Critical, Since: when(refusal.Since), Code: code, Remedy: advice,
+		Severity: Critical, Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
 		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It says that it belongs to cluster %s and has version %s.",
-			refusal.Address, times(refusal.Times), stamp(refusal.Last), logging.Quote(refusal.Fault.Error()),
+			refusal.Address, formatTimes(refusal.Times), formatTime(refusal.Last), logging.Quote(refusal.Fault.Error()),
 			logging.Quote(refusal.Cluster), logging.Quote(refusal.Version)),
 	}
 }
 
-// refused reports on a node that the master has only ever refused.
-func (m *Master) refused(refusal member.Refusal) Report {
-	r := Report{Node: refusal.Name, ToldBy: m.cfg.Name, State: Refused, Since: when(refusal.Since)}
+// reportRefused reports on a node that the master has only ever refused.
+func (m *Master) reportRefused(refusal member.Refusal) Report {
+	r := Report{Node: refusal.Name, ToldBy: m.cfg.Name, State: Refused, Since: optionalTime(refusal.Since)}
 	r.Summary = fmt.Sprintf("%s wants to connect and is refused.", logging.Quote(refusal.Name))
 	r.add(refusalFinding(refusal))
 	return r.sorted()
 }
 
-// mostStrangers bounds the unidentified peers in one report.
-const mostStrangers = 5
+// maxStrangers bounds the unidentified peers in one report.
+const maxStrangers = 5
 
-// strangers adds findings about peers that connected without a valid hello. If address
+// addStrangers adds findings about peers that connected without a valid hello. If address
 // isn't empty, only peers with that address count.
-func (m *Master) strangers(r *Report, registry Registry, address string) {
+func (m *Master) addStrangers(r *Report, registry Registry, address string) {
 	n := 0
 	for _, s := range slices.Concat(registry.Undecryptable(), registry.Strangers()) {
 		if address != "" && s.Address != address {
 			continue
 		}
-		if n++; n > mostStrangers {
+		if n++; n > maxStrangers {
 			return
 		}
-		code, advice := coded(s.Fault)
+		code, advice := codeAndAdvice(s.Fault)
 		r.add(Finding{
-			Severity: Warning, Since: when(s.Since), Code: code, Remedy: advice,
+			Severity: Warning, Since: optionalTime(s.Since), Code: code, Remedy: advice,
 			Text: fmt.Sprintf("Something at %s connects and is not understood (%s, last at %s): %s. This may be the node.",
-				s.Address, times(s.Times), stamp(s.Last), s.Reason),
+				s.Address, formatTimes(s.Times), formatTime(s.Last), s.Reason),
 		})
 	}
 }
 
-// unknown reports on a node name that the master has never seen.
-func (m *Master) unknown(registry Registry, name string) Report {
+// reportUnknown reports on a node name that the master has never seen.
+func (m *Master) reportUnknown(registry Registry, name string) Report {
 	name = logging.Quote(name)
 	r := Report{Node: name, ToldBy: m.cfg.Name, State: Unknown}
 	r.Summary = fmt.Sprintf("No node called %s is known to %s.", name, m.cfg.Name)
 	r.add(Finding{
-		Severity: Critical, Since: when(m.cfg.Started), Text: "Nothing under this name has reached this master.",
+		Severity: Critical, Since: optionalTime(m.cfg.Started), Text: "Nothing under this name has reached this master.",
 		Remedy: "See whether the name is written as in the node's <node_name>, whether the node runs, and what 'testudo ctl why' says there.",
 	})
-	m.strangers(&r, registry, "")
+	m.addStrangers(&r, registry, "")
 	r.Known = []string{m.cfg.Name}
 	for _, w := range registry.Members() {
 		r.Known = append(r.Known, w.Name)
@@ -238,16 +238,16 @@ func (m *Master) unknown(registry Registry, name string) Report {
 	return r.sorted()
 }
 
-// connected reports on a connected worker.
-func (m *Master) connected(registry Registry, w member.Member) Report {
-	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: when(w.Connected)}
-	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: when(w.Connected)})
+// reportConnected reports on a connected worker.
+func (m *Master) reportConnected(registry Registry, w member.Member) Report {
+	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(w.Connected)}
+	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
 	s := m.cfg.Snapshot(w)
-	m.silence(&r, &s)
-	m.files(&r, w.Name, &s.Files)
-	r.transfers(s.Info.Problem, "The states of its agents do not all reach this master's database")
-	r.transfers(s.Groups.Problem, "The groups of agents do not all reach its database")
-	m.refusals(&r, registry, w.Name)
+	m.addSilence(&r, &s)
+	m.addFiles(&r, w.Name, &s.Files)
+	r.addTransferProblem(s.Info.Problem, "The states of its agents do not all reach this master's database")
+	r.addTransferProblem(s.Groups.Problem, "The groups of agents do not all reach its database")
+	m.addRefusals(&r, registry, w.Name)
 	conditions := m.cfg.Board.All()
 	wrong := make([]string, len(conditions))
 	for i, c := range conditions {
@@ -266,13 +266,13 @@ func (m *Master) connected(registry Registry, w member.Member) Report {
 	return r.sorted()
 }
 
-// silence adds a warning if the worker has been silent for three quarters of the time
+// addSilence adds a warning if the worker has been silent for three quarters of the time
 // that it is allowed.
-func (m *Master) silence(r *Report, w *nodeinfo.Snapshot) {
+func (m *Master) addSilence(r *Report, w *nodeinfo.Snapshot) {
 	last := w.LastHeard()
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
 		r.add(Finding{
-			Severity: Warning, Since: when(last), Code: fault.RequestTimeout,
+			Severity: Warning, Since: optionalTime(last), Code: fault.RequestTimeout,
 			Text:   "It has sent no keep-alive for longer than it should.",
 			Waits:  fmt.Sprintf("any sign of life; after %s without one its connection is closed", m.cfg.Silence),
 			Remedy: "See how busy the node is, and the network between.",
@@ -280,8 +280,8 @@ func (m *Master) silence(r *Report, w *nodeinfo.Snapshot) {
 	}
 }
 
-// files adds findings about the synchronisation of the worker's files.
-func (m *Master) files(r *Report, worker string, t *integrity.Status) {
+// addFiles adds findings about the synchronisation of the worker's files.
+func (m *Master) addFiles(r *Report, worker string, t *integrity.Status) {
 	switch {
 	case !t.Ready:
 		r.add(Finding{Severity: Warning, Text: "Its files have not been compared: this master has not read its own yet.", Waits: "the first reading of the master's files"})
@@ -290,7 +290,7 @@ func (m *Master) files(r *Report, worker string, t *integrity.Status) {
 		r.add(Finding{Severity: Warning, Text: "Its files have not been compared since it connected.", Waits: "its next check, which the worker begins (sync_integrity)"})
 	case !t.BehindSince.IsZero():
 		f := Finding{
-			Severity: Warning, Since: when(t.BehindSince),
+			Severity: Warning, Since: optionalTime(t.BehindSince),
 			Text:  fmt.Sprintf("Its files are not the master's: it was to create %d, to update %d and to delete %d.", t.Missing, t.Shared, t.Extra),
 			Waits: "its next check, which will tell whether it has them",
 		}
@@ -302,26 +302,26 @@ func (m *Master) files(r *Report, worker string, t *integrity.Status) {
 		}
 		r.add(f)
 	case !t.InStepSince.IsZero():
-		r.add(Finding{Severity: Note, Since: when(t.InStepSince), Text: "Its files are the master's."})
+		r.add(Finding{Severity: Note, Since: optionalTime(t.InStepSince), Text: "Its files are the master's."})
 	}
 	if left, total := m.cfg.LeftOut(worker); total > 0 {
 		r.add(Finding{
 			Severity: Warning,
-			Text:     fmt.Sprintf("%d of the files do not reach it: %s.", total, leftOut(left)),
+			Text:     fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
 			Remedy:   fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or make room on the worker.", worker),
 		})
 	}
 	if p := t.Problem; p.Exists() {
-		code, advice := coded(numbered(p.Err))
+		code, advice := codeAndAdvice(asFault(p.Err))
 		r.add(Finding{
-			Severity: Warning, Since: when(p.Last), Code: code, Remedy: advice, Waits: "the next check, which tries again",
-			Text: fmt.Sprintf("Synchronising its files failed %s: %s.", times(p.Failures), logging.Quote(p.Text)),
+			Severity: Warning, Since: optionalTime(p.Last), Code: code, Remedy: advice, Waits: "the next check, which tries again",
+			Text: fmt.Sprintf("Synchronising its files failed %s: %s.", formatTimes(p.Failures), logging.Quote(p.Text)),
 		})
 	}
 }
 
-// leftOut formats the first three files with their reasons.
-func leftOut(files []integrity.LeftOut) string {
+// formatLeftOut formats the first three files with their reasons.
+func formatLeftOut(files []integrity.LeftOut) string {
 	var b strings.Builder
 	for i, f := range files {
 		if i > 0 {
@@ -336,12 +336,12 @@ func leftOut(files []integrity.LeftOut) string {
 	return b.String()
 }
 
-// transfers adds a warning if transfers of agent data are failing.
-func (r *Report) transfers(p status.Problem, what string) {
+// addTransferProblem adds a warning if transfers of agent data are failing.
+func (r *Report) addTransferProblem(p status.Problem, what string) {
 	if p.Exists() {
 		r.add(Finding{
-			Severity: Warning, Since: when(p.Since), Waits: "the next turn, which sends them again",
-			Text:   fmt.Sprintf("%s: failed %s, last with %s.", what, times(p.Failures), logging.Quote(p.Text)),
+			Severity: Warning, Since: optionalTime(p.Since), Waits: "the next turn, which sends them again",
+			Text:   fmt.Sprintf("%s: failed %s, last with %s.", what, formatTimes(p.Failures), logging.Quote(p.Text)),
 			Remedy: "See the log of the node whose database it is, and 'testudo doctor' there.",
 		})
 	}

@@ -51,8 +51,8 @@ func (w *world) snapshot(m member.Member) nodeinfo.Snapshot {
 
 var began = time.Now().Add(-time.Hour)
 
-// good returns a master with one healthy worker, w1.
-func good() *world {
+// healthyWorld returns a master with one healthy worker, w1.
+func healthyWorld() *world {
 	return &world{
 		members: []member.Member{{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2", Connected: began, LastKeepAlive: time.Now()}},
 		files:   integrity.Status{Ready: true, InStepSince: began}, board: status.NewBoard(),
@@ -70,7 +70,7 @@ func refused(name string, code fault.Code) member.Refusal {
 	return member.Refusal{Name: name, Address: "192.0.2.9", Cluster: "c", Version: "4.7.4", Since: began, Last: began, Times: 3, Fault: fault.New(code, nil)}
 }
 
-func left(name string) member.Departure {
+func departure(name string) member.Departure {
 	return member.Departure{Name: name, Version: "4.7.5", Address: "192.0.2.3", Connected: began, Ended: began.Add(time.Minute), Reason: "connection reset by peer"}
 }
 
@@ -93,15 +93,15 @@ func (want finding) in(r Report) bool {
 	return false
 }
 
-// reports are test cases. Each changes a healthy cluster and gives the expected report
+// reportTests are test cases. Each changes a healthy cluster and gives the expected report
 // on one node.
-var reports = []struct {
-	name   string
-	node   string
-	change func(*world)
-	state  State
-	say    string
-	want   []finding
+var reportTests = []struct {
+	name    string
+	node    string
+	change  func(*world)
+	state   State
+	summary string
+	want    []finding
 }{
 	{"all is well", "w1", func(*world) {}, Well, "connected and in step", []finding{
 		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files are the master's", 0, "", ""},
@@ -145,17 +145,17 @@ var reports = []struct {
 	{"its name is used twice", "w1", func(w *world) { w.refusals = []member.Refusal{refused("w1", fault.DuplicateName)} }, Behind, "", []finding{
 		{Critical, "A node of this name, at 192.0.2.9, was refused 3 times", fault.DuplicateName, "", "unique"},
 	}},
-	{"gone", "w2", func(w *world) { w.absent = []member.Departure{left("w2")} }, Gone, "not connected any more", []finding{
+	{"gone", "w2", func(w *world) { w.absent = []member.Departure{departure("w2")} }, Gone, "not connected any more", []finding{
 		{Critical, "Its session from 192.0.2.3", 0, "tries again by itself", "ctl why"},
 	}},
 	{"gone with another key since", "w2", func(w *world) {
-		w.absent = []member.Departure{left("w2")}
+		w.absent = []member.Departure{departure("w2")}
 		w.undecryptable = []member.Stranger{
 			{Address: "192.0.2.3", Since: began, Last: began, Times: 9, Reason: "Error 3025", Fault: fault.New(fault.Decrypt, nil)}, {Address: "192.0.2.77"},
 		}
 	}, Gone, "", []finding{{Warning, "Something at 192.0.2.3 connects and is not understood (9 times", fault.Decrypt, "", "<key>"}}},
 	{"gone and refused since", "w2", func(w *world) {
-		w.absent, w.refusals = []member.Departure{left("w2")}, []member.Refusal{refused("w2", fault.WrongVersion)}
+		w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongVersion)}
 	}, Gone, "", []finding{{Critical, "has version 4.7.4", fault.WrongVersion, "", "same version"}}},
 	{"refused", "w3", func(w *world) { w.refusals = []member.Refusal{refused("w3", fault.WrongCluster)} }, Refused, "is refused", []finding{
 		{Critical, "belongs to cluster c", fault.WrongCluster, "", "<name>"},
@@ -168,9 +168,9 @@ var reports = []struct {
 }
 
 func TestMaster_Report(t *testing.T) {
-	for _, c := range reports {
+	for _, c := range reportTests {
 		t.Run(c.name, func(t *testing.T) {
-			w := good()
+			w := healthyWorld()
 			c.change(w)
 			text, err := w.master().Ask(t.Context(), []byte(c.node))
 			if err != nil {
@@ -181,7 +181,7 @@ func TestMaster_Report(t *testing.T) {
 				t.Fatal(len(got), err)
 			}
 			r := got[0]
-			if r.State != c.state || !strings.Contains(r.Summary, c.say) || r.ToldBy != "m" {
+			if r.State != c.state || !strings.Contains(r.Summary, c.summary) || r.ToldBy != "m" {
 				t.Errorf("%s, %q, by %s", r.State, r.Summary, r.ToldBy)
 			}
 			for _, want := range c.want {
@@ -202,8 +202,8 @@ func TestMaster_Report(t *testing.T) {
 }
 
 func TestMaster_All(t *testing.T) {
-	w := good()
-	w.absent = []member.Departure{left("w2")}
+	w := healthyWorld()
+	w.absent = []member.Departure{departure("w2")}
 	w.refusals = []member.Refusal{refused("w2", fault.WrongVersion), refused("w3", fault.WrongVersion)}
 	var got []string
 	for _, r := range w.master().All() {
@@ -220,11 +220,11 @@ func TestMaster_All(t *testing.T) {
 
 // A report names only the first few unidentified peers.
 func TestMaster_ManyStrangers(t *testing.T) {
-	w := good()
+	w := healthyWorld()
 	for i := range 100 {
 		w.strangers = append(w.strangers, member.Stranger{Address: fmt.Sprint("192.0.2.", i)})
 	}
-	if r := w.master().Report("w9"); len(r.Findings) != 1+mostStrangers {
+	if r := w.master().Report("w9"); len(r.Findings) != 1+maxStrangers {
 		t.Errorf("%d findings", len(r.Findings))
 	}
 }
@@ -233,7 +233,7 @@ func TestMaster_ManyStrangers(t *testing.T) {
 func TestOffer_RefusesLongNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		got := make(chan error, 1)
-		pairtest.Connect(t, "w1", true, pairtest.Of(good().master().Offer), pairtest.Of(func(s *session.Session, _ *session.Mux) func(context.Context) {
+		pairtest.Connect(t, "w1", true, pairtest.Of(healthyWorld().master().Offer), pairtest.Of(func(s *session.Session, _ *session.Mux) func(context.Context) {
 			return func(ctx context.Context) {
 				_, err := s.Request(ctx, Command, []byte(strings.Repeat("x", maxName+1)))
 				got <- err

@@ -56,7 +56,7 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 // Ask answers Command. The worker's report on itself, if requested, precedes the
 // master's reports.
 func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
-	name, err := argument(payload)
+	name, err := parseName(payload)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 		if name == "" || name == w.cfg.Name {
 			return nil // the worker's own report explains why it has no master
 		}
-		return []Report{w.blind(name, nil)}
+		return []Report{w.reportWithoutMaster(name, nil)}
 	}
 	if !s.PeerIsTestudo() {
 		return w.fromHealth(ctx, name)
@@ -90,7 +90,7 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 	} else if IsUnknown(err) { // an older Testudo
 		return w.fromHealth(ctx, name)
 	}
-	return []Report{w.blind(name, err)}
+	return []Report{w.reportWithoutMaster(name, err)}
 }
 
 // IsUnknown reports whether err means that the peer doesn't know the command, as is the
@@ -104,34 +104,34 @@ func IsUnknown(err error) bool {
 func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 	h, err := w.cfg.Health(ctx)
 	if err != nil {
-		return []Report{w.blind(name, err)}
+		return []Report{w.reportWithoutMaster(name, err)}
 	}
 	return FromHealth(name, h, time.Now())
 }
 
-// blind returns the report for a node about which the master couldn't be asked.
-func (w *Worker) blind(name string, err error) Report {
+// reportWithoutMaster returns the report for a node about which the master couldn't be asked.
+func (w *Worker) reportWithoutMaster(name string, err error) Report {
 	r := Report{Node: logging.Quote(name), ToldBy: w.cfg.Name, State: Unknown}
 	r.Summary = fmt.Sprintf("%s cannot say anything about other nodes: it has no answer from its master.", w.cfg.Name)
 	if err != nil {
-		code, advice := coded(fault.From(err))
+		code, advice := codeAndAdvice(fault.From(err))
 		r.add(Finding{Severity: Critical, Code: code, Remedy: advice, Text: sentence(logging.Quote(err.Error()))})
 		return r.sorted()
 	}
-	w.link(&r)
+	w.addLink(&r)
 	return r.sorted()
 }
 
 // Report returns the worker's report on itself.
 func (w *Worker) Report() Report {
-	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: when(w.cfg.Link().Connected())}
-	w.link(&r)
+	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected())}
+	w.addLink(&r)
 	if r.State == Well && !w.cfg.InStep() {
-		r.add(Finding{Severity: Warning, Since: when(w.cfg.Started), Text: "Its files have not been the master's since it started.", Waits: "the check and synchronisation of files"})
+		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not been the master's since it started.", Waits: "the check and synchronisation of files"})
 	}
-	w.enrolment(&r)
-	r.conditions(w.cfg.Board, "On this node")
-	r.components(w.cfg.Components)
+	w.addEnrolment(&r)
+	r.addConditions(w.cfg.Board, "On this node")
+	r.addComponents(w.cfg.Components)
 	switch r.State {
 	case Well:
 		r.Summary = fmt.Sprintf("%s runs and is connected to its master.", w.cfg.Name)
@@ -143,26 +143,26 @@ func (w *Worker) Report() Report {
 	return r.sorted()
 }
 
-// link adds a finding about the connection to the master.
-func (w *Worker) link(r *Report) {
+// addLink adds a finding about the connection to the master.
+func (w *Worker) addLink(r *Report) {
 	link := w.cfg.Link()
 	if since := link.Connected(); !since.IsZero() {
-		r.add(Finding{Severity: Note, Since: when(since), Text: "It is connected to its master."})
+		r.add(Finding{Severity: Note, Since: optionalTime(since), Text: "It is connected to its master."})
 		return
 	}
 	t := link.Problem()
 	if r.State == Well {
-		r.State, r.Since = Gone, when(t.Since)
+		r.State, r.Since = Gone, optionalTime(t.Since)
 	}
 	if !t.Exists() {
-		r.add(Finding{Severity: Warning, Since: when(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first try to connect"})
+		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first try to connect"})
 		return
 	}
-	code, advice := coded(numbered(t.Err))
+	code, advice := codeAndAdvice(asFault(t.Err))
 	f := Finding{
-		Severity: Critical, Since: when(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next try, which comes by itself within some seconds",
+		Severity: Critical, Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next try, which comes by itself within some seconds",
 		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
-			link.MasterAddress(), times(t.Failures), stamp(t.Last), logging.Quote(t.Text)),
+			link.MasterAddress(), formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)),
 	}
 	if f.Remedy == "" {
 		f.Remedy = advice

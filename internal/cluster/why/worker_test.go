@@ -107,7 +107,7 @@ func ask(t *testing.T, w *Worker, name string) []Report {
 func TestWorker_AsksItsMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		world := good()
+		world := healthyWorld()
 		world.members[0].Connected, world.members[0].LastKeepAlive = began, began
 		w := worker(link{connected: began}, true, nil)
 		_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(world.master().Offer), pairtest.Of(w.Offer))
@@ -133,13 +133,13 @@ func TestWorker_AsksItsMaster(t *testing.T) {
 
 // Wazuh 4.7.5 and older Testudo masters don't know Command, so the worker falls back on
 // get_health.
-func TestWorker_OfAnOriginalMaster(t *testing.T) {
+func TestWorker_FallsBackOnHealth(t *testing.T) {
 	for _, plain := range []bool{true, false} {
-		t.Run(fmt.Sprint("plain ", plain), func(t *testing.T) { ofOriginal(t, plain) })
+		t.Run(fmt.Sprint("plain ", plain), func(t *testing.T) { testHealthFallback(t, plain) })
 	}
 }
 
-func ofOriginal(t *testing.T, plain bool) {
+func testHealthFallback(t *testing.T, plain bool) {
 	synctest.Test(t, func(t *testing.T) {
 		w := worker(link{connected: time.Now()}, true, nil)
 		pairtest.Connect(t, "w1", plain, func(*pairtest.End) {}, pairtest.Of(w.Offer))

@@ -16,9 +16,9 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// fewLines is the number of bad lines that are always tolerated in a list that has
+// toleratedBadLines is the number of bad lines that are always tolerated in a list that has
 // entries.
-const fewLines = 3
+const toleratedBadLines = 3
 
 // checkList returns an error if a CDB list is unusable. Wazuh skips bad lines, so a
 // list is broken only if all its lines are bad, or if it is binary and most of them
@@ -35,7 +35,7 @@ func checkList(content []byte) error {
 			bad, firstBad = bad+1, cmp.Or(firstBad, number)
 		}
 	}
-	if damage, ok := errors.AsType[*textfile.Error](err); ok && (entries == 0 || bad > max(entries, fewLines)) {
+	if damage, ok := errors.AsType[*textfile.Error](err); ok && (entries == 0 || bad > max(entries, toleratedBadLines)) {
 		return lineError(damage.Line, damage.Cause)
 	}
 	if entries == 0 && bad > 0 {

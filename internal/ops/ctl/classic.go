@@ -43,7 +43,7 @@ func classicTable(rows [][]string) string {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {
-			row[i] = clean(cell)
+			row[i] = printable(cell)
 			widths[i] = max(widths[i], utf8.RuneCountInString(row[i])+2)
 		}
 	}
@@ -60,12 +60,12 @@ func classicTable(rows [][]string) string {
 // ClassicHealth formats the health of the nodes like `cluster_control -i`.
 func ClassicHealth(cluster string, h nodeinfo.Health) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Cluster name: %s\n\nLast completed synchronization for connected nodes (%d):\n", clean(cluster), h.Workers)
+	fmt.Fprintf(&b, "Cluster name: %s\n\nLast completed synchronization for connected nodes (%d):\n", printable(cluster), h.Workers)
 	for _, n := range byName(h.Nodes) {
 		if s := n.Status; s != nil {
 			fmt.Fprintf(&b, "    %s (%s): Integrity check: %s | Integrity sync: %s | Agents-info: %s | Agent-groups: %s | Agent-groups full: %s | Last keep alive: %s.\n",
-				clean(n.Name), clean(n.Address), date(s.Check.Ended), date(s.Sync.Ended), date(s.AgentInfo.Ended), date(s.Groups.Ended),
-				date(s.FullGroups.Ended), date(s.LastKeepAlive))
+				printable(n.Name), printable(n.Address), classicDate(s.Check.Ended), classicDate(s.Sync.Ended), classicDate(s.AgentInfo.Ended), classicDate(s.Groups.Ended),
+				classicDate(s.FullGroups.Ended), classicDate(s.LastKeepAlive))
 		}
 	}
 	return b.String() + "\n"
@@ -74,10 +74,10 @@ func ClassicHealth(cluster string, h nodeinfo.Health) string {
 // ClassicHealthMore formats the health of the nodes like `cluster_control -i more`.
 func ClassicHealthMore(cluster string, h nodeinfo.Health) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Cluster name: %s\n\nConnected nodes (%d):\n", clean(cluster), h.Workers)
+	fmt.Fprintf(&b, "Cluster name: %s\n\nConnected nodes (%d):\n", printable(cluster), h.Workers)
 	for _, n := range byName(h.Nodes) {
 		fmt.Fprintf(&b, "\n    %s (%s)\n        Version: %s\n        Type: %s\n        Active agents: %d\n",
-			clean(n.Name), clean(n.Address), clean(n.Version), clean(n.Type), n.ActiveAgents)
+			printable(n.Name), printable(n.Address), printable(n.Version), printable(n.Type), n.ActiveAgents)
 		if n.Status != nil {
 			classicStatus(&b, n.Status)
 		}
@@ -87,16 +87,16 @@ func ClassicHealthMore(cluster string, h nodeinfo.Health) string {
 
 func classicStatus(b *strings.Builder, s *nodeinfo.Status) {
 	b.WriteString("        Status:\n")
-	fmt.Fprintf(b, "            Last keep Alive:\n                Last received: %s.\n", date(s.LastKeepAlive))
+	fmt.Fprintf(b, "            Last keep Alive:\n                Last received: %s.\n", classicDate(s.LastKeepAlive))
 	fmt.Fprintf(b, "            Integrity check:\n                Last integrity check: %s.\n                Permission to check integrity: %s.\n",
-		span(s.Check), truth(s.IntegrityFree))
+		classicSpan(s.Check), pythonBool(s.IntegrityFree))
 	fmt.Fprintf(b, "            Integrity sync:\n                Last integrity synchronization: %s.\n                Synchronized files: Shared: %d | Missing: %d | Extra: %d.\n",
-		span(s.Sync), s.Files.Shared, s.Files.Missing, s.Files.Extra)
+		classicSpan(s.Sync), s.Files.Shared, s.Files.Missing, s.Files.Extra)
 	transfer := func(title string, t nodeinfo.Transfer) {
-		fmt.Fprintf(b, "            %s:\n                Last synchronization: %s.\n                Number of synchronized chunks: %d.\n", title, span(t.Span), t.Chunks)
+		fmt.Fprintf(b, "            %s:\n                Last synchronization: %s.\n                Number of synchronized chunks: %d.\n", title, classicSpan(t.Span), t.Chunks)
 	}
 	transfer("Agents-info", s.AgentInfo)
-	fmt.Fprintf(b, "                Permission to synchronize agent-info: %s.\n", truth(s.AgentInfoFree))
+	fmt.Fprintf(b, "                Permission to synchronize agent-info: %s.\n", pythonBool(s.AgentInfoFree))
 	transfer("Agents-groups", s.Groups)
 	transfer("Agents-groups full", s.FullGroups)
 }
@@ -105,27 +105,27 @@ func byName(nodes []nodeinfo.NodeHealth) []nodeinfo.NodeHealth {
 	return slices.SortedFunc(slices.Values(nodes), func(a, b nodeinfo.NodeHealth) int { return strings.Compare(a.Name, b.Name) })
 }
 
-func truth(b bool) string {
+func pythonBool(b bool) string {
 	if b {
 		return "True"
 	}
 	return "False"
 }
 
-func date(t time.Time) string {
+func classicDate(t time.Time) string {
 	if t.IsZero() {
 		return "n/a"
 	}
 	return t.UTC().Format("2006-01-02T15:04:05.000000Z")
 }
 
-// span formats the duration of s, followed by its start and end.
-func span(s nodeinfo.Span) string {
+// classicSpan formats the duration of s, followed by its start and end.
+func classicSpan(s nodeinfo.Span) string {
 	took := "n/a"
 	if !s.Started.IsZero() && !s.Ended.IsZero() {
 		took = seconds(s.Ended.Sub(s.Started))
 	}
-	return fmt.Sprintf("%s (%s - %s)", took, date(s.Started), date(s.Ended))
+	return fmt.Sprintf("%s (%s - %s)", took, classicDate(s.Started), classicDate(s.Ended))
 }
 
 // seconds formats a duration in seconds with one to three decimals. The minimum is
@@ -138,9 +138,9 @@ func seconds(d time.Duration) string {
 	return text + "s"
 }
 
-// clean replaces unprintable characters with '?', so that names from other machines
+// printable replaces unprintable characters with '?', so that names from other machines
 // can't send escape sequences to the terminal.
-func clean(text string) string {
+func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if strconv.IsPrint(r) {
 			return r

@@ -10,14 +10,14 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// printed returns recorded output of Wazuh's cluster_control.
-func printed(t *testing.T, name string) string {
+// recordedOutput returns recorded output of Wazuh's cluster_control.
+func recordedOutput(t *testing.T, name string) string {
 	t.Helper()
 	return string(recording.Read(t, "golden/local/"+name))
 }
 
-// answered returns a Wazuh node's recorded reply to cluster_control.
-func answered(t *testing.T, name, command string) []byte {
+// recordedReply returns a Wazuh node's recorded reply to cluster_control.
+func recordedReply(t *testing.T, name, command string) []byte {
 	t.Helper()
 	type message struct {
 		Dir     string `json:"dir"`
@@ -36,17 +36,17 @@ func answered(t *testing.T, name, command string) []byte {
 // Given the recorded replies, our output equals that of cluster_control byte for byte.
 func TestClassic_AsRecorded(t *testing.T) {
 	health := func(name, command string) nodeinfo.Health {
-		h, err := nodeinfo.ParseHealth(answered(t, name, command))
+		h, err := nodeinfo.ParseHealth(recordedReply(t, name, command))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return h
 	}
-	nodes, total, err := nodeinfo.ParseNodes(answered(t, "master-000.jsonl", "ok"))
+	nodes, total, err := nodeinfo.ParseNodes(recordedReply(t, "master-000.jsonl", "ok"))
 	if err != nil || total != 2 {
 		t.Fatal(total, err)
 	}
-	_, text, _ := cutString(string(answered(t, "w1-001.jsonl", "str_upd")))
+	_, text, _ := cutString(string(recordedReply(t, "w1-001.jsonl", "str_upd")))
 	agents, err := parseOverview([]byte(text))
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestClassic_AsRecorded(t *testing.T) {
 		"cc-w1-i.txt": ClassicHealth("wazuh", health("w1-003.jsonl", "control_res")),
 		"cc-w1-a.txt": ClassicAgents(agents),
 	} {
-		if diff := cmp.Diff(printed(t, name), got); diff != "" {
+		if diff := cmp.Diff(recordedOutput(t, name), got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
@@ -95,7 +95,7 @@ func TestClassic_WithoutRows(t *testing.T) {
 	}
 }
 
-func TestClassicTable_NothingSteersATerminal(t *testing.T) {
+func TestClassicTable_ReplacesControlCharacters(t *testing.T) {
 	got := ClassicNodes([]nodeinfo.Node{{Name: "\x1b[2Jx", Type: "worker"}})
 	if got != "NAME   TYPE    VERSION  ADDRESS  \n?[2Jx  worker                    \n" {
 		t.Errorf("%q", got)

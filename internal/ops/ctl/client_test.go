@@ -26,8 +26,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// running serves the commands on the local socket of a new home until the test ends.
-func running(t *testing.T, c localsock.Commands) (home string) {
+// serveHome serves the commands on the local socket of a new home until the test ends.
+func serveHome(t *testing.T, c localsock.Commands) (home string) {
 	t.Helper()
 	home = shortdir.New(t)
 	path := filepath.Join(home, socket)
@@ -91,7 +91,7 @@ func relayed(c localsock.Commands) localsock.Commands {
 func TestClient(t *testing.T) {
 	for role, commands := range map[string]localsock.Commands{"master": master(), "worker": relayed(master())} {
 		t.Run(role, func(t *testing.T) {
-			c := New(running(t, commands))
+			c := New(serveHome(t, commands))
 			var asked []string
 			c.Trace = func(command string, _ []byte) { asked = append(asked, command) }
 			if err := c.Running(t.Context()); err != nil {
@@ -129,7 +129,7 @@ func TestClient(t *testing.T) {
 	}
 }
 
-func TestClient_NobodyThere(t *testing.T) {
+func TestClient_NoNodeRuns(t *testing.T) {
 	c := New(shortdir.New(t))
 	_, err := c.Nodes(t.Context(), nil)
 	for _, err := range []error{err, c.Running(t.Context())} {
@@ -142,7 +142,7 @@ func TestClient_NobodyThere(t *testing.T) {
 func TestClient_WorkerWithoutMaster(t *testing.T) {
 	commands := relayed(master())
 	commands.Connected = func() error { return fault.New(fault.NotConnected, nil) }
-	c := New(running(t, commands))
+	c := New(serveHome(t, commands))
 	if _, err := c.Health(t.Context(), nil); !fault.Has(err, fault.NotConnected) {
 		t.Error(err)
 	}
@@ -151,7 +151,7 @@ func TestClient_WorkerWithoutMaster(t *testing.T) {
 // If the node doesn't know t_why, the reports come from get_health.
 func TestClient_Why(t *testing.T) {
 	commands := master()
-	reports, err := New(running(t, commands)).Why(t.Context(), "w1")
+	reports, err := New(serveHome(t, commands)).Why(t.Context(), "w1")
 	if err != nil || len(reports) != 1 || reports[0].Node != "w1" || reports[0].ToldBy != "m" {
 		t.Errorf("of an original node: %+v, %v", reports, err)
 	}
@@ -161,7 +161,7 @@ func TestClient_Why(t *testing.T) {
 		}
 		return []byte(`{"reports": [{"node": "` + string(name) + `", "state": "gone"}]}`), nil
 	}
-	c := New(running(t, commands))
+	c := New(serveHome(t, commands))
 	if reports, err := c.Why(t.Context(), "x"); err != nil || len(reports) != 1 || reports[0].State != why.Gone {
 		t.Errorf("%+v, %v", reports, err)
 	}
@@ -199,7 +199,7 @@ func TestClient_NodeWithoutAnswer(t *testing.T) {
 	late := localsock.Commands{Nodes: func(context.Context, []byte) ([]byte, error) {
 		return nil, fault.New(fault.RequestTimeout, "get_nodes")
 	}}
-	if _, err := New(running(t, late)).Nodes(t.Context(), nil); errors.Is(err, ErrSilent) || !fault.Has(err, fault.RequestTimeout) {
+	if _, err := New(serveHome(t, late)).Nodes(t.Context(), nil); errors.Is(err, ErrSilent) || !fault.Has(err, fault.RequestTimeout) {
 		t.Errorf("%v", err)
 	}
 }

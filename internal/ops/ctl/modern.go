@@ -63,46 +63,46 @@ func HealthText(h nodeinfo.Health, now time.Time) string {
 		if i > 0 {
 			line("")
 		}
-		line("%s, %s at %s, version %s, %d active agents", clean(n.Name), clean(n.Type), clean(n.Address), clean(n.Version), n.ActiveAgents)
+		line("%s, %s at %s, version %s, %d active agents", printable(n.Name), printable(n.Type), printable(n.Address), printable(n.Version), n.ActiveAgents)
 		s := n.Status
 		if s == nil {
 			continue
 		}
-		line("  last keep-alive   %s", moment(now, s.LastKeepAlive))
-		line("  files compared    %s", took(now, s.Check))
+		line("  last keep-alive   %s", formatMoment(now, s.LastKeepAlive))
+		line("  files compared    %s", formatSpan(now, s.Check))
 		if !s.IntegrityFree {
 			line("                    a comparison is under way")
 		}
-		line("  files sent        %s", took(now, s.Sync))
+		line("  files sent        %s", formatSpan(now, s.Sync))
 		if s.Files.Any {
 			line("                    to create %d, to update %d, to delete %d", s.Files.Missing, s.Files.Shared, s.Files.Extra)
 		}
-		line("  agents stored     %s", took(now, s.AgentInfo.Span)+parts(s.AgentInfo.Chunks))
-		line("  groups stored     %s", took(now, s.Groups.Span)+parts(s.Groups.Chunks))
-		line("  all groups stored %s", took(now, s.FullGroups.Span)+parts(s.FullGroups.Chunks))
+		line("  agents stored     %s", formatSpan(now, s.AgentInfo.Span)+formatChunks(s.AgentInfo.Chunks))
+		line("  groups stored     %s", formatSpan(now, s.Groups.Span)+formatChunks(s.Groups.Chunks))
+		line("  all groups stored %s", formatSpan(now, s.FullGroups.Span)+formatChunks(s.FullGroups.Chunks))
 	}
 	return string(b)
 }
 
-func parts(n int) string {
+func formatChunks(n int) string {
 	if n == 0 {
 		return ""
 	}
 	return fmt.Sprintf(", parts: %d", n)
 }
 
-func took(now time.Time, s nodeinfo.Span) string {
+func formatSpan(now time.Time, s nodeinfo.Span) string {
 	switch {
 	case s.Started.IsZero():
 		return "not yet"
 	case s.Ended.IsZero():
-		return "since " + moment(now, s.Started) + ", not done yet"
+		return "since " + formatMoment(now, s.Started) + ", not done yet"
 	}
-	return moment(now, s.Ended) + ", took " + seconds(s.Ended.Sub(s.Started))
+	return formatMoment(now, s.Ended) + ", took " + seconds(s.Ended.Sub(s.Started))
 }
 
-// moment formats t in local time, followed by how long ago it was.
-func moment(now, t time.Time) string {
+// formatMoment formats t in local time, followed by how long ago it was.
+func formatMoment(now, t time.Time) string {
 	if t.IsZero() {
 		return "not yet"
 	}

@@ -14,8 +14,8 @@ var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
 func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 
-// pair returns the health of a master and one worker, with times just before noon.
-func pair() nodeinfo.Health {
+// sampleHealth returns the health of a master and one worker, with times just before noon.
+func sampleHealth() nodeinfo.Health {
 	return nodeinfo.Health{Workers: 1, Nodes: []nodeinfo.NodeHealth{
 		{Node: nodeinfo.Node{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2"}, ActiveAgents: 7, Status: &nodeinfo.Status{
 			Check: nodeinfo.Span{Started: at(-6), Ended: at(-5)}, Sync: nodeinfo.Span{Started: at(-7205), Ended: at(-7200)},
@@ -27,7 +27,7 @@ func pair() nodeinfo.Health {
 }
 
 func TestHealthTable(t *testing.T) {
-	got := HealthTable(pair(), noon, 0)
+	got := HealthTable(sampleHealth(), noon, 0)
 	for i, want := range [][]string{
 		{"node", "role", "address", "agents", "keep-alive", "checked", "sent", "agent-info", "groups"},
 		nil,
@@ -43,7 +43,7 @@ func TestHealthTable(t *testing.T) {
 
 func TestHealthText(t *testing.T) {
 	t.Setenv("TZ", "UTC")
-	got := HealthText(pair(), noon)
+	got := HealthText(sampleHealth(), noon)
 	for _, want := range []string{
 		"w1, worker at 192.0.2.2, version 4.7.5, 7 active agents\n", "a comparison is under way\n", ", took 1.0s\n",
 		"to create 1, to update 2, to delete 3\n", "(3d11h ago), took 0.001s, parts: 4\n", "(1s ago), not done yet\n", "all groups stored not yet\n",

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-func TestFindProcess_ACommandIsNoNode(t *testing.T) {
+func TestFindProcess_IgnoresLockOfCommand(t *testing.T) {
 	dir := shortdir.New(t)
 	asDaemon := func(dir string) (*home.Hold, error) { return home.LockAs(dir, home.Daemon) }
 	for i, step := range []struct {

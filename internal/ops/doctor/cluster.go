@@ -12,7 +12,7 @@ const clusterCheck = "cluster"
 
 // cluster reports a running master's absent workers and the peers that it rejects.
 func (x *exam) cluster(ctx context.Context) {
-	if !x.answers() || x.worker() {
+	if !x.answers() || x.isWorker() {
 		return
 	}
 	reports, err := x.client.Why(ctx, "")

@@ -27,31 +27,31 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const key = "0123456789abcdef0123456789ABCDEF"
 
-// bed is a temporary home for a test to examine.
-type bed struct {
+// testHome is a temporary home for a test to examine.
+type testHome struct {
 	t   *testing.T
 	dir string
 }
 
 // newHome creates a valid home of a master that isn't running. change may alter its
 // spec.
-func newHome(t *testing.T, change func(*home.Spec)) *bed {
+func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 	t.Helper()
 	dir := shortdir.New(t)
 	spec := home.Spec{Role: "master", Name: "m", Key: key, Bind: "127.0.0.1", Port: freeport.New(t), Metrics: "off", EnrolPort: -1, AgentPort: -1}
 	if change != nil {
 		change(&spec)
 	}
-	b := &bed{t, filepath.Join(dir, "h")}
+	b := &testHome{t, filepath.Join(dir, "h")}
 	if _, err := home.Init(b.dir, spec, false); err != nil {
 		t.Fatal(err)
 	}
 	return b
 }
 
-func (b *bed) path(name string) string { return filepath.Join(b.dir, name) }
+func (b *testHome) path(name string) string { return filepath.Join(b.dir, name) }
 
-func (b *bed) edit(name, old, with string) {
+func (b *testHome) edit(name, old, with string) {
 	b.t.Helper()
 	text, err := os.ReadFile(b.path(name))
 	if err != nil {
@@ -63,7 +63,7 @@ func (b *bed) edit(name, old, with string) {
 	b.write(name, strings.ReplaceAll(string(text), old, with))
 }
 
-func (b *bed) write(name, text string) {
+func (b *testHome) write(name, text string) {
 	b.t.Helper()
 	if err := os.MkdirAll(filepath.Dir(b.path(name)), 0o750); err != nil {
 		b.t.Fatal(err)
@@ -73,7 +73,7 @@ func (b *bed) write(name, text string) {
 	}
 }
 
-func (b *bed) chmod(name string, mode os.FileMode) {
+func (b *testHome) chmod(name string, mode os.FileMode) {
 	b.t.Helper()
 	if err := os.Chmod(b.path(name), mode); err != nil {
 		b.t.Fatal(err)
@@ -81,7 +81,7 @@ func (b *bed) chmod(name string, mode os.FileMode) {
 }
 
 // serve serves the commands on the home's local socket until the test ends.
-func (b *bed) serve(c localsock.Commands) {
+func (b *testHome) serve(c localsock.Commands) {
 	b.t.Helper()
 	server := localsock.NewServer(localsock.Options{
 		Path: b.path("queue/cluster/c-internal.sock"), Mode: 0o660, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler),
@@ -98,7 +98,7 @@ func (b *bed) serve(c localsock.Commands) {
 
 // listen accepts connections at an address and closes them at once, until the test
 // ends.
-func (b *bed) listen(network, address string) {
+func (b *testHome) listen(network, address string) {
 	b.t.Helper()
 	l, err := net.Listen(network, address)
 	if err != nil {
@@ -117,18 +117,18 @@ func (b *bed) listen(network, address string) {
 	b.t.Cleanup(func() { _ = l.Close(); done.Wait() })
 }
 
-// wants fails the test unless r has a matching finding. text and remedy are substrings.
-func wants(t *testing.T, r Report, check string, s Severity, text, remedy string) {
+// wantFinding fails the test unless r has a matching finding. text and remedy are substrings.
+func wantFinding(t *testing.T, r Report, check string, s Severity, text, remedy string) {
 	t.Helper()
 	for _, f := range r.Findings {
 		if f.Check == check && f.Severity == s && strings.Contains(f.Text, text) && strings.Contains(f.Remedy, remedy) {
 			return
 		}
 	}
-	t.Errorf("no finding %s %s %q %q in\n%s", check, s, text, remedy, all(r))
+	t.Errorf("no finding %s %s %q %q in\n%s", check, s, text, remedy, formatFindings(r))
 }
 
-func all(r Report) string {
+func formatFindings(r Report) string {
 	var b strings.Builder
 	for _, f := range r.Findings {
 		fmt.Fprintf(&b, "%s %s: %s (%s)\n", f.Severity, f.Check, f.Text, f.Remedy)
@@ -136,20 +136,20 @@ func all(r Report) string {
 	return b.String()
 }
 
-func TestExamine_HomeAtRest(t *testing.T) {
+func TestExamine_StoppedNode(t *testing.T) {
 	b := newHome(t, nil)
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "configuration", Fine, "master m of cluster wazuh", "")
-	wants(t, r, "key", Fine, "", "")
-	wants(t, r, "process", Warning, "No node runs", "testudo node")
-	wants(t, r, "ports", Fine, "is free", "")
-	wants(t, r, "files", Fine, "", "")
-	wants(t, r, "clock", Fine, "", "")
-	wants(t, r, "versions", Fine, "presents version 4.7.5", "")
+	wantFinding(t, r, "configuration", Fine, "master m of cluster wazuh", "")
+	wantFinding(t, r, "key", Fine, "", "")
+	wantFinding(t, r, "process", Warning, "No node runs", "testudo node")
+	wantFinding(t, r, "ports", Fine, "is free", "")
+	wantFinding(t, r, "files", Fine, "", "")
+	wantFinding(t, r, "clock", Fine, "", "")
+	wantFinding(t, r, "versions", Fine, "presents version 4.7.5", "")
 	if r.Worst != Warning || r.Running || r.Node != "m" || r.Role != "master" {
 		t.Errorf("%+v", r)
 	}
-	if strings.Contains(all(r), key) {
+	if strings.Contains(formatFindings(r), key) {
 		t.Error("the key is told")
 	}
 	for _, f := range r.Findings {
@@ -161,7 +161,7 @@ func TestExamine_HomeAtRest(t *testing.T) {
 
 func TestExamine_NoHome(t *testing.T) {
 	r := Examine(t.Context(), filepath.Join(t.TempDir(), "none"))
-	wants(t, r, "home", Error, "There is no home", "testudo init")
+	wantFinding(t, r, "home", Error, "There is no home", "testudo init")
 	if r.Worst != Error {
 		t.Error(r.Worst)
 	}
@@ -171,54 +171,54 @@ func TestExamine_NoHome(t *testing.T) {
 var broken = []struct {
 	name   string
 	spec   func(*home.Spec)
-	harm   func(b *bed)
+	harm   func(b *testHome)
 	check  string
 	worst  Severity
 	text   string
 	remedy string
 }{
-	{"no configuration", nil, func(b *bed) { _ = os.Remove(b.path("etc/ossec.conf")) }, "configuration", Error, "Error 3006", "testudo init"},
-	{"configuration cut off", nil, func(b *bed) { b.write("etc/ossec.conf", "<ossec_config><cluster>") }, "configuration", Error, "", "Correct"},
-	{"wrong type of node", nil, func(b *bed) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") }, "configuration", Error, "Error 3004", "Correct"},
-	{"cluster disabled", nil, func(b *bed) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Error, "disabled", "<disabled>"},
-	{"what only node -t looks at", nil, func(b *bed) { b.write("queue/sockets/logtest", "") }, "sockets", Error, "logtest", "node -t"},
-	{"strange setting", nil, func(b *bed) { b.write("etc/testudo.yaml", "nonsense: 1\n") }, "configuration", Error, "nonsense", "Correct"},
-	{"short key", nil, func(b *bed) { b.edit("etc/ossec.conf", key, "short") }, "key", Error, "5 characters, not 32", "openssl rand -hex 16"},
-	{"key of other characters", nil, func(b *bed) { b.edit("etc/ossec.conf", key, strings.Repeat("-", 32)) }, "key", Error, "other than letters and digits", "openssl"},
-	{"simple key", nil, func(b *bed) { b.edit("etc/ossec.conf", key, strings.Repeat("ab", 16)) }, "key", Warning, "only 2 different characters", "openssl"},
-	{"a process that does not answer", nil, func(b *bed) {
+	{"no configuration", nil, func(b *testHome) { _ = os.Remove(b.path("etc/ossec.conf")) }, "configuration", Error, "Error 3006", "testudo init"},
+	{"configuration cut off", nil, func(b *testHome) { b.write("etc/ossec.conf", "<ossec_config><cluster>") }, "configuration", Error, "", "Correct"},
+	{"wrong type of node", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") }, "configuration", Error, "Error 3004", "Correct"},
+	{"cluster disabled", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Error, "disabled", "<disabled>"},
+	{"what only node -t looks at", nil, func(b *testHome) { b.write("queue/sockets/logtest", "") }, "sockets", Error, "logtest", "node -t"},
+	{"strange setting", nil, func(b *testHome) { b.write("etc/testudo.yaml", "nonsense: 1\n") }, "configuration", Error, "nonsense", "Correct"},
+	{"short key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, "short") }, "key", Error, "5 characters, not 32", "openssl rand -hex 16"},
+	{"key of other characters", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("-", 32)) }, "key", Error, "other than letters and digits", "openssl"},
+	{"simple key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("ab", 16)) }, "key", Warning, "only 2 different characters", "openssl"},
+	{"a process that does not answer", nil, func(b *testHome) {
 		b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", os.Getpid()), strconv.Itoa(os.Getpid()))
 	}, "process", Error, "nobody answers", "logs/cluster.log"},
-	{"no socket where one is to be", nil, func(b *bed) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is no socket", "Move it away"},
-	{"agent database served beside the node", nil, func(b *bed) { b.listen("unix", b.path("queue/db/wdb")) }, "sockets", Error, "Another program answers at queue/db/wdb", "services"},
-	{"agent database of another program", nil, func(b *bed) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "nobody answers at queue/db/wdb", "embedded"},
-	{"port taken", nil, func(b *bed) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
-	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*bed) {}, "ports", Error, "no address of this machine", "0.0.0.0"},
-	{"no master", func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" }, func(*bed) {}, "ports", Error, "master cannot be reached at 127.0.0.1", "<nodes>"},
-	{"keys in UTF-16", nil, func(b *bed) { b.write("etc/client.keys", "\xff\xfe0\x00") }, "content", Error, "UTF-16", "Repair"},
-	{"broken agent.conf", nil, func(b *bed) { b.write("etc/shared/default/agent.conf", "\n<a>") }, "content", Error, "agent.conf is broken: line 2", "Repair"},
-	{"everybody writes the rules", nil, func(b *bed) { b.chmod("etc/rules", 0o777) }, "files", Error, "directory etc/rules", "chmod o-w"},
-	{"a file where a directory is", nil, func(b *bed) {
+	{"no socket where one is to be", nil, func(b *testHome) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is no socket", "Move it away"},
+	{"agent database served beside the node", nil, func(b *testHome) { b.listen("unix", b.path("queue/db/wdb")) }, "sockets", Error, "Another program answers at queue/db/wdb", "services"},
+	{"agent database of another program", nil, func(b *testHome) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "nobody answers at queue/db/wdb", "embedded"},
+	{"port taken", nil, func(b *testHome) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
+	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*testHome) {}, "ports", Error, "no address of this machine", "0.0.0.0"},
+	{"no master", func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" }, func(*testHome) {}, "ports", Error, "master cannot be reached at 127.0.0.1", "<nodes>"},
+	{"keys in UTF-16", nil, func(b *testHome) { b.write("etc/client.keys", "\xff\xfe0\x00") }, "content", Error, "UTF-16", "Repair"},
+	{"broken agent.conf", nil, func(b *testHome) { b.write("etc/shared/default/agent.conf", "\n<a>") }, "content", Error, "agent.conf is broken: line 2", "Repair"},
+	{"everybody writes the rules", nil, func(b *testHome) { b.chmod("etc/rules", 0o777) }, "files", Error, "directory etc/rules", "chmod o-w"},
+	{"a file where a directory is", nil, func(b *testHome) {
 		_ = os.RemoveAll(b.path("queue/rids"))
 		b.write("queue/rids", "")
 	}, "files", Error, "queue/rids is no directory", "Move it away"},
-	{"everybody reads the key", nil, func(b *bed) { b.chmod("etc/ossec.conf", 0o644) }, "files", Warning, "the cluster's key", "chmod o-r"},
-	{"everybody writes the keys", nil, func(b *bed) { b.chmod("etc/client.keys", 0o642) }, "files", Error, "write the file etc/client.keys", "chmod o-w"},
-	{"a directory where a file is", nil, func(b *bed) {
+	{"everybody reads the key", nil, func(b *testHome) { b.chmod("etc/ossec.conf", 0o644) }, "files", Warning, "the cluster's key", "chmod o-r"},
+	{"everybody writes the keys", nil, func(b *testHome) { b.chmod("etc/client.keys", 0o642) }, "files", Error, "write the file etc/client.keys", "chmod o-w"},
+	{"a directory where a file is", nil, func(b *testHome) {
 		_ = os.Remove(b.path("etc/client.keys"))
 		_ = os.Mkdir(b.path("etc/client.keys"), 0o750)
 	}, "files", Error, "etc/client.keys is no regular file", "put the file back"},
-	{"database that is none", nil, func(b *bed) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
-	{"database damaged", nil, func(b *bed) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "made and filled again"},
-	{"another version is installed", nil, func(b *bed) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "version 4.7.4", "etc/testudo.yaml"},
-	{"files of the future", nil, func(b *bed) {
+	{"database that is none", nil, func(b *testHome) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
+	{"database damaged", nil, func(b *testHome) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "made and filled again"},
+	{"another version is installed", nil, func(b *testHome) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "version 4.7.4", "etc/testudo.yaml"},
+	{"files of the future", nil, func(b *testHome) {
 		later := time.Now().Add(48 * time.Hour)
 		_ = os.Chtimes(b.path("etc/ossec.conf"), later, later)
 	}, "clock", Warning, "in the future", "touch"},
-	{"too many connections", nil, func(b *bed) { b.write("etc/testudo.yaml", "limits:\n  connections: 1000000\n") }, "limits", Warning, "files open", "LimitNOFILE"},
+	{"too many connections", nil, func(b *testHome) { b.write("etc/testudo.yaml", "limits:\n  connections: 1000000\n") }, "limits", Warning, "files open", "LimitNOFILE"},
 }
 
-func portOf(b *bed) string {
+func portOf(b *testHome) string {
 	text, err := os.ReadFile(b.path("etc/ossec.conf"))
 	if err != nil {
 		b.t.Fatal(err)
@@ -229,7 +229,7 @@ func portOf(b *bed) string {
 }
 
 // damage creates a database and flips the bits in the middle of its file.
-func (b *bed) damage(name string) {
+func (b *testHome) damage(name string) {
 	b.t.Helper()
 	db, err := sqlitedb.Open(b.t.Context(), sqlitedb.Options{Path: b.path(name), Setup: func(*sqlitedb.Conn) error { return nil }})
 	if err != nil {
@@ -258,16 +258,16 @@ func (b *bed) damage(name string) {
 }
 
 // Checks that depend on the configuration are skipped if it has errors.
-func TestExamine_NothingIsGuessed(t *testing.T) {
-	for _, harm := range []func(b *bed){
-		func(b *bed) { _ = os.Remove(b.path("etc/ossec.conf")) },
-		func(b *bed) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") },
+func TestExamine_BrokenConfigurationSkipsChecks(t *testing.T) {
+	for _, harm := range []func(b *testHome){
+		func(b *testHome) { _ = os.Remove(b.path("etc/ossec.conf")) },
+		func(b *testHome) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") },
 	} {
 		b := newHome(t, nil)
 		b.listen("tcp", portOf(b)) // the check "ports" would report this
 		harm(b)
 		r := Examine(t.Context(), b.dir)
-		wants(t, r, "configuration", Warning, "Not looked at, because what they should be is not known: sockets, ports, enrolment, agents, analysis, limits, versions.", "again")
+		wantFinding(t, r, "configuration", Warning, "Not looked at, because what they should be is not known: sockets, ports, enrolment, agents, analysis, limits, versions.", "again")
 		for _, f := range r.Findings {
 			if f.Check == "ports" || f.Severity == Error && f.Check != "configuration" || strings.Contains(f.Text, "disabled") {
 				t.Errorf("%+v", f)
@@ -282,11 +282,11 @@ func TestExamine_BrokenHomes(t *testing.T) {
 			b := newHome(t, c.spec)
 			c.harm(b)
 			r := Examine(t.Context(), b.dir)
-			wants(t, r, c.check, c.worst, c.text, c.remedy)
+			wantFinding(t, r, c.check, c.worst, c.text, c.remedy)
 			if r.Worst.rank() < c.worst.rank() {
 				t.Errorf("worst is %s", r.Worst)
 			}
-			if strings.Contains(all(r), key) {
+			if strings.Contains(formatFindings(r), key) {
 				t.Error("the key is told")
 			}
 		})
@@ -303,8 +303,8 @@ func TestExamine_UnreadableFile(t *testing.T) {
 	b.chmod("etc/rules", 0o550)
 	t.Cleanup(func() { b.chmod("etc/rules", 0o770) })
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "files", Error, "etc/client.keys cannot be read", "chown")
-	wants(t, r, "files", Error, "etc/rules cannot be written", "chown")
+	wantFinding(t, r, "files", Error, "etc/client.keys cannot be read", "chown")
+	wantFinding(t, r, "files", Error, "etc/rules cannot be written", "chown")
 }
 
 // Run as root, doctor checks permissions for the account that will run the node.
@@ -316,7 +316,7 @@ func TestExamine_DirectoryOfRoot(t *testing.T) {
 	if err := os.Chown(b.path("queue/db"), 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	wants(t, Examine(t.Context(), b.dir), "files", Error, "queue/db does not belong to the account", "chown")
+	wantFinding(t, Examine(t.Context(), b.dir), "files", Error, "queue/db does not belong to the account", "chown")
 }
 
 // A stale socket keeps the node from starting if root owns it, but not if the node's
@@ -339,19 +339,19 @@ func TestExamine_SocketOfRoot(t *testing.T) {
 	}
 	r := Examine(t.Context(), b.dir)
 	for _, name := range names {
-		wants(t, r, "sockets", Error, "The socket "+name+" was left behind by another account", "rm "+b.path(name))
+		wantFinding(t, r, "sockets", Error, "The socket "+name+" was left behind by another account", "rm "+b.path(name))
 		if err := os.Chown(b.path(name), uid, gid); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if r := Examine(t.Context(), b.dir); r.Worst != Warning { // the warning is that no node runs
-		t.Errorf("%s", all(r))
+		t.Errorf("%s", formatFindings(r))
 	}
 }
 
 // A user without access to the home gets one finding about that, not an error from
 // every check.
-func TestExamine_Stranger(t *testing.T) {
+func TestExamine_UserWithoutAccess(t *testing.T) {
 	if os.Geteuid() == 0 {
 		t.Skip("root looks everywhere")
 	}
@@ -359,9 +359,9 @@ func TestExamine_Stranger(t *testing.T) {
 	b.chmod("etc", 0)
 	t.Cleanup(func() { b.chmod("etc", 0o770) })
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "home", Error, "This user may not look into", "as root")
+	wantFinding(t, r, "home", Error, "This user may not look into", "as root")
 	if len(r.Findings) != 1 {
-		t.Errorf("%s", all(r))
+		t.Errorf("%s", formatFindings(r))
 	}
 }
 
@@ -369,6 +369,6 @@ func TestExamine_ContextEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if r := Examine(ctx, newHome(t, nil).dir); len(r.Findings) > 0 {
-		t.Errorf("%s", all(r))
+		t.Errorf("%s", formatFindings(r))
 	}
 }

@@ -34,7 +34,7 @@ func (x *exam) enrolment(ctx context.Context) {
 	case x.cfg.Cluster.Disabled:
 		return
 	case x.cfg.Testudo.Services.Enrolment == config.External:
-		x.othersEnrolment(ctx)
+		x.externalEnrolment(ctx)
 		return
 	case !x.cfg.EnrolmentEmbedded():
 		x.fine("Agents do not enrol at this node.")
@@ -42,7 +42,7 @@ func (x *exam) enrolment(ctx context.Context) {
 	}
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
-			x.fail("See logs/cluster.log; start the node again.", "The node runs, but nobody answers at %s: %s.", authSocket, dialled(err))
+			x.fail("See logs/cluster.log; start the node again.", "The node runs, but nobody answers at %s: %s.", authSocket, dialReason(err))
 		} else {
 			x.fine("Enrolment answers at %s.", authSocket)
 		}
@@ -63,11 +63,11 @@ func (x *exam) enrolment(ctx context.Context) {
 	}
 }
 
-// othersEnrolment checks that the external enrolment program answers at its socket.
-func (x *exam) othersEnrolment(ctx context.Context) {
+// externalEnrolment checks that the external enrolment program answers at its socket.
+func (x *exam) externalEnrolment(ctx context.Context) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
 		x.warn("Start it if agents are to enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
-			"Enrolment is another program's (services.enrolment: external), and nobody answers at %s: %s.", authSocket, dialled(err))
+			"Enrolment is another program's (services.enrolment: external), and nobody answers at %s: %s.", authSocket, dialReason(err))
 		return
 	}
 	x.fine("The program that enrols agents answers at %s.", authSocket)

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/testkit/freeport"
 )
 
-// enrolling returns a home with an enrolment port.
-func enrolling(t *testing.T) *bed {
+// newEnrolmentHome returns a home with an enrolment port.
+func newEnrolmentHome(t *testing.T) *testHome {
 	return newHome(t, func(s *home.Spec) { s.EnrolPort, s.EnrolBind = freeport.New(t), "127.0.0.1" })
 }
 
@@ -23,96 +23,96 @@ func TestExamine_Enrolment(t *testing.T) {
 	const yes = "<use_password>yes</use_password>"
 	tests := []struct {
 		name         string
-		change       func(b *bed)
+		change       func(b *testHome)
 		severity     Severity
 		text, remedy string
 	}{
-		{"free port", func(*bed) {}, Fine, "enrolment port 127.0.0.1:", ""},
-		{"certificate", func(*bed) {}, Fine, "is valid until ", ""},
-		{"port taken", func(b *bed) { b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", enrolPort(b))) }, Error, "taken by another program", "services.enrolment: external"},
-		{"no certificate", func(b *bed) { b.remove(certificate.DefaultCertificate) }, Error, "the node does not start without", "testudo init --force"},
-		{"another one's key", func(b *bed) {
+		{"free port", func(*testHome) {}, Fine, "enrolment port 127.0.0.1:", ""},
+		{"certificate", func(*testHome) {}, Fine, "is valid until ", ""},
+		{"port taken", func(b *testHome) { b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", enrolPort(b))) }, Error, "taken by another program", "services.enrolment: external"},
+		{"no certificate", func(b *testHome) { b.remove(certificate.DefaultCertificate) }, Error, "the node does not start without", "testudo init --force"},
+		{"another one's key", func(b *testHome) {
 			b.remove(certificate.DefaultCertificate)
 			b.write(certificate.DefaultKey, "nonsense")
 		}, Error, "the node does not start without", "testudo init --force"},
-		{"no authority of agents", func(b *bed) {
+		{"no authority of agents", func(b *testHome) {
 			b.edit(config.ConfPath, "<!-- <ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca> -->", "<ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca>")
 		}, Error, "authority of agents", "ssl_agent_ca"},
-		{"password to be made", func(b *bed) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "makes a password", ""},
-		{"password", func(b *bed) {
+		{"password to be made", func(b *testHome) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "makes a password", ""},
+		{"password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
 			b.write(passwordPath, "secret\n")
 		}, Fine, "Agents need the password", ""},
-		{"no password", func(b *bed) {
+		{"no password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
 			b.write(passwordPath, "\n")
 		}, Error, "is no password", "first line"},
-		{"disabled", func(b *bed) {
+		{"disabled", func(b *testHome) {
 			b.edit(config.ConfPath, "<disabled>no</disabled>\n\n    <!-- The port at", "<disabled>yes</disabled>\n\n    <!-- The port at")
 		}, Fine, "do not enrol at this node", ""},
-		{"local only", func(b *bed) {
+		{"local only", func(b *testHome) {
 			b.edit(config.ConfPath, "<remote_enrollment>yes", "<remote_enrollment>no")
 		}, Fine, "from elsewhere", ""},
 		{"another program that is away", external, Warning, "another program's", "embedded"},
-		{"another program", func(b *bed) {
+		{"another program", func(b *testHome) {
 			external(b)
 			b.listen("unix", b.path(authSocket))
 		}, Fine, "answers at " + authSocket, ""},
-		{"node without socket", func(b *bed) { b.serve(answers(asConfigured)) }, Error, "nobody answers at " + authSocket, "again"},
-		{"node in the place of the original's daemon", func(b *bed) {
-			b.serve(answers(asConfigured))
+		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "nobody answers at " + authSocket, "again"},
+		{"node in the place of the original's daemon", func(b *testHome) {
+			b.serve(fakeNode(asConfigured))
 			lock, err := home.LockAs(b.dir, home.Daemon)
 			if err != nil {
 				b.t.Fatal(err)
 			}
 			b.t.Cleanup(func() { _ = lock.Release() })
 		}, Warning, "another program's", "Start it if"},
-		{"node with socket", func(b *bed) {
-			b.serve(answers(asConfigured))
+		{"node with socket", func(b *testHome) {
+			b.serve(fakeNode(asConfigured))
 			b.listen("unix", b.path(authSocket))
 		}, Fine, "Enrolment answers", ""},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			b := enrolling(t)
+			b := newEnrolmentHome(t)
 			test.change(b)
 			r := Examine(t.Context(), b.dir)
-			wants(t, r, "enrolment", test.severity, test.text, test.remedy)
-			if strings.Contains(all(r), "secret") {
+			wantFinding(t, r, "enrolment", test.severity, test.text, test.remedy)
+			if strings.Contains(formatFindings(r), "secret") {
 				t.Error("the password is shown")
 			}
 		})
 	}
 }
 
-func external(b *bed) {
+func external(b *testHome) {
 	b.edit(config.SettingsPath, "services:\n", "services:\n  enrolment: external\n")
 }
 
-func enrolPort(b *bed) int {
+func enrolPort(b *testHome) int {
 	c, _ := config.Load(config.LoadOptions{Home: b.dir})
 	return c.Auth.Port
 }
 
-func (b *bed) remove(name string) {
+func (b *testHome) remove(name string) {
 	b.t.Helper()
 	if err := os.Remove(b.path(name)); err != nil {
 		b.t.Fatal(err)
 	}
 }
 
-func TestExamine_EnrolmentFilesOfEverybody(t *testing.T) {
-	b := enrolling(t)
+func TestExamine_WorldReadableEnrolmentFiles(t *testing.T) {
+	b := newEnrolmentHome(t)
 	b.chmod(certificate.DefaultKey, 0o644)
 	b.write(passwordPath, "secret\n")
 	b.chmod(passwordPath, 0o644)
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "files", Warning, "Everybody may read etc/sslmanager.key", "chmod o-r")
-	wants(t, r, "files", Warning, "Everybody may read etc/authd.pass", "chmod o-r")
+	wantFinding(t, r, "files", Warning, "Everybody may read etc/sslmanager.key", "chmod o-r")
+	wantFinding(t, r, "files", Warning, "Everybody may read etc/authd.pass", "chmod o-r")
 }
 
 func TestCertificate_Times(t *testing.T) {
-	b := enrolling(t)
+	b := newEnrolmentHome(t)
 	now := time.Now()
 	for _, test := range []struct {
 		at       time.Time
@@ -134,5 +134,5 @@ func TestCertificate_Times(t *testing.T) {
 // Without a configured address, the enrolment port is checked on 0.0.0.0.
 func TestExamine_EnrolmentAtAllAddresses(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.EnrolPort = freeport.New(t) })
-	wants(t, Examine(t.Context(), b.dir), "enrolment", Fine, net.JoinHostPort("0.0.0.0", fmt.Sprint(enrolPort(b))), "")
+	wantFinding(t, Examine(t.Context(), b.dir), "enrolment", Fine, net.JoinHostPort("0.0.0.0", fmt.Sprint(enrolPort(b))), "")
 }

@@ -22,8 +22,8 @@ func (x *exam) agents(ctx context.Context) {
 	secure := x.cfg.Remote.Secure
 	switch {
 	case x.cfg.Cluster.Disabled:
-	case x.cfg.Testudo.Services.Listener == config.External || x.isLeft(ctx, "services.listener", listenerSocket):
-		x.otherProgram(ctx, "The listener", "services.listener", listenerSocket)
+	case x.cfg.Testudo.Services.Listener == config.External || x.isImplicitlyExternal(ctx, "services.listener", listenerSocket):
+		x.externalService(ctx, "The listener", "services.listener", listenerSocket)
 	case secure == nil:
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
 	case secure.TCP:
@@ -37,8 +37,8 @@ func (x *exam) analysis(ctx context.Context) {
 	switch {
 	case x.cfg.Cluster.Disabled:
 		return
-	case !x.cfg.AnalysisEmbedded() || x.isLeft(ctx, "services.analysis", analysisSocket):
-		x.otherProgram(ctx, "The analysis", "services.analysis", analysisSocket)
+	case !x.cfg.AnalysisEmbedded() || x.isImplicitlyExternal(ctx, "services.analysis", analysisSocket):
+		x.externalService(ctx, "The analysis", "services.analysis", analysisSocket)
 		return
 	}
 	rules, problems, err := ruleset.Load(x.Home, service.RulesetSettings(&x.cfg.Analysis))
@@ -63,14 +63,14 @@ func (x *exam) analysis(ctx context.Context) {
 	x.fine("The ruleset is good: %d rules.", len(rules.Rules.Rules))
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, analysisSocket)); err != nil {
-			x.fail("See logs/cluster.log; start the node again.", "The node runs, but its analysis doesn't answer at %s: %s.", analysisSocket, dialled(err))
+			x.fail("See logs/cluster.log; start the node again.", "The node runs, but its analysis doesn't answer at %s: %s.", analysisSocket, dialReason(err))
 		}
 	}
 }
 
-// isLeft reports whether the node leaves a service to another program. It does so if no
+// isImplicitlyExternal reports whether the node leaves a service to another program. It does so if no
 // configuration file has the setting and another process already serves the socket.
-func (x *exam) isLeft(ctx context.Context, setting, socket string) bool {
+func (x *exam) isImplicitlyExternal(ctx context.Context, setting, socket string) bool {
 	if !x.cfg.IsBuiltIn(setting) {
 		return false
 	}
@@ -84,11 +84,11 @@ func (x *exam) isLeft(ctx context.Context, setting, socket string) bool {
 	return err == nil && peer.PID != 0 && int(peer.PID) != node && (node > 0 || !x.Running)
 }
 
-// otherProgram checks that the external program of a service answers at its socket.
-func (x *exam) otherProgram(ctx context.Context, what, setting, socket string) {
+// externalService checks that the external program of a service answers at its socket.
+func (x *exam) externalService(ctx context.Context, what, setting, socket string) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, socket)); err != nil {
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",
-			"%s is another program's (%s: external), and nobody answers at %s: %s.", what, setting, socket, dialled(err))
+			"%s is another program's (%s: external), and nobody answers at %s: %s.", what, setting, socket, dialReason(err))
 		return
 	}
 	x.fine("%s is another program's, which answers at %s.", what, socket)

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// answerTime is the timeout for dialling a socket or port.
-const answerTime = 5 * time.Second
+// dialTimeout is the timeout for dialling a socket or port.
+const dialTimeout = 5 * time.Second
 
 // sockets checks the node's Unix sockets.
 func (x *exam) sockets(ctx context.Context) {
@@ -32,9 +32,9 @@ func (x *exam) sockets(ctx context.Context) {
 		x.fine("The agent database answers at %s.", database)
 	case external:
 		x.fail("Start the daemon that serves it, or set services.agentdb to embedded in etc/testudo.yaml.",
-			"The agent database is another program's (services.agentdb: external), and nobody answers at %s: %s.", database, dialled(err))
+			"The agent database is another program's (services.agentdb: external), and nobody answers at %s: %s.", database, dialReason(err))
 	case x.Running:
-		x.fail("See logs/cluster.log; start the node again.", "The node runs, but its agent database does not answer at %s: %s.", database, dialled(err))
+		x.fail("See logs/cluster.log; start the node again.", "The node runs, but its agent database does not answer at %s: %s.", database, dialReason(err))
 	}
 	if x.Running {
 		x.fine("The node answers at %s/%s.", home.QueueDir, home.Socket)
@@ -88,8 +88,8 @@ func writableBy(mode fs.FileMode, owner, group bool) bool {
 	return owner && mode&0o200 != 0 || group && mode&0o020 != 0 || mode&0o002 != 0
 }
 
-// dialled returns a short description of a dial error.
-func dialled(err error) string {
+// dialReason returns a short description of a dial error.
+func dialReason(err error) string {
 	var system syscall.Errno
 	var name *net.DNSError
 	var timeout net.Error
@@ -97,7 +97,7 @@ func dialled(err error) string {
 	case errors.As(err, &name):
 		return "the name " + name.Name + " is not known"
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return "no answer in " + answerTime.String()
+		return "no answer in " + dialTimeout.String()
 	case errors.As(err, &system):
 		return system.Error()
 	}
@@ -105,7 +105,7 @@ func dialled(err error) string {
 }
 
 func (x *exam) dial(ctx context.Context, network, address string) error {
-	d := net.Dialer{Timeout: answerTime}
+	d := net.Dialer{Timeout: dialTimeout}
 	conn, err := d.DialContext(ctx, network, address)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (x *exam) dial(ctx context.Context, network, address string) error {
 func (x *exam) ports(ctx context.Context) {
 	cluster := &x.cfg.Cluster
 	port := strconv.Itoa(cluster.Port)
-	if x.worker() {
+	if x.isWorker() {
 		x.master(ctx, net.JoinHostPort(cluster.MasterAddress(), port))
 	} else if !cluster.Disabled {
 		x.port(ctx, "cluster", net.JoinHostPort(cluster.BindAddr, port), Error,
@@ -133,7 +133,7 @@ func (x *exam) ports(ctx context.Context) {
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
 		x.fail("See whether the master runs, whether <nodes> and <port> name it, and what is between the two nodes.",
-			"The master cannot be reached at %s: %s.", address, dialled(err))
+			"The master cannot be reached at %s: %s.", address, dialReason(err))
 		return
 	}
 	x.fine("The master's port answers at %s.", address)
@@ -146,8 +146,8 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 		return // the kernel still accepts connections, so dialling proves nothing
 	}
 	if x.Running {
-		if err := x.dial(ctx, "tcp", reachable(address)); err != nil {
-			x.add("", severity, fmt.Sprintf("The node runs, but does not answer on its %s port %s: %s.", what, address, dialled(err)),
+		if err := x.dial(ctx, "tcp", dialAddress(address)); err != nil {
+			x.add("", severity, fmt.Sprintf("The node runs, but does not answer on its %s port %s: %s.", what, address, dialReason(err)),
 				"See logs/cluster.log; start the node again.")
 			return
 		}
@@ -168,12 +168,12 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 		x.add("", severity, fmt.Sprintf("The %s port cannot be opened: %s is no address of this machine.", what, address),
 			"Set an address of this machine, or 0.0.0.0 for all.")
 	default:
-		x.add("", severity, fmt.Sprintf("The %s port %s cannot be opened: %s.", what, address, dialled(err)), remedy)
+		x.add("", severity, fmt.Sprintf("The %s port %s cannot be opened: %s.", what, address, dialReason(err)), remedy)
 	}
 }
 
-// reachable converts a listen address into one that can be dialled.
-func reachable(address string) string {
+// dialAddress converts a listen address into one that can be dialled.
+func dialAddress(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return address
@@ -201,7 +201,7 @@ func (x *exam) clock(ctx context.Context) {
 		x.warn("See whether the clock is right now; if so, 'touch' the file.",
 			"%s was changed at %s, which is in the future: the clock has been set back, or was wrong.", path, newest.UTC().Format(time.DateTime+" MST"))
 	}
-	if x.answers() && x.worker() {
+	if x.answers() && x.isWorker() {
 		asked := time.Now()
 		reports, err := x.client.Why(ctx, x.Node)
 		answered := time.Now()
@@ -244,5 +244,5 @@ func (x *exam) skew(master string, d time.Duration) {
 // agentDatabase is the path of the agent database, relative to the home.
 const agentDatabase = "queue/db/global.db"
 
-// watched lists the files whose modification times the check "clock" reads.
-var watched = []string{config.ConfPath, home.KeysPath, agentDatabase, "queue/db/cluster.db", "logs/cluster.log"}
+// clockFiles lists the files whose modification times the check "clock" reads.
+var clockFiles = []string{config.ConfPath, home.KeysPath, agentDatabase, "queue/db/cluster.db", "logs/cluster.log"}

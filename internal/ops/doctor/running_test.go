@@ -19,8 +19,8 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// answers returns the commands of a fake node with the given configuration and reports.
-func answers(config string, reports ...why.Report) localsock.Commands {
+// fakeNode returns the commands of a fake node with the given configuration and reports.
+func fakeNode(config string, reports ...why.Report) localsock.Commands {
 	return localsock.Commands{
 		Config: func() ([]byte, error) { return []byte(config), nil },
 		Nodes: func(context.Context, []byte) ([]byte, error) {
@@ -37,33 +37,33 @@ func TestExamine_RunningNode(t *testing.T) {
 	b.listen("unix", b.path("queue/db/wdb"))
 	b.listen("unix", b.path("queue/sockets/analysis"))
 	b.listen("tcp", portOf(b))
-	b.serve(answers(asConfigured, why.Report{ToldBy: "m", Summary: "m is the master and runs.", Findings: []why.Finding{
+	b.serve(fakeNode(asConfigured, why.Report{ToldBy: "m", Summary: "m is the master and runs.", Findings: []why.Finding{
 		{Severity: why.Note, Text: "A note."},
 	}}))
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "process", Fine, "The node runs", "")
-	wants(t, r, "sockets", Fine, "queue/db/wdb", "")
-	wants(t, r, "sockets", Fine, "c-internal.sock", "")
-	wants(t, r, "ports", Fine, "answers", "")
-	wants(t, r, "versions", Warning, "w1 has version 4.7.4", "same version")
-	wants(t, r, "node", Fine, "m is the master and runs.", "")
+	wantFinding(t, r, "process", Fine, "The node runs", "")
+	wantFinding(t, r, "sockets", Fine, "queue/db/wdb", "")
+	wantFinding(t, r, "sockets", Fine, "c-internal.sock", "")
+	wantFinding(t, r, "ports", Fine, "answers", "")
+	wantFinding(t, r, "versions", Warning, "w1 has version 4.7.4", "same version")
+	wantFinding(t, r, "node", Fine, "m is the master and runs.", "")
 	if !r.Running || r.Worst != Warning {
-		t.Errorf("%s", all(r))
+		t.Errorf("%s", formatFindings(r))
 	}
 }
 
-func TestExamine_RunningNodeThatIsIll(t *testing.T) {
+func TestExamine_UnhealthyNode(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.Metrics = "127.0.0.1:1" })
-	b.serve(answers(`{"name": "wazuh", "node_name": "old", "node_type": "master"}`, why.Report{ToldBy: "m", Findings: []why.Finding{
+	b.serve(fakeNode(`{"name": "wazuh", "node_name": "old", "node_type": "master"}`, why.Report{ToldBy: "m", Findings: []why.Finding{
 		{Severity: why.Critical, Text: "The disk is full.", Remedy: "Make room."}, {Severity: why.Warning, Text: "Something is odd."},
 	}}))
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "process", Warning, "runs as master old of cluster wazuh, but etc/ossec.conf says master m", "again")
-	wants(t, r, "sockets", Error, "does not answer at queue/db/wdb", "again")
-	wants(t, r, "ports", Error, "does not answer on its cluster port", "again")
-	wants(t, r, "ports", Warning, "does not answer on its metrics port", "again")
-	wants(t, r, "node", Error, "m says: The disk is full.", "Make room.")
-	wants(t, r, "node", Warning, "Something is odd.", "testudo ctl why m")
+	wantFinding(t, r, "process", Warning, "runs as master old of cluster wazuh, but etc/ossec.conf says master m", "again")
+	wantFinding(t, r, "sockets", Error, "does not answer at queue/db/wdb", "again")
+	wantFinding(t, r, "ports", Error, "does not answer on its cluster port", "again")
+	wantFinding(t, r, "ports", Warning, "does not answer on its metrics port", "again")
+	wantFinding(t, r, "node", Error, "m says: The disk is full.", "Make room.")
+	wantFinding(t, r, "node", Warning, "Something is odd.", "testudo ctl why m")
 }
 
 func TestExamine_NodeWithoutAnswers(t *testing.T) {
@@ -73,8 +73,8 @@ func TestExamine_NodeWithoutAnswers(t *testing.T) {
 		Why:    func(context.Context, []byte) ([]byte, error) { return nil, fault.New(fault.RequestTimeout, nil) },
 	})
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "process", Error, "does not answer as it should", "log")
-	wants(t, r, "node", Error, "Error 3020", "overloaded")
+	wantFinding(t, r, "process", Error, "does not answer as it should", "log")
+	wantFinding(t, r, "node", Error, "Error 3020", "overloaded")
 }
 
 // A node that accepts connections but never answers is an error, and the later checks
@@ -90,10 +90,10 @@ func TestExamine_StuckNode(t *testing.T) {
 	}
 	const patience = 20 * time.Millisecond
 	r := examine(t.Context(), b.dir, patience)
-	wants(t, r, "process", Error, "has not answered in 20ms", "logs/cluster.log")
+	wantFinding(t, r, "process", Error, "has not answered in 20ms", "logs/cluster.log")
 	for _, check := range []string{"sockets", "ports", "node"} {
 		if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Check == check }) {
-			t.Errorf("%s says something in\n%s", check, all(r))
+			t.Errorf("%s says something in\n%s", check, formatFindings(r))
 		}
 	}
 	sleeper := exec.Command("sleep", "60")
@@ -103,7 +103,7 @@ func TestExamine_StuckNode(t *testing.T) {
 	defer func() { _ = sleeper.Process.Kill(); _ = sleeper.Wait() }()
 	pid := sleeper.Process.Pid
 	b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", pid), strconv.Itoa(pid))
-	wants(t, examine(t.Context(), b.dir, patience), "process", Error, "has not answered", "")
+	wantFinding(t, examine(t.Context(), b.dir, patience), "process", Error, "has not answered", "")
 	if err := sleeper.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -111,14 +111,14 @@ func TestExamine_StuckNode(t *testing.T) {
 	if _, err := syscall.Wait4(pid, &stopped, syscall.WUNTRACED, nil); err != nil || !stopped.Stopped() {
 		t.Fatal(err, stopped)
 	}
-	wants(t, examine(t.Context(), b.dir, patience), "process", Error, "stopped as by SIGSTOP", fmt.Sprintf("kill -CONT %d", pid))
+	wantFinding(t, examine(t.Context(), b.dir, patience), "process", Error, "stopped as by SIGSTOP", fmt.Sprintf("kill -CONT %d", pid))
 }
 
 func TestExamine_FullNode(t *testing.T) {
 	b := newHome(t, nil)
 	b.listen("unix", b.path("queue/cluster/c-internal.sock"))
 	r := Examine(t.Context(), b.dir)
-	wants(t, r, "process", Error, "too many programs ask it", "local.connections")
+	wantFinding(t, r, "process", Error, "too many programs ask it", "local.connections")
 	for _, f := range r.Findings {
 		if (f.Severity == Fine) != (f.Remedy == "") {
 			t.Errorf("%+v", f)
@@ -135,13 +135,13 @@ func TestExamine_ClockOfTheMaster(t *testing.T) {
 		{0, Fine, "agrees with that of the master m"}, {-30 * time.Second, Warning, "differs from this one by"}, {10 * time.Minute, Error, "10m0s"},
 	} {
 		b := newHome(t, func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" })
-		commands := answers(strings.ReplaceAll(asConfigured, "m", "w1"))
+		commands := fakeNode(strings.ReplaceAll(asConfigured, "m", "w1"))
 		commands.Why = func(context.Context, []byte) ([]byte, error) {
 			return json.Marshal(map[string]any{"reports": []why.Report{{ToldBy: "w1", At: time.Now().Add(time.Hour)}, {ToldBy: "m", At: time.Now().Add(c.ahead)}}})
 		}
 		b.serve(commands)
 		r := Examine(t.Context(), b.dir)
-		wants(t, r, "clock", c.worst, c.text, map[bool]string{true: "", false: "NTP"}[c.worst == Fine])
+		wantFinding(t, r, "clock", c.worst, c.text, map[bool]string{true: "", false: "NTP"}[c.worst == Fine])
 	}
 }
 
@@ -156,7 +156,7 @@ func TestSkew(t *testing.T) {
 	}
 }
 
-func TestJudge(t *testing.T) {
+func TestRateSpace(t *testing.T) {
 	const gib = 1 << 30
 	for _, c := range []struct {
 		free, total int64
@@ -165,7 +165,7 @@ func TestJudge(t *testing.T) {
 		{0, 0, Fine}, {500 * gib, 1000 * gib, Fine}, {9 * gib, 1000 * gib, Warning}, {gib / 2, 1000 * gib, Error}, {0, 1000 * gib, Error},
 		{gib / 2, 2 * gib, Fine}, {gib / 10, 2 * gib, Warning}, {30 << 20, 2 * gib, Error}, {60 << 20, 100 << 20, Fine}, {1 << 20, 100 << 20, Error},
 	} {
-		if got := judge(c.free, c.total, roomWarning, roomError); got != c.want {
+		if got := rateSpace(c.free, c.total, freeWarning, freeError); got != c.want {
 			t.Errorf("%d of %d: %s, want %s", c.free, c.total, got, c.want)
 		}
 	}
@@ -174,8 +174,8 @@ func TestJudge(t *testing.T) {
 func TestSpace(t *testing.T) {
 	var x exam
 	x.space(".", space{free: 1 << 20, total: 1 << 40, freeInodes: 3, totalInodes: 1 << 20})
-	wants(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Make room")
-	wants(t, x.Report, "", Error, "room for 3 more files", "Make room")
+	wantFinding(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Make room")
+	wantFinding(t, x.Report, "", Error, "room for 3 more files", "Make room")
 }
 
 func TestParseLimits(t *testing.T) {
@@ -191,9 +191,9 @@ func TestParseLimits(t *testing.T) {
 	}
 }
 
-func TestReachable(t *testing.T) {
+func TestDialAddress(t *testing.T) {
 	for address, want := range map[string]string{"0.0.0.0:1516": "127.0.0.1:1516", ":1": "127.0.0.1:1", "[::]:1": "127.0.0.1:1", "192.0.2.1:1": "192.0.2.1:1", "x": "x"} {
-		if got := reachable(address); got != want {
+		if got := dialAddress(address); got != want {
 			t.Errorf("%s: %s, want %s", address, got, want)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // newest returns the most recently modified of the watched files and its modification
 // time.
 func (x *exam) newest() (at time.Time, path string) {
-	for _, name := range watched {
+	for _, name := range clockFiles {
 		if info, err := os.Stat(filepath.Join(x.Home, name)); err == nil && info.ModTime().After(at) {
 			at, path = info.ModTime(), name
 		}
@@ -33,8 +33,8 @@ var secrets = map[string]string{
 	config.AuthKeyPath: "the private key that agents know this node by", passwordPath: "the password of enrolment",
 }
 
-// needed lists the files that a node must be able to read.
-var needed = []string{config.ConfPath, config.SettingsPath, home.KeysPath, config.OptionsPath, config.LocalOptionsPath, agentDatabase, "queue/db/cluster.db",
+// neededFiles lists the files that a node must be able to read.
+var neededFiles = []string{config.ConfPath, config.SettingsPath, home.KeysPath, config.OptionsPath, config.LocalOptionsPath, agentDatabase, "queue/db/cluster.db",
 	config.AuthCertificatePath, config.AuthKeyPath, passwordPath}
 
 // files checks the owners and permissions of the home's directories and files.
@@ -43,7 +43,7 @@ func (x *exam) files(context.Context) {
 	for _, d := range home.Directories() {
 		x.directory(d)
 	}
-	for _, name := range needed {
+	for _, name := range neededFiles {
 		x.file(name)
 	}
 	if len(x.Findings) == n {
@@ -58,7 +58,7 @@ func (x *exam) directory(d home.Directory) {
 	case errors.Is(err, fs.ErrNotExist):
 		return // a starting node creates it
 	case err != nil:
-		x.fail(owns(d.Path), "The directory %s cannot be looked at: %s.", d.Path, reason(err))
+		x.fail(chownRemedy(d.Path), "The directory %s cannot be looked at: %s.", d.Path, reason(err))
 		return
 	case !info.IsDir():
 		x.fail("Move it away; the node makes the directory when it starts.", "%s is no directory.", d.Path)
@@ -70,17 +70,17 @@ func (x *exam) directory(d home.Directory) {
 	owner, group, known := ownerOf(info)
 	if os.Geteuid() == 0 && exists && known && d.Own {
 		if !writableBy(info.Mode(), owner == uid, group == gid) {
-			x.fail(owns(d.Path), "The directory %s does not belong to the account %s, which could not write there.", d.Path, home.Account)
+			x.fail(chownRemedy(d.Path), "The directory %s does not belong to the account %s, which could not write there.", d.Path, home.Account)
 		}
 		return
 	}
 	if d.Own && mayWrite(path) != nil {
-		x.fail(owns(d.Path), "The directory %s cannot be written by this user.", d.Path)
+		x.fail(chownRemedy(d.Path), "The directory %s cannot be written by this user.", d.Path)
 	}
 }
 
-// owns returns the remedy for a path with the wrong owner.
-func owns(path string) string {
+// chownRemedy returns the remedy for a path with the wrong owner.
+func chownRemedy(path string) string {
 	return fmt.Sprintf("Give it to the account that runs the node: chown %s:%s %s below the home, mode 0770.", home.Account, home.Account, path)
 }
 
@@ -89,7 +89,7 @@ func (x *exam) file(name string) {
 	info, err := os.Stat(path)
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			x.fail(owns(name), "The file %s cannot be looked at: %s.", name, reason(err))
+			x.fail(chownRemedy(name), "The file %s cannot be looked at: %s.", name, reason(err))
 		}
 		return
 	}
@@ -104,14 +104,14 @@ func (x *exam) file(name string) {
 		x.warn(fmt.Sprintf("chmod o-r %s.", path), "Everybody may read %s, and with it %s.", name, what)
 	}
 	if err := mayRead(path); err != nil {
-		x.fail(owns(name), "The file %s cannot be read by this user: %s.", name, reason(err))
+		x.fail(chownRemedy(name), "The file %s cannot be read by this user: %s.", name, reason(err))
 	}
 }
 
 const (
-	// Thresholds for free disk space, in bytes and as a share of the total; see judge.
-	roomWarning, shareWarning = 1 << 30, 0.05
-	roomError, shareError     = 64 << 20, 0.01
+	// Thresholds for free disk space, in bytes and as a share of the total; see rateSpace.
+	freeWarning, shareWarning = 1 << 30, 0.05
+	freeError, shareError     = 64 << 20, 0.01
 )
 
 // space holds the free and total capacity of a file system.
@@ -120,9 +120,9 @@ type space struct {
 	freeInodes, totalInodes int64 // totalInodes is 0 if the file system doesn't count them
 }
 
-// judge rates the free space or inodes of a file system, by their share of the total
+// rateSpace rates the free space or inodes of a file system, by their share of the total
 // and by the absolute thresholds warning and failure.
-func judge(free, total int64, warning, failure int64) Severity {
+func rateSpace(free, total int64, warning, failure int64) Severity {
 	if total <= 0 {
 		return Fine
 	}
@@ -136,7 +136,7 @@ func judge(free, total int64, warning, failure int64) Severity {
 	return Fine
 }
 
-// Thresholds for free inodes; see judge.
+// Thresholds for free inodes; see rateSpace.
 const inodesWarning, inodesError = 10_000, 500
 
 // disk checks the free space of each file system that the home uses.
@@ -155,27 +155,27 @@ func (x *exam) disk(context.Context) {
 
 func (x *exam) space(dir string, s space) {
 	const remedy = "Make room: old files below logs/ and backup/ are the first to look at."
-	severity := judge(s.free, s.total, roomWarning, roomError)
-	text := fmt.Sprintf("The file system of %s has %s of %s left.", where(dir), screen.Size(s.free), screen.Size(s.total))
+	severity := rateSpace(s.free, s.total, freeWarning, freeError)
+	text := fmt.Sprintf("The file system of %s has %s of %s left.", describeDir(dir), screen.Size(s.free), screen.Size(s.total))
 	if severity == Fine {
 		x.fine("%s", text)
 	} else {
 		x.add("", severity, text, remedy)
 	}
-	if severity := judge(s.freeInodes, s.totalInodes, inodesWarning, inodesError); severity != Fine {
-		x.add("", severity, fmt.Sprintf("The file system of %s has room for %d more files of %d.", where(dir), s.freeInodes, s.totalInodes), remedy)
+	if severity := rateSpace(s.freeInodes, s.totalInodes, inodesWarning, inodesError); severity != Fine {
+		x.add("", severity, fmt.Sprintf("The file system of %s has room for %d more files of %d.", describeDir(dir), s.freeInodes, s.totalInodes), remedy)
 	}
 }
 
-func where(dir string) string {
+func describeDir(dir string) string {
 	if dir == "." {
 		return "the home"
 	}
 	return dir
 }
 
-// checkTime is the timeout for checking one database.
-const checkTime = time.Minute
+// databaseTimeout is the timeout for checking one database.
+const databaseTimeout = time.Minute
 
 // databases runs SQLite's quick check on the node's databases, read-only.
 func (x *exam) databases(ctx context.Context) {
@@ -190,9 +190,9 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	if err != nil {
 		return // the node hasn't run yet, or the check "files" reports the error
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
 	defer cancel()
-	err = check(ctx, path)
+	err = quickCheck(ctx, path)
 	switch {
 	case err == nil:
 		x.fine("The database %s is sound (%s).", name, screen.Size(info.Size()))
@@ -201,13 +201,13 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
 	case errors.Is(err, context.DeadlineExceeded):
-		x.warn("'testudo db check' takes the time that it needs.", "The database %s (%s) could not be read to its end in %s.", name, screen.Size(info.Size()), checkTime)
+		x.warn("'testudo db check' takes the time that it needs.", "The database %s (%s) could not be read to its end in %s.", name, screen.Size(info.Size()), databaseTimeout)
 	default:
 		x.fail(remedy, "The database %s cannot be read: %s.", name, err)
 	}
 }
 
-func check(ctx context.Context, path string) error {
+func quickCheck(ctx context.Context, path string) error {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
 		Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // accept any schema
 	})

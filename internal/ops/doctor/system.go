@@ -25,7 +25,7 @@ func (x *exam) pid() int {
 	}
 	for _, name := range files {
 		number := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(name), home.Daemon+"-"), ".pid")
-		if pid, err := strconv.Atoi(number); err == nil && runs(pid) {
+		if pid, err := strconv.Atoi(number); err == nil && isAlive(pid) {
 			return pid
 		}
 	}
@@ -44,7 +44,7 @@ func (x *exam) limits(context.Context) {
 	if x.cfg.AgentDBEmbedded() {
 		need += set.AgentDB.Connections
 	}
-	if !x.worker() {
+	if !x.isWorker() {
 		need += set.Limits.Connections
 	}
 	if x.cfg.EnrolmentEmbedded() && x.cfg.Auth.RemoteEnrollment {

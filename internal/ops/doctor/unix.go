@@ -25,16 +25,16 @@ func ownerOf(info fs.FileInfo) (uid, gid int, known bool) {
 // mayWrite returns an error if this user can't create files in dir.
 func mayWrite(dir string) error { return unix.Access(dir, unix.W_OK|unix.X_OK) }
 
-// runs reports whether a process exists and isn't a zombie.
-func runs(pid int) bool {
+// isAlive reports whether a process exists and isn't a zombie.
+func isAlive(pid int) bool {
 	if err := unix.Kill(pid, 0); err != nil && !errors.Is(err, unix.EPERM) {
 		return false
 	}
 	return stateOf(pid) != 'Z'
 }
 
-// frozen reports whether a process has been stopped by a signal.
-func frozen(pid int) bool { return stateOf(pid) == 'T' }
+// isSuspended reports whether a process has been stopped by a signal.
+func isSuspended(pid int) bool { return stateOf(pid) == 'T' }
 
 // stateOf returns the state letter of a process from /proc, or 0 if it can't be read.
 func stateOf(pid int) byte {

@@ -28,14 +28,14 @@ func (s *Server) handler() http.Handler {
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
-		s.answer(w, r, r.Status != Critical.String())
+		s.writeJSON(w, r, r.Status != Critical.String())
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
-		s.answer(w, r, r.Ready)
+		s.writeJSON(w, r, r.Ready)
 	})
 	if s.Registry != nil {
-		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.answer(w, s.Registry, true) })
+		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.writeJSON(w, s.Registry, true) })
 		mux.Handle("GET /metrics", s.Registry.Handler())
 	}
 	return s.guard(mux)
@@ -82,8 +82,8 @@ func (s *Server) report() healthReport {
 	return r
 }
 
-// answer writes v as JSON, with status 503 unless good is set.
-func (s *Server) answer(w http.ResponseWriter, v any, good bool) {
+// writeJSON writes v as JSON, with status 503 unless good is set.
+func (s *Server) writeJSON(w http.ResponseWriter, v any, good bool) {
 	body, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		s.log().Error("Could not write the status.", "err", err)

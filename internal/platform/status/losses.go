@@ -2,8 +2,8 @@ package status
 
 import "time"
 
-// lossTime is how long the warning stays after the last loss.
-const lossTime = 10 * time.Minute
+// lossWarningTime is how long the warning stays after the last loss.
+const lossWarningTime = 10 * time.Minute
 
 // Losses raises a warning when a counter of lost items grows, and clears it after ten
 // minutes without growth. It isn't safe for concurrent use.
@@ -15,15 +15,15 @@ type Losses struct {
 	grown time.Time
 }
 
-// Look raises or clears the warning, given the current value of the counter. It calls
+// Update raises or clears the warning, given the current value of the counter. It calls
 // describe only if the counter has grown.
-func (l *Losses) Look(now time.Time, count uint64, describe func() (detail, remedy string)) {
+func (l *Losses) Update(now time.Time, count uint64, describe func() (detail, remedy string)) {
 	switch {
 	case count > l.count:
 		l.count, l.grown = count, now
 		detail, remedy := describe()
 		l.Board.Raise(l.Name, Warning, detail, remedy)
-	case now.Sub(l.grown) >= lossTime:
+	case now.Sub(l.grown) >= lossWarningTime:
 		l.Board.Clear(l.Name)
 	}
 }

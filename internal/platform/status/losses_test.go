@@ -23,7 +23,7 @@ func TestLosses(t *testing.T) {
 		{9 * time.Minute, 5, true},
 	} {
 		now = now.Add(step.after)
-		l.Look(now, step.count, func() (string, string) { return "Some are lost.", "Look." })
+		l.Update(now, step.count, func() (string, string) { return "Some are lost.", "Look." })
 		if up := len(b.All()) == 1; up != step.up {
 			t.Errorf("with %d lost at %v: the condition is up: %v, want %v", step.count, now.Sub(time.Unix(0, 0)), up, step.up)
 		}

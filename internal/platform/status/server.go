@@ -19,8 +19,8 @@ var ErrNotLoopback = errors.New("the address is not a loopback address")
 const (
 	// maxConns bounds the open connections. Further clients wait in the listen backlog.
 	maxConns = 64
-	// grace is how long a stopping server waits for requests in progress.
-	grace = 2 * time.Second
+	// shutdownGrace is how long a stopping server waits for requests in progress.
+	shutdownGrace = 2 * time.Second
 )
 
 // Server serves the state of a process over HTTP: /metrics for Prometheus, /healthz and
@@ -68,13 +68,13 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 	s.log().Info("Serving metrics.", slog.String("address", l.Addr().String()))
 	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(newLimited(l, maxConns)) }()
+	go func() { ended <- server.Serve(newLimitListener(l, maxConns)) }()
 	select {
 	case err := <-ended:
 		return fmt.Errorf("serve metrics: %w", err)
 	case <-ctx.Done():
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 	defer cancel()
 	err := server.Shutdown(last)
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -255,7 +255,7 @@ func TestServer_StopIsGracefulButShort(t *testing.T) {
 		_, _ = io.WriteString(conn, "GET /status HTTP/1.0\r\nHost: localhost\r\n\r\n")
 		synctest.Wait()
 		time.AfterFunc(time.Second, func() { close(release) })
-		if took := stop(); took > grace {
+		if took := stop(); took > shutdownGrace {
 			t.Errorf("stop took %v", took)
 		}
 		if answer, _ := io.ReadAll(conn); !strings.Contains(string(answer), `"late"`) {
@@ -269,8 +269,8 @@ func TestServer_StopIsGracefulButShort(t *testing.T) {
 		defer conn.Close()
 		_, _ = io.WriteString(conn, "GET /status HTTP/1.0\r\nHost: localhost\r\n\r\n")
 		synctest.Wait()
-		if took := stop(); took < grace || took > grace+time.Second {
-			t.Errorf("stop took %v, want %v", took, grace)
+		if took := stop(); took < shutdownGrace || took > shutdownGrace+time.Second {
+			t.Errorf("stop took %v, want %v", took, shutdownGrace)
 		}
 		close(release)
 	})

@@ -17,12 +17,12 @@ func WhyText(reports []why.Report, now time.Time) string {
 		if i > 0 {
 			b.WriteByte('\n')
 		}
-		fmt.Fprintf(&b, "%s (%s says)\n", clean(r.Summary), clean(r.ToldBy))
+		fmt.Fprintf(&b, "%s (%s says)\n", printable(r.Summary), printable(r.ToldBy))
 		for _, f := range r.Findings {
 			writeFinding(&b, f, now)
 		}
 		if len(r.Known) > 0 {
-			fmt.Fprintf(&b, "Known nodes: %s\n", clean(strings.Join(r.Known, ", ")+spelling.Suggest(r.Node, r.Known)))
+			fmt.Fprintf(&b, "Known nodes: %s\n", printable(strings.Join(r.Known, ", ")+spelling.Suggest(r.Node, r.Known)))
 		}
 	}
 	return b.String()
@@ -30,18 +30,18 @@ func WhyText(reports []why.Report, now time.Time) string {
 
 func writeFinding(b *strings.Builder, f why.Finding, now time.Time) {
 	mark := map[why.Severity]string{why.Critical: "!!", why.Warning: " !"}[f.Severity]
-	fmt.Fprintf(b, "%2s %s\n", mark, clean(f.Text))
+	fmt.Fprintf(b, "%2s %s\n", mark, printable(f.Text))
 	if f.Since != nil {
-		fmt.Fprintf(b, "     since:     %s\n", moment(now, *f.Since))
+		fmt.Fprintf(b, "     since:     %s\n", formatMoment(now, *f.Since))
 	}
 	if f.Code != 0 {
 		fmt.Fprintf(b, "     error:     %d, %s\n", f.Code, f.Code.Text())
 	}
 	if f.Waits != "" {
-		fmt.Fprintf(b, "     waits for: %s\n", clean(f.Waits))
+		fmt.Fprintf(b, "     waits for: %s\n", printable(f.Waits))
 	}
 	if f.Remedy != "" {
-		fmt.Fprintf(b, "     to do:     %s\n", clean(f.Remedy))
+		fmt.Fprintf(b, "     to do:     %s\n", printable(f.Remedy))
 	}
 }
 

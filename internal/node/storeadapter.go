@@ -11,24 +11,24 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// records adapts the embedded agent database to the interfaces of reconcile, groups and
+// storeAdapter adapts the embedded agent database to the interfaces of reconcile, groups and
 // census.
-type records struct{ *agentdb.Store }
+type storeAdapter struct{ *agentdb.Store }
 
-// reported adds the change signal of agent-info to the embedded database.
-type reported struct{ *agentdb.Store }
+// infoSource adds the change signal of agent-info to the embedded database.
+type infoSource struct{ *agentdb.Store }
 
 // Changed implements agentinfo.Changer.
-func (r reported) Changed() <-chan struct{} { return r.InfoChanged() }
+func (r infoSource) Changed() <-chan struct{} { return r.InfoChanged() }
 
-// grouped adds the change signal of agent-groups to the embedded database.
-type grouped struct{ *agentdb.Store }
+// groupSource adds the change signal of agent-groups to the embedded database.
+type groupSource struct{ *agentdb.Store }
 
 // Changed implements agentgroups.Changer.
-func (g grouped) Changed() <-chan struct{} { return g.GroupsChanged() }
+func (g groupSource) Changed() <-chan struct{} { return g.GroupsChanged() }
 
-// received is the embedded database as the sink for workers' reports on a master.
-type received struct {
+// infoSink is the embedded database as the sink for workers' reports on a master.
+type infoSink struct {
 	*agentdb.Store
 	complete func() bool // reports whether every key has had a row in the database
 }
@@ -36,7 +36,7 @@ type received struct {
 // SetSyncInfo implements agentinfo.Sink. It ignores unknown agents, because a worker
 // reports a removed agent until it has the new client.keys. While rows are still
 // missing it returns the error, which makes the worker repeat its report.
-func (r received) SetSyncInfo(ctx context.Context, list []byte) error {
+func (r infoSink) SetSyncInfo(ctx context.Context, list []byte) error {
 	complete := r.complete()
 	err := r.Store.SetSyncInfo(ctx, list)
 	if complete && errors.As(err, new(agentdb.UnknownAgentError)) {
@@ -46,7 +46,7 @@ func (r received) SetSyncInfo(ctx context.Context, list []byte) error {
 }
 
 // AddAgent implements reconcile.Agents.
-func (r records) AddAgent(ctx context.Context, key agent.Key, added int64) error {
+func (r storeAdapter) AddAgent(ctx context.Context, key agent.Key, added int64) error {
 	secret := key.Secret.Reveal()
 	return r.FollowAgent(ctx, agentdb.NewAgent{
 		ID: key.ID, Name: key.Name, DateAdd: added, RegisterIP: &key.Address, InternalKey: &secret,
@@ -55,7 +55,7 @@ func (r records) AddAgent(ctx context.Context, key agent.Key, added int64) error
 
 // InsertGroup implements reconcile.Groups. An existing group is no error, because the
 // program that created the directory may have inserted it too.
-func (r records) InsertGroup(ctx context.Context, name string) error {
+func (r storeAdapter) InsertGroup(ctx context.Context, name string) error {
 	err := r.Store.InsertGroup(ctx, name)
 	if err == nil {
 		return nil
@@ -67,7 +67,7 @@ func (r records) InsertGroup(ctx context.Context, name string) error {
 }
 
 // UpdateSelf implements reconcile.Self.
-func (r records) UpdateSelf(ctx context.Context, columns map[string]string) error {
+func (r storeAdapter) UpdateSelf(ctx context.Context, columns map[string]string) error {
 	d := agentdb.Data{ID: agent.Manager}
 	fields := map[string]**string{
 		"os_name": &d.OSName, "os_version": &d.OSVersion, "os_major": &d.OSMajor, "os_minor": &d.OSMinor,
@@ -86,19 +86,19 @@ func (r records) UpdateSelf(ctx context.Context, columns map[string]string) erro
 }
 
 // DistinctGroups implements groups.Source.
-func (r records) DistinctGroups(ctx context.Context, after string) (page []byte, more bool, err error) {
+func (r storeAdapter) DistinctGroups(ctx context.Context, after string) (page []byte, more bool, err error) {
 	p, err := r.Store.DistinctGroups(ctx, after)
 	return p.JSON, p.More, err
 }
 
 // DisconnectSilent implements census.Source.
-func (r records) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error) {
+func (r storeAdapter) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error) {
 	p, err := r.Store.DisconnectSilent(ctx, after, silence, sync)
 	return p.JSON, p.More, err
 }
 
 // CountAgents implements census.Source.
-func (r records) CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error) {
+func (r storeAdapter) CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error) {
 	c, err := r.Counts(ctx)
 	return c.ByNode, err
 }

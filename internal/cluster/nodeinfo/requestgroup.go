@@ -9,17 +9,17 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// shared combines identical requests to the master. While a request is in flight, later
+// requestGroup combines identical requests to the master. While a request is in flight, later
 // callers wait and then share the next one, so no caller gets an answer that is older
 // than its call.
-type shared struct {
+type requestGroup struct {
 	mu sync.Mutex
-	// open has an entry for each request in flight. The value holds the callers that
+	// inFlight has an entry for each request in flight. The value holds the callers that
 	// wait for the next request, or is nil if there are none.
-	open map[question]*waiters
+	inFlight map[requestKey]*waiters
 }
 
-type question struct {
+type requestKey struct {
 	master   *session.Session
 	command  string
 	argument string
@@ -40,7 +40,7 @@ func (w *waiters) end(answer []byte, err error) {
 
 // ask returns the master's answer to q. The answer may be shared and must not be
 // modified. The error is a *fault.Error.
-func (s *shared) ask(ctx context.Context, q question) ([]byte, error) {
+func (s *requestGroup) ask(ctx context.Context, q requestKey) ([]byte, error) {
 	w := s.join(q)
 	select {
 	case <-w.done:
@@ -52,42 +52,42 @@ func (s *shared) ask(ctx context.Context, q question) ([]byte, error) {
 
 // join adds the caller to the group that waits for the next answer to q, and starts a
 // request if none is in flight.
-func (s *shared) join(q question) *waiters {
+func (s *requestGroup) join(q requestKey) *waiters {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w, onItsWay := s.open[q]
+	w, onItsWay := s.inFlight[q]
 	if w == nil {
 		w = &waiters{done: make(chan struct{})}
 	}
-	if s.open == nil {
-		s.open = make(map[question]*waiters)
+	if s.inFlight == nil {
+		s.inFlight = make(map[requestKey]*waiters)
 	}
-	s.open[q] = w
+	s.inFlight[q] = w
 	if !onItsWay && !q.master.Go(func(ctx context.Context) { s.work(ctx, q) }) {
-		delete(s.open, q)
+		delete(s.inFlight, q)
 		w.end(nil, fault.New(fault.NotConnected, nil))
 	}
 	return w
 }
 
 // work repeats the request until no caller is waiting.
-func (s *shared) work(ctx context.Context, q question) {
+func (s *requestGroup) work(ctx context.Context, q requestKey) {
 	for {
 		s.mu.Lock()
-		w := s.open[q]
+		w := s.inFlight[q]
 		if w == nil {
-			delete(s.open, q)
+			delete(s.inFlight, q)
 			s.mu.Unlock()
 			return
 		}
-		s.open[q] = nil
+		s.inFlight[q] = nil
 		s.mu.Unlock()
 		w.end(q.request(ctx))
 	}
 }
 
 // request sends q to the master and returns its answer.
-func (q question) request(ctx context.Context) ([]byte, error) {
+func (q requestKey) request(ctx context.Context) ([]byte, error) {
 	answer, err := q.master.Request(ctx, q.command, []byte(q.argument))
 	if errors.Is(err, session.ErrClosed) {
 		return nil, fault.Wrap(fault.NotConnected, nil, err)

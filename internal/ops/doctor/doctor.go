@@ -60,16 +60,16 @@ type exam struct {
 	cfg      *config.Config
 	problems []config.Problem
 	client   *ctl.Client
-	patience time.Duration // the timeout for one request to the node
+	timeout  time.Duration // the timeout for one request to the node
 	stuck    bool          // the node accepts connections but doesn't answer
 }
 
 // checks lists all checks in the order in which they run. Checks that depend on the
 // configuration are skipped if it has errors.
 var checks = []struct {
-	name       string
-	look       func(x *exam, ctx context.Context)
-	configured bool
+	name        string
+	run         func(x *exam, ctx context.Context)
+	needsConfig bool
 }{
 	{"configuration", (*exam).configuration, false},
 	{"key", (*exam).key, false},
@@ -98,15 +98,15 @@ func Checks() (names []string) {
 	return names
 }
 
-// askTime is the timeout for one request to the node.
-const askTime = 10 * time.Second
+// requestTimeout is the timeout for one request to the node.
+const requestTimeout = 10 * time.Second
 
 // Examine runs all checks on the home in dir. A check that can't complete reports that
 // as a finding. If ctx ends, the remaining checks are skipped.
-func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, askTime) }
+func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, requestTimeout) }
 
 func examine(ctx context.Context, dir string, patience time.Duration) Report {
-	x := &exam{Report: Report{Home: dir}, client: ctl.New(dir), patience: patience}
+	x := &exam{Report: Report{Home: dir}, client: ctl.New(dir), timeout: patience}
 	info, err := os.Stat(dir)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(dir, config.ConfPath))
@@ -134,12 +134,12 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		if ctx.Err() != nil {
 			break
 		}
-		if c.configured && config.HasErrors(x.problems) {
+		if c.needsConfig && config.HasErrors(x.problems) {
 			left = append(left, c.name)
 			continue
 		}
 		before := len(x.Findings)
-		c.look(x, ctx)
+		c.run(x, ctx)
 		for i := before; i < len(x.Findings); i++ {
 			x.Findings[i].Check = c.name
 		}
@@ -181,8 +181,8 @@ func (x *exam) fail(remedy, format string, args ...any) {
 // answers reports whether a node runs and answers requests.
 func (x *exam) answers() bool { return x.Running && !x.stuck }
 
-// worker reports whether the node is configured as a worker.
-func (x *exam) worker() bool { return x.cfg.Cluster.Role == config.Worker }
+// isWorker reports whether the node is configured as a worker.
+func (x *exam) isWorker() bool { return x.cfg.Cluster.Role == config.Worker }
 
 // configuration reports the errors and warnings from loading the configuration.
 func (x *exam) configuration(context.Context) {
@@ -208,9 +208,9 @@ func (x *exam) configuration(context.Context) {
 	}
 }
 
-// fewDistinct is the minimum number of distinct characters in a key that looks random.
+// minDistinct is the minimum number of distinct characters in a key that looks random.
 // Fewer than one in a million random keys of 32 hexadecimal digits falls below it.
-const fewDistinct = 7
+const minDistinct = 7
 
 // key checks the format and strength of the cluster key. It never prints the key.
 func (x *exam) key(context.Context) {
@@ -227,7 +227,7 @@ func (x *exam) key(context.Context) {
 	for _, c := range key {
 		distinct[c] = true
 	}
-	if len(distinct) < fewDistinct {
+	if len(distinct) < minDistinct {
 		x.warn(remedy, "The cluster's key has only %d different characters and is easily guessed.", len(distinct))
 		return
 	}
@@ -252,7 +252,7 @@ func (x *exam) process(ctx context.Context) {
 	var cfg ctl.Config
 	var err error
 	if x.Running {
-		asking, cancel := context.WithTimeout(ctx, x.patience)
+		asking, cancel := context.WithTimeout(ctx, x.timeout)
 		cfg, err = x.client.Config(asking)
 		cancel()
 		x.stuck = fault.Has(err, fault.RequestTimeout) || errors.Is(err, ctl.ErrClosed)
@@ -261,11 +261,11 @@ func (x *exam) process(ctx context.Context) {
 	case errors.Is(err, ctl.ErrClosed):
 		x.fail("See logs/cluster.log, which names too many connections; end the programs that hold them, or raise local.connections in "+config.SettingsPath+".",
 			"The node closes the connection without an answer: it is ending, or too many programs ask it.")
-	case x.stuck && pid > 0 && frozen(pid):
+	case x.stuck && pid > 0 && isSuspended(pid):
 		x.fail(fmt.Sprintf("Let it go on with 'kill -CONT %d', and see who stopped it.", pid), "The node is stopped as by SIGSTOP, process %d: it does nothing.", pid)
 	case x.stuck:
 		x.fail("See logs/cluster.log and how busy the machine is; start the node again when it does not come to itself.",
-			"The node takes questions, but has not answered in %s.", x.patience)
+			"The node takes questions, but has not answered in %s.", x.timeout)
 	case x.Running && pid > 0:
 		x.fine("The node runs, as process %d.", pid)
 	case x.Running:

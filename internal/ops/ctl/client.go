@@ -45,16 +45,16 @@ var (
 	ErrClosed = errors.New("the node closes the connection without an answer")
 )
 
-// ownFault pairs a numbered error that arose in the client with ErrSilent or ErrClosed.
-type ownFault struct {
-	fault *fault.Error
-	means error
+// clientFault pairs a numbered error that arose in the client with ErrSilent or ErrClosed.
+type clientFault struct {
+	fault    *fault.Error
+	sentinel error
 }
 
-func (f ownFault) Error() string { return f.fault.Error() }
+func (f clientFault) Error() string { return f.fault.Error() }
 
 // Unwrap returns the sentinel error and the numbered error.
-func (f ownFault) Unwrap() []error { return []error{f.means, f.fault} }
+func (f clientFault) Unwrap() []error { return []error{f.sentinel, f.fault} }
 
 // ask sends a command and returns the answer. The error wraps a *fault.Error: 3012 if
 // no node runs, 3023 if a worker has no master. It also matches ErrSilent or ErrClosed
@@ -71,18 +71,18 @@ func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]by
 		case !ok:
 			return nil, err
 		case f.Code == fault.RequestTimeout && !remote:
-			return nil, ownFault{f, ErrSilent}
+			return nil, clientFault{f, ErrSilent}
 		case !remote && (errors.Is(f, io.EOF) || errors.Is(f, syscall.ECONNRESET) || errors.Is(f, syscall.EPIPE)):
-			return nil, ownFault{f, ErrClosed}
+			return nil, clientFault{f, ErrClosed}
 		}
 		return nil, f
 	}
-	return answer, raised(answer)
+	return answer, errorInAnswer(answer)
 }
 
-// raised returns the error that answer encodes, or nil. An error that occurs after the
+// errorInAnswer returns the error that answer encodes, or nil. An error that occurs after the
 // node has confirmed a request arrives in place of the result.
-func raised(answer []byte) error {
+func errorInAnswer(answer []byte) error {
 	const head = `{"__wazuh_exception__"`
 	if !strings.HasPrefix(string(answer[:min(len(answer), len(head))]), head) {
 		return nil

@@ -33,20 +33,20 @@ func (m *slowMaster) offer(_ *session.Session, mux *session.Mux) func(context.Co
 	return nil
 }
 
-// empty fails the test if a request is still in flight.
-func (s *shared) empty(t *testing.T) {
+// wantIdle fails the test if a request is still in flight.
+func (s *requestGroup) wantIdle(t *testing.T) {
 	t.Helper()
 	synctest.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.open) != 0 {
-		t.Errorf("%d questions left", len(s.open))
+	if len(s.inFlight) != 0 {
+		t.Errorf("%d questions left", len(s.inFlight))
 	}
 }
 
 // Callers with the same argument share a request, but never one that was sent before
 // their call.
-func TestWorker_SharesQuestions(t *testing.T) {
+func TestWorker_SharesRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := new(slowMaster)
 		w := NewWorker(WorkerConfig{})
@@ -77,12 +77,12 @@ func TestWorker_SharesQuestions(t *testing.T) {
 		if m.asked != 3 {
 			t.Errorf("the master was asked %d times", m.asked)
 		}
-		w.asking.empty(t)
+		w.requests.wantIdle(t)
 	})
 }
 
 // When the session ends, every waiting caller gets an error.
-func TestWorker_SharedQuestionWithoutAnswer(t *testing.T) {
+func TestWorker_SharedRequestWithoutAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := new(slowMaster)
 		w := NewWorker(WorkerConfig{})
@@ -100,24 +100,24 @@ func TestWorker_SharedQuestionWithoutAnswer(t *testing.T) {
 		}
 		stop()
 		callers.Wait()
-		w.asking.empty(t)
+		w.requests.wantIdle(t)
 	})
 }
 
-func TestRecentFilters(t *testing.T) {
-	var r recentFilters
+func TestFilterCache(t *testing.T) {
+	var r filterCache
 	argument := func(i int) []byte { return []byte(strconv.Itoa(i)) }
-	for i := range 3 * keptFilters {
-		r.keep(argument(i), NodeFilter{Offset: i})
-		for k := range 3 * keptFilters {
+	for i := range 3 * cachedFilters {
+		r.add(argument(i), NodeFilter{Offset: i})
+		for k := range 3 * cachedFilters {
 			f, ok := r.find(argument(k))
-			if want := k <= i && k > i-keptFilters; ok != want || ok && f.Offset != k {
+			if want := k <= i && k > i-cachedFilters; ok != want || ok && f.Offset != k {
 				t.Fatalf("after %d: %d is kept: %t, %+v", i, k, ok, f)
 			}
 		}
 	}
-	r.keep(make([]byte, maxKept+1), NodeFilter{})
-	if _, ok := r.find(make([]byte, maxKept+1)); ok {
+	r.add(make([]byte, maxCachedArgument+1), NodeFilter{})
+	if _, ok := r.find(make([]byte, maxCachedArgument+1)); ok {
 		t.Error("a long argument is kept")
 	}
 }

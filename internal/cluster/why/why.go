@@ -103,8 +103,8 @@ func Parse(text []byte) ([]Report, error) {
 	return a.Reports, nil
 }
 
-// argument returns the node name in a request, or an error if it is too long.
-func argument(payload []byte) (name string, err error) {
+// parseName returns the node name in a request, or an error if it is too long.
+func parseName(payload []byte) (name string, err error) {
 	if len(payload) > maxName {
 		return "", fault.New(fault.Unspecified, fmt.Sprintf("%s: the name has more than %d bytes", Command, maxName))
 	}
@@ -120,14 +120,14 @@ func (r *Report) add(f Finding) {
 	r.Findings = append(r.Findings, f)
 }
 
-// conditions adds a finding for each condition on the board, with the prefix of.
-func (r *Report) conditions(board *status.Board, of string) {
+// addConditions adds a finding for each condition on the board, with the prefix of.
+func (r *Report) addConditions(board *status.Board, of string) {
 	for _, c := range board.All() {
 		severity := Warning
 		if c.Severity == status.Critical {
 			severity = Critical
 		}
-		r.add(Finding{Severity: severity, Text: of + ": " + strings.TrimSuffix(logging.Quote(c.Detail), ".") + ".", Since: when(c.Since), Remedy: sentence(c.Remedy)})
+		r.add(Finding{Severity: severity, Text: of + ": " + strings.TrimSuffix(logging.Quote(c.Detail), ".") + ".", Since: optionalTime(c.Since), Remedy: sentence(c.Remedy)})
 	}
 }
 
@@ -136,7 +136,7 @@ type Explainer interface {
 	Explain() Finding
 }
 
-func (r *Report) components(registry *status.Registry) {
+func (r *Report) addComponents(registry *status.Registry) {
 	for _, s := range status.Snapshots[Explainer](registry) {
 		r.add(s.Explain())
 	}
@@ -152,8 +152,8 @@ func (r Report) sorted() Report {
 	return r
 }
 
-// when converts t for JSON: UTC in whole milliseconds, or nil for the zero time.
-func when(t time.Time) *time.Time {
+// optionalTime converts t for JSON: UTC in whole milliseconds, or nil for the zero time.
+func optionalTime(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -173,16 +173,16 @@ func sentence(text string) string {
 	return text
 }
 
-// coded returns the error number of f and the advice for it. f may be nil.
-func coded(f *fault.Error) (fault.Code, string) {
+// codeAndAdvice returns the error number of f and the advice for it. f may be nil.
+func codeAndAdvice(f *fault.Error) (fault.Code, string) {
 	if f == nil {
 		return 0, ""
 	}
 	return f.Code, f.Code.Advice()
 }
 
-// times formats n as "once", "twice" or "N times".
-func times(n int) string {
+// formatTimes formats n as "once", "twice" or "N times".
+func formatTimes(n int) string {
 	switch n {
 	case 1:
 		return "once"
