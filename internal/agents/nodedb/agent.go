@@ -1,35 +1,35 @@
 package nodedb
 
-// Agent is one agent as a node's database has it.
+// Agent is one agent as recorded in a node's database.
 type Agent struct {
-	ID            string   `json:"id"` // at least three digits
+	ID            string   `json:"id"` // zero-padded to at least three digits
 	Name          string   `json:"name"`
-	IP            string   `json:"ip,omitempty"` // the last address seen
+	IP            string   `json:"ip,omitempty"` // last known address
 	Status        string   `json:"status"`
-	Node          string   `json:"node,omitempty"` // that it reports to
+	Node          string   `json:"node,omitempty"` // node that the agent reports to
 	Version       string   `json:"version,omitempty"`
-	Groups        []string `json:"groups"`                   // by priority
+	Groups        []string `json:"groups"`                   // in order of priority
 	LastKeepalive int64    `json:"last_keepalive,omitempty"` // Unix seconds
 }
 
-// Filter says which agents are wanted. Empty fields want all.
+// Filter selects agents. An empty field matches every agent.
 type Filter struct {
-	Status  string // exactly; or several, separated by commas
-	Node    string // like Status
-	Version string // exactly: "Wazuh v4.7.5"
+	Status  string // exact status, or a comma-separated list
+	Node    string // exact node name, or a comma-separated list
+	Version string // exact version, such as "Wazuh v4.7.5"
 	Group   string // one of the agent's groups
-	Name    string // a part of it, case counts
-	After   int64  // only ids above it
-	Limit   int    // at most so many; 0 for all
+	Name    string // case-sensitive substring of the name
+	After   int64  // skip ids up to and including this one
+	Limit   int    // maximum number of agents; 0 for no limit
 }
 
-// Counts is how many agents there are, without the node's own entry 000.
+// Counts holds the number of agents, excluding the node's own entry 000.
 type Counts struct {
 	Total    int                       `json:"total"`
 	ByStatus map[string]int            `json:"by_status"`
-	ByNode   map[string]map[string]int `json:"by_node"` // node, status
+	ByNode   map[string]map[string]int `json:"by_node"` // by node, then by status
 }
 
-// Statuses are the states of an agent (docs/agents.md §11), in the order in
-// which people want to see them.
+// Statuses returns the connection states of an agent (docs/agents.md §11) in display
+// order.
 func Statuses() []string { return []string{"active", "disconnected", "pending", "never_connected"} }

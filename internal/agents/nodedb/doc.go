@@ -1,6 +1,5 @@
-// Package nodedb is a node's agent database as a program of an operator sees
-// it: asked through the socket of whoever serves it, a Testudo node or the
-// original's daemon (docs/agentdb.md §2-4), or read from its file when nobody
-// does. It shows agents and changes nothing by itself; [wdb.Conn] carries any
-// command.
+// Package nodedb lists and counts a node's agents for CLI commands and lab tools. It
+// queries the database socket, which a Testudo node or wazuh-db serves
+// (docs/agentdb.md §2-4). If no process serves the socket, it reads the database file.
+// To send other commands, use a [wdb.Conn].
 package nodedb

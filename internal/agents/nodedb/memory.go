@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// FromList returns a reader that filters and counts agents from another source than
-// the node's database. They must be in the order of their ids.
+// FromList returns a Reader that filters and counts the given agents instead of a
+// database. The agents must be sorted by id.
 func FromList(agents []Agent) *Reader { return &Reader{local: memory(agents), origin: Memory} }
 
 // memory is the backend of FromList.
@@ -33,14 +33,15 @@ func (m memory) counts(context.Context) (Counts, error) {
 
 func (memory) close() error { return nil }
 
-// selection applies a filter in this process.
+// selection applies a Filter in this process rather than in the database.
 type selection struct {
 	filter       Filter
 	each         func(Agent) error
 	total, given int
 }
 
-// offer counts an agent that matches the filter, and passes it on if it is on the page.
+// offer counts a if it matches the filter, and passes it to s.each if it is also within
+// the filter's After and Limit.
 func (s *selection) offer(a Agent) error {
 	f := s.filter
 	if !f.matches(a) {

@@ -14,14 +14,14 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// startPage is how many rows are asked for at first; a reply that is cut halves
-// it (docs/agentdb.md §6).
+// startPage is the initial number of rows per query. Walk halves it whenever the server
+// truncates a reply (docs/agentdb.md §6).
 const startPage = 256
 
-// errCut is returned for a reply so long that it was cut.
+// errTruncated is returned when the server has truncated a long reply.
 var errCut = errors.New("the reply is cut")
 
-// Query asks for rows by SQL and decodes them into a slice of structs.
+// Query runs an SQL statement and decodes the rows into a slice of structs.
 func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R, err error) {
 	payload, _, err := c.Call(ctx, "global sql "+statement)
 	if err != nil {
@@ -45,8 +45,9 @@ func Count(ctx context.Context, c *wdb.Conn, statement string) (int, error) {
 	return rows[0].N, nil
 }
 
-// Walk asks for rows page by page. page writes the statement for the rows after
-// an id; each is told of every row and gives its id.
+// Walk calls each for up to limit rows (0 for all) with ids above after, fetching them
+// page by page. page returns the statement for one page. each returns the id of its
+// row.
 func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit int) string, after int64, limit int, each func(R) (id int64, err error)) error {
 	size := startPage
 	for given := 0; limit == 0 || given < limit; {
@@ -74,7 +75,7 @@ func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit 
 	return nil
 }
 
-// queries asks a database service by SQL.
+// sqlBackend queries the socket with plain SQL, which wazuh-db understands too.
 type queries struct{ conn *wdb.Conn }
 
 func (q queries) list(ctx context.Context, f Filter, each func(Agent) error) (int, error) {
@@ -102,10 +103,10 @@ func (q queries) close() error { return q.conn.Close() }
 // ErrNoFile is returned, together with wdb.ErrNobody, for a home without a database.
 var ErrNoFile = errors.New("the node has not run")
 
-// fileBackend reads the file itself.
+// fileBackend reads the database file directly.
 type fileBackend struct {
 	db   *sqlitedb.DB
-	view string // goes before each statement, for a file of an older release
+	view string // prefix of each statement that adapts the schema of an older release
 }
 
 func openFile(ctx context.Context, path string) (*fileBackend, error) {
@@ -138,7 +139,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 		if err != nil {
 			return err
 		}
-		later, err := agentdb.LeftInJournal(c) // of a node that was killed
+		later, err := agentdb.LeftInJournal(c) // keep-alives that a killed node didn't apply
 		if err != nil {
 			return err
 		}

@@ -15,21 +15,20 @@ import (
 // FilePath is the agent database, relative to a home.
 const FilePath = "queue/db/global.db"
 
-// Origin says where a Reader has its answers from.
+// Origin names the data source of a Reader.
 type Origin string
 
-// The origins.
+// The data sources of a Reader.
 const (
-	Served Origin = "node"    // a Testudo node, by its own verbs
-	Asked  Origin = "service" // another database service, by SQL
-	File   Origin = "file"    // the file, which nobody serves
-	Memory Origin = "memory"  // the list given to FromList
+	Served Origin = "node"    // a Testudo node, through its extension commands
+	Asked  Origin = "service" // another database server, through SQL
+	File   Origin = "file"    // the database file, if no server is running
+	Memory Origin = "memory"  // the list passed to FromList
 )
 
-// backend is one origin.
+// backend implements Reader for one Origin.
 type backend interface {
-	// list hands over agents in the order of their ids and tells how many pass the
-	// filter, whatever its After and Limit are.
+	// list implements Reader.List.
 	list(ctx context.Context, f Filter, each func(Agent) error) (total int, err error)
 	counts(ctx context.Context) (Counts, error)
 	close() error
@@ -41,12 +40,12 @@ type Reader struct {
 	local backend   // a file or a list; nil for a socket
 
 	mu     sync.Mutex
-	origin Origin // until the first answer of a socket, Served
+	origin Origin // Served until the server rejects an extension command
 }
 
-// Open prepares to read the database of the node that lives in a directory:
-// through its socket, else from its file. The error is wdb.ErrNobody when there is
-// neither.
+// Open returns a Reader for the database in a home. It uses the socket if a process
+// serves it, and the database file otherwise. If neither is available, the error is
+// wdb.ErrNobody.
 func Open(ctx context.Context, home string) (*Reader, error) {
 	conn, err := wdb.ConnectHome(ctx, home)
 	if err == nil {
@@ -62,7 +61,7 @@ func Open(ctx context.Context, home string) (*Reader, error) {
 	return &Reader{local: file, origin: File}, nil
 }
 
-// OpenSocket is Open for a socket alone.
+// OpenSocket returns a Reader for the database socket at path.
 func OpenSocket(ctx context.Context, path string) (*Reader, error) {
 	conn, err := wdb.Connect(ctx, path)
 	if err != nil {
@@ -71,14 +70,14 @@ func OpenSocket(ctx context.Context, path string) (*Reader, error) {
 	return &Reader{conn: conn, origin: Served}, nil
 }
 
-// Origin is where the answers come from, certain after the first of them.
+// Origin returns the data source. For a socket, it is final only after the first query.
 func (r *Reader) Origin() Origin {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.origin
 }
 
-// Close ends the reading.
+// Close closes the connection or the file.
 func (r *Reader) Close() error {
 	if r.local != nil {
 		return r.local.close()
@@ -86,11 +85,11 @@ func (r *Reader) Close() error {
 	return r.conn.Close()
 }
 
-// List hands agents over in the order of their ids and tells how many pass the
-// filter, whatever its After and Limit are. An error of each ends it and is
-// returned.
+// List calls each for the agents that f selects, in order of id. It returns the number
+// of agents that match f, ignoring f.After and f.Limit. If each fails, List stops and
+// returns that error.
 func (r *Reader) List(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {
-	if strings.Contains(f.Status+f.Node, ",") { // a database filters by one state and one node
+	if strings.Contains(f.Status+f.Node, ",") { // the backends filter by only one status and one node
 		s := selection{filter: f, each: each}
 		_, err := r.List(ctx, Filter{Version: f.Version, Group: f.Group, Name: f.Name}, s.offer)
 		return s.total, err
@@ -111,8 +110,9 @@ func (r *Reader) Counts(ctx context.Context) (c Counts, err error) {
 	return c, err
 }
 
-// ask asks the best backend there is. That a service does not know our verbs
-// shows in its first answer, before anything was handed over.
+// withBackend runs query on the best available backend. If the server rejects our
+// extension commands, it switches to SQL for good and runs query again. That is safe
+// because the rejection comes before any result.
 func (r *Reader) ask(question func(backend) error) error {
 	if r.local != nil {
 		return question(r.local)
@@ -129,13 +129,14 @@ func (r *Reader) ask(question func(backend) error) error {
 	return question(queries{r.conn})
 }
 
-// unknownVerb says whether a service does not know a verb of ours.
+// isUnknownCommand reports whether the server rejected a command as unknown.
 func unknownVerb(err error) bool {
 	refused, ok := errors.AsType[*wdb.RefusedError](err)
 	return ok && strings.HasPrefix(refused.Text, "Invalid DB query syntax")
 }
 
-// verbs asks a Testudo node (docs/extensions.md).
+// extensionBackend queries a Testudo node with its extension commands
+// (docs/extensions.md).
 type verbs struct{ conn *wdb.Conn }
 
 // listRequest is the argument of list-agents.
@@ -154,7 +155,7 @@ type listReply struct {
 	Agents []Agent `json:"agents"`
 }
 
-// listPage is how many agents are asked for at a time; a reply may hold fewer.
+// listPage is the number of agents per request. A reply may hold fewer.
 const listPage = 1000
 
 func (v verbs) list(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {

@@ -23,7 +23,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// home makes a directory short enough for a socket, with a database.
+// newHome creates a home with a database of that many agents. Its path is short enough
+// for a socket.
 func home(t *testing.T, agents int) string {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -52,7 +53,7 @@ func home(t *testing.T, agents int) string {
 	return dir
 }
 
-// open opens the database of a home, with the columns that matter here.
+// open opens the database of a home and creates the columns that the tests need.
 func open(t *testing.T, dir string) *sqlitedb.DB {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
@@ -68,7 +69,8 @@ func open(t *testing.T, dir string) *sqlitedb.DB {
 	return db
 }
 
-// original serves the database of a home as a service that knows no verb but sql.
+// serveSQLOnly imitates wazuh-db: it serves the home's database and rejects every
+// command except "global sql".
 func original(t *testing.T, dir string) {
 	t.Helper()
 	db := open(t, dir)
@@ -103,7 +105,7 @@ func original(t *testing.T, dir string) {
 	t.Cleanup(func() { db.Close() })
 }
 
-// serve answers at the socket of a home until the end of the test.
+// serve answers requests on the home's database socket until the test ends.
 func serve(t *testing.T, dir string, answer func(request string) string) {
 	t.Helper()
 	ln, err := unixsock.Listen(filepath.Join(dir, wdb.SocketPath), 0o660, -1, -1)
@@ -141,8 +143,7 @@ func list(t *testing.T, dir string, f nodedb.Filter) (ids []string, total int, o
 	return ids, total, r.Origin()
 }
 
-// What is asked of another program's service and what is read from the file are
-// the same.
+// Querying wazuh-db and reading the database file give the same results.
 func TestReader_ServiceAndFile(t *testing.T) {
 	for _, served := range []bool{false, true} {
 		t.Run(fmt.Sprintf("served=%t", served), func(t *testing.T) {
@@ -178,7 +179,7 @@ func TestReader_ServiceAndFile(t *testing.T) {
 	}
 }
 
-// A page that the service cuts is asked for again, smaller.
+// If the server truncates a reply, the Reader retries with a smaller page.
 func TestReader_CutReplies(t *testing.T) {
 	dir := home(t, 600)
 	db := open(t, dir)
@@ -213,7 +214,8 @@ func TestReader_Counts(t *testing.T) {
 	}
 }
 
-// Our own verbs: pages go on behind the last agent of the one before.
+// With the extension commands, each page starts after the last agent of the previous
+// page.
 func TestReader_Verbs(t *testing.T) {
 	dir := home(t, 0)
 	var mu sync.Mutex
@@ -252,7 +254,7 @@ func TestReader_Nobody(t *testing.T) {
 	}
 }
 
-// A node that was killed has left last keep-alives in its journal only.
+// After a node is killed, the latest keep-alives exist only in its journal table.
 func TestReader_FileOfAKilledNode(t *testing.T) {
 	dir := home(t, 3)
 	db := open(t, dir)

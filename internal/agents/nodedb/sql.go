@@ -7,14 +7,14 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// The statements that a database understands that knows nothing of our verbs,
-// and that read its file (docs/agentdb.md §7.7, §8).
+// This file builds the SQL statements for wazuh-db, which lacks our extension commands,
+// and for reading the database file (docs/agentdb.md §7.7, §8).
 
-// columns are those of row, under its names.
+// columns selects the fields of agentRow under their JSON names.
 const columns = `id, name, ip, connection_status AS status, node_name AS node, ` +
 	`version, "group" AS groups, last_keepalive`
 
-// row is one agent in the answer.
+// agentRow is one agent in a query result.
 type row struct {
 	ID            int64  `json:"id"`
 	Name          string `json:"name"`
@@ -37,7 +37,7 @@ func (r row) agent() Agent {
 	return a
 }
 
-// where is the condition of a filter without After.
+// where returns the SQL condition for f, ignoring After and Limit.
 func (f Filter) where() string {
 	terms := []string{"id > 0"}
 	for _, equal := range []struct{ column, value string }{
@@ -56,19 +56,20 @@ func (f Filter) where() string {
 	return strings.Join(terms, " AND ")
 }
 
-// page asks for the next agents.
+// page returns the statement that selects up to limit matching agents with ids above
+// after.
 func (f Filter) page(after int64, limit int) string {
 	return fmt.Sprintf("SELECT %s FROM agent WHERE %s AND id > %d ORDER BY id LIMIT %d", columns, f.where(), after, limit)
 }
 
-// count asks how many agents pass the filter.
+// count returns the statement that counts the matching agents.
 func (f Filter) count() string {
 	return "SELECT count(*) AS n FROM agent WHERE " + f.where()
 }
 
 const countStatement = `SELECT node_name AS node, connection_status AS status, count(*) AS n FROM agent WHERE id > 0 GROUP BY 1, 2`
 
-// countRow is one line of its answer.
+// countRow is one result row of countStatement.
 type countRow struct {
 	Node   string `json:"node"`
 	Status string `json:"status"`
@@ -87,7 +88,8 @@ func (c *Counts) add(r countRow) {
 	c.ByNode[r.Node][r.Status] += r.N
 }
 
-// quote makes an SQL text of a word. What SQL cannot hold is taken out.
+// quote returns word as an SQL string literal. It drops NUL bytes, which a literal
+// can't hold.
 func quote(word string) string {
 	word = strings.ReplaceAll(word, "\x00", "")
 	return "'" + strings.ReplaceAll(word, "'", "''") + "'"

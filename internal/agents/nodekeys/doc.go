@@ -1,5 +1,5 @@
-// Package nodekeys is the keys of a node's agents as a program of an operator
-// sees them: read from etc/client.keys, and changed through the socket of whoever
-// registers agents there, a Testudo node or the original's daemon
-// (docs/enrolment.md §9), or in the file itself when nobody does.
+// Package nodekeys lists, adds and removes agent keys for CLI commands and lab tools.
+// It reads keys from etc/client.keys. It changes them through the enrolment socket,
+// which a Testudo node or wazuh-authd serves (docs/enrolment.md §9). If no process
+// serves the socket, it edits the file directly.
 package nodekeys

@@ -16,10 +16,10 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// fileKeys changes the file of a home where nobody registers agents. What the
-// database has to know of it, the node learns from the file.
+// fileKeys edits client.keys directly, in a home without a running enrolment service.
+// The node later updates its database from the file.
 type fileKeys struct {
-	lock  *home.Hold // nil beside a node that does not register agents
+	lock  *home.Hold // nil if a node without enrolment service holds the lock
 	root  confine.Dir
 	store *keystore.Store
 	host  string
@@ -27,11 +27,12 @@ type fileKeys struct {
 
 	end   context.CancelFunc
 	tasks sync.WaitGroup
-	err   error // of the writer; valid after tasks
+	err   error // result of store.Run; valid after tasks.Wait
 }
 
-// openFile takes the home's lock, so that no node starts meanwhile. A node that
-// runs and does not register agents only reads the file.
+// openFile opens the key store and takes the home's lock, so that no node starts
+// meanwhile. A running node without enrolment service only reads client.keys, so
+// openFile then proceeds without the lock.
 func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys, err error) {
 	k = &fileKeys{purge: cfg.Auth.Purge, end: func() {}}
 	defer func() {
@@ -93,8 +94,9 @@ func (k *fileKeys) close() error {
 	return errors.Join(errs...)
 }
 
-// add does what a node does (docs/enrolment.md §5), but for the rules of
-// replacement: an agent in the way goes when it is to, else it stays.
+// add registers an agent as a node does (docs/enrolment.md §5), except that it ignores
+// the configured replacement rules: conflicting agents are replaced exactly if
+// a.Replace is set.
 func (k *fileKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	if len(a.Groups) > 0 {
 		return agent.Key{}, ErrGroups
@@ -129,7 +131,8 @@ func (k *fileKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	}
 }
 
-// maxReplaced is how many agents can be in the way of one: by id, name and address.
+// maxReplaced is the number of agents that a new one can conflict with: one each by id,
+// name and address.
 const maxReplaced = 3
 
 func (k *fileKeys) remove(ctx context.Context, id string, purge bool) error {

@@ -32,7 +32,7 @@ func TestFile_AddsAndRemoves(t *testing.T) {
 	if err != nil || k.Text != "008" || k.Address != "any" || !regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString(k.Secret.Reveal()) {
 		t.Errorf("got %v, %v", k, err)
 	}
-	// Two others in the way: of its name, and of its address.
+	// This agent conflicts with two others: one by name and one by address.
 	k, err = keys.Add(t.Context(), nodekeys.Addition{Name: "db-01", Address: "10.0.0.7", Key: agent.NewSecret("k9"), Replace: true})
 	if err != nil || k.Text != "009" {
 		t.Errorf("got %v, %v", k, err)
@@ -86,7 +86,7 @@ func TestFile_ManyAtOnce(t *testing.T) {
 		id := agent.ID(i)
 		list = append(list, agent.Key{ID: id, Text: id.String(), Name: fmt.Sprintf("a%d", i), Address: "any", Secret: agent.NewSecret("key" + id.String())})
 	}
-	list[1].Name = "a-2" // its id is taken
+	list[1].Name = "a-2" // conflicts with the existing agent 002
 	told := 0
 	err := keys.Import(t.Context(), list, false, func(k agent.Key, outcome nodekeys.Outcome, err error) {
 		if want := list[told]; !reflect.DeepEqual(k, want) {
@@ -120,8 +120,8 @@ func TestFile_ManyAtOnce(t *testing.T) {
 	}
 }
 
-// "7" and "007" are one id, whoever has it already: somebody in the file, or one
-// earlier in the list.
+// "7" and "007" are the same id, whether the other spelling is in the file or earlier
+// in the list.
 func TestFile_ImportsNoIDTwice(t *testing.T) {
 	dir := masterHome(t, "master", "007 web-01 any k7\n009 !old any k9\n")
 	keys := open(t, dir, nodekeys.File)
@@ -143,7 +143,7 @@ func TestFile_ImportsNoIDTwice(t *testing.T) {
 	}
 }
 
-// Beside a node that runs and registers no agents the file may be changed.
+// client.keys may be edited while a node without enrolment service is running.
 func TestFile_BesideANodeThatRegistersNobody(t *testing.T) {
 	dir := masterHome(t, "master", "")
 	settings := filepath.Join(dir, "etc/testudo.yaml")
@@ -167,7 +167,7 @@ func TestFile_BesideANodeStartedAsTheOriginalsDaemon(t *testing.T) {
 	addsBeside(t, dir, home.Daemon)
 }
 
-// addsBeside adds an agent while a node has the lock of the home.
+// addWhileLocked adds an agent while a node holds the home's lock.
 func addsBeside(t *testing.T, dir, as string) {
 	t.Helper()
 	lock, err := home.LockAs(dir, as)

@@ -16,35 +16,35 @@ import (
 )
 
 var (
-	// ErrNobody is returned when no process registers agents.
+	// ErrNoService is returned when no process serves the enrolment socket.
 	ErrNobody = errors.New("nobody registers agents")
-	// ErrWorker is returned for changes on a worker.
+	// ErrWorker is returned by Open for the home of a worker.
 	ErrWorker = errors.New("agents get their keys from the master")
-	// ErrGroups is returned for groups when nobody registers agents: they are kept
-	// in a node's database.
+	// ErrGroups is returned when groups are requested while no enrolment service is
+	// running. Groups are stored in the node's database, not in client.keys.
 	ErrGroups = errors.New("groups can be given by a node that runs only")
 )
 
-// Origin says where keys are changed.
+// Origin names the way in which Keys makes its changes.
 type Origin string
 
-// The origins.
+// The ways to change keys.
 const (
-	Served Origin = "service" // by whoever registers agents, a node or the original's daemon
-	File   Origin = "file"    // in the file, as nobody does
+	Served Origin = "service" // through the socket of a Testudo node or wazuh-authd
+	File   Origin = "file"    // directly in client.keys
 )
 
-// Addition is an agent that is to have a key.
+// Addition describes an agent to register.
 type Addition struct {
-	ID      string // "" for the next
+	ID      string // "" for the next free id
 	Name    string
-	Address string       // "" for any
-	Key     agent.Secret // empty for a new one
+	Address string       // "" for "any"
+	Key     agent.Secret // empty to generate one
 	Groups  []string
-	Replace bool // agents in the way are removed
+	Replace bool // remove agents with the same id, name or address
 }
 
-// backend is one origin.
+// backend implements Keys for one Origin.
 type backend interface {
 	add(ctx context.Context, a Addition) (agent.Key, error)
 	remove(ctx context.Context, id string, purge bool) error
@@ -58,9 +58,9 @@ type Keys struct {
 	backend backend
 }
 
-// Open prepares to change the keys of the master that lives in a directory:
-// through the socket, else in its file. The error is ErrWorker in the home of a
-// worker, where neither has a meaning.
+// Open prepares to change the keys in a master's home. It uses the enrolment socket if
+// a process serves it, and client.keys otherwise. For a worker's home it returns
+// ErrWorker.
 func Open(ctx context.Context, dir string) (*Keys, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	switch {
@@ -84,16 +84,16 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	return &Keys{dir, File, f}, nil
 }
 
-// Home is the directory whose keys these are.
+// Home returns the directory that was passed to Open.
 func (k *Keys) Home() string { return k.home }
 
-// Origin says where the keys are changed.
+// Origin returns the way in which k changes keys.
 func (k *Keys) Origin() Origin { return k.origin }
 
-// Close ends it.
+// Close releases the key store and the home's lock, if k holds them.
 func (k *Keys) Close() error { return k.backend.close() }
 
-// Add gives an agent a key and returns it.
+// Add registers an agent and returns its key.
 func (k *Keys) Add(ctx context.Context, a Addition) (agent.Key, error) {
 	if a.Address == "" {
 		a.Address = enrolment.AnyAddress
@@ -107,18 +107,18 @@ func (k *Keys) Add(ctx context.Context, a Addition) (agent.Key, error) {
 	return k.backend.add(ctx, a)
 }
 
-// Remove takes a key away. The id is as client.keys has it; purge lets no line of
-// the agent stay.
+// Remove removes an agent's key. The id must be spelled as in client.keys. With purge,
+// the agent's line is deleted rather than marked as removed.
 func (k *Keys) Remove(ctx context.Context, id string, purge bool) error {
 	return k.backend.remove(ctx, id, purge)
 }
 
-// parallel is how many changes are asked for at a time: those that wait together
-// share a write.
+// parallel is the number of concurrent changes. The key store commits concurrent
+// changes with one write.
 const parallel = 64
 
-// RemoveAll purges many agents and tells how many of them it did; one that is gone
-// already is no error. progress is called for one after the other; it may be nil.
+// RemoveAll purges agents and returns how many it removed. It skips unknown ids.
+// progress, if not nil, is called after each removal, never concurrently.
 func (k *Keys) RemoveAll(ctx context.Context, ids []string, progress func(done, total int)) (int, error) {
 	var mu sync.Mutex
 	removed := 0
@@ -141,7 +141,7 @@ func (k *Keys) RemoveAll(ctx context.Context, ids []string, progress func(done, 
 	return removed, err
 }
 
-// each does something so many times, some at a time. The first error ends it.
+// each calls do concurrently for 0 to count-1 and stops at the first error.
 func (k *Keys) each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	var next atomic.Int64
@@ -162,18 +162,19 @@ func (k *Keys) each(ctx context.Context, count int, do func(ctx context.Context,
 	return g.Wait()
 }
 
-// Outcome is what became of a key that was imported.
+// Outcome is the result of importing one key.
 type Outcome int
 
-// The outcomes.
+// The outcomes of an import.
 const (
 	Added  Outcome = iota
-	Kept           // the agent has this key already
-	Failed         // there is an error that says why
+	Kept           // the agent already has this key
+	Failed         // the accompanying error gives the reason
 )
 
-// Import adds agents with the ids and keys that they have, and tells of each what
-// became of it, in their order. The error is of ctx or of reading what is there.
+// Import registers agents with their existing ids and keys. Afterwards it calls report
+// for each of them, in the order of list. It returns an error only if ctx ends or
+// client.keys can't be read.
 func (k *Keys) Import(ctx context.Context, list []agent.Key, replace bool, tell func(agent.Key, Outcome, error)) error {
 	known := holders{byText: map[string]agent.Key{}, byID: map[agent.ID]agent.Key{}}
 	if _, err := Each(k.home, known.add); err != nil {
@@ -213,7 +214,7 @@ func (k *Keys) Import(ctx context.Context, list []agent.Key, replace bool, tell 
 	return nil
 }
 
-// holders are the agents that have ids.
+// keyIndex finds the keys of agents by the spelling and by the number of their id.
 type holders struct {
 	byText map[string]agent.Key
 	byID   map[agent.ID]agent.Key
@@ -229,8 +230,9 @@ func (h holders) add(k agent.Key) {
 	}
 }
 
-// otherwiseWritten gives an error for each key of a list whose id somebody has who
-// writes it in another way: "7" and "007" are one agent to the database.
+// spellingConflicts returns an error, by index, for each key in list whose id is
+// already in use with another spelling. "7" and "007" are the same agent in the
+// database.
 func (h holders) otherwiseWritten(list []agent.Key) map[int]error {
 	failed := map[int]error{}
 	for i, want := range list {

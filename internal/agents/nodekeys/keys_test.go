@@ -19,7 +19,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// masterHome makes the home of a master with keys.
+// newHome creates the home of a master or worker with the given client.keys.
 func masterHome(t *testing.T, role, keys string) string {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -36,7 +36,7 @@ func masterHome(t *testing.T, role, keys string) string {
 	return dir
 }
 
-// fakeRegistrar answers at a home's socket, and remembers what it was asked.
+// fakeRegistrar serves a home's enrolment socket and records the requests.
 type fakeRegistrar struct {
 	answer func(request string) string
 
@@ -187,7 +187,7 @@ func TestOpen_NodeThatDoesNotAnswerYet(t *testing.T) {
 	}
 }
 
-// withAuth makes sure that the node of a home would register agents.
+// withAuth enables enrolment in the home's ossec.conf.
 func withAuth(t *testing.T, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "etc/ossec.conf")

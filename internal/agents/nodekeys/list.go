@@ -12,9 +12,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// Each hands over the keys of a home in the order of its file, removed agents'
-// among them. Lines that cannot be read are passed over and told of, by number.
-// A home without the file has no keys.
+// Each calls take for every key in a home's client.keys, in file order and including
+// removed agents. It skips malformed lines and returns them in bad. A missing file
+// counts as empty.
 func Each(dir string, take func(agent.Key)) (bad []agent.LineError, err error) {
 	file, err := os.Open(filepath.Join(dir, home.KeysPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -33,9 +33,9 @@ func Each(dir string, take func(agent.Key)) (bad []agent.LineError, err error) {
 // ErrUnknown is returned for an agent that has no key.
 var ErrUnknown = errors.New("there is no such agent")
 
-// Find gives the key of one agent that is not removed. The id is looked for as it
-// is written; when no line has it so, a number with other leading zeros counts,
-// if there is one only: 7 finds 007.
+// Find returns the key of the agent with the given id, ignoring removed agents. It
+// prefers the exact spelling. Failing that, it accepts a single id that differs only in
+// leading zeros: 7 finds 007.
 func Find(dir, id string) (agent.Key, error) {
 	number, err := agent.ParseID(id)
 	if err != nil {
@@ -64,20 +64,20 @@ func Find(dir, id string) (agent.Key, error) {
 	return agent.Key{}, fmt.Errorf("agent %s: %w", id, ErrUnknown)
 }
 
-// By says what a word that names an agent may be.
+// By selects whether Lookup matches ids, names or both.
 type By string
 
-// The meanings of a word.
+// The values of By.
 const (
 	ByAny  By = "any"
 	ByID   By = "id"
 	ByName By = "name"
 )
 
-// ErrAmbiguous is returned for a word that is the id or name of several agents.
+// ErrAmbiguous is returned by Lookup when several agents match.
 var ErrAmbiguous = errors.New("several agents match")
 
-// Lookup returns the key of the one agent that has a word as its id (see Find) or name.
+// Lookup returns the key of the only agent whose id (see Find) or name is word.
 func Lookup(dir, word string, by By) (agent.Key, error) {
 	if by == ByID {
 		return Find(dir, word)

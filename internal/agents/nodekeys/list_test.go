@@ -16,7 +16,7 @@ import (
 
 const key64 = "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff"
 
-// homeWith makes a home that has nothing but keys.
+// homeWith creates a directory that contains only etc/client.keys.
 func homeWith(t *testing.T, keys string) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -13,13 +13,13 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// socketTime bounds one question.
+// socketTimeout bounds one request.
 const socketTime = time.Minute
 
-// served asks whoever registers agents. Each connection carries one question.
+// socketKeys changes keys through the enrolment socket of a home.
 type served struct{ home string }
 
-// look finds out whether anybody answers.
+// ping returns ErrNoService if no process serves the socket.
 func (s served) look(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, socketTime)
 	defer cancel()
@@ -51,7 +51,7 @@ func (s served) explain(err error) error {
 func (s served) add(ctx context.Context, a Addition) (agent.Key, error) {
 	answer, err := s.ask(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: enrolment.Arguments{
 		Name: a.Name, IP: a.Address, ID: a.ID, Key: a.Key, Groups: a.Groups,
-		Force: &enrolment.Force{Enabled: a.Replace}, // with nothing that an agent in the way could say against it
+		Force: &enrolment.Force{Enabled: a.Replace}, // without conditions that would protect the old agent
 	}})
 	if err != nil {
 		return agent.Key{}, err
@@ -72,7 +72,8 @@ func (s served) remove(ctx context.Context, id string, purge bool) error {
 
 func (served) close() error { return nil }
 
-// refusal is a refusal in words for people.
+// describeRefusal turns an *enrolment.Refusal into an error for the operator. It
+// returns other errors unchanged.
 func refusal(err error) error {
 	r, ok := errors.AsType[*enrolment.Refusal](err)
 	switch {
@@ -89,7 +90,7 @@ func refusal(err error) error {
 	return fmt.Errorf("refused: %q (%d)", r.Text, r.Code)
 }
 
-// meanings says what the numbers mean to an operator. It is read only.
+// meanings explains the error codes of the enrolment socket. It is never modified.
 var meanings = map[int]string{
 	enrolment.CodeInternal:    "the node's log says why",
 	enrolment.CodeAddressUsed: "another agent has this address",

@@ -13,22 +13,22 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// ErrText is returned for a line that is no key.
+// ErrText is returned by Import for a line that doesn't hold a key.
 var ErrText = errors.New("neither \"ID NAME ADDRESS KEY\" nor the base64 of it")
 
-// Text is the form in which a key travels from the manager to its agent by hand:
-// the base64 of "ID NAME ADDRESS KEY" (docs/enrolment.md §7).
+// Text returns a key in the form that an operator pastes into an agent: the base64 of
+// "ID NAME ADDRESS KEY" (docs/enrolment.md §7).
 func Text(k agent.Key) string {
 	return base64.StdEncoding.EncodeToString([]byte(k.Line()))
 }
 
-// importLine bounds a line of what is imported: the base64 of the longest line
-// of client.keys.
+// importLine bounds a line of Import's input. It fits the longest line of client.keys
+// in base64.
 const importLine = 8 << 10
 
-// Import reads keys in the form of Text, or plain as in client.keys, one a line.
-// Empty lines and those that begin with '#' do not count. Errors name the line,
-// and never what is in it.
+// Import reads one key per line, either in the form of Text or as in client.keys. It
+// skips empty lines and lines that start with '#'. Errors give the line number but
+// never the content, which may be secret.
 func Import(r io.Reader, take func(agent.Key)) error {
 	number := 0
 	for line, err := range textfile.Lines(r, importLine) {
@@ -52,7 +52,7 @@ func Import(r io.Reader, take func(agent.Key)) error {
 	return nil
 }
 
-// parseText reads one key. A plain line has blanks, which base64 has not.
+// parseText parses one key. A line without a space is taken to be base64.
 func parseText(text []byte) (agent.Key, error) {
 	if !bytes.ContainsRune(text, ' ') {
 		plain, err := base64.StdEncoding.DecodeString(string(text))
@@ -71,5 +71,5 @@ func parseText(text []byte) (agent.Key, error) {
 	return k, nil
 }
 
-// keyParts are id, name, address and key.
+// keyParts is the number of fields in a line: id, name, address and key.
 const keyParts = 4

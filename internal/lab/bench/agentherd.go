@@ -20,25 +20,26 @@ import (
 )
 
 const (
-	// herdGroups is how many groups there are beside default.
+	// seedGroups is the number of groups besides "default".
 	herdGroups = 50
-	// herdNode is the node that the agents report to at first.
+	// seedNode is the node that the generated agents initially report to.
 	herdNode = "worker1"
 
 	herdKeys  = home.KeysPath
 	herdSetup = "etc/testudo.yaml"
 )
 
-// herdSettings lets the measurement change all agents by one statement: what
-// stands in a new home's settings, and what takes its place.
+// allowBulkSQL edits a new home's testudo.yaml so that a benchmark can update all
+// agents with one SQL statement.
 func herdSettings() *strings.Replacer {
 	return strings.NewReplacer("#sql_writes: false", "sql_writes: true", "#query_time: 1m", "query_time: 10m")
 }
 
 func herdGroup(i int) string { return fmt.Sprintf("bench-%02d", i%herdGroups) }
 
-// prepareHerd returns a fleet.Options.Prepare that gives all nodes the same agents: their
-// keys, groups and rows. It generates them for the master and copies them to the workers.
+// seedAgents returns a fleet.Options.Prepare that gives all nodes the same agents:
+// keys, groups and database rows. It generates them for the master and copies them to
+// the workers.
 func prepareHerd(ctx context.Context, agents int) func(*fleet.Node) error {
 	var master string
 	return func(n *fleet.Node) error {
@@ -57,7 +58,8 @@ func prepareHerd(ctx context.Context, agents int) func(*fleet.Node) error {
 	}
 }
 
-// withFleet runs a measurement in a new cluster that hasn't been started, then removes it.
+// withFleet creates a cluster, passes it to run without starting it, and then removes
+// it.
 func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *fleet.Fleet) error) error {
 	f, err := fleet.New(ctx, o)
 	if err != nil {
@@ -66,7 +68,7 @@ func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *
 	return errors.Join(run(ctx, f), f.Close())
 }
 
-// writeHerdSettings writes what every home has: settings and groups.
+// seedSettings adapts a home's testudo.yaml and creates the group directories.
 func writeHerdSettings(dir string) error {
 	if err := rewrite(filepath.Join(dir, herdSetup), herdSettings()); err != nil {
 		return err
@@ -111,9 +113,9 @@ func writeHerdKeys(path string, agents int) error {
 	return errors.Join(out.Flush(), file.Close())
 }
 
-// fillHerd makes a database with the rows of the agents, each with two groups.
+// seedDatabase creates an agent database in which each agent has two groups.
 func fillHerd(ctx context.Context, path string, agents int) (err error) {
-	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // makes the schema
+	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // creates the schema
 	if err == nil {
 		err = store.Close()
 	}
@@ -121,7 +123,7 @@ func fillHerd(ctx context.Context, path string, agents int) (err error) {
 		return err
 	}
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }, // it is there
+		Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }, // the schema exists
 	})
 	if err != nil {
 		return err
@@ -135,7 +137,7 @@ func fillHerd(ctx context.Context, path string, agents int) (err error) {
 	})
 }
 
-// fillGroups makes the groups; default has the id 1, bench-00 the id 2.
+// fillGroups inserts the groups: "default" gets id 1, bench-00 id 2, and so on.
 func fillGroups(c *sqlitedb.Conn) error {
 	if err := sqlitedb.Exec(c, `DELETE FROM "group"`); err != nil {
 		return err

@@ -18,15 +18,15 @@ import (
 const (
 	rateWriters = 32
 	rateReaders = 2
-	// readEvery is how often each reader reads.
+	// readEvery is the interval between the queries of one reader.
 	readEvery = 5 * time.Millisecond
-	// warmUp is how often each query is asked before it counts.
+	// warmUp is the number of unmeasured runs of each query.
 	warmUp = 10
-	// latest bounds the latencies of writes that are kept, one in so many.
+	// writeSampling makes writers record the latency of every 64th write.
 	keepWrite = 64
 )
 
-// latencies collects times of many goroutines, in milliseconds.
+// latencies collects durations in milliseconds. add is safe for concurrent use.
 type latencies struct {
 	mu sync.Mutex
 	s  Samples
@@ -40,7 +40,7 @@ func (l *latencies) add(d time.Duration) {
 
 func (l *latencies) figure() Figure { return figure(l.s) }
 
-// keepaliveRate measures keep-alives into one database, beside readers.
+// keepaliveRate measures keep-alive writes to one database under concurrent reads.
 func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
@@ -85,8 +85,8 @@ func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
 	return nil
 }
 
-// writeKeepalives is one connection's share of the rate, until ctx ends. One
-// that falls behind goes on as fast as it is answered.
+// writeKeepalives sends one connection's share of the keep-alives until ctx ends. If it
+// falls behind schedule, it sends as fast as the node answers.
 func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number int, took *latencies) (count int, err error) {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
@@ -113,7 +113,7 @@ func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number 
 	}
 }
 
-// readBeside reads single agents and pages until ctx ends.
+// readAgents queries single agents and pages of agents until ctx ends.
 func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, took *latencies) error {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
@@ -144,7 +144,7 @@ func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, 
 	return err
 }
 
-// queries measures a large database.
+// queries measures how fast a large database answers lists, counts and filters.
 func (b *agentBench) queries(ctx context.Context, f *fleet.Fleet) (err error) {
 	b.o.Progress(Queries + ": starting the node")
 	began := time.Now()

@@ -11,40 +11,40 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// What the measurement of agents can measure.
+// The parts of the Agents benchmark.
 const (
-	InfoFull      = "info-full"      // every agent of a worker has changed, to the master
-	InfoKeepalive = "info-keepalive" // the same when only keep-alives have come
-	Groups        = "groups"         // every agent gets other groups, to two workers
-	KeepaliveRate = "keepalive-rate" // keep-alives into one database, beside readers
-	Queries       = "queries"        // lists, counts and filters of a large database
+	InfoFull      = "info-full"      // a worker sends changed data of all agents to the master
+	InfoKeepalive = "info-keepalive" // a worker sends only new keep-alive times to the master
+	Groups        = "groups"         // the master sends new groups of all agents to two workers
+	KeepaliveRate = "keepalive-rate" // keep-alive writes to one database under concurrent reads
+	Queries       = "queries"        // lists, counts and filters on a large database
 )
 
-// AgentParts is everything that can be measured.
+// AgentParts returns the names of all parts of the Agents benchmark.
 func AgentParts() []string {
 	return []string{InfoFull, InfoKeepalive, Groups, KeepaliveRate, Queries}
 }
 
-// AgentOptions says what to measure of agents.
+// AgentOptions configures Agents.
 type AgentOptions struct {
-	Agents   int           // of all parts but Queries
-	Many     int           // agents of Queries
-	Parts    []string      // of AgentParts; empty for all
-	Runs     int           // of each exchange, in one cluster
-	Rate     int           // keep-alives a second
-	RateTime time.Duration // how long
-	Samples  int           // of each query
-	Dir      string        // for the homes; empty for a temporary directory
+	Agents   int           // number of agents in all parts except Queries
+	Many     int           // number of agents in the Queries part
+	Parts    []string      // subset of AgentParts; empty for all
+	Runs     int           // repetitions of each exchange, all in one cluster
+	Rate     int           // keep-alives per second in the KeepaliveRate part
+	RateTime time.Duration // duration of the KeepaliveRate part
+	Samples  int           // repetitions of each query
+	Dir      string        // parent of the homes; empty for a temporary directory
 
-	// Progress is told of each step; it may be nil.
+	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
 }
 
-// ErrPart is returned for a part that there is not.
+// ErrPart is returned for an unknown name in AgentOptions.Parts.
 var ErrPart = errors.New("no such part")
 
-// AgentReport is the result. Times are seconds unless named otherwise, memory
-// bytes.
+// AgentReport is the result of Agents. Times are in seconds unless a field's name gives
+// another unit; memory is in bytes.
 type AgentReport struct {
 	Machine       Machine         `json:"machine"`
 	Agents        int             `json:"agents"`
@@ -56,55 +56,57 @@ type AgentReport struct {
 	Queries       *QueryReport    `json:"queries,omitempty"`
 }
 
-// ExchangeReport is how long changes of all agents took to the other nodes.
+// ExchangeReport describes how long a change to all agents took to reach the other
+// nodes.
 type ExchangeReport struct {
 	Workers   int    `json:"workers"`
-	Wall      Figure `json:"wall"`   // from the commit of the changes to all visible at the other end, and confirmed at this one
-	Logged    Figure `json:"logged"` // the exchange alone, as the receiving or reporting nodes log it
+	Wall      Figure `json:"wall"`   // from the commit until the receivers show all changes and the sender has its confirmation
+	Logged    Figure `json:"logged"` // duration of the exchange according to the workers' logs
 	MasterCPU Figure `json:"master_cpu"`
-	WorkerCPU Figure `json:"worker_cpu"` // the worst of all workers
+	WorkerCPU Figure `json:"worker_cpu"` // maximum over the workers
 
-	// The peak memory from the start until all agents had been reported once, and
-	// of the exchanges measured. The statement that changes all agents, which no
-	// node runs otherwise, leaves its traces in the latter.
+	// The First fields hold the peak memory from startup until all agents have been
+	// reported once. The other two hold the peak during the measured exchanges. That
+	// peak includes memory left over from the benchmark's UPDATE of all agents, which a
+	// real node never runs.
 	FirstMasterPeak int64 `json:"first_master_peak_rss"`
 	FirstWorkerPeak int64 `json:"first_worker_peak_rss"`
 	MasterPeak      int64 `json:"master_peak_rss"`
 	WorkerPeak      int64 `json:"worker_peak_rss"`
 }
 
-// RateReport is how a database takes keep-alives.
+// RateReport describes how a database copes with a stream of keep-alives.
 type RateReport struct {
 	Asked    float64 `json:"asked_per_s"`
 	Achieved float64 `json:"achieved_per_s"`
 	Seconds  float64 `json:"seconds"`
-	WriteMS  Figure  `json:"write_ms"` // one keep-alive, until answered
-	ReadMS   Figure  `json:"read_ms"`  // one read beside them
-	CPU      float64 `json:"cpu"`      // of the node, a second of the measurement
+	WriteMS  Figure  `json:"write_ms"` // latency of one keep-alive
+	ReadMS   Figure  `json:"read_ms"`  // latency of one concurrent read
+	CPU      float64 `json:"cpu"`      // CPU seconds of the node per second
 	PeakRSS  int64   `json:"peak_rss"`
 }
 
-// QueryReport is how fast a large database answers.
+// QueryReport describes how fast a large database answers.
 type QueryReport struct {
 	Agents  int          `json:"agents"`
-	Start   float64      `json:"start"` // of the node, until it was ready
+	Start   float64      `json:"start"` // startup time of the node
 	Queries []QueryTimes `json:"queries"`
 	PeakRSS int64        `json:"peak_rss"`
 }
 
-// QueryTimes is one kind of query, in milliseconds.
+// QueryTimes holds the latency of one kind of query, in milliseconds.
 type QueryTimes struct {
 	Query string `json:"query"`
 	MS    Figure `json:"ms"`
 }
 
-// agentBench is one measurement.
+// agentBench is the state of one call of Agents.
 type agentBench struct {
 	o      AgentOptions
 	report AgentReport
 }
 
-// Agents measures databases of agents and the exchanges between them.
+// Agents measures the agent databases and their synchronisation between nodes.
 func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	if len(o.Parts) == 0 {
@@ -145,11 +147,11 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 
 func (b *agentBench) wants(part string) bool { return slices.Contains(b.o.Parts, part) }
 
-// agentsClusterJSON makes the exchanges frequent, so that little of what is
-// measured is waiting for their turn. All else is as installed.
+// agentsClusterJSON shortens the sync intervals to one second, so that waiting for the
+// next round adds little to the measured times. All other settings keep their defaults.
 const agentsClusterJSON = `{"intervals": {"worker": {"sync_agent_info": 1}, "master": {"sync_agent_groups": 1, "agent_group_start_delay": 1}}}`
 
-// peaksOf gives the peak memory of the master and the largest of the workers.
+// peaksOf returns the peak memory of the master and the highest peak of any worker.
 func peaksOf(f *fleet.Fleet) (master, worker int64, err error) {
 	err = eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
 		if n.Role == "master" {

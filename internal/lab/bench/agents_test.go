@@ -11,7 +11,7 @@ import (
 )
 
 func TestAgents_MeasuresRealNodes(t *testing.T) {
-	t.Setenv("TMPDIR", "/tmp") // short, for the sockets
+	t.Setenv("TMPDIR", "/tmp") // socket paths must be short
 	var steps []string
 	r, err := bench.Agents(t.Context(), bench.AgentOptions{
 		Agents: 300, Many: 500, Runs: 2, Rate: 200, RateTime: time.Second, Samples: 3, Progress: func(s string) { steps = append(steps, s) },

@@ -18,20 +18,21 @@ import (
 )
 
 const (
-	// glance is how often a database is asked whether the last agent has arrived,
+	// lastAgentInterval is the polling interval for the last agent's row.
 	glance = 10 * time.Millisecond
-	// longGlance how often all agents are counted, which costs the node something.
+	// countInterval is the polling interval for counting all agents. It is longer
+	// because counting loads the node.
 	longGlance = 50 * time.Millisecond
 )
 
-// exchangeSamples are the runs of one exchange.
+// exchangeSamples collects the measurements from all runs of one exchange.
 type exchangeSamples struct {
 	wall, logged, masterCPU, workerCPU Samples
 	masterPeak, workerPeak             int64
 }
 
-// first starts the nodes, waits until every worker has reported all its agents
-// once and gives the peak memory so far.
+// startAndSync starts the nodes and waits until every worker has reported all its
+// agents once. It returns the peak memory up to then.
 func (b *agentBench) first(ctx context.Context, f *fleet.Fleet) (master, worker int64, err error) {
 	if err := f.Start(ctx, nil); err != nil {
 		return 0, 0, err
@@ -45,15 +46,16 @@ func (b *agentBench) first(ctx context.Context, f *fleet.Fleet) (master, worker 
 	return peaksOf(f)
 }
 
-// info measures agent-info: all agents of one worker, to the master.
+// info measures the agent-info exchange, in which one worker sends all its agents to
+// the master.
 func (b *agentBench) info(ctx context.Context, f *fleet.Fleet) error {
 	firstMaster, firstWorker, err := b.first(ctx, f)
 	if err != nil {
 		return err
 	}
 	last := time.Now().Unix()
-	// The first run teaches the master what the agents are; it does not count
-	// when only keep-alives are measured.
+	// The master needs the agents' full data first, so InfoFull runs at least once. Its
+	// result is dropped if only InfoKeepalive was requested.
 	for _, part := range []string{InfoFull, InfoKeepalive} {
 		runs := b.o.Runs
 		if !b.wants(part) {
@@ -82,7 +84,8 @@ func (b *agentBench) info(ctx context.Context, f *fleet.Fleet) error {
 
 const unreported = "SELECT count(*) AS n FROM agent WHERE id > 0 AND sync_status = 'syncreq'"
 
-// oneInfo changes all agents on the worker by one statement and waits for them.
+// runInfo updates all agents on the worker with one statement and waits until the
+// master has the changes.
 func (b *agentBench) oneInfo(ctx context.Context, f *fleet.Fleet, part string, heard int64, run int, s *exchangeSamples) error {
 	worker := f.Workers()[0]
 	change := fmt.Sprintf("last_keepalive = %d, sync_status = 'syncreq'", heard)
@@ -105,7 +108,8 @@ func (b *agentBench) oneInfo(ctx context.Context, f *fleet.Fleet, part string, h
 	})
 }
 
-// groups measures agent-groups: all agents, from the master to two workers.
+// groups measures the agent-groups exchange, in which the master sends the groups of
+// all agents to two workers.
 func (b *agentBench) groups(ctx context.Context, f *fleet.Fleet) error {
 	firstMaster, firstWorker, err := b.first(ctx, f)
 	if err != nil {
@@ -122,7 +126,8 @@ func (b *agentBench) groups(ctx context.Context, f *fleet.Fleet) error {
 	return nil
 }
 
-// oneGroups gives every agent the group after the one it has.
+// runGroups moves every agent to the next group and waits until the workers have the
+// change.
 func (b *agentBench) oneGroups(ctx context.Context, f *fleet.Fleet, shift int, s *exchangeSamples) error {
 	master := f.Master()
 	group := fmt.Sprintf("printf('default,bench-%%02d', (id + %d) %% %d)", shift, herdGroups)
@@ -154,8 +159,9 @@ func (b *agentBench) oneGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 	})
 }
 
-// exchange measures one: from the end of change to the end of wait. The logs of
-// the nodes given say how long the exchange itself took.
+// exchange measures the time from the return of change to the return of wait. It also
+// reads the duration of the exchange itself from the lines with tag in the logs of the
+// given nodes.
 func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.Node, tag string, change, wait func() error) error {
 	tails := make([]*poll.Tail, len(logs))
 	for i, n := range logs {
@@ -206,8 +212,8 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 
 var finishedLine = regexp.MustCompile(`Finished in (\d+\.\d+)s\. Updated ([1-9]\d*) chunks`)
 
-// finishedIn adds up what the new lines of a log say of rounds of a task in which
-// something was sent.
+// finishedIn sums the durations in a log's new "Finished in" lines that carry tag. It
+// ignores rounds that transferred nothing.
 func finishedIn(log *poll.Tail, tag string) (sum time.Duration, err error) {
 	err = log.Drain(func(line []byte) {
 		if found := finishedLine.FindSubmatch(line); found != nil && bytes.Contains(line, []byte(tag)) {
@@ -239,8 +245,8 @@ func (b *agentBench) sql(ctx context.Context, n *fleet.Node, statement string) e
 	return b.command(ctx, n, "sql "+statement)
 }
 
-// awaitLast waits until something is so of the agent with the highest id, which
-// is cheap to ask and comes last.
+// awaitLast waits until the agent with the highest id meets an SQL condition. That
+// agent is transferred last, and checking one row is cheap.
 func (b *agentBench) awaitLast(ctx context.Context, n *fleet.Node, condition string) error {
 	return b.awaitCount(ctx, n, fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id = %d AND %s", b.o.Agents, condition), 1, glance)
 }
@@ -248,7 +254,7 @@ func (b *agentBench) awaitLast(ctx context.Context, n *fleet.Node, condition str
 // exchangeTime bounds the wait for one exchange.
 const exchangeTime = 5 * time.Minute
 
-// awaitCount waits until a statement gives a number.
+// awaitCount polls a node until a counting statement returns want.
 func (b *agentBench) awaitCount(ctx context.Context, n *fleet.Node, statement string, want int, every time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
 	defer cancel()

@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	// bareRequest and bareAnswer are about what get_nodes sends, and gets from a
-	// cluster of three.
+	// bareRequest and bareAnswer approximate the sizes in bytes of a get_nodes request
+	// and of its answer in a cluster of three nodes.
 	bareRequest = 160
 	bareAnswer  = 512
 )
 
-// BareSocket answers each connection of a listener with the same few bytes, and
-// nothing else: what a socket alone can carry. It returns when rest ends, with the
-// clients gone.
+// BareSocket answers fixed-size requests with fixed-size replies and does no other
+// work. It is the baseline for the cost of the socket itself. It returns once stdin has
+// ended and all clients have disconnected.
 func BareSocket(ln net.Listener, rest io.Reader) error {
 	var tasks sync.WaitGroup
 	tasks.Go(func() {
-		_, _ = io.Copy(io.Discard, rest) // however it ends, we do
+		_, _ = io.Copy(io.Discard, rest) // a read error stops the server just like EOF
 		_ = ln.Close()
 	})
 	defer tasks.Wait()
@@ -57,7 +57,7 @@ func answerBarely(conn net.Conn) {
 	}
 }
 
-// askBarely is one call of a client of BareSocket.
+// askBare makes one call to BareSocket on a new connection.
 func askBarely(ctx context.Context, path string) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", path)
 	if err != nil {
@@ -72,7 +72,7 @@ func askBarely(ctx context.Context, path string) error {
 	return err
 }
 
-// bareProcess is BareSocket in a process of its own, as a node is.
+// bareProcess runs BareSocket in a separate process, to be comparable with a node.
 type bareProcess struct {
 	path string
 	dir  string
@@ -80,8 +80,9 @@ type bareProcess struct {
 	rest io.Closer
 }
 
-// startBareProcess starts this very program once more, with a hidden verb that
-// runs BareSocket on the listener it inherits, until its standard input ends.
+// startBareProcess starts this executable with the hidden command "bench bare-socket".
+// The child runs BareSocket on an inherited listener until its standard input is
+// closed.
 func startBareProcess(ctx context.Context, dir string) (_ *bareProcess, err error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -122,8 +123,8 @@ func (p *bareProcess) stop() error {
 	return errors.Join(p.rest.Close(), p.cmd.Wait(), os.RemoveAll(p.dir))
 }
 
-// bare measures the socket alone, by the same number of clients as the calls: what
-// this machine leaves of a call that costs nothing.
+// bare measures BareSocket with the same numbers of clients as the real calls. The
+// result is the best rate that any server could reach on this machine.
 func (b *dapiBench) bare(ctx context.Context) (err error) {
 	p, err := startBareProcess(ctx, b.o.Dir)
 	if err != nil {

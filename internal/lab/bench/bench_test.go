@@ -12,8 +12,8 @@ import (
 	"testudo/internal/lab/bench"
 )
 
-// TestMain lets the test binary stand in for the program, whose processes the
-// bench starts.
+// TestMain runs the CLI instead of the tests when a benchmark starts this binary as a
+// node.
 func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))

@@ -10,11 +10,11 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// CPUCost is the processor time that something has cost, in microseconds. Unlike
-// a latency it says the same on a machine that others use, too.
+// CPUCost is CPU time in microseconds, by process. Unlike latency, it depends little on
+// other load on the machine.
 type CPUCost struct {
 	Master float64 `json:"master"`
-	Worker float64 `json:"worker"` // the one that is asked
+	Worker float64 `json:"worker"` // the worker that receives the requests
 	Client float64 `json:"client"` // this program
 }
 
@@ -29,10 +29,11 @@ func (c CPUCost) per(count int) CPUCost {
 	return CPUCost{c.Master / n, c.Worker / n, c.Client / n}
 }
 
-// cpuMeter names the processes whose CPU time is measured beside our own; 0 for none.
+// cpuMeter measures the CPU time of this process and of two others, given by pid. A pid
+// of 0 is skipped.
 type cpuMeter struct{ master, worker int }
 
-// meterOf measures the master and the first worker.
+// meterOf returns a meter for the master and the first worker of a running fleet.
 func meterOf(f *fleet.Fleet) cpuMeter { return cpuMeter{f.Master().PID(), f.Workers()[0].PID()} }
 
 // measure returns the CPU time that the processes use while work runs.
@@ -64,7 +65,7 @@ func cpuOf(pid int) (float64, error) {
 	return micros(u.CPU), err
 }
 
-// ownCPU is what this process has cost so far, in microseconds.
+// ownCPU returns the CPU time of this process so far, in microseconds.
 func ownCPU() (float64, error) {
 	var own syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
@@ -75,7 +76,7 @@ func ownCPU() (float64, error) {
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
-// cells are the costs in a table, nothing where they are not known.
+// cells formats the costs for a table. An unknown cost gives an empty cell.
 func (c CPUCost) cells() []string {
 	cell := func(us float64) string {
 		if us == 0 {
@@ -86,5 +87,5 @@ func (c CPUCost) cells() []string {
 	return []string{cell(c.Master), cell(c.Worker), cell(c.Client)}
 }
 
-// costColumns are those of cells.
+// costColumns returns the table columns for CPUCost.cells.
 func costColumns() []screen.Column { return tableColumns(0, "CPU us: master", "worker", "client") }

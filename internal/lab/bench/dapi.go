@@ -13,58 +13,58 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// DAPIOptions says what to measure of a node's local socket and of the
-// distributed API behind it.
+// DAPIOptions configures DAPI.
 type DAPIOptions struct {
-	Agents  int           // that the nodes know
-	Many    int           // agents of the large answer; 0 leaves it out
-	Clients []int         // how many ask at a time, one measurement each
-	Time    time.Duration // of each measurement
-	Dir     string        // for the homes; empty for a temporary directory
+	Agents  int           // number of agents in the cluster
+	Many    int           // number of agents in the large answer; 0 skips that part
+	Clients []int         // numbers of concurrent clients; each is measured separately
+	Time    time.Duration // duration of each measurement
+	Dir     string        // parent of the homes; empty for a temporary directory
 
-	// Sockets are those of nodes that run already: they are measured instead of a
-	// new cluster, without the frozen node and the large answer.
+	// Sockets lists the local sockets of running nodes to measure instead of a new
+	// cluster. The parts with the stopped worker and the large answer are then skipped.
 	Sockets []string
 
-	// Progress is told of each step; it may be nil.
+	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
 }
 
-// DAPIReport is the result. Each call has a connection of its own.
+// DAPIReport is the result of DAPI. Every call uses a new connection.
 type DAPIReport struct {
 	Machine Machine      `json:"machine"`
 	Agents  int          `json:"agents"`
 	Calls   []CallReport `json:"calls"`
-	// Frozen are calls while others wait for a node that does not answer.
+	// Frozen holds the calls measured while other calls wait for a stopped worker.
 	Frozen []CallReport `json:"frozen,omitempty"`
 	Large  *LargeReport `json:"large,omitempty"`
 }
 
-// CallReport is how one kind of call went.
+// CallReport holds the throughput, latency and cost of one kind of call.
 type CallReport struct {
-	Where     string  `json:"where"` // which node's socket; "alone" without a node
+	Where     string  `json:"where"` // role or socket path of the node; "alone" for BareSocket
 	Call      string  `json:"call"`
 	Clients   int     `json:"clients"`
 	PerSecond float64 `json:"per_s"`
 	MS        Figure  `json:"ms"`
-	CPU       CPUCost `json:"cpu_us"` // of one call
+	CPU       CPUCost `json:"cpu_us"` // per call
 }
 
-// LargeReport is an answer that is far longer than a frame, by way of a worker.
+// LargeReport describes one answer of many frames that a worker relays from the master.
 type LargeReport struct {
 	Bytes      int     `json:"bytes"`
 	Seconds    float64 `json:"seconds"`
-	MasterPeak int64   `json:"master_peak_rss"` // before the call it was the Base
+	MasterPeak int64   `json:"master_peak_rss"` // during the call; MasterBase is the memory before it
 	WorkerPeak int64   `json:"worker_peak_rss"`
 	MasterBase int64   `json:"master_rss"`
 	WorkerBase int64   `json:"worker_rss"`
 	CPU        CPUCost `json:"cpu_us"`
 }
 
-// localCall is a kind of call.
+// localCall is a request to a node's local socket, with its name in the report.
 type localCall struct{ name, command, payload string }
 
-// function writes the request for a function that the master runs.
+// masterRequest returns the JSON request for an API function that runs on the master.
+// options is empty or holds further members, each with a leading comma.
 func function(module, name, arguments, options string) string {
 	return fmt.Sprintf(`{"f": {"__callable__": {"__name__": %[2]q, "__module__": %[1]q, "__qualname__": %[2]q, "__type__": "function"}},`+
 		` "f_kwargs": %s, "request_type": "local_master", "wait_for_complete": true%s}`, module, name, arguments, options)
@@ -81,11 +81,11 @@ func localCalls() []localCall {
 	}
 }
 
-// dapiBench is one measurement.
+// dapiBench is the state of one call of DAPI.
 type dapiBench struct {
 	o      DAPIOptions
 	report DAPIReport
-	meter  cpuMeter // of the cluster that is measured now; zero for sockets of others
+	meter  cpuMeter // for the current cluster; zero with DAPIOptions.Sockets
 }
 
 // DAPI measures the local sockets of a master and of a worker.
@@ -93,7 +93,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &dapiBench{o: o, report: DAPIReport{Machine: thisMachine(), Agents: o.Agents}}
 	if len(o.Sockets) > 0 {
-		b.report.Agents = 0 // whatever these nodes know
+		b.report.Agents = 0 // unknown for nodes that we didn't start
 		if err := b.bare(ctx); err != nil {
 			return nil, err
 		}
@@ -128,8 +128,8 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	return &b.report, nil
 }
 
-// small measures all calls on the master and on a worker, and those that a frozen
-// node must not hold up.
+// small measures each call on the master and on a worker, and then again while the
+// second worker is stopped.
 func (b *dapiBench) small(ctx context.Context, f *fleet.Fleet) error {
 	if err := b.bare(ctx); err != nil {
 		return err
@@ -156,7 +156,7 @@ func (b *dapiBench) calls(ctx context.Context, where, socket string) error {
 	return nil
 }
 
-// measure has clients ask a node, each on a new connection.
+// measure measures one kind of call, with a new connection for every request.
 func (b *dapiBench) measure(ctx context.Context, where, socket string, call localCall, clients int) (CallReport, error) {
 	r, err := b.repeat(ctx, clients, func() error {
 		_, err := localsock.Ask(ctx, socket, localsock.ClientOptions{}, call.command, []byte(call.payload))
@@ -169,7 +169,7 @@ func (b *dapiBench) measure(ctx context.Context, where, socket string, call loca
 	return r, nil
 }
 
-// repeat has clients call again and again, for as long as it is to take.
+// repeat runs call once to warm up, and then in concurrent loops for DAPIOptions.Time.
 func (b *dapiBench) repeat(ctx context.Context, clients int, call func() error) (CallReport, error) {
 	if err := call(); err != nil {
 		return CallReport{}, err
@@ -201,10 +201,11 @@ func (b *dapiBench) repeat(ctx context.Context, clients int, call func() error) 
 	return CallReport{Clients: clients, MS: took.figure(), PerSecond: float64(calls) / elapsed.Seconds(), CPU: cost.per(calls)}, err
 }
 
-// frozenCalls is how many calls wait for the node that does not answer.
+// frozenCalls is the number of calls left waiting for the stopped worker.
 const frozenCalls = 20
 
-// frozen measures calls on both sockets while others wait for a stopped worker.
+// frozen stops one worker with SIGSTOP and leaves calls waiting for it. Meanwhile it
+// measures calls on the master and on the other worker, which must not slow down.
 func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 	b.o.Progress("the same beside calls that wait for a stopped node")
 	stuck := f.Workers()[1]
@@ -239,7 +240,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 	return nil
 }
 
-// large asks a worker for all agents at once.
+// large requests all agents in one answer through a worker.
 func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
 	b.o.Progress(fmt.Sprintf("one answer of %d agents", b.o.Many))
 	master, worker := f.Master(), f.Workers()[0]

@@ -23,8 +23,8 @@ func TestDAPI_MeasuresARealCluster(t *testing.T) {
 			t.Errorf("no cost: %+v", c)
 		}
 	}
-	// The socket alone by each number of clients, six calls by each, and six
-	// beside a stopped node.
+	// The bare socket has one row per client count. Each node has six calls per client
+	// count, and six more while a worker is stopped.
 	if rows["alone"] != 2 || rows["master"] != 18 || rows["worker"] != 18 {
 		t.Errorf("%v", rows)
 	}

@@ -1,5 +1,5 @@
-// Package bench measures whole clusters: real processes over loopback, beside
-// what the machine itself can do in the same run.
+// Package bench measures whole clusters of real processes over loopback. Where it can,
+// it measures a baseline in the same run: the same work without Testudo.
 package bench
 
 import (
@@ -12,26 +12,26 @@ import (
 	"testudo/internal/lab/stats"
 )
 
-// Tree describes the files a measurement moves.
+// Tree describes the generated files that the Integrity benchmark synchronises.
 type Tree struct {
 	Files        int
-	Size         int64 // bytes of each
+	Size         int64 // bytes per file
 	Compressible bool  // hexadecimal text instead of random bytes
 	Seed         uint64
 }
 
-// Bytes is the size of all files together.
+// Bytes returns the total size of all files.
 func (t Tree) Bytes() int64 { return int64(t.Files) * t.Size }
 
-// perDirectory keeps directories of a size that people have.
+// perDirectory is the number of files per directory, chosen to be realistic.
 const perDirectory = 500
 
-// Path is the path of the i-th file below a home.
+// Path returns the path of file i, relative to a home.
 func (t Tree) Path(i int) string {
 	return fmt.Sprintf("etc/shared/bench-%03d/file-%06d.dat", i/perDirectory, i)
 }
 
-// Write makes the files below a home and returns when they are on disk.
+// Write creates the files in a home. It doesn't sync them.
 func (t Tree) Write(home string) error {
 	rng := rand.NewChaCha8([32]byte{byte(t.Seed), byte(t.Seed >> 8)})
 	buf := make([]byte, t.Size)
@@ -64,14 +64,14 @@ func fill(rng *rand.ChaCha8, buf []byte, text bool) {
 	}
 }
 
-// Samples are repeated measurements of one thing, in seconds.
+// Samples holds repeated measurements of one quantity.
 type Samples []float64
 
-// Add takes down one measurement.
+// Add appends a duration, in seconds.
 func (s *Samples) Add(d time.Duration) { *s = append(*s, d.Seconds()) }
 
-// Median is the middle one, 0 without any.
+// Median returns the median, or 0 without samples.
 func (s Samples) Median() float64 { return stats.Quantiles(s)(0.5) }
 
-// P99 is the one that 99 of 100 stay below; with few samples, the largest.
+// P99 returns the 99th percentile. With up to 100 samples, that is the maximum.
 func (s Samples) P99() float64 { return stats.Quantiles(s)(0.99) }

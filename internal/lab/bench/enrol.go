@@ -16,52 +16,52 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// EnrolOptions says what to measure of agents that enrol.
+// EnrolOptions configures Enrol.
 type EnrolOptions struct {
-	Many    int           // agents that the second cluster has at first; 0 leaves it out
-	Clients []int         // how many ask at a time, one measurement each
-	Rate    float64       // agents a second of one more measurement, whose times count from when each should have begun; 0 for none
-	Time    time.Duration // of each measurement
-	Rounds  int           // how often all of them are made, in turn
-	Dir     string        // for the homes; empty for a temporary directory
+	Many    int           // initial number of agents in a second cluster; 0 skips that cluster
+	Clients []int         // numbers of concurrent clients; each is measured separately
+	Rate    float64       // agents per second in an extra measurement, with latency counted from the scheduled start; 0 skips it
+	Time    time.Duration // duration of each measurement
+	Rounds  int           // repetitions of all measurements
+	Dir     string        // parent of the homes; empty for a temporary directory
 
-	// Servers are ports of nodes that run already, of the original as well: they
-	// are measured instead of new clusters. PID is the process behind the only one,
-	// if it is to be told what it costs.
+	// Servers lists the enrolment addresses of running Testudo or Wazuh nodes to
+	// measure instead of new clusters. With a single server, PID may name its process,
+	// whose CPU time is then measured too.
 	Servers  []string
 	PID      int
-	Password agent.Secret // of the Servers
+	Password agent.Secret // enrolment password of the Servers
 
-	// Progress is told of each step; it may be nil.
+	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
 }
 
-// EnrolReport is the result. A registration is a whole one: a connection, TLS, the
-// request, the key on the disk, the answer.
+// EnrolReport is the result of Enrol. Each registration includes the connection, the
+// TLS handshake, the request, the durable write of the key and the answer.
 type EnrolReport struct {
 	Machine Machine    `json:"machine"`
-	Sync    Figure     `json:"sync_ms"` // a line appended to a file and made durable, in this run
-	Bare    []EnrolRun `json:"bare"`    // the same exchange with a server that only answers, in this process
+	Sync    Figure     `json:"sync_ms"` // baseline: appending a line to a file and syncing it
+	Bare    []EnrolRun `json:"bare"`    // baseline: a TLS server in this process that stores nothing
 	Runs    []EnrolRun `json:"runs"`
 }
 
-// EnrolRun is one kind of measurement, of all rounds.
+// EnrolRun summarises all rounds of one load on one server.
 type EnrolRun struct {
 	Where     string         `json:"where"`
-	Agents    int            `json:"agents"`         // that were there at first; -1 when that is not known
-	Clients   int            `json:"clients"`        // at most
-	Rate      float64        `json:"rate,omitempty"` // that was asked for; 0 for as many as are answered
-	Count     int            `json:"registrations"`  //
-	PerSecond float64        `json:"per_s"`          // the median of the rounds
-	MS        Figure         `json:"ms"`             // the medians of the rounds' medians and p99
-	CPU       CPUCost        `json:"cpu_us"`         // of one registration, of all rounds
+	Agents    int            `json:"agents"`         // initial number of agents; -1 if unknown
+	Clients   int            `json:"clients"`        // maximum number of concurrent clients
+	Rate      float64        `json:"rate,omitempty"` // requested agents per second; 0 for as fast as possible
+	Count     int            `json:"registrations"`  // in all rounds together
+	PerSecond float64        `json:"per_s"`          // median over the rounds
+	MS        Figure         `json:"ms"`             // median over the rounds of each round's median and p99
+	CPU       CPUCost        `json:"cpu_us"`         // per registration, averaged over all rounds
 	Failures  map[string]int `json:"failures,omitempty"`
 
 	rates, medians, p99s Samples
 	spent                CPUCost
 }
 
-// enrolSite is one server that is measured.
+// enrolSite is one enrolment server under test.
 type enrolSite struct {
 	where    string
 	agents   int
@@ -70,15 +70,15 @@ type enrolSite struct {
 	meter    cpuMeter
 }
 
-// enrolBench is one measurement.
+// enrolBench is the state of one call of Enrol.
 type enrolBench struct {
 	o      EnrolOptions
 	report EnrolReport
 }
 
-// Enrol measures how fast agents get their keys: at a master and through a worker,
-// with no agents and with many. The clusters run side by side and are measured in
-// turn, so that what else the machine does meets them all.
+// Enrol measures how fast agents get their keys, from the master and through a worker,
+// in an empty cluster and in one with many agents. Both clusters run at the same time
+// and are measured alternately, so that other load on the machine affects them equally.
 func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &enrolBench{o: o, report: EnrolReport{Machine: thisMachine()}}
@@ -107,13 +107,13 @@ func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error)
 	return &b.report, b.measureAll(ctx, sites)
 }
 
-// unlimited takes away the bound on one address, from which all agents of a
-// measurement come.
+// noRateLimit edits testudo.yaml to turn off the rate limit per address, because all
+// agents of a benchmark come from one address.
 func unlimited() *strings.Replacer {
 	return strings.NewReplacer("#rate_per_address: 1000", "rate_per_address: 0")
 }
 
-// cluster starts a master and a worker with some agents.
+// cluster starts a master and one worker with the given number of agents.
 func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, error) {
 	b.o.Progress(fmt.Sprintf("a master and a worker with %d agents", agents))
 	herd := prepareHerd(ctx, agents)
@@ -139,7 +139,7 @@ func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, err
 	return f, f.Start(ctx, nil)
 }
 
-// removeIfThere removes a directory that is empty, or gone already.
+// removeIfThere removes an empty directory. A missing directory is not an error.
 func removeIfThere(dir string) error {
 	if err := os.Remove(dir); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -147,7 +147,7 @@ func removeIfThere(dir string) error {
 	return nil
 }
 
-// rewrite changes a file of a home that we have made.
+// rewrite applies replacements to a file in a generated home.
 func rewrite(path string, change *strings.Replacer) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -156,7 +156,7 @@ func rewrite(path string, change *strings.Replacer) error {
 	return os.WriteFile(path, []byte(change.Replace(string(text))), 0o660) //nolint:gosec // a home that we have made
 }
 
-// measureAll measures every site in turn.
+// measureAll runs every load against every site and stores the results in the report.
 func (b *enrolBench) measureAll(ctx context.Context, sites []enrolSite) error {
 	var runs []EnrolRun
 	for _, s := range sites {
@@ -174,7 +174,8 @@ func (b *enrolBench) measureAll(ctx context.Context, sites []enrolSite) error {
 		}
 	}
 	for round := range b.o.Rounds {
-		// One kind of measurement at all sites, then the next: neighbours are compared.
+		// Run one load on all sites before the next load, so that the results that
+		// readers compare are taken close together in time.
 		for kind := range each {
 			for i, s := range sites {
 				r := &runs[i*each+kind]
@@ -193,11 +194,11 @@ func (b *enrolBench) measureAll(ctx context.Context, sites []enrolSite) error {
 }
 
 const (
-	// rateClients is how many agents may ask at a time that begin at a rate.
+	// rateClients bounds the concurrent clients in the fixed-rate measurement.
 	rateClients = 512
-	// warmAgents enrol before anything counts.
+	// warmAgents is the number of unmeasured enrolments at each site.
 	warmAgents = 50
-	// mostAgents bounds one measurement.
+	// maxEnrolments bounds the enrolments of one measurement.
 	mostAgents = 1_000_000
 )
 
@@ -226,7 +227,7 @@ func (r *EnrolRun) load() string {
 	return fmt.Sprint(r.Clients)
 }
 
-// measure is one round.
+// measure runs one round of duration d and adds its results to r.
 func (r *EnrolRun) measure(ctx context.Context, s enrolSite, d time.Duration) error {
 	var got simulate.EnrolReport
 	cost, err := s.meter.measure(func() (err error) {
@@ -250,7 +251,7 @@ func (r *EnrolRun) measure(ctx context.Context, s enrolSite, d time.Duration) er
 	return nil
 }
 
-// finish sums the rounds up.
+// finish computes the exported fields from all rounds.
 func (r *EnrolRun) finish() {
 	r.CPU = r.spent.per(r.Count)
 	r.PerSecond = r.rates.Median()

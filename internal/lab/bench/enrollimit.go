@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// syncLines is how many lines are made durable, one after the other.
+	// syncLines is the number of samples for the append-and-sync baseline.
 	syncLines = 50
-	// lineBytes is about what a line of client.keys has.
+	// lineBytes is the typical length of a line in client.keys.
 	lineBytes = 100
 )
 
-// limits measures what the machine can do by itself in this very run.
+// baselines measures the cost of a synced append and of a TLS exchange without a node.
 func (b *enrolBench) limits(ctx context.Context) (err error) {
 	dir, err := os.MkdirTemp(b.o.Dir, "testudo-limits-")
 	if err != nil {
@@ -77,8 +77,8 @@ func syncedLines(path string) (Figure, error) {
 	return took.figure(), nil
 }
 
-// bareServer answers every request with the same key, over TLS and with nothing
-// else.
+// bareServer is a TLS server that answers every enrolment request with the same key and
+// stores nothing.
 type bareServer struct {
 	listener net.Listener
 	tasks    sync.WaitGroup
@@ -113,7 +113,8 @@ func (s *bareServer) stop() {
 	s.tasks.Wait()
 }
 
-// accept ends when the listener is closed. Clients are ours and end by themselves.
+// accept serves connections until the listener is closed. It sets no deadlines, because
+// the only clients are the benchmark's own and always disconnect.
 func (s *bareServer) accept() {
 	for {
 		conn, err := s.listener.Accept()
@@ -129,7 +130,7 @@ func (s *bareServer) accept() {
 			}
 			_, rest, _ := bytes.Cut(line[:n], []byte("'"))
 			name, _, _ := bytes.Cut(rest, []byte("'"))
-			_, _ = conn.Write(enrolment.Accepted("001", string(name), enrolment.AnyAddress, agent.NewSecret(herdKey(1)))) // the client tells
+			_, _ = conn.Write(enrolment.Accepted("001", string(name), enrolment.AnyAddress, agent.NewSecret(herdKey(1)))) // the client reports a failure
 		})
 	}
 }

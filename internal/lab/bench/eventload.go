@@ -15,18 +15,19 @@ import (
 )
 
 const (
-	// eventWindow is how many events may be on their way. The original drops
-	// events when 16384 of them wait.
+	// eventWindow bounds the events that have been sent but not yet processed.
+	// wazuh-analysisd drops events once 16384 are queued.
 	eventWindow = 8192
-	// eventSettle is how long the last events may take.
+	// eventSettle is how long settle waits for an analysis that makes no progress.
 	eventSettle = 30 * time.Second
-	// probeTime is the time between two events whose alerts are waited for.
+	// probeInterval is the time between two probe events.
 	probeTime = 10 * time.Millisecond
-	// eventCount is how many different messages there are.
+	// eventCount is the number of pregenerated messages, which are sent in a cycle.
 	eventCount = 1 << 15
 )
 
-// eventMessages returns messages as a node passes them on to its analysis.
+// eventMessages generates events in the format that the listener passes to the
+// analysis.
 func eventMessages(mix string, agents int) ([][]byte, error) {
 	source, err := eventmix.New(mix, 1)
 	if err != nil {
@@ -40,7 +41,7 @@ func eventMessages(mix string, agents int) ([][]byte, error) {
 	return messages, nil
 }
 
-// eventBench measures one analysis.
+// eventBench sends events to the queue socket of one analysis.
 type eventBench struct {
 	target   *eventTarget
 	messages [][]byte
@@ -48,7 +49,7 @@ type eventBench struct {
 	time     time.Duration
 }
 
-// measure sends as many events as the analysis takes, then half as many.
+// measure runs the analysis at full load, and then at half the rate it reached.
 func (b *eventBench) measure(ctx context.Context, progress func(string)) (full, half EventRun, err error) {
 	progress(b.target.home + ": as many events as it takes")
 	if full, err = b.run(ctx, 0, nil); err != nil {
@@ -69,14 +70,13 @@ func (b *eventBench) measure(ctx context.Context, progress func(string)) (full, 
 	return full, half, err
 }
 
-// run sends events for a while, at a rate or as fast as they are taken, and waits
-// until they are analysed.
+// run measures one load. A rate of 0 sends as fast as the analysis accepts events.
 func (b *eventBench) run(ctx context.Context, rate float64, probes *alertProbes) (EventRun, error) {
 	return b.target.run(ctx, func(processed int) (int, error) { return b.send(ctx, rate, processed, probes) })
 }
 
-// run measures one load: it calls send with the number of events processed so far, and
-// waits until the events that send reports are analysed.
+// run measures one load. It calls send with the analysis's current count of processed
+// events, and then waits until the sent events have been processed too.
 func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent int, err error)) (r EventRun, err error) {
 	before, err := t.counts(ctx)
 	if err != nil {
@@ -95,7 +95,7 @@ func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent in
 	if err != nil {
 		return r, err
 	}
-	r.Lost = max(before.processed+r.Sent-after.processed, 0) // a node raises events too
+	r.Lost = max(before.processed+r.Sent-after.processed, 0) // the count includes the node's own events
 	r.Alerts = after.alerts - before.alerts
 	r.CPU, r.ClientCPU = cost.per(r.Sent).Master, cost.per(r.Sent).Client
 	usage, err := fleet.UsageOf(t.pid)
@@ -103,7 +103,7 @@ func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent in
 	return r, err
 }
 
-// send sends events until the time is over and returns their number.
+// send sends events for the configured duration and returns how many it sent.
 func (b *eventBench) send(ctx context.Context, rate float64, processed int, probes *alertProbes) (sent int, err error) {
 	began, taken := time.Now(), 0
 	for {
@@ -144,8 +144,8 @@ func (b *eventBench) send(ctx context.Context, rate float64, processed int, prob
 	}
 }
 
-// settle waits until the count of processed events is reached, or stands still for
-// eventSettle.
+// settle waits until the analysis has processed that many events, or until its counters
+// haven't changed for eventSettle.
 func (t *eventTarget) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
 	since := time.Now()
 	err = poll.Until(ctx, sendEvery, func() (bool, error) {
@@ -158,19 +158,20 @@ func (t *eventTarget) settle(ctx context.Context, processed int) (counts eventCo
 	return counts, err
 }
 
-// alertProbes are events whose alerts are waited for in alerts.json.
+// alertProbes measures alert latency: it sends numbered failed logins and finds their
+// alerts in alerts.json.
 type alertProbes struct {
 	alerts *poll.Tail
-	sent   []time.Time // by number
+	sent   []time.Time // send times, indexed by probe number
 	last   time.Time
 	ms     Samples
 }
 
-// probeUser begins the name of the user in a probe.
+// probeUser is the prefix of the user name in a probe. The probe number follows it.
 const probeUser = "testudo-probe-"
 
-// step sends a probe if one is due, looks for alerts, and returns how many events it
-// sent.
+// step sends a probe if one is due and reads new alerts. It returns the number of
+// events sent, 0 or 1.
 func (p *alertProbes) step(ctx context.Context, t *eventTarget) (sent int, err error) {
 	now := time.Now()
 	if now.Sub(p.last) >= probeTime {
@@ -186,7 +187,8 @@ func (p *alertProbes) step(ctx context.Context, t *eventTarget) (sent int, err e
 	return sent, p.look()
 }
 
-// look notes the alerts that came since the last look.
+// readAlerts records the latency of the probes whose alerts have been written since the
+// last call.
 func (p *alertProbes) look() error {
 	text, err := p.alerts.Next()
 	for {
@@ -202,7 +204,8 @@ func (p *alertProbes) look() error {
 	}
 }
 
-// figure waits for the last alerts and sums up.
+// figure waits up to five seconds for the remaining alerts and returns the latency, or
+// nil if no probe raised an alert.
 func (p *alertProbes) figure(ctx context.Context) (*Figure, error) {
 	began := time.Now()
 	err := poll.Until(ctx, time.Millisecond, func() (bool, error) {

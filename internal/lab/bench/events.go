@@ -12,19 +12,19 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// EventOptions say how to measure the analysis of events.
+// EventOptions configures Events.
 type EventOptions struct {
-	Homes    []string      // of nodes or of the original that run; none starts a new node
+	Homes    []string      // homes of running Testudo or Wazuh nodes; empty to start a new node
 	Ruleset  string        // for the new node: a directory with decoders, rules and lists; "" for the starter rules
 	Mix      string        // kinds of events, as in package eventmix
-	Agents   int           // that the events come from
-	Time     time.Duration // of each run
-	Rounds   int           // of all runs
-	Dir      string        // for the new node's home; "" for a temporary directory
+	Agents   int           // number of agents that the events are attributed to
+	Time     time.Duration // duration of each run
+	Rounds   int           // repetitions of all runs
+	Dir      string        // parent of the new node's home; "" for a temporary directory
 	Progress func(text string)
 }
 
-// EventReport is what Events has measured.
+// EventReport is the result of Events.
 type EventReport struct {
 	Machine Machine    `json:"machine"`
 	Mix     string     `json:"mix"`
@@ -32,24 +32,24 @@ type EventReport struct {
 	Runs    []EventRun `json:"runs"`
 }
 
-// EventRun is events sent to one home, at one rate.
+// EventRun is the result of one load on one node.
 type EventRun struct {
 	Where     string  `json:"where"`
 	Round     int     `json:"round"`
-	Half      bool    `json:"half"` // at half of what the run before reached
+	Half      bool    `json:"half"` // sent at half the rate of the preceding full-load run
 	Sent      int     `json:"sent"`
 	PerSecond float64 `json:"per_second"`
 	Lost      int     `json:"lost"`
 	Alerts    int     `json:"alerts"`
-	CPU       float64 `json:"cpu_us"`        // of the node, for each event
-	ClientCPU float64 `json:"client_cpu_us"` // of this program, for each event
+	CPU       float64 `json:"cpu_us"`        // the node's CPU time per event
+	ClientCPU float64 `json:"client_cpu_us"` // this program's CPU time per event
 	PeakRSS   int64   `json:"peak_rss"`
-	MS        *Figure `json:"alert_ms,omitempty"` // from sending an event to its alert in alerts.json; at half load
+	MS        *Figure `json:"alert_ms,omitempty"` // from sending an event until its alert is in alerts.json; only at half load
 }
 
-// Events measures how fast events become alerts: as many events as the analysis
-// takes without loss, then half as many, with the time until an alert is readable.
-// Several homes are measured in turn.
+// Events measures how fast the analysis turns events into alerts. It first sends as
+// many events as the analysis accepts without loss. Then it sends at half that rate and
+// measures how soon an alert can be read. Several homes are measured one after another.
 func Events(ctx context.Context, o EventOptions) (report *EventReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	messages, err := eventMessages(o.Mix, o.Agents)
@@ -89,7 +89,7 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 	return report, nil
 }
 
-// NewNode is EventRun.Where for a node that Events has started.
+// NewNode is the value of EventRun.Where for a node that Events started itself.
 const NewNode = "new node"
 
 // startEventNode starts a cluster of one node and waits until it analyses events.
@@ -107,8 +107,8 @@ func startEventNode(ctx context.Context, dir string, prepare func(*fleet.Node) e
 	return f, nil
 }
 
-// useRuleset copies a directory with decoders, rules and lists into a home, in place of
-// what is there. "" leaves the home as it is.
+// useRuleset replaces a home's decoders, rules and lists with those in the directory
+// ruleset. It does nothing if ruleset is "".
 func useRuleset(home, ruleset string) error {
 	if ruleset == "" {
 		return nil
@@ -138,7 +138,7 @@ func waitForRules(ctx context.Context, home string) error {
 	return nil
 }
 
-// copyInto copies a tree into a directory in place of what is there.
+// copyInto replaces the directory to with a copy of the directory from.
 func copyInto(to, from string) error {
 	if err := os.RemoveAll(to); err != nil {
 		return err

@@ -11,17 +11,17 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// eventTarget is an analysis that runs: a node's or the original's.
+// eventTarget is the running analysis of a Testudo node, or wazuh-analysisd.
 type eventTarget struct {
 	home   string
 	pid    int
-	socket int // connected to the input socket
+	socket int // file descriptor connected to queue/sockets/queue
 }
 
 // analysisSocket is where the analysis reports its counters, relative to a home.
 const analysisSocket = "queue/sockets/analysis"
 
-// sendTime is how long a send may wait before we look whether to stop.
+// sendTime bounds one blocking write, so that send can notice a cancelled context.
 const sendTime = time.Second
 
 func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
@@ -31,8 +31,8 @@ func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 		return nil, fmt.Errorf("is the analysis of %s running? %w", home, err)
 	}
 	t.pid = int(peer.PID)
-	// A plain blocking socket: waiting in the system call costs us less than the
-	// runtime's poller, and we share the processors with what we measure.
+	// Use a plain blocking socket. Blocking in the system call takes less CPU time than
+	// the runtime's poller, and this process shares its CPUs with the node under test.
 	if t.socket, err = syscall.Socket(syscall.AF_UNIX, syscall.SOCK_DGRAM, 0); err != nil {
 		return nil, fmt.Errorf("make a socket: %w", err)
 	}
@@ -49,7 +49,7 @@ func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 
 func (t *eventTarget) close() error { return syscall.Close(t.socket) }
 
-// send sends a message. It waits while the analysis is behind.
+// send sends one event. It blocks while the socket's queue is full.
 func (t *eventTarget) send(ctx context.Context, message []byte) error {
 	for {
 		_, err := syscall.Write(t.socket, message)
@@ -66,7 +66,7 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 	}
 }
 
-// eventCounts are counters of an analysis.
+// eventCounts holds the numbers of processed events and written alerts of an analysis.
 type eventCounts struct{ processed, alerts int }
 
 func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {

@@ -18,28 +18,27 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// Options says what to measure.
+// Options configures Integrity.
 type Options struct {
 	Tree     Tree
 	Workers  int
-	Interval time.Duration // of the workers' checks
-	Changes  int           // files changed one after the other, each until all workers have it
-	Rounds   int           // intervals of rest whose CPU time is measured
+	Interval time.Duration // between a worker's integrity checks
+	Changes  int           // number of file changes; each waits until all workers have the previous one
+	Rounds   int           // number of idle intervals over which CPU time is measured
 	Runs     int
-	Dir      string // for the homes; empty for a temporary directory
+	Dir      string // parent of the homes; empty for a temporary directory
 
-	// Progress is told of each step; it may be nil.
+	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
-	// Done is told how many of the Parts are done; it may be nil.
+	// Done, if not nil, is called with the number of finished parts; see Parts.
 	Done func(parts int)
 }
 
-// Parts is into how many parts the measurement falls, for showing how far it is:
-// of each run the machine's limit, the first sync, each round of rest and each
-// change.
+// Parts returns the total for a progress bar. Each run has one part for the baseline,
+// one for the first sync, and one for each idle round and each change.
 func (o Options) Parts() int { return o.Runs * (2 + o.Rounds + o.Changes) }
 
-// Report is the result of a measurement. Times are seconds, memory bytes.
+// Report is the result of Integrity. Times are in seconds, memory in bytes.
 type Report struct {
 	Machine  Machine `json:"machine"`
 	Files    int     `json:"files"`
@@ -48,17 +47,17 @@ type Report struct {
 	Interval float64 `json:"interval"`
 	Runs     int     `json:"runs"`
 
-	Limit     Figure  `json:"limit"`      // the machine's own, docs of limit
-	FirstSync Figure  `json:"first_sync"` // a worker's connection to its being in step, the last worker's
+	Limit     Figure  `json:"limit"`      // baseline: copying the files over TCP without a protocol
+	FirstSync Figure  `json:"first_sync"` // from connecting until in sync, for the slowest worker
 	Ratio     float64 `json:"first_sync_over_limit"`
-	Change    Figure  `json:"change"` // a file saved on the master to its being on a worker
+	Change    Figure  `json:"change"` // from saving a file on the master until a worker has it
 	AllHave   Figure  `json:"change_all_workers"`
 
 	Master Process `json:"master"`
-	Worker Process `json:"worker"` // the worst of all workers
+	Worker Process `json:"worker"` // samples of all workers; PeakRSS is their maximum
 }
 
-// Machine is what the figures were taken on.
+// Machine describes the machine that ran a benchmark.
 type Machine struct {
 	CPUs int    `json:"cpus"`
 	OS   string `json:"os"`
@@ -74,34 +73,34 @@ func orDiscard[T any](progress func(T)) func(T) {
 	return progress
 }
 
-// Figure is a repeated measurement.
+// Figure summarises repeated measurements of one quantity.
 type Figure struct {
 	Median  float64 `json:"median"`
 	P99     float64 `json:"p99"`
 	Samples int     `json:"samples"`
 }
 
-// Process is what a node's process took.
+// Process holds the CPU time and memory that a node used.
 type Process struct {
-	SyncCPU  Figure `json:"sync_cpu"`  // start to in step
-	RoundCPU Figure `json:"round_cpu"` // one round in which nothing differs
+	SyncCPU  Figure `json:"sync_cpu"`  // from startup until in sync
+	RoundCPU Figure `json:"round_cpu"` // per round without differences
 	PeakRSS  int64  `json:"peak_rss"`
 }
 
 func figure(s Samples) Figure { return Figure{s.Median(), s.P99(), len(s)} }
 
-// measured collects the samples of all runs.
+// integritySamples collects the samples of all runs.
 type measured struct {
 	limit, first, change, allHave Samples
 	masterSync, workerSync        Samples
 	masterRound, workerRound      Samples
 	masterPeak, workerPeak        int64
 
-	parts int // done
+	parts int // number of finished parts
 	told  func(parts int)
 }
 
-// part notes that one of the parts is done.
+// finishPart counts a finished part and reports the progress.
 func (m *measured) part() {
 	m.parts++
 	m.told(m.parts)
@@ -131,7 +130,7 @@ func Integrity(ctx context.Context, o Options) (*Report, error) {
 	return r, nil
 }
 
-// clusterJSON sets the workers' interval; all else is as installed.
+// clusterJSON returns a cluster.json that sets only the workers' integrity interval.
 func clusterJSON(interval time.Duration) string {
 	return fmt.Sprintf(`{"intervals": {"worker": {"sync_integrity": %d}}}`, int(interval.Seconds()))
 }
@@ -143,7 +142,7 @@ func oneRun(ctx context.Context, o Options, m *measured) (err error) {
 			if n.Role != "master" {
 				return nil
 			}
-			// Making merged.mg out of a group's files is no part of this.
+			// Building merged.mg from the group's files is not part of this benchmark.
 			options := filepath.Join(n.Home, "etc/local_internal_options.conf")
 			if err := os.WriteFile(options, []byte("remoted.merge_shared=0\n"), 0o640); err != nil {
 				return err
@@ -203,7 +202,8 @@ func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *measured) erro
 	})
 }
 
-// waitInStep waits until the master says that every worker has all files.
+// waitInStep waits until the master has recorded every worker as in sync, and returns
+// the workers' states.
 func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeState, err error) {
 	err = poll.Until(ctx, 50*time.Millisecond, func() (bool, error) {
 		all, err := f.States(ctx)
@@ -243,12 +243,12 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) err
 	})
 }
 
-// aftermath is how long nodes are left alone after a sync before their rest is
-// measured: the states of the files are written up to two seconds later.
+// cooldown is the pause between the first sync and the idle rounds. Nodes save their
+// file states up to two seconds after a sync, which must not count as idle work.
 const aftermath = 3 * time.Second
 
-// changes saves files on the master, one after the other, and waits for each
-// on all workers.
+// changes modifies one file at a time on the master and measures how long it takes to
+// reach each worker.
 func changes(ctx context.Context, o Options, f *fleet.Fleet, m *measured) error {
 	for i := range o.Changes {
 		path := o.Tree.Path(i % o.Tree.Files)

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// limit is what this machine needs, without any protocol, to read the files of
-// a tree, send them over one loopback TCP connection and write them as files
-// at the other end, made durable with one sync of the file system.
+// copyBaseline returns how long this machine takes to copy a tree without any protocol.
+// It reads the files, sends them over one loopback TCP connection, writes them at the
+// other end and syncs the file system once.
 func limit(ctx context.Context, t Tree, from, to string) (time.Duration, error) {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {

@@ -20,20 +20,20 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// LineOptions say how to measure the way from connected agents to alerts.
+// LineOptions configures Line.
 type LineOptions struct {
 	Ruleset string        // a directory with decoders, rules and lists; "" for the starter rules
 	Mix     string        // kinds of events, as in package eventmix
-	Agents  int           // that send events
-	Idle    int           // further agents that only keep themselves alive; 0 leaves them out
-	Time    time.Duration // of each run
-	Rounds  int           // of all runs
-	Dir     string        // for the node's home; "" for a temporary directory
+	Agents  int           // number of agents that send events
+	Idle    int           // number of extra agents that send only keep-alives; 0 skips that part
+	Time    time.Duration // duration of each run
+	Rounds  int           // repetitions of all runs
+	Dir     string        // parent of the node's home; "" for a temporary directory
 
 	Progress func(text string) // may be nil
 }
 
-// LineReport is what Line has measured.
+// LineReport is the result of Line.
 type LineReport struct {
 	Machine Machine    `json:"machine"`
 	Mix     string     `json:"mix"`
@@ -42,31 +42,31 @@ type LineReport struct {
 	Runs    []EventRun `json:"runs"`
 }
 
-// IdleRun is what agents cost that only keep themselves alive.
+// IdleRun describes the cost of agents that send only keep-alives.
 type IdleRun struct {
 	Connections int              `json:"connections"`
-	Memory      int64            `json:"memory"` // of the node, for each connection
-	CPU         float64          `json:"cpu_us"` // of the node, for each keep-alive
-	Share       float64          `json:"share"`  // of one processor, for all of them
-	Acks        simulate.Latency `json:"ack_ms"` // from a keep-alive to its answer
+	Memory      int64            `json:"memory"` // the node's memory per connection, in bytes
+	CPU         float64          `json:"cpu_us"` // the node's CPU time per keep-alive
+	Share       float64          `json:"share"`  // fraction of one CPU that all idle agents take together
+	Acks        simulate.Latency `json:"ack_ms"` // from a keep-alive to its acknowledgement
 }
 
-// lineBench measures one node.
+// lineBench is the state of one call of Line.
 type lineBench struct {
 	o      LineOptions
 	node   *fleet.Node
 	target *eventTarget
-	// All agents have one secret: then they can send the same encrypted events, and
-	// the sender costs next to nothing.
+	// All agents share one secret, so they can all send the same pre-encrypted events.
+	// This keeps the sender's CPU time very low.
 	secret string
 	sealed [][]byte
 	agents []*agentline.Agent
-	next   int // event
+	next   int // position in sealed
 }
 
-// Line measures how fast events of connected agents become alerts on the disk: as many
-// events as the node takes, then half as many, with the time until an alert is
-// readable. Before that it measures what idle agents cost.
+// Line measures the whole path from connected agents to alerts on disk. It first
+// measures the cost of idle agents. Then it sends as many events as the node accepts.
+// Finally it sends at half that rate and measures how soon an alert can be read.
 func Line(ctx context.Context, o LineOptions) (report *LineReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &lineBench{o: o, secret: rand.Text()}
@@ -111,7 +111,7 @@ func (b *lineBench) key(i int) agent.Key {
 	return agent.Key{ID: id, Text: id.String(), Name: "bench-" + id.String(), Address: "any", Secret: agent.NewSecret(b.secret)}
 }
 
-// prepare gives the node its rules and the keys of all agents.
+// prepare installs the ruleset and the keys of all agents in the node's home.
 func (b *lineBench) prepare(n *fleet.Node) error {
 	if err := useRuleset(n.Home, b.o.Ruleset); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (b *lineBench) prepare(n *fleet.Node) error {
 	return os.WriteFile(filepath.Join(n.Home, herdKeys), []byte(text.String()), 0o640)
 }
 
-// seal encrypts the events.
+// seal generates and encrypts the events in advance.
 func (b *lineBench) seal() error {
 	source, err := eventmix.New(b.o.Mix, 1)
 	if err != nil {
@@ -143,7 +143,7 @@ func (b *lineBench) seal() error {
 	return nil
 }
 
-// keys returns the keys of count agents, beginning with agent first.
+// keys returns count consecutive keys, starting at index first.
 func (b *lineBench) keys(first, count int) []agent.Key {
 	keys := make([]agent.Key, count)
 	for i := range keys {
@@ -156,19 +156,20 @@ func (b *lineBench) servers() []agentline.Server {
 	return []agentline.Server{{Address: b.node.AgentAddress()}}
 }
 
-// entrance counts the agents that are let in.
+// connectionCounter is an agentline.Watcher that counts accepted connections.
 type entrance struct {
 	agentline.Unwatched
 	count atomic.Int64
 }
 
-// Connected counts one.
+// Connected counts a connection.
 func (e *entrance) Connected(agentline.Server, time.Duration) { e.count.Add(1) }
 
-// lineBuffer is how many events wait at each agent: enough to keep it busy.
+// lineBuffer is the size of each agent's event buffer, large enough to keep the agent
+// sending.
 const lineBuffer = 256
 
-// connect connects the agents that send events, and returns what ends them.
+// connect connects the agents that send events. stop disconnects them.
 func (b *lineBench) connect(ctx context.Context) (stop func(), err error) {
 	b.o.Progress(fmt.Sprintf("%d agents connect", b.o.Agents))
 	var in entrance

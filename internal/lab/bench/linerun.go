@@ -11,19 +11,20 @@ import (
 )
 
 const (
-	// probeAgents send the events whose alerts are waited for, probeRate a second.
+	// probeAgents extra agents send the events that measure alert latency, together
+	// probeRate per second.
 	probeAgents = 4
 	probeRate   = 100
 )
 
-// measure sends as many events as the node takes, then half as many.
+// measure runs the node at full load, and then at half the rate it reached.
 func (b *lineBench) measure(ctx context.Context) (full, half EventRun, err error) {
 	b.o.Progress("as many events as the node takes")
 	if full, err = b.run(ctx, 0); err != nil {
 		return full, half, err
 	}
 	b.o.Progress(fmt.Sprintf("%.0f events a second", full.PerSecond/2))
-	// A few more agents send logins and wait for their alerts.
+	// The probe agents send logins and measure how soon the alerts appear.
 	probes, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: b.keys(b.o.Idle+b.o.Agents, probeAgents), Servers: b.servers(), Rate: probeRate, RetryInterval: time.Second,
 		Homes: []string{b.node.Home}, Alerts: true, Patience: 5 * time.Second,
@@ -44,19 +45,19 @@ func (b *lineBench) measure(ctx context.Context) (full, half EventRun, err error
 	return full, half, nil
 }
 
-// run has the agents send events for a while, at a rate or as fast as the node takes
-// them, and waits until they are analysed.
+// run measures one load. A rate of 0 sends as fast as the node accepts events.
 func (b *lineBench) run(ctx context.Context, rate float64) (EventRun, error) {
 	r, err := b.target.run(ctx, func(int) (int, error) { return b.send(ctx, rate), nil })
 	r.Where = "agents"
 	return r, err
 }
 
-// sendEvery is the pause between two rounds through all agents.
+// sendEvery is the interval at which the agents' buffers are refilled and counters are
+// polled.
 const sendEvery = 2 * time.Millisecond
 
-// send fills the agents' buffers until the time is over, and returns the number of
-// events.
+// send refills the agents' buffers for LineOptions.Time and returns the number of
+// events queued.
 func (b *lineBench) send(ctx context.Context, rate float64) (sent int) {
 	turn := time.NewTicker(sendEvery)
 	defer turn.Stop()
@@ -83,10 +84,10 @@ func (b *lineBench) send(ctx context.Context, rate float64) (sent int) {
 	}
 }
 
-// idleNotify is the time between two keep-alives of an idle agent, as that of real ones.
+// idleNotify is the keep-alive interval of idle agents, the default of real agents.
 const idleNotify = 10 * time.Second
 
-// idle connects agents that send nothing, and measures what they cost.
+// idle connects agents that send only keep-alives and measures their cost to the node.
 func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	b.o.Progress(fmt.Sprintf("%d idle agents connect", b.o.Idle))
 	agents, err := simulate.NewFleet(simulate.FleetOptions{
@@ -104,8 +105,8 @@ func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	if err := awaitConnections(ctx, agents.Connections, b.o.Idle); err != nil {
 		return nil, err
 	}
-	// With the first keep-alives each agent gets its group and its files, with the second
-	// ones it reports them. What follows is rest.
+	// Skip two intervals: after its first keep-alive an agent receives its group's
+	// files, and with the second it reports them. Only then is it idle.
 	b.o.Progress(fmt.Sprintf("%d idle agents keep themselves alive", b.o.Idle))
 	if err := poll.Sleep(ctx, 2*idleNotify); err != nil {
 		return nil, err
@@ -138,10 +139,12 @@ func awaitConnections(ctx context.Context, count func() int64, want int) error {
 	return poll.UntilTrue(ctx, sendEvery, func() bool { return count() >= int64(want) })
 }
 
-// spareFiles are the descriptors of a process besides those of agents.
+// spareFiles is the number of file descriptors that a process needs besides the agents'
+// connections.
 const spareFiles = 1000
 
-// allowFiles lets this process and the node have so many connections.
+// allowFiles raises the hard limit on open files, if necessary, to fit that many
+// connections. The node inherits the limit.
 func allowFiles(connections int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

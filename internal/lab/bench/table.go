@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// tableColumns returns columns with the given titles. The first few hold text, the others
-// numbers, which are right-aligned.
+// tableColumns returns columns with the given titles. The first text columns are
+// left-aligned; the others hold numbers and are right-aligned.
 func tableColumns(text int, titles ...string) []screen.Column {
 	columns := make([]screen.Column, len(titles))
 	for i, title := range titles {
@@ -19,7 +19,7 @@ func tableColumns(text int, titles ...string) []screen.Column {
 	return columns
 }
 
-// Table lays a report out for people.
+// Table formats the report as a text table of the given width.
 func (r *Report) Table(width int) string {
 	columns := figureColumns(fmt.Sprintf("%d files of %s, %d workers, %d runs", r.Files, screen.Size(r.Size), r.Workers, r.Runs))
 	row := func(name string, f Figure) []string { return figureRow(name, f, "s") }
@@ -39,7 +39,7 @@ func (r *Report) Table(width int) string {
 	return screen.Table(columns, rows, width)
 }
 
-// Table lays a report out for people, a table for each part.
+// Table formats the report as text, with one table for each part.
 func (r *AgentReport) Table(width int) string {
 	var tables []string
 	for _, e := range []struct {
@@ -105,7 +105,7 @@ func (q *QueryReport) table(width int) string {
 	return screen.Table(figureColumns(fmt.Sprintf("queries of %d agents", q.Agents)), rows, width)
 }
 
-// Table lays a report out for people.
+// Table formats the report as text tables of the given width.
 func (r *DAPIReport) Table(width int) string {
 	title := "call, a connection each"
 	if r.Agents > 0 {
@@ -139,7 +139,7 @@ func callTable(title string, calls []CallReport, width int) string {
 	return screen.Table(columns, rows, width)
 }
 
-// Table lays a report out for people.
+// Table formats the report as a text table, followed by the baseline and any failures.
 func (r *EnrolReport) Table(width int) string {
 	columns := append(tableColumns(1, "enrolment", "agents before", "clients", "a second", "median", "p99", "keys"), costColumns()...)
 	rows := make([][]string, 0, len(r.Bare)+len(r.Runs))
@@ -162,7 +162,7 @@ func (r *EnrolReport) Table(width int) string {
 		failed.String()
 }
 
-// Table lays a report out for people.
+// Table formats the report as a text table of the given width.
 func (r *EventReport) Table(width int) string {
 	columns := tableColumns(2, fmt.Sprintf("events of %d agents, %s", r.Agents, r.Mix),
 		"load", "a second", "lost", "alerts", "CPU an event", "sender", "peak memory", "alert after", "p99")
@@ -184,7 +184,8 @@ func (r *EventReport) Table(width int) string {
 	return screen.Table(columns, rows, width)
 }
 
-// Table lays a report out for people.
+// Table formats the report as text: one table for the events and one for the idle
+// agents.
 func (r *LineReport) Table(width int) string {
 	events := EventReport{Machine: r.Machine, Mix: r.Mix, Agents: r.Agents, Runs: r.Runs}
 	text := events.Table(width)
