@@ -22,19 +22,19 @@ import (
 )
 
 const (
-	// agentsEach is how many agents report to each worker.
+	// agentsEach is the number of simulated agents per worker.
 	agentsEach = 12
-	// agentGroups is how many groups there are for them.
+	// agentGroups is the number of simulated groups.
 	agentGroups = 3
-	// beatEvery is the pause between keep-alives while the user watches.
+	// beatEvery is the keep-alive interval of the simulated agents.
 	beatEvery = 5 * time.Second
 )
 
-// clusterJSON lets the master send groups from the start on; as installed it
-// waits for half a minute.
+// clusterJSON makes the master start sending groups after one second instead of the
+// default 30.
 const clusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
 
-// report makes agents and has them report to the workers.
+// report registers the simulated agents and makes them report to the workers.
 func (s *show) report(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	s.out.Linef("Registering %d simulated agents on the master; their keys and groups travel to the workers.", agentsEach*len(workers))
@@ -66,7 +66,7 @@ func (s *show) report(ctx context.Context) error {
 	return nil
 }
 
-// awaitActive waits until the master counts so many active agents.
+// awaitActive waits until the master counts want active agents.
 func (s *show) awaitActive(ctx context.Context, want int) (counts nodedb.Counts, err error) {
 	err = poll.Until(ctx, 5*lookEvery, func() (done bool, err error) {
 		counts, err = s.counts(ctx)
@@ -78,7 +78,7 @@ func (s *show) awaitActive(ctx context.Context, want int) (counts nodedb.Counts,
 	return counts, err
 }
 
-// move lets an agent of the first worker report to the last.
+// move moves one agent from the first worker to the last.
 func (s *show) move(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	from, to := workers[0], workers[len(workers)-1]
@@ -97,7 +97,7 @@ func (s *show) move(ctx context.Context) error {
 	return nil
 }
 
-// assign gives an agent another group on the master.
+// assign gives an agent a new group on the master and shows when each worker has it.
 func (s *show) assign(ctx context.Context) error {
 	id := s.agents.Agents(s.fleet.Workers()[0].Name)[0]
 	groups := map[string]bool{}
@@ -135,7 +135,7 @@ func (s *show) eachAgent(ctx context.Context, n *fleet.Node, each func(nodedb.Ag
 	return err
 }
 
-// compareAgents looks at every agent in every node's database.
+// compareAgents checks that all nodes' databases agree about every simulated agent.
 func (s *show) compareAgents(ctx context.Context) error {
 	err := s.settleAgents(ctx)
 	r := s.agents.Report()
@@ -157,8 +157,9 @@ func (s *show) compareAgents(ctx context.Context) error {
 	return nil
 }
 
-// settleAgents waits until the nodes agree about the agents. A node that starts holds
-// its agents for disconnected until they report again.
+// settleAgents waits until the nodes agree about the agents. It keeps sending
+// keep-alives, because a restarted node marks its agents as disconnected until they
+// report again.
 func (s *show) settleAgents(ctx context.Context) error {
 	for {
 		if err := s.agents.Beat(ctx); err != nil {
@@ -173,7 +174,7 @@ func (s *show) settleAgents(ctx context.Context) error {
 	}
 }
 
-// counts asks the master.
+// counts returns the master's agent counts.
 func (s *show) counts(ctx context.Context) (nodedb.Counts, error) {
 	reader, err := nodedb.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, wdb.SocketPath))
 	if err != nil {
@@ -183,15 +184,15 @@ func (s *show) counts(ctx context.Context) (nodedb.Counts, error) {
 	return reader.Counts(ctx)
 }
 
-// showAgents writes the table of agents where nobody sees the live one.
+// showAgents prints the agent table once, unless a terminal shows the live table.
 func (s *show) showAgents(ctx context.Context) {
 	if !s.out.Terminal() {
 		s.out.Linef("%s", s.agentTable(ctx, s.out.Width()))
 	}
 }
 
-// agentTable has a line for each node that agents report to; it is empty while
-// there are none, or the master is away.
+// agentTable formats the agent counts with one row per node. It returns "" if there are
+// no agents or the master doesn't answer.
 func (s *show) agentTable(ctx context.Context, width int) string {
 	ctx, cancel := context.WithTimeout(ctx, redrawEvery)
 	defer cancel()
@@ -214,8 +215,8 @@ func (s *show) agentTable(ctx context.Context, width int) string {
 	return "\n" + screen.Table(columns, rows, width)
 }
 
-// keepAgents keeps the agents alive and moves one now and then, until ctx ends.
-// A node that is away makes them miss a turn.
+// keepAgents sends keep-alives and moves one agent per interval, until ctx ends. It
+// skips the move if the keep-alives fail, as they do while a node is down.
 func (s *show) keepAgents(ctx context.Context) {
 	poll.Every(ctx, beatEvery, func() {
 		limited, cancel := context.WithTimeout(ctx, beatEvery)
@@ -226,7 +227,7 @@ func (s *show) keepAgents(ctx context.Context) {
 	})
 }
 
-// wander moves one agent from a worker to another.
+// moveRandomAgent moves a random agent to the next worker.
 func (s *show) wander(ctx context.Context) {
 	workers := s.fleet.Workers()
 	from := rand.IntN(len(workers)) //nolint:gosec // no secret

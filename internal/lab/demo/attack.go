@@ -14,21 +14,22 @@ import (
 	"testudo/internal/lab/stats"
 )
 
-// Alert is an alert that appeared at a node.
+// Alert describes the brute-force alert that the demo raised.
 type Alert struct {
 	Node        string  `json:"node"`
 	Rule        string  `json:"rule"`
 	Level       int     `json:"level"`
 	Description string  `json:"description"`
-	After       float64 `json:"after_ms"` // from the agent's event, until it could be read in the file
+	After       float64 `json:"after_ms"` // from sending the event until the alert was in alerts.json
 }
 
 const (
 	attacker = "203.0.113.7"
-	guesses  = 8 // the frequency of rule 5763
+	guesses  = 8 // the number of failures that triggers rule 5763
 )
 
-// attack has the agent report a brute-force attack, and shows the alert of each guess.
+// attack makes the enrolled agent report an SSH brute-force attack, and prints the
+// alert for each failed login.
 func (s *show) attack(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
@@ -66,7 +67,7 @@ func failedLogin(n int) string {
 		time.Now().Format(time.Stamp), enrolName, 4710+n, attacker, 51120+n)
 }
 
-// alert is what the show reads of an alert.
+// alert holds the fields of an alerts.json entry that the demo prints.
 type alert struct {
 	Rule struct {
 		ID          string `json:"id"`
@@ -81,7 +82,7 @@ type alert struct {
 	FullLog string         `json:"full_log"`
 }
 
-// awaitAlert waits until a node has written the alert of a log line.
+// awaitAlert waits until the alert for a log line appears in alerts.
 func awaitAlert(ctx context.Context, alerts *poll.Tail, line string) (a alert, err error) {
 	err = poll.Until(ctx, lookEvery, func() (bool, error) {
 		var invalid error

@@ -14,26 +14,27 @@ import (
 	"testudo/internal/lab/stats"
 )
 
-// Call is a request made on one node for an agent of another.
+// Call describes an API request sent to one worker about an agent of another worker.
+// All times count from the start of the request.
 type Call struct {
 	Agent     string  `json:"agent"`
 	Function  string  `json:"function"`
-	Answered  float64 `json:"answered_ms"`  // from the question, until the answer was there
-	Delivered float64 `json:"delivered_ms"` // until the agent had stopped
-	Back      float64 `json:"back_ms"`      // until it was connected again
-	Path      []Hop   `json:"path"`         // the nodes in the order in which they were asked
+	Answered  float64 `json:"answered_ms"`  // until the answer arrived
+	Delivered float64 `json:"delivered_ms"` // until the agent disconnected to restart
+	Back      float64 `json:"back_ms"`      // until the agent reconnected
+	Path      []Hop   `json:"path"`         // the nodes that handled the request, in order
 }
 
-// Hop is one node on the way of a call.
+// Hop is one node on the path of a Call.
 type Hop struct {
 	Node string  `json:"node"`
-	Took float64 `json:"ms"`     // until it had the answer
-	Own  float64 `json:"own_ms"` // without the time in which it waited for the next
+	Took float64 `json:"ms"`     // until this node had the answer
+	Own  float64 `json:"own_ms"` // Took minus the wait for the next node
 }
 
 const module, function = "wazuh.agent", "restart_agents"
 
-// call has a program ask the first worker to restart an agent of the last one.
+// call asks the first worker to restart an agent that is connected to the last worker.
 func (s *show) call(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	asked, knows := workers[0], workers[len(workers)-1]
@@ -64,13 +65,14 @@ func (s *show) call(ctx context.Context) error {
 	return nil
 }
 
-// restart is the request, as an API makes it.
+// restartRequest returns the request that the Wazuh API sends to restart an agent.
 func restart(agent string) []byte {
 	return fmt.Appendf(nil, `{"f": {"__callable__": {"__name__": %[1]q, "__module__": %[2]q, "__qualname__": %[1]q, "__type__": "function"}},`+
 		`"f_kwargs": {"agent_list": [%[3]q]}, "request_type": "distributed_master"}`, function, module, agent)
 }
 
-// restarted checks that the answer says so of the agent.
+// checkRestarted returns an error unless the answer lists exactly that agent as
+// restarted.
 func restarted(answer []byte, agent string) error {
 	o, err := result.Decode(answer, result.Limits{})
 	if err != nil {
@@ -83,8 +85,8 @@ func restarted(answer []byte, agent string) error {
 	return nil
 }
 
-// path finds out which way a request went: from the node that was asked by way of
-// the master to the one that knew.
+// tracePath reconstructs a request's path from the nodes' /status pages: from the
+// worker that received it, through the master, to the agent's worker.
 func (s *show) path(ctx context.Context, asked, knows *fleet.Node, size int64) ([]Hop, error) {
 	master := s.fleet.Master()
 	relayed, err := recorded(ctx, asked, func(r dapi.Record) bool {
@@ -110,7 +112,8 @@ func (s *show) path(ctx context.Context, asked, knows *fleet.Node, size int64) (
 	}, nil
 }
 
-// recorded finds the newest request that a node remembers and that fits.
+// findRecord returns the newest request on a node's /status page for which matches is
+// true.
 func recorded(ctx context.Context, n *fleet.Node, fits func(dapi.Record) bool) (dapi.Record, error) {
 	page, err := n.Get(ctx, "/status")
 	if err != nil {
@@ -128,7 +131,7 @@ func recorded(ctx context.Context, n *fleet.Node, fits func(dapi.Record) bool) (
 	return dapi.Record{}, fmt.Errorf("%s does not remember the request", n.Name)
 }
 
-// showCall tells the way and the time at each hop.
+// showCall prints the path of the call and the time at each hop.
 func (s *show) showCall(c *Call) {
 	did := []string{"was asked, and asked the master", "knew the agent's node, and asked it", "sent the agent the message"}
 	for i, hop := range c.Path {

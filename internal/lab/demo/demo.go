@@ -1,9 +1,12 @@
-// Package demo shows a cluster at work: a master and its workers as processes
-// on this machine, a rule that is changed and arrives, a file that is tampered
-// with and healed, agents that report, move and change groups. An agent gets its key
-// from a worker and connects to another one; somebody guesses passwords there, and the
-// alert appears; a request finds its way to the agent. Its worker is killed, the agent
-// goes on at the other, and no event is lost. Then the user may try the rest.
+// Package demo runs a master and its workers as local processes and walks through the
+// cluster's features:
+//   - A changed rule reaches the workers, and a tampered file is restored.
+//   - Simulated agents report, move between workers and change groups.
+//   - An agent enrols at one worker and connects to another.
+//   - A brute-force attack on that agent raises an alert, and an API call restarts it.
+//   - Its worker is killed; the agent fails over, and the demo counts lost events.
+//
+// Afterwards the cluster keeps running for the user to experiment with.
 package demo
 
 import (
@@ -22,62 +25,62 @@ import (
 )
 
 const (
-	// stepTime is how long one step of the show may take until it has failed.
+	// stepTimeout bounds one step of the demo.
 	stepTime = 20 * time.Second
-	// showTime is how long all of them may take when nobody watches.
+	// totalTimeout bounds all steps together when Options.Once is set.
 	showTime = 55 * time.Second
-	// readTime is for people to read what has happened.
+	// readTime is the pause after each step that lets the user read its output.
 	readTime = 1500 * time.Millisecond
 )
 
-// Options says how to show it.
+// Options configures Run.
 type Options struct {
 	Screen  *screen.Screen
-	Workers int    // beside the master, at least 2
-	Once    bool   // end after the show
-	Keep    bool   // leave the homes in place
-	Command string // how the user calls this program, for the hints
-	Program string // executable of the nodes; empty for this very program
+	Workers int    // number of workers, at least 2
+	Once    bool   // stop after the last step instead of keeping the cluster running
+	Keep    bool   // don't delete the homes at the end
+	Command string // name of this program in the suggested commands
+	Program string // executable for the nodes; empty for the running one
 }
 
-// Result is what the show found. Times are in milliseconds.
+// Result holds the measurements of the demo. Times are in milliseconds.
 type Result struct {
-	Converged bool               `json:"converged"` // every step was seen, and all trees are equal at the end
+	Converged bool               `json:"converged"` // every step succeeded, and all nodes ended with the same files
 	Problem   string             `json:"problem,omitempty"`
 	Workers   int                `json:"workers"`
-	Files     int                `json:"files"`       // synchronised, on each node
-	Ready     float64            `json:"ready_ms"`    // from nothing to all nodes in step
-	Changed   map[string]float64 `json:"changed_ms"`  // a changed rule on the master, until it was at each worker
-	Healed    float64            `json:"healed_ms"`   // a file tampered with on a worker, until it was the master's again
-	Agents    map[string]int     `json:"agents"`      // simulated ones, by the node that they report to, as the master says
-	Reported  float64            `json:"reported_ms"` // their first report, until the master knew all of them
-	Moved     float64            `json:"moved_ms"`    // an agent that reports to another worker, until the master knew
-	Enrolled  *Enrolled          `json:"enrolled"`    // an agent that asked the first worker for a key
-	Alert     *Alert             `json:"alert"`       // of the brute-force attack, at the last worker
-	Call      *Call              `json:"call"`        // a request made on the first worker for an agent of the last
+	Files     int                `json:"files"`       // number of synchronised files per node
+	Ready     float64            `json:"ready_ms"`    // from starting the processes until all nodes were in sync
+	Changed   map[string]float64 `json:"changed_ms"`  // by worker: from changing a rule on the master until the worker had it
+	Healed    float64            `json:"healed_ms"`   // from tampering with a worker's file until it was restored
+	Agents    map[string]int     `json:"agents"`      // number of simulated agents per node, according to the master
+	Reported  float64            `json:"reported_ms"` // from the agents' first report until the master knew them all
+	Moved     float64            `json:"moved_ms"`    // from an agent's move to another worker until the master knew
+	Enrolled  *Enrolled          `json:"enrolled"`    // the agent that enrolled at the first worker
+	Alert     *Alert             `json:"alert"`       // the brute-force alert on the last worker
+	Call      *Call              `json:"call"`        // the API call that restarted the agent
 	Failover  *Failover          `json:"failover"`    // the agent's events while its worker was killed
-	Assigned  map[string]float64 `json:"assigned_ms"` // a group given on the master, until it was at each worker
-	Returned  float64            `json:"returned_ms"` // a killed worker, from its restart until it had what it had missed
-	Took      float64            `json:"took_ms"`     // all of it
+	Assigned  map[string]float64 `json:"assigned_ms"` // by worker: from assigning a group on the master until the worker had it
+	Returned  float64            `json:"returned_ms"` // from restarting the killed worker until it had caught up
+	Took      float64            `json:"took_ms"`     // duration of the whole run
 	Homes     string             `json:"homes,omitempty"`
 }
 
-// show is one run.
+// show is the state of one run of the demo.
 type show struct {
 	o      Options
 	out    *screen.Screen
 	fleet  *fleet.Fleet
 	result Result
-	agents *simulate.Simulation // nil until there are agents
-	key    agent.Key            // of the agent that enrolled
-	guest  *guest               // the agent that enrolled; nil unless it is connected
+	agents *simulate.Simulation // nil until the simulated agents are registered
+	key    agent.Key            // key of the enrolled agent
+	guest  *guest               // the enrolled agent; nil until it connects
 
-	started atomic.Bool // all nodes were ready once
+	started atomic.Bool // set once all nodes have been ready
 }
 
-// Run makes the cluster, shows what it does and, unless that is once only, goes
-// on until ctx ends. The result is there in any case; the error says what did
-// not work. The end of ctx after the show is no error.
+// Run creates a cluster and performs the demo. Unless o.Once is set, it then keeps the
+// cluster running until ctx ends, which is not an error. The result is valid even if
+// Run fails; it holds the steps completed so far.
 func Run(ctx context.Context, o Options) (result Result, err error) {
 	began := time.Now()
 	s := &show{o: o, out: o.Screen}
@@ -131,7 +134,7 @@ func (s *show) close() error {
 	return nil
 }
 
-// perform goes through the show.
+// perform runs the steps of the demo in order.
 func (s *show) perform(ctx context.Context) error {
 	steps := []struct {
 		name string
@@ -163,7 +166,7 @@ func (s *show) perform(ctx context.Context) error {
 	return nil
 }
 
-// pause lets a person at a terminal follow.
+// pause gives a user at a terminal time to read.
 func (s *show) pause(ctx context.Context) {
 	if s.out.Terminal() && !s.o.Once {
 		_ = poll.Sleep(ctx, readTime) // the next step notices the end of ctx

@@ -21,7 +21,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// TestMain is also the program whose nodes the demonstration runs.
+// TestMain runs the CLI instead of the tests when the demo starts this binary as a
+// node.
 func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
@@ -29,12 +30,12 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// transcript keeps what is shown and lets a test wait for it.
+// transcript captures the demo's output and lets a test wait for a pattern.
 type transcript struct {
 	mu   sync.Mutex
 	text bytes.Buffer
-	more chan struct{} // closed and replaced when there is more
-	over chan struct{} // closed when nothing more will come
+	more chan struct{} // closed and replaced on every write
+	over chan struct{} // closed when the demo has returned
 }
 
 func newTranscript() *transcript {
@@ -55,7 +56,7 @@ func (s *transcript) String() string {
 	return s.text.String()
 }
 
-// wait returns what matches, once something does.
+// wait blocks until the output matches pattern and returns the submatches.
 func (s *transcript) wait(t *testing.T, pattern string) []string {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
@@ -77,7 +78,8 @@ func (s *transcript) wait(t *testing.T, pattern string) []string {
 	}
 }
 
-// start runs a demonstration in a directory that must be empty at the end.
+// start runs the demo in the background. wait returns its result and checks that it
+// left no files behind.
 func start(ctx context.Context, t *testing.T, o demo.Options) (shown *transcript, wait func() (demo.Result, error)) {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -169,7 +171,8 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 	}
 }
 
-// After the show a user may do anything, such as kill a worker or spoil a file.
+// After the last step, the demo keeps running and restarts a worker that the user
+// kills.
 func TestDemo_GoesOnUntilTheEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

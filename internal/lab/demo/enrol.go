@@ -21,18 +21,18 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// Enrolled is an agent that got its key from a worker.
+// Enrolled describes the agent that got its key from a worker.
 type Enrolled struct {
 	Agent    string             `json:"agent"`
-	Node     string             `json:"node"`        // that it asked
-	Answered float64            `json:"answered_ms"` // from the question, until it had its key
-	Known    map[string]float64 `json:"known_ms"`    // until its key was in the file of each node
+	Node     string             `json:"node"`        // the worker that the agent asked
+	Answered float64            `json:"answered_ms"` // from the request until the agent had its key
+	Known    map[string]float64 `json:"known_ms"`    // by node: from the request until the key was in client.keys
 }
 
 // enrolName is the name of the agent that enrols.
 const enrolName = "tortoise-01"
 
-// enrol has an agent ask a worker for a key, and looks for it on all nodes.
+// enrol requests a key from the first worker and measures when it appears on each node.
 func (s *show) enrol(ctx context.Context) error {
 	asked := s.fleet.Workers()[0]
 	s.out.Linef("An agent, %s, asks %s for a key; the master gives it.", enrolName, asked.Name)
@@ -56,7 +56,7 @@ func (s *show) enrol(ctx context.Context) error {
 	answered := time.Since(began)
 	if err != nil {
 		end()
-		_ = g.Wait() // they were told to end
+		_ = g.Wait() // the watchers fail only because they were cancelled
 		return err
 	}
 	if err := g.Wait(); err != nil {
@@ -74,13 +74,13 @@ func (s *show) enrol(ctx context.Context) error {
 	return nil
 }
 
-// sighting is a key that was seen in the file of a node.
+// sighting records a key in a node's client.keys and when it first appeared there.
 type sighting struct {
 	key   agent.Key
 	after time.Duration
 }
 
-// awaitKey waits until a node's file has the agent's key.
+// awaitKey waits until a node's client.keys contains the agent named enrolName.
 func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighting, err error) {
 	err = poll.Until(ctx, lookEvery, func() (bool, error) {
 		_, err := nodekeys.Each(n.Home, func(k agent.Key) {
@@ -96,7 +96,8 @@ func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighti
 	return found, err
 }
 
-// showEnrolled shows the key on every node, by what cannot be used as one.
+// showEnrolled prints when each node had the key. It shows a fingerprint, never the
+// key.
 func (s *show) showEnrolled(key agent.Key, nodes []*fleet.Node, e *Enrolled) {
 	s.out.Linef("  it is agent %s and has its key after %.0f ms; it can connect to any node where that is known:", e.Agent, e.Answered)
 	rows := make([][]string, 0, len(nodes))

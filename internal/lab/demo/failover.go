@@ -14,27 +14,28 @@ import (
 	"testudo/internal/lab/stats"
 )
 
-// Failover is what became of an agent's events while its node was killed.
+// Failover counts the events that an agent sent while its worker was killed.
 type Failover struct {
 	Sent    int64            `json:"sent"`
-	Arrived map[string]int64 `json:"arrived"` // by node
+	Arrived map[string]int64 `json:"arrived"` // number of alerts by node
 	Lost    int64            `json:"lost"`
-	Away    float64          `json:"away_ms"` // from the death of the node until another one had let the agent in
+	Away    float64          `json:"away_ms"` // from the kill until another worker accepted the agent
 }
 
-// loginRate is how many logins a second the agent reports during the failover.
+// loginRate is the number of logins per second that the agent reports during the
+// failover.
 const loginRate = 40
 
-// failover is an agent that goes on sending logins, each of which raises an alert.
+// failover is an agent that keeps reporting logins, each of which raises an alert.
 type failover struct {
-	agent *simulate.Fleet // of one
-	stop  func()          // ends it and waits for the last alerts; may be called more than once
+	agent *simulate.Fleet // a fleet with a single agent
+	stop  func()          // stops the agent and waits for the last alerts; may be called more than once
 }
 
-// beginFailover has the agent send logins to the last worker, and returns when all of
-// them have become alerts.
+// beginFailover starts sending logins to the last worker. It returns at a moment when
+// every login sent so far has raised its alert.
 func (s *show) beginFailover(ctx context.Context) (*failover, error) {
-	s.guest.leave() // the same agent goes on below
+	s.guest.leave() // the fleet below reuses this agent's key
 	s.out.Linef("Agent %s reports a login every %d ms; each raises an alert.", s.key.Text, 1000/loginRate)
 	line, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: []agent.Key{s.key}, Servers: s.servers(), Rate: loginRate, Keepalive: time.Second, Retries: 1, RetryInterval: retryEvery,
@@ -62,7 +63,7 @@ func (s *show) awaitFailover(ctx context.Context, f *failover) error {
 	return nil
 }
 
-// endFailover counts the alerts of all nodes.
+// endFailover stops the agent and prints how many of its events each node received.
 func (s *show) endFailover(f *failover) error {
 	f.stop()
 	r, result := f.agent.Report(), s.result.Failover

@@ -14,19 +14,19 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// retryEvery is the pause between two attempts of the agent to connect; agents of real
-// sites wait 10 s.
+// retryEvery is the pause between the agent's connection attempts. Real agents wait 10
+// s.
 const retryEvery = 100 * time.Millisecond
 
-// guest is the agent that enrolled, while it is connected.
+// liveAgent runs the enrolled agent and counts its connections.
 type guest struct {
 	agentline.Unwatched
 	agent *agentline.Agent
 	stop  func()
 
 	mu      sync.Mutex
-	starts  int              // connections that were made
-	stops   int              // connections that ended
+	starts  int              // number of connections made
+	stops   int              // number of connections ended
 	changed wakeup.Broadcast // notified when a count changes
 }
 
@@ -43,7 +43,8 @@ func (g *guest) count(what *int) {
 	g.changed.Notify()
 }
 
-// await waits until the agent has made, and ended, so many connections.
+// await waits until the agent has made at least starts connections and ended at least
+// stops.
 func (g *guest) await(ctx context.Context, starts, stops int) error {
 	for {
 		g.mu.Lock()
@@ -60,14 +61,14 @@ func (g *guest) await(ctx context.Context, starts, stops int) error {
 	}
 }
 
-// leave ends the agent. A nil guest was never there.
+// disconnect stops the agent. It does nothing on a nil receiver.
 func (g *guest) leave() {
 	if g != nil {
 		g.stop()
 	}
 }
 
-// servers are where agents connect, the last worker first.
+// servers returns the workers' agent addresses in reverse order.
 func (s *show) servers() []agentline.Server {
 	workers := s.fleet.Workers()
 	list := make([]agentline.Server, 0, len(workers))
@@ -77,8 +78,8 @@ func (s *show) servers() []agentline.Server {
 	return list
 }
 
-// connect lets the agent that enrolled connect to another worker than the one that
-// gave it the key.
+// connect connects the enrolled agent to the last worker, which is not the one that
+// enrolled it.
 func (s *show) connect(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
@@ -103,7 +104,7 @@ func (s *show) connect(ctx context.Context) error {
 	return nil
 }
 
-// awaitReport waits until the master says that an agent is active at a node.
+// awaitReport waits until the master lists the agent as active on the given node.
 func (s *show) awaitReport(ctx context.Context, id, node string) error {
 	err := poll.Until(ctx, 5*lookEvery, func() (found bool, err error) {
 		err = s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {

@@ -12,11 +12,11 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// restartAfter is the pause before a node that ended is started again, long
-// enough to see in the table that it is away.
+// restartAfter is the delay before a dead node is restarted. It is long enough for the
+// table to show the outage.
 const restartAfter = 3 * time.Second
 
-// hints says what to try.
+// hints prints commands that the user can try against the running cluster.
 func (s *show) hints() {
 	master, worker := s.fleet.Master(), s.fleet.Workers()[0]
 	homes := fleet.Homes(s.fleet.Nodes())
@@ -37,8 +37,8 @@ func (s *show) hints() {
 	s.out.Linef("Ctrl-C ends all of it.\n")
 }
 
-// keepRunning tells of what happens, and starts again what ends, until ctx
-// ends.
+// keepRunning restarts dead nodes, keeps the agents alive and prints sync events, until
+// ctx ends.
 func (s *show) keepRunning(ctx context.Context) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
@@ -49,7 +49,7 @@ func (s *show) keepRunning(ctx context.Context) {
 	s.tell(ctx)
 }
 
-// supervise starts a node again when it has ended.
+// supervise restarts a node whenever its process exits.
 func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 	for {
 		select {
@@ -58,7 +58,7 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 			return
 		}
 		if ctx.Err() != nil {
-			return // it ended because all of it does
+			return // the whole demo is shutting down
 		}
 		s.out.Linef("%s  %s has ended; it is started again in %.0f s", clock(time.Now()), n.Name, restartAfter.Seconds())
 		if poll.Sleep(ctx, restartAfter) != nil {
@@ -71,11 +71,11 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 	}
 }
 
-// tell writes a line each time a worker comes into step.
+// printSyncs prints a line each time a worker gets back in sync, until ctx ends.
 func (s *show) tell(ctx context.Context) {
 	since, first := map[string]time.Time{}, true
 	check := func() {
-		nodes, _ := s.fleet.States(ctx) // none while the master starts
+		nodes, _ := s.fleet.States(ctx) // on error there are no states; the master may be restarting
 		for _, n := range nodes {
 			if n.Role == "master" || n.InStepSince.IsZero() || n.InStepSince.Equal(since[n.Node]) {
 				continue

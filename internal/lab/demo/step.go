@@ -19,10 +19,10 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// ruleFile is the rule of the show.
+// ruleFile is the file that the demo changes, relative to a home.
 const ruleFile = "etc/rules/demo_rules.xml"
 
-// rule is its content at a level.
+// rule returns the content of ruleFile with the given alert level.
 func rule(level int) []byte {
 	return fmt.Appendf(nil, `<!-- A rule of the demonstration: change its level on the master. -->
 <group name="demo,">
@@ -34,7 +34,7 @@ func rule(level int) []byte {
 `, level)
 }
 
-// prepare puts the rule into the master's home before its first start.
+// prepare writes ruleFile into the master's home before its first start.
 func prepare(n *fleet.Node) error {
 	if n.Role != "master" {
 		return nil
@@ -51,7 +51,7 @@ func writeRule(n *fleet.Node, level int) error {
 	return atomicfile.Write(root, ruleFile, rule(level), atomicfile.Options{Mode: 0o660, UID: -1, GID: -1})
 }
 
-// start brings up all processes.
+// start starts all nodes and waits until they are ready.
 func (s *show) start(ctx context.Context) error {
 	nodes := s.fleet.Nodes()
 	s.out.Linef("Starting a master and %d workers, each a process of its own, in %s ...", len(nodes)-1, s.fleet.Dir())
@@ -71,7 +71,7 @@ func (s *show) start(ctx context.Context) error {
 	return nil
 }
 
-// change gives the rule another level on the master.
+// change raises the rule's level on the master and waits for it on the workers.
 func (s *show) change(ctx context.Context) error {
 	s.out.Linef("Changing a rule on the master, %s:", filepath.Join(s.fleet.Master().Home, ruleFile))
 	s.out.Linef(`  - <rule id="100900" level="3">`)
@@ -84,7 +84,7 @@ func (s *show) change(ctx context.Context) error {
 		})
 }
 
-// heal spoils the rule on a worker.
+// heal empties the rule file on a worker and waits until it is restored.
 func (s *show) heal(ctx context.Context) error {
 	victim := s.fleet.Workers()[0]
 	path := filepath.Join(victim.Home, ruleFile)
@@ -96,7 +96,8 @@ func (s *show) heal(ctx context.Context) error {
 	})
 }
 
-// killAndReturn lets a worker miss a change.
+// killAndReturn kills a worker, changes the rule while it is down, and restarts it.
+// Meanwhile its agent fails over to another worker.
 func (s *show) killAndReturn(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	victim := workers[len(workers)-1]
@@ -138,11 +139,11 @@ func (s *show) killAndReturn(ctx context.Context) error {
 	return s.endFailover(f)
 }
 
-// lookEvery is how often a file is looked at that is awaited.
+// pollInterval is the interval between checks for a file, key or alert.
 const lookEvery = time.Millisecond
 
-// arrivals does something and waits until the rule's file has the wanted
-// content on all of the nodes, telling of each how long it took.
+// awaitRule calls do and then waits until ruleFile has the content want on all given
+// nodes. It calls arrived for each node with the time since just before do.
 func (s *show) arrivals(ctx context.Context, nodes []*fleet.Node, want []byte, do func() error, arrived func(*fleet.Node, time.Duration)) error {
 	began := time.Now()
 	if err := do(); err != nil {
@@ -166,8 +167,8 @@ func (s *show) arrivals(ctx context.Context, nodes []*fleet.Node, want []byte, d
 	return nil
 }
 
-// compare reads the files of all nodes from their disks, and what their
-// databases say of every agent: they must be equal, or become so.
+// compare waits until all nodes have the same files on disk and the same agents in
+// their databases.
 func (s *show) compare(ctx context.Context) error {
 	var err error
 	_ = poll.UntilTrue(ctx, redrawEvery, func() bool { // after a timeout, err names the difference

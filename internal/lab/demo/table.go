@@ -11,11 +11,12 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// redrawEvery is how often the live table is looked after.
+// redrawEvery is the refresh interval of the live table.
 const redrawEvery = 250 * time.Millisecond
 
-// drawTable keeps the table at the bottom of the terminal up to date, and removes it when
-// ctx ends. While the nodes start, a progress bar has its place.
+// drawTable keeps a table at the bottom of the terminal up to date, and removes it when
+// ctx ends. It draws nothing while the nodes start, because a progress bar uses that
+// space.
 func (s *show) drawTable(ctx context.Context) {
 	poll.Every(ctx, redrawEvery, func() {
 		if s.started.Load() {
@@ -25,11 +26,11 @@ func (s *show) drawTable(ctx context.Context) {
 	s.out.Live("")
 }
 
-// settleTime is how long a table that is shown once waits for what the master
-// writes down a moment later.
+// settleTime bounds how long showTable waits for the master, which records a sync
+// shortly after it happens.
 const settleTime = 2 * time.Second
 
-// showTable writes the table once where nobody sees the live one.
+// showTable prints the node table once, unless a terminal shows the live table.
 func (s *show) showTable(ctx context.Context) {
 	if s.out.Terminal() {
 		return
@@ -37,18 +38,18 @@ func (s *show) showTable(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
 	var states []state
-	_ = poll.UntilTrue(limited, redrawEvery/5, func() bool { // an unsettled table is shown too
+	_ = poll.UntilTrue(limited, redrawEvery/5, func() bool { // after the timeout, print the table as it is
 		states = s.states(ctx)
 		return settled(states)
 	})
 	s.out.Linef("\n%s", layOut(states, 0))
 }
 
-// state is one node as the table shows it: its process as we see it, the rest
-// as the master has it.
+// nodeRow is one node in the table. The pid comes from the fleet; the sync state comes
+// from the master's database.
 type state struct {
 	name, role string
-	pid        int // 0 when no process runs
+	pid        int // 0 if the node isn't running
 	known      bool
 	filestate.NodeState
 	inStep bool
@@ -56,7 +57,7 @@ type state struct {
 
 func (s *show) states(ctx context.Context) []state {
 	known := map[string]filestate.NodeState{}
-	nodes, _ := s.fleet.States(ctx) // none while the master starts
+	nodes, _ := s.fleet.States(ctx) // on error there are no states; the master may be starting
 	for _, n := range nodes {
 		known[n.Node] = n
 	}
@@ -71,7 +72,7 @@ func (s *show) states(ctx context.Context) []state {
 	return list
 }
 
-// settled says whether the master has noticed what we did to the processes.
+// settled reports whether the master has recorded every running node as in sync.
 func settled(states []state) bool {
 	for _, s := range states {
 		if s.pid != 0 && !s.inStep {

@@ -1,6 +1,6 @@
-// Package eventmix makes the events that the agents of a busy site send: logins,
-// sudo, system and web server logs, JSON logs, Windows events, changed files.
-// Measurements use it to feed the listener and the analysis with the same load.
+// Package eventmix generates the events that the agents of a busy site send: logins,
+// sudo, system and web server logs, JSON logs, Windows events and file changes.
+// Benchmarks use it to give the listener and the analysis the same load.
 package eventmix
 
 import (
@@ -14,22 +14,23 @@ import (
 )
 
 const (
-	// Logs are log lines only, in the proportions of a site with many web servers.
+	// Logs is a mix of plain log lines, in the proportions of a site with many web
+	// servers.
 	Logs = "sshd:28,sudo:11,noise:20,web:41"
-	// JSON are logs with one JSON object a line.
+	// JSON is a mix of logs with one JSON object per line.
 	JSON = "suricata:45,cloudtrail:25,docker:10,app:20"
-	// All has log lines, Windows events and changed files.
+	// All is a mix of log lines, Windows events and file changes.
 	All = "sshd:20,sudo:8,noise:14,web:30,windows:20,syscheck:8"
 )
 
 // Event is one event as an agent sends it: QUEUE:LOCATION:TEXT.
 type Event struct {
 	Queue    byte   // '1' for a log line, 'f' for a Windows event, '8' for a changed file
-	Location string // "/var/log/auth.log"
-	Text     []byte // valid until the next event of the Source
+	Location string // such as "/var/log/auth.log"
+	Text     []byte // valid until the next call of Source.Next
 }
 
-// Append appends the event as the message that an agent sends to its node.
+// Append appends the event in the format that an agent sends to its node.
 func (e Event) Append(dst []byte) []byte {
 	dst = append(dst, e.Queue, ':')
 	dst = append(dst, e.Location...)
@@ -37,8 +38,8 @@ func (e Event) Append(dst []byte) []byte {
 	return append(dst, e.Text...)
 }
 
-// AppendFrom appends the event as a node passes it on to the analysis, on behalf of
-// an agent that is registered with the address any.
+// AppendFrom appends the event in the format that a node passes to the analysis. The
+// agent appears with the registered address "any".
 func (e Event) AppendFrom(dst []byte, agentID, agentName string) []byte {
 	dst = append(dst, e.Queue, ':', '[')
 	dst = append(dst, agentID...)
@@ -50,27 +51,27 @@ func (e Event) AppendFrom(dst []byte, agentID, agentName string) []byte {
 	return append(dst, e.Text...)
 }
 
-// Source makes events. It is not safe for concurrent use.
+// Source generates events. It is not safe for concurrent use.
 type Source struct {
-	// Now is the clock of the events; nil for time.Now. It is looked at once every
+	// Now supplies the events' timestamps; nil means time.Now. It is called once every
 	// clockEvery events.
 	Now func() time.Time
-	// Host is the name of the host in lines of syslog; New sets it to "web-01".
+	// Host is the host name in syslog lines. New sets it to "web-01".
 	Host string
 
 	random *rand.Rand
-	drawn  []*kind // each kind as often as its share says
+	drawn  []*kind // each kind appears once per share, for a weighted draw
 	count  int
 	text   []byte
 	clock  clock
 }
 
-// ErrMix is returned for a mix that can't be read.
+// ErrMix is returned by New for a malformed mix.
 var ErrMix = errors.New("not a mix of events")
 
-// New returns a source of events. mix lists kinds with their shares, such as Logs;
-// Kinds names them all. Sources with the same seed make the same events, but for
-// their times.
+// New returns a source of events. mix has the form "KIND:SHARE,...", as in Logs; Kinds
+// lists the valid kinds. Sources with the same seed generate the same events, apart
+// from the timestamps.
 func New(mix string, seed uint64) (*Source, error) {
 	s := &Source{Host: "web-01", random: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable, not secret
 	for part := range strings.SplitSeq(mix, ",") {
@@ -100,7 +101,7 @@ func Kinds() []string {
 	return names
 }
 
-// Next makes the next event.
+// Next generates the next event.
 func (s *Source) Next() Event {
 	if s.count%clockEvery == 0 {
 		s.readClock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// noon is the clock of the tests.
+// noon is a fixed clock for the tests.
 func noon() time.Time { return time.Date(2026, 2, 3, 12, 0, 0, 0, time.UTC) }
 
 func source(t testing.TB, mix string) *Source {
@@ -24,7 +24,7 @@ func source(t testing.TB, mix string) *Source {
 func TestSource_MakesEventsOfEachKind(t *testing.T) {
 	for _, tt := range []struct {
 		kind  string
-		start string // of the messages to a node
+		start string // expected prefix of each message
 		json  bool
 	}{
 		{"sshd", "1:/var/log/auth.log:Feb  3 12:00:00 web-01 sshd[", false},

@@ -10,17 +10,17 @@ import (
 // template is the text of an event with placeholders.
 type template []part
 
-// part is literal text and the placeholder that follows it.
+// part is literal text followed by one placeholder.
 type part struct {
 	literal string
-	fill    filler // nil at the end of a line
+	fill    filler // nil if no placeholder follows
 }
 
-// filler appends a value to a text.
+// filler appends the value of a placeholder to dst.
 type filler func(s *Source, dst []byte) []byte
 
-// fillers are the placeholders of the templates. {N} with a number stands for a
-// number below it, {hexN} for N hexadecimal digits.
+// fillers maps placeholder names to their fillers. In addition, {{N}} is a random
+// number below N, and {{hexN}} is N random hexadecimal digits.
 var fillers = map[string]filler{
 	"syslogtime": func(s *Source, dst []byte) []byte { return append(dst, s.clock.syslog...) },
 	"host":       func(s *Source, dst []byte) []byte { return append(dst, s.Host...) },
@@ -42,7 +42,7 @@ func oneOf(texts ...string) filler {
 	return func(s *Source, dst []byte) []byte { return append(dst, texts[s.random.IntN(len(texts))]...) }
 }
 
-// inside is an address of the site's own network.
+// privateAddress appends a random address of the site's own network.
 func inside(s *Source, dst []byte) []byte {
 	r := s.random.Uint32()
 	dst = append(dst, "10."...)
@@ -53,8 +53,8 @@ func inside(s *Source, dst []byte) []byte {
 	return strconv.AppendUint(dst, uint64(r>>16&255), 10)
 }
 
-// outside is an address of the internet. Every fourth time it is one of a few
-// attackers, so that rules that count events of one address fire.
+// publicAddress appends a random internet address. A quarter of them belong to eight
+// attackers, so that rules that count events per address fire.
 func outside(s *Source, dst []byte) []byte {
 	r := s.random.Uint32()
 	if r&3 == 0 {
@@ -67,8 +67,8 @@ func outside(s *Source, dst []byte) []byte {
 	return strconv.AppendUint(dst, uint64(r>>8&255), 10)
 }
 
-// parse cuts a template at its placeholders. It panics on an unknown one, so that
-// any use of the package shows it.
+// parse splits a template at its placeholders. An unknown placeholder panics, which
+// happens during package initialisation and so can't go unnoticed.
 func parse(text string) template {
 	var t template
 	for text != "" {
@@ -113,10 +113,10 @@ func appendHex(s *Source, dst []byte, n int) []byte {
 	return dst
 }
 
-// clockEvery is how many events are made between two looks at the clock.
+// clockEvery is the number of events between two readings of the clock.
 const clockEvery = 64
 
-// clock holds the time in the forms of the templates.
+// clock caches the current time in the formats that the templates use.
 type clock struct {
 	second                  int64
 	syslog, web, utc, epoch string

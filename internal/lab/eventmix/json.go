@@ -1,6 +1,6 @@
 package eventmix
 
-// Templates of programs that log one JSON object a line.
+// Templates for programs that log one JSON object per line.
 const (
 	suricataStart = `{"timestamp":"{{utctime}}","flow_id":1{{9999999}}{{9999999}},"in_iface":"eth0","src_ip":"{{outside}}","src_port":{{port}},` +
 		`"dest_ip":"{{inside}}","dest_port":80,"proto":"TCP",`

@@ -2,16 +2,16 @@ package eventmix
 
 import "strings"
 
-// kind is one sort of events.
+// kind is a category of events, such as "sshd".
 type kind struct {
 	name      string
 	queue     byte
 	location  string
-	templates []template // each is drawn equally often
+	templates []template // chosen with equal probability
 }
 
-// kinds are all sorts of events. In a template {{...}} is a placeholder (see
-// fillers). A frequent template is listed several times.
+// kinds lists all categories of events. In a template, {{...}} is a placeholder (see
+// fillers). A template that is listed several times is chosen more often.
 var kinds = []kind{
 	newKind("sshd", '1', "/var/log/auth.log", "{{syslogtime}} {{host}} sshd[{{32768}}]: ",
 		"Failed password for invalid user {{user}}{{1000}} from {{outside}} port {{port}} ssh2",
@@ -48,7 +48,7 @@ var kinds = []kind{
 		changedFile, changedFile),
 }
 
-// newKind reads the templates of a kind. start stands before each of them.
+// newKind parses the templates of a kind, each prefixed with start.
 func newKind(name string, queue byte, location, start string, templates ...string) kind {
 	k := kind{name: name, queue: queue, location: location}
 	for _, t := range templates {
@@ -57,7 +57,7 @@ func newKind(name string, queue byte, location, start string, templates ...strin
 	return k
 }
 
-// attributes describe a file whose integrity is watched.
+// attributes is the file metadata in a file integrity (syscheck) event.
 const attributes = `{"type":"file","size":{{90000}},"perm":"rw-r--r--","uid":"0","gid":"0","user_name":"root","group_name":"root",` +
 	`"inode":{{900000}},"mtime":{{epoch}},"hash_md5":"{{hex32}}","hash_sha1":"{{hex40}}","hash_sha256":"{{hex64}}","checksum":"{{hex40}}"}`
 
@@ -81,8 +81,8 @@ var (
 		"ProcessId", "0x{{hex3}}", "CommandLine", "svchost.exe -k netsvcs -p -s {{hex8}}", "ParentProcessName", `C:\\Windows\\System32\\services.exe`)
 )
 
-// windowsEvent is the template of an event of the security log, as agents send it.
-// data are names and values.
+// windowsEvent returns the template of a Windows security log event in the format that
+// agents send. data holds alternating names and values.
 func windowsEvent(id, task, keywords, message string, data ...string) string {
 	var b strings.Builder
 	b.WriteString(`{"Message":"` + message + `","Event":"<Event xmlns='http://schemas.microsoft.com/win/2004/08/events/event'><System>` +

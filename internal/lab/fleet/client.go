@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// pageTimeout is how long a node may take to answer; it is on this machine.
+	// pageTimeout bounds one HTTP request. It is short because the node is local.
 	pageTimeout = 2 * time.Second
-	// pageBytes bounds an answer.
+	// pageBytes bounds the response body.
 	pageBytes = 16 << 20
 )
 
-// Get asks the node's page for operators for one of its paths: "/metrics",
-// "/readyz", "/status". Any status but 200 is an error.
+// Get fetches a path from the node's metrics port, such as "/metrics", "/readyz" or
+// "/status". Any status other than 200 is an error.
 func (n *Node) Get(ctx context.Context, path string) (body []byte, err error) {
 	defer func() {
 		if err != nil {
@@ -35,7 +35,7 @@ func (n *Node) Get(ctx context.Context, path string) (body []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	request.Close = true // so that no connection, and no goroutine, is left behind
+	request.Close = true // an idle connection would leave a goroutine behind
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err

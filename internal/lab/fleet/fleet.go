@@ -1,7 +1,7 @@
-// Package fleet runs a whole cluster on one machine: it makes homes on free
-// loopback ports, starts each node as a process of this very program, knows
-// when it is ready and what it costs, kills and restarts it, and leaves nothing
-// behind. The demonstration and the measurements are built on it.
+// Package fleet runs a whole cluster on one machine, for the demo and the benchmarks.
+// It creates homes with free loopback ports and starts each node as a child process of
+// the running executable. It can wait for, measure, kill and restart nodes, and it
+// cleans up after itself.
 package fleet
 
 import (
@@ -18,40 +18,40 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// grace is how long a process may take to end after it was asked to.
+// grace is how long a node may take to exit after SIGTERM before it is killed.
 const grace = 10 * time.Second
 
-// Options says what fleet to make.
+// Options configures New.
 type Options struct {
-	// Workers is the number of workers beside the one master.
+	// Workers is the number of workers. There is always one master.
 	Workers int
 	// Dir is an existing directory for the homes; empty for a new temporary one.
 	Dir string
-	// Keep leaves the homes in place at the end.
+	// Keep stops Close from deleting the homes.
 	Keep bool
 	// ClusterJSON is the content of etc/cluster.json in each home; empty for none.
 	ClusterJSON string
-	// Prepare may change a home before its node is started for the first time.
+	// Prepare, if not nil, is called for each new home before its node first starts.
 	Prepare func(n *Node) error
-	// Flags are further flags of the verb node, for all of them.
+	// Flags are extra flags for each "testudo node" command.
 	Flags []string
-	// Program is the executable; empty for this very program.
+	// Program is the executable for the nodes; empty for the running one.
 	Program string
 }
 
-// Fleet is a cluster of processes. New makes it, Close ends it.
+// Fleet is a cluster of local processes.
 type Fleet struct {
 	options   Options
 	dir       string
 	temporary bool
 	program   string
 	nodes     []*Node
-	life      context.Context // of all processes
+	life      context.Context // all processes stop when it ends
 	end       context.CancelFunc
 }
 
-// New makes the homes. The processes that are started later end at the latest
-// when ctx does; Close must be called in any case.
+// New creates the homes but starts no node. Nodes started later stop when ctx ends. The
+// caller must call Close.
 func New(ctx context.Context, o Options) (f *Fleet, err error) {
 	f = &Fleet{options: o, dir: o.Dir, program: o.Program}
 	f.life, f.end = context.WithCancel(ctx)
@@ -74,8 +74,8 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 	return f, f.makeHomes(ctx)
 }
 
-// socketRoom is how long the path of a temporary directory may be, so that the
-// sockets in the homes below still have an address.
+// maxTempDir is the longest temporary directory for which the socket paths in the homes
+// still fit a Unix socket address.
 const socketRoom = 40
 
 // TempDir returns os.TempDir, or /tmp if that path is too long for sockets below it.
@@ -111,7 +111,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 		}
 		report, err := home.Init(n.Home, spec, false)
 		if len(report.Created) > 0 {
-			f.nodes = append(f.nodes, n) // so that Close removes what is ours
+			f.nodes = append(f.nodes, n) // even after an error, so that Close removes the partial home
 		}
 		if err != nil {
 			return fmt.Errorf("make the home of %s: %w", n.Name, err)
@@ -139,16 +139,16 @@ func (f *Fleet) prepare(n *Node) error {
 	return nil
 }
 
-// Dir is the directory that holds the homes.
+// Dir returns the directory that holds the homes.
 func (f *Fleet) Dir() string { return f.dir }
 
-// Nodes is the master and then the workers, in the order of their numbers.
+// Nodes returns the master followed by the workers, in order.
 func (f *Fleet) Nodes() []*Node { return f.nodes }
 
-// Master is the master.
+// Master returns the master node.
 func (f *Fleet) Master() *Node { return f.nodes[0] }
 
-// Workers is all nodes but the master.
+// Workers returns all nodes except the master.
 func (f *Fleet) Workers() []*Node { return f.nodes[1:] }
 
 // Homes returns the home directories of nodes.
@@ -160,9 +160,9 @@ func Homes(nodes []*Node) []string {
 	return homes
 }
 
-// Start starts all nodes and waits until each is ready: a worker is when it has
-// been in step with the master once. ready, when set, is told of each node that
-// is, one at a time.
+// Start starts all nodes and waits until they are ready. A worker is ready after its
+// first complete sync with the master. ready, if not nil, is called for each node as it
+// becomes ready, never concurrently.
 func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 	for _, n := range f.nodes {
 		if err := n.Start(); err != nil {
@@ -185,8 +185,8 @@ func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 	return g.Wait()
 }
 
-// Close stops all processes, waits for them and removes the homes unless they
-// are to be kept.
+// Close stops all processes and waits for them. It then removes the homes, unless
+// Options.Keep is set.
 func (f *Fleet) Close() error {
 	f.end()
 	var errs []error

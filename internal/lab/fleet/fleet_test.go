@@ -20,8 +20,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// TestMain is also the node of these tests: called as "testudo" it serves the
-// page of a node and does what the file etc/behaviour of its home says.
+// TestMain acts as a fake node when this binary is started as "testudo". The fake
+// serves /readyz, and the file etc/behaviour in its home selects how it misbehaves.
 func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(actAsNode(os.Args[1:]))
@@ -65,7 +65,7 @@ func actAsNode(args []string) int {
 	return 0
 }
 
-// made gives a fleet whose nodes all behave in one way.
+// newTestFleet returns a fleet of fake nodes that all have the given behaviour.
 func made(t *testing.T, o Options, behaviour string) *Fleet {
 	t.Helper()
 	prepare := o.Prepare
@@ -127,7 +127,7 @@ func TestFleet_StartsAndLeavesNothing(t *testing.T) {
 	}
 }
 
-// Each node has a port of its own where agents enrol, on the loopback address.
+// Each node has its own enrolment port on the loopback address.
 func TestFleet_EnrolmentPorts(t *testing.T) {
 	f := made(t, Options{Workers: 2}, "")
 	seen := map[int]bool{f.Master().Port: true}
@@ -183,7 +183,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 			t.Errorf("keep %v: %v", keep, err)
 		}
 		if keep {
-			// Homes that are not ours are never removed.
+			// New must neither overwrite nor remove an existing home.
 			if _, err := New(t.Context(), Options{Dir: dir}); err == nil {
 				t.Error("a home was made over another")
 			}

@@ -15,18 +15,18 @@ import (
 )
 
 var (
-	// ErrRunning is returned when a node is started that runs already.
+	// ErrRunning is returned by Start if the node is already running.
 	ErrRunning = errors.New("runs already")
 	// ErrNotRunning is returned when a node has no process.
 	ErrNotRunning = errors.New("does not run")
-	// ErrEnded is returned when a process ended instead of becoming ready.
+	// ErrEnded is returned when a process exits before it becomes ready.
 	ErrEnded = errors.New("ended before it was ready")
 )
 
 const (
-	// askEvery is how often a node is asked whether it is ready.
+	// readyInterval is the polling interval for /readyz.
 	askEvery = 20 * time.Millisecond
-	// tailBytes is how much of its output is told of a process that ended.
+	// tailBytes bounds the process output that is quoted in an error.
 	tailBytes = 2 << 10
 )
 
@@ -35,7 +35,7 @@ type Node struct {
 	Name    string
 	Role    string // "master" or "worker"
 	Home    string
-	Port    int    // of the cluster, the same for all nodes
+	Port    int    // cluster port, the same for all nodes
 	Metrics string // host:port of /metrics, /readyz and /status
 
 	EnrolPort int // where agents enrol
@@ -44,14 +44,14 @@ type Node struct {
 	fleet *Fleet
 
 	mu   sync.Mutex
-	last *process // the present one or the one before; nil before the first
+	last *process // the most recent process, running or not; nil before the first Start
 }
 
 // process is one run of a node.
 type process struct {
 	cmd   *exec.Cmd
-	ended chan struct{} // closed when it has ended and was waited for
-	err   error         // how it ended; valid once ended is closed
+	ended chan struct{} // closed after cmd.Wait has returned
+	err   error         // result of cmd.Wait; valid once ended is closed
 }
 
 // Start starts the node's process and does not wait for it.
@@ -68,12 +68,12 @@ func (n *Node) Start() error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
-	defer output.Close() // the process has its own handle
+	defer output.Close() // the child has its own descriptor
 	p := &process{cmd: n.command(output), ended: make(chan struct{})}
 	if err := p.cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
-	go func() { // Close waits for it
+	go func() { // Fleet.Close waits for this goroutine
 		defer close(p.ended)
 		p.err = p.cmd.Wait()
 	}()
@@ -94,7 +94,8 @@ func (n *Node) command(output *os.File) *exec.Cmd {
 	return cmd
 }
 
-// environment is ours without what would mislead a node.
+// environment returns our environment without the variables that would point a node at
+// our home or at our service manager.
 func environment() []string {
 	var env []string
 	for _, pair := range os.Environ() {
@@ -123,7 +124,7 @@ func (p *process) over() bool {
 	}
 }
 
-// running gives the present process.
+// running returns the running process, or ErrNotRunning.
 func (n *Node) running() (*process, error) {
 	if p := n.current(); p != nil && !p.over() {
 		return p, nil
@@ -131,7 +132,7 @@ func (n *Node) running() (*process, error) {
 	return nil, fmt.Errorf("%s %w", n.Name, ErrNotRunning)
 }
 
-// PID is the process, 0 when none runs.
+// PID returns the process id, or 0 if the node isn't running.
 func (n *Node) PID() int {
 	p, err := n.running()
 	if err != nil {
@@ -140,8 +141,8 @@ func (n *Node) PID() int {
 	return p.cmd.Process.Pid
 }
 
-// Ended is closed when the process that runs now has ended; at once when none
-// runs.
+// Ended returns a channel that is closed when the current process exits. If the node
+// isn't running, the channel is already closed.
 func (n *Node) Ended() <-chan struct{} {
 	if p := n.current(); p != nil {
 		return p.ended
@@ -163,7 +164,7 @@ func (n *Node) Signal(signal os.Signal) error {
 	return nil
 }
 
-// Kill ends the process without asking it (kill -9) and waits for its end.
+// Kill sends SIGKILL and waits for the process to exit.
 func (n *Node) Kill() error {
 	p, err := n.running()
 	if err != nil {
@@ -176,9 +177,8 @@ func (n *Node) Kill() error {
 	return nil
 }
 
-// Stop asks the process to end (SIGTERM) and waits for it. When ctx ends before
-// that, the process is killed and the error of ctx returned. A process that
-// ended with an exit code is an error, too.
+// Stop sends SIGTERM and waits for the process to exit. If ctx ends first, Stop kills
+// the process and returns the error of ctx. A non-zero exit code is also an error.
 func (n *Node) Stop(ctx context.Context) error {
 	p, err := n.running()
 	if err != nil {
@@ -198,8 +198,8 @@ func (n *Node) Stop(ctx context.Context) error {
 	return nil
 }
 
-// WaitReady waits until the node says that it is ready. A process that ended
-// before that is ErrEnded, with the end of what it wrote.
+// WaitReady waits until the node's /readyz succeeds. If the process exits first, it
+// returns ErrEnded together with the end of the process's output.
 func (n *Node) WaitReady(ctx context.Context) error {
 	p := n.current()
 	if p == nil {
@@ -228,7 +228,8 @@ func result(p *process) error {
 	return errors.New("exit status 0")
 }
 
-// tail is the end of what the node's processes wrote, for an error.
+// tail returns the end of the node's output, formatted as the suffix of an error
+// message.
 func (n *Node) tail() string {
 	file, err := os.Open(n.outputPath())
 	if err != nil {

@@ -8,14 +8,14 @@ import (
 	"net"
 )
 
-// Ports are taken from below those that the system gives to outgoing
-// connections, so that none is lost between looking and listening.
+// This range lies below the ephemeral ports, so an outgoing connection can't take a
+// port between our check and the node's listen.
 const (
 	lowestPort  = 10000
 	highestPort = 32000
 )
 
-// FreePorts finds different TCP ports that are free on the loopback address.
+// FreePorts returns count distinct TCP ports that are free on the loopback address.
 func FreePorts(ctx context.Context, count int) (ports []int, err error) {
 	var held []net.Listener
 	defer func() {

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Usage is what a process has cost so far.
+// Usage is the CPU time and memory that a process has used so far.
 type Usage struct {
 	CPU     time.Duration // user and system, all threads
-	RSS     int64         // resident memory now, bytes; 0 once the process has ended
-	PeakRSS int64         // the most it ever was, bytes, or since ResetPeak
+	RSS     int64         // current resident memory in bytes; 0 once the process has exited
+	PeakRSS int64         // highest resident memory in bytes since the start or since ResetPeak
 }
 
-// Usage tells what the node's process costs, or what the last one had cost when
-// none runs.
+// Usage returns the resource usage of the node's current process, or of the last one if
+// the node isn't running.
 func (n *Node) Usage() (Usage, error) {
 	p := n.current()
 	if p == nil {
@@ -24,7 +24,7 @@ func (n *Node) Usage() (Usage, error) {
 		switch {
 		case err == nil && u.PeakRSS > 0:
 			return u, nil
-		case err == nil: // it has ended under our eyes and has no memory left
+		case err == nil: // the process has just exited, and /proc shows no memory
 			<-p.ended
 		case !p.over():
 			return Usage{}, fmt.Errorf("measure %s: %w", n.Name, err)
@@ -33,8 +33,8 @@ func (n *Node) Usage() (Usage, error) {
 	return usageAfter(p.cmd.ProcessState), nil
 }
 
-// ResetPeak lets Usage.PeakRSS begin anew from the memory in use now, for as long
-// as the process runs: after its end Usage tells the peak of its whole life.
+// ResetPeak sets Usage.PeakRSS to the current resident memory. After the process has
+// exited, Usage may again report the peak of its whole life.
 func (n *Node) ResetPeak() error {
 	p, err := n.running()
 	if err != nil {
@@ -46,7 +46,7 @@ func (n *Node) ResetPeak() error {
 	return nil
 }
 
-// UsageOf tells what any process costs that runs on this machine.
+// UsageOf returns the resource usage of any running process on this machine.
 func UsageOf(pid int) (Usage, error) {
 	u, err := usageOf(pid)
 	if err != nil {

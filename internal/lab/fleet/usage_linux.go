@@ -12,13 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// attributes keep a node's process from the signals of our terminal (Ctrl-C is
-// ours to pass on), and end it when we are killed.
+// attributes puts a node in its own process group, so that Ctrl-C reaches only us. It
+// also makes the kernel send the node SIGTERM if we die.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }
 
-// usageOf reads the figures of a process that runs.
+// usageOf returns the resource usage of a running process.
 func usageOf(pid int) (Usage, error) {
 	cpu, err := cpuOf(pid)
 	if err != nil {
@@ -43,11 +43,11 @@ func usageOf(pid int) (Usage, error) {
 	return u, lines.Err()
 }
 
-// cpuOf reads the CPU clock of another process, which is exact, unlike the
-// hundredths of a second in /proc/PID/stat. The number of that clock holds the
-// process's number (clock_getcpuclockid).
+// cpuOf reads the CPU clock of another process. Unlike /proc/PID/stat, which counts
+// hundredths of a second, this clock is exact. The clock id encodes the pid, as in
+// clock_getcpuclockid(3).
 func cpuOf(pid int) (time.Duration, error) {
-	const scheduled = 2 // the clock of time on a CPU, user and system
+	const scheduled = 2 // CPUCLOCK_SCHED: user and system time together
 	var spent unix.Timespec
 	if err := unix.ClockGettime(int32(^pid<<3|scheduled), &spent); err != nil {
 		return 0, fmt.Errorf("CPU clock of process %d: %w", pid, err)
@@ -55,7 +55,7 @@ func cpuOf(pid int) (time.Duration, error) {
 	return time.Duration(spent.Nano()), nil
 }
 
-// kilobytes reads "   1234 kB" as bytes.
+// kilobytes converts a value such as " 1234 kB" to bytes.
 func kilobytes(text string) int64 {
 	number, _ := strings.CutSuffix(strings.TrimSpace(text), " kB")
 	value, err := strconv.ParseInt(number, 10, 64)
@@ -65,7 +65,7 @@ func kilobytes(text string) int64 {
 	return value << 10
 }
 
-// resetPeak makes VmHWM what VmRSS is.
+// resetPeak sets the process's peak resident memory (VmHWM) to its current value.
 func resetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }

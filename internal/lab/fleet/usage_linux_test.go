@@ -38,14 +38,14 @@ func TestUsage_OfAProcessAndAfterIt(t *testing.T) {
 	}
 }
 
-// The clock of another process is the one that the process itself would read.
+// cpuOf has a finer resolution than the 10 ms ticks of /proc/PID/stat.
 func TestCPUOf_IsExact(t *testing.T) {
 	before, err := cpuOf(os.Getpid())
 	if err != nil {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	for time.Since(began) < 30*time.Millisecond { // burn
+	for time.Since(began) < 30*time.Millisecond { // use CPU time
 	}
 	after, err := cpuOf(os.Getpid())
 	if err != nil {

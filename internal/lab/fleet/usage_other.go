@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// attributes keep a node's process from the signals of our terminal.
+// attributes puts a node in its own process group, so that Ctrl-C reaches only us.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 func usageOf(int) (Usage, error) { return Usage{}, errors.ErrUnsupported }

@@ -9,7 +9,8 @@ import (
 	"os"
 )
 
-// maxLine is the size of a Tail's buffer, and so the longest line, with its end.
+// maxLine is the size of a Tail's buffer. A line, including its newline, must fit in
+// it.
 const maxLine = 1 << 20
 
 // Tail reads the lines that are appended to a file. It follows the path to a new file,
@@ -71,7 +72,7 @@ func (t *Tail) Next() ([]byte, error) {
 	}
 }
 
-// Drain passes each new complete line, with its end, to take.
+// Drain calls take for each new complete line, including its newline.
 func (t *Tail) Drain(take func(line []byte)) error {
 	for {
 		lines, err := t.Next()
@@ -97,7 +98,7 @@ func (t *Tail) isReplaced() bool {
 // Close closes the file.
 func (t *Tail) Close() {
 	if t.file != nil {
-		_ = t.file.Close() // it was only read
+		_ = t.file.Close() // a read-only file can't lose data
 		t.file = nil
 	}
 }
