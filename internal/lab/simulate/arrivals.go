@@ -13,32 +13,32 @@ import (
 )
 
 const (
-	// archivePath is where a node writes all events, if <logall_json> is on.
+	// archivePath is the file in a home that holds all events, if <logall_json> is on.
 	archivePath = "logs/archives/archives.json"
-	// AlertPath is where it writes those that raise an alert.
+	// AlertPath is the file in a home that holds the alerts as JSON lines.
 	AlertPath = "logs/alerts/alerts.json"
 )
 
-// arrivals reads the archives or alerts of nodes as they grow, and notes which events
-// of a fleet are in them.
+// arrivals follows the archive or alert files of nodes and records which of a fleet's
+// events appear in them.
 type arrivals struct {
-	mark  []byte // what stands before the numbers of an event
+	mark  []byte // the text that precedes an event's numbers; see hostPrefix
 	began time.Time
 	tails []*tail
 
 	mu     sync.Mutex
-	agents [][]uint64 // a bit for each event
+	agents [][]uint64 // per agent, a bit set of the event numbers seen
 	count  int64
-	twice  int64 // further occurrences of an event
+	twice  int64 // number of repeated events
 	took   timings
 	err    error
 }
 
-// tail is the growing file of one node.
+// tail follows the file of one node.
 type tail struct {
 	*poll.Tail
 	home  string
-	count int64 // events of the fleet
+	count int64 // number of the fleet's events in this file
 }
 
 func newArrivals(homes []string, path, mark string, agents int, began time.Time) (*arrivals, error) {
@@ -60,10 +60,11 @@ func (a *arrivals) close() {
 	}
 }
 
-// followEvery is how often the archives are looked at, and so how exact times are.
+// followEvery is the polling interval for the files, and so the resolution of
+// latencies.
 const followEvery = 2 * time.Millisecond
 
-// follow reads until ctx ends.
+// follow reads the files until ctx ends, and then closes them.
 func (a *arrivals) follow(ctx context.Context) {
 	defer a.close()
 	poll.Every(ctx, followEvery, func() {
@@ -75,8 +76,8 @@ func (a *arrivals) follow(ctx context.Context) {
 	})
 }
 
-// readNext notes the events in the next lines of a file, and reports whether there were
-// any lines.
+// readNext records the events in the next batch of lines of a file. It reports whether
+// there were any lines.
 func (a *arrivals) readNext(t *tail) bool {
 	text, err := t.Next()
 	now := time.Since(a.began)
@@ -91,9 +92,11 @@ func (a *arrivals) readNext(t *tail) bool {
 	return len(text) > 0
 }
 
-// line notes the event of one line, if it is one of the fleet. mu is held.
+// recordLine records the event in a line, if it belongs to the fleet. The caller holds
+// mu.
 func (a *arrivals) line(t *tail, line []byte, now time.Duration) {
-	// Earlier events may stand before this one, in "previous_output".
+	// Search only from "full_log" on, because "previous_output" may quote earlier
+	// events.
 	_, text, _ := bytes.Cut(line, []byte(`"full_log":"`))
 	_, rest, found := bytes.Cut(text, a.mark)
 	if !found {
@@ -129,23 +132,24 @@ func (a *arrivals) line(t *tail, line []byte, now time.Duration) {
 	a.took.add(now - time.Duration(numbers[2])*time.Microsecond)
 }
 
-// maxEvents bounds the number of an event that is believed.
+// maxEvents bounds the event numbers that are accepted, and so the size of the bit
+// sets.
 const maxEvents = 1 << 32
 
-// has tells whether an event has arrived. mu is held.
+// has reports whether an agent's event has arrived. The caller holds mu.
 func (a *arrivals) has(agent int, event uint64) bool {
 	bits := a.agents[agent]
 	return event/64 < uint64(len(bits)) && bits[event/64]>>(event%64)&1 == 1
 }
 
-// timings keep an even choice of durations.
+// timings keeps an evenly spaced sample of a series of durations, in bounded memory.
 type timings struct {
 	kept  []time.Duration
 	seen  int
-	every int // of which one is kept
+	every int // one of this many durations is kept
 }
 
-// timingsSize bounds timings.
+// timingsSize is the sample size at which timings drops every second duration.
 const timingsSize = 1 << 16
 
 func (s *timings) add(d time.Duration) {

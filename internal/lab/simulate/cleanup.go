@@ -11,16 +11,15 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Removed is what Cleanup took away.
+// Removed counts the agents and groups that Cleanup removed.
 type Removed struct {
 	Agents int      `json:"agents"`
 	Groups int      `json:"groups"`
-	Left   []string `json:"left,omitempty"` // groups whose directories hold files of somebody else
+	Left   []string `json:"left,omitempty"` // groups that were kept because their directories hold other files
 }
 
-// Cleanup removes all simulated agents and groups from the nodes and waits until
-// each of them knows. Only Nodes, Connections and Setup of the options count, and
-// what tells how it goes.
+// Cleanup removes all simulated agents and groups and waits until they are gone from
+// every node. It uses only the options Nodes, Connections, Setup, Step and Progress.
 func Cleanup(ctx context.Context, o Options) (removed Removed, err error) {
 	s, err := New(ctx, Options{
 		Nodes: o.Nodes, Connections: o.Connections, Setup: o.Setup, Step: o.Step, Progress: o.Progress,
@@ -40,8 +39,8 @@ func Cleanup(ctx context.Context, o Options) (removed Removed, err error) {
 	return removed, nil
 }
 
-// removeKeys takes the keys of our agents away, which it returns, where the
-// master's home is known.
+// removeKeys deletes the simulated agents from the master's client.keys and returns
+// their keys. It does nothing if the master's home is unknown.
 func (s *Simulation) removeKeys(ctx context.Context) (map[agent.ID]agent.Secret, error) {
 	ids := map[agent.ID]agent.Secret{}
 	if s.root == nil {
@@ -61,9 +60,10 @@ func (s *Simulation) removeKeys(ctx context.Context) (map[agent.ID]agent.Secret,
 	return ids, writeKeys(s.root, guard, keys)
 }
 
-// removeAgents takes the keys away first and waits until they are gone on all
-// nodes, so that no node makes the rows anew. Then it deletes these everywhere
-// itself: a node takes the loss of most of its agents for an accident and waits.
+// removeAgents removes the simulated agents and returns their number. It removes the
+// keys first and waits for the workers to follow, so that no node recreates the rows.
+// It then deletes the rows on each node explicitly, because a node that loses most of
+// its keys suspects an accident and keeps the rows.
 func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	ids, err := s.removeKeys(ctx)
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	return len(ids), nil
 }
 
-// eachWorkerHome waits until something is so in every worker's home.
+// awaitWorkerHomes waits until holds returns true for the home of every worker.
 func (s *Simulation) eachWorkerHome(ctx context.Context, holds func(root confine.Dir) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()
@@ -129,8 +129,9 @@ func (s *Simulation) deleteAgents(ctx context.Context, n *node) (map[agent.ID]ag
 	})
 }
 
-// removeGroups is removeAgents for groups. Their directories go a part at a time,
-// as a master takes the loss of most of its files for an accident.
+// removeGroups removes the simulated groups from etc/shared and from all databases. It
+// removes a third of the remaining directories at a time, because a master that loses
+// most of its files suspects an accident and stops synchronising them.
 func (s *Simulation) removeGroups(ctx context.Context, removed *Removed) error {
 	stays := map[string]bool{}
 	gone := map[string]bool{}
@@ -179,8 +180,8 @@ func (s *Simulation) removeGroup(name string, gone, stays map[string]bool) error
 	return err
 }
 
-// deleteGroups deletes the simulated groups in one node's database, but not those
-// whose directory had to stay.
+// deleteGroups deletes the simulated groups from one node's database, except those
+// listed in stays.
 func (s *Simulation) deleteGroups(ctx context.Context, n *node, gone, stays map[string]bool) error {
 	c, err := dial(ctx, n)
 	if err != nil {

@@ -1,20 +1,21 @@
-// Package simulate writes the state of agents that do not exist into the
-// databases of a cluster that does, the way the original's programs write it for
-// real ones, and measures how long the nodes take to agree on it.
+// Package simulate puts the load of many fake agents on a real cluster. It has three
+// independent simulations.
 //
-// The agents are made as the nodes would make them: their keys go into the
-// master's etc/client.keys, from where they travel to the workers, and their
-// rows into the master's database; groups are directories below the master's
-// etc/shared. Where a node is given by its socket alone, rows and groups are
-// inserted there directly. Agents and groups carry a mark ([Name], the beginning
-// of the key, a line in the group's agent.conf) and nothing without it is ever
-// changed or removed.
+// [Simulation] writes agent states into the nodes' databases, as Wazuh's daemons do for
+// real agents, and measures how long the nodes take to agree. Its agents are registered
+// like real ones: the keys go into the master's etc/client.keys, the rows into the
+// master's database, and the groups into directories below etc/shared. For a node given
+// only by its database socket, rows and groups are inserted directly. Simulated agents
+// and groups are marked by their [Name], a key prefix and a line in agent.conf.
+// Unmarked ones are never changed or removed.
 //
-// A run has four parts: [Simulation.Prepare], [Simulation.Run], which keeps the
-// agents alive at a rate and lets some of them move, leave, come back and change
-// groups, [Simulation.Settle], which waits until every node says the same of
-// every agent, and [Simulation.Report].
+// Call [Simulation.Prepare], [Simulation.Run], [Simulation.Settle] and
+// [Simulation.Report] in that order. Run sends keep-alives and makes some agents move,
+// disconnect, return and change groups. Settle waits until all nodes agree.
 //
-// [Enrolment] is another thing: agents that do not exist either, but ask real
-// ports for real keys, at a rate. Their mark is in their names.
+// [Enrolment] requests real keys from enrolment ports at a given rate. Its agents are
+// marked by their names.
+//
+// [Fleet] connects agents to the nodes' agent ports, sends numbered events and checks
+// that each arrives exactly once.
 package simulate

@@ -27,40 +27,39 @@ const (
 	maxEnrolRate  = 100_000
 )
 
-// EnrolOptions says how agents that do not exist ask for keys. They ask real
-// ports, of Testudo or of the original (docs/enrolment.md §2-4), and get real
-// keys.
+// EnrolOptions configures an Enrolment. The servers may be Testudo or Wazuh nodes
+// (docs/enrolment.md §2-4). The keys that they hand out are real.
 type EnrolOptions struct {
-	Servers  []string      // HOST or HOST:PORT; the agents take them in turn
-	Count    int           // agents, 1 to 1,000,000
-	Rate     float64       // agents a second that begin, whatever became of those before; 0 for the next as soon as one is done
-	Clients  int           // agents that ask at a time, at most; 0 for 256
-	Duration time.Duration // no agent begins after it; 0 for all of them
-	Tries    int           // an agent that got no key asks the next server, so often in all; 0 for once
-	Pause    time.Duration // before it does
-	Timeout  time.Duration // of each question; 0 for ten seconds
-	Groups   []string      // that each agent asks for
-	Password agent.Secret  // of the servers; empty for none
-	CA       string        // file with the authority of the servers' certificates; empty to take any
-	Mark     string        // hexadecimal digits in the agents' names; empty for eight random ones
+	Servers  []string      // HOST or HOST:PORT; used round-robin
+	Count    int           // number of agents, 1 to 1,000,000
+	Rate     float64       // agents started per second, regardless of earlier answers; 0 for as fast as possible
+	Clients  int           // maximum number of concurrent requests; 0 for 256
+	Duration time.Duration // no agent starts after this time; 0 for no limit
+	Tries    int           // attempts per agent, each at the next server; 0 for one
+	Pause    time.Duration // delay between an agent's attempts
+	Timeout  time.Duration // limit for each attempt; 0 for ten seconds
+	Groups   []string      // groups that each agent requests
+	Password agent.Secret  // enrolment password; empty for none
+	CA       string        // CA certificate file to verify the servers; empty to skip verification
+	Mark     string        // hexadecimal run id in the agents' names; empty for eight random digits
 
-	// Status is told each second how it goes; it may be nil.
+	// Status, if not nil, is called once a second with the progress.
 	Status func(EnrolStatus)
 
-	// ask takes the place of the client in tests.
+	// ask requests one key. Tests replace it.
 	ask func(ctx context.Context, server, name string) (agent.Key, error)
 }
 
-// enrolVersion is the version that these agents say they have.
+// enrolVersion is the Wazuh version that the simulated agents announce.
 const enrolVersion = "v4.7.5"
 
-// EnrolStatus is how a run goes.
+// EnrolStatus is the progress of a running Enrolment.
 type EnrolStatus struct {
 	Elapsed  time.Duration
 	Begun    int
 	Enrolled int
-	Failed   int // tries without a key
-	Open     int // agents that ask now
+	Failed   int // failed attempts
+	Open     int // agents currently waiting for a key
 	Latency  Latency
 }
 
@@ -91,7 +90,7 @@ func (o EnrolOptions) withDefaults() (EnrolOptions, error) {
 	return o, nil
 }
 
-// makeClients has ask speak to the servers.
+// makeClients sets o.ask to a function that contacts the real servers.
 func (o *EnrolOptions) makeClients() error {
 	clients := map[string]*enrolport.Client{}
 	for _, server := range o.Servers {
@@ -108,14 +107,14 @@ func (o *EnrolOptions) makeClients() error {
 	return nil
 }
 
-// enrolPrefix begins the names of agents that are enrolled here. What follows is
-// the mark of the run and the agent's number in it.
+// enrolPrefix starts the names of the agents of an Enrolment. The run's mark and the
+// agent's number follow: sim-enrol-1f-12.
 const enrolPrefix = "sim-enrol-"
 
 func enrolName(mark string, i int) string { return enrolPrefix + mark + "-" + strconv.Itoa(i) }
 
-// isEnrolName says whether an agent was enrolled here, in the run with a mark;
-// any run for "".
+// isEnrolName reports whether name belongs to an agent of the Enrolment with the given
+// mark. An empty mark matches any run.
 func isEnrolName(name, mark string) bool {
 	rest, ok := strings.CutPrefix(name, enrolPrefix)
 	found, number, parted := strings.Cut(rest, "-")
@@ -126,11 +125,11 @@ func isEnrolName(name, mark string) bool {
 	return err == nil
 }
 
-// errOtherName is returned for a key that is not the asking agent's.
+// errOtherName is returned when a server answers with a key for a different agent name.
 var errOtherName = errors.New("a key for another name")
 
-// Enrolment is one run of agents that ask for keys. Its methods are called one
-// after the other.
+// Enrolment is one run of simulated agents that request keys. It is not safe for
+// concurrent use.
 type Enrolment struct {
 	o     EnrolOptions
 	began time.Time
@@ -138,7 +137,8 @@ type Enrolment struct {
 	tally enrolTally
 }
 
-// NewEnrolment prepares a run.
+// NewEnrolment validates the options and prepares a run. Invalid options give
+// ErrOptions.
 func NewEnrolment(o EnrolOptions) (*Enrolment, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -149,8 +149,8 @@ func NewEnrolment(o EnrolOptions) (*Enrolment, error) {
 	return e, nil
 }
 
-// Run has the agents enrol and returns when the last has its key or has given up.
-// The end of ctx lets no other begin; those that ask get their answers.
+// Run enrols the agents and returns when each has a key or has given up. When ctx ends,
+// no more agents start, but requests in flight are completed.
 func (e *Enrolment) Run(ctx context.Context) {
 	e.began = time.Now()
 	beginning := ctx
@@ -171,8 +171,9 @@ func (e *Enrolment) Run(ctx context.Context) {
 	e.tally.ended(time.Since(e.began))
 }
 
-// client is one agent after the other, until no more may begin. When all clients
-// are busy an agent begins late, and its time counts from when it should have.
+// client enrols one agent after another, until all have started or beginning ends. If
+// all clients are busy, an agent starts late; its latency still counts from its
+// scheduled start.
 func (e *Enrolment) client(beginning, ctx context.Context) {
 	for beginning.Err() == nil {
 		i := int(e.next.Add(1)) - 1
@@ -195,7 +196,8 @@ func dueAt(began time.Time, i int, rate float64) time.Time {
 	return began.Add(time.Duration(float64(i) / rate * float64(time.Second)))
 }
 
-// enrol is one agent. What it has asked when ctx ends it still hears.
+// enrol requests a key for agent i, with retries. The end of ctx stops the retries but
+// not a request in flight.
 func (e *Enrolment) enrol(ctx context.Context, i int, intended time.Time) {
 	e.tally.begin(time.Since(intended))
 	name := enrolName(e.o.Mark, i)

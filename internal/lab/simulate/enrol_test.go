@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// port is a server that gives keys after some time.
+// fakeServer hands out keys, optionally after a delay, and tracks concurrent requests.
 type port struct {
 	takes  func(i int) time.Duration
 	refuse func(server, name string) error
@@ -91,8 +91,7 @@ func TestEnrolment_KeepsTheRate(t *testing.T) {
 	})
 }
 
-// While a server hangs the agents that should have begun meanwhile wait, too: that
-// is in their times.
+// While a server hangs, later agents can't start. Their latency includes that wait.
 func TestEnrolment_TimeCountsFromTheIntendedBeginning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &port{takes: func(i int) time.Duration {
@@ -139,7 +138,7 @@ func TestEnrolment_TriesTheNextServerAndCountsTexts(t *testing.T) {
 	})
 }
 
-// What is asked when a run ends is answered; no other agent begins.
+// When a run ends, requests in flight are completed and no further agent starts.
 func TestEnrolment_Ends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &port{takes: func(int) time.Duration { return 300 * time.Millisecond }}

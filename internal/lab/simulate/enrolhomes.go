@@ -9,9 +9,8 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// CheckHomes waits until the keys that were given are in the homes of nodes, or
-// the patience is at its end. What is missing then is in the report, and is no
-// error.
+// CheckHomes waits up to patience until the client.keys of every home contains all keys
+// of this run. Keys that are still missing appear in the report and are not an error.
 func (e *Enrolment) CheckHomes(ctx context.Context, homes []string, patience time.Duration) error {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, patience)
@@ -61,9 +60,8 @@ func compareHome(dir string, given map[agent.ID]agent.Key) (HomeReport, error) {
 	return r, err
 }
 
-// CleanupEnrolled removes the agents of earlier runs where agents are registered,
-// at the master, and tells how many there were; with a mark only those of that
-// run.
+// CleanupEnrolled removes the agents of earlier Enrolments from a master and returns
+// their number. If mark isn't empty, it removes only the agents of that run.
 func CleanupEnrolled(ctx context.Context, keys *nodekeys.Keys, mark string, progress func(done, total int)) (int, error) {
 	var ids []string
 	if _, err := nodekeys.Each(keys.Home(), func(k agent.Key) {

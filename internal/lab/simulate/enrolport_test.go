@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/certificate"
 )
 
-// register gives each agent a key, but for those of the names that are taken.
+// fakeRegistrar gives every agent a key, unless the agent's name ends in taken.
 type register struct {
 	mu    sync.Mutex
 	next  agent.ID
@@ -39,7 +39,7 @@ func (r *register) Register(_ context.Context, q enrolment.Request, _ string) (e
 	return registered(enrolment.Accepted(r.next.String(), q.Name, "any", agent.NewSecret("key-"+r.next.String()))), nil
 }
 
-// listen serves a port with a registrar and gives its address.
+// listen serves an enrolment port backed by r and returns its address.
 func (r *register) listen(t *testing.T, password string) string {
 	t.Helper()
 	root, err := os.OpenRoot(t.TempDir())

@@ -6,27 +6,27 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// EnrolReport is what became of agents that asked for keys. Times are in seconds,
-// latencies in milliseconds: from when an agent should have begun until it had
-// its key, however often it asked.
+// EnrolReport is the result of an Enrolment. Times are in seconds, latencies in
+// milliseconds. A latency runs from an agent's scheduled start until it has its key,
+// including retries.
 type EnrolReport struct {
-	Mark     string         `json:"mark"` // in the names of these agents
+	Mark     string         `json:"mark"` // run id in the agents' names
 	Asked    float64        `json:"asked_per_s"`
-	Achieved float64        `json:"achieved_per_s"` // keys
+	Achieved float64        `json:"achieved_per_s"` // keys received per second
 	Seconds  float64        `json:"run_s"`
-	Agents   int            `json:"agents"` // that began
+	Agents   int            `json:"agents"` // number of agents that started
 	Enrolled int            `json:"enrolled"`
 	GaveUp   int            `json:"gave_up"`
-	Late     float64        `json:"late_ms"` // that the latest agent began after its time, as all clients were busy
+	Late     float64        `json:"late_ms"` // longest delay of an agent's start because all clients were busy
 	Twice    int            `json:"ids_given_twice"`
 	Latency  Latency        `json:"latency_ms"`
 	Servers  []ServerReport `json:"servers"`
-	Failures map[string]int `json:"failures"` // tries without a key, by what the server or the network said
+	Failures map[string]int `json:"failures"` // failed attempts, by error text
 	Homes    []HomeReport   `json:"homes,omitempty"`
 	Problem  string         `json:"problem,omitempty"`
 }
 
-// ServerReport is one server's part.
+// ServerReport holds the results for one server.
 type ServerReport struct {
 	Server   string  `json:"server"`
 	Enrolled int     `json:"enrolled"`
@@ -34,16 +34,16 @@ type ServerReport struct {
 	Latency  Latency `json:"latency_ms"`
 }
 
-// HomeReport is whether the keys of a run are in a node's home.
+// HomeReport counts the keys of a run in one node's client.keys.
 type HomeReport struct {
 	Home    string  `json:"home"`
 	Have    int     `json:"have"`
 	Missing int     `json:"missing"`
-	Other   int     `json:"other"`   // entries with another name or key
-	Seconds float64 `json:"since_s"` // from the end of the run until the last was seen there
+	Other   int     `json:"other"`   // ids that have a different name or key there
+	Seconds float64 `json:"since_s"` // from the start of CheckHomes until its last check of this home
 }
 
-// Report tells what was found so far.
+// Report returns the results so far.
 func (e *Enrolment) Report() EnrolReport {
 	t := &e.tally
 	t.mu.Lock()
@@ -64,7 +64,7 @@ func (e *Enrolment) Report() EnrolReport {
 	return r
 }
 
-// twice counts the ids that more than one agent was given.
+// countDuplicateIDs returns the number of ids that were given to more than one agent.
 func twice(keys []agent.Key) int {
 	given := make(map[agent.ID]int, len(keys))
 	count := 0

@@ -16,21 +16,21 @@ import (
 )
 
 const (
-	// maxOutcomes bounds the texts that are told apart; the others are counted
-	// together.
+	// maxOutcomes bounds the distinct error texts that are counted. Further texts are
+	// counted under otherText.
 	maxOutcomes = 64
 	otherText   = "(other texts)"
-	// outcomeBytes bounds one text.
+	// outcomeBytes bounds the length of an error text.
 	outcomeBytes = 200
 )
 
-// enrolTally counts what became of the agents.
+// enrolTally collects the results of an Enrolment. It is safe for concurrent use.
 type enrolTally struct {
 	mu       sync.Mutex
 	begun    int
 	open     int
 	givenUp  int
-	late     time.Duration // the latest beginning
+	late     time.Duration // longest delay of an agent's start
 	failures int
 	took     []time.Duration
 	servers  []serverTally
@@ -98,7 +98,7 @@ func (t *enrolTally) status(elapsed time.Duration) EnrolStatus {
 	}
 }
 
-// Latency sums up how long something took, in milliseconds.
+// Latency summarises a set of durations, in milliseconds.
 type Latency struct {
 	Samples int     `json:"samples"`
 	P50     float64 `json:"p50"`
@@ -113,7 +113,8 @@ func latencyOf(took []time.Duration) Latency {
 	return Latency{Samples: len(took), P50: ms(at(0.5)), P90: ms(at(0.9)), P99: ms(at(0.99)), P999: ms(at(0.999)), Max: ms(at(1))}
 }
 
-// countOutcome counts a failure by its text, keeping at most maxOutcomes texts apart.
+// countOutcome counts a failure under its text, or under otherText once counts has
+// maxOutcomes entries.
 func countOutcome(counts map[string]int, text string) {
 	if _, known := counts[text]; !known && len(counts) >= maxOutcomes {
 		text = otherText
@@ -121,8 +122,8 @@ func countOutcome(counts map[string]int, text string) {
 	counts[text]++
 }
 
-// outcomeOf is the text under which a failure is counted: without what differs
-// from agent to agent.
+// outcomeOf returns the text under which a failure is counted. It removes details that
+// differ between agents, such as the name.
 func outcomeOf(err error, name string) string {
 	text := oneText(err)
 	text = strings.ReplaceAll(text, name, "NAME")
@@ -136,7 +137,7 @@ func oneText(err error) string {
 	if refused, ok := errors.AsType[*enrolport.RefusedError](err); ok {
 		return enrolment.ErrorPrefix + refused.Reason()
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil && !op.Timeout() { // with the ports of this one connection
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil && !op.Timeout() { // drop the port numbers, which differ per connection
 		return op.Op + ": " + op.Err.Error()
 	}
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {

@@ -16,33 +16,34 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// FleetOptions says how simulated agents connect to real nodes and send events.
+// FleetOptions configures a Fleet.
 type FleetOptions struct {
-	Keys    []agent.Key        // one for each agent
-	Servers []agentline.Server // the agents begin at them in turn
+	Keys    []agent.Key        // one per agent
+	Servers []agentline.Server // the agents' first connections are spread over them round-robin
 	Cipher  envelope.Cipher
 
-	Rate     float64       // events a second of all agents together
-	Ramp     float64       // agents a second that connect at first; 0 for all at once
-	Duration time.Duration // from the start; 0 until ctx of Run ends
+	Rate     float64       // events per second, for all agents together
+	Ramp     float64       // agents that connect per second at the start; 0 for all at once
+	Duration time.Duration // how long to send; 0 until the context of Run ends
 
-	Keepalive     time.Duration // between two keep-alives of an agent; 0 for 10 s
-	Retries       int           // failed attempts until an agent tries the next server; 0 for 5
-	RetryInterval time.Duration // between two attempts; 0 for 10 s
+	Keepalive     time.Duration // keep-alive interval of each agent; 0 for 10 s
+	Retries       int           // failed attempts before an agent tries the next server; 0 for 5
+	RetryInterval time.Duration // pause between two attempts; 0 for 10 s
 
-	// Homes are those of the nodes, if the events are to be looked for in their
-	// archives. With Alerts all events are logins, each of which raises an alert, and
-	// they are looked for among the alerts. Patience bounds the wait for the last one;
-	// 0 for 30 s.
+	// Homes lists the nodes whose archives are searched for the events; empty to skip
+	// that check. If Alerts is set, every event is a login that raises an alert, and
+	// the alert files are searched instead. Patience bounds the wait for the last
+	// event; 0 for 30 s.
 	Homes    []string
 	Alerts   bool
 	Patience time.Duration
 
-	// Risk is how long before the end of a connection events may be lost, since the node
-	// was killed. A node that is short of CPU time may be so far behind. 0 for 1 s.
+	// Risk is the period before a broken connection in which lost events are excused: a
+	// killed node loses the events that it had read but not yet written. A node that is
+	// short of CPU time needs a longer period. 0 for 1 s.
 	Risk time.Duration
 
-	// Status is told each second how it goes; it may be nil.
+	// Status, if not nil, is called once a second with the progress.
 	Status func(FleetStatus)
 }
 
@@ -70,18 +71,20 @@ func (o FleetOptions) withDefaults() (FleetOptions, error) {
 	return o, nil
 }
 
-// Fleet is a number of agents that connect to real nodes and send numbered events.
+// Fleet is a set of simulated agents that connect to real nodes and send numbered
+// events.
 type Fleet struct {
 	o       FleetOptions
-	mark    string // in the host names of the events
+	mark    string // random run id in the host name of each event
 	began   time.Time
 	members []*fleetMember
-	started atomic.Int64 // members that were told to connect
+	started atomic.Int64 // number of members that have been started
 	tally   fleetTally
-	arrived *arrivals // nil without homes
+	arrived *arrivals // nil if FleetOptions.Homes is empty
 }
 
-// NewFleet prepares a run. The error is ErrOptions, or says why archives can't be read.
+// NewFleet prepares a run. It returns ErrOptions for invalid options, and another error
+// if a node's archive or alert file can't be opened.
 func NewFleet(o FleetOptions) (*Fleet, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -91,7 +94,7 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 	f.tally.refusals = map[string]int{}
 	for i, key := range o.Keys {
 		m := &fleetMember{f: f, number: i}
-		// Each agent knows all servers and begins at another one.
+		// Each agent knows all servers, but the list is rotated to spread the load.
 		at := i % len(o.Servers)
 		m.Agent, err = agentline.New(agentline.Config{
 			Key: key, Servers: append(o.Servers[at:len(o.Servers):len(o.Servers)], o.Servers[:at]...), Cipher: o.Cipher,
@@ -112,12 +115,12 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 	return f, err
 }
 
-// portsEach is how many connections are made from one address: a system has about
-// 28,000 ports for them.
+// portsEach is the number of connections per source address. Linux has about 28,000
+// ephemeral ports per address.
 const portsEach = 20_000
 
-// dialer lets agent i connect from one of several addresses of this machine, if all
-// servers are on it; nil if it doesn't matter.
+// dialer returns the dialer for agent i, or nil for the default. If all servers use TCP
+// on IPv4 loopback, it gives each further portsEach agents another source address.
 func dialer(i int, servers []agentline.Server) *net.Dialer {
 	for _, s := range servers {
 		host, _, _ := net.SplitHostPort(s.Address)
@@ -131,9 +134,9 @@ func dialer(i int, servers []agentline.Server) *net.Dialer {
 	return &net.Dialer{Timeout: 10 * time.Second, LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(i/portsEach))}}
 }
 
-// Run connects the agents and has them send events, for the duration or until ctx
-// ends. Then the agents send what they still have and leave, and the last events are
-// looked for.
+// Run connects the agents and sends events until the duration is over or ctx ends. The
+// agents then flush their buffers and disconnect, and Run waits for the last events to
+// appear in the nodes' files.
 func (f *Fleet) Run(ctx context.Context) {
 	f.began = time.Now()
 	sending := ctx
@@ -161,12 +164,12 @@ func (f *Fleet) Run(ctx context.Context) {
 	if f.arrived != nil {
 		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.o.Patience)
 		defer cancel()
-		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // Report counts the rest
+		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // Report counts any that stay missing
 	}
 }
 
-// connect starts the agents, so many a second until starting ends. They stay until
-// online ends.
+// connect starts the agents at the ramp rate, until starting ends. Each agent runs
+// until online ends.
 func (f *Fleet) connect(starting, online context.Context, agents *sync.WaitGroup) {
 	for i, m := range f.members {
 		if f.o.Ramp > 0 && poll.Sleep(starting, time.Until(dueAt(f.began, i, f.o.Ramp))) != nil {
@@ -177,7 +180,8 @@ func (f *Fleet) connect(starting, online context.Context, agents *sync.WaitGroup
 	}
 }
 
-// send gives events to the agents in turn, until ctx ends.
+// send generates events at the configured rate and distributes them round-robin, until
+// ctx ends.
 func (f *Fleet) send(ctx context.Context) {
 	mix := "sshd:28,sudo:11,noise:20"
 	if f.o.Alerts {
@@ -190,7 +194,7 @@ func (f *Fleet) send(ctx context.Context) {
 	made, at := 0.0, 0
 	poll.Every(ctx, paceEvery, func() {
 		due := time.Since(f.began).Seconds() * f.o.Rate
-		made = max(made, due-f.o.Rate*maxBurst.Seconds()) // what is later than that is left out
+		made = max(made, due-f.o.Rate*maxBurst.Seconds()) // skip events that are more than maxBurst overdue
 		for started := int(f.started.Load()); made < due && started > 0; made++ {
 			f.members[at%started].send(events)
 			at++
@@ -198,5 +202,5 @@ func (f *Fleet) send(ctx context.Context) {
 	})
 }
 
-// countEvery is how often all events are compared at the end.
+// countEvery is the interval between checks for missing events at the end of a run.
 const countEvery = 50 * time.Millisecond

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// fleetKeys are keys of n agents.
+// fleetKeys returns the keys of n agents.
 func fleetKeys(n int) []agent.Key {
 	keys := make([]agent.Key, 0, n)
 	for id := agent.ID(1); int(id) <= n; id++ {
@@ -28,8 +28,8 @@ func fleetKeys(n int) []agent.Key {
 	return keys
 }
 
-// station is the listener of a node without analysis: it writes events into the
-// archives as they come.
+// fakeNode is a real listener without an analysis. It writes each event straight to
+// archives.json.
 type station struct {
 	home string
 	l    *listener.Listener
@@ -38,7 +38,7 @@ type station struct {
 	mu       sync.Mutex
 	archives *os.File
 	previous string
-	forget   func(event []byte) bool // events that are lost
+	forget   func(event []byte) bool // selects events to drop
 }
 
 func newStation(t *testing.T, keys []agent.Key) *station {
@@ -83,14 +83,14 @@ func (s *station) server() agentline.Server {
 	return agentline.Server{Address: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), s.l.Addr().Port()).String()}
 }
 
-// Control acknowledges start-ups and keep-alives.
+// Control acknowledges start-up messages and keep-alives.
 func (s *station) Control(from listener.Peer, text []byte) {
 	if bytes.HasPrefix(text, []byte("agent startup")) || bytes.Contains(text, []byte("\n")) {
-		_ = s.l.Reply(from, []byte("#!-agent ack ")) // to an agent that has gone
+		_ = s.l.Reply(from, []byte("#!-agent ack ")) // fails if the agent has disconnected
 	}
 }
 
-// Submit writes an event.
+// Submit appends an event to the archive.
 func (s *station) Submit(_ context.Context, event []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +102,8 @@ func (s *station) Submit(_ context.Context, event []byte) error {
 	return err
 }
 
-// A node that stops hands its agents over, and every event is in one archive.
+// When a node stops, its agents move to the other node, and every event is archived
+// exactly once.
 func TestFleet_FindsEveryEventOnce(t *testing.T) {
 	keys := fleetKeys(8)
 	first, second := newStation(t, keys), newStation(t, keys)
@@ -132,7 +133,7 @@ func TestFleet_FindsEveryEventOnce(t *testing.T) {
 	}
 }
 
-// What a node loses or keeps twice is told.
+// The report counts events that a node drops or stores twice.
 func TestFleet_TellsLosses(t *testing.T) {
 	keys := fleetKeys(1)
 	s := newStation(t, keys)
@@ -144,7 +145,7 @@ func TestFleet_TellsLosses(t *testing.T) {
 		}
 		count++
 		if count == 7 {
-			_, _ = s.archives.WriteString(`{"full_log":"` + string(event) + "\n") // comes again below
+			_, _ = s.archives.WriteString(`{"full_log":"` + string(event) + "\n") // Submit then writes it a second time
 		}
 		return count == 5
 	}

@@ -8,15 +8,15 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Keys returns the keys that the agents were given.
+// Keys returns the keys that the agents received.
 func (e *Enrolment) Keys() []agent.Key {
 	e.tally.mu.Lock()
 	defer e.tally.mu.Unlock()
 	return slices.Clone(e.tally.keys)
 }
 
-// EnrolledKeys returns the keys of count agents that earlier runs of an Enrolment left
-// in the home of a node. Keys of other agents are never used.
+// EnrolledKeys returns count keys from a home's client.keys that earlier Enrolments
+// created. It never returns the key of a real agent, and fails if there are too few.
 func EnrolledKeys(home string, count int) ([]agent.Key, error) {
 	var keys []agent.Key
 	found := 0

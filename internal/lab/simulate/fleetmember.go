@@ -9,36 +9,37 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// hostPrefix begins the host name in the events of a fleet. The mark of the run, the
-// agent, the number of the event and the time follow: sim-5a1f03c2-1-42-8z.
+// hostPrefix starts the host name in a fleet's events. It is followed by the run's mark
+// and three base-36 numbers: agent, event and creation time in microseconds. For
+// example: sim-5a1f03c2-1-42-8z.
 const hostPrefix = "sim-"
 
-// fleetMember is one agent of a fleet.
+// fleetMember is one agent of a Fleet. It is also that agent's agentline.Watcher.
 type fleetMember struct {
 	*agentline.Agent
 	f      *Fleet
 	number int
 
-	// The goroutine that makes events has these.
-	made uint64 // events in the agent's buffer or sent
+	// Only the goroutine that generates events uses these fields.
+	made uint64 // events queued or sent so far
 	room []byte
 
 	mu     sync.Mutex
-	sent   uint64      // events that the agent considers sent: the first of those made
-	recent []sentUntil // of the current connection
-	risky  []span      // events sent just before a connection broke
+	sent   uint64      // events 1 to sent have been written to a connection
+	recent []sentUntil // send history of the current connection
+	risky  []span      // events sent shortly before a connection broke
 }
 
-// sentUntil is how many events were sent at a time.
+// sentUntil records the total number of events sent by a point in time.
 type sentUntil struct {
 	at    time.Time
 	total uint64
 }
 
-// span is the events first to last, counted from 1.
+// span is an inclusive range of event numbers. Events are numbered from 1.
 type span struct{ first, last uint64 }
 
-// send makes the next event.
+// send generates the next event and queues it, unless the agent's buffer is full.
 func (m *fleetMember) send(events *eventmix.Source) {
 	host := append([]byte(hostPrefix), m.f.mark...)
 	for _, n := range []uint64{uint64(m.number), m.made + 1, uint64(time.Since(m.f.began) / time.Microsecond)} {
@@ -53,7 +54,7 @@ func (m *fleetMember) send(events *eventmix.Source) {
 	}
 }
 
-// Connected notes that all events before this connection have another one behind them.
+// Connected counts the connection and starts a new send history.
 func (m *fleetMember) Connected(agentline.Server, time.Duration) {
 	m.f.tally.connections.Add(1)
 	m.f.tally.connected.Add(1)
@@ -62,15 +63,15 @@ func (m *fleetMember) Connected(agentline.Server, time.Duration) {
 	m.recent = append(m.recent[:0], sentUntil{total: m.sent})
 }
 
-// Refused counts a failed attempt.
+// Refused counts a failed connection attempt.
 func (m *fleetMember) Refused(_ agentline.Server, err error) {
 	m.f.tally.refused(outcomeOf(err, m.f.o.Keys[m.number].Name))
 }
 
-// Acknowledged notes how long a node took to answer a keep-alive.
+// Acknowledged records the latency of a keep-alive.
 func (m *fleetMember) Acknowledged(took time.Duration) { m.f.tally.acknowledged(took) }
 
-// Sent notes how many events were sent when.
+// Sent counts events that were written to the connection and records the time.
 func (m *fleetMember) Sent(events int) {
 	m.f.tally.sent.Add(int64(events))
 	now := time.Now()
@@ -83,7 +84,7 @@ func (m *fleetMember) Sent(events int) {
 	}
 }
 
-// safe returns the index of the latest entry of recent that is older than
+// lastSafe returns the index of the newest entry in recent that is older than
 // FleetOptions.Risk.
 func (m *fleetMember) safe(now time.Time) int {
 	at := 0
@@ -93,7 +94,7 @@ func (m *fleetMember) safe(now time.Time) int {
 	return at
 }
 
-// Disconnected notes which events may be lost with a broken connection.
+// Disconnected marks the recently sent events as possibly lost if the connection broke.
 func (m *fleetMember) Disconnected(err error) {
 	m.f.tally.connected.Add(-1)
 	if err == nil {

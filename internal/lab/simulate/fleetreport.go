@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// fleetTally counts what happens to a fleet.
+// fleetTally holds the counters of a Fleet. It is safe for concurrent use.
 type fleetTally struct {
 	connected, connections, cuts, sent, full atomic.Int64
 
@@ -38,7 +38,7 @@ func (t *fleetTally) ended(elapsed time.Duration) {
 	t.elapsed = elapsed
 }
 
-// FleetStatus is how a fleet fares.
+// FleetStatus is the progress of a running Fleet.
 type FleetStatus struct {
 	Elapsed   time.Duration
 	Agents    int
@@ -46,10 +46,10 @@ type FleetStatus struct {
 	Sent      int64
 	Waiting   int   // events in the agents' buffers
 	Cuts      int64 // connections that broke
-	Failed    int   // attempts to connect
-	Checked   bool  // the files of the nodes are read
+	Failed    int   // failed connection attempts
+	Checked   bool  // whether the nodes' files are searched for the events
 	Arrived   int64
-	Latency   Latency // from the making of an event until it is in a file
+	Latency   Latency // from creating an event until it is in a node's file
 }
 
 func (f *Fleet) status() FleetStatus {
@@ -71,7 +71,7 @@ func (f *Fleet) status() FleetStatus {
 // Connections returns how many connections the agents have made.
 func (f *Fleet) Connections() int64 { return f.tally.connections.Load() }
 
-// Arrived returns how many events were found in the files of the nodes.
+// Arrived returns how many events were found in the nodes' files.
 func (f *Fleet) Arrived() int64 {
 	if f.arrived == nil {
 		return 0
@@ -81,10 +81,11 @@ func (f *Fleet) Arrived() int64 {
 	return f.arrived.count
 }
 
-// Open returns how many events are considered sent and haven't arrived.
+// InFlight returns how many events have been sent but not yet found in the nodes'
+// files.
 func (f *Fleet) Open() int64 { return f.tally.sent.Load() - f.Arrived() }
 
-// waiting counts the events that wait in the agents' buffers.
+// waiting returns the number of events in the agents' buffers.
 func (f *Fleet) waiting() (sum int) {
 	for _, m := range f.members {
 		sum += m.Waiting()
@@ -92,10 +93,10 @@ func (f *Fleet) waiting() (sum int) {
 	return sum
 }
 
-// missing are events that were sent and are in no file.
+// missing counts the events that were sent but are in no node's file.
 type missing struct {
-	lost     int64 // without excuse
-	excused  int64 // sent in the last second (FleetOptions.Risk) before a connection broke
+	lost     int64 // missing without an explanation
+	excused  int64 // sent within FleetOptions.Risk before a connection broke
 	examples []string
 }
 
@@ -122,7 +123,8 @@ func (f *Fleet) missing() (sum missing) {
 	return sum
 }
 
-// atRisk tells whether an event was sent just before a connection broke. mu is held.
+// atRisk reports whether an event was sent shortly before a connection broke. The
+// caller holds mu.
 func (m *fleetMember) atRisk(event uint64) bool {
 	for _, s := range m.risky {
 		if s.first <= event && event <= s.last {
@@ -132,40 +134,40 @@ func (m *fleetMember) atRisk(event uint64) bool {
 	return false
 }
 
-// FleetReport is what became of a fleet. Times are in seconds, latencies in
+// FleetReport is the result of a Fleet. Times are in seconds, latencies in
 // milliseconds.
 type FleetReport struct {
-	Mark        string         `json:"mark"` // in the events: sim-MARK-AGENT-EVENT-TIME
+	Mark        string         `json:"mark"` // run id in the events' host names: sim-MARK-AGENT-EVENT-TIME
 	Agents      int            `json:"agents"`
 	Seconds     float64        `json:"run_s"`
-	Asked       float64        `json:"asked_per_s"`    // events
-	Achieved    float64        `json:"achieved_per_s"` // events that the agents consider sent
+	Asked       float64        `json:"asked_per_s"`    // requested events per second
+	Achieved    float64        `json:"achieved_per_s"` // events per second that the agents sent
 	Sent        int64          `json:"sent"`
-	Unsent      int            `json:"unsent"` // that were in the agents' buffers at the end
-	Full        int64          `json:"full"`   // that found an agent's buffer full
+	Unsent      int            `json:"unsent"` // events still in the agents' buffers at the end
+	Full        int64          `json:"full"`   // events dropped because an agent's buffer was full
 	Connections int64          `json:"connections"`
 	Cuts        int64          `json:"cuts"` // connections that broke
 	Failures    map[string]int `json:"failures"`
-	Acks        Latency        `json:"ack_ms"` // of keep-alives
+	Acks        Latency        `json:"ack_ms"` // latency of keep-alives
 
-	Checked  bool            `json:"checked"` // the files of the nodes were read; else the rest says nothing
+	Checked  bool            `json:"checked"` // whether the nodes' files were searched; if not, Arrived to Examples are empty
 	Arrived  int64           `json:"arrived"`
-	Lost     int64           `json:"lost"`    // considered sent, in no file
-	Excused  int64           `json:"excused"` // the same, but sent in the last second before a connection broke
-	Twice    int64           `json:"twice"`   // further occurrences of an event
+	Lost     int64           `json:"lost"`    // events that were sent but are in no file
+	Excused  int64           `json:"excused"` // missing events sent within FleetOptions.Risk before a connection broke
+	Twice    int64           `json:"twice"`   // repeated events
 	Latency  Latency         `json:"latency_ms"`
 	Archives []ArchiveReport `json:"archives,omitempty"`
 	Examples []string        `json:"examples,omitempty"`
 	Problem  string          `json:"problem,omitempty"`
 }
 
-// ArchiveReport is one node's part.
+// ArchiveReport counts the events found on one node.
 type ArchiveReport struct {
 	Home   string `json:"home"`
 	Events int64  `json:"events"`
 }
 
-// Report tells what was found so far.
+// Report returns the results so far.
 func (f *Fleet) Report() FleetReport {
 	f.tally.mu.Lock()
 	r := FleetReport{

@@ -13,17 +13,17 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// What a simulation does, one thing at a time, for those who want to show it.
-// Prepare comes first, and Run must not be under way.
+// This file lets the demo drive a Simulation one step at a time. Call Prepare first,
+// and don't use these methods while Run is running.
 
 var (
-	// ErrNoAgent is returned for an agent that is not simulated here.
+	// ErrNoAgent is returned for an id that isn't one of the simulated agents.
 	ErrNoAgent = errors.New("no such simulated agent")
-	// ErrNoNode is returned for a node to which no agent can report.
+	// ErrNoNode is returned for a node name that agents can't report to.
 	ErrNoNode = errors.New("no such node for agents")
 )
 
-// Agents are the simulated agents that report to a node.
+// Agents returns the ids of the simulated agents that report to a node.
 func (s *Simulation) Agents(node string) []agent.ID {
 	var ids []agent.ID
 	for i := range s.herd {
@@ -34,7 +34,7 @@ func (s *Simulation) Agents(node string) []agent.ID {
 	return ids
 }
 
-// Connect has every agent begin to report to its node.
+// Connect writes the first report of every agent to its node.
 func (s *Simulation) Connect(ctx context.Context) error {
 	return s.all(ctx, "Agents that report to ", func(ctx context.Context, c *client, m *member) error {
 		m.state = active
@@ -42,7 +42,7 @@ func (s *Simulation) Connect(ctx context.Context) error {
 	})
 }
 
-// Beat is one keep-alive of every agent that reports.
+// Beat writes one keep-alive for every active agent.
 func (s *Simulation) Beat(ctx context.Context) error {
 	return s.all(ctx, "Keep-alives at ", func(ctx context.Context, c *client, m *member) error {
 		if m.state != active {
@@ -52,7 +52,8 @@ func (s *Simulation) Beat(ctx context.Context) error {
 	})
 }
 
-// all does something with every agent, at its node.
+// forEachAgent calls do for every agent, in parallel, with a connection to the agent's
+// node.
 func (s *Simulation) all(ctx context.Context, what string, do func(context.Context, *client, *member) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for at, n := range s.reporting {
@@ -71,10 +72,10 @@ func (s *Simulation) all(ctx context.Context, what string, do func(context.Conte
 	return g.Wait()
 }
 
-// Move has an agent report to another node and tells how long it takes until the
-// master knows. It first lets the second end in which the agent was last heard: of
-// two nodes that name the same one the master believes the one that it hears last
-// (docs/agentdb.md §19).
+// Move makes an agent report to another node and returns how long the master takes to
+// notice. It first waits for the next full second. Keep-alive times are whole seconds,
+// and if two nodes report the same time, the master believes whichever report arrives
+// last (docs/agentdb.md §19).
 func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took time.Duration, err error) {
 	m := s.find(id)
 	if m == nil {
@@ -101,8 +102,9 @@ func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took tim
 	return time.Since(began), err
 }
 
-// Regroup gives an agent another simulated group on the master and tells of each
-// other node how long it takes until it knows, one at a time.
+// Regroup assigns an agent to another simulated group on the master and waits until all
+// workers have the change. It then calls arrived for each worker, with the time that
+// the change took to reach it.
 func (s *Simulation) Regroup(ctx context.Context, id agent.ID, group int, arrived func(node string, took time.Duration)) error {
 	m := s.find(id)
 	if m == nil {
@@ -143,7 +145,7 @@ func (s *Simulation) Regroup(ctx context.Context, id agent.ID, group int, arrive
 	return err
 }
 
-// awaitRow waits until a node's row of an agent is as wanted.
+// awaitRow waits until wanted accepts the agent's row in a node's database.
 func awaitRow(ctx context.Context, n *node, id agent.ID, wanted func(seen) bool) error {
 	c, err := dial(ctx, n)
 	if err != nil {

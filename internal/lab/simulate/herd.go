@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// state is what a simulated agent is meant to be.
+// state is the intended connection state of a simulated agent.
 type state uint8
 
 const (
@@ -18,20 +18,20 @@ const (
 	away
 )
 
-// member is one simulated agent. While it is busy it belongs to the writer that
-// has its operation, else to the pacer.
+// member is one simulated agent. While busy is set, only the writer that handles its
+// operation may access it; otherwise only the pacer may.
 type member struct {
 	id     agent.ID
 	busy   atomic.Bool
 	state  state
 	node   int16  // index of the node it reports to
 	group  int16  // index of its simulated group, -1 for none
-	seq    uint32 // of the last full write that was answered; it is in config_sum
-	wrote  int64  // Unix seconds before the last write that was answered
-	backAt int64  // nanoseconds since the run began, when away
+	seq    uint32 // sequence number of the last acknowledged data write; see marker
+	wrote  int64  // Unix time at which the last acknowledged write began
+	backAt int64  // while disconnected: when it returns, in nanoseconds since the run began
 }
 
-// groups are the names of a member's groups by priority.
+// groups returns the names of the member's groups in order of priority.
 func (m *member) groups() []string {
 	if m.group < 0 {
 		return []string{agent.DefaultGroup}
@@ -39,7 +39,7 @@ func (m *member) groups() []string {
 	return []string{agent.DefaultGroup, Group(int(m.group))}
 }
 
-// status is what the databases are to say of the member.
+// status returns the connection status that the databases should show for the member.
 func (m *member) status() string {
 	switch m.state {
 	case active:
@@ -56,7 +56,8 @@ type system struct {
 	name, version, major, minor, codename, platform, build, uname, arch string
 }
 
-// systems are what agents of real sites run, the common ones more often.
+// systems returns typical operating systems of agents. Common ones appear more than
+// once.
 func systems() []system {
 	ubuntu := system{"Ubuntu", "22.04.4 LTS", "22", "04", "Jammy Jellyfish", "ubuntu", "", "Linux |%s |5.15.0-105-generic |#115-Ubuntu SMP Mon Apr 15 09:52:04 UTC 2024 |x86_64", "x86_64"}
 	windows := system{"Microsoft Windows Server 2019 Standard", "10.0.17763.5696", "10", "0", "", "windows", "17763.5696", "Microsoft Windows Server 2019 Standard", "x86_64"}
@@ -70,15 +71,16 @@ func systems() []system {
 	}
 }
 
-// versions are those of the agents.
+// versions returns the Wazuh versions that the agents report.
 func versions() []string {
 	return []string{"Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.4", "Wazuh v4.6.0", "Wazuh v4.5.4"}
 }
 
-// marker is the config_sum that tells which write of an agent this is.
+// marker returns a config_sum that encodes the agent and the sequence number of a
+// write. Reading it on another node shows which write has arrived there.
 func marker(id agent.ID, seq uint32) string { return fmt.Sprintf("51d%021d%08x", id, seq) }
 
-// seqOf reads a marker; ok is false for anything else.
+// seqOf extracts the sequence number from a marker. ok is false if sum is no marker.
 func seqOf(sum string) (seq uint32, ok bool) {
 	if len(sum) != 32 || !strings.HasPrefix(sum, "51d") {
 		return 0, false
@@ -87,7 +89,7 @@ func seqOf(sum string) (seq uint32, ok bool) {
 	return seq, err == nil
 }
 
-// data is the argument of update-agent-data (docs/agentdb.md §7.1).
+// agentData is the argument of update-agent-data (docs/agentdb.md §7.1).
 type data struct {
 	ID          agent.ID `json:"id"`
 	OSName      string   `json:"os_name"`
@@ -111,7 +113,8 @@ type data struct {
 	Labels      string   `json:"labels,omitempty"`
 }
 
-// dataCommand is the command that a keep-alive of the agent causes.
+// dataCommand returns the database command that a node issues for an agent's full
+// keep-alive.
 func dataCommand(m *member, node, sync string, seq uint32) (string, error) {
 	id := int(m.id)
 	all, releases := systems(), versions()
@@ -137,12 +140,13 @@ func keepaliveCommand(m *member, status agent.Status, sync string) string {
 	return fmt.Sprintf(`global update-keepalive {"id":%d,"connection_status":%q,"sync_status":%q}`, m.id, status, sync)
 }
 
-// leaveCommand is what a shutdown message of the agent causes.
+// leaveCommand returns the database command that a node issues when an agent shuts
+// down.
 func leaveCommand(m *member, sync string) string {
 	return fmt.Sprintf(`global update-connection-status {"id":%d,"connection_status":"disconnected","sync_status":%q,"status_code":3}`, m.id, sync)
 }
 
-// assignment is an element of set-agent-groups.
+// assignment is one element of the data in set-agent-groups.
 type assignment struct {
 	ID     agent.ID `json:"id"`
 	Groups []string `json:"groups"`

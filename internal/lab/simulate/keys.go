@@ -26,14 +26,13 @@ const (
 	authSocket = registrar.SocketPath
 )
 
-// ErrEnrolment is returned when another enrolment daemon than that of a Testudo
-// node runs on the master: it has client.keys in memory and would write it again
-// without our lines.
+// ErrEnrolment is returned when an enrolment daemon other than a Testudo node runs on
+// the master. Such a daemon keeps client.keys in memory and would overwrite our lines.
 var ErrEnrolment = errors.New("an enrolment daemon is running and owns client.keys; stop it for the time of the simulation")
 
-// lockKeys keeps others of ours from changing client.keys of a home: a node at
-// which agents enrol reads it anew afterwards. Beside another enrolment daemon it
-// refuses to work.
+// lockKeys takes the lock on a home's client.keys that all Testudo processes respect. A
+// running node rereads the file afterwards. If another enrolment daemon is running,
+// lockKeys returns ErrEnrolment.
 func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Guard, error) {
 	if err := root.MkdirAll("var/run", 0o770); err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
@@ -49,7 +48,7 @@ func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Gua
 	return nil, fmt.Errorf("%s: %w", home, ErrEnrolment)
 }
 
-// openKeys reads client.keys of a home; one that is not there is empty.
+// openKeys reads a home's client.keys. A missing file counts as empty.
 func openKeys(root confine.Dir) (*keyFile, error) {
 	data, err := root.ReadFile(keysPath)
 	if err == nil { // refuse a file that the nodes can't read
@@ -61,9 +60,10 @@ func openKeys(root confine.Dir) (*keyFile, error) {
 	return parseKeys(string(data)), nil
 }
 
-// writeKeys writes client.keys: the lines of others as they were, then ours.
-// Where nothing is left the file keeps the line of one agent of ours, as removed:
-// a master takes an empty client.keys for an accident and does not pass it on.
+// writeKeys replaces client.keys with the other lines, unchanged, followed by the
+// simulated agents. If that would leave the file empty, it writes one removed agent,
+// because a master treats an empty client.keys as an accident and doesn't distribute
+// it.
 func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 	if err := guard.Given(k.highest); err != nil {
 		return err
@@ -89,11 +89,11 @@ func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 	return nil
 }
 
-// maxID is the highest id that an agent may have: eight digits.
+// maxID is the highest valid agent id.
 const maxID agent.ID = 99_999_999
 
-// extend gives keys to as many new agents as are missing from count, above all
-// ids there are, and says whether that changed anything.
+// extend adds keys until there are count simulated agents, and reports whether it added
+// any. The new ids are higher than above and than every id in the file.
 func (k *keyFile) extend(count int, above agent.ID) (changed bool, err error) {
 	next := max(k.highest, above)
 	for len(k.ours) < count {
@@ -106,13 +106,14 @@ func (k *keyFile) extend(count int, above agent.ID) (changed bool, err error) {
 	return changed, nil
 }
 
-// agentConf is the configuration of a simulated group.
+// agentConf returns the agent.conf of a simulated group.
 func agentConf(group string) []byte {
 	return fmt.Appendf(nil, "%s\n<agent_config>\n  <labels>\n    <label key=\"simulated.group\">%s</label>\n  </labels>\n</agent_config>\n", groupMark, group)
 }
 
-// makeGroup makes the directory of a group, owned as etc/shared is. It appears
-// whole: a node that watches must be able to look into it at once.
+// makeGroup creates a group's directory, with the same owner as etc/shared. It builds
+// the directory elsewhere and renames it into place, so that a watching node never sees
+// it incomplete or unreadable.
 func makeGroup(root confine.Dir, group string) (err error) {
 	dir, fresh := filepath.Join(sharedPath, group), filepath.Join(filepath.Dir(sharedPath), "."+group)
 	if _, err := root.Lstat(dir); err == nil {
@@ -123,7 +124,7 @@ func makeGroup(root confine.Dir, group string) (err error) {
 			err = errors.Join(fmt.Errorf("make group %s: %w", group, err), root.RemoveAll(fresh))
 		}
 	}()
-	if err := root.RemoveAll(fresh); err != nil { // of a run that was cut off
+	if err := root.RemoveAll(fresh); err != nil { // left over from an interrupted run
 		return err
 	}
 	if err := root.Mkdir(fresh, 0o770); err != nil {
@@ -142,7 +143,7 @@ func makeGroup(root confine.Dir, group string) (err error) {
 	return root.Rename(fresh, dir)
 }
 
-// groupsOf are the directories in a home that are called like simulated groups.
+// groupsOf returns the sorted names in etc/shared that match groupName.
 func groupsOf(root confine.Dir) ([]string, error) {
 	dir, err := root.Open(sharedPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -161,21 +162,22 @@ func groupsOf(root confine.Dir) ([]string, error) {
 	return names, nil
 }
 
-// ownGroup says whether a group's directory has our mark.
+// ownGroup reports whether a group's agent.conf starts with groupMark.
 func ownGroup(root confine.Dir, group string) bool {
 	conf, err := root.ReadFile(filepath.Join(sharedPath, group, "agent.conf"))
 	return err == nil && bytes.HasPrefix(conf, []byte(groupMark))
 }
 
-// removeTries is how often a directory is emptied that fills again.
+// removeTries bounds the attempts to remove a directory in which a node keeps creating
+// files.
 const removeTries = 10
 
-// removeGroup removes the directory of a group with what we and the nodes made
-// in it. One that holds anything else stays without our agent.conf.
+// removeGroup deletes a group's agent.conf, its merged.mg and its directory. If the
+// directory holds other files, it stays and removed is false.
 func removeGroup(root confine.Dir, group string) (removed bool, err error) {
 	dir := filepath.Join(sharedPath, group)
 	removal.Announce(root, filepath.Join(dir, "agent.conf"))
-	for range removeTries { // a node may just be making merged.mg
+	for range removeTries { // a node may be recreating merged.mg right now
 		for _, name := range []string{"merged.mg", "agent.conf"} {
 			if err := root.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return false, fmt.Errorf("remove group %s: %w", group, err)

@@ -47,7 +47,7 @@ func TestOurs(t *testing.T) {
 	}
 }
 
-// emptyHome is a home with its etc alone.
+// emptyHome returns a directory that contains only an empty etc.
 func emptyHome(t *testing.T) *os.Root {
 	t.Helper()
 	root, err := os.OpenRoot(t.TempDir())
@@ -61,7 +61,8 @@ func emptyHome(t *testing.T) *os.Root {
 	return root
 }
 
-// guardOf is the lock of a home's keys, given back: nobody else wants it.
+// guardOf returns a guard for a home's keys. Its lock is already released, since the
+// tests have no competing writer.
 func guardOf(t *testing.T, root *os.Root) *keystore.Guard {
 	t.Helper()
 	if err := errors.Join(root.MkdirAll("queue/db", 0o750), root.MkdirAll("var/run", 0o750)); err != nil {
@@ -75,8 +76,7 @@ func guardOf(t *testing.T, root *os.Root) *keystore.Guard {
 	return guard
 }
 
-// Ids of agents that were purged are not given again: neither those of the master,
-// nor ours, to nobody.
+// Purged ids are never reused, whether the master or the simulator had assigned them.
 func TestKeys_PurgedIDsStayGiven(t *testing.T) {
 	root := emptyHome(t)
 	guard := guardOf(t, root)
@@ -105,7 +105,7 @@ func TestKeys_PurgedIDsStayGiven(t *testing.T) {
 	}
 }
 
-// What is not ours stays byte for byte, whatever it is; what is ours goes.
+// Adding and removing simulated agents preserves all other lines byte for byte.
 func TestKeys_OthersStay(t *testing.T) {
 	const others = "007 web-01 any 0f1e\r\n\n# a note\n003 !old-host any ab12\nbroken\n2000 db any cd34"
 	root := emptyHome(t)
@@ -145,7 +145,8 @@ func TestKeys_OthersStay(t *testing.T) {
 	}
 }
 
-// A file that would be empty keeps a removed agent, which later goes.
+// Instead of an empty file, writeKeys writes one removed agent, which the next read
+// drops.
 func TestKeys_NeverEmpty(t *testing.T) {
 	root := emptyHome(t)
 	k := parseKeys("100001 sim-100001 any " + newKey().Reveal() + "\n")
@@ -173,7 +174,7 @@ func TestKeys_NoIDsLeft(t *testing.T) {
 	}
 }
 
-// Reading never changes or loses what is not ours.
+// parseKeys preserves arbitrary text that contains no simulated agent.
 func TestKeys_Random(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(rapid.RuneFrom([]rune("01 a!#sim-\n\r"))).Draw(t, "keys")
@@ -211,7 +212,7 @@ func TestGroups_OnlyOurOwn(t *testing.T) {
 	if !ownGroup(root, Group(0)) || ownGroup(root, Group(1)) {
 		t.Error("a group that somebody else made was taken for ours")
 	}
-	// A file of somebody else keeps the directory.
+	// A directory that holds another file is not removed.
 	if err := root.WriteFile(filepath.Join(sharedPath, Group(0), "notes.txt"), nil, 0o640); err != nil {
 		t.Fatal(err)
 	}
@@ -226,8 +227,8 @@ func TestGroups_OnlyOurOwn(t *testing.T) {
 	}
 }
 
-// Beside a node at which agents enrol the simulator may write; beside another
-// daemon it may not.
+// The simulator may edit client.keys while a Testudo node serves enrolment, but not
+// while another daemon does.
 func TestLockKeys(t *testing.T) {
 	dir := shortdir.New(t)
 	for _, below := range []string{"etc", "queue/sockets", "queue/db"} {

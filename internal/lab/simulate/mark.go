@@ -12,33 +12,33 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// What tells simulated agents and groups from real ones.
+// These marks distinguish simulated agents and groups from real ones.
 const (
 	namePrefix = "sim-"
-	// keyMark begins the key of each simulated agent: "testudo-sim" in
-	// hexadecimal. The rest is random: the keys would be good ones.
+	// keyMark starts the key of each simulated agent. It is "testudo-sim" in
+	// hexadecimal. The rest is random, because nodes accept these keys like any other.
 	keyMark   = "7465737475646f2d73696d"
 	keyDigits = 64
-	// groupMark is a line in the agent.conf of each simulated group.
+	// groupMark is the first line in the agent.conf of each simulated group.
 	groupMark = "<!-- A group of testudo simulate. -->"
-	// ourRows is the condition in SQL that a row is of a simulated agent.
+	// ourRows is an SQL condition that matches the rows of simulated agents.
 	ourRows = "id > 0 AND name = '" + namePrefix + "' || id AND substr(internal_key, 1, 22) = '" + keyMark + "'"
-	// ourGroups is the same for groups, as far as a name can tell.
+	// ourGroups is an SQL condition that matches groups named like simulated ones.
 	ourGroups = `name GLOB 'sim-group-[0-9]*'`
 )
 
-// groupName is how simulated groups are called.
+// groupName matches the names of simulated groups.
 var groupName = regexp.MustCompile(`^sim-group-[0-9]{4}$`)
 
-// Name is the name of the simulated agent with an id.
+// Name returns the name of the simulated agent with the given id.
 func Name(id agent.ID) string { return namePrefix + strconv.Itoa(int(id)) }
 
-// Group is the name of the i-th simulated group.
+// Group returns the name of simulated group i.
 func Group(i int) string { return fmt.Sprintf("sim-group-%04d", i) }
 
 func newKey() agent.Secret { return agent.NewSecret(keyMark + randomHex(keyDigits-len(keyMark))) }
 
-// randomHex returns an even number of random hexadecimal digits.
+// randomHex returns random hexadecimal digits. digits must be even.
 func randomHex(digits int) string {
 	random := make([]byte, digits/2)
 	_, _ = rand.Read(random) // never fails
@@ -53,14 +53,14 @@ func isOurs(line agent.KeyLine) bool {
 		strings.HasSuffix(line.Clean, secret)
 }
 
-// keyFile is what matters of a client.keys.
+// keyFile is a client.keys, split into simulated agents and everything else.
 type keyFile struct {
 	ours    map[agent.ID]agent.Secret // keys of the simulated agents
-	highest agent.ID                  // of all ids, removed agents' included
-	others  []byte                    // the lines that are not ours, as they are
+	highest agent.ID                  // highest id in the file, including removed agents
+	others  []byte                    // all other lines, byte for byte
 }
 
-// Format shows nothing of the file: most of it is keys.
+// Format hides the content, which includes secret keys.
 func (keyFile) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
 func parseKeys(text string) *keyFile {

@@ -18,20 +18,21 @@ import (
 // node is one node of the cluster.
 type node struct {
 	name   string
-	home   string // empty when only its socket is known
+	home   string // empty if the node was given by its socket
 	socket string
 	master bool
 }
 
 var (
-	// ErrNoMaster is returned when homes of workers are given, but not their
-	// master's.
+	// ErrNoMaster is returned when the options list worker homes but not the master's
+	// home.
 	ErrNoMaster = errors.New("the master is not among the nodes")
-	// ErrTwice is returned when two of the nodes have one name.
+	// ErrDuplicateNode is returned when two of the nodes have the same name.
 	ErrTwice = errors.New("two nodes have the same name")
 )
 
-// resolve finds out what the nodes are. The master comes first.
+// resolve determines the name and role of each given home or socket. The master is
+// first in the result.
 func resolve(ctx context.Context, given []string) ([]node, error) {
 	nodes := make([]node, 0, len(given))
 	master, worker := -1, false
@@ -58,7 +59,7 @@ func resolve(ctx context.Context, given []string) ([]node, error) {
 	switch {
 	case master < 0 && worker:
 		return nil, ErrNoMaster
-	case master < 0: // sockets alone: the first is the master
+	case master < 0: // only sockets were given: treat the first as the master
 		master = 0
 		nodes[0].master = true
 	}
@@ -92,9 +93,8 @@ func resolveOne(ctx context.Context, text string) (node, error) {
 	}, nil
 }
 
-// resolveSocket asks the database itself for its node's name, which the node
-// keeps in the row of agent 0. The configuration of a home around it is the next
-// best.
+// resolveSocket reads a node's name from the row of agent 0 in its database. If that
+// has none, it falls back to the configuration of the home that contains the socket.
 func resolveSocket(ctx context.Context, path string) (node, error) {
 	conn, err := wdb.Connect(ctx, path)
 	if err != nil {
@@ -118,12 +118,12 @@ func resolveSocket(ctx context.Context, path string) (node, error) {
 	return n, nil
 }
 
-// client is a connection to a node's database that is made again when it is
-// lost, as when the node is started anew. It is for one goroutine.
+// client is a connection to a node's database that reconnects when it is lost, for
+// example because the node restarted. It is not safe for concurrent use.
 type client struct {
 	node  *node
 	conn  *wdb.Conn
-	again int // connections after the first
+	again int // number of reconnections
 }
 
 func dial(ctx context.Context, n *node) (*client, error) {
@@ -145,8 +145,9 @@ const (
 	longPause  = time.Second
 )
 
-// with lets work use the connection, and another one each time it is lost, until
-// ctx ends: what a simulation asks for may be asked for twice.
+// withRetry calls work with the connection. If the connection is lost, it reconnects
+// with backoff and calls work again, until ctx ends. All commands of a simulation are
+// safe to repeat.
 func (c *client) with(ctx context.Context, work func(*wdb.Conn) error) error {
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		err := c.reconnect(ctx)
@@ -178,12 +179,12 @@ func (c *client) reconnect(ctx context.Context) error {
 	return nil
 }
 
-// do sends a command.
+// do sends a command and discards the reply's payload.
 func (c *client) do(ctx context.Context, command string) error {
 	return c.with(ctx, func(conn *wdb.Conn) error { return conn.Do(ctx, command) })
 }
 
-// query asks for rows by SQL.
+// query runs an SQL statement and returns its rows.
 func query[R any](ctx context.Context, c *client, statement string) (rows []R, err error) {
 	err = c.with(ctx, func(conn *wdb.Conn) error {
 		rows, err = nodedb.Query[R](ctx, conn, statement)
@@ -192,7 +193,7 @@ func query[R any](ctx context.Context, c *client, statement string) (rows []R, e
 	return rows, err
 }
 
-// count is query for one number, called n.
+// count runs an SQL statement that selects one number as column n.
 func count(ctx context.Context, c *client, statement string) (n int, err error) {
 	err = c.with(ctx, func(conn *wdb.Conn) error {
 		n, err = nodedb.Count(ctx, conn, statement)

@@ -15,34 +15,34 @@ const (
 	maxConnections = 64
 )
 
-// Options says what to simulate.
+// Options configures a Simulation.
 type Options struct {
-	Nodes       []string      // homes of nodes, or sockets of databases; the master among them
-	Count       int           // agents, 1 to 1,000,000
-	Keepalive   time.Duration // between two keep-alives of one agent, at least 100 ms
-	Light       bool          // keep-alives that write time and state only, not all that is known of the agent
-	Churn       float64       // share of the agents, 0 to 1, to which something happens in a minute
-	Groups      int           // beside default, 0 to 1000
-	Duration    time.Duration // of the keep-alives; 0 until ctx of Run ends
-	Seed        uint64        // of the choice of agents and events
-	Connections int           // to each database, 1 to 64; 0 for 16
-	Patience    time.Duration // for the nodes to agree at the end, and for a write to be seen; 0 for a minute
-	Setup       time.Duration // for the workers to learn of all agents and groups; 0 for ten minutes
+	Nodes       []string      // homes or database sockets of the nodes, including the master
+	Count       int           // number of agents, 1 to 1,000,000
+	Keepalive   time.Duration // keep-alive interval of each agent, at least 100 ms
+	Light       bool          // keep-alives update only the time and status, not all agent data
+	Churn       float64       // fraction of agents, 0 to 1, that move, leave or change group per minute
+	Groups      int           // number of groups besides "default", 0 to 1000
+	Duration    time.Duration // how long to send keep-alives; 0 until the context of Run ends
+	Seed        uint64        // seed for the random choice of agents and events
+	Connections int           // connections per database, 1 to 64; 0 for 16
+	Patience    time.Duration // timeout for a sampled write to appear and for the final agreement; 0 for a minute
+	Setup       time.Duration // timeout for the workers to receive all agents and groups; 0 for ten minutes
 
-	// Step is told of each part of the work, Progress how far it is; both may be
-	// nil. Status is told each second of a run how it goes.
+	// Step is called at the start of each phase, Progress as a phase advances, and
+	// Status once a second during Run. Each may be nil.
 	Step     func(text string)
 	Progress func(what string, done, total int)
 	Status   func(Status)
 }
 
-// ErrOptions is returned when options make no sense.
+// ErrOptions is returned for invalid options.
 var ErrOptions = errors.New("cannot simulate that")
 
-// limit is one check of options.
+// limit is the result of validating one option.
 type limit struct {
 	broken bool
-	text   string // what is allowed
+	text   string // describes the allowed values
 }
 
 // checkLimits returns ErrOptions for the first broken limit.

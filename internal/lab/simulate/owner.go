@@ -7,7 +7,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ownerOf tells who owns a file, as far as we may give files to him; -1 else.
+// ownerOf returns the owner of a file, for use with Chown. It returns -1, -1 if the
+// file can't be examined or if we aren't root and so can't change owners.
 func ownerOf(root confine.Dir, name string) (uid, gid int) {
 	info, err := root.Stat(name)
 	if err != nil || os.Geteuid() != 0 {

@@ -8,42 +8,45 @@ import (
 )
 
 const (
-	// paceEvery is how often the pacer looks what is due.
+	// paceEvery is the interval at which due operations are issued.
 	paceEvery = 5 * time.Millisecond
-	// sampleEvery is how often a write is sampled at most.
+	// sampleEvery is the minimum time between two writes that are sampled for their
+	// lag.
 	sampleEvery = 25 * time.Millisecond
-	// maxBurst is how much that is late is made up for at once; the rest is
-	// missed, as an agent does not send two keep-alives for one it missed.
+	// maxBurst bounds how much overdue work is caught up at once. The rest is skipped,
+	// just as a real agent doesn't make up for a missed keep-alive.
 	maxBurst = time.Second
-	// tries is how often another agent is drawn when one cannot take part.
+	// maxDraws bounds the random draws to find an agent that is active and not busy.
 	tries = 8
 )
 
-// pacer decides what happens to which agent when. It alone owns the members
-// that are not busy.
+// pacer schedules the agents' keep-alives and random events. It has exclusive access to
+// the members that aren't busy.
 type pacer struct {
 	s      *Simulation
 	rng    *rand.Rand
-	queues []chan op // of the nodes that agents report to
+	queues []chan op // one per node that agents report to
 	master chan op
 
 	began      time.Time
-	keepalives float64 // due since the beginning
+	keepalives float64 // keep-alives that are due but not yet issued
 	events     float64
-	ring       int // the next member to keep alive
+	ring       int // index of the member whose keep-alive is next
 	nextSample time.Duration
 
-	missed   int64 // a keep-alive that was due, but no writer was free
+	missed   int64 // keep-alives skipped because the writers were behind
 	moved    int64
 	left     int64
 	returned int64
 	regroups int64
 }
 
-// run paces until the duration is over or ctx ends, and ends at once when broken
-// is closed. In the last interval nothing but keep-alives happens, so that every
-// agent is heard of once more after whatever happened to it: times in databases
-// are whole seconds, and two nodes' reports of one second cannot be told apart.
+// run issues operations until the duration is over. If ctx ends, it continues for one
+// more keep-alive interval; if broken is closed, it returns at once.
+//
+// The last interval has only keep-alives, so that every agent reports once more after
+// its last event. This matters because databases store whole seconds and can't order
+// two nodes' reports from the same second.
 func (p *pacer) run(ctx context.Context, broken <-chan struct{}) {
 	turn := time.NewTicker(paceEvery)
 	defer turn.Stop()
@@ -73,7 +76,7 @@ func (p *pacer) run(ctx context.Context, broken <-chan struct{}) {
 	}
 }
 
-// step does what has become due since the last one.
+// step issues the operations that have become due since the previous step.
 func (p *pacer) step(now, since time.Duration, events bool) {
 	count := float64(len(p.s.herd))
 	if events {
@@ -98,7 +101,8 @@ func (p *pacer) step(now, since time.Duration, events bool) {
 	}
 }
 
-// keepAlive is the turn of one agent.
+// keepAlive issues a member's keep-alive, or connects the member if it is new or due to
+// return.
 func (p *pacer) keepAlive(m *member, now time.Duration) {
 	if m.busy.Load() {
 		p.missed++
@@ -118,7 +122,8 @@ func (p *pacer) keepAlive(m *member, now time.Duration) {
 	}
 }
 
-// connect has an agent begin to report to a node.
+// connect makes an agent start reporting to a node. It returns false if the node's
+// queue is full.
 func (p *pacer) connect(m *member, node int16, now time.Duration) bool {
 	oldNode, oldState := m.node, m.state
 	m.node, m.state = node, active
@@ -130,7 +135,7 @@ func (p *pacer) connect(m *member, node int16, now time.Duration) bool {
 	return false
 }
 
-// event lets something happen to an agent drawn by lot.
+// event picks a random active agent and makes it move, change its group or disconnect.
 func (p *pacer) event(now time.Duration) {
 	for range tries {
 		m := &p.s.herd[p.rng.IntN(len(p.s.herd))]
@@ -163,8 +168,7 @@ func (p *pacer) event(now time.Duration) {
 	}
 }
 
-// send gives an operation to a node's writers, unless all are busy and more is
-// waiting already.
+// send queues an operation for a node's writers. It returns false if the queue is full.
 func (p *pacer) send(queue chan<- op, o op, now time.Duration) bool {
 	o.sampled = o.kind == changesGroup || now >= p.nextSample && o.kind != leaves
 	o.member.busy.Store(true)

@@ -14,16 +14,15 @@ import (
 )
 
 const (
-	// lookEvery is how often a database is asked for what is awaited there: what
-	// a lag can be wrong by.
+	// probeInterval is the polling interval of a probe, and so the resolution of lags.
 	lookEvery = 20 * time.Millisecond
-	// maxAwaited bounds the writes that are looked for at one time.
+	// maxAwaited bounds the writes that a probe waits for at the same time.
 	maxAwaited = 256
-	// maxLags bounds the lags that are kept.
+	// maxLags bounds the number of recorded lags.
 	maxLags = 1 << 20
 )
 
-// seen is an agent as a database has it.
+// agentRow is an agent's row in a node's database.
 type seen struct {
 	ID            agent.ID `json:"id"`
 	Node          string   `json:"node_name"`
@@ -35,16 +34,17 @@ type seen struct {
 
 const seenColumns = `id, node_name, connection_status, config_sum, last_keepalive, "group" AS groups`
 
-// probe looks in one database for writes made in another.
+// probe measures replication lag: it polls one node's database for writes that were
+// made on another node.
 type probe struct {
 	node     *node
 	patience time.Duration
-	wake     chan struct{} // holds a token when there is something new to look for
+	wake     chan struct{} // signalled when a write is added
 
 	mu      sync.Mutex
 	awaited map[agent.ID]sample
 	lags    []time.Duration
-	late    int // writes that were not seen in time
+	late    int // writes that didn't appear within patience
 }
 
 type sample struct {
@@ -56,8 +56,9 @@ func newProbe(n *node, patience time.Duration) *probe {
 	return &probe{node: n, patience: patience, wake: make(chan struct{}, 1), awaited: map[agent.ID]sample{}}
 }
 
-// add has a write looked for. A later write of an agent that is looked for
-// already takes the place of the former, with the former's time.
+// add starts waiting for a write, unless maxAwaited writes are pending. If an earlier
+// write of the same agent is still pending, the new one replaces it but keeps the
+// earlier start time.
 func (p *probe) add(id agent.ID, since time.Time, arrived func(seen) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,21 +71,21 @@ func (p *probe) add(id agent.ID, since time.Time, arrived func(seen) bool) {
 	wakeup.Notify(p.wake)
 }
 
-// open is how many writes are looked for.
+// pending returns the number of writes that the probe is waiting for.
 func (p *probe) open() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.awaited)
 }
 
-// lag gives what was measured, and what was not seen in time.
+// lag returns the measured lags and the number of writes that timed out.
 func (p *probe) lag() (lags []time.Duration, late int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.lags), p.late
 }
 
-// run looks until ctx ends.
+// run polls for pending writes until ctx ends.
 func (p *probe) run(ctx context.Context) error {
 	c, err := dial(ctx, p.node)
 	if err != nil {
@@ -112,7 +113,8 @@ func (p *probe) run(ctx context.Context) error {
 	}
 }
 
-// look asks once for everything that is looked for.
+// check queries all pending writes at once and records those that have arrived or timed
+// out.
 func (p *probe) look(ctx context.Context, c *client) error {
 	p.mu.Lock()
 	ids := make([]string, 0, len(p.awaited))

@@ -20,7 +20,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// awaitEvery is how often a node is asked whether it has what it is to get.
+// awaitEvery is the polling interval while waiting for agents or groups to reach a
+// node.
 const awaitEvery = 100 * time.Millisecond
 
 // newAgent is the argument of insert-agent (docs/agentdb.md §7.1).
@@ -32,8 +33,8 @@ type newAgent struct {
 	Key        string   `json:"internal_key"`
 }
 
-// register makes the agents exist on every node and returns their ids, in
-// order. Agents of an earlier run are used again.
+// register creates the agents, waits until every node has them and returns their sorted
+// ids. It reuses the agents of an earlier run.
 func (s *Simulation) register(ctx context.Context) ([]agent.ID, error) {
 	keys, err := s.registerKeys(ctx)
 	if err != nil {
@@ -57,8 +58,8 @@ func (s *Simulation) register(ctx context.Context) ([]agent.ID, error) {
 	return ids[:s.o.Count], nil
 }
 
-// registerKeys gives every agent its key, in the master's client.keys where the
-// master's home is known.
+// registerKeys returns a key for every agent, creating the missing ones. If the
+// master's home is known, it also writes them to client.keys.
 func (s *Simulation) registerKeys(ctx context.Context) (map[agent.ID]agent.Secret, error) {
 	highest := agent.ID(0)
 	keys := &keyFile{ours: map[agent.ID]agent.Secret{}}
@@ -84,7 +85,8 @@ func (s *Simulation) registerKeys(ctx context.Context) (map[agent.ID]agent.Secre
 	return s.homeKeys(ctx, highest)
 }
 
-// homeKeys is registerKeys in the master's home, with new ids above one.
+// homeKeys adds the missing keys to the master's client.keys and returns all simulated
+// keys. New ids are higher than above.
 func (s *Simulation) homeKeys(ctx context.Context, above agent.ID) (map[agent.ID]agent.Secret, error) {
 	guard, err := lockKeys(ctx, s.nodes[0].home, s.root)
 	if err != nil {
@@ -106,7 +108,7 @@ func (s *Simulation) homeKeys(ctx context.Context, above agent.ID) (map[agent.ID
 	return keys.ours, err
 }
 
-// ourAgents are the simulated agents in a database, with their keys.
+// ourAgents returns the ids and keys of the simulated agents in a node's database.
 func ourAgents(ctx context.Context, n *node) (map[agent.ID]agent.Secret, error) {
 	found := map[agent.ID]agent.Secret{}
 	type row struct {
@@ -120,7 +122,8 @@ func ourAgents(ctx context.Context, n *node) (map[agent.ID]agent.Secret, error) 
 	return found, err
 }
 
-// walk goes through the rows of all simulated agents of a database.
+// walk calls each for every simulated agent in a node's database. each returns the id
+// of its row.
 func walk[R any](ctx context.Context, n *node, columns string, each func(R) (id int64)) error {
 	c, err := dial(ctx, n)
 	if err != nil {
@@ -139,7 +142,7 @@ func walk[R any](ctx context.Context, n *node, columns string, each func(R) (id 
 	})
 }
 
-// insertAgents inserts the rows that a node's database lacks.
+// insertAgents inserts the agents that a node's database lacks.
 func (s *Simulation) insertAgents(ctx context.Context, n *node, ids []agent.ID, keys map[agent.ID]agent.Secret) error {
 	there, err := ourAgents(ctx, n)
 	if err != nil {
@@ -157,13 +160,14 @@ func (s *Simulation) insertAgents(ctx context.Context, n *node, ids []agent.ID, 
 		}
 		err = c.do(ctx, "global insert-agent "+string(text))
 		if refused, ok := errors.AsType[*wdb.RefusedError](err); ok && strings.Contains(refused.Text, "UNIQUE") {
-			return nil // the node read it from client.keys meanwhile
+			return nil // the node has already inserted it from client.keys
 		}
 		return err
 	})
 }
 
-// parallel does something count times over several connections to a node.
+// parallel calls do for 0 to count-1, spread over several connections to a node. It
+// reports progress under the label what.
 func (s *Simulation) parallel(ctx context.Context, n *node, what string, count int, do func(ctx context.Context, c *client, i int) error) error {
 	if count == 0 {
 		return nil
@@ -192,7 +196,8 @@ func (s *Simulation) parallel(ctx context.Context, n *node, what string, count i
 	return g.Wait()
 }
 
-// await waits until a node's database gives a number.
+// await polls a node until a counting statement returns want, for at most
+// Options.Setup.
 func (s *Simulation) await(ctx context.Context, n *node, what string, want int, statement string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()
@@ -214,7 +219,7 @@ func (s *Simulation) await(ctx context.Context, n *node, what string, want int, 
 	return nil
 }
 
-// makeGroups makes the groups and waits until every node has them.
+// makeGroups creates the groups and waits until every node has them.
 func (s *Simulation) makeGroups(ctx context.Context) error {
 	names := make([]string, s.o.Groups)
 	for i := range names {
@@ -261,12 +266,12 @@ func insertGroups(ctx context.Context, n *node, names []string) error {
 		err = c.do(ctx, "global insert-agent-group "+name)
 		if _, ok := errors.AsType[*wdb.RefusedError](err); err != nil && !ok {
 			return err
-		} // refused: the node found the directory meanwhile; whether it did is awaited
+		} // A refusal means that the node has inserted the group itself; makeGroups verifies that.
 	}
 	return nil
 }
 
-// openRoot opens the master's home, when it is known.
+// openRoot opens the master's home. It returns nil if the home is unknown.
 func openRoot(n node) (confine.Dir, error) {
 	if n.home == "" {
 		return nil, nil

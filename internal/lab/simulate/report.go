@@ -6,63 +6,62 @@ import (
 	"testudo/internal/lab/stats"
 )
 
-// Report is what a simulation found. Times are in seconds, lags in
-// milliseconds.
+// Report is the result of a Simulation. Times are in seconds, lags in milliseconds.
 type Report struct {
-	Converged bool     `json:"converged"` // all nodes agree, nothing came late, nothing was refused
+	Converged bool     `json:"converged"` // all nodes agree, and no write timed out or was refused
 	Problem   string   `json:"problem,omitempty"`
-	Nodes     []string `json:"nodes"` // the master first
+	Nodes     []string `json:"nodes"` // node names, the master first
 	Agents    int      `json:"agents"`
 	Groups    int      `json:"groups"`
 
 	RegisterSeconds float64 `json:"register_s"` // until every node had all agents and groups
-	GroupsSeconds   float64 `json:"assign_s"`   // the assignment of all groups on the master
+	GroupsSeconds   float64 `json:"assign_s"`   // time to assign all groups on the master
 	RunSeconds      float64 `json:"run_s"`
-	SettleSeconds   float64 `json:"settle_s"` // from the end of the writing until all agreed
+	SettleSeconds   float64 `json:"settle_s"` // from the last write until all nodes agreed
 
-	Asked      float64 `json:"asked_per_s"`    // keep-alives
-	Achieved   float64 `json:"achieved_per_s"` // keep-alives answered ok
-	Missed     int64   `json:"missed"`         // keep-alives for which a database was not fast enough
+	Asked      float64 `json:"asked_per_s"`    // requested keep-alives per second
+	Achieved   float64 `json:"achieved_per_s"` // acknowledged keep-alives per second
+	Missed     int64   `json:"missed"`         // keep-alives skipped because a database was too slow
 	Connected  int64   `json:"connected"`
 	Moved      int64   `json:"moved"`
 	Left       int64   `json:"left"`
 	Returned   int64   `json:"returned"`
 	Regrouped  int64   `json:"regrouped"`
-	Reconnects int64   `json:"reconnects"` // connections to databases that were lost and made again
+	Reconnects int64   `json:"reconnects"` // database connections that were lost and restored
 
-	Refused  int64          `json:"refused"` // writes answered err
+	Refused  int64          `json:"refused"` // writes that a database answered with "err"
 	Refusals map[string]int `json:"refusals,omitempty"`
 
-	StateLag Lag `json:"state_lag_ms"` // a write on a worker, until the master shows it
-	GroupLag Lag `json:"group_lag_ms"` // a group given on the master, until a worker shows it
+	StateLag Lag `json:"state_lag_ms"` // from a write on a worker until the master shows it
+	GroupLag Lag `json:"group_lag_ms"` // from a group assignment on the master until a worker shows it
 
 	Compared bool     `json:"compared"`
-	Wrong    int      `json:"wrong"` // rows that differ from what was written, at the end
+	Wrong    int      `json:"wrong"` // rows that still differed from the written state at the end
 	Examples []string `json:"examples,omitempty"`
 }
 
-// Lag sums up how long sampled writes took.
+// Lag summarises how long sampled writes took to reach another node.
 type Lag struct {
 	Samples int     `json:"samples"`
-	Late    int     `json:"late"` // not seen in time
+	Late    int     `json:"late"` // writes that didn't appear within Options.Patience
 	P50     float64 `json:"p50"`
 	P90     float64 `json:"p90"`
 	P99     float64 `json:"p99"`
 	Max     float64 `json:"max"`
 }
 
-// Status is how a run goes.
+// Status is the progress of a running Simulation.
 type Status struct {
 	Elapsed  time.Duration
-	Asked    float64 // keep-alives a second
-	Achieved float64 // keep-alives a second, since the beginning
+	Asked    float64 // requested keep-alives per second
+	Achieved float64 // acknowledged keep-alives per second since the start
 	Missed   int64
 	Moved    int64
 	Left     int64
 	Returned int64
-	Groups   int64 // groups changed
+	Groups   int64 // number of group changes
 	Refused  int64
-	Awaited  int // sampled writes that are looked for
+	Awaited  int // sampled writes that haven't appeared yet
 	StateLag Lag
 	GroupLag Lag
 }
@@ -86,7 +85,7 @@ func lagOf(probes ...*probe) Lag {
 	return l
 }
 
-// asked is the rate of keep-alives that was asked for.
+// targetRate returns the requested number of keep-alives per second.
 func (s *Simulation) asked() float64 { return float64(len(s.herd)) / s.o.Keepalive.Seconds() }
 
 func (s *Simulation) achieved(elapsed time.Duration) float64 {
@@ -106,7 +105,7 @@ func (s *Simulation) status(p *pacer) Status {
 	return st
 }
 
-// finishRun takes down what a run did.
+// finishRun copies the results of Run into the report.
 func (s *Simulation) finishRun(p *pacer, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,7 +119,7 @@ func (s *Simulation) finishRun(p *pacer, took time.Duration) {
 	r.StateLag, r.GroupLag = lagOf(s.stateProbe), lagOf(s.groupProbes...)
 }
 
-// Report tells what was found so far.
+// Report returns the results so far.
 func (s *Simulation) Report() Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,17 +9,17 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// settlePause is the pause between two looks at all agents.
+// settlePause is the pause between two comparisons of all agents.
 const settlePause = 200 * time.Millisecond
 
-// maxExamples bounds the differences that are told of.
+// maxExamples bounds the example differences in a report.
 const maxExamples = 5
 
 func groupText(m *member) string { return strings.Join(m.groups(), ",") }
 
-// Settle waits until the master says of every agent what was last written of
-// it, and every node has every agent's groups, or until the patience is at its
-// end. What still differs then is in the report, and is no error.
+// Settle waits until the master has the last written state of every agent and all nodes
+// have every agent's groups. It gives up after Options.Patience. Remaining differences
+// appear in the report and are not an error.
 func (s *Simulation) Settle(ctx context.Context) error {
 	s.o.Step("Comparing what the nodes say of every agent")
 	began := time.Now()
@@ -43,7 +43,8 @@ func (s *Simulation) Settle(ctx context.Context) error {
 	}
 }
 
-// compare counts the agents of which a node says something else than it should.
+// compare counts the rows on all nodes that are missing or differ from the expected
+// state.
 func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string, err error) {
 	for i := range s.nodes {
 		n := &s.nodes[i]
@@ -71,8 +72,8 @@ func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string,
 	return wrong, examples, nil
 }
 
-// differs says what is wrong with a node's row of an agent; nothing is "". The
-// agent's state is judged on the master alone.
+// differs describes how a node's row differs from the expected state, or returns "". On
+// workers it checks only the groups.
 func (s *Simulation) differs(n *node, m *member, r seen) string {
 	if want := groupText(m); r.Groups != want {
 		return fmt.Sprintf("groups %s, not %s", r.Groups, want)

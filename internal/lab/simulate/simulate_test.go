@@ -22,13 +22,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// base is a served database without a node.
+// testDB is an agent database with its socket, but without a node.
 type base struct {
 	name, socket string
 	store        *agentdb.Store
 }
 
-// serve makes and serves a database for the time of a test.
+// serve creates a database and serves it until the test ends.
 func serve(t *testing.T, name string, master bool) base {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -65,7 +65,8 @@ func serve(t *testing.T, name string, master bool) base {
 	return b
 }
 
-// exchange does what the exchanges of a cluster do, until the end of the test.
+// exchange imitates a cluster until the test ends: it copies agent states to the master
+// and groups to the workers.
 func exchange(t *testing.T, master base, workers ...base) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
@@ -103,7 +104,7 @@ func exchange(t *testing.T, master base, workers ...base) {
 	})
 }
 
-// groupsIn takes the list out of [{"data":[…],"hash":…}].
+// groupsIn extracts the data member from [{"data":[…],"hash":…}].
 func groupsIn(chunk []byte) []byte {
 	var elements []struct{ Data json.RawMessage }
 	if err := json.Unmarshal(chunk, &elements); err != nil || len(elements) == 0 {
@@ -123,7 +124,7 @@ func options(bases ...base) simulate.Options {
 	return o
 }
 
-// simulated goes through a whole simulation.
+// runSimulation runs all phases of a simulation and returns its report.
 func simulated(t *testing.T, o simulate.Options) simulate.Report {
 	t.Helper()
 	s, err := simulate.New(t.Context(), o)
@@ -159,7 +160,7 @@ func TestSimulation_Converges(t *testing.T) {
 	if len(steps) != 5 {
 		t.Errorf("steps: %q", steps)
 	}
-	// Another run takes the same agents.
+	// A second run reuses the same agents.
 	if r := simulated(t, o); !r.Converged {
 		t.Errorf("again: %+v", r)
 	}
@@ -169,7 +170,7 @@ func TestSimulation_Converges(t *testing.T) {
 	}
 }
 
-// A cluster that hands nothing on is found out.
+// The simulation detects a cluster that doesn't synchronise.
 func TestSimulation_DoesNotConverge(t *testing.T) {
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	o := options(master, w1)
@@ -183,7 +184,7 @@ func TestSimulation_DoesNotConverge(t *testing.T) {
 	}
 }
 
-// Only what carries the mark is removed.
+// Cleanup removes only the agents and groups that are marked as simulated.
 func TestCleanup(t *testing.T) {
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)
@@ -224,7 +225,7 @@ func TestCleanup(t *testing.T) {
 	}
 }
 
-// The end of the context ends the writing, not the judgement.
+// Cancelling the context stops the writes, but the nodes can still be compared.
 func TestSimulation_Interrupted(t *testing.T) {
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)
@@ -272,7 +273,7 @@ func TestNew_Refused(t *testing.T) {
 	}
 }
 
-// One thing at a time: agents connect, one moves, one gets another group.
+// The single-step methods connect the agents, move one and change the group of another.
 func TestSimulation_ByHand(t *testing.T) {
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)

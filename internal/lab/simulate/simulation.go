@@ -17,20 +17,20 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// queueLength is how many operations wait for the writers of a node at most.
+// queueLength bounds the operations that wait for one node's writers.
 const queueLength = 256
 
-// Simulation is one simulation in one cluster. Its methods are called one after
-// the other, but for Report.
+// Simulation writes the states of simulated agents into the databases of one cluster.
+// Only Report may be called concurrently with other methods.
 type Simulation struct {
 	o         Options
 	nodes     []node      // the master first
-	root      confine.Dir // of the master's home; nil when only its socket is known
-	reporting []*node     // that agents report to
-	sync      string      // sync_status of their writes
+	root      confine.Dir // the master's home; nil if the master was given by its socket
+	reporting []*node     // the nodes that agents report to
+	sync      string      // sync_status to write for the agents
 	herd      []member
 
-	stateProbe  *probe // at the master; nil when agents report to the master itself
+	stateProbe  *probe // polls the master; nil if the agents report directly to the master
 	groupProbes []*probe
 	tally       tally
 
@@ -38,7 +38,7 @@ type Simulation struct {
 	report Report
 }
 
-// New finds out what the nodes are. Close must be called.
+// New validates the options and identifies the nodes. The caller must call Close.
 func New(ctx context.Context, o Options) (*Simulation, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -68,7 +68,7 @@ func New(ctx context.Context, o Options) (*Simulation, error) {
 	return s, nil
 }
 
-// Close lets go of the nodes.
+// Close closes the master's home directory.
 func (s *Simulation) Close() error {
 	if s.root == nil {
 		return nil
@@ -76,8 +76,8 @@ func (s *Simulation) Close() error {
 	return s.root.Close()
 }
 
-// Prepare makes agents and groups exist on all nodes and gives the agents their
-// groups. Agents of an earlier run are used again.
+// Prepare creates the agents and groups on all nodes and assigns the groups. It reuses
+// the agents of an earlier run.
 func (s *Simulation) Prepare(ctx context.Context) error {
 	began := time.Now()
 	s.o.Step(fmt.Sprintf("Registering %d agents with %s", s.o.Count, strings.Join(s.report.Nodes, ", ")))
@@ -113,12 +113,12 @@ func (s *Simulation) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// rng is a source of chance for one part of the simulation.
+// rng returns a seeded random generator. Each phase passes its own part number.
 func (s *Simulation) rng(part uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(s.o.Seed, part)) //nolint:gosec // repeatable, not secret
 }
 
-// startSeqs lets the numbers of writes go on where an earlier run ended.
+// startSeqs continues each agent's write sequence numbers from an earlier run.
 func (s *Simulation) startSeqs(ctx context.Context) error {
 	for i := range s.nodes {
 		err := walk(ctx, &s.nodes[i], "id, config_sum", func(r seen) int64 {
@@ -136,7 +136,7 @@ func (s *Simulation) startSeqs(ctx context.Context) error {
 	return nil
 }
 
-// find gives the member with an id, nil when there is none.
+// find returns the member with the given id, or nil.
 func (s *Simulation) find(id agent.ID) *member {
 	i := sort.Search(len(s.herd), func(i int) bool { return s.herd[i].id >= id })
 	if i == len(s.herd) || s.herd[i].id != id {
@@ -145,7 +145,7 @@ func (s *Simulation) find(id agent.ID) *member {
 	return &s.herd[i]
 }
 
-// assignBatch is how many agents get their groups by one command.
+// assignBatch is the number of agents per set-agent-groups command.
 const assignBatch = 500
 
 func (s *Simulation) assignAll(ctx context.Context) error {
@@ -164,11 +164,11 @@ func (s *Simulation) assignAll(ctx context.Context) error {
 	})
 }
 
-// Run keeps the agents alive, with all that happens to them, for the duration or
-// until ctx ends, which is no error: then it goes on for one more interval.
+// Run sends keep-alives and random events for the configured duration. If ctx ends
+// earlier, Run continues for one more keep-alive interval; that is not an error.
 func (s *Simulation) Run(ctx context.Context) error {
 	s.o.Step(fmt.Sprintf("Keeping %d agents alive, each every %s", len(s.herd), s.o.Keepalive))
-	// What is under way when ctx ends is finished, in bounded time.
+	// Writes in flight outlive ctx; the timer below bounds them.
 	whole, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cancel(nil)
 	g, working := errgroup.WithContext(whole)
@@ -179,7 +179,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 		p.queues = append(p.queues, queue)
 		s.startWriters(working, g, n, queue, s.o.Connections)
 	}
-	probing, endProbes := context.WithCancel(whole) // the writers' own ends with them
+	probing, endProbes := context.WithCancel(whole) // not from working, which ends with the writers
 	defer endProbes()
 	probes, probing := errgroup.WithContext(probing)
 	s.startProbes(probing, probes)
@@ -199,7 +199,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 	stopTimer.Stop()
 	s.o.Status(s.status(p))
 	if err == nil {
-		_ = poll.UntilTrue(probing, lookEvery, func() bool { return s.awaited() == 0 }) // probes.Wait has the error
+		_ = poll.UntilTrue(probing, lookEvery, func() bool { return s.awaited() == 0 }) // probes.Wait reports a failure
 	}
 	endProbes()
 	err = errors.Join(err, probes.Wait())

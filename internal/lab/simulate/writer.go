@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// kind is what happens to an agent.
+// opKind is the type of an operation on an agent.
 type kind uint8
 
 const (
@@ -22,24 +22,24 @@ const (
 	changesGroup
 )
 
-// op is one thing that happens, to be written to a database.
+// op is one change to an agent that a writer applies to a database.
 type op struct {
 	kind    kind
 	member  *member
 	sampled bool
 }
 
-// maxRefusals bounds how many different refusals are kept.
+// maxRefusals bounds the distinct refusal texts that are counted.
 const maxRefusals = 20
 
-// tally counts what writers did.
+// tally holds the writers' counters.
 type tally struct {
-	done    [4]atomic.Int64 // by kind
-	again   atomic.Int64    // connections made anew
+	done    [4]atomic.Int64 // completed operations by opKind
+	again   atomic.Int64    // database reconnections
 	refused atomic.Int64
 
 	mu       sync.Mutex
-	refusals map[string]int // text, how often
+	refusals map[string]int // count by error text
 }
 
 func (t *tally) refuse(err error) {
@@ -54,8 +54,8 @@ func (t *tally) refuse(err error) {
 	}
 }
 
-// write is one connection's work: it carries out operations until there are no
-// more, or ctx ends.
+// write applies operations over one connection until ops is closed. It counts refusals
+// and stops at any other error.
 func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 	c, err := dial(ctx, n)
 	if err != nil {
@@ -80,8 +80,8 @@ func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 	return nil
 }
 
-// carryOut writes what an operation means and has it looked for elsewhere when
-// it is sampled.
+// apply writes an operation to the database. If the operation is sampled, it also hands
+// it to the probes.
 func (s *Simulation) carryOut(ctx context.Context, c *client, o op, began time.Time) error {
 	m := o.member
 	var err error
@@ -136,7 +136,7 @@ func (s *Simulation) assign(ctx context.Context, c *client, m *member) error {
 	return c.do(ctx, command)
 }
 
-// look has a sampled write looked for where it must arrive.
+// watch makes the probes wait for a sampled write on the nodes that it must reach.
 func (s *Simulation) look(o op, began time.Time) {
 	m := o.member
 	if o.kind == changesGroup {
