@@ -1,5 +1,6 @@
-// Command testudo is the whole product: a node of a cluster and the tools
-// around it. What it does depends on the name it is called by; see package cli.
+// Command testudo runs a cluster node and the tools that manage it. Called as
+// wazuh-clusterd or cluster_control, it takes the flags of these programs; see package
+// cli.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Package buildinfo says which build of the program is running, from what the
-// Go tool wrote into the binary.
+// Package buildinfo reports the version of the running binary, from the build
+// information that the go command embeds.
 package buildinfo
 
 import (
@@ -14,16 +14,16 @@ const devel = "devel"
 // release is the version of a package; packaging/build sets it through the linker.
 var release string
 
-// Info is what is known of the build. What is not known is empty.
+// Info describes a build. Unknown fields are empty.
 type Info struct {
 	Version  string `json:"version"`            // "v1.2.0", or "devel"
-	Revision string `json:"revision,omitempty"` // of the version control, 12 characters
-	Time     string `json:"time,omitempty"`     // of the revision, RFC 3339
-	Modified bool   `json:"modified,omitempty"` // built from files that differ from the revision
+	Revision string `json:"revision,omitempty"` // first 12 characters of the commit hash
+	Time     string `json:"time,omitempty"`     // of the commit, in RFC 3339
+	Modified bool   `json:"modified,omitempty"` // the working tree had uncommitted changes
 	Go       string `json:"go"`                 // version of the Go tool
 }
 
-// Read gives what is known of the running binary.
+// Read returns the build information of the running binary.
 func Read() Info {
 	build, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -32,8 +32,7 @@ func Read() Info {
 	return from(build)
 }
 
-// Version is Read().String(): the version in one word, such as
-// "devel+3f9a51c02b11.modified".
+// Version returns Read().String(), such as "devel+3f9a51c02b11.modified".
 func Version() string { return Read().String() }
 
 func from(build *debug.BuildInfo) Info {
@@ -54,8 +53,8 @@ func from(build *debug.BuildInfo) Info {
 	return info
 }
 
-// String gives version, revision and whether files were modified, in one word.
-// A version that the Go tool made up from the revision is not given it again.
+// String returns the version, the revision and a "modified" mark as one word. It omits
+// the revision if a pseudo-version already contains it.
 func (i Info) String() string {
 	var b strings.Builder
 	b.WriteString(i.Version)

@@ -1,5 +1,5 @@
-// Package lifecycle runs the tasks of a node as one group: started in order,
-// stopped in reverse, and all stopped when one of them ends on its own.
+// Package lifecycle runs the tasks of a node as one group. It starts them in order,
+// stops them in reverse order, and stops all of them if one ends early.
 package lifecycle
 
 import (
@@ -19,7 +19,7 @@ var (
 	ErrUsed = errors.New("the group has been run already")
 )
 
-// slowStop is how long a task may take to stop before the log names it.
+// slowStop is how long a task may take to stop before a warning is logged.
 const slowStop = 5 * time.Second
 
 // Option changes how a task is treated.
@@ -46,8 +46,8 @@ type task struct {
 	err  error         // its result, valid once done is closed
 }
 
-// New makes an empty group. log is told of tasks that end early or stop
-// slowly; nil discards that.
+// New returns an empty group. It logs tasks that end early or stop slowly, unless log
+// is nil.
 func New(log *slog.Logger) *Group {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -55,17 +55,18 @@ func New(log *slog.Logger) *Group {
 	return &Group{log: log}
 }
 
-// Add puts a task at the end of the order. run must return soon after its
-// context has ended. Tasks added once Run has begun are never run.
+// Add appends a task. run must return soon after its context ends. A task added after
+// Run has begun never runs.
 func (g *Group) Add(name string, run func(ctx context.Context) error, options ...Option) {
 	g.tasks = append(g.tasks, &task{name: name, run: run, optional: slices.Contains(options, OptionalEnd)})
 }
 
-// Run starts all tasks in the order they were added, and returns when all have
-// ended. They are stopped, each only when the one after it has ended, when ctx
-// ends or when one of them returns early: with an error, or with nil unless it
-// is an OptionalEnd task. The result joins the tasks' errors, each with the
-// task's name; a context's end is no error once the task was asked to stop.
+// Run starts all tasks in the order they were added, and returns when all have ended.
+// It stops them when ctx ends or a task returns early, unless that task is OptionalEnd
+// and returns nil. Tasks stop one at a time, in reverse order.
+//
+// The result joins the tasks' errors, each with its task's name. context.Canceled from
+// a task that was asked to stop is not an error.
 func (g *Group) Run(ctx context.Context) error {
 	if g.used {
 		return ErrUsed
@@ -99,8 +100,8 @@ func (t *task) start(ctx context.Context, early chan<- *task) {
 	}()
 }
 
-// wait returns when the tasks must stop, with the one that is the cause of it,
-// if one is, and its error.
+// wait blocks until the group must stop. If a task caused that, it returns the task and
+// its error.
 func (g *Group) wait(ctx context.Context, early <-chan *task, running int) (cause *task, failure error) {
 	for running > 0 {
 		select {
@@ -123,8 +124,8 @@ func (g *Group) wait(ctx context.Context, early <-chan *task, running int) (caus
 	return nil, nil
 }
 
-// stopAll stops in reverse and joins the errors in that order, without that of
-// the cause, which is known.
+// stopAll stops the tasks in reverse order and joins their errors, except that of
+// cause.
 func (g *Group) stopAll(started []*task, cause *task) error {
 	var errs []error
 	for _, t := range slices.Backward(started) {
@@ -137,7 +138,7 @@ func (g *Group) stopAll(started []*task, cause *task) error {
 	return errors.Join(errs...)
 }
 
-// await waits for the task, however long it takes, and says so when that is long.
+// await waits for the task without a limit, and logs a warning every slowStop.
 func (g *Group) await(t *task) {
 	start := time.Now()
 	ticker := time.NewTicker(slowStop)
@@ -162,5 +163,5 @@ type TaskError struct {
 // Error implements error.
 func (e *TaskError) Error() string { return fmt.Sprintf("%s: %v", e.Name, e.Err) }
 
-// Unwrap gives the task's own error.
+// Unwrap returns the task's own error.
 func (e *TaskError) Unwrap() error { return e.Err }

@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// diary notes what happens, in order.
+// diary records events in order.
 type diary struct {
 	mu    sync.Mutex
 	notes []string
@@ -29,7 +29,8 @@ func (d *diary) note(s string) {
 	d.notes = append(d.notes, s)
 }
 
-// task runs until it is stopped, then takes its time.
+// task returns a task that runs until it is stopped, and then needs the given time to
+// return err.
 func (d *diary) task(name string, stopping time.Duration, err error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		<-ctx.Done()

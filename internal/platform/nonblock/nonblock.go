@@ -1,9 +1,9 @@
-// Package nonblock reads and writes non-blocking descriptors without telling Go's
-// scheduler.
+// Package nonblock reads and writes non-blocking descriptors with raw system calls,
+// which bypass Go's scheduler.
 //
 // An ordinary system call wakes the runtime's monitor thread if the process was idle,
-// in case the call blocks. A node that wakes for each small message spends a sixth
-// of its time on that.
+// in case the call blocks. A node that wakes for each small message spends a sixth of
+// its time on that.
 package nonblock
 
 import (

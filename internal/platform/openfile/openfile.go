@@ -1,10 +1,10 @@
-// Package openfile finds out whether an open file still has its name. Writes to a deleted
-// file succeed, and are lost.
+// Package openfile detects that an open file was deleted or replaced. Writes to such a
+// file succeed, but are lost.
 package openfile
 
 import "os"
 
-// HasName returns whether path leads to the open file.
+// HasName reports whether path still refers to the open file.
 func HasName(file *os.File, path string) bool {
 	open, err := file.Stat()
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package runners runs functions in goroutines that serve again: a new one would
-// have to grow its stack first, which is dear where functions are short and many.
+// Package runners runs functions in reused goroutines. A new goroutine must first grow
+// its stack, which is expensive when functions are short and many.
 package runners
 
 import (
@@ -8,22 +8,22 @@ import (
 	"sync/atomic"
 )
 
-// Runners run functions. How many run at a time is the caller's business.
+// Pool runs functions in reused goroutines. It does not limit how many run at once.
 type Runners struct {
 	life context.Context
-	next chan func() // for those that wait
+	next chan func() // hands a function to an idle goroutine
 	most int32
 	idle atomic.Int32
 	all  sync.WaitGroup
 }
 
-// New makes runners of which at most idle wait for another function when theirs
-// has ended, and none once life has ended.
+// New returns a Pool that keeps at most idle goroutines for reuse. They exit when life
+// ends.
 func New(life context.Context, idle int) *Runners {
 	return &Runners{life: life, next: make(chan func()), most: int32(idle)}
 }
 
-// Go has a goroutine run f, at once.
+// Go runs f in an idle goroutine, or in a new one. It never blocks.
 func (r *Runners) Go(f func()) {
 	select {
 	case r.next <- f:
@@ -32,7 +32,7 @@ func (r *Runners) Go(f func()) {
 	}
 }
 
-// work runs one function after the other.
+// work runs f, and then further functions until the pool has enough idle goroutines.
 func (r *Runners) work(f func()) {
 	for {
 		f()
@@ -49,6 +49,6 @@ func (r *Runners) work(f func()) {
 	}
 }
 
-// Wait waits until no function runs and nobody waits for one. It returns only
-// after the end of the life that New was given.
+// Wait waits for all goroutines to exit. Idle ones exit only when the context given to
+// New ends.
 func (r *Runners) Wait() { r.all.Wait() }

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 )
 
-// Any number of functions runs at once; afterwards few goroutines wait for more,
-// and none when the end has come.
+// The pool runs any number of functions at once, keeps a bounded number of idle
+// goroutines, and ends them with its context.
 func TestRunners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())

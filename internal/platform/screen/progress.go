@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	// drawEvery is how often the bar on a terminal is drawn at most.
+	// drawEvery is the shortest time between redraws of the bar on a terminal.
 	drawEvery = 100 * time.Millisecond
-	// tellEvery is how often a line is written where there is no terminal.
+	// printEvery is the time between progress lines without a terminal.
 	tellEvery = 3 * time.Second
 	// barWidth is the number of cells of the bar itself.
 	barWidth = 28
 )
 
-// Unit says what is counted.
+// Unit is the unit of a Progress.
 type Unit int
 
-// The units.
+// Units of a Progress: a plain count, or bytes.
 const (
 	Pieces Unit = iota
 	Bytes
 )
 
-// Progress shows how far one piece of long work is: a bar at the bottom of a
-// terminal, else a line each few seconds. Its methods may be called from any
-// goroutine. A nil Progress shows nothing.
+// Progress shows the progress of a long task: a bar at the bottom of a terminal, or
+// else a line every few seconds. It is safe for concurrent use. A nil Progress shows
+// nothing.
 type Progress struct {
 	screen *Screen
 	what   string
@@ -37,11 +37,11 @@ type Progress struct {
 
 	mu   sync.Mutex
 	done int64
-	next time.Time // of the next showing
+	next time.Time // earliest time of the next update
 }
 
-// Progress begins to show work of a known total, 0 for unknown. The bar takes
-// the place of what Live draws; Done ends it.
+// Progress starts a progress display. total is 0 if unknown. The bar replaces the
+// region drawn by Live, until Done is called.
 func (s *Screen) Progress(what string, total int64, unit Unit) *Progress {
 	now := time.Now()
 	p := &Progress{screen: s, what: what, unit: unit, total: total, begun: now, next: now}
@@ -51,10 +51,10 @@ func (s *Screen) Progress(what string, total int64, unit Unit) *Progress {
 	return p
 }
 
-// Add says that n more are done.
+// Add adds n to the completed amount.
 func (p *Progress) Add(n int64) { p.show(func() { p.done += n }) }
 
-// Set says how much is done.
+// Set sets the completed amount.
 func (p *Progress) Set(done int64) { p.show(func() { p.done = done }) }
 
 func (p *Progress) show(change func()) {
@@ -77,8 +77,8 @@ func (p *Progress) show(change func()) {
 	p.screen.Linef("%s: %s", p.what, p.state(now))
 }
 
-// Done takes the bar away and leaves one line that says what was done and how
-// long it took, on a terminal; elsewhere only when lines were written before.
+// Done removes the bar and prints a line with the amount and the duration. Without a
+// terminal it prints that line only if the task was long enough for progress lines.
 func (p *Progress) Done() {
 	if p == nil {
 		return
@@ -95,7 +95,7 @@ func (p *Progress) Done() {
 	}
 }
 
-// state is how far the work is, in words.
+// state returns the progress as text.
 func (p *Progress) state(now time.Time) string {
 	took := now.Sub(p.begun)
 	if p.total <= 0 {
@@ -109,7 +109,7 @@ func (p *Progress) state(now time.Time) string {
 	return fmt.Sprintf("%s, about %.0fs left", text, left.Seconds())
 }
 
-// bar is the line on a terminal of the given width.
+// bar returns the progress line for a terminal of the given width.
 func (p *Progress) bar(now time.Time, width int) string {
 	line := p.what + " "
 	if p.total > 0 {
@@ -130,7 +130,7 @@ func (p *Progress) amount(n int64) string {
 	return fmt.Sprint(n)
 }
 
-// Size writes a number of bytes for people: "512 B", "1.5 MiB".
+// Size formats a number of bytes, such as "512 B" or "1.5 MiB".
 func Size(n int64) string {
 	const units = "KMGTPE"
 	if n < 1<<10 {

@@ -1,6 +1,6 @@
-// Package screen writes what people read while a program works: lines, tables,
-// a region that is drawn again in place, progress. On a terminal it uses what a
-// terminal can do; anywhere else it writes plain lines that make sense in a log.
+// Package screen writes output for people: lines, tables, progress bars and a live
+// region that is redrawn in place. Without a terminal it writes plain lines that suit a
+// log file.
 package screen
 
 import (
@@ -15,10 +15,10 @@ import (
 	"golang.org/x/term"
 )
 
-// plainWidth is the width taken for a terminal that does not tell its own.
+// plainWidth is the width assumed for a terminal that does not report one.
 const plainWidth = 80
 
-// Screen is a place to write to. It is safe for concurrent use.
+// Screen writes to a terminal or a plain stream. It is safe for concurrent use.
 type Screen struct {
 	terminal bool
 	width    func() int
@@ -26,12 +26,12 @@ type Screen struct {
 
 	mu    sync.Mutex
 	w     io.Writer
-	live  string // the region at the bottom, as drawn
-	lines int    // its height
+	live  string // the live region at the bottom, as last drawn
+	lines int    // its height in rows
 }
 
-// New makes a screen of w. It is a terminal when w is a file on one, unless
-// TERM is "dumb".
+// New returns a Screen for w. It uses terminal features if w is a terminal and TERM is
+// not "dumb".
 func New(w io.Writer) *Screen {
 	s := &Screen{w: w, width: func() int { return plainWidth }}
 	file, ok := w.(interface{ Fd() uintptr })
@@ -52,7 +52,7 @@ func New(w io.Writer) *Screen {
 	return s
 }
 
-// Terminal says whether somebody watches a terminal.
+// Terminal reports whether the output is a terminal.
 func (s *Screen) Terminal() bool { return s.terminal }
 
 // Width returns the number of columns. Without a terminal that is $COLUMNS, which
@@ -93,7 +93,7 @@ func (s *Screen) Live(text string) {
 	s.live, s.lines = text, s.height(text)
 }
 
-// clipped ends a region that is higher than the window.
+// clipped is the last line of a live region that is higher than the window.
 const clipped = "Enlarge the window to see the rest.\n"
 
 // clip shortens a region to the window, because rows that scroll out can't be erased.
@@ -120,14 +120,14 @@ func (s *Screen) height(text string) (rows int) {
 	return rows
 }
 
-// Leave ends the region: what was drawn stays, and the next line follows it.
+// Leave ends the live region. Its text stays on the screen, and later lines follow it.
 func (s *Screen) Leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.live, s.lines = "", 0
 }
 
-// Write implements io.Writer: whole lines of another writer, above the region.
+// Write implements io.Writer. It writes whole lines, above the live region.
 func (s *Screen) Write(p []byte) (int, error) {
 	for line := range strings.Lines(string(p)) {
 		s.Linef("%s", strings.TrimSuffix(line, "\n"))
@@ -135,7 +135,7 @@ func (s *Screen) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// eraseLocked is what takes the drawn region away.
+// eraseLocked returns the escape sequence that erases the live region.
 func (s *Screen) eraseLocked() string {
 	if s.lines == 0 {
 		return ""
@@ -144,12 +144,12 @@ func (s *Screen) eraseLocked() string {
 }
 
 func (s *Screen) write(text string) {
-	// Nobody can be told that the terminal is gone.
+	// There is nowhere to report a write error.
 	_, _ = io.WriteString(s.w, text)
 }
 
-// clean takes out what could steer a terminal: names and reasons come from
-// other machines.
+// clean replaces control characters with '?', because names and reasons come from other
+// machines and must not control the terminal.
 func clean(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' || unicode.IsPrint(r) {

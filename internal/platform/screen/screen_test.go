@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// terminal is a screen that takes its writer for a terminal of 60 columns.
+// terminal returns a Screen that treats out as a terminal of 60 columns.
 func terminal(out *bytes.Buffer) *Screen {
 	return &Screen{w: out, terminal: true, width: func() int { return 60 }}
 }
@@ -17,7 +17,7 @@ func TestScreen_LinesGoAboveTheRegion(t *testing.T) {
 	var out bytes.Buffer
 	s := terminal(&out)
 	s.Live("one\ntwo")
-	s.Live("one\ntwo\n") // nothing new
+	s.Live("one\ntwo\n") // unchanged, so not redrawn
 	s.Linef("event %d", 1)
 	s.Leave()
 	s.Linef("after")
@@ -46,7 +46,7 @@ func TestScreen_WithoutTerminalOnlyLines(t *testing.T) {
 	}
 }
 
-// Names and reasons come from other machines and must not steer the terminal.
+// Text from other machines can't send escape sequences to the terminal.
 func TestScreen_NothingSteersTheTerminal(t *testing.T) {
 	const evil = "a\x1b[2Jb\x07c\u009bd\re"
 	var out bytes.Buffer
@@ -90,7 +90,7 @@ func TestProgress_LinesEachFewSeconds(t *testing.T) {
 		var out bytes.Buffer
 		p := New(&out).Progress("starting", 4, Pieces)
 		for range 4 {
-			time.Sleep(2 * time.Second) // of the bubble's clock
+			time.Sleep(2 * time.Second) // virtual time
 			p.Add(1)
 		}
 		p.Done()

@@ -11,8 +11,8 @@ import (
 // Column is one column of a table.
 type Column struct {
 	Title    string
-	Right    bool // numbers stand at the right
-	Optional bool // may be left out for lack of room
+	Right    bool // align to the right
+	Optional bool // may be omitted if the table is too wide
 }
 
 const (

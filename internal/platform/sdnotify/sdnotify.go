@@ -1,6 +1,5 @@
-// Package sdnotify tells systemd how the service fares: ready, stopping, and
-// one line of status. Where no systemd listens (NOTIFY_SOCKET is not set) all
-// of it does nothing.
+// Package sdnotify reports the service's state to systemd: ready, stopping, and a
+// status line. It does nothing if NOTIFY_SOCKET is not set.
 package sdnotify
 
 import (
@@ -15,20 +14,20 @@ import (
 // ErrAddress is returned when NOTIFY_SOCKET names no Unix socket.
 var ErrAddress = errors.New("NOTIFY_SOCKET is neither an absolute path nor an abstract name")
 
-// patience bounds the wait for a service manager that does not read.
+// timeout bounds the wait for a service manager that does not read.
 const patience = time.Second
 
 // maxStatus bounds the status line, in bytes.
 const maxStatus = 512
 
-// Ready says that the service has started.
+// Ready reports that the service has started.
 func Ready() error { return send("READY=1") }
 
-// Stopping says that the service has begun to stop.
+// Stopping reports that the service has begun to stop.
 func Stopping() error { return send("STOPPING=1") }
 
-// Status sets the line that `systemctl status` shows. Line ends become spaces;
-// what is longer than 512 bytes is cut.
+// Status sets the line that `systemctl status` shows. It replaces control characters
+// with spaces and cuts the text to 512 bytes.
 func Status(text string) error {
 	text = strings.Map(func(r rune) rune {
 		if r < ' ' {

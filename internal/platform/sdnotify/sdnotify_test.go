@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// listen puts a service manager at the address.
+// listen opens a fake service manager's socket at address.
 func listen(t *testing.T, address string) *net.UnixConn {
 	t.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: address, Net: "unixgram"})

@@ -1,4 +1,4 @@
-// Package spelling finds the name that somebody probably meant to type.
+// Package spelling suggests the intended name for a mistyped one.
 package spelling
 
 import (
@@ -9,9 +9,9 @@ import (
 // maxSuggestions is the number of names that Closest returns at most.
 const maxSuggestions = 3
 
-// Closest returns the known names that are nearest to word, in alphabetical order.
-// It returns nothing if no name is near enough to be a likely typing error. Letter
-// case doesn't count, and the beginning of a name is near that name.
+// Closest returns the known names that are nearest to word, in alphabetical order. It
+// returns nothing if no name is near enough to be a likely typing error. It ignores
+// letter case, and also matches names that begin with word.
 func Closest(word string, known []string) []string {
 	word = strings.ToLower(word)
 	allowed := min((len(word)+1)/3, 2)

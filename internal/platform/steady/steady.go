@@ -1,7 +1,7 @@
-// Package steady stores readings of the monotonic clock in single words.
+// Package steady stores readings of the monotonic clock in single integers.
 //
-// time.Time.UnixNano drops the monotonic reading. A timeout that is measured from such
-// a number expires at once, or hours late, when somebody sets the clock.
+// time.Time.UnixNano drops the monotonic reading. A timeout measured from such a number
+// expires at once, or hours late, when the system clock is set.
 package steady
 
 import (
@@ -9,20 +9,21 @@ import (
 	"time"
 )
 
-// origin lies before every reading, so that 0 can stand for none.
+// origin is earlier than every reading, so that 0 can mean "not set".
 var origin = time.Now().Add(-time.Second)
 
-// Seconds returns a reading in seconds. Only the difference of two has a meaning.
+// Seconds returns a monotonic reading in seconds. Only differences between readings are
+// meaningful.
 func Seconds() int32 { return int32(time.Since(origin) / time.Second) }
 
-// Time is a moment that many goroutines may store and load. The zero value holds none.
+// Time is a time that can be stored and loaded atomically. The zero value is unset.
 type Time struct{ sinceOrigin atomic.Int64 }
 
 // Store keeps a time that derives from time.Now.
 func (t *Time) Store(at time.Time) { t.sinceOrigin.Store(int64(at.Sub(origin))) }
 
-// Load returns the stored moment, or the zero time. Compare it, don't show it: its date
-// is that of a clock that nobody has set since the process started.
+// Load returns the stored time, or the zero time. Use it for comparisons, not for
+// display: its date ignores any change of the system clock since the process started.
 func (t *Time) Load() time.Time {
 	if d := t.sinceOrigin.Load(); d != 0 {
 		return origin.Add(time.Duration(d))

@@ -70,7 +70,8 @@ func (e *wideEncoding) fits(sample []byte) bool {
 // decode returns data as UTF-8. For damaged data, ok is false and the text ends
 // at the damage.
 func (e *wideEncoding) decode(data []byte) (text []byte, ok bool) {
-	// The decoders write U+FFFD for damage, so only the way back shows it.
+	// The decoders replace invalid input with U+FFFD, so detect it by encoding the
+	// result again.
 	text, err := e.codec.NewDecoder().Bytes(data)
 	if err != nil {
 		return nil, false
