@@ -88,7 +88,7 @@ type engine struct {
 
 	life    context.Context // cancelled by Close
 	end     context.CancelFunc
-	running *runners.Runners // functions, including those that outlive their deadline
+	running *runners.Pool // functions, including those that outlive their deadline
 
 	mu    sync.Mutex
 	links map[string]*link // by name of the peer; a worker has only masterName

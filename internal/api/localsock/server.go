@@ -48,7 +48,7 @@ type Server struct {
 	slow     atomic.Int64
 	failed   atomic.Int64
 
-	runners *runners.Runners // goroutines of connections and tasks; set by Serve
+	runners *runners.Pool // goroutines of connections and tasks; set by Serve
 
 	mu    sync.Mutex
 	conns map[uint32]*conn

@@ -200,7 +200,7 @@ const maxIdle = 16
 type tasks struct {
 	mu      sync.Mutex
 	over    bool
-	running *runners.Runners
+	running *runners.Pool
 }
 
 func (t *tasks) begin(task func()) bool {

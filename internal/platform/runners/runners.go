@@ -9,22 +9,22 @@ import (
 )
 
 // Pool runs functions in reused goroutines. It does not limit how many run at once.
-type Runners struct {
-	life context.Context
-	next chan func() // hands a function to an idle goroutine
-	most int32
-	idle atomic.Int32
-	all  sync.WaitGroup
+type Pool struct {
+	life    context.Context
+	next    chan func() // hands a function to an idle goroutine
+	maxIdle int32
+	idle    atomic.Int32
+	all     sync.WaitGroup
 }
 
 // New returns a Pool that keeps at most idle goroutines for reuse. They exit when life
 // ends.
-func New(life context.Context, idle int) *Runners {
-	return &Runners{life: life, next: make(chan func()), most: int32(idle)}
+func New(life context.Context, idle int) *Pool {
+	return &Pool{life: life, next: make(chan func()), maxIdle: int32(idle)}
 }
 
 // Go runs f in an idle goroutine, or in a new one. It never blocks.
-func (r *Runners) Go(f func()) {
+func (r *Pool) Go(f func()) {
 	select {
 	case r.next <- f:
 	default:
@@ -33,10 +33,10 @@ func (r *Runners) Go(f func()) {
 }
 
 // work runs f, and then further functions until the pool has enough idle goroutines.
-func (r *Runners) work(f func()) {
+func (r *Pool) work(f func()) {
 	for {
 		f()
-		if r.idle.Add(1) > r.most {
+		if r.idle.Add(1) > r.maxIdle {
 			r.idle.Add(-1)
 			return
 		}
@@ -51,4 +51,4 @@ func (r *Runners) work(f func()) {
 
 // Wait waits for all goroutines to exit. Idle ones exit only when the context given to
 // New ends.
-func (r *Runners) Wait() { r.all.Wait() }
+func (r *Pool) Wait() { r.all.Wait() }

@@ -11,7 +11,7 @@ const (
 	// drawEvery is the shortest time between redraws of the bar on a terminal.
 	drawEvery = 100 * time.Millisecond
 	// printEvery is the time between progress lines without a terminal.
-	tellEvery = 3 * time.Second
+	printEvery = 3 * time.Second
 	// barWidth is the number of cells of the bar itself.
 	barWidth = 28
 )
@@ -46,7 +46,7 @@ func (s *Screen) Progress(what string, total int64, unit Unit) *Progress {
 	now := time.Now()
 	p := &Progress{screen: s, what: what, unit: unit, total: total, begun: now, next: now}
 	if !s.terminal {
-		p.next = now.Add(tellEvery)
+		p.next = now.Add(printEvery)
 	}
 	return p
 }
@@ -73,7 +73,7 @@ func (p *Progress) show(change func()) {
 		p.screen.Live(p.bar(now, p.screen.Width()))
 		return
 	}
-	p.next = now.Add(tellEvery)
+	p.next = now.Add(printEvery)
 	p.screen.Linef("%s: %s", p.what, p.state(now))
 }
 
@@ -90,7 +90,7 @@ func (p *Progress) Done() {
 		p.screen.Live("")
 		p.screen.Leave()
 	}
-	if p.screen.terminal || took >= tellEvery {
+	if p.screen.terminal || took >= printEvery {
 		p.screen.Linef("%s: %s in %.1fs", p.what, p.amount(p.done), took.Seconds())
 	}
 }

@@ -15,7 +15,7 @@ import (
 var ErrAddress = errors.New("NOTIFY_SOCKET is neither an absolute path nor an abstract name")
 
 // timeout bounds the wait for a service manager that does not read.
-const patience = time.Second
+const timeout = time.Second
 
 // maxStatus bounds the status line, in bytes.
 const maxStatus = 512
@@ -46,12 +46,12 @@ func send(state string) (err error) {
 	if address[0] != '/' && address[0] != '@' {
 		return fmt.Errorf("notify service manager: %w", ErrAddress)
 	}
-	conn, err := net.DialTimeout("unixgram", address, patience) //nolint:gosec // the service manager says where it listens
+	conn, err := net.DialTimeout("unixgram", address, timeout) //nolint:gosec // the service manager says where it listens
 	if err != nil {
 		return fmt.Errorf("notify service manager: %w", err)
 	}
 	defer func() { err = errors.Join(err, conn.Close()) }()
-	if err := conn.SetWriteDeadline(time.Now().Add(patience)); err != nil {
+	if err := conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return fmt.Errorf("notify service manager: %w", err)
 	}
 	if _, err := conn.Write([]byte(state)); err != nil {
