@@ -19,7 +19,7 @@ import (
 const startPage = 256
 
 // errTruncated is returned when the server has truncated a long reply.
-var errCut = errors.New("the reply is cut")
+var errTruncated = errors.New("the reply is cut")
 
 // Query runs an SQL statement and decodes the rows into a slice of structs.
 func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R, err error) {
@@ -28,7 +28,7 @@ func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R,
 		return nil, err
 	}
 	if len(payload)+len("ok ") >= wdb.MaxReply {
-		return nil, errCut
+		return nil, errTruncated
 	}
 	if err := json.Unmarshal(payload, &rows); err != nil {
 		return nil, fmt.Errorf("read the rows of the database: %w", err)
@@ -56,7 +56,7 @@ func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit 
 			want = min(size, limit-given)
 		}
 		rows, err := Query[R](ctx, c, page(after, want))
-		if errors.Is(err, errCut) && size > 1 {
+		if errors.Is(err, errTruncated) && size > 1 {
 			size = max(want/2, 1)
 			continue
 		}
@@ -76,17 +76,17 @@ func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit 
 }
 
 // sqlBackend queries the socket with plain SQL, which wazuh-db understands too.
-type queries struct{ conn *wdb.Conn }
+type sqlBackend struct{ conn *wdb.Conn }
 
-func (q queries) list(ctx context.Context, f Filter, each func(Agent) error) (int, error) {
+func (q sqlBackend) list(ctx context.Context, f Filter, each func(Agent) error) (int, error) {
 	total, err := Count(ctx, q.conn, f.count())
 	if err != nil {
 		return 0, err
 	}
-	return total, Walk(ctx, q.conn, f.page, f.After, f.Limit, func(r row) (int64, error) { return r.ID, each(r.agent()) })
+	return total, Walk(ctx, q.conn, f.page, f.After, f.Limit, func(r agentRow) (int64, error) { return r.ID, each(r.agent()) })
 }
 
-func (q queries) counts(ctx context.Context) (c Counts, err error) {
+func (q sqlBackend) counts(ctx context.Context) (c Counts, err error) {
 	rows, err := Query[countRow](ctx, q.conn, countStatement)
 	if err != nil {
 		return c, err
@@ -98,7 +98,7 @@ func (q queries) counts(ctx context.Context) (c Counts, err error) {
 	return c, nil
 }
 
-func (q queries) close() error { return q.conn.Close() }
+func (q sqlBackend) close() error { return q.conn.Close() }
 
 // ErrNoFile is returned, together with wdb.ErrNobody, for a home without a database.
 var ErrNoFile = errors.New("the node has not run")
@@ -144,7 +144,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 			return err
 		}
 		return sqlitedb.Select(c, b.view+f.page(f.After, limit), func(s *sqlitedb.Stmt) error {
-			r := row{
+			r := agentRow{
 				ID: s.ColumnInt64(0), Name: s.ColumnText(1), IP: s.ColumnText(2), Status: s.ColumnText(3), Node: s.ColumnText(4),
 				Version: s.ColumnText(5), Groups: s.ColumnText(6), LastKeepalive: s.ColumnInt64(7),
 			}

@@ -94,7 +94,7 @@ func (r *Reader) List(ctx context.Context, f Filter, each func(Agent) error) (to
 		_, err := r.List(ctx, Filter{Version: f.Version, Group: f.Group, Name: f.Name}, s.offer)
 		return s.total, err
 	}
-	err = r.ask(func(b backend) error {
+	err = r.withBackend(func(b backend) error {
 		total, err = b.list(ctx, f, each)
 		return err
 	})
@@ -103,7 +103,7 @@ func (r *Reader) List(ctx context.Context, f Filter, each func(Agent) error) (to
 
 // Counts counts the agents by state and node.
 func (r *Reader) Counts(ctx context.Context) (c Counts, err error) {
-	err = r.ask(func(b backend) error {
+	err = r.withBackend(func(b backend) error {
 		c, err = b.counts(ctx)
 		return err
 	})
@@ -113,31 +113,31 @@ func (r *Reader) Counts(ctx context.Context) (c Counts, err error) {
 // withBackend runs query on the best available backend. If the server rejects our
 // extension commands, it switches to SQL for good and runs query again. That is safe
 // because the rejection comes before any result.
-func (r *Reader) ask(question func(backend) error) error {
+func (r *Reader) withBackend(query func(backend) error) error {
 	if r.local != nil {
-		return question(r.local)
+		return query(r.local)
 	}
 	if r.Origin() == Served {
-		err := question(verbs{r.conn})
-		if !unknownVerb(err) {
+		err := query(extensionBackend{r.conn})
+		if !isUnknownCommand(err) {
 			return err
 		}
 		r.mu.Lock()
 		r.origin = Asked
 		r.mu.Unlock()
 	}
-	return question(queries{r.conn})
+	return query(sqlBackend{r.conn})
 }
 
 // isUnknownCommand reports whether the server rejected a command as unknown.
-func unknownVerb(err error) bool {
+func isUnknownCommand(err error) bool {
 	refused, ok := errors.AsType[*wdb.RefusedError](err)
 	return ok && strings.HasPrefix(refused.Text, "Invalid DB query syntax")
 }
 
 // extensionBackend queries a Testudo node with its extension commands
 // (docs/extensions.md).
-type verbs struct{ conn *wdb.Conn }
+type extensionBackend struct{ conn *wdb.Conn }
 
 // listRequest is the argument of list-agents.
 type listRequest struct {
@@ -158,7 +158,7 @@ type listReply struct {
 // listPage is the number of agents per request. A reply may hold fewer.
 const listPage = 1000
 
-func (v verbs) list(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {
+func (v extensionBackend) list(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {
 	request := listRequest{Status: f.Status, Node: f.Node, Version: f.Version, Group: f.Group, Name: f.Name, After: f.After}
 	for given, first := 0, true; first || f.Limit == 0 || given < f.Limit; first = false {
 		request.Limit = listPage
@@ -188,7 +188,7 @@ func (v verbs) list(ctx context.Context, f Filter, each func(Agent) error) (tota
 	return total, nil
 }
 
-func (v verbs) page(ctx context.Context, request listRequest) (reply listReply, more bool, err error) {
+func (v extensionBackend) page(ctx context.Context, request listRequest) (reply listReply, more bool, err error) {
 	text, err := json.Marshal(request)
 	if err != nil {
 		return reply, false, fmt.Errorf("write the filter: %w", err)
@@ -203,7 +203,7 @@ func (v verbs) page(ctx context.Context, request listRequest) (reply listReply, 
 	return reply, more, nil
 }
 
-func (v verbs) counts(ctx context.Context) (c Counts, err error) {
+func (v extensionBackend) counts(ctx context.Context) (c Counts, err error) {
 	payload, _, err := v.conn.Call(ctx, "global count-agents")
 	if err != nil {
 		return c, err
@@ -214,4 +214,4 @@ func (v verbs) counts(ctx context.Context) (c Counts, err error) {
 	return c, nil
 }
 
-func (v verbs) close() error { return v.conn.Close() }
+func (v extensionBackend) close() error { return v.conn.Close() }

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // newHome creates a home with a database of that many agents. Its path is short enough
 // for a socket.
-func home(t *testing.T, agents int) string {
+func newHome(t *testing.T, agents int) string {
 	t.Helper()
 	dir := shortdir.New(t)
 	if err := os.MkdirAll(filepath.Join(dir, "queue/db"), 0o750); err != nil {
@@ -71,7 +71,7 @@ func open(t *testing.T, dir string) *sqlitedb.DB {
 
 // serveSQLOnly imitates wazuh-db: it serves the home's database and rejects every
 // command except "global sql".
-func original(t *testing.T, dir string) {
+func serveSQLOnly(t *testing.T, dir string) {
 	t.Helper()
 	db := open(t, dir)
 	serve(t, dir, func(request string) string {
@@ -147,10 +147,10 @@ func list(t *testing.T, dir string, f nodedb.Filter) (ids []string, total int, o
 func TestReader_ServiceAndFile(t *testing.T) {
 	for _, served := range []bool{false, true} {
 		t.Run(fmt.Sprintf("served=%t", served), func(t *testing.T) {
-			dir := home(t, 40)
+			dir := newHome(t, 40)
 			want := nodedb.File
 			if served {
-				original(t, dir)
+				serveSQLOnly(t, dir)
 				want = nodedb.Asked
 			}
 			for name, c := range map[string]struct {
@@ -180,8 +180,8 @@ func TestReader_ServiceAndFile(t *testing.T) {
 }
 
 // If the server truncates a reply, the Reader retries with a smaller page.
-func TestReader_CutReplies(t *testing.T) {
-	dir := home(t, 600)
+func TestReader_TruncatedReplies(t *testing.T) {
+	dir := newHome(t, 600)
 	db := open(t, dir)
 	err := db.Write(t.Context(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Exec(c, `UPDATE agent SET "group" = ?1 WHERE id BETWEEN 100 AND 300`, "default"+strings.Repeat(",some-group", 100))
@@ -189,14 +189,14 @@ func TestReader_CutReplies(t *testing.T) {
 	if err = errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
-	original(t, dir)
+	serveSQLOnly(t, dir)
 	if ids, total, _ := list(t, dir, nodedb.Filter{}); len(ids) != 600 || total != 600 || ids[599] != "600" {
 		t.Errorf("%d of %d agents", len(ids), total)
 	}
 }
 
 func TestReader_Counts(t *testing.T) {
-	dir := home(t, 20)
+	dir := newHome(t, 20)
 	r, err := nodedb.Open(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
@@ -216,8 +216,8 @@ func TestReader_Counts(t *testing.T) {
 
 // With the extension commands, each page starts after the last agent of the previous
 // page.
-func TestReader_Verbs(t *testing.T) {
-	dir := home(t, 0)
+func TestReader_ExtensionCommands(t *testing.T) {
+	dir := newHome(t, 0)
 	var mu sync.Mutex
 	var asked []string
 	serve(t, dir, func(request string) string {
@@ -247,7 +247,7 @@ func TestReader_Verbs(t *testing.T) {
 	}
 }
 
-func TestReader_Nobody(t *testing.T) {
+func TestReader_NoDatabase(t *testing.T) {
 	dir := shortdir.New(t)
 	if _, err := nodedb.Open(t.Context(), dir); !errors.Is(err, wdb.ErrNobody) || !strings.Contains(err.Error(), "has not run") {
 		t.Errorf("got %v", err)
@@ -256,7 +256,7 @@ func TestReader_Nobody(t *testing.T) {
 
 // After a node is killed, the latest keep-alives exist only in its journal table.
 func TestReader_FileOfAKilledNode(t *testing.T) {
-	dir := home(t, 3)
+	dir := newHome(t, 3)
 	db := open(t, dir)
 	err := db.Write(t.Context(), func(c *sqlitedb.Conn) error {
 		return errors.Join(

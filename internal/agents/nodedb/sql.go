@@ -15,7 +15,7 @@ const columns = `id, name, ip, connection_status AS status, node_name AS node, `
 	`version, "group" AS groups, last_keepalive`
 
 // agentRow is one agent in a query result.
-type row struct {
+type agentRow struct {
 	ID            int64  `json:"id"`
 	Name          string `json:"name"`
 	IP            string `json:"ip"`
@@ -26,7 +26,7 @@ type row struct {
 	LastKeepalive int64  `json:"last_keepalive"`
 }
 
-func (r row) agent() Agent {
+func (r agentRow) agent() Agent {
 	a := Agent{
 		ID: agent.ID(r.ID).String(), Name: r.Name, IP: r.IP, Status: r.Status, Node: r.Node, Version: r.Version,
 		Groups: []string{}, LastKeepalive: r.LastKeepalive,

@@ -51,7 +51,7 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 		k.lock, err = nil, nil
 	}
 	if errors.Is(err, home.ErrInUse) {
-		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, registrar.SocketPath, ErrNobody)
+		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, registrar.SocketPath, ErrNoService)
 	}
 	if err != nil {
 		return k, err

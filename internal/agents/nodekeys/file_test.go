@@ -26,7 +26,7 @@ func lines(t *testing.T, dir string) []string {
 }
 
 func TestFile_AddsAndRemoves(t *testing.T) {
-	dir := masterHome(t, "master", "007 web-01 10.0.0.7 k7\n")
+	dir := newHome(t, "master", "007 web-01 10.0.0.7 k7\n")
 	keys := open(t, dir, nodekeys.File)
 	k, err := keys.Add(t.Context(), nodekeys.Addition{Name: "db-01"})
 	if err != nil || k.Text != "008" || k.Address != "any" || !regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString(k.Secret.Reveal()) {
@@ -48,12 +48,12 @@ func TestFile_AddsAndRemoves(t *testing.T) {
 	}
 }
 
-func TestFile_WhatCannotBe(t *testing.T) {
+func TestFile_RejectsInvalidAdditions(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := masterHome(t, "master", "007 web-01 10.0.0.7 k7\n")
+	dir := newHome(t, "master", "007 web-01 10.0.0.7 k7\n")
 	keys := open(t, dir, nodekeys.File)
 	for name, c := range map[string]struct {
 		a    nodekeys.Addition
@@ -79,7 +79,7 @@ func TestFile_WhatCannotBe(t *testing.T) {
 }
 
 func TestFile_ManyAtOnce(t *testing.T) {
-	dir := masterHome(t, "master", "002 a2 any other\n")
+	dir := newHome(t, "master", "002 a2 any other\n")
 	keys := open(t, dir, nodekeys.File)
 	var list []agent.Key
 	for i := 1; i <= 300; i++ {
@@ -87,18 +87,18 @@ func TestFile_ManyAtOnce(t *testing.T) {
 		list = append(list, agent.Key{ID: id, Text: id.String(), Name: fmt.Sprintf("a%d", i), Address: "any", Secret: agent.NewSecret("key" + id.String())})
 	}
 	list[1].Name = "a-2" // conflicts with the existing agent 002
-	told := 0
+	reported := 0
 	err := keys.Import(t.Context(), list, false, func(k agent.Key, outcome nodekeys.Outcome, err error) {
-		if want := list[told]; !reflect.DeepEqual(k, want) {
-			t.Fatalf("told of %s in the place of %s", k.Text, want.Text)
+		if want := list[reported]; !reflect.DeepEqual(k, want) {
+			t.Fatalf("reported of %s in the place of %s", k.Text, want.Text)
 		}
 		if failed := k.Text == "002"; failed != (outcome == nodekeys.Failed) || failed != errors.Is(err, keystore.ErrDuplicateID) {
 			t.Errorf("%s: %v, %v", k.Text, outcome, err)
 		}
-		told++
+		reported++
 	})
-	if err != nil || told != 300 {
-		t.Errorf("told of %d, %v", told, err)
+	if err != nil || reported != 300 {
+		t.Errorf("reported of %d, %v", reported, err)
 	}
 	var ids []string
 	kept := 0
@@ -113,7 +113,7 @@ func TestFile_ManyAtOnce(t *testing.T) {
 	most := 0
 	removed, err := keys.RemoveAll(t.Context(), append(ids, "999"), func(done, total int) { most = max(most, done*1000/total) })
 	if err != nil || removed != 298 || most < 990 {
-		t.Errorf("removed %d, %v; told of %d", removed, err, most)
+		t.Errorf("removed %d, %v; reported of %d", removed, err, most)
 	}
 	if got := lines(t, dir); len(got) != 2 {
 		t.Errorf("%d lines are left", len(got))
@@ -123,7 +123,7 @@ func TestFile_ManyAtOnce(t *testing.T) {
 // "7" and "007" are the same id, whether the other spelling is in the file or earlier
 // in the list.
 func TestFile_ImportsNoIDTwice(t *testing.T) {
-	dir := masterHome(t, "master", "007 web-01 any k7\n009 !old any k9\n")
+	dir := newHome(t, "master", "007 web-01 any k7\n009 !old any k9\n")
 	keys := open(t, dir, nodekeys.File)
 	var list []agent.Key
 	for i, id := range []string{"7", "0008", "008", "9", "007"} {
@@ -144,8 +144,8 @@ func TestFile_ImportsNoIDTwice(t *testing.T) {
 }
 
 // client.keys may be edited while a node without enrolment service is running.
-func TestFile_BesideANodeThatRegistersNobody(t *testing.T) {
-	dir := masterHome(t, "master", "")
+func TestFile_NodeWithoutEnrolment(t *testing.T) {
+	dir := newHome(t, "master", "")
 	settings := filepath.Join(dir, "etc/testudo.yaml")
 	text, err := os.ReadFile(settings)
 	if err != nil {
@@ -158,17 +158,17 @@ func TestFile_BesideANodeThatRegistersNobody(t *testing.T) {
 	if err := os.WriteFile(settings, []byte(changed), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	addsBeside(t, dir, "")
+	addWhileLocked(t, dir, "")
 }
 
-func TestFile_BesideANodeStartedAsTheOriginalsDaemon(t *testing.T) {
-	dir := masterHome(t, "master", "")
+func TestFile_NodeStartedAsClusterDaemon(t *testing.T) {
+	dir := newHome(t, "master", "")
 	withAuth(t, dir)
-	addsBeside(t, dir, home.Daemon)
+	addWhileLocked(t, dir, home.Daemon)
 }
 
 // addWhileLocked adds an agent while a node holds the home's lock.
-func addsBeside(t *testing.T, dir, as string) {
+func addWhileLocked(t *testing.T, dir, as string) {
 	t.Helper()
 	lock, err := home.LockAs(dir, as)
 	if err != nil {

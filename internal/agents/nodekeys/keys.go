@@ -17,7 +17,7 @@ import (
 
 var (
 	// ErrNoService is returned when no process serves the enrolment socket.
-	ErrNobody = errors.New("nobody registers agents")
+	ErrNoService = errors.New("nobody registers agents")
 	// ErrWorker is returned by Open for the home of a worker.
 	ErrWorker = errors.New("agents get their keys from the master")
 	// ErrGroups is returned when groups are requested while no enrolment service is
@@ -69,12 +69,12 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
 		return nil, ErrWorker
 	}
-	s := served{dir}
-	err := s.look(ctx)
+	s := socketKeys{dir}
+	err := s.ping(ctx)
 	if err == nil {
 		return &Keys{dir, Served, s}, nil
 	}
-	if !errors.Is(err, ErrNobody) {
+	if !errors.Is(err, ErrNoService) {
 		return nil, err
 	}
 	f, err := openFile(ctx, dir, cfg)
@@ -99,7 +99,7 @@ func (k *Keys) Add(ctx context.Context, a Addition) (agent.Key, error) {
 		a.Address = enrolment.AnyAddress
 	}
 	if err := enrolment.CheckName(a.Name); err != nil {
-		return agent.Key{}, refusal(err)
+		return agent.Key{}, describeRefusal(err)
 	}
 	if _, err := enrolment.ParseAddress(a.Address); err != nil {
 		return agent.Key{}, err
@@ -175,13 +175,13 @@ const (
 // Import registers agents with their existing ids and keys. Afterwards it calls report
 // for each of them, in the order of list. It returns an error only if ctx ends or
 // client.keys can't be read.
-func (k *Keys) Import(ctx context.Context, list []agent.Key, replace bool, tell func(agent.Key, Outcome, error)) error {
-	known := holders{byText: map[string]agent.Key{}, byID: map[agent.ID]agent.Key{}}
+func (k *Keys) Import(ctx context.Context, list []agent.Key, replace bool, report func(agent.Key, Outcome, error)) error {
+	known := keyIndex{byText: map[string]agent.Key{}, byID: map[agent.ID]agent.Key{}}
 	if _, err := Each(k.home, known.add); err != nil {
 		return err
 	}
 	var mu sync.Mutex
-	failed := known.otherwiseWritten(list)
+	failed := known.spellingConflicts(list)
 	outcomes := make([]Outcome, len(list))
 	err := k.each(ctx, len(list), func(ctx context.Context, i int) error {
 		want := list[i]
@@ -209,18 +209,18 @@ func (k *Keys) Import(ctx context.Context, list []agent.Key, replace bool, tell 
 		return err
 	}
 	for i, want := range list {
-		tell(want, outcomes[i], failed[i])
+		report(want, outcomes[i], failed[i])
 	}
 	return nil
 }
 
 // keyIndex finds the keys of agents by the spelling and by the number of their id.
-type holders struct {
+type keyIndex struct {
 	byText map[string]agent.Key
 	byID   map[agent.ID]agent.Key
 }
 
-func (h holders) add(k agent.Key) {
+func (h keyIndex) add(k agent.Key) {
 	if k.Removed {
 		return
 	}
@@ -233,7 +233,7 @@ func (h holders) add(k agent.Key) {
 // spellingConflicts returns an error, by index, for each key in list whose id is
 // already in use with another spelling. "7" and "007" are the same agent in the
 // database.
-func (h holders) otherwiseWritten(list []agent.Key) map[int]error {
+func (h keyIndex) spellingConflicts(list []agent.Key) map[int]error {
 	failed := map[int]error{}
 	for i, want := range list {
 		if holder, taken := h.byID[want.ID]; taken && holder.Text != want.Text {

@@ -20,7 +20,7 @@ import (
 )
 
 // newHome creates the home of a master or worker with the given client.keys.
-func masterHome(t *testing.T, role, keys string) string {
+func newHome(t *testing.T, role, keys string) string {
 	t.Helper()
 	dir := shortdir.New(t)
 	spec := home.Spec{Role: role, Name: role, Key: strings.Repeat("k", 32)}
@@ -88,8 +88,8 @@ func open(t *testing.T, dir string, want nodekeys.Origin) *nodekeys.Keys {
 	return keys
 }
 
-func TestServed_AsksInTheWordsOfTheSocket(t *testing.T) {
-	dir := masterHome(t, "master", "")
+func TestSocket_RequestFormat(t *testing.T) {
+	dir := newHome(t, "master", "")
 	r := &fakeRegistrar{answer: func(request string) string {
 		if strings.Contains(request, `"function":"add"`) {
 			return `{"error":0,"data":{"id":"007","name":"web-01","ip":"10.0.0.0/255.0.0.0","key":"` + key64 + `"}}`
@@ -133,8 +133,8 @@ func equalJSON(t *testing.T, a, b string) bool {
 	return fmt.Sprint(one) == fmt.Sprint(other)
 }
 
-func TestServed_Refusals(t *testing.T) {
-	dir := masterHome(t, "master", "")
+func TestSocket_Refusals(t *testing.T) {
+	dir := newHome(t, "master", "")
 	text := ""
 	r := &fakeRegistrar{answer: func(string) string { return text }}
 	r.serve(t, dir)
@@ -168,21 +168,21 @@ func TestServed_Refusals(t *testing.T) {
 }
 
 func TestOpen_Worker(t *testing.T) {
-	dir := masterHome(t, "worker", "")
+	dir := newHome(t, "worker", "")
 	if _, err := nodekeys.Open(t.Context(), dir); !errors.Is(err, nodekeys.ErrWorker) {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestOpen_NodeThatDoesNotAnswerYet(t *testing.T) {
-	dir := masterHome(t, "master", "")
+	dir := newHome(t, "master", "")
 	withAuth(t, dir)
 	lock, err := home.Lock(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = lock.Release() }()
-	if _, err := nodekeys.Open(t.Context(), dir); !errors.Is(err, nodekeys.ErrNobody) || !errors.Is(err, home.ErrInUse) {
+	if _, err := nodekeys.Open(t.Context(), dir); !errors.Is(err, nodekeys.ErrNoService) || !errors.Is(err, home.ErrInUse) {
 		t.Errorf("got %v", err)
 	}
 }

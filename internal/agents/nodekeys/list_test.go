@@ -78,7 +78,7 @@ func read(t *testing.T, text string) (list []agent.Key, err error) {
 	return list, err
 }
 
-func TestText_IsReadBack(t *testing.T) {
+func TestText_RoundTrip(t *testing.T) {
 	k := agent.Key{ID: 7, Text: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret(key64)}
 	text := nodekeys.Text(k)
 	if want := base64.StdEncoding.EncodeToString([]byte("007 web-01 any " + key64)); text != want {
@@ -90,7 +90,7 @@ func TestText_IsReadBack(t *testing.T) {
 	}
 }
 
-func TestImport_NothingOfABrokenLineIsTold(t *testing.T) {
+func TestImport_ErrorsHideLineContent(t *testing.T) {
 	for name, text := range map[string]string{
 		"a word":          "\nsecretsecret!\n",
 		"base64 of less":  "\n" + base64.StdEncoding.EncodeToString([]byte("007 web-01 secret")),

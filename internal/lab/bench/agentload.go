@@ -23,7 +23,7 @@ const (
 	// warmUp is the number of unmeasured runs of each query.
 	warmUp = 10
 	// writeSampling makes writers record the latency of every 64th write.
-	keepWrite = 64
+	writeSampling = 64
 )
 
 // latencies collects durations in milliseconds. add is safe for concurrent use.
@@ -64,7 +64,7 @@ func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
 		})
 	}
 	for r := range rateReaders {
-		g.Go(func() error { return b.readBeside(limited, n, r, &reads) })
+		g.Go(func() error { return b.readAgents(limited, n, r, &reads) })
 	}
 	if err := g.Wait(); err != nil {
 		return err
@@ -107,14 +107,14 @@ func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number 
 			return count, nil
 		case err != nil:
 			return count, err
-		case count%keepWrite == 0:
+		case count%writeSampling == 0:
 			took.add(time.Since(sent))
 		}
 	}
 }
 
 // readAgents queries single agents and pages of agents until ctx ends.
-func (b *agentBench) readBeside(ctx context.Context, n *fleet.Node, number int, took *latencies) error {
+func (b *agentBench) readAgents(ctx context.Context, n *fleet.Node, number int, took *latencies) error {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
@@ -169,9 +169,9 @@ func (b *agentBench) queries(ctx context.Context, f *fleet.Fleet) (err error) {
 		{"count by state and node", func() string { return "count-agents" }},
 		{"filter by state", func() string { return `list-agents {"status":"disconnected","limit":100}` }},
 		{"filter by state and node", func() string {
-			return fmt.Sprintf(`list-agents {"status":"active","node":%q,"after":%d,"limit":100}`, herdNode, some())
+			return fmt.Sprintf(`list-agents {"status":"active","node":%q,"after":%d,"limit":100}`, seedNode, some())
 		}},
-		{"filter by group", func() string { return fmt.Sprintf(`list-agents {"group":%q,"limit":100}`, herdGroup(some())) }},
+		{"filter by group", func() string { return fmt.Sprintf(`list-agents {"group":%q,"limit":100}`, seedGroup(some())) }},
 		{"filter by version", func() string { return `list-agents {"version":"Wazuh v4.7.4","limit":100}` }},
 		{"filter by part of the name", func() string { return fmt.Sprintf(`list-agents {"name":"gent-%d","limit":100}`, some()) }},
 	} {

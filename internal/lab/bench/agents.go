@@ -137,7 +137,7 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 		}
 		name := strings.Join(slices.DeleteFunc(step.parts, func(p string) bool { return !b.wants(p) }), ", ")
 		o.Progress(fmt.Sprintf("%s: making %d agents", name, step.agents))
-		cluster := fleet.Options{Workers: step.workers, Dir: o.Dir, ClusterJSON: agentsClusterJSON, Prepare: prepareHerd(ctx, step.agents)}
+		cluster := fleet.Options{Workers: step.workers, Dir: o.Dir, ClusterJSON: agentsClusterJSON, Prepare: seedAgents(ctx, step.agents)}
 		if err := withFleet(ctx, cluster, step.run); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}

@@ -19,10 +19,10 @@ import (
 
 const (
 	// lastAgentInterval is the polling interval for the last agent's row.
-	glance = 10 * time.Millisecond
+	lastAgentInterval = 10 * time.Millisecond
 	// countInterval is the polling interval for counting all agents. It is longer
 	// because counting loads the node.
-	longGlance = 50 * time.Millisecond
+	countInterval = 50 * time.Millisecond
 )
 
 // exchangeSamples collects the measurements from all runs of one exchange.
@@ -33,13 +33,13 @@ type exchangeSamples struct {
 
 // startAndSync starts the nodes and waits until every worker has reported all its
 // agents once. It returns the peak memory up to then.
-func (b *agentBench) first(ctx context.Context, f *fleet.Fleet) (master, worker int64, err error) {
+func (b *agentBench) startAndSync(ctx context.Context, f *fleet.Fleet) (master, worker int64, err error) {
 	if err := f.Start(ctx, nil); err != nil {
 		return 0, 0, err
 	}
 	b.o.Progress("the workers' first report of all agents")
 	for _, w := range f.Workers() {
-		if err := b.awaitCount(ctx, w, unreported, 0, longGlance); err != nil {
+		if err := b.awaitCount(ctx, w, unreported, 0, countInterval); err != nil {
 			return 0, 0, err
 		}
 	}
@@ -49,7 +49,7 @@ func (b *agentBench) first(ctx context.Context, f *fleet.Fleet) (master, worker 
 // info measures the agent-info exchange, in which one worker sends all its agents to
 // the master.
 func (b *agentBench) info(ctx context.Context, f *fleet.Fleet) error {
-	firstMaster, firstWorker, err := b.first(ctx, f)
+	firstMaster, firstWorker, err := b.startAndSync(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (b *agentBench) info(ctx context.Context, f *fleet.Fleet) error {
 		for run := range runs {
 			b.o.Progress(fmt.Sprintf("%s, run %d of %d", part, run+1, runs))
 			last = max(last+1, time.Now().Unix())
-			if err := b.oneInfo(ctx, f, part, last, run, &s); err != nil {
+			if err := b.runInfo(ctx, f, part, last, run, &s); err != nil {
 				return err
 			}
 		}
@@ -86,7 +86,7 @@ const unreported = "SELECT count(*) AS n FROM agent WHERE id > 0 AND sync_status
 
 // runInfo updates all agents on the worker with one statement and waits until the
 // master has the changes.
-func (b *agentBench) oneInfo(ctx context.Context, f *fleet.Fleet, part string, heard int64, run int, s *exchangeSamples) error {
+func (b *agentBench) runInfo(ctx context.Context, f *fleet.Fleet, part string, heard int64, run int, s *exchangeSamples) error {
 	worker := f.Workers()[0]
 	change := fmt.Sprintf("last_keepalive = %d, sync_status = 'syncreq'", heard)
 	arrived := fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id > 0 AND last_keepalive = %d", heard)
@@ -101,24 +101,24 @@ func (b *agentBench) oneInfo(ctx context.Context, f *fleet.Fleet, part string, h
 		if err := b.awaitLast(ctx, f.Master(), fmt.Sprintf("last_keepalive = %d", heard)); err != nil {
 			return err
 		}
-		if err := b.awaitCount(ctx, f.Master(), arrived, b.o.Agents, longGlance); err != nil {
+		if err := b.awaitCount(ctx, f.Master(), arrived, b.o.Agents, countInterval); err != nil {
 			return err
 		}
-		return b.awaitCount(ctx, worker, unreported, 0, longGlance)
+		return b.awaitCount(ctx, worker, unreported, 0, countInterval)
 	})
 }
 
 // groups measures the agent-groups exchange, in which the master sends the groups of
 // all agents to two workers.
 func (b *agentBench) groups(ctx context.Context, f *fleet.Fleet) error {
-	firstMaster, firstWorker, err := b.first(ctx, f)
+	firstMaster, firstWorker, err := b.startAndSync(ctx, f)
 	if err != nil {
 		return err
 	}
 	var s exchangeSamples
 	for run := range b.o.Runs {
 		b.o.Progress(fmt.Sprintf("%s, run %d of %d", Groups, run+1, b.o.Runs))
-		if err := b.oneGroups(ctx, f, run+1, &s); err != nil {
+		if err := b.runGroups(ctx, f, run+1, &s); err != nil {
 			return err
 		}
 	}
@@ -128,11 +128,11 @@ func (b *agentBench) groups(ctx context.Context, f *fleet.Fleet) error {
 
 // runGroups moves every agent to the next group and waits until the workers have the
 // change.
-func (b *agentBench) oneGroups(ctx context.Context, f *fleet.Fleet, shift int, s *exchangeSamples) error {
+func (b *agentBench) runGroups(ctx context.Context, f *fleet.Fleet, shift int, s *exchangeSamples) error {
 	master := f.Master()
-	group := fmt.Sprintf("printf('default,bench-%%02d', (id + %d) %% %d)", shift, herdGroups)
+	group := fmt.Sprintf("printf('default,bench-%%02d', (id + %d) %% %d)", shift, seedGroups)
 	prepare := []string{
-		"sql " + fmt.Sprintf("UPDATE belongs SET id_group = (id_agent + %d) %% %d + 2 WHERE priority = 1", shift, herdGroups),
+		"sql " + fmt.Sprintf("UPDATE belongs SET id_group = (id_agent + %d) %% %d + 2 WHERE priority = 1", shift, seedGroups),
 		"recalculate-agent-group-hashes",
 	}
 	for _, command := range prepare {
@@ -149,13 +149,13 @@ func (b *agentBench) oneGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 				if err := b.awaitLast(both, w, `"group" = `+group); err != nil {
 					return err
 				}
-				return b.awaitCount(both, w, `SELECT count(*) AS n FROM agent WHERE id > 0 AND "group" = `+group, b.o.Agents, longGlance)
+				return b.awaitCount(both, w, `SELECT count(*) AS n FROM agent WHERE id > 0 AND "group" = `+group, b.o.Agents, countInterval)
 			})
 		}
 		if err := g.Wait(); err != nil {
 			return err
 		}
-		return b.awaitCount(ctx, master, "SELECT count(*) AS n FROM agent WHERE id > 0 AND group_sync_status = 'syncreq'", 0, longGlance)
+		return b.awaitCount(ctx, master, "SELECT count(*) AS n FROM agent WHERE id > 0 AND group_sync_status = 'syncreq'", 0, countInterval)
 	})
 }
 
@@ -248,7 +248,7 @@ func (b *agentBench) sql(ctx context.Context, n *fleet.Node, statement string) e
 // awaitLast waits until the agent with the highest id meets an SQL condition. That
 // agent is transferred last, and checking one row is cheap.
 func (b *agentBench) awaitLast(ctx context.Context, n *fleet.Node, condition string) error {
-	return b.awaitCount(ctx, n, fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id = %d AND %s", b.o.Agents, condition), 1, glance)
+	return b.awaitCount(ctx, n, fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id = %d AND %s", b.o.Agents, condition), 1, lastAgentInterval)
 }
 
 // exchangeTime bounds the wait for one exchange.

@@ -25,10 +25,10 @@ const (
 // BareSocket answers fixed-size requests with fixed-size replies and does no other
 // work. It is the baseline for the cost of the socket itself. It returns once stdin has
 // ended and all clients have disconnected.
-func BareSocket(ln net.Listener, rest io.Reader) error {
+func BareSocket(ln net.Listener, stdin io.Reader) error {
 	var tasks sync.WaitGroup
 	tasks.Go(func() {
-		_, _ = io.Copy(io.Discard, rest) // a read error stops the server just like EOF
+		_, _ = io.Copy(io.Discard, stdin) // a read error stops the server just like EOF
 		_ = ln.Close()
 	})
 	defer tasks.Wait()
@@ -40,44 +40,44 @@ func BareSocket(ln net.Listener, rest io.Reader) error {
 		if err != nil {
 			return err
 		}
-		tasks.Go(func() { answerBarely(conn) })
+		tasks.Go(func() { serveBare(conn) })
 	}
 }
 
-func answerBarely(conn net.Conn) {
+func serveBare(conn net.Conn) {
 	defer conn.Close()
-	var room [bareAnswer]byte
+	var buffer [bareAnswer]byte
 	for {
-		if _, err := io.ReadFull(conn, room[:bareRequest]); err != nil {
+		if _, err := io.ReadFull(conn, buffer[:bareRequest]); err != nil {
 			return
 		}
-		if _, err := conn.Write(room[:]); err != nil {
+		if _, err := conn.Write(buffer[:]); err != nil {
 			return
 		}
 	}
 }
 
 // askBare makes one call to BareSocket on a new connection.
-func askBarely(ctx context.Context, path string) error {
+func askBare(ctx context.Context, path string) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", path)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	var room [bareAnswer]byte
-	if _, err := conn.Write(room[:bareRequest]); err != nil {
+	var buffer [bareAnswer]byte
+	if _, err := conn.Write(buffer[:bareRequest]); err != nil {
 		return err
 	}
-	_, err = io.ReadFull(conn, room[:])
+	_, err = io.ReadFull(conn, buffer[:])
 	return err
 }
 
 // bareProcess runs BareSocket in a separate process, to be comparable with a node.
 type bareProcess struct {
-	path string
-	dir  string
-	cmd  *exec.Cmd
-	rest io.Closer
+	path  string
+	dir   string
+	cmd   *exec.Cmd
+	stdin io.Closer
 }
 
 // startBareProcess starts this executable with the hidden command "bench bare-socket".
@@ -113,14 +113,14 @@ func startBareProcess(ctx context.Context, dir string) (_ *bareProcess, err erro
 	p.cmd.Args[0] = "testudo"
 	p.cmd.ExtraFiles = []*os.File{file}
 	p.cmd.Stderr = os.Stderr
-	if p.rest, err = p.cmd.StdinPipe(); err != nil {
+	if p.stdin, err = p.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
 	return p, p.cmd.Start()
 }
 
 func (p *bareProcess) stop() error {
-	return errors.Join(p.rest.Close(), p.cmd.Wait(), os.RemoveAll(p.dir))
+	return errors.Join(p.stdin.Close(), p.cmd.Wait(), os.RemoveAll(p.dir))
 }
 
 // bare measures BareSocket with the same numbers of clients as the real calls. The
@@ -133,7 +133,7 @@ func (b *dapiBench) bare(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, p.stop()) }()
 	for _, clients := range b.o.Clients {
 		b.o.Progress(fmt.Sprintf("the socket alone, %d clients", clients))
-		r, err := b.repeat(ctx, clients, func() error { return askBarely(ctx, p.path) })
+		r, err := b.repeat(ctx, clients, func() error { return askBare(ctx, p.path) })
 		if err != nil {
 			return fmt.Errorf("measure the socket alone: %w", err)
 		}

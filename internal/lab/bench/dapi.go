@@ -65,7 +65,7 @@ type localCall struct{ name, command, payload string }
 
 // masterRequest returns the JSON request for an API function that runs on the master.
 // options is empty or holds further members, each with a leading comma.
-func function(module, name, arguments, options string) string {
+func masterRequest(module, name, arguments, options string) string {
 	return fmt.Sprintf(`{"f": {"__callable__": {"__name__": %[2]q, "__module__": %[1]q, "__qualname__": %[2]q, "__type__": "function"}},`+
 		` "f_kwargs": %s, "request_type": "local_master", "wait_for_complete": true%s}`, module, name, arguments, options)
 }
@@ -75,9 +75,9 @@ func localCalls() []localCall {
 		{"get_config", "get_config", ""},
 		{"get_nodes", "get_nodes", `{"filter_node": null, "offset": 0, "limit": 500, "sort": null, "search": null, "select": null, "filter_type": "all", "distinct": false}`},
 		{"get_health", "get_health", "null"},
-		{"get_nodes_info", "dapi", function("wazuh.cluster", "get_nodes_info", `{}`, `, "is_async": true, "local_client_arg": "lc"`)},
-		{"get_agents, limit 1", "dapi", function("wazuh.agent", "get_agents", `{"limit": 1}`, "")},
-		{"get_agents, limit 500", "dapi", function("wazuh.agent", "get_agents", `{"limit": 500}`, "")},
+		{"get_nodes_info", "dapi", masterRequest("wazuh.cluster", "get_nodes_info", `{}`, `, "is_async": true, "local_client_arg": "lc"`)},
+		{"get_agents, limit 1", "dapi", masterRequest("wazuh.agent", "get_agents", `{"limit": 1}`, "")},
+		{"get_agents, limit 500", "dapi", masterRequest("wazuh.agent", "get_agents", `{"limit": 500}`, "")},
 	}
 }
 
@@ -113,7 +113,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 			continue
 		}
 		o.Progress(fmt.Sprintf("making %d agents", step.agents))
-		cluster := fleet.Options{Workers: 2, Dir: o.Dir, Prepare: prepareHerd(ctx, step.agents)}
+		cluster := fleet.Options{Workers: 2, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
 		err := withFleet(ctx, cluster, func(ctx context.Context, f *fleet.Fleet) error {
 			if err := f.Start(ctx, nil); err != nil {
 				return err
@@ -218,7 +218,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 		cancel()
 		err = errors.Join(err, stuck.Signal(syscall.SIGCONT), g.Wait())
 	}()
-	request := stuck.Name + " " + function("wazuh.manager", "get_status", "{}", "")
+	request := stuck.Name + " " + masterRequest("wazuh.manager", "get_status", "{}", "")
 	for range frozenCalls {
 		g.Go(func() error {
 			_, err := localsock.Ask(waiting, f.Master().LocalSocket(), localsock.ClientOptions{}, "dapi_fwd", []byte(request))
@@ -254,7 +254,7 @@ func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
 	if r.MasterBase, r.WorkerBase, err = peaksOf(f); err != nil {
 		return err
 	}
-	call := function("wazuh.agent", "get_agents", fmt.Sprintf(`{"limit": %d}`, b.o.Many), "")
+	call := masterRequest("wazuh.agent", "get_agents", fmt.Sprintf(`{"limit": %d}`, b.o.Many), "")
 	r.CPU, err = b.meter.measure(func() error {
 		began := time.Now()
 		answer, err := localsock.Ask(ctx, worker.LocalSocket(), localsock.ClientOptions{}, "dapi", []byte(call))

@@ -82,7 +82,7 @@ type enrolBench struct {
 func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &enrolBench{o: o, report: EnrolReport{Machine: thisMachine()}}
-	if err := b.limits(ctx); err != nil {
+	if err := b.baselines(ctx); err != nil {
 		return nil, err
 	}
 	var sites []enrolSite
@@ -109,14 +109,14 @@ func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error)
 
 // noRateLimit edits testudo.yaml to turn off the rate limit per address, because all
 // agents of a benchmark come from one address.
-func unlimited() *strings.Replacer {
+func noRateLimit() *strings.Replacer {
 	return strings.NewReplacer("#rate_per_address: 1000", "rate_per_address: 0")
 }
 
 // cluster starts a master and one worker with the given number of agents.
 func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, error) {
 	b.o.Progress(fmt.Sprintf("a master and a worker with %d agents", agents))
-	herd := prepareHerd(ctx, agents)
+	herd := seedAgents(ctx, agents)
 	dir := b.o.Dir
 	if dir != "" {
 		dir = filepath.Join(dir, fmt.Sprintf("%d", agents))
@@ -127,7 +127,7 @@ func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, err
 	f, err := fleet.New(ctx, fleet.Options{
 		Workers: 1, Dir: dir,
 		Prepare: func(n *fleet.Node) error {
-			if err := rewrite(filepath.Join(n.Home, herdSetup), unlimited()); err != nil || agents == 0 {
+			if err := rewrite(filepath.Join(n.Home, settingsPath), noRateLimit()); err != nil || agents == 0 {
 				return err
 			}
 			return herd(n)
@@ -199,7 +199,7 @@ const (
 	// warmAgents is the number of unmeasured enrolments at each site.
 	warmAgents = 50
 	// maxEnrolments bounds the enrolments of one measurement.
-	mostAgents = 1_000_000
+	maxEnrolments = 1_000_000
 )
 
 func warm(ctx context.Context, s enrolSite) error {
@@ -231,7 +231,7 @@ func (r *EnrolRun) load() string {
 func (r *EnrolRun) measure(ctx context.Context, s enrolSite, d time.Duration) error {
 	var got simulate.EnrolReport
 	cost, err := s.meter.measure(func() (err error) {
-		got, err = enrolAt(ctx, s, simulate.EnrolOptions{Count: mostAgents, Clients: r.Clients, Rate: r.Rate, Duration: d})
+		got, err = enrolAt(ctx, s, simulate.EnrolOptions{Count: maxEnrolments, Clients: r.Clients, Rate: r.Rate, Duration: d})
 		return err
 	})
 	if err != nil {

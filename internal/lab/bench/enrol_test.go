@@ -57,7 +57,7 @@ func TestEnrol_MeasuresRealNodes(t *testing.T) {
 	}
 }
 
-func TestEnrol_NobodyThere(t *testing.T) {
+func TestEnrol_ServerUnreachable(t *testing.T) {
 	_, err := bench.Enrol(t.Context(), bench.EnrolOptions{
 		Clients: []int{1}, Time: 50 * time.Millisecond, Rounds: 1, Servers: []string{"127.0.0.1:1"},
 	})

@@ -21,7 +21,7 @@ const (
 	// eventSettle is how long settle waits for an analysis that makes no progress.
 	eventSettle = 30 * time.Second
 	// probeInterval is the time between two probe events.
-	probeTime = 10 * time.Millisecond
+	probeInterval = 10 * time.Millisecond
 	// eventCount is the number of pregenerated messages, which are sent in a cycle.
 	eventCount = 1 << 15
 )
@@ -174,7 +174,7 @@ const probeUser = "testudo-probe-"
 // events sent, 0 or 1.
 func (p *alertProbes) step(ctx context.Context, t *eventTarget) (sent int, err error) {
 	now := time.Now()
-	if now.Sub(p.last) >= probeTime {
+	if now.Sub(p.last) >= probeInterval {
 		p.last = now
 		p.sent = append(p.sent, now)
 		message := fmt.Sprintf("1:[001] (agent-1) any->/var/log/auth.log:%s web-01 sshd[1]: Failed password for %s%d from 10.0.0.1 port 22 ssh2",
@@ -184,12 +184,12 @@ func (p *alertProbes) step(ctx context.Context, t *eventTarget) (sent int, err e
 		}
 		sent = 1
 	}
-	return sent, p.look()
+	return sent, p.readAlerts()
 }
 
 // readAlerts records the latency of the probes whose alerts have been written since the
 // last call.
-func (p *alertProbes) look() error {
+func (p *alertProbes) readAlerts() error {
 	text, err := p.alerts.Next()
 	for {
 		at := bytes.Index(text, []byte(`"`+probeUser))
@@ -209,7 +209,7 @@ func (p *alertProbes) look() error {
 func (p *alertProbes) figure(ctx context.Context) (*Figure, error) {
 	began := time.Now()
 	err := poll.Until(ctx, time.Millisecond, func() (bool, error) {
-		err := p.look()
+		err := p.readAlerts()
 		return len(p.ms) >= len(p.sent) || time.Since(began) >= 5*time.Second, err
 	})
 	if err != nil || len(p.ms) == 0 { // some rulesets raise no alert for a failed login

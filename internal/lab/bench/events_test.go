@@ -36,7 +36,7 @@ func TestEvents_MeasuresARealNode(t *testing.T) {
 	}
 }
 
-func TestEvents_NothingRuns(t *testing.T) {
+func TestEvents_AnalysisNotRunning(t *testing.T) {
 	home := t.TempDir()
 	_, err := bench.Events(t.Context(), bench.EventOptions{Homes: []string{home}, Mix: eventmix.Logs, Agents: 1, Time: time.Second, Rounds: 1})
 	if err == nil || !strings.Contains(err.Error(), "is the analysis of "+home+" running?") {

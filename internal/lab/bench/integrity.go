@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"time"
 
@@ -57,29 +56,6 @@ type Report struct {
 	Worker Process `json:"worker"` // samples of all workers; PeakRSS is their maximum
 }
 
-// Machine describes the machine that ran a benchmark.
-type Machine struct {
-	CPUs int    `json:"cpus"`
-	OS   string `json:"os"`
-}
-
-func thisMachine() Machine { return Machine{runtime.NumCPU(), runtime.GOOS + "/" + runtime.GOARCH} }
-
-// orDiscard returns progress, or a function that does nothing if progress is nil.
-func orDiscard[T any](progress func(T)) func(T) {
-	if progress == nil {
-		return func(T) {}
-	}
-	return progress
-}
-
-// Figure summarises repeated measurements of one quantity.
-type Figure struct {
-	Median  float64 `json:"median"`
-	P99     float64 `json:"p99"`
-	Samples int     `json:"samples"`
-}
-
 // Process holds the CPU time and memory that a node used.
 type Process struct {
 	SyncCPU  Figure `json:"sync_cpu"`  // from startup until in sync
@@ -87,29 +63,27 @@ type Process struct {
 	PeakRSS  int64  `json:"peak_rss"`
 }
 
-func figure(s Samples) Figure { return Figure{s.Median(), s.P99(), len(s)} }
-
 // integritySamples collects the samples of all runs.
-type measured struct {
+type integritySamples struct {
 	limit, first, change, allHave Samples
 	masterSync, workerSync        Samples
 	masterRound, workerRound      Samples
 	masterPeak, workerPeak        int64
 
-	parts int // number of finished parts
-	told  func(parts int)
+	parts  int // number of finished parts
+	onDone func(parts int)
 }
 
 // finishPart counts a finished part and reports the progress.
-func (m *measured) part() {
+func (m *integritySamples) finishPart() {
 	m.parts++
-	m.told(m.parts)
+	m.onDone(m.parts)
 }
 
 // Integrity measures the synchronisation of files.
 func Integrity(ctx context.Context, o Options) (*Report, error) {
 	o.Progress = orDiscard(o.Progress)
-	m := measured{told: orDiscard(o.Done)}
+	m := integritySamples{onDone: orDiscard(o.Done)}
 	for run := range o.Runs {
 		o.Tree.Seed = uint64(run)
 		o.Progress(fmt.Sprintf("run %d of %d", run+1, o.Runs))
@@ -135,7 +109,7 @@ func clusterJSON(interval time.Duration) string {
 	return fmt.Sprintf(`{"intervals": {"worker": {"sync_integrity": %d}}}`, int(interval.Seconds()))
 }
 
-func oneRun(ctx context.Context, o Options, m *measured) (err error) {
+func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 	f, err := fleet.New(ctx, fleet.Options{
 		Workers: o.Workers, Dir: o.Dir, ClusterJSON: clusterJSON(o.Interval),
 		Prepare: func(n *fleet.Node) error {
@@ -155,15 +129,15 @@ func oneRun(ctx context.Context, o Options, m *measured) (err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	o.Progress("the machine's own limit")
-	took, err := limit(ctx, o.Tree, f.Master().Home, filepath.Join(f.Dir(), "limit"))
+	took, err := copyBaseline(ctx, o.Tree, f.Master().Home, filepath.Join(f.Dir(), "limit"))
 	if err != nil {
 		return err
 	}
 	m.limit.Add(took)
-	m.part()
+	m.finishPart()
 	steps := []struct {
 		what string
-		do   func(context.Context, Options, *fleet.Fleet, *measured) error
+		do   func(context.Context, Options, *fleet.Fleet, *integritySamples) error
 	}{
 		{"first sync", firstSync},
 		{"rounds in which nothing changes", idleRounds},
@@ -179,7 +153,7 @@ func oneRun(ctx context.Context, o Options, m *measured) (err error) {
 	return nil
 }
 
-func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *measured) error {
+func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *integritySamples) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -192,7 +166,7 @@ func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *measured) erro
 		last = max(last, n.InStepSince.Sub(n.ConnectedSince))
 	}
 	m.first.Add(last)
-	m.part()
+	m.finishPart()
 	return eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
 		if n.Role == "master" {
 			m.masterSync.Add(u.CPU)
@@ -219,8 +193,8 @@ func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeSta
 }
 
 // idleRounds measures the CPU time of rounds in which nothing differs.
-func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) error {
-	if err := poll.Sleep(ctx, aftermath); err != nil {
+func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples) error {
+	if err := poll.Sleep(ctx, cooldown); err != nil {
 		return err
 	}
 	before := map[string]time.Duration{}
@@ -231,7 +205,7 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) err
 		if err := poll.Sleep(ctx, o.Interval); err != nil {
 			return err
 		}
-		m.part()
+		m.finishPart()
 	}
 	return eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
 		each := (u.CPU - before[n.Name]) / time.Duration(o.Rounds)
@@ -245,11 +219,11 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *measured) err
 
 // cooldown is the pause between the first sync and the idle rounds. Nodes save their
 // file states up to two seconds after a sync, which must not count as idle work.
-const aftermath = 3 * time.Second
+const cooldown = 3 * time.Second
 
 // changes modifies one file at a time on the master and measures how long it takes to
 // reach each worker.
-func changes(ctx context.Context, o Options, f *fleet.Fleet, m *measured) error {
+func changes(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples) error {
 	for i := range o.Changes {
 		path := o.Tree.Path(i % o.Tree.Files)
 		content := fmt.Appendf(nil, "changed %d\n", i)
@@ -279,7 +253,7 @@ func changes(ctx context.Context, o Options, f *fleet.Fleet, m *measured) error 
 			last = max(last, d)
 		}
 		m.allHave.Add(last)
-		m.part()
+		m.finishPart()
 	}
 	return nil
 }
@@ -298,7 +272,7 @@ func waitContent(ctx context.Context, path string, want []byte) error {
 	return nil
 }
 
-func peaks(_ context.Context, _ Options, f *fleet.Fleet, m *measured) error {
+func peaks(_ context.Context, _ Options, f *fleet.Fleet, m *integritySamples) error {
 	master, worker, err := peaksOf(f)
 	m.masterPeak, m.workerPeak = max(m.masterPeak, master), max(m.workerPeak, worker)
 	return err

@@ -120,7 +120,7 @@ func (b *lineBench) prepare(n *fleet.Node) error {
 	for i := range b.o.Agents + b.o.Idle + probeAgents {
 		text.WriteString(b.key(i).Line() + "\n")
 	}
-	return os.WriteFile(filepath.Join(n.Home, herdKeys), []byte(text.String()), 0o640)
+	return os.WriteFile(filepath.Join(n.Home, keysPath), []byte(text.String()), 0o640)
 }
 
 // seal generates and encrypts the events in advance.
@@ -157,13 +157,13 @@ func (b *lineBench) servers() []agentline.Server {
 }
 
 // connectionCounter is an agentline.Watcher that counts accepted connections.
-type entrance struct {
+type connectionCounter struct {
 	agentline.Unwatched
 	count atomic.Int64
 }
 
 // Connected counts a connection.
-func (e *entrance) Connected(agentline.Server, time.Duration) { e.count.Add(1) }
+func (e *connectionCounter) Connected(agentline.Server, time.Duration) { e.count.Add(1) }
 
 // lineBuffer is the size of each agent's event buffer, large enough to keep the agent
 // sending.
@@ -172,7 +172,7 @@ const lineBuffer = 256
 // connect connects the agents that send events. stop disconnects them.
 func (b *lineBench) connect(ctx context.Context) (stop func(), err error) {
 	b.o.Progress(fmt.Sprintf("%d agents connect", b.o.Agents))
-	var in entrance
+	var in connectionCounter
 	runs := make([]func(context.Context), 0, b.o.Agents)
 	for _, key := range b.keys(b.o.Idle, b.o.Agents) {
 		a, err := agentline.New(agentline.Config{Key: key, Servers: b.servers(), Buffer: lineBuffer, RetryInterval: time.Second, Watcher: &in})

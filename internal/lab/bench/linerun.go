@@ -59,8 +59,8 @@ const sendEvery = 2 * time.Millisecond
 // send refills the agents' buffers for LineOptions.Time and returns the number of
 // events queued.
 func (b *lineBench) send(ctx context.Context, rate float64) (sent int) {
-	turn := time.NewTicker(sendEvery)
-	defer turn.Stop()
+	ticker := time.NewTicker(sendEvery)
+	defer ticker.Stop()
 	began := time.Now()
 	for at := 0; ; {
 		elapsed := time.Since(began)
@@ -80,7 +80,7 @@ func (b *lineBench) send(ctx context.Context, rate float64) (sent int) {
 			sent++
 			due--
 		}
-		<-turn.C
+		<-ticker.C
 	}
 }
 

@@ -41,7 +41,7 @@ func (s *show) report(ctx context.Context) error {
 	var err error
 	s.agents, err = simulate.New(ctx, simulate.Options{
 		Nodes: fleet.Homes(s.fleet.Nodes()), Count: agentsEach * len(workers), Keepalive: beatEvery, Groups: agentGroups, Connections: 4,
-		Patience: stepTime, Setup: stepTime,
+		Patience: stepTimeout, Setup: stepTimeout,
 	})
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s *show) report(ctx context.Context) error {
 
 // awaitActive waits until the master counts want active agents.
 func (s *show) awaitActive(ctx context.Context, want int) (counts nodedb.Counts, err error) {
-	err = poll.Until(ctx, 5*lookEvery, func() (done bool, err error) {
+	err = poll.Until(ctx, 5*pollInterval, func() (done bool, err error) {
 		counts, err = s.counts(ctx)
 		return counts.ByStatus["active"] == want, err
 	})
@@ -222,13 +222,13 @@ func (s *show) keepAgents(ctx context.Context) {
 		limited, cancel := context.WithTimeout(ctx, beatEvery)
 		defer cancel()
 		if err := s.agents.Beat(limited); err == nil {
-			s.wander(limited)
+			s.moveRandomAgent(limited)
 		}
 	})
 }
 
 // moveRandomAgent moves a random agent to the next worker.
-func (s *show) wander(ctx context.Context) {
+func (s *show) moveRandomAgent(ctx context.Context) {
 	workers := s.fleet.Workers()
 	from := rand.IntN(len(workers)) //nolint:gosec // no secret
 	to := (from + 1) % len(workers)

@@ -42,7 +42,7 @@ func (s *show) attack(ctx context.Context) error {
 	defer alerts.Close()
 	for n := 1; n <= guesses; n++ {
 		line, began := failedLogin(n), time.Now()
-		if !s.guest.agent.Offer([]byte("1:/var/log/auth.log:" + line)) {
+		if !s.live.agent.Offer([]byte("1:/var/log/auth.log:" + line)) {
 			return errors.New("the agent's buffer is full")
 		}
 		alert, err := awaitAlert(ctx, alerts, line)
@@ -84,7 +84,7 @@ type alert struct {
 
 // awaitAlert waits until the alert for a log line appears in alerts.
 func awaitAlert(ctx context.Context, alerts *poll.Tail, line string) (a alert, err error) {
-	err = poll.Until(ctx, lookEvery, func() (bool, error) {
+	err = poll.Until(ctx, pollInterval, func() (bool, error) {
 		var invalid error
 		err := alerts.Drain(func(entry []byte) {
 			if a.FullLog != line && invalid == nil && bytes.Contains(entry, []byte(line)) {

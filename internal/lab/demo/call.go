@@ -37,27 +37,27 @@ const module, function = "wazuh.agent", "restart_agents"
 // call asks the first worker to restart an agent that is connected to the last worker.
 func (s *show) call(ctx context.Context) error {
 	workers := s.fleet.Workers()
-	asked, knows := workers[0], workers[len(workers)-1]
+	asked, owner := workers[0], workers[len(workers)-1]
 	c := &Call{Agent: s.result.Enrolled.Agent, Function: module + "." + function}
-	s.out.Linef("A program on %s has agent %s restarted, which is connected to %s.", asked.Name, c.Agent, knows.Name)
+	s.out.Linef("A program on %s has agent %s restarted, which is connected to %s.", asked.Name, c.Agent, owner.Name)
 	began := time.Now()
-	answer, err := localsock.Ask(ctx, asked.LocalSocket(), localsock.ClientOptions{}, "dapi", restart(c.Agent))
+	answer, err := localsock.Ask(ctx, asked.LocalSocket(), localsock.ClientOptions{}, "dapi", restartRequest(c.Agent))
 	c.Answered = stats.Milliseconds(time.Since(began))
 	if err != nil {
 		return fmt.Errorf("ask %s: %w", asked.Name, err)
 	}
-	if err := restarted(answer, c.Agent); err != nil {
+	if err := checkRestarted(answer, c.Agent); err != nil {
 		return err
 	}
-	if err := s.guest.await(ctx, 1, 1); err != nil {
+	if err := s.live.await(ctx, 1, 1); err != nil {
 		return fmt.Errorf("the agent doesn't restart: %w", err)
 	}
 	c.Delivered = stats.Milliseconds(time.Since(began))
-	if err := s.guest.await(ctx, 2, 1); err != nil {
+	if err := s.live.await(ctx, 2, 1); err != nil {
 		return fmt.Errorf("the agent doesn't come back: %w", err)
 	}
 	c.Back = stats.Milliseconds(time.Since(began))
-	if c.Path, err = s.path(ctx, asked, knows, int64(len(answer))); err != nil {
+	if c.Path, err = s.tracePath(ctx, asked, owner, int64(len(answer))); err != nil {
 		return err
 	}
 	s.result.Call = c
@@ -66,14 +66,14 @@ func (s *show) call(ctx context.Context) error {
 }
 
 // restartRequest returns the request that the Wazuh API sends to restart an agent.
-func restart(agent string) []byte {
+func restartRequest(agent string) []byte {
 	return fmt.Appendf(nil, `{"f": {"__callable__": {"__name__": %[1]q, "__module__": %[2]q, "__qualname__": %[1]q, "__type__": "function"}},`+
 		`"f_kwargs": {"agent_list": [%[3]q]}, "request_type": "distributed_master"}`, function, module, agent)
 }
 
 // checkRestarted returns an error unless the answer lists exactly that agent as
 // restarted.
-func restarted(answer []byte, agent string) error {
+func checkRestarted(answer []byte, agent string) error {
 	o, err := result.Decode(answer, result.Limits{})
 	if err != nil {
 		return fmt.Errorf("the answer: %w", err)
@@ -87,34 +87,34 @@ func restarted(answer []byte, agent string) error {
 
 // tracePath reconstructs a request's path from the nodes' /status pages: from the
 // worker that received it, through the master, to the agent's worker.
-func (s *show) path(ctx context.Context, asked, knows *fleet.Node, size int64) ([]Hop, error) {
+func (s *show) tracePath(ctx context.Context, asked, owner *fleet.Node, size int64) ([]Hop, error) {
 	master := s.fleet.Master()
-	relayed, err := recorded(ctx, asked, func(r dapi.Record) bool {
+	relayed, err := findRecord(ctx, asked, func(r dapi.Record) bool {
 		return r.From == asked.Name && int64(r.Bytes) == size && len(r.Hops) == 1
 	})
 	if err != nil {
 		return nil, err
 	}
-	routed, err := recorded(ctx, master, func(r dapi.Record) bool {
-		return r.From == asked.Name && r.ID == relayed.Hops[0].ID && len(r.Hops) == 1 && r.Hops[0].Node == knows.Name
+	routed, err := findRecord(ctx, master, func(r dapi.Record) bool {
+		return r.From == asked.Name && r.ID == relayed.Hops[0].ID && len(r.Hops) == 1 && r.Hops[0].Node == owner.Name
 	})
 	if err != nil {
 		return nil, err
 	}
-	run, err := recorded(ctx, knows, func(r dapi.Record) bool { return r.ID == routed.Hops[0].ID })
+	run, err := findRecord(ctx, owner, func(r dapi.Record) bool { return r.ID == routed.Hops[0].ID })
 	if err != nil {
 		return nil, err
 	}
 	return []Hop{
 		{asked.Name, stats.Milliseconds(relayed.Took), stats.Milliseconds(relayed.Took - routed.Took)},
 		{master.Name, stats.Milliseconds(routed.Took), stats.Milliseconds(routed.Took - run.Took)},
-		{knows.Name, stats.Milliseconds(run.Took), stats.Milliseconds(run.Took)},
+		{owner.Name, stats.Milliseconds(run.Took), stats.Milliseconds(run.Took)},
 	}, nil
 }
 
 // findRecord returns the newest request on a node's /status page for which matches is
 // true.
-func recorded(ctx context.Context, n *fleet.Node, fits func(dapi.Record) bool) (dapi.Record, error) {
+func findRecord(ctx context.Context, n *fleet.Node, matches func(dapi.Record) bool) (dapi.Record, error) {
 	page, err := n.Get(ctx, "/status")
 	if err != nil {
 		return dapi.Record{}, err
@@ -125,7 +125,7 @@ func recorded(ctx context.Context, n *fleet.Node, fits func(dapi.Record) bool) (
 	if err := json.Unmarshal(page, &status); err != nil {
 		return dapi.Record{}, fmt.Errorf("the status of %s: %w", n.Name, err)
 	}
-	if i := slices.IndexFunc(status.Requests.Last, fits); i >= 0 {
+	if i := slices.IndexFunc(status.Requests.Last, matches); i >= 0 {
 		return status.Requests.Last[i], nil
 	}
 	return dapi.Record{}, fmt.Errorf("%s does not remember the request", n.Name)
@@ -133,9 +133,9 @@ func recorded(ctx context.Context, n *fleet.Node, fits func(dapi.Record) bool) (
 
 // showCall prints the path of the call and the time at each hop.
 func (s *show) showCall(c *Call) {
-	did := []string{"was asked, and asked the master", "knew the agent's node, and asked it", "sent the agent the message"}
+	roles := []string{"was asked, and asked the master", "knew the agent's node, and asked it", "sent the agent the message"}
 	for i, hop := range c.Path {
-		s.out.Linef("  %-9s %-37s %7.2f ms, of which %.2f its own", hop.Node, did[i], hop.Took, hop.Own)
+		s.out.Linef("  %-9s %-37s %7.2f ms, of which %.2f its own", hop.Node, roles[i], hop.Took, hop.Own)
 	}
 	s.out.Linef("  the answer was there after %.2f ms; the agent had stopped after %.2f ms and was back after %.2f ms", c.Answered, c.Delivered, c.Back)
 }

@@ -26,9 +26,9 @@ import (
 
 const (
 	// stepTimeout bounds one step of the demo.
-	stepTime = 20 * time.Second
+	stepTimeout = 20 * time.Second
 	// totalTimeout bounds all steps together when Options.Once is set.
-	showTime = 55 * time.Second
+	totalTimeout = 55 * time.Second
 	// readTime is the pause after each step that lets the user read its output.
 	readTime = 1500 * time.Millisecond
 )
@@ -73,7 +73,7 @@ type show struct {
 	result Result
 	agents *simulate.Simulation // nil until the simulated agents are registered
 	key    agent.Key            // key of the enrolled agent
-	guest  *guest               // the enrolled agent; nil until it connects
+	live   *liveAgent           // the enrolled agent; nil until it connects
 
 	started atomic.Bool // set once all nodes have been ready
 }
@@ -103,7 +103,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		s.result.Homes = s.fleet.Dir()
 	}
 	if o.Once {
-		ctx, cancel := context.WithTimeout(ctx, showTime)
+		ctx, cancel := context.WithTimeout(ctx, totalTimeout)
 		defer cancel()
 		return result, s.perform(ctx)
 	}
@@ -124,7 +124,7 @@ func (s *show) close() error {
 	if s.agents != nil {
 		s.agents.Close()
 	}
-	s.guest.leave()
+	s.live.disconnect()
 	if err := s.fleet.Close(); err != nil {
 		return fmt.Errorf("end the cluster: %w", err)
 	}
@@ -154,7 +154,7 @@ func (s *show) perform(ctx context.Context) error {
 		{"compare all nodes", s.compare},
 	}
 	for _, step := range steps {
-		limited, cancel := context.WithTimeout(ctx, stepTime)
+		limited, cancel := context.WithTimeout(ctx, stepTimeout)
 		err := step.run(limited)
 		s.pause(limited)
 		cancel()

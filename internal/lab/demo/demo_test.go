@@ -173,7 +173,7 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 
 // After the last step, the demo keeps running and restarts a worker that the user
 // kills.
-func TestDemo_GoesOnUntilTheEnd(t *testing.T) {
+func TestDemo_KeepsRunning(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := start(ctx, t, demo.Options{Keep: true})

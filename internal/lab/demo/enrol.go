@@ -39,12 +39,12 @@ func (s *show) enrol(ctx context.Context) error {
 	nodes := s.fleet.Nodes()
 	seen := make([]sighting, len(nodes))
 	began := time.Now()
-	looking, end := context.WithCancel(ctx)
+	watching, end := context.WithCancel(ctx)
 	defer end()
-	g, looking := errgroup.WithContext(looking)
+	g, watching := errgroup.WithContext(watching)
 	for i, n := range nodes {
 		g.Go(func() (err error) {
-			seen[i], err = awaitKey(looking, n, began)
+			seen[i], err = awaitKey(watching, n, began)
 			return err
 		})
 	}
@@ -82,7 +82,7 @@ type sighting struct {
 
 // awaitKey waits until a node's client.keys contains the agent named enrolName.
 func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighting, err error) {
-	err = poll.Until(ctx, lookEvery, func() (bool, error) {
+	err = poll.Until(ctx, pollInterval, func() (bool, error) {
 		_, err := nodekeys.Each(n.Home, func(k agent.Key) {
 			if k.Name == enrolName && !k.Removed {
 				found = sighting{k, time.Since(since)}

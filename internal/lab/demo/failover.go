@@ -35,17 +35,17 @@ type failover struct {
 // beginFailover starts sending logins to the last worker. It returns at a moment when
 // every login sent so far has raised its alert.
 func (s *show) beginFailover(ctx context.Context) (*failover, error) {
-	s.guest.leave() // the fleet below reuses this agent's key
+	s.live.disconnect() // the fleet below reuses this agent's key
 	s.out.Linef("Agent %s reports a login every %d ms; each raises an alert.", s.key.Text, 1000/loginRate)
-	line, err := simulate.NewFleet(simulate.FleetOptions{
+	sender, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: []agent.Key{s.key}, Servers: s.servers(), Rate: loginRate, Keepalive: time.Second, Retries: 1, RetryInterval: retryEvery,
 		Homes: fleet.Homes(s.fleet.Workers()), Alerts: true, Patience: 5 * time.Second,
 	})
 	if err != nil {
 		return nil, err
 	}
-	f := &failover{line, poll.Start(ctx, line.Run)}
-	if err := poll.UntilTrue(ctx, lookEvery, func() bool { return line.Arrived() >= loginRate/2 && line.Open() == 0 }); err != nil {
+	f := &failover{sender, poll.Start(ctx, sender.Run)}
+	if err := poll.UntilTrue(ctx, pollInterval, func() bool { return sender.Arrived() >= loginRate/2 && sender.InFlight() == 0 }); err != nil {
 		f.stop()
 		return nil, fmt.Errorf("wait for the alerts of the logins: %w", err)
 	}
@@ -55,7 +55,7 @@ func (s *show) beginFailover(ctx context.Context) (*failover, error) {
 // awaitFailover waits until the agent is connected to another worker.
 func (s *show) awaitFailover(ctx context.Context, f *failover) error {
 	began := time.Now()
-	if err := poll.UntilTrue(ctx, lookEvery, func() bool { return f.agent.Connections() >= 2 }); err != nil {
+	if err := poll.UntilTrue(ctx, pollInterval, func() bool { return f.agent.Connections() >= 2 }); err != nil {
 		return fmt.Errorf("the agent finds no other node: %w", err)
 	}
 	s.result.Failover = &Failover{Arrived: map[string]int64{}, Away: stats.Milliseconds(time.Since(began))}

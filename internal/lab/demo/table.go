@@ -20,7 +20,7 @@ const redrawEvery = 250 * time.Millisecond
 func (s *show) drawTable(ctx context.Context) {
 	poll.Every(ctx, redrawEvery, func() {
 		if s.started.Load() {
-			s.out.Live("\n" + layOut(s.states(ctx), s.out.Width()) + s.agentTable(ctx, s.out.Width()))
+			s.out.Live("\n" + nodeTable(s.states(ctx), s.out.Width()) + s.agentTable(ctx, s.out.Width()))
 		}
 	})
 	s.out.Live("")
@@ -37,17 +37,17 @@ func (s *show) showTable(ctx context.Context) {
 	}
 	limited, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	var states []state
+	var states []nodeRow
 	_ = poll.UntilTrue(limited, redrawEvery/5, func() bool { // after the timeout, print the table as it is
 		states = s.states(ctx)
 		return settled(states)
 	})
-	s.out.Linef("\n%s", layOut(states, 0))
+	s.out.Linef("\n%s", nodeTable(states, 0))
 }
 
 // nodeRow is one node in the table. The pid comes from the fleet; the sync state comes
 // from the master's database.
-type state struct {
+type nodeRow struct {
 	name, role string
 	pid        int // 0 if the node isn't running
 	known      bool
@@ -55,15 +55,15 @@ type state struct {
 	inStep bool
 }
 
-func (s *show) states(ctx context.Context) []state {
+func (s *show) states(ctx context.Context) []nodeRow {
 	known := map[string]filestate.NodeState{}
 	nodes, _ := s.fleet.States(ctx) // on error there are no states; the master may be starting
 	for _, n := range nodes {
 		known[n.Node] = n
 	}
-	list := make([]state, 0, len(s.fleet.Nodes()))
+	list := make([]nodeRow, 0, len(s.fleet.Nodes()))
 	for _, n := range s.fleet.Nodes() {
-		st := state{name: n.Name, role: n.Role, pid: n.PID()}
+		st := nodeRow{name: n.Name, role: n.Role, pid: n.PID()}
 		st.NodeState, st.known = known[n.Name]
 		st.Connected = st.Connected && st.pid != 0
 		st.inStep = st.Connected && !st.InStepSince.IsZero() && st.ManifestSum == known[s.fleet.Master().Name].ManifestSum
@@ -73,7 +73,7 @@ func (s *show) states(ctx context.Context) []state {
 }
 
 // settled reports whether the master has recorded every running node as in sync.
-func settled(states []state) bool {
+func settled(states []nodeRow) bool {
 	for _, s := range states {
 		if s.pid != 0 && !s.inStep {
 			return false
@@ -82,12 +82,12 @@ func settled(states []state) bool {
 	return true
 }
 
-const nothing = "-"
+const noValue = "-"
 
-func layOut(states []state, width int) string {
+func nodeTable(states []nodeRow, width int) string {
 	rows := make([][]string, 0, len(states))
 	for _, s := range states {
-		rows = append(rows, s.row())
+		rows = append(rows, s.cells())
 	}
 	return screen.Table([]screen.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "process", Right: true}, {Title: "connected since"},
@@ -95,8 +95,8 @@ func layOut(states []state, width int) string {
 	}, rows, width)
 }
 
-func (s state) row() []string {
-	cells := []string{s.name, s.role, nothing, nothing, nothing, nothing, nothing, nothing}
+func (s nodeRow) cells() []string {
+	cells := []string{s.name, s.role, noValue, noValue, noValue, noValue, noValue, noValue}
 	if s.pid != 0 {
 		cells[2] = strconv.Itoa(s.pid)
 	}
@@ -121,7 +121,7 @@ func (s state) row() []string {
 
 func clock(t time.Time) string {
 	if t.IsZero() {
-		return nothing
+		return noValue
 	}
 	return t.Local().Format("15:04:05")
 }

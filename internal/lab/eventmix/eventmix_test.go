@@ -51,7 +51,7 @@ func TestSource_MakesEventsOfEachKind(t *testing.T) {
 	}
 }
 
-func TestSource_HoldsTheShares(t *testing.T) {
+func TestSource_RespectsShares(t *testing.T) {
 	s := source(t, "sshd:3,web:1")
 	web := 0
 	for range 4000 {
@@ -80,7 +80,7 @@ func TestEvent_AppendFrom(t *testing.T) {
 	}
 }
 
-func TestNew_RefusesWhatIsNoMix(t *testing.T) {
+func TestNew_RejectsMalformedMix(t *testing.T) {
 	for _, mix := range []string{"", "sshd", "sshd:0", "sshd:-1", "sshd:1001", "nothing:1", "sshd:1,", "sshd:x"} {
 		if _, err := New(mix, 1); !errors.Is(err, ErrMix) {
 			t.Errorf("%q: %v, want ErrMix", mix, err)

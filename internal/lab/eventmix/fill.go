@@ -34,8 +34,8 @@ var fillers = map[string]filler{
 	"user":    oneOf("root", "admin", "deploy", "www-data", "mary", "paul", "postgres", "git", "backup", "nagios"),
 	"page":    oneOf("/", "/index.php?p=", "/api/v2/orders/", "/assets/site.css?", "/images/header.png?", "/search?q="),
 	"status":  oneOf("200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "302", "404", "404", "500"),
-	"inside":  inside,
-	"outside": outside,
+	"inside":  privateAddress,
+	"outside": publicAddress,
 }
 
 func oneOf(texts ...string) filler {
@@ -43,7 +43,7 @@ func oneOf(texts ...string) filler {
 }
 
 // privateAddress appends a random address of the site's own network.
-func inside(s *Source, dst []byte) []byte {
+func privateAddress(s *Source, dst []byte) []byte {
 	r := s.random.Uint32()
 	dst = append(dst, "10."...)
 	dst = strconv.AppendUint(dst, uint64(r&7), 10)
@@ -55,7 +55,7 @@ func inside(s *Source, dst []byte) []byte {
 
 // publicAddress appends a random internet address. A quarter of them belong to eight
 // attackers, so that rules that count events per address fire.
-func outside(s *Source, dst []byte) []byte {
+func publicAddress(s *Source, dst []byte) []byte {
 	r := s.random.Uint32()
 	if r&3 == 0 {
 		dst = append(dst, "203.0.113."...)

@@ -76,11 +76,11 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 
 // maxTempDir is the longest temporary directory for which the socket paths in the homes
 // still fit a Unix socket address.
-const socketRoom = 40
+const maxTempDir = 40
 
 // TempDir returns os.TempDir, or /tmp if that path is too long for sockets below it.
 func TempDir() string {
-	if dir := os.TempDir(); len(dir) <= socketRoom {
+	if dir := os.TempDir(); len(dir) <= maxTempDir {
 		return dir
 	}
 	return "/tmp"

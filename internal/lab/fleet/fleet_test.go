@@ -66,7 +66,7 @@ func actAsNode(args []string) int {
 }
 
 // newTestFleet returns a fleet of fake nodes that all have the given behaviour.
-func made(t *testing.T, o Options, behaviour string) *Fleet {
+func newTestFleet(t *testing.T, o Options, behaviour string) *Fleet {
 	t.Helper()
 	prepare := o.Prepare
 	o.Prepare = func(n *Node) error {
@@ -93,7 +93,7 @@ func made(t *testing.T, o Options, behaviour string) *Fleet {
 func TestFleet_StartsAndLeavesNothing(t *testing.T) {
 	t.Setenv("TESTUDO_HOME", "/elsewhere")
 	t.Setenv("NOTIFY_SOCKET", "/elsewhere")
-	f := made(t, Options{Workers: 2, ClusterJSON: "{}", Flags: []string{"-d"}}, "")
+	f := newTestFleet(t, Options{Workers: 2, ClusterJSON: "{}", Flags: []string{"-d"}}, "")
 	var ready []string
 	if err := f.Start(t.Context(), func(n *Node) { ready = append(ready, n.Name) }); err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func TestFleet_StartsAndLeavesNothing(t *testing.T) {
 
 // Each node has its own enrolment port on the loopback address.
 func TestFleet_EnrolmentPorts(t *testing.T) {
-	f := made(t, Options{Workers: 2}, "")
+	f := newTestFleet(t, Options{Workers: 2}, "")
 	seen := map[int]bool{f.Master().Port: true}
 	for _, n := range f.Nodes() {
 		c, problems := config.Load(config.LoadOptions{Home: n.Home})
@@ -171,7 +171,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, keep := range []bool{true, false} {
-		f := made(t, Options{Dir: dir, Keep: keep, Workers: 1}, "")
+		f := newTestFleet(t, Options{Dir: dir, Keep: keep, Workers: 1}, "")
 		if err := f.Start(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
@@ -204,7 +204,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 }
 
 func TestNode_KillAndReturn(t *testing.T) {
-	f := made(t, Options{}, "")
+	f := newTestFleet(t, Options{}, "")
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestNode_KillAndReturn(t *testing.T) {
 }
 
 func TestNode_EndsInsteadOfBecomingReady(t *testing.T) {
-	f := made(t, Options{Workers: 1}, "ends")
+	f := newTestFleet(t, Options{Workers: 1}, "ends")
 	err := f.Start(t.Context(), nil)
 	if !errors.Is(err, ErrEnded) || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "the port is taken") {
 		t.Errorf("got %v", err)
@@ -254,7 +254,7 @@ func TestNode_EndsInsteadOfBecomingReady(t *testing.T) {
 }
 
 func TestNode_NeverReady(t *testing.T) {
-	f := made(t, Options{}, "never ready")
+	f := newTestFleet(t, Options{}, "never ready")
 	if err := f.Master().Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -265,8 +265,8 @@ func TestNode_NeverReady(t *testing.T) {
 	}
 }
 
-func TestNode_StopThatIsNotHeardEndsInAKill(t *testing.T) {
-	f := made(t, Options{}, "does not stop")
+func TestNode_StopKillsAfterTimeout(t *testing.T) {
+	f := newTestFleet(t, Options{}, "does not stop")
 	n := f.Master()
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
@@ -281,8 +281,8 @@ func TestNode_StopThatIsNotHeardEndsInAKill(t *testing.T) {
 	}
 }
 
-func TestNode_GetOfAnotherStatus(t *testing.T) {
-	f := made(t, Options{}, "")
+func TestNode_GetFailsOnErrorStatus(t *testing.T) {
+	f := newTestFleet(t, Options{}, "")
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ var (
 
 const (
 	// readyInterval is the polling interval for /readyz.
-	askEvery = 20 * time.Millisecond
+	readyInterval = 20 * time.Millisecond
 	// tailBytes bounds the process output that is quoted in an error.
 	tailBytes = 2 << 10
 )
@@ -58,7 +58,7 @@ type process struct {
 func (n *Node) Start() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.last != nil && !n.last.over() {
+	if n.last != nil && !n.last.hasExited() {
 		return fmt.Errorf("start %s: %w", n.Name, ErrRunning)
 	}
 	if err := n.fleet.life.Err(); err != nil {
@@ -115,7 +115,7 @@ func (n *Node) current() *process {
 	return n.last
 }
 
-func (p *process) over() bool {
+func (p *process) hasExited() bool {
 	select {
 	case <-p.ended:
 		return true
@@ -126,7 +126,7 @@ func (p *process) over() bool {
 
 // running returns the running process, or ErrNotRunning.
 func (n *Node) running() (*process, error) {
-	if p := n.current(); p != nil && !p.over() {
+	if p := n.current(); p != nil && !p.hasExited() {
 		return p, nil
 	}
 	return nil, fmt.Errorf("%s %w", n.Name, ErrNotRunning)
@@ -205,23 +205,23 @@ func (n *Node) WaitReady(ctx context.Context) error {
 	if p == nil {
 		return fmt.Errorf("%s %w", n.Name, ErrNotRunning)
 	}
-	turn := time.NewTicker(askEvery)
-	defer turn.Stop()
+	ticker := time.NewTicker(readyInterval)
+	defer ticker.Stop()
 	for {
 		if _, err := n.Get(ctx, "/readyz"); err == nil {
 			return nil
 		}
 		select {
-		case <-turn.C:
+		case <-ticker.C:
 		case <-p.ended:
-			return fmt.Errorf("%s %w: %w%s", n.Name, ErrEnded, result(p), n.tail())
+			return fmt.Errorf("%s %w: %w%s", n.Name, ErrEnded, exitError(p), n.tail())
 		case <-ctx.Done():
 			return fmt.Errorf("wait for %s: %w%s", n.Name, ctx.Err(), n.tail())
 		}
 	}
 }
 
-func result(p *process) error {
+func exitError(p *process) error {
 	if p.err != nil {
 		return p.err
 	}

@@ -19,14 +19,14 @@ func (n *Node) Usage() (Usage, error) {
 	if p == nil {
 		return Usage{}, fmt.Errorf("%s %w", n.Name, ErrNotRunning)
 	}
-	if !p.over() {
+	if !p.hasExited() {
 		u, err := usageOf(p.cmd.Process.Pid)
 		switch {
 		case err == nil && u.PeakRSS > 0:
 			return u, nil
 		case err == nil: // the process has just exited, and /proc shows no memory
 			<-p.ended
-		case !p.over():
+		case !p.hasExited():
 			return Usage{}, fmt.Errorf("measure %s: %w", n.Name, err)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-func TestUsage_OfAProcessAndAfterIt(t *testing.T) {
-	f := made(t, Options{}, "")
+func TestUsage_RunningAndExited(t *testing.T) {
+	f := newTestFleet(t, Options{}, "")
 	n := f.Master()
 	if _, err := n.Usage(); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("before the first start: %v", err)

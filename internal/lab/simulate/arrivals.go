@@ -26,12 +26,12 @@ type arrivals struct {
 	began time.Time
 	tails []*tail
 
-	mu     sync.Mutex
-	agents [][]uint64 // per agent, a bit set of the event numbers seen
-	count  int64
-	twice  int64 // number of repeated events
-	took   timings
-	err    error
+	mu         sync.Mutex
+	agents     [][]uint64 // per agent, a bit set of the event numbers seen
+	count      int64
+	duplicates int64 // number of repeated events
+	took       timings
+	err        error
 }
 
 // tail follows the file of one node.
@@ -87,14 +87,14 @@ func (a *arrivals) readNext(t *tail) bool {
 		a.err = fmt.Errorf("read the events of a node: %w", err)
 	}
 	for line := range bytes.Lines(text) {
-		a.line(t, line, now)
+		a.recordLine(t, line, now)
 	}
 	return len(text) > 0
 }
 
 // recordLine records the event in a line, if it belongs to the fleet. The caller holds
 // mu.
-func (a *arrivals) line(t *tail, line []byte, now time.Duration) {
+func (a *arrivals) recordLine(t *tail, line []byte, now time.Duration) {
 	// Search only from "full_log" on, because "previous_output" may quote earlier
 	// events.
 	_, text, _ := bytes.Cut(line, []byte(`"full_log":"`))
@@ -124,7 +124,7 @@ func (a *arrivals) line(t *tail, line []byte, now time.Duration) {
 		*bits = append(*bits, 0)
 	}
 	if (*bits)[event/64]>>(event%64)&1 == 1 {
-		a.twice++
+		a.duplicates++
 		return
 	}
 	(*bits)[event/64] |= 1 << (event % 64)

@@ -69,7 +69,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	err = s.eachWorkerHome(ctx, func(root confine.Dir) (bool, error) {
+	err = s.awaitWorkerHomes(ctx, func(root confine.Dir) (bool, error) {
 		keys, err := openKeys(root)
 		return err == nil && len(keys.ours) == 0, err
 	})
@@ -91,7 +91,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 }
 
 // awaitWorkerHomes waits until holds returns true for the home of every worker.
-func (s *Simulation) eachWorkerHome(ctx context.Context, holds func(root confine.Dir) (bool, error)) error {
+func (s *Simulation) awaitWorkerHomes(ctx context.Context, holds func(root confine.Dir) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()
 	for _, n := range s.nodes {
@@ -148,7 +148,7 @@ func (s *Simulation) removeGroups(ctx context.Context, removed *Removed) error {
 					return err
 				}
 			}
-			err := s.eachWorkerHome(ctx, func(root confine.Dir) (bool, error) {
+			err := s.awaitWorkerHomes(ctx, func(root confine.Dir) (bool, error) {
 				left, err := groupsOf(root)
 				return !slices.ContainsFunc(left, func(name string) bool { return gone[name] }), err
 			})

@@ -17,23 +17,23 @@ import (
 )
 
 // fakeServer hands out keys, optionally after a delay, and tracks concurrent requests.
-type port struct {
+type fakeServer struct {
 	takes  func(i int) time.Duration
 	refuse func(server, name string) error
 
-	mu    sync.Mutex
-	asked int
-	ids   int
-	open  int
-	most  int
+	mu      sync.Mutex
+	asked   int
+	ids     int
+	open    int
+	maxOpen int
 }
 
-func (p *port) ask(ctx context.Context, server, name string) (agent.Key, error) {
+func (p *fakeServer) ask(ctx context.Context, server, name string) (agent.Key, error) {
 	p.mu.Lock()
 	i := p.asked
 	p.asked++
 	p.open++
-	p.most = max(p.most, p.open)
+	p.maxOpen = max(p.maxOpen, p.open)
 	p.mu.Unlock()
 	defer func() {
 		p.mu.Lock()
@@ -59,7 +59,7 @@ func (p *port) ask(ctx context.Context, server, name string) (agent.Key, error) 
 	return agent.Key{ID: id, Text: id.String(), Name: name, Address: "any", Secret: agent.NewSecret("key-" + id.String())}, nil
 }
 
-func run(ctx context.Context, t *testing.T, o EnrolOptions, p *port) (*Enrolment, EnrolReport) {
+func run(ctx context.Context, t *testing.T, o EnrolOptions, p *fakeServer) (*Enrolment, EnrolReport) {
 	t.Helper()
 	o.ask = p.ask
 	e, err := NewEnrolment(o)
@@ -72,9 +72,9 @@ func run(ctx context.Context, t *testing.T, o EnrolOptions, p *port) (*Enrolment
 
 func TestEnrolment_KeepsTheRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &port{takes: func(int) time.Duration { return 20 * time.Millisecond }}
-		var told []EnrolStatus
-		o := EnrolOptions{Servers: []string{"a", "b"}, Count: 400, Rate: 100, Mark: "1f", Status: func(s EnrolStatus) { told = append(told, s) }}
+		p := &fakeServer{takes: func(int) time.Duration { return 20 * time.Millisecond }}
+		var statuses []EnrolStatus
+		o := EnrolOptions{Servers: []string{"a", "b"}, Count: 400, Rate: 100, Mark: "1f", Status: func(s EnrolStatus) { statuses = append(statuses, s) }}
 		_, r := run(t.Context(), t, o, p)
 		if r.Enrolled != 400 || r.Problem != "" || r.Seconds < 3.99 || r.Seconds > 4.02 || r.Achieved < 99 || r.Late != 0 {
 			t.Errorf("got %+v", r)
@@ -85,23 +85,23 @@ func TestEnrolment_KeepsTheRate(t *testing.T) {
 		if r.Servers[0].Enrolled != 200 || r.Servers[1].Enrolled != 200 {
 			t.Errorf("servers %+v", r.Servers)
 		}
-		if len(told) != 4 || told[0].Begun < 95 || told[0].Open < 1 {
-			t.Errorf("told %+v", told)
+		if len(statuses) != 4 || statuses[0].Begun < 95 || statuses[0].Open < 1 {
+			t.Errorf("statuses %+v", statuses)
 		}
 	})
 }
 
 // While a server hangs, later agents can't start. Their latency includes that wait.
-func TestEnrolment_TimeCountsFromTheIntendedBeginning(t *testing.T) {
+func TestEnrolment_LatencyCountsFromScheduledStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &port{takes: func(i int) time.Duration {
+		p := &fakeServer{takes: func(i int) time.Duration {
 			if i == 0 {
 				return time.Second
 			}
 			return 0
 		}}
 		_, r := run(t.Context(), t, EnrolOptions{Servers: []string{"a"}, Count: 200, Rate: 100, Clients: 1}, p)
-		if r.Latency.Max != 1000 || r.Latency.P50 < 1 || r.Latency.P90 < 500 || r.Late < 980 || p.most != 1 {
+		if r.Latency.Max != 1000 || r.Latency.P50 < 1 || r.Latency.P90 < 500 || r.Late < 980 || p.maxOpen != 1 {
 			t.Errorf("got %+v", r)
 		}
 	})
@@ -109,17 +109,17 @@ func TestEnrolment_TimeCountsFromTheIntendedBeginning(t *testing.T) {
 
 func TestEnrolment_ClientsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &port{takes: func(int) time.Duration { return 10 * time.Millisecond }}
+		p := &fakeServer{takes: func(int) time.Duration { return 10 * time.Millisecond }}
 		_, r := run(t.Context(), t, EnrolOptions{Servers: []string{"a"}, Count: 100, Clients: 7}, p)
-		if p.most != 7 || r.Enrolled != 100 {
-			t.Errorf("%d at a time, %+v", p.most, r)
+		if p.maxOpen != 7 || r.Enrolled != 100 {
+			t.Errorf("%d at a time, %+v", p.maxOpen, r)
 		}
 	})
 }
 
 func TestEnrolment_TriesTheNextServerAndCountsTexts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &port{refuse: func(server, name string) error {
+		p := &fakeServer{refuse: func(server, name string) error {
 			if server == "a" {
 				return fmt.Errorf("refused: Duplicate agent name: %s", name)
 			}
@@ -141,7 +141,7 @@ func TestEnrolment_TriesTheNextServerAndCountsTexts(t *testing.T) {
 // When a run ends, requests in flight are completed and no further agent starts.
 func TestEnrolment_Ends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &port{takes: func(int) time.Duration { return 300 * time.Millisecond }}
+		p := &fakeServer{takes: func(int) time.Duration { return 300 * time.Millisecond }}
 		o := EnrolOptions{Servers: []string{"a"}, Count: 1000, Rate: 10, Duration: 950 * time.Millisecond}
 		_, r := run(t.Context(), t, o, p)
 		if r.Enrolled != 10 || r.Agents != 10 || r.Problem != "" {
@@ -157,7 +157,7 @@ func TestEnrolment_Ends(t *testing.T) {
 	})
 }
 
-func TestEnrolment_Wrong(t *testing.T) {
+func TestEnrolment_InvalidOptions(t *testing.T) {
 	for name, o := range map[string]EnrolOptions{
 		"no server": {Count: 1}, "no agent": {Servers: []string{"a"}}, "rate": {Servers: []string{"a"}, Count: 1, Rate: -1},
 		"mark": {Servers: []string{"a"}, Count: 1, Mark: "x"}, "clients": {Servers: []string{"a"}, Count: 1, Clients: 5000},
@@ -169,7 +169,7 @@ func TestEnrolment_Wrong(t *testing.T) {
 	}
 }
 
-func TestEnrolment_OtherAgentsKeyAndTwiceTheSameID(t *testing.T) {
+func TestEnrolment_WrongNameAndDuplicateID(t *testing.T) {
 	e, err := NewEnrolment(EnrolOptions{
 		Servers: []string{"a"}, Count: 4, Clients: 1, Mark: "aa",
 		ask: func(_ context.Context, _, name string) (agent.Key, error) {
@@ -222,12 +222,12 @@ func TestEnrolName(t *testing.T) {
 		}
 	}
 	if isEnrolName(enrolName("1f", 1), "2f") || !isEnrolName(enrolName("1f", 1), "1f") {
-		t.Error("marks are not told apart")
+		t.Error("marks are not statuses apart")
 	}
 }
 
 func TestEnrolment_KeysInHomes(t *testing.T) {
-	p := &port{}
+	p := &fakeServer{}
 	e, _ := run(t.Context(), t, EnrolOptions{Servers: []string{"a"}, Count: 3, Clients: 1, Mark: "1f"}, p)
 	home := func(keys string) string {
 		dir := t.TempDir()

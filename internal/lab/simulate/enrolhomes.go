@@ -26,13 +26,13 @@ func (e *Enrolment) CheckHomes(ctx context.Context, homes []string, patience tim
 			if found[i].Home != "" && found[i].Missing+found[i].Other == 0 {
 				continue
 			}
-			look, err := compareHome(dir, given)
+			report, err := compareHome(dir, given)
 			if err != nil {
 				return err
 			}
-			look.Seconds = seconds(time.Since(began))
-			found[i] = look
-			open = open || look.Missing+look.Other > 0
+			report.Seconds = seconds(time.Since(began))
+			found[i] = report
+			open = open || report.Missing+report.Other > 0
 		}
 		if open && poll.Sleep(limited, awaitEvery) != nil {
 			break

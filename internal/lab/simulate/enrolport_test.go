@@ -15,7 +15,7 @@ import (
 )
 
 // fakeRegistrar gives every agent a key, unless the agent's name ends in taken.
-type register struct {
+type fakeRegistrar struct {
 	mu    sync.Mutex
 	next  agent.ID
 	taken string
@@ -28,7 +28,7 @@ func (r registered) Answer() []byte     { return r }
 func (registered) Delivered()           {}
 func (registered) Lost(context.Context) {}
 
-func (r *register) Register(_ context.Context, q enrolment.Request, _ string) (enrolport.Registration, error) {
+func (r *fakeRegistrar) Register(_ context.Context, q enrolment.Request, _ string) (enrolport.Registration, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.asked = append(r.asked, q)
@@ -40,7 +40,7 @@ func (r *register) Register(_ context.Context, q enrolment.Request, _ string) (e
 }
 
 // listen serves an enrolment port backed by r and returns its address.
-func (r *register) listen(t *testing.T, password string) string {
+func (r *fakeRegistrar) listen(t *testing.T, password string) string {
 	t.Helper()
 	root, err := os.OpenRoot(t.TempDir())
 	if err != nil {
@@ -72,7 +72,7 @@ func (r *register) listen(t *testing.T, password string) string {
 }
 
 func TestEnrolment_AsksRealPorts(t *testing.T) {
-	r := &register{taken: "-7"}
+	r := &fakeRegistrar{taken: "-7"}
 	one, other := r.listen(t, "secret"), r.listen(t, "")
 	o := EnrolOptions{
 		Servers: []string{one, other}, Count: 40, Clients: 8, Mark: "aa", Groups: []string{"default", "web"}, Password: agent.NewSecret("secret"),

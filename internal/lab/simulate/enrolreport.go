@@ -59,13 +59,13 @@ func (e *Enrolment) Report() EnrolReport {
 	for i, s := range t.servers {
 		r.Servers = append(r.Servers, ServerReport{e.o.Servers[i], s.keys, s.failures, latencyOf(s.took)})
 	}
-	r.Twice = twice(t.keys)
+	r.Twice = countDuplicateIDs(t.keys)
 	r.Problem = r.problem()
 	return r
 }
 
 // countDuplicateIDs returns the number of ids that were given to more than one agent.
-func twice(keys []agent.Key) int {
+func countDuplicateIDs(keys []agent.Key) int {
 	given := make(map[agent.ID]int, len(keys))
 	count := 0
 	for _, k := range keys {

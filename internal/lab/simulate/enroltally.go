@@ -125,7 +125,7 @@ func countOutcome(counts map[string]int, text string) {
 // outcomeOf returns the text under which a failure is counted. It removes details that
 // differ between agents, such as the name.
 func outcomeOf(err error, name string) string {
-	text := oneText(err)
+	text := errorText(err)
 	text = strings.ReplaceAll(text, name, "NAME")
 	if len(text) > outcomeBytes {
 		text = text[:outcomeBytes]
@@ -133,7 +133,7 @@ func outcomeOf(err error, name string) string {
 	return strings.ToValidUTF8(text, "?")
 }
 
-func oneText(err error) string {
+func errorText(err error) string {
 	if refused, ok := errors.AsType[*enrolport.RefusedError](err); ok {
 		return enrolment.ErrorPrefix + refused.Reason()
 	}

@@ -30,7 +30,7 @@ func fleetKeys(n int) []agent.Key {
 
 // fakeNode is a real listener without an analysis. It writes each event straight to
 // archives.json.
-type station struct {
+type fakeNode struct {
 	home string
 	l    *listener.Listener
 	stop func()
@@ -41,9 +41,9 @@ type station struct {
 	forget   func(event []byte) bool // selects events to drop
 }
 
-func newStation(t *testing.T, keys []agent.Key) *station {
+func newFakeNode(t *testing.T, keys []agent.Key) *fakeNode {
 	t.Helper()
-	s := &station{home: t.TempDir()}
+	s := &fakeNode{home: t.TempDir()}
 	for _, dir := range []string{"etc", "queue/rids", "logs/archives"} {
 		if err := os.MkdirAll(filepath.Join(s.home, dir), 0o750); err != nil {
 			t.Fatal(err)
@@ -79,19 +79,19 @@ func newStation(t *testing.T, keys []agent.Key) *station {
 	return s
 }
 
-func (s *station) server() agentline.Server {
+func (s *fakeNode) server() agentline.Server {
 	return agentline.Server{Address: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), s.l.Addr().Port()).String()}
 }
 
 // Control acknowledges start-up messages and keep-alives.
-func (s *station) Control(from listener.Peer, text []byte) {
+func (s *fakeNode) Control(from listener.Peer, text []byte) {
 	if bytes.HasPrefix(text, []byte("agent startup")) || bytes.Contains(text, []byte("\n")) {
 		_ = s.l.Reply(from, []byte("#!-agent ack ")) // fails if the agent has disconnected
 	}
 }
 
 // Submit appends an event to the archive.
-func (s *station) Submit(_ context.Context, event []byte) error {
+func (s *fakeNode) Submit(_ context.Context, event []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.forget != nil && s.forget(event) {
@@ -106,7 +106,7 @@ func (s *station) Submit(_ context.Context, event []byte) error {
 // exactly once.
 func TestFleet_FindsEveryEventOnce(t *testing.T) {
 	keys := fleetKeys(8)
-	first, second := newStation(t, keys), newStation(t, keys)
+	first, second := newFakeNode(t, keys), newFakeNode(t, keys)
 	half := make(chan struct{})
 	var once sync.Once
 	f, err := simulate.NewFleet(simulate.FleetOptions{
@@ -134,9 +134,9 @@ func TestFleet_FindsEveryEventOnce(t *testing.T) {
 }
 
 // The report counts events that a node drops or stores twice.
-func TestFleet_TellsLosses(t *testing.T) {
+func TestFleet_ReportsLosses(t *testing.T) {
 	keys := fleetKeys(1)
-	s := newStation(t, keys)
+	s := newFakeNode(t, keys)
 	count := 0
 	s.mu.Lock()
 	s.forget = func(event []byte) bool {

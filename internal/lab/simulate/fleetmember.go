@@ -21,8 +21,8 @@ type fleetMember struct {
 	number int
 
 	// Only the goroutine that generates events uses these fields.
-	made uint64 // events queued or sent so far
-	room []byte
+	made   uint64 // events queued or sent so far
+	buffer []byte
 
 	mu     sync.Mutex
 	sent   uint64      // events 1 to sent have been written to a connection
@@ -46,8 +46,8 @@ func (m *fleetMember) send(events *eventmix.Source) {
 		host = strconv.AppendUint(append(host, '-'), n, 36)
 	}
 	events.Host = string(host)
-	m.room = events.Next().Append(m.room[:0])
-	if m.Offer(m.room) {
+	m.buffer = events.Next().Append(m.buffer[:0])
+	if m.Offer(m.buffer) {
 		m.made++
 	} else {
 		m.f.tally.full.Add(1)
@@ -79,14 +79,14 @@ func (m *fleetMember) Sent(events int) {
 	defer m.mu.Unlock()
 	m.sent += uint64(events)
 	m.recent = append(m.recent, sentUntil{now, m.sent})
-	if old := m.safe(now); old > 64 {
+	if old := m.lastSafe(now); old > 64 {
 		m.recent = append(m.recent[:0], m.recent[old:]...)
 	}
 }
 
 // lastSafe returns the index of the newest entry in recent that is older than
 // FleetOptions.Risk.
-func (m *fleetMember) safe(now time.Time) int {
+func (m *fleetMember) lastSafe(now time.Time) int {
 	at := 0
 	for at+1 < len(m.recent) && now.Sub(m.recent[at+1].at) > m.f.o.Risk {
 		at++
@@ -103,7 +103,7 @@ func (m *fleetMember) Disconnected(err error) {
 	m.f.tally.cuts.Add(1)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if before := m.recent[m.safe(time.Now())].total; before < m.sent {
+	if before := m.recent[m.lastSafe(time.Now())].total; before < m.sent {
 		m.risky = append(m.risky, span{before + 1, m.sent})
 	}
 }

@@ -83,7 +83,7 @@ func (f *Fleet) Arrived() int64 {
 
 // InFlight returns how many events have been sent but not yet found in the nodes'
 // files.
-func (f *Fleet) Open() int64 { return f.tally.sent.Load() - f.Arrived() }
+func (f *Fleet) InFlight() int64 { return f.tally.sent.Load() - f.Arrived() }
 
 // waiting returns the number of events in the agents' buffers.
 func (f *Fleet) waiting() (sum int) {
@@ -192,7 +192,7 @@ func (r *FleetReport) readArrivals(f *Fleet) {
 	a := f.arrived
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	r.Checked, r.Arrived, r.Twice, r.Latency = true, a.count, a.twice, latencyOf(a.took.kept)
+	r.Checked, r.Arrived, r.Twice, r.Latency = true, a.count, a.duplicates, latencyOf(a.took.kept)
 	r.Lost, r.Excused, r.Examples = gone.lost, gone.excused, gone.examples
 	for _, t := range a.tails {
 		r.Archives = append(r.Archives, ArchiveReport{t.home, t.count})

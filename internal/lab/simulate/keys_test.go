@@ -20,7 +20,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-func TestOurs(t *testing.T) {
+func TestIsOurs(t *testing.T) {
 	key := keyMark + strings.Repeat("0", keyDigits-len(keyMark))
 	for line, want := range map[string]struct {
 		id   agent.ID
@@ -77,7 +77,7 @@ func guardOf(t *testing.T, root *os.Root) *keystore.Guard {
 }
 
 // Purged ids are never reused, whether the master or the simulator had assigned them.
-func TestKeys_PurgedIDsStayGiven(t *testing.T) {
+func TestKeys_PurgedIDsAreNotReused(t *testing.T) {
 	root := emptyHome(t)
 	guard := guardOf(t, root)
 	if err := errors.Join(root.WriteFile(keysPath, []byte("001 a any aa\n"), 0o640), guard.Given(50)); err != nil {
@@ -106,7 +106,7 @@ func TestKeys_PurgedIDsStayGiven(t *testing.T) {
 }
 
 // Adding and removing simulated agents preserves all other lines byte for byte.
-func TestKeys_OthersStay(t *testing.T) {
+func TestKeys_OtherLinesAreKept(t *testing.T) {
 	const others = "007 web-01 any 0f1e\r\n\n# a note\n003 !old-host any ab12\nbroken\n2000 db any cd34"
 	root := emptyHome(t)
 	path := filepath.Join(root.Name(), keysPath)

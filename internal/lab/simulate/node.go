@@ -28,7 +28,7 @@ var (
 	// home.
 	ErrNoMaster = errors.New("the master is not among the nodes")
 	// ErrDuplicateNode is returned when two of the nodes have the same name.
-	ErrTwice = errors.New("two nodes have the same name")
+	ErrDuplicateNode = errors.New("two nodes have the same name")
 )
 
 // resolve determines the name and role of each given home or socket. The master is
@@ -43,7 +43,7 @@ func resolve(ctx context.Context, given []string) ([]node, error) {
 			return nil, err
 		}
 		if before, ok := names[n.name]; ok {
-			return nil, fmt.Errorf("%w: %s and %s are both called %s", ErrTwice, before, text, n.name)
+			return nil, fmt.Errorf("%w: %s and %s are both called %s", ErrDuplicateNode, before, text, n.name)
 		}
 		names[n.name] = text
 		if n.master {
@@ -121,9 +121,9 @@ func resolveSocket(ctx context.Context, path string) (node, error) {
 // client is a connection to a node's database that reconnects when it is lost, for
 // example because the node restarted. It is not safe for concurrent use.
 type client struct {
-	node  *node
-	conn  *wdb.Conn
-	again int // number of reconnections
+	node       *node
+	conn       *wdb.Conn
+	reconnects int // number of reconnections
 }
 
 func dial(ctx context.Context, n *node) (*client, error) {
@@ -142,14 +142,14 @@ func (c *client) close() {
 
 const (
 	firstPause = 20 * time.Millisecond
-	longPause  = time.Second
+	maxPause   = time.Second
 )
 
 // withRetry calls work with the connection. If the connection is lost, it reconnects
 // with backoff and calls work again, until ctx ends. All commands of a simulation are
 // safe to repeat.
-func (c *client) with(ctx context.Context, work func(*wdb.Conn) error) error {
-	for pause := firstPause; ; pause = min(2*pause, longPause) {
+func (c *client) withRetry(ctx context.Context, work func(*wdb.Conn) error) error {
+	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		err := c.reconnect(ctx)
 		if err == nil {
 			if err = work(c.conn); !errors.Is(err, wdb.ErrLost) {
@@ -175,18 +175,18 @@ func (c *client) reconnect(ctx context.Context) error {
 		return err
 	}
 	c.conn = conn
-	c.again++
+	c.reconnects++
 	return nil
 }
 
 // do sends a command and discards the reply's payload.
 func (c *client) do(ctx context.Context, command string) error {
-	return c.with(ctx, func(conn *wdb.Conn) error { return conn.Do(ctx, command) })
+	return c.withRetry(ctx, func(conn *wdb.Conn) error { return conn.Do(ctx, command) })
 }
 
 // query runs an SQL statement and returns its rows.
 func query[R any](ctx context.Context, c *client, statement string) (rows []R, err error) {
-	err = c.with(ctx, func(conn *wdb.Conn) error {
+	err = c.withRetry(ctx, func(conn *wdb.Conn) error {
 		rows, err = nodedb.Query[R](ctx, conn, statement)
 		return err
 	})
@@ -195,7 +195,7 @@ func query[R any](ctx context.Context, c *client, statement string) (rows []R, e
 
 // count runs an SQL statement that selects one number as column n.
 func count(ctx context.Context, c *client, statement string) (n int, err error) {
-	err = c.with(ctx, func(conn *wdb.Conn) error {
+	err = c.withRetry(ctx, func(conn *wdb.Conn) error {
 		n, err = nodedb.Count(ctx, conn, statement)
 		return err
 	})

@@ -17,7 +17,7 @@ const (
 	// just as a real agent doesn't make up for a missed keep-alive.
 	maxBurst = time.Second
 	// maxDraws bounds the random draws to find an agent that is active and not busy.
-	tries = 8
+	maxDraws = 8
 )
 
 // pacer schedules the agents' keep-alives and random events. It has exclusive access to
@@ -48,18 +48,18 @@ type pacer struct {
 // its last event. This matters because databases store whole seconds and can't order
 // two nodes' reports from the same second.
 func (p *pacer) run(ctx context.Context, broken <-chan struct{}) {
-	turn := time.NewTicker(paceEvery)
-	defer turn.Stop()
-	tell := time.NewTicker(time.Second)
-	defer tell.Stop()
+	ticker := time.NewTicker(paceEvery)
+	defer ticker.Stop()
+	status := time.NewTicker(time.Second)
+	defer status.Stop()
 	const never = time.Duration(1<<63 - 1)
 	end := cmp.Or(p.s.o.Duration, never)
 	interrupted := ctx.Done()
 	var last time.Duration
 	for {
 		select {
-		case <-turn.C:
-		case <-tell.C:
+		case <-ticker.C:
+		case <-status.C:
 			p.s.o.Status(p.s.status(p))
 			continue
 		case <-interrupted:
@@ -78,7 +78,7 @@ func (p *pacer) run(ctx context.Context, broken <-chan struct{}) {
 
 // step issues the operations that have become due since the previous step.
 func (p *pacer) step(now, since time.Duration, events bool) {
-	count := float64(len(p.s.herd))
+	count := float64(len(p.s.members))
 	if events {
 		p.events += p.s.o.Churn * count * since.Minutes()
 	} else {
@@ -88,15 +88,15 @@ func (p *pacer) step(now, since time.Duration, events bool) {
 		p.event(now)
 	}
 	p.keepalives += count * float64(since) / float64(p.s.o.Keepalive)
-	if most := max(count*float64(maxBurst)/float64(p.s.o.Keepalive), 1); p.keepalives > most {
-		lost := int64(p.keepalives - most)
+	if maxDue := max(count*float64(maxBurst)/float64(p.s.o.Keepalive), 1); p.keepalives > maxDue {
+		lost := int64(p.keepalives - maxDue)
 		p.missed += lost
-		p.ring = (p.ring + int(lost)) % len(p.s.herd)
-		p.keepalives = most
+		p.ring = (p.ring + int(lost)) % len(p.s.members)
+		p.keepalives = maxDue
 	}
 	for ; p.keepalives >= 1; p.keepalives-- {
-		m := &p.s.herd[p.ring]
-		p.ring = (p.ring + 1) % len(p.s.herd)
+		m := &p.s.members[p.ring]
+		p.ring = (p.ring + 1) % len(p.s.members)
 		p.keepAlive(m, now)
 	}
 }
@@ -110,10 +110,10 @@ func (p *pacer) keepAlive(m *member, now time.Duration) {
 	}
 	switch {
 	case m.state == active:
-		if !p.send(p.queues[m.node], op{kind: keepsAlive, member: m}, now) {
+		if !p.send(p.queues[m.node], op{kind: opKeepAlive, member: m}, now) {
 			p.missed++
 		}
-	case m.state == unborn:
+	case m.state == neverConnected:
 		p.connect(m, m.node, now)
 	case int64(now) >= m.backAt:
 		if p.connect(m, int16(p.rng.IntN(len(p.queues))), now) {
@@ -127,7 +127,7 @@ func (p *pacer) keepAlive(m *member, now time.Duration) {
 func (p *pacer) connect(m *member, node int16, now time.Duration) bool {
 	oldNode, oldState := m.node, m.state
 	m.node, m.state = node, active
-	if p.send(p.queues[node], op{kind: connects, member: m}, now) {
+	if p.send(p.queues[node], op{kind: opConnect, member: m}, now) {
 		return true
 	}
 	m.node, m.state = oldNode, oldState
@@ -137,28 +137,28 @@ func (p *pacer) connect(m *member, node int16, now time.Duration) bool {
 
 // event picks a random active agent and makes it move, change its group or disconnect.
 func (p *pacer) event(now time.Duration) {
-	for range tries {
-		m := &p.s.herd[p.rng.IntN(len(p.s.herd))]
+	for range maxDraws {
+		m := &p.s.members[p.rng.IntN(len(p.s.members))]
 		if m.busy.Load() || m.state != active {
 			continue
 		}
-		switch lot := p.rng.IntN(10); {
-		case lot < 4 && len(p.queues) > 1:
+		switch draw := p.rng.IntN(10); {
+		case draw < 4 && len(p.queues) > 1:
 			other := (int(m.node) + 1 + p.rng.IntN(len(p.queues)-1)) % len(p.queues)
 			if p.connect(m, int16(other), now) {
 				p.moved++
 			}
-		case lot < 7 && p.s.o.Groups > 1:
+		case draw < 7 && p.s.o.Groups > 1:
 			before := m.group
 			m.group = int16(p.rng.IntN(p.s.o.Groups))
-			if p.send(p.master, op{kind: changesGroup, member: m}, now) {
+			if p.send(p.master, op{kind: opChangeGroup, member: m}, now) {
 				p.regroups++
 			} else {
 				m.group = before
 			}
 		default:
-			m.state, m.backAt = away, int64(now+p.s.o.Keepalive*time.Duration(1+p.rng.IntN(3)))
-			if p.send(p.queues[m.node], op{kind: leaves, member: m}, now) {
+			m.state, m.backAt = disconnected, int64(now+p.s.o.Keepalive*time.Duration(1+p.rng.IntN(3)))
+			if p.send(p.queues[m.node], op{kind: opLeave, member: m}, now) {
 				p.left++
 			} else {
 				m.state = active
@@ -170,11 +170,11 @@ func (p *pacer) event(now time.Duration) {
 
 // send queues an operation for a node's writers. It returns false if the queue is full.
 func (p *pacer) send(queue chan<- op, o op, now time.Duration) bool {
-	o.sampled = o.kind == changesGroup || now >= p.nextSample && o.kind != leaves
+	o.sampled = o.kind == opChangeGroup || now >= p.nextSample && o.kind != opLeave
 	o.member.busy.Store(true)
 	select {
 	case queue <- o:
-		if o.sampled && o.kind != changesGroup {
+		if o.sampled && o.kind != opChangeGroup {
 			p.nextSample = now + sampleEvery
 		}
 		return true

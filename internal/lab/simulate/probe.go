@@ -15,7 +15,7 @@ import (
 
 const (
 	// probeInterval is the polling interval of a probe, and so the resolution of lags.
-	lookEvery = 20 * time.Millisecond
+	probeInterval = 20 * time.Millisecond
 	// maxAwaited bounds the writes that a probe waits for at the same time.
 	maxAwaited = 256
 	// maxLags bounds the number of recorded lags.
@@ -23,7 +23,7 @@ const (
 )
 
 // agentRow is an agent's row in a node's database.
-type seen struct {
+type agentRow struct {
 	ID            agent.ID `json:"id"`
 	Node          string   `json:"node_name"`
 	Status        string   `json:"connection_status"`
@@ -32,7 +32,7 @@ type seen struct {
 	Groups        string   `json:"groups"`
 }
 
-const seenColumns = `id, node_name, connection_status, config_sum, last_keepalive, "group" AS groups`
+const agentColumns = `id, node_name, connection_status, config_sum, last_keepalive, "group" AS groups`
 
 // probe measures replication lag: it polls one node's database for writes that were
 // made on another node.
@@ -49,7 +49,7 @@ type probe struct {
 
 type sample struct {
 	since   time.Time
-	arrived func(seen) bool
+	arrived func(agentRow) bool
 }
 
 func newProbe(n *node, patience time.Duration) *probe {
@@ -59,7 +59,7 @@ func newProbe(n *node, patience time.Duration) *probe {
 // add starts waiting for a write, unless maxAwaited writes are pending. If an earlier
 // write of the same agent is still pending, the new one replaces it but keeps the
 // earlier start time.
-func (p *probe) add(id agent.ID, since time.Time, arrived func(seen) bool) {
+func (p *probe) add(id agent.ID, since time.Time, arrived func(agentRow) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if before, ok := p.awaited[id]; ok {
@@ -72,7 +72,7 @@ func (p *probe) add(id agent.ID, since time.Time, arrived func(seen) bool) {
 }
 
 // pending returns the number of writes that the probe is waiting for.
-func (p *probe) open() int {
+func (p *probe) pending() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.awaited)
@@ -92,13 +92,13 @@ func (p *probe) run(ctx context.Context) error {
 		return err
 	}
 	defer c.close()
-	turn := time.NewTicker(lookEvery)
-	defer turn.Stop()
+	ticker := time.NewTicker(probeInterval)
+	defer ticker.Stop()
 	for {
-		next := turn.C
-		if p.open() == 0 {
+		next := ticker.C
+		if p.pending() == 0 {
 			next = nil
-		} else if err := p.look(ctx, c); err != nil {
+		} else if err := p.check(ctx, c); err != nil {
 			if ctx.Err() != nil {
 				return nil
 			}
@@ -115,14 +115,14 @@ func (p *probe) run(ctx context.Context) error {
 
 // check queries all pending writes at once and records those that have arrived or timed
 // out.
-func (p *probe) look(ctx context.Context, c *client) error {
+func (p *probe) check(ctx context.Context, c *client) error {
 	p.mu.Lock()
 	ids := make([]string, 0, len(p.awaited))
 	for id := range p.awaited {
 		ids = append(ids, strconv.Itoa(int(id)))
 	}
 	p.mu.Unlock()
-	rows, err := query[seen](ctx, c, fmt.Sprintf("SELECT %s FROM agent WHERE id IN (%s)", seenColumns, strings.Join(ids, ",")))
+	rows, err := query[agentRow](ctx, c, fmt.Sprintf("SELECT %s FROM agent WHERE id IN (%s)", agentColumns, strings.Join(ids, ",")))
 	if err != nil {
 		return err
 	}

@@ -134,7 +134,7 @@ func walk[R any](ctx context.Context, n *node, columns string, each func(R) (id 
 		return fmt.Sprintf("SELECT %s FROM agent WHERE %s AND id > %d ORDER BY id LIMIT %d", columns, ourRows, after, limit)
 	}
 	last := int64(0)
-	return c.with(ctx, func(conn *wdb.Conn) error {
+	return c.withRetry(ctx, func(conn *wdb.Conn) error {
 		return nodedb.Walk(ctx, conn, page, last, 0, func(r R) (int64, error) {
 			last = each(r)
 			return last, nil

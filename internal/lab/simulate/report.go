@@ -86,18 +86,18 @@ func lagOf(probes ...*probe) Lag {
 }
 
 // targetRate returns the requested number of keep-alives per second.
-func (s *Simulation) asked() float64 { return float64(len(s.herd)) / s.o.Keepalive.Seconds() }
+func (s *Simulation) targetRate() float64 { return float64(len(s.members)) / s.o.Keepalive.Seconds() }
 
 func (s *Simulation) achieved(elapsed time.Duration) float64 {
 	if elapsed <= 0 {
 		return 0
 	}
-	return float64(s.tally.done[keepsAlive].Load()+s.tally.done[connects].Load()) / elapsed.Seconds()
+	return float64(s.tally.done[opKeepAlive].Load()+s.tally.done[opConnect].Load()) / elapsed.Seconds()
 }
 
 func (s *Simulation) status(p *pacer) Status {
 	st := Status{
-		Elapsed: time.Since(p.began), Asked: s.asked(), Missed: p.missed, Moved: p.moved, Left: p.left, Returned: p.returned,
+		Elapsed: time.Since(p.began), Asked: s.targetRate(), Missed: p.missed, Moved: p.moved, Left: p.left, Returned: p.returned,
 		Groups: p.regroups, Refused: s.tally.refused.Load(), StateLag: lagOf(s.stateProbe), GroupLag: lagOf(s.groupProbes...),
 	}
 	st.Achieved = s.achieved(st.Elapsed)
@@ -110,9 +110,9 @@ func (s *Simulation) finishRun(p *pacer, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := &s.report
-	r.RunSeconds, r.Asked, r.Achieved, r.Missed = seconds(took), s.asked(), s.achieved(took), p.missed
-	r.Connected, r.Moved, r.Left, r.Returned, r.Regrouped = s.tally.done[connects].Load(), p.moved, p.left, p.returned, p.regroups
-	r.Reconnects, r.Refused = s.tally.again.Load(), s.tally.refused.Load()
+	r.RunSeconds, r.Asked, r.Achieved, r.Missed = seconds(took), s.targetRate(), s.achieved(took), p.missed
+	r.Connected, r.Moved, r.Left, r.Returned, r.Regrouped = s.tally.done[opConnect].Load(), p.moved, p.left, p.returned, p.regroups
+	r.Reconnects, r.Refused = s.tally.reconnects.Load(), s.tally.refused.Load()
 	s.tally.mu.Lock()
 	r.Refusals = s.tally.refusals
 	s.tally.mu.Unlock()

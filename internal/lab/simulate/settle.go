@@ -49,7 +49,7 @@ func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string,
 	for i := range s.nodes {
 		n := &s.nodes[i]
 		found := 0
-		err = walk(ctx, n, seenColumns, func(r seen) int64 {
+		err = walk(ctx, n, agentColumns, func(r agentRow) int64 {
 			if m := s.find(r.ID); m != nil {
 				found++
 				if problem := s.differs(n, m, r); problem != "" {
@@ -64,9 +64,9 @@ func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string,
 		if err != nil {
 			return 0, nil, err
 		}
-		if found < len(s.herd) {
-			wrong += len(s.herd) - found
-			examples = append(examples, fmt.Sprintf("%s lacks %d agents", n.name, len(s.herd)-found))
+		if found < len(s.members) {
+			wrong += len(s.members) - found
+			examples = append(examples, fmt.Sprintf("%s lacks %d agents", n.name, len(s.members)-found))
 		}
 	}
 	return wrong, examples, nil
@@ -74,11 +74,11 @@ func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string,
 
 // differs describes how a node's row differs from the expected state, or returns "". On
 // workers it checks only the groups.
-func (s *Simulation) differs(n *node, m *member, r seen) string {
+func (s *Simulation) differs(n *node, m *member, r agentRow) string {
 	if want := groupText(m); r.Groups != want {
 		return fmt.Sprintf("groups %s, not %s", r.Groups, want)
 	}
-	if !n.master || m.state == unborn {
+	if !n.master || m.state == neverConnected {
 		return ""
 	}
 	if want := s.reporting[m.node].name; r.Node != want {

@@ -23,13 +23,13 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // testDB is an agent database with its socket, but without a node.
-type base struct {
+type testDB struct {
 	name, socket string
 	store        *agentdb.Store
 }
 
 // serve creates a database and serves it until the test ends.
-func serve(t *testing.T, name string, master bool) base {
+func serve(t *testing.T, name string, master bool) testDB {
 	t.Helper()
 	dir := shortdir.New(t)
 	if err := os.MkdirAll(filepath.Join(dir, "queue/db"), 0o750); err != nil {
@@ -39,7 +39,7 @@ func serve(t *testing.T, name string, master bool) base {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := base{name: name, socket: filepath.Join(dir, wdb.SocketPath), store: store}
+	b := testDB{name: name, socket: filepath.Join(dir, wdb.SocketPath), store: store}
 	server := wdb.NewServer(b.store, nil, wdb.Options{Path: b.socket, UID: -1, GID: -1, SQLWrites: true})
 	ln, err := server.Listen()
 	if err != nil {
@@ -67,7 +67,7 @@ func serve(t *testing.T, name string, master bool) base {
 
 // exchange imitates a cluster until the test ends: it copies agent states to the master
 // and groups to the workers.
-func exchange(t *testing.T, master base, workers ...base) {
+func exchange(t *testing.T, master testDB, workers ...testDB) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
 	var task sync.WaitGroup
@@ -113,7 +113,7 @@ func groupsIn(chunk []byte) []byte {
 	return elements[0].Data
 }
 
-func options(bases ...base) simulate.Options {
+func options(bases ...testDB) simulate.Options {
 	o := simulate.Options{
 		Count: 60, Keepalive: 100 * time.Millisecond, Churn: 1, Groups: 4, Duration: 1500 * time.Millisecond, Seed: 1, Connections: 4,
 		Patience: 20 * time.Second, Setup: 20 * time.Second,
@@ -125,7 +125,7 @@ func options(bases ...base) simulate.Options {
 }
 
 // runSimulation runs all phases of a simulation and returns its report.
-func simulated(t *testing.T, o simulate.Options) simulate.Report {
+func runSimulation(t *testing.T, o simulate.Options) simulate.Report {
 	t.Helper()
 	s, err := simulate.New(t.Context(), o)
 	if err != nil {
@@ -147,7 +147,7 @@ func TestSimulation_Converges(t *testing.T) {
 	o.Count, o.Churn = 200, 1
 	var steps []string
 	o.Step = func(text string) { steps = append(steps, text) }
-	r := simulated(t, o)
+	r := runSimulation(t, o)
 	if !r.Converged || r.Wrong != 0 || r.Refused != 0 {
 		t.Fatalf("%+v", r)
 	}
@@ -161,7 +161,7 @@ func TestSimulation_Converges(t *testing.T) {
 		t.Errorf("steps: %q", steps)
 	}
 	// A second run reuses the same agents.
-	if r := simulated(t, o); !r.Converged {
+	if r := runSimulation(t, o); !r.Converged {
 		t.Errorf("again: %+v", r)
 	}
 	counts, err := master.store.Counts(t.Context())
@@ -175,7 +175,7 @@ func TestSimulation_DoesNotConverge(t *testing.T) {
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	o := options(master, w1)
 	o.Patience, o.Duration, o.Groups, o.Churn = 2*time.Second, 300*time.Millisecond, 0, 0
-	r := simulated(t, o)
+	r := runSimulation(t, o)
 	if r.Converged || r.Wrong == 0 || len(r.Examples) == 0 || r.StateLag.Late == 0 || r.Problem == "" {
 		t.Errorf("%+v", r)
 	}
@@ -188,7 +188,7 @@ func TestSimulation_DoesNotConverge(t *testing.T) {
 func TestCleanup(t *testing.T) {
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)
-	for _, b := range []base{master, w1} {
+	for _, b := range []testDB{master, w1} {
 		conn, err := wdb.Connect(t.Context(), b.socket)
 		if err != nil {
 			t.Fatal(err)
@@ -206,14 +206,14 @@ func TestCleanup(t *testing.T) {
 	}
 	o := options(master, w1)
 	o.Duration = 300 * time.Millisecond
-	if r := simulated(t, o); !r.Converged {
+	if r := runSimulation(t, o); !r.Converged {
 		t.Fatalf("%+v", r)
 	}
 	removed, err := simulate.Cleanup(t.Context(), o)
 	if err != nil || removed.Agents != 60 || removed.Groups != 4 || len(removed.Left) > 0 {
 		t.Fatalf("%+v, %v", removed, err)
 	}
-	for _, b := range []base{master, w1} {
+	for _, b := range []testDB{master, w1} {
 		list, total, err := b.store.Agents(t.Context(), agentdb.Filter{})
 		if err != nil || total != 2 || list[0].ID != 7 || list[1].ID != 8 {
 			t.Errorf("%s: %+v, %v", b.name, list, err)
@@ -274,7 +274,7 @@ func TestNew_Refused(t *testing.T) {
 }
 
 // The single-step methods connect the agents, move one and change the group of another.
-func TestSimulation_ByHand(t *testing.T) {
+func TestSimulation_SingleSteps(t *testing.T) {
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)
 	s, err := simulate.New(t.Context(), options(master, w1, w2))

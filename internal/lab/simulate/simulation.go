@@ -28,7 +28,7 @@ type Simulation struct {
 	root      confine.Dir // the master's home; nil if the master was given by its socket
 	reporting []*node     // the nodes that agents report to
 	sync      string      // sync_status to write for the agents
-	herd      []member
+	members   []member
 
 	stateProbe  *probe // polls the master; nil if the agents report directly to the master
 	groupProbes []*probe
@@ -89,10 +89,10 @@ func (s *Simulation) Prepare(ctx context.Context) error {
 	if err := s.makeGroups(ctx); err != nil {
 		return fmt.Errorf("make the groups: %w", err)
 	}
-	s.herd = make([]member, len(ids))
+	s.members = make([]member, len(ids))
 	rng := s.rng(0)
 	for i, id := range ids {
-		m := &s.herd[i]
+		m := &s.members[i]
 		m.id, m.node, m.group = id, int16(i%len(s.reporting)), -1
 		if s.o.Groups > 0 {
 			m.group = int16(rng.IntN(s.o.Groups))
@@ -121,7 +121,7 @@ func (s *Simulation) rng(part uint64) *rand.Rand {
 // startSeqs continues each agent's write sequence numbers from an earlier run.
 func (s *Simulation) startSeqs(ctx context.Context) error {
 	for i := range s.nodes {
-		err := walk(ctx, &s.nodes[i], "id, config_sum", func(r seen) int64 {
+		err := walk(ctx, &s.nodes[i], "id, config_sum", func(r agentRow) int64 {
 			if m := s.find(r.ID); m != nil {
 				if seq, ok := seqOf(r.ConfigSum); ok {
 					m.seq = max(m.seq, seq)
@@ -138,20 +138,20 @@ func (s *Simulation) startSeqs(ctx context.Context) error {
 
 // find returns the member with the given id, or nil.
 func (s *Simulation) find(id agent.ID) *member {
-	i := sort.Search(len(s.herd), func(i int) bool { return s.herd[i].id >= id })
-	if i == len(s.herd) || s.herd[i].id != id {
+	i := sort.Search(len(s.members), func(i int) bool { return s.members[i].id >= id })
+	if i == len(s.members) || s.members[i].id != id {
 		return nil
 	}
-	return &s.herd[i]
+	return &s.members[i]
 }
 
 // assignBatch is the number of agents per set-agent-groups command.
 const assignBatch = 500
 
 func (s *Simulation) assignAll(ctx context.Context) error {
-	batches := (len(s.herd) + assignBatch - 1) / assignBatch
+	batches := (len(s.members) + assignBatch - 1) / assignBatch
 	return s.parallel(ctx, &s.nodes[0], "Groups assigned", batches, func(ctx context.Context, c *client, i int) error {
-		part := s.herd[i*assignBatch : min((i+1)*assignBatch, len(s.herd))]
+		part := s.members[i*assignBatch : min((i+1)*assignBatch, len(s.members))]
 		list := make([]assignment, 0, len(part))
 		for j := range part {
 			list = append(list, assignment{part[j].id, part[j].groups()})
@@ -167,7 +167,7 @@ func (s *Simulation) assignAll(ctx context.Context) error {
 // Run sends keep-alives and random events for the configured duration. If ctx ends
 // earlier, Run continues for one more keep-alive interval; that is not an error.
 func (s *Simulation) Run(ctx context.Context) error {
-	s.o.Step(fmt.Sprintf("Keeping %d agents alive, each every %s", len(s.herd), s.o.Keepalive))
+	s.o.Step(fmt.Sprintf("Keeping %d agents alive, each every %s", len(s.members), s.o.Keepalive))
 	// Writes in flight outlive ctx; the timer below bounds them.
 	whole, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cancel(nil)
@@ -199,7 +199,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 	stopTimer.Stop()
 	s.o.Status(s.status(p))
 	if err == nil {
-		_ = poll.UntilTrue(probing, lookEvery, func() bool { return s.awaited() == 0 }) // probes.Wait reports a failure
+		_ = poll.UntilTrue(probing, probeInterval, func() bool { return s.awaited() == 0 }) // probes.Wait reports a failure
 	}
 	endProbes()
 	err = errors.Join(err, probes.Wait())
@@ -229,7 +229,7 @@ func (s *Simulation) startProbes(ctx context.Context, g *errgroup.Group) {
 // awaited returns how many sampled writes the probes still wait for.
 func (s *Simulation) awaited() (sum int) {
 	for _, p := range s.probes() {
-		sum += p.open()
+		sum += p.pending()
 	}
 	return sum
 }

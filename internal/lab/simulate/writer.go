@@ -13,18 +13,18 @@ import (
 )
 
 // opKind is the type of an operation on an agent.
-type kind uint8
+type opKind uint8
 
 const (
-	connects kind = iota
-	keepsAlive
-	leaves
-	changesGroup
+	opConnect opKind = iota
+	opKeepAlive
+	opLeave
+	opChangeGroup
 )
 
 // op is one change to an agent that a writer applies to a database.
 type op struct {
-	kind    kind
+	kind    opKind
 	member  *member
 	sampled bool
 }
@@ -34,9 +34,9 @@ const maxRefusals = 20
 
 // tally holds the writers' counters.
 type tally struct {
-	done    [4]atomic.Int64 // completed operations by opKind
-	again   atomic.Int64    // database reconnections
-	refused atomic.Int64
+	done       [4]atomic.Int64 // completed operations by opKind
+	reconnects atomic.Int64    // database reconnections
+	refused    atomic.Int64
 
 	mu       sync.Mutex
 	refusals map[string]int // count by error text
@@ -62,12 +62,12 @@ func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 		return err
 	}
 	defer func() {
-		s.tally.again.Add(int64(c.again))
+		s.tally.reconnects.Add(int64(c.reconnects))
 		c.close()
 	}()
 	for o := range ops {
 		began := time.Now()
-		err := s.carryOut(ctx, c, o, began)
+		err := s.apply(ctx, c, o, began)
 		if _, ok := errors.AsType[*wdb.RefusedError](err); ok {
 			s.tally.refuse(err)
 			err = nil
@@ -82,23 +82,23 @@ func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 
 // apply writes an operation to the database. If the operation is sampled, it also hands
 // it to the probes.
-func (s *Simulation) carryOut(ctx context.Context, c *client, o op, began time.Time) error {
+func (s *Simulation) apply(ctx context.Context, c *client, o op, began time.Time) error {
 	m := o.member
 	var err error
 	switch o.kind {
-	case connects:
+	case opConnect:
 		if err = c.do(ctx, keepaliveCommand(m, agent.Pending, s.sync)); err == nil {
 			err = s.writeData(ctx, c, m)
 		}
-	case keepsAlive:
+	case opKeepAlive:
 		if s.o.Light {
 			err = c.do(ctx, keepaliveCommand(m, agent.Active, s.sync))
 		} else {
 			err = s.writeData(ctx, c, m)
 		}
-	case leaves:
+	case opLeave:
 		err = c.do(ctx, leaveCommand(m, s.sync))
-	case changesGroup:
+	case opChangeGroup:
 		err = s.assign(ctx, c, m)
 	default:
 		err = fmt.Errorf("no such operation: %d", o.kind)
@@ -107,11 +107,11 @@ func (s *Simulation) carryOut(ctx context.Context, c *client, o op, began time.T
 		return err
 	}
 	s.tally.done[o.kind].Add(1)
-	if o.kind != changesGroup {
+	if o.kind != opChangeGroup {
 		m.wrote = began.Unix()
 	}
 	if o.sampled {
-		s.look(o, began)
+		s.watch(o, began)
 	}
 	return nil
 }
@@ -137,25 +137,25 @@ func (s *Simulation) assign(ctx context.Context, c *client, m *member) error {
 }
 
 // watch makes the probes wait for a sampled write on the nodes that it must reach.
-func (s *Simulation) look(o op, began time.Time) {
+func (s *Simulation) watch(o op, began time.Time) {
 	m := o.member
-	if o.kind == changesGroup {
+	if o.kind == opChangeGroup {
 		want := groupText(m)
 		for _, p := range s.groupProbes {
-			p.add(m.id, began, func(r seen) bool { return r.Groups == want })
+			p.add(m.id, began, func(r agentRow) bool { return r.Groups == want })
 		}
 		return
 	}
 	if s.stateProbe == nil {
 		return
 	}
-	if o.kind == keepsAlive && s.o.Light {
+	if o.kind == opKeepAlive && s.o.Light {
 		wrote := m.wrote
-		s.stateProbe.add(m.id, began, func(r seen) bool { return r.LastKeepalive >= wrote })
+		s.stateProbe.add(m.id, began, func(r agentRow) bool { return r.LastKeepalive >= wrote })
 		return
 	}
 	seq := m.seq
-	s.stateProbe.add(m.id, began, func(r seen) bool {
+	s.stateProbe.add(m.id, began, func(r agentRow) bool {
 		have, ok := seqOf(r.ConfigSum)
 		return ok && have >= seq
 	})

@@ -21,40 +21,40 @@ import (
 
 const (
 	// seedGroups is the number of groups besides "default".
-	herdGroups = 50
+	seedGroups = 50
 	// seedNode is the node that the generated agents initially report to.
-	herdNode = "worker1"
+	seedNode = "worker1"
 
-	herdKeys  = home.KeysPath
-	herdSetup = "etc/testudo.yaml"
+	keysPath     = home.KeysPath
+	settingsPath = "etc/testudo.yaml"
 )
 
 // allowBulkSQL edits a new home's testudo.yaml so that a benchmark can update all
 // agents with one SQL statement.
-func herdSettings() *strings.Replacer {
+func allowBulkSQL() *strings.Replacer {
 	return strings.NewReplacer("#sql_writes: false", "sql_writes: true", "#query_time: 1m", "query_time: 10m")
 }
 
-func herdGroup(i int) string { return fmt.Sprintf("bench-%02d", i%herdGroups) }
+func seedGroup(i int) string { return fmt.Sprintf("bench-%02d", i%seedGroups) }
 
 // seedAgents returns a fleet.Options.Prepare that gives all nodes the same agents:
 // keys, groups and database rows. It generates them for the master and copies them to
 // the workers.
-func prepareHerd(ctx context.Context, agents int) func(*fleet.Node) error {
+func seedAgents(ctx context.Context, agents int) func(*fleet.Node) error {
 	var master string
 	return func(n *fleet.Node) error {
-		if err := writeHerdSettings(n.Home); err != nil {
+		if err := seedSettings(n.Home); err != nil {
 			return err
 		}
-		keys, database := filepath.Join(n.Home, herdKeys), filepath.Join(n.Home, nodedb.FilePath)
+		keys, database := filepath.Join(n.Home, keysPath), filepath.Join(n.Home, nodedb.FilePath)
 		if n.Role != "master" {
-			return errors.Join(copyFile(filepath.Join(master, herdKeys), keys), copyFile(filepath.Join(master, nodedb.FilePath), database))
+			return errors.Join(copyFile(filepath.Join(master, keysPath), keys), copyFile(filepath.Join(master, nodedb.FilePath), database))
 		}
 		master = n.Home
-		if err := writeHerdKeys(keys, agents); err != nil {
+		if err := writeSeedKeys(keys, agents); err != nil {
 			return err
 		}
-		return fillHerd(ctx, database, agents)
+		return seedDatabase(ctx, database, agents)
 	}
 }
 
@@ -69,12 +69,12 @@ func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *
 }
 
 // seedSettings adapts a home's testudo.yaml and creates the group directories.
-func writeHerdSettings(dir string) error {
-	if err := rewrite(filepath.Join(dir, herdSetup), herdSettings()); err != nil {
+func seedSettings(dir string) error {
+	if err := rewrite(filepath.Join(dir, settingsPath), allowBulkSQL()); err != nil {
 		return err
 	}
-	for i := range herdGroups {
-		group := filepath.Join(dir, "etc/shared", herdGroup(i))
+	for i := range seedGroups {
+		group := filepath.Join(dir, "etc/shared", seedGroup(i))
 		if err := os.MkdirAll(group, 0o770); err != nil {
 			return err
 		}
@@ -99,22 +99,22 @@ func copyFile(from, to string) (err error) {
 	return errors.Join(err, out.Close())
 }
 
-func herdKey(id int) string { return fmt.Sprintf("%064x", id) }
+func seedKey(id int) string { return fmt.Sprintf("%064x", id) }
 
-func writeHerdKeys(path string, agents int) error {
+func writeSeedKeys(path string, agents int) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
 	if err != nil {
 		return err
 	}
 	out := bufio.NewWriterSize(file, 1<<20)
 	for id := 1; id <= agents; id++ {
-		fmt.Fprintf(out, "%03d agent-%d any %s\n", id, id, herdKey(id))
+		fmt.Fprintf(out, "%03d agent-%d any %s\n", id, id, seedKey(id))
 	}
 	return errors.Join(out.Flush(), file.Close())
 }
 
 // seedDatabase creates an agent database in which each agent has two groups.
-func fillHerd(ctx context.Context, path string, agents int) (err error) {
+func seedDatabase(ctx context.Context, path string, agents int) (err error) {
 	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // creates the schema
 	if err == nil {
 		err = store.Close()
@@ -145,15 +145,15 @@ func fillGroups(c *sqlitedb.Conn) error {
 	if err := sqlitedb.Exec(c, `INSERT INTO "group" (id, name) VALUES (1, ?1)`, agent.DefaultGroup); err != nil {
 		return err
 	}
-	for i := range herdGroups {
-		if err := sqlitedb.Exec(c, `INSERT INTO "group" (id, name) VALUES (?1, ?2)`, i+2, herdGroup(i)); err != nil {
+	for i := range seedGroups {
+		if err := sqlitedb.Exec(c, `INSERT INTO "group" (id, name) VALUES (?1, ?2)`, i+2, seedGroup(i)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-const insertHerd = `INSERT INTO agent (id, name, ip, register_ip, internal_key, os_name, os_version, os_major, os_minor, os_codename,
+const insertAgent = `INSERT INTO agent (id, name, ip, register_ip, internal_key, os_name, os_version, os_major, os_minor, os_codename,
 	os_platform, os_uname, os_arch, version, config_sum, merged_sum, manager_host, node_name, date_add, last_keepalive, "group",
 	group_hash, connection_status, group_config_status)
 	VALUES (?1, ?2, ?3, 'any', ?4, 'Ubuntu', '22.04.4 LTS', '22', '04', 'Jammy Jellyfish', 'ubuntu', ?5, 'x86_64', ?6,
@@ -164,15 +164,15 @@ func fillAgents(c *sqlitedb.Conn, agents int) error {
 	for id := 1; id <= agents; id++ {
 		name := fmt.Sprintf("agent-%d", id)
 		uname := "Linux |" + name + " |5.15.0-105-generic |#115-Ubuntu SMP Mon Apr 15 09:52:04 UTC 2024 |x86_64"
-		groups := agent.GroupsText([]string{agent.DefaultGroup, herdGroup(id)})
+		groups := agent.GroupsText([]string{agent.DefaultGroup, seedGroup(id)})
 		status, version := "active", "Wazuh v4.7.5"
 		if id%20 == 0 {
 			status, version = "disconnected", "Wazuh v4.7.4"
 		}
-		err := sqlitedb.Exec(c, insertHerd, id, name, fmt.Sprintf("10.%d.%d.%d", id>>16&255, id>>8&255, id&255), herdKey(id), uname, version,
-			herdNode, began, groups, agent.GroupHash(groups), status)
+		err := sqlitedb.Exec(c, insertAgent, id, name, fmt.Sprintf("10.%d.%d.%d", id>>16&255, id>>8&255, id&255), seedKey(id), uname, version,
+			seedNode, began, groups, agent.GroupHash(groups), status)
 		if err == nil {
-			err = sqlitedb.Exec(c, `INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, 1, 0), (?1, ?2, 1)`, id, id%herdGroups+2)
+			err = sqlitedb.Exec(c, `INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, 1, 0), (?1, ?2, 1)`, id, id%seedGroups+2)
 		}
 		if err != nil {
 			return err

@@ -26,8 +26,8 @@ var (
 // Agents returns the ids of the simulated agents that report to a node.
 func (s *Simulation) Agents(node string) []agent.ID {
 	var ids []agent.ID
-	for i := range s.herd {
-		if m := &s.herd[i]; s.reporting[m.node].name == node {
+	for i := range s.members {
+		if m := &s.members[i]; s.reporting[m.node].name == node {
 			ids = append(ids, m.id)
 		}
 	}
@@ -36,30 +36,30 @@ func (s *Simulation) Agents(node string) []agent.ID {
 
 // Connect writes the first report of every agent to its node.
 func (s *Simulation) Connect(ctx context.Context) error {
-	return s.all(ctx, "Agents that report to ", func(ctx context.Context, c *client, m *member) error {
+	return s.forEachAgent(ctx, "Agents that report to ", func(ctx context.Context, c *client, m *member) error {
 		m.state = active
-		return s.carryOut(ctx, c, op{kind: connects, member: m}, time.Now())
+		return s.apply(ctx, c, op{kind: opConnect, member: m}, time.Now())
 	})
 }
 
 // Beat writes one keep-alive for every active agent.
 func (s *Simulation) Beat(ctx context.Context) error {
-	return s.all(ctx, "Keep-alives at ", func(ctx context.Context, c *client, m *member) error {
+	return s.forEachAgent(ctx, "Keep-alives at ", func(ctx context.Context, c *client, m *member) error {
 		if m.state != active {
 			return nil
 		}
-		return s.carryOut(ctx, c, op{kind: keepsAlive, member: m}, time.Now())
+		return s.apply(ctx, c, op{kind: opKeepAlive, member: m}, time.Now())
 	})
 }
 
 // forEachAgent calls do for every agent, in parallel, with a connection to the agent's
 // node.
-func (s *Simulation) all(ctx context.Context, what string, do func(context.Context, *client, *member) error) error {
+func (s *Simulation) forEachAgent(ctx context.Context, what string, do func(context.Context, *client, *member) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for at, n := range s.reporting {
 		var list []*member
-		for i := range s.herd {
-			if m := &s.herd[i]; int(m.node) == at {
+		for i := range s.members {
+			if m := &s.members[i]; int(m.node) == at {
 				list = append(list, m)
 			}
 		}
@@ -95,10 +95,10 @@ func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took tim
 	}
 	began := time.Now()
 	m.node, m.state = int16(at), active
-	if err := s.carryOut(ctx, c, op{kind: connects, member: m}, began); err != nil {
+	if err := s.apply(ctx, c, op{kind: opConnect, member: m}, began); err != nil {
 		return 0, err
 	}
-	err = awaitRow(ctx, &s.nodes[0], id, func(r seen) bool { return r.Node == to && r.Status == string(agent.Active) })
+	err = awaitRow(ctx, &s.nodes[0], id, func(r agentRow) bool { return r.Node == to && r.Status == string(agent.Active) })
 	return time.Since(began), err
 }
 
@@ -117,7 +117,7 @@ func (s *Simulation) Regroup(ctx context.Context, id agent.ID, group int, arrive
 	defer c.close()
 	began := time.Now()
 	m.group = int16(group)
-	if err := s.carryOut(ctx, c, op{kind: changesGroup, member: m}, began); err != nil {
+	if err := s.apply(ctx, c, op{kind: opChangeGroup, member: m}, began); err != nil {
 		return err
 	}
 	type arrival struct {
@@ -130,7 +130,7 @@ func (s *Simulation) Regroup(ctx context.Context, id agent.ID, group int, arrive
 	for i := range s.nodes[1:] {
 		n := &s.nodes[i+1]
 		g.Go(func() error {
-			err := awaitRow(ctx, n, id, func(r seen) bool { return r.Groups == want })
+			err := awaitRow(ctx, n, id, func(r agentRow) bool { return r.Groups == want })
 			if err == nil {
 				arrivals <- arrival{n.name, time.Since(began)}
 			}
@@ -146,14 +146,14 @@ func (s *Simulation) Regroup(ctx context.Context, id agent.ID, group int, arrive
 }
 
 // awaitRow waits until wanted accepts the agent's row in a node's database.
-func awaitRow(ctx context.Context, n *node, id agent.ID, wanted func(seen) bool) error {
+func awaitRow(ctx context.Context, n *node, id agent.ID, wanted func(agentRow) bool) error {
 	c, err := dial(ctx, n)
 	if err != nil {
 		return err
 	}
 	defer c.close()
 	err = poll.Until(ctx, time.Millisecond, func() (bool, error) {
-		rows, err := query[seen](ctx, c, fmt.Sprintf("SELECT %s FROM agent WHERE id = %d", seenColumns, id))
+		rows, err := query[agentRow](ctx, c, fmt.Sprintf("SELECT %s FROM agent WHERE id = %d", agentColumns, id))
 		return len(rows) > 0 && wanted(rows[0]), err
 	})
 	if err != nil {

@@ -46,7 +46,7 @@ func (s *show) keepRunning(ctx context.Context) {
 		tasks.Go(func() { s.supervise(ctx, n) })
 	}
 	tasks.Go(func() { s.keepAgents(ctx) })
-	s.tell(ctx)
+	s.printSyncs(ctx)
 }
 
 // supervise restarts a node whenever its process exits.
@@ -72,7 +72,7 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 }
 
 // printSyncs prints a line each time a worker gets back in sync, until ctx ends.
-func (s *show) tell(ctx context.Context) {
+func (s *show) printSyncs(ctx context.Context) {
 	since, first := map[string]time.Time{}, true
 	check := func() {
 		nodes, _ := s.fleet.States(ctx) // on error there are no states; the master may be restarting

@@ -16,7 +16,7 @@ import (
 // copyBaseline returns how long this machine takes to copy a tree without any protocol.
 // It reads the files, sends them over one loopback TCP connection, writes them at the
 // other end and syncs the file system once.
-func limit(ctx context.Context, t Tree, from, to string) (time.Duration, error) {
+func copyBaseline(ctx context.Context, t Tree, from, to string) (time.Duration, error) {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return 0, err

@@ -77,7 +77,7 @@ func (s *show) change(ctx context.Context) error {
 	s.out.Linef(`  - <rule id="100900" level="3">`)
 	s.out.Linef(`  + <rule id="100900" level="12">`)
 	workers := s.fleet.Workers()
-	return s.arrivals(ctx, workers, rule(12), func() error { return writeRule(s.fleet.Master(), 12) },
+	return s.awaitRule(ctx, workers, rule(12), func() error { return writeRule(s.fleet.Master(), 12) },
 		func(n *fleet.Node, after time.Duration) {
 			s.result.Changed[n.Name] = stats.Milliseconds(after)
 			s.out.Linef("  arrived at %s after %.0f ms", n.Name, stats.Milliseconds(after))
@@ -89,8 +89,8 @@ func (s *show) heal(ctx context.Context) error {
 	victim := s.fleet.Workers()[0]
 	path := filepath.Join(victim.Home, ruleFile)
 	s.out.Linef("Tampering with the same file on %s: emptying %s", victim.Name, path)
-	spoil := func() error { return os.Truncate(path, 0) }
-	return s.arrivals(ctx, []*fleet.Node{victim}, rule(12), spoil, func(n *fleet.Node, after time.Duration) {
+	tamper := func() error { return os.Truncate(path, 0) }
+	return s.awaitRule(ctx, []*fleet.Node{victim}, rule(12), tamper, func(n *fleet.Node, after time.Duration) {
 		s.result.Healed = stats.Milliseconds(after)
 		s.out.Linef("  healed on %s after %.0f ms", n.Name, stats.Milliseconds(after))
 	})
@@ -116,7 +116,7 @@ func (s *show) killAndReturn(ctx context.Context) error {
 	s.pause(ctx)
 	s.out.Linef("Meanwhile the rule changes on the master: level 12 becomes 7.")
 	others := workers[:len(workers)-1]
-	err = s.arrivals(ctx, others, rule(7), func() error { return writeRule(s.fleet.Master(), 7) },
+	err = s.awaitRule(ctx, others, rule(7), func() error { return writeRule(s.fleet.Master(), 7) },
 		func(n *fleet.Node, after time.Duration) {
 			s.out.Linef("  arrived at %s after %.0f ms", n.Name, stats.Milliseconds(after))
 		})
@@ -126,7 +126,7 @@ func (s *show) killAndReturn(ctx context.Context) error {
 	s.showTable(ctx)
 	s.pause(ctx)
 	s.out.Linef("Starting %s again.", victim.Name)
-	err = s.arrivals(ctx, []*fleet.Node{victim}, rule(7), victim.Start, func(n *fleet.Node, after time.Duration) {
+	err = s.awaitRule(ctx, []*fleet.Node{victim}, rule(7), victim.Start, func(n *fleet.Node, after time.Duration) {
 		s.result.Returned = stats.Milliseconds(after)
 		s.out.Linef("  %s is back and has what it missed after %.0f ms", n.Name, stats.Milliseconds(after))
 	})
@@ -140,17 +140,17 @@ func (s *show) killAndReturn(ctx context.Context) error {
 }
 
 // pollInterval is the interval between checks for a file, key or alert.
-const lookEvery = time.Millisecond
+const pollInterval = time.Millisecond
 
 // awaitRule calls do and then waits until ruleFile has the content want on all given
 // nodes. It calls arrived for each node with the time since just before do.
-func (s *show) arrivals(ctx context.Context, nodes []*fleet.Node, want []byte, do func() error, arrived func(*fleet.Node, time.Duration)) error {
+func (s *show) awaitRule(ctx context.Context, nodes []*fleet.Node, want []byte, do func() error, arrived func(*fleet.Node, time.Duration)) error {
 	began := time.Now()
 	if err := do(); err != nil {
 		return err
 	}
 	waiting := slices.Clone(nodes)
-	err := poll.UntilTrue(ctx, lookEvery, func() bool {
+	err := poll.UntilTrue(ctx, pollInterval, func() bool {
 		waiting = slices.DeleteFunc(waiting, func(n *fleet.Node) bool {
 			content, err := os.ReadFile(filepath.Join(n.Home, ruleFile))
 			if err != nil || !bytes.Equal(content, want) {
@@ -186,13 +186,13 @@ func (s *show) compare(ctx context.Context) error {
 var errDiffers = errors.New("differs from the master")
 
 func (s *show) compareFiles(ctx context.Context) error {
-	master, err := read(ctx, s.fleet.Master())
+	master, err := scanFiles(ctx, s.fleet.Master())
 	if err != nil {
 		return err
 	}
 	s.result.Files = master.Len()
 	for _, n := range s.fleet.Workers() {
-		worker, err := read(ctx, n)
+		worker, err := scanFiles(ctx, n)
 		if err != nil {
 			return err
 		}
@@ -204,7 +204,7 @@ func (s *show) compareFiles(ctx context.Context) error {
 	return nil
 }
 
-func read(ctx context.Context, n *fleet.Node) (*manifest.Manifest, error) {
+func scanFiles(ctx context.Context, n *fleet.Node) (*manifest.Manifest, error) {
 	tree, err := filetree.Open(n.Home, filetree.Options{Items: manifest.DefaultItems()})
 	if err != nil {
 		return nil, fmt.Errorf("read the files of %s: %w", n.Name, err)

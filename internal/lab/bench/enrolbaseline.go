@@ -26,7 +26,7 @@ const (
 )
 
 // baselines measures the cost of a synced append and of a TLS exchange without a node.
-func (b *enrolBench) limits(ctx context.Context) (err error) {
+func (b *enrolBench) baselines(ctx context.Context) (err error) {
 	dir, err := os.MkdirTemp(b.o.Dir, "testudo-limits-")
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (s *bareServer) accept() {
 			}
 			_, rest, _ := bytes.Cut(line[:n], []byte("'"))
 			name, _, _ := bytes.Cut(rest, []byte("'"))
-			_, _ = conn.Write(enrolment.Accepted("001", string(name), enrolment.AnyAddress, agent.NewSecret(herdKey(1)))) // the client reports a failure
+			_, _ = conn.Write(enrolment.Accepted("001", string(name), enrolment.AnyAddress, agent.NewSecret(seedKey(1)))) // the client reports a failure
 		})
 	}
 }

@@ -14,41 +14,41 @@ import (
 )
 
 // socketTimeout bounds one request.
-const socketTime = time.Minute
+const socketTimeout = time.Minute
 
 // socketKeys changes keys through the enrolment socket of a home.
-type served struct{ home string }
+type socketKeys struct{ home string }
 
 // ping returns ErrNoService if no process serves the socket.
-func (s served) look(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, socketTime)
+func (s socketKeys) ping(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, socketTimeout)
 	defer cancel()
 	_, err := unixsock.Ask(ctx, s.path(), unixsock.Limits{}, []byte("getconfig auth"))
 	return s.explain(err)
 }
 
-func (s served) path() string { return filepath.Join(s.home, registrar.SocketPath) }
+func (s socketKeys) path() string { return filepath.Join(s.home, registrar.SocketPath) }
 
-func (s served) ask(ctx context.Context, m enrolment.Message) (enrolment.Answer, error) {
-	answer, err := registrar.Ask(ctx, s.home, socketTime, m)
+func (s socketKeys) ask(ctx context.Context, m enrolment.Message) (enrolment.Answer, error) {
+	answer, err := registrar.Ask(ctx, s.home, socketTimeout, m)
 	if answer.Refusal != nil {
-		return answer, refusal(answer.Refusal)
+		return answer, describeRefusal(answer.Refusal)
 	}
 	return answer, s.explain(err)
 }
 
 // explain adds the socket's path to an error that lacks it.
-func (s served) explain(err error) error {
+func (s socketKeys) explain(err error) error {
 	switch {
 	case unixsock.IsUnserved(err):
-		return fmt.Errorf("%s: %w", s.path(), ErrNobody)
+		return fmt.Errorf("%s: %w", s.path(), ErrNoService)
 	case err == nil, unixsock.IsDialError(err):
 		return err
 	}
 	return fmt.Errorf("ask who registers agents at %s: %w", s.path(), err)
 }
 
-func (s served) add(ctx context.Context, a Addition) (agent.Key, error) {
+func (s socketKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	answer, err := s.ask(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: enrolment.Arguments{
 		Name: a.Name, IP: a.Address, ID: a.ID, Key: a.Key, Groups: a.Groups,
 		Force: &enrolment.Force{Enabled: a.Replace}, // without conditions that would protect the old agent
@@ -63,18 +63,18 @@ func (s served) add(ctx context.Context, a Addition) (agent.Key, error) {
 	return agent.Key{ID: id, Text: answer.ID, Name: answer.Name, Address: answer.IP, Secret: answer.Key}, nil
 }
 
-func (s served) remove(ctx context.Context, id string, purge bool) error {
+func (s socketKeys) remove(ctx context.Context, id string, purge bool) error {
 	_, err := s.ask(ctx, enrolment.Message{
 		Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id, Purge: purge},
 	})
 	return err
 }
 
-func (served) close() error { return nil }
+func (socketKeys) close() error { return nil }
 
 // describeRefusal turns an *enrolment.Refusal into an error for the operator. It
 // returns other errors unchanged.
-func refusal(err error) error {
+func describeRefusal(err error) error {
 	r, ok := errors.AsType[*enrolment.Refusal](err)
 	switch {
 	case !ok:

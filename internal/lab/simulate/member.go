@@ -13,9 +13,9 @@ import (
 type state uint8
 
 const (
-	unborn state = iota
+	neverConnected state = iota
 	active
-	away
+	disconnected
 )
 
 // member is one simulated agent. While busy is set, only the writer that handles its
@@ -44,7 +44,7 @@ func (m *member) status() string {
 	switch m.state {
 	case active:
 		return string(agent.Active)
-	case away:
+	case disconnected:
 		return string(agent.Disconnected)
 	default:
 		return string(agent.NeverConnected)
@@ -90,7 +90,7 @@ func seqOf(sum string) (seq uint32, ok bool) {
 }
 
 // agentData is the argument of update-agent-data (docs/agentdb.md §7.1).
-type data struct {
+type agentData struct {
 	ID          agent.ID `json:"id"`
 	OSName      string   `json:"os_name"`
 	OSVersion   string   `json:"os_version"`
@@ -123,7 +123,7 @@ func dataCommand(m *member, node, sync string, seq uint32) (string, error) {
 	if strings.Contains(uname, "%s") {
 		uname = fmt.Sprintf(uname, Name(m.id))
 	}
-	d := data{
+	d := agentData{
 		ID: m.id, OSName: os.name, OSVersion: os.version, OSMajor: os.major, OSMinor: os.minor, OSCodename: os.codename,
 		OSPlatform: os.platform, OSBuild: os.build, OSUname: uname, OSArch: os.arch, Version: releases[id%len(releases)],
 		ConfigSum: marker(m.id, seq), MergedSum: fmt.Sprintf("%032x", 0x5eed+int(m.group)), ManagerHost: node, NodeName: node,

@@ -19,7 +19,7 @@ import (
 const retryEvery = 100 * time.Millisecond
 
 // liveAgent runs the enrolled agent and counts its connections.
-type guest struct {
+type liveAgent struct {
 	agentline.Unwatched
 	agent *agentline.Agent
 	stop  func()
@@ -31,21 +31,21 @@ type guest struct {
 }
 
 // Connected counts a connection.
-func (g *guest) Connected(agentline.Server, time.Duration) { g.count(&g.starts) }
+func (g *liveAgent) Connected(agentline.Server, time.Duration) { g.count(&g.starts) }
 
 // Disconnected counts the end of a connection.
-func (g *guest) Disconnected(error) { g.count(&g.stops) }
+func (g *liveAgent) Disconnected(error) { g.count(&g.stops) }
 
-func (g *guest) count(what *int) {
+func (g *liveAgent) count(counter *int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	*what++
+	*counter++
 	g.changed.Notify()
 }
 
 // await waits until the agent has made at least starts connections and ended at least
 // stops.
-func (g *guest) await(ctx context.Context, starts, stops int) error {
+func (g *liveAgent) await(ctx context.Context, starts, stops int) error {
 	for {
 		g.mu.Lock()
 		done, changed := g.starts >= starts && g.stops >= stops, g.changed.Next()
@@ -62,7 +62,7 @@ func (g *guest) await(ctx context.Context, starts, stops int) error {
 }
 
 // disconnect stops the agent. It does nothing on a nil receiver.
-func (g *guest) leave() {
+func (g *liveAgent) disconnect() {
 	if g != nil {
 		g.stop()
 	}
@@ -84,7 +84,7 @@ func (s *show) connect(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
 	s.out.Linef("The agent connects to %s, as a load balancer might have it.", node.Name)
-	g := new(guest)
+	g := new(liveAgent)
 	var err error
 	if g.agent, err = agentline.New(agentline.Config{
 		Key: s.key, Servers: s.servers(), NotifyTime: time.Second, RetryInterval: retryEvery, Retries: 1, Watcher: g,
@@ -92,7 +92,7 @@ func (s *show) connect(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	g.stop, s.guest = poll.Start(ctx, g.agent.Run), g
+	g.stop, s.live = poll.Start(ctx, g.agent.Run), g
 	if err := g.await(ctx, 1, 0); err != nil {
 		return fmt.Errorf("%s doesn't let it in: %w", node.Name, err)
 	}
@@ -106,7 +106,7 @@ func (s *show) connect(ctx context.Context) error {
 
 // awaitReport waits until the master lists the agent as active on the given node.
 func (s *show) awaitReport(ctx context.Context, id, node string) error {
-	err := poll.Until(ctx, 5*lookEvery, func() (found bool, err error) {
+	err := poll.Until(ctx, 5*pollInterval, func() (found bool, err error) {
 		err = s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {
 			found = found || a.ID == id && a.Node == node && a.Status == "active"
 		})
