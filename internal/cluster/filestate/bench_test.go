@@ -3,7 +3,9 @@ package filestate
 import (
 	"fmt"
 	"iter"
+	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"testudo/internal/files/manifest"
@@ -121,6 +123,57 @@ func BenchmarkSet_OneOf500000(b *testing.B) {
 	b.Run("counts", func(b *testing.B) {
 		for b.Loop() {
 			if _, err := s.Counts(b.Context()); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+}
+
+// BenchmarkCluster measures a master's database with 50 workers of 10,000 files.
+func BenchmarkCluster(b *testing.B) {
+	s, rows := benchStore(b), slices.Collect(tree(benchFiles, Synchronized, "a"))
+	s.SetNode(NodeState{Node: "master", Role: "master", Connected: true})
+	setAll := func(b *testing.B, rows []Row, workers int) {
+		s.Set("master", slices.Values(rows))
+		for i := range workers {
+			s.Set(fmt.Sprintf("w%d", i), slices.Values(rows))
+		}
+		if err := s.Flush(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+	}
+	setAll(b, rows, 50)
+	b.Run("change", func(b *testing.B) {
+		for i := 0; b.Loop(); i++ {
+			rows[0].Digest = manifest.DigestOf(fmt.Append(nil, i))
+			setAll(b, rows, 50)
+		}
+		info, err := os.Stat(s.path)
+		if err != nil {
+			b.Fatal(err)
+		}
+		b.ReportMetric(float64(info.Size())/1e6, "file-MB")
+	})
+	for name, f := range map[string]Filter{"all": {}, "failed": {State: Failed}} {
+		b.Run("read/"+name, func(b *testing.B) {
+			for b.Loop() {
+				if err := Walk(b.Context(), s.path, f, func(Row) error { return nil }); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+	b.Run("check", func(b *testing.B) {
+		for b.Loop() {
+			if err := s.database().QuickCheck(b.Context()); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+	b.Run("join", func(b *testing.B) {
+		for i := 0; b.Loop(); i++ {
+			s.Set(fmt.Sprint("new", i), slices.Values(rows))
+			if err := s.Flush(b.Context()); err != nil {
 				b.Fatal(err)
 			}
 		}

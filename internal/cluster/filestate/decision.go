@@ -55,7 +55,7 @@ func HeldBack(ctx context.Context, path string) (*Held, error) {
 func AcceptShrink(ctx context.Context, path string, until time.Time) (err error) {
 	o := options(path)
 	o.Readers, o.Existing = 1, true
-	db, err := sqlitedb.Open(ctx, o)
+	db, err := openAnyVersion(ctx, o)
 	if err != nil {
 		return err
 	}

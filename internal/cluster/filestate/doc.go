@@ -1,6 +1,7 @@
 // Package filestate keeps the answer to "what does each node have of each
 // synchronised file, and why not": one row a node and file in the SQLite
-// database queue/db/cluster.db.
+// database queue/db/cluster.db. Of a worker's rows it stores only the ones that differ
+// from the master's (inherit.go).
 //
 // The database is a view. Whoever knows the truth (the master's and the
 // worker's side of the file synchronisation) hands over the whole picture of a

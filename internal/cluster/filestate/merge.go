@@ -10,12 +10,6 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// storedRow is a row as the database has it.
-type storedRow struct {
-	file, state, reason string
-	digest              manifest.Digest
-}
-
 // change is a row to write, or to delete when its state is empty.
 type change struct {
 	file, reason string
@@ -47,12 +41,13 @@ func (s *Store) mergePicture(ctx context.Context, node string, rows iter.Seq[Row
 	}
 	k.merged = false
 	m := &merge{db: s.database(), node: node, now: time.Now().UnixMilli(), rows: s.pageRows}
+	m.stored = cursor{db: m.db, filter: Filter{Node: node}, size: s.pageRows}
 	for r := range rows {
 		if err := m.row(ctx, r); err != nil {
 			return err
 		}
 	}
-	if err := m.finish(ctx, sum.counts); err != nil {
+	if err := m.finish(ctx, sum.counts, s.nodes.inheritFrom(node, sum)); err != nil {
 		return err
 	}
 	k.picture, k.merged = sum, true
@@ -66,32 +61,29 @@ type merge struct {
 	now  int64
 	rows int // in a page, and in a transaction
 
-	read []storedRow // the page read last; its memory is used again
-	page []storedRow // what of it has not been compared yet
-	last string      // file of the last row of the page read before
-	end  bool        // there is no further page
-
+	// Changes are written only up to the cursor's position, so they don't disturb it.
+	stored  cursor
 	changes []change
 }
 
 // row compares one row of the picture, deleting those that sort before it.
 func (m *merge) row(ctx context.Context, r Row) error {
 	for {
-		old, err := m.peek(ctx)
+		old, err := m.stored.peek(ctx)
 		if err != nil {
 			return err
 		}
-		if old == nil || old.file > r.File {
+		if old == nil || old.File > r.File {
 			break
 		}
-		m.page = m.page[1:]
-		if old.file < r.File {
-			if err := m.change(ctx, change{file: old.file}); err != nil {
+		m.stored.advance()
+		if old.File < r.File {
+			if err := m.change(ctx, change{file: old.File}); err != nil {
 				return err
 			}
 			continue
 		}
-		if old.state == string(r.State) && old.digest == r.Digest && old.reason == cleanReason(r.Reason) {
+		if old.State == r.State && old.Digest == r.Digest && old.Reason == cleanReason(r.Reason) {
 			return nil
 		}
 		break
@@ -105,18 +97,19 @@ func (m *merge) row(ctx context.Context, r Row) error {
 	})
 }
 
-// finish deletes the rows behind the end of the picture and writes the counts.
-func (m *merge) finish(ctx context.Context, counts map[State]int) error {
+// finish deletes the rows behind the end of the picture and writes the counts. It
+// compacts the rows against those of master, unless that is "".
+func (m *merge) finish(ctx context.Context, counts map[State]int, master string) error {
 	for {
-		old, err := m.peek(ctx)
+		old, err := m.stored.peek(ctx)
 		if err != nil {
 			return err
 		}
 		if old == nil {
 			break
 		}
-		m.page = m.page[1:]
-		if err := m.change(ctx, change{file: old.file}); err != nil {
+		m.stored.advance()
+		if err := m.change(ctx, change{file: old.File}); err != nil {
 			return err
 		}
 	}
@@ -124,46 +117,13 @@ func (m *merge) finish(ctx context.Context, counts map[State]int) error {
 		if err := writeChanges(c, m.node, m.changes); err != nil {
 			return err
 		}
+		if master != "" {
+			if err := compact(c, master, m.node); err != nil {
+				return err
+			}
+		}
 		return writeCounts(c, m.node, counts)
 	})
-}
-
-// peek is the first row that has not been compared, nil at the end.
-func (m *merge) peek(ctx context.Context) (*storedRow, error) {
-	if len(m.page) == 0 && !m.end {
-		if err := m.nextPage(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if len(m.page) == 0 {
-		return nil, nil
-	}
-	return &m.page[0], nil
-}
-
-const selectPage = `SELECT file, state, digest, reason FROM file_state
-WHERE node = ?1 AND file > ?2 ORDER BY file LIMIT ?3`
-
-// nextPage reads on behind the last row read. Changes are written behind that
-// place only, so they do not disturb the walk.
-func (m *merge) nextPage(ctx context.Context) error {
-	m.read = m.read[:0]
-	err := m.db.Read(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.Select(c, selectPage, func(s *sqlitedb.Stmt) error {
-			m.read = append(m.read, storedRow{
-				file: s.ColumnText(0), state: s.ColumnText(1), digest: columnDigest(s, 2), reason: s.ColumnText(3),
-			})
-			return nil
-		}, m.node, m.last, m.rows)
-	})
-	if err != nil {
-		return err
-	}
-	if n := len(m.read); n > 0 {
-		m.last = m.read[n-1].file
-	}
-	m.page, m.end = m.read, len(m.read) < m.rows
-	return nil
 }
 
 func (m *merge) change(ctx context.Context, ch change) error {
@@ -184,7 +144,16 @@ const (
 // writeChanges applies changes. Arguments are bound by hand: this is the one
 // place where hundreds of thousands of rows may pass.
 func writeChanges(c *sqlitedb.Conn, node string, changes []change) error {
+	source, err := sourceNode(c)
+	if err != nil {
+		return err
+	}
 	for _, ch := range changes {
+		if source != "" {
+			if err := detach(c, source, node, &ch); err != nil {
+				return err
+			}
+		}
 		query := replaceRow
 		if ch.state == "" {
 			query = deleteRow

@@ -71,21 +71,28 @@ func (s *Store) planNode(steps []step, r register, name string, o *order, now ti
 
 func takeSteps(c *sqlitedb.Conn, steps []step, now time.Time) error {
 	for _, st := range steps {
+		var err error
 		if st.write != nil {
-			if err := writeNode(c, *st.write, now); err != nil {
-				return err
-			}
-			continue
+			err = writeNode(c, *st.write, now)
+		} else {
+			err = deleteNode(c, st.forget)
 		}
-		for _, query := range []string{
-			`DELETE FROM file_state WHERE node = ?1`,
-			`DELETE FROM file_count WHERE node = ?1`,
-			`DELETE FROM node_state WHERE node = ?1`,
-		} {
-			if err := sqlitedb.Exec(c, query, st.forget); err != nil {
-				return err
-			}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func deleteNode(c *sqlitedb.Conn, node string) error {
+	source, err := sourceNode(c)
+	if err == nil && source == node {
+		err = expand(c, source, source)
+	}
+	for _, table := range []string{"inherited", "file_state", "file_count", "node_state"} {
+		if err == nil {
+			err = sqlitedb.Exec(c, "DELETE FROM "+table+" WHERE node = ?1", node)
+		}
+	}
+	return err
 }

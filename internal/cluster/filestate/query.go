@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"testudo/internal/platform/sqlitedb"
@@ -36,92 +35,41 @@ func Query(ctx context.Context, path string, f Filter) ([]Row, error) {
 // seen as it was or as it is, and none twice.
 func Walk(ctx context.Context, path string, f Filter, each func(Row) error) error {
 	return withDatabase(ctx, path, func(db *sqlitedb.DB) error {
-		w := walk{db: db, filter: f, left: f.Limit}
-		for !w.end {
-			page, err := w.next(ctx)
+		var nodes []string
+		err := db.Read(ctx, func(c *sqlitedb.Conn) error {
+			return readNodes(c, func(n NodeState, _ time.Time) {
+				if f.Node == "" || f.Node == n.Node {
+					nodes = append(nodes, n.Node)
+				}
+			})
+		})
+		if err != nil {
+			return err
+		}
+		return walkNodes(ctx, db, nodes, f, each)
+	})
+}
+
+func walkNodes(ctx context.Context, db *sqlitedb.DB, nodes []string, f Filter, each func(Row) error) error {
+	left := f.Limit
+	for _, f.Node = range nodes {
+		k := cursor{db: db, filter: f, size: pageRows}
+		for {
+			r, err := k.peek(ctx)
 			if err != nil {
 				return err
 			}
-			for _, r := range page {
-				if err := each(r); err != nil {
-					return err
-				}
+			if r == nil {
+				break
+			}
+			k.advance()
+			left--
+			if err := each(*r); err != nil || left == 0 {
+				return err
 			}
 		}
-		return nil
-	})
-}
-
-// walk reads rows page by page, so that a slow reader does not pin one state of
-// the database and make its log grow.
-type walk struct {
-	db         *sqlitedb.DB
-	filter     Filter
-	left       int    // rows until the limit, when there is one
-	node, file string // of the last row read
-	page       []Row
-	end        bool
-}
-
-func (w *walk) next(ctx context.Context) ([]Row, error) {
-	n := pageRows
-	if w.filter.Limit > 0 {
-		n = min(n, w.left)
 	}
-	query, args := w.filter.query(w.node, w.file, n)
-	w.page = w.page[:0]
-	err := w.db.Read(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.Select(c, query, func(s *sqlitedb.Stmt) error {
-			w.page = append(w.page, readRow(s, &w.node))
-			return nil
-		}, args...)
-	})
-	if err != nil {
-		return nil, err
-	}
-	if len(w.page) > 0 {
-		w.file = w.page[len(w.page)-1].File
-	}
-	w.left -= len(w.page)
-	w.end = len(w.page) < n || w.filter.Limit > 0 && w.left <= 0
-	return w.page, nil
-}
-
-// readRow reads the current row. node is the name of the row before and is
-// shared by all rows of a node.
-func readRow(s *sqlitedb.Stmt, node *string) Row {
-	if name := s.ColumnText(0); name != *node {
-		*node = name
-	}
-	return Row{
-		Node: *node, File: s.ColumnText(1), State: State(s.ColumnText(2)),
-		Digest: columnDigest(s, 3), Reason: s.ColumnText(4), Since: columnTime(s, 5),
-	}
-}
-
-// query is the statement for at most n rows behind node and file.
-func (f Filter) query(node, file string, n int) (string, []any) {
-	var b strings.Builder
-	var args []any
-	where := func(condition string, values ...any) {
-		b.WriteString(" AND " + condition)
-		args = append(args, values...)
-	}
-	if f.Node != "" {
-		where("node = ? AND file > ?", f.Node, file)
-	} else {
-		where("(node, file) > (?, ?)", node, file)
-	}
-	if f.State != "" {
-		where("state = ?", string(f.State))
-	}
-	if f.FilePrefix != "" {
-		// No UTF-8 text holds the byte 0xff, so every longer name sorts before.
-		where("file >= ? AND file < ?", f.FilePrefix, f.FilePrefix+"\xff")
-	}
-	args = append(args, n)
-	return "SELECT node, file, state, digest, reason, since FROM file_state WHERE 1" + b.String() +
-		" ORDER BY node, file LIMIT ?", args
+	return nil
 }
 
 // Counts returns how many files of each node are in each state, from the
@@ -174,7 +122,7 @@ func Nodes(ctx context.Context, path string) ([]NodeState, error) {
 func withDatabase(ctx context.Context, path string, use func(*sqlitedb.DB) error) (err error) {
 	o := options(path)
 	o.Readers, o.ReadOnly = 1, true
-	db, err := sqlitedb.Open(ctx, o)
+	db, err := openAnyVersion(ctx, o)
 	if err != nil {
 		return err
 	}

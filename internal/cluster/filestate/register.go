@@ -44,3 +44,24 @@ func (r register) oldestAbsent() (node string, ok bool) {
 	}
 	return node, ok
 }
+
+// master returns the name of the running master, or "" in a worker's database.
+func (r register) master() string {
+	for name, k := range r {
+		if k.state.Role == "master" && k.state.Connected {
+			return name
+		}
+	}
+	return ""
+}
+
+// inheritFrom returns the master's name if a node's new rows can be compacted, else "".
+// A worker needs a row for each of the master's files. It also waits until no file is
+// pending, so that most files of a batch have the same time.
+func (r register) inheritFrom(node string, sum summary) string {
+	master := r.master()
+	if k := r[master]; node == master || k != nil && k.merged && k.picture.names == sum.names && sum.counts[Pending] == 0 {
+		return master
+	}
+	return ""
+}

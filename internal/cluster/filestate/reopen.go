@@ -88,7 +88,7 @@ func (s *Store) rewriteNodes(ctx context.Context) error {
 		return nil
 	}
 	err := s.database().Write(ctx, func(c *sqlitedb.Conn) error {
-		err := sqlitedb.ExecAll(c, "DELETE FROM file_state", "DELETE FROM file_count", "DELETE FROM node_state")
+		err := sqlitedb.ExecAll(c, "DELETE FROM inherited", "DELETE FROM file_state", "DELETE FROM file_count", "DELETE FROM node_state")
 		for _, k := range s.nodes {
 			if k.merged = false; err == nil {
 				err = writeNode(c, k.state, k.touched)

@@ -70,6 +70,7 @@ func cleanReason(s string) string {
 // summary is what is remembered of a picture to know it again.
 type summary struct {
 	fingerprint uint64
+	names       uint64 // hash of the file names, without files to be deleted
 	counts      map[State]int
 	rows        int
 }
@@ -90,6 +91,9 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 		previous = r.File
 		sum.counts[r.State]++
 		sum.rows++
+		if r.State != ToBeDeleted {
+			sum.names += maphash.String(seed, r.File)
+		}
 		var head [9]byte // lengths keep neighbours apart; the four states begin with four letters
 		binary.BigEndian.PutUint32(head[0:], uint32(len(r.File)))
 		binary.BigEndian.PutUint32(head[4:], uint32(len(r.Reason)))

@@ -1,6 +1,8 @@
 package filestate
 
 import (
+	"context"
+	"errors"
 	"time"
 
 	"testudo/internal/files/manifest"
@@ -54,12 +56,34 @@ CREATE TABLE decision(
 	made     INTEGER NOT NULL,
 	good_for INTEGER NOT NULL
 ) WITHOUT ROWID;
+`, `
+CREATE TABLE inherited(
+	node   TEXT NOT NULL,
+	batch  INTEGER NOT NULL,
+	source TEXT NOT NULL,
+	since  INTEGER NOT NULL,
+	PRIMARY KEY(node, batch)
+) WITHOUT ROWID;
+CREATE INDEX inherited_batch ON inherited(batch);
 `}
 }
 
 // options describes the database at path as its owner opens it.
 func options(path string) sqlitedb.Options {
 	return sqlitedb.Options{Path: path, Readers: 2, Migrations: migrations(), AppID: appID}
+}
+
+// openAnyVersion opens a database without migrating it. It also accepts version 1, which
+// a node of an earlier release has left or is still writing.
+func openAnyVersion(ctx context.Context, o sqlitedb.Options) (*sqlitedb.DB, error) {
+	db, err := sqlitedb.Open(ctx, o)
+	if errors.Is(err, sqlitedb.ErrSchema) {
+		o.Migrations = o.Migrations[:1]
+		if old, oldErr := sqlitedb.Open(ctx, o); oldErr == nil {
+			return old, nil
+		}
+	}
+	return db, err
 }
 
 // timeArg is a time as a statement's argument.

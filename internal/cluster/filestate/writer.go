@@ -178,6 +178,10 @@ func (s *Store) writeBatch(ctx context.Context, batch map[string]*order, all boo
 	if err := s.writeNodes(ctx, names, batch); err != nil {
 		return nil, err
 	}
+	// Workers can inherit only the rows that the master already has.
+	if i := slices.Index(names, s.nodes.master()); i > 0 {
+		names[0], names[i] = names[i], names[0]
+	}
 	for _, name := range names {
 		o := batch[name]
 		if o.rows == nil {
