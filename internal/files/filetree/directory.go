@@ -283,81 +283,54 @@ func (t *Tree) forget(f *file) {
 	f.entry, f.stamp, f.settled = nil, stamp{}, false
 }
 
-// knownNames are the files and directories that a directory had before its
-// names were read anew. Mostly the names come in the same order again, so they
-// are compared in turn, and looked up only when that fails.
+// knownNames holds the files and directories from the previous listing of a directory
+// that the current listing hasn't found yet.
 type knownNames struct {
-	files    []file
-	dirs     []*directory
-	nextFile int
-	nextDir  int
-	byName   map[string]int
-	dirNames map[string]int
-	entries  int // of files, not yet found again
+	files map[string]*file
+	dirs  map[string]*directory
 }
 
-func newKnownNames(d *directory) *knownNames {
-	k := &knownNames{files: d.files, dirs: d.dirs}
+func newKnownNames(d *directory) knownNames {
+	k := knownNames{make(map[string]*file, len(d.files)), make(map[string]*directory, len(d.dirs))}
 	for i := range d.files {
-		if d.files[i].entry != nil {
-			k.entries++
-		}
+		k.files[d.files[i].name] = &d.files[i]
+	}
+	for _, sub := range d.dirs {
+		k.dirs[sub.name()] = sub
 	}
 	return k
 }
 
-// file returns what is known of a file of this name.
-func (k *knownNames) file(name string) file {
-	i := k.nextFile
-	if i >= len(k.files) || k.files[i].name != name {
-		if k.byName == nil {
-			k.byName = make(map[string]int, len(k.files))
-			for i := range k.files {
-				k.byName[k.files[i].name] = i
-			}
-		}
-		var ok bool
-		if i, ok = k.byName[name]; !ok {
-			return file{name: name}
-		}
+// file takes the file with this name from the previous listing, or returns a new one.
+func (k knownNames) file(name string) file {
+	if f := k.files[name]; f != nil {
+		delete(k.files, name)
+		return *f
 	}
-	k.nextFile = i + 1
-	if k.files[i].entry != nil {
-		k.entries--
-	}
-	return k.files[i]
+	return file{name: name}
 }
 
-// directory returns what is known of a directory of this name.
-func (k *knownNames) directory(parent *directory, name string) *directory {
-	i := k.nextDir
-	if i >= len(k.dirs) || k.dirs[i] == nil || k.dirs[i].name() != name {
-		if k.dirNames == nil {
-			k.dirNames = make(map[string]int, len(k.dirs))
-			for i, d := range k.dirs {
-				if d != nil {
-					k.dirNames[d.name()] = i
-				}
-			}
-		}
-		var ok bool
-		if i, ok = k.dirNames[name]; !ok {
-			return &directory{path: parent.path + "/" + name}
-		}
+// directory takes the subdirectory with this name from the previous listing, or returns
+// a new one.
+func (k knownNames) directory(parent *directory, name string) *directory {
+	if d := k.dirs[name]; d != nil {
+		delete(k.dirs, name)
+		return d
 	}
-	k.nextDir = i + 1
-	found := k.dirs[i]
-	k.dirs[i] = nil
-	return found
+	return &directory{path: parent.path + "/" + name}
 }
 
-// lost tells whether entries were not found again.
-func (k *knownNames) lost() bool {
-	lost := k.entries > 0
+// lost reports whether any file of the manifest has vanished since the previous listing.
+func (k knownNames) lost() bool {
+	for _, f := range k.files {
+		if f.entry != nil {
+			return true
+		}
+	}
 	for _, d := range k.dirs {
-		if d != nil && d.clear() {
-			lost = true
+		if d.clear() {
+			return true
 		}
 	}
-	return lost
+	return false
 }

@@ -35,7 +35,6 @@ type Scan struct {
 	// is a link, on a file system that others may write to, unreadable, or so
 	// new that a further change might not show.
 	Steady bool
-	Took   time.Duration
 }
 
 // Spare returns the difference without the extra files that this scan could not
@@ -60,7 +59,6 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	t.scanning.Lock()
 	defer t.scanning.Unlock()
 	out := &Scan{}
-	start := time.Now()
 	pool := newHashPool(ctx, t)
 	w := &walker{Tree: t, out: out, pool: pool, names: make([]byte, 32<<10)}
 	var err error
@@ -89,7 +87,6 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 		out.Steady = out.Steady && t.roots[i].dir.steady()
 	}
 	out.Manifest = t.last
-	out.Took = time.Since(start)
 	return out, nil
 }
 

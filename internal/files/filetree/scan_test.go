@@ -36,8 +36,8 @@ func TestScan_TakesWhatIsSynchronised(t *testing.T) {
 		"etc/shared/default/agent.conf", "etc/shared/x.merged", "etc/shared/dir.tmp/file", "var/multigroups/ab/merged.mg", "etc/lists/äö ü")
 	wantProblems(t, s.Unreadable)
 	wantProblems(t, s.Directories)
-	if s.Hashed != 9 || s.Took <= 0 {
-		t.Errorf("hashed %d, took %v", s.Hashed, s.Took)
+	if s.Hashed != 9 {
+		t.Errorf("hashed %d", s.Hashed)
 	}
 	info, err := os.Stat(h.path("etc/rules/local_rules.xml"))
 	h.must(err)
