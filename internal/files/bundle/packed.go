@@ -17,9 +17,6 @@ type Packed struct {
 // Size is the number of compressed bytes.
 func (p *Packed) Size() int64 { return p.entry.packed }
 
-// Clear is the number of bytes of the content.
-func (p *Packed) Clear() int64 { return p.entry.clear }
-
 // WriteTo writes the compressed bytes to w.
 func (p *Packed) WriteTo(w io.Writer) (int64, error) {
 	if p.released.Load() {

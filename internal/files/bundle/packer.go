@@ -57,7 +57,7 @@ type packer struct {
 	skip  int    // segments still to be stored untried
 	tries int    // of segments that did not shrink, in a row
 
-	clear, packed int64
+	packed int64
 }
 
 // newPacker makes a packer of level 0 (stored) to 9; other levels are 1.
@@ -84,7 +84,7 @@ func (p *packer) start(w, also io.Writer) {
 	p.w, p.also, p.stale = w, also, true
 	p.seg, p.tail = p.seg[:0], p.tail[:0]
 	p.skip, p.tries = 0, 0
-	p.clear, p.packed = 0, 0
+	p.packed = 0
 	p.sum.Reset()
 	p.out.Reset()
 	p.out.Write(p.header())
@@ -156,7 +156,6 @@ func (p *packer) flush(last bool) error {
 			return err
 		}
 	}
-	p.clear += int64(len(p.seg))
 	if err := p.encode(last); err != nil {
 		return fmt.Errorf("compressing: %w", err)
 	}

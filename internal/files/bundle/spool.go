@@ -70,9 +70,9 @@ type generation struct {
 
 // entry is one compressed file. It does not change.
 type entry struct {
-	gen           *generation
-	extents       []extent
-	packed, clear int64
+	gen     *generation
+	extents []extent
+	packed  int64
 }
 
 type extent struct{ at, size int64 }
@@ -255,5 +255,5 @@ func (s *Spool) pack(ctx context.Context, g *generation, d manifest.Digest, open
 	if w.hash.Digest() != d {
 		return nil, ErrChanged
 	}
-	return &entry{gen: g, extents: to.extents, packed: w.packer.packed, clear: w.packer.clear}, nil
+	return &entry{gen: g, extents: to.extents, packed: w.packer.packed}, nil
 }

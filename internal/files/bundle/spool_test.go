@@ -72,8 +72,8 @@ func get(t testing.TB, s *Spool, content []byte) *Packed {
 func checkContent(t testing.TB, p *Packed, content []byte) {
 	t.Helper()
 	var b bytes.Buffer
-	if n, err := p.WriteTo(&b); err != nil || n != p.Size() || n != int64(b.Len()) || p.Clear() != int64(len(content)) {
-		t.Fatalf("%d bytes written, size %d, clear %d of %d: %v", n, p.Size(), p.Clear(), len(content), err)
+	if n, err := p.WriteTo(&b); err != nil || n != p.Size() || n != int64(b.Len()) {
+		t.Fatalf("%d bytes written, size %d: %v", n, p.Size(), err)
 	}
 	checkPacked(t, b.Bytes(), content)
 }
