@@ -58,7 +58,7 @@ func integrityWorker(n *Node) *integrity.Worker {
 		backupAgents = n.agents.store.Backup
 	}
 	return integrity.NewWorker(integrity.WorkerConfig{
-		Node: n.cfg.Cluster.NodeName, Items: n.cfg.Items,
+		Node:     n.cfg.Cluster.NodeName,
 		Interval: n.cfg.Intervals.Worker.SyncIntegrity, Rescan: n.cfg.Intervals.Master.RecalculateIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
 		Watch: set.Integrity.Watch,
 		Package: bundle.Limits{

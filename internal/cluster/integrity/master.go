@@ -107,10 +107,9 @@ type checking struct {
 
 	mu     sync.Mutex
 	status Status
-	faults status.Tracker // failures since the worker was last in step
-	behind time.Time      // since when it is known not to be
-	busy   time.Time      // since when a check is under way; zero when none is
-	last   lastCheck
+	faults status.Tracker     // failures since the worker was last in step
+	behind time.Time          // since when it is known not to be
+	busy   time.Time          // since when a check is under way; zero when none is
 	has    *manifest.Manifest // what the worker is in step with, nil when it is not
 	node   filestate.NodeState
 	shown  picture           // what States has of the worker while it is in step
@@ -120,14 +119,6 @@ type checking struct {
 
 // picture names what was handed to States: a generation, in an epoch of theirs.
 type picture struct{ generation, epoch uint64 }
-
-// lastCheck is the last comparison that found the worker in step. The same
-// metadata compared with the same generation gives the same result.
-type lastCheck struct {
-	sum        [32]byte
-	generation uint64
-	files      int
-}
 
 // Offer implements cluster.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
@@ -236,7 +227,7 @@ func (c *checking) check(ctx context.Context, d *session.Delivery) {
 		c.sync(ctx, g, diff)
 		return
 	}
-	c.inStep(g, lastCheck{sum: upload.Sum(), generation: g.number, files: files})
+	c.inStep(g)
 	recordRound(c.m.cfg.Metrics, "in_step", time.Since(began))
 	if _, err := c.s.Request(ctx, cmdInStep, nil); err != nil && ctx.Err() == nil {
 		log.Error("Error in synchronization process: " + logging.Quote(err.Error()))
@@ -258,12 +249,6 @@ func (c *checking) checkFailed(ctx context.Context, log *slog.Logger, err error)
 
 // compare reads a worker's metadata and compares it with a generation.
 func (c *checking) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
-	c.mu.Lock()
-	last := c.last
-	c.mu.Unlock()
-	if last.generation == g.number && last.sum == u.Sum() && last.sum != [32]byte{} {
-		return manifest.Difference{}, last.files, nil
-	}
 	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
 	if err != nil {
 		return manifest.Difference{}, 0, err
@@ -315,7 +300,7 @@ func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte)
 	log.Info("Starting.")
 	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. Sync not required.", 0.0, g.manifest.Len()))
 	recordRound(c.m.cfg.Metrics, "in_step", 0)
-	c.inStep(g, lastCheck{generation: g.number, files: g.manifest.Len()})
+	c.inStep(g)
 	return session.OK(answerInStep), nil
 }
 

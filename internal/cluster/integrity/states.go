@@ -45,12 +45,12 @@ func (c *checking) updateNode(change func(*filestate.NodeState)) {
 }
 
 // inStep takes down that the worker has all of a generation.
-func (c *checking) inStep(g *generation, check lastCheck) {
+func (c *checking) inStep(g *generation) {
 	now := time.Now()
 	c.unsent.Recovered(c.s.Log(), "Packages reach the worker again.")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last, c.has = check, g.manifest
+	c.has = g.manifest
 	c.failed, c.open, c.behind = nil, nil, time.Time{}
 	c.faults.Clear()
 	n := &c.node
@@ -89,7 +89,7 @@ func (c *checking) had(g *generation) bool {
 // markBehindLocked takes down that what States show of the worker is not true any
 // more.
 func (c *checking) markBehindLocked(now time.Time) {
-	c.last, c.shown = lastCheck{}, picture{}
+	c.shown = picture{}
 	if c.behind.IsZero() {
 		c.behind = now
 	}

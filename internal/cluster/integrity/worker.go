@@ -25,7 +25,6 @@ import (
 // cluster.json (docs/configuration.md, "cluster.json").
 type WorkerConfig struct {
 	Node           string
-	Items          manifest.Items
 	Interval       time.Duration // between checks
 	Rescan         time.Duration // how old the last scan may be while the watch hears nothing
 	ReceiveTimeout time.Duration

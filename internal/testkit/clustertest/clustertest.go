@@ -145,7 +145,7 @@ func (c *Cluster) StartWorker(name string) *Node {
 		archives = root
 	}
 	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
-		Node: name, Items: c.Config.Items, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
+		Node: name, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
 		Package: c.Package, Checker: c.Checker, Home: archives,
 		Limits: manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
 		States: n.Store, Health: n.Board, Log: n.logger(),
