@@ -12,7 +12,8 @@ const (
 	syncReq = "syncreq"
 )
 
-// NewAgent is an agent to be added (docs/agentdb.md §7.1). A nil text is NULL.
+// NewAgent describes an agent to insert (docs/agentdb.md §7.1). A nil string is stored
+// as NULL.
 type NewAgent struct {
 	ID          agent.ID
 	Name        string
@@ -23,8 +24,9 @@ type NewAgent struct {
 	Group       *string
 }
 
-// InsertAgent adds an agent that has never connected. A QueryError says that the
-// id is taken; an agent that FollowAgent has added takes over the values instead.
+// InsertAgent adds an agent that has never connected. It returns a QueryError if the id
+// is taken. The exception is an agent that FollowAgent added on a master: the first
+// InsertAgent updates that row instead.
 func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if t.isProvisional(a.ID) {
@@ -34,9 +36,10 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	})
 }
 
-// FollowAgent adds an agent, unless it is there, because its key is. On a master
-// enrolment writes the key first and inserts the agent a moment later, which
-// succeeds then. An agent whose DateAdd is 0 or in the future counts as added now.
+// FollowAgent adds an agent that was found in client.keys, unless it exists already.
+// Enrolment writes the key first and calls InsertAgent a moment later, so on a master
+// that call still succeeds. A DateAdd that is 0 or in the future becomes the current
+// time.
 func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if _, exists := t.get(a.ID); exists {
@@ -70,7 +73,7 @@ func (t *tx) insertAgent(a NewAgent) error {
 	return nil
 }
 
-// unknownNode is the node of an agent that has not been seen.
+// unknownNode is the node_name of an agent that has never connected.
 const unknownNode = "unknown"
 
 func orEmpty(text *string) string {
@@ -80,8 +83,8 @@ func orEmpty(text *string) string {
 	return *text
 }
 
-// RenameAgent gives an agent another name. As with all that changes an agent, an
-// id that is not there is no error.
+// RenameAgent changes an agent's name. As with all updates, an unknown id is not an
+// error.
 func (s *Store) RenameAgent(ctx context.Context, id agent.ID, name string) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if err := t.exec("UPDATE agent SET name = ?1 WHERE id = ?2", name, int64(id)); err != nil {
@@ -95,7 +98,7 @@ func (s *Store) RenameAgent(ctx context.Context, id agent.ID, name string) error
 	})
 }
 
-// DeleteAgent removes an agent with its labels and its places in groups.
+// DeleteAgent removes an agent with its labels and group memberships.
 func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {
@@ -107,8 +110,8 @@ func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 	})
 }
 
-// UpdateKeepalive records that an agent has shown itself now: the time, its
-// status, and no disconnection.
+// UpdateKeepalive sets an agent's last keep-alive to now, stores its connection status,
+// and clears its disconnection time and status code.
 func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		before, known := t.get(id)
@@ -128,16 +131,19 @@ func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync s
 	})
 }
 
-// clearFingerprints says that what rarely changes of the agent may have changed.
+// clearFingerprints invalidates both fingerprints after a write that may have changed
+// the columns they cover.
 func (r *record) clearFingerprints() { r.fingerprint, r.ackedFingerprint = 0, 0 }
 
-// setStatus takes in two values that the table has accepted.
+// setStatus updates the record after connection_status and sync_status were written to
+// the row.
 func (r *record) setStatus(status, sync string) {
 	r.status, r.syncreq, r.syncDirty = agent.Status(status), sync == syncReq, false
 }
 
-// UpdateConnectionStatus records an agent's status and its reason. The time of
-// disconnection is now if the status is disconnected, else 0.
+// UpdateConnectionStatus stores an agent's connection status and the status code that
+// explains it. The disconnection time becomes now if the status is disconnected, and 0
+// otherwise.
 func (s *Store) UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error {
 	return s.write(ctx, false, func(t *tx) error {
 		disconnectedAt := int64(0)
@@ -157,7 +163,7 @@ func (s *Store) UpdateConnectionStatus(ctx context.Context, id agent.ID, status,
 	})
 }
 
-// UpdateStatusCode records why an agent has the status it has, and its version.
+// UpdateStatusCode stores an agent's status code and version.
 func (s *Store) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, sync string, version *string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		err := t.exec("UPDATE agent SET status_code = ?1, version = ?2, sync_status = ?3 WHERE id = ?4",

@@ -10,11 +10,11 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// selectState is an agent's row without what the insertion gave it.
+// selectState reads the columns of an agent that the updates under test can change.
 const selectState = "SELECT ip, os_name, os_uname, version, node_name, last_keepalive, sync_status, connection_status," +
 	" disconnection_time, group_config_status, status_code FROM agent WHERE id = ?1"
 
-// maskTimes replaces times of now.
+// maskTimes replaces current Unix times in text with "NOW".
 func maskTimes(text string) string {
 	return regexp.MustCompile(`1[789]\d{8}\b`).ReplaceAllString(text, "NOW")
 }
@@ -42,8 +42,8 @@ func TestAgents_Writes(t *testing.T) {
 	tests := []struct {
 		name  string
 		calls []call
-		want  string // of agent 1
-		err   string // of the last call
+		want  string // the row of agent 1 afterwards
+		err   string // the error of the last call
 	}{
 		{"nothing", nil, untouched, ""},
 		{"keepalive", []call{func(ctx context.Context, s *Store) error { return s.UpdateKeepalive(ctx, 1, "active", "syncreq") }},
@@ -102,8 +102,8 @@ func TestAgents_Writes(t *testing.T) {
 	}
 }
 
-// checkWrites makes calls on a store with one agent and looks at what it became,
-// and at the error of the last call.
+// checkWrites runs calls on a store with one agent, and checks the agent's row and the
+// last call's error.
 func checkWrites(t *testing.T, calls []func(context.Context, *Store) error, want, wantErr string) {
 	t.Helper()
 	s := start(t)
@@ -137,7 +137,7 @@ func TestUpdateData_Manager(t *testing.T) {
 func TestUpdateData_Labels(t *testing.T) {
 	tests := []struct {
 		name   string
-		labels []*string // one call each
+		labels []*string // one UpdateData call each
 		want   string
 		err    string
 	}{
@@ -201,7 +201,8 @@ func TestDisconnectAgents(t *testing.T) {
 	if got != want {
 		t.Error(got)
 	}
-	// The manager is far in the future, but can be asked for.
+	// The manager's keep-alive is in the year 9999, so only an even later cut-off
+	// disconnects it.
 	page, err = s.DisconnectAgents(t.Context(), -1, math.MaxInt64, "synced")
 	if err != nil || string(page.JSON) != `[{"id":0},{"id":1},{"id":4}]` {
 		t.Error(string(page.JSON), err)

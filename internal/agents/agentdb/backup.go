@@ -15,39 +15,41 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// ErrNoBackup is returned by Restore when there is no backup, or none of the name.
+// ErrNoBackup is returned by Restore if the named backup doesn't exist, or if there is
+// no backup at all.
 var ErrNoBackup = errors.New("no such backup of the agent database")
 
-// BackupOptions says where the snapshots of the database go, when and how many
+// BackupOptions configures the directory, interval and number of backups
 // (docs/agentdb.md §14).
 type BackupOptions struct {
-	// Dir is the directory of the snapshots; backup/db of the home in whose
-	// queue/db the database is, unless set. It is made when it is missing.
+	// Dir is the backup directory, which is created if it is missing. The default is
+	// backup/db in the installation directory that holds the database.
 	Dir string
 
-	Off      bool          // RunBackups makes none
-	Interval time.Duration // between two of RunBackups; a day unless set
-	MaxFiles int           // the oldest beyond so many are deleted; 3 unless set
+	Off      bool          // disables RunBackups
+	Interval time.Duration // time between scheduled backups; default 24 h
+	MaxFiles int           // number of backups to keep; default 3
 }
 
 const (
-	// backupPrefix is before the local time in the name of a snapshot.
+	// A backup's name consists of the prefix, the local time, an optional tag and the
+	// suffix.
 	backupPrefix = "global.db-backup-"
 	backupSuffix = ".gz"
 	backupTime   = "2006-01-02-15:04:05"
 
-	// backupPathPrefix is what Backup puts before the name: the directory as the home's
-	// programs know it.
+	// backupPathPrefix is the directory in the paths that Backup returns. Clients
+	// expect it relative to the installation directory.
 	backupPathPrefix = "backup/db/"
 
-	// tagPreRestore marks a snapshot of what a restore replaced.
+	// tagPreRestore marks the backup made just before a restore.
 	tagPreRestore = "-pre_restore"
-	// tagPreUpgrade marks a snapshot of an older version.
+	// tagPreUpgrade marks the backup made just before a schema upgrade.
 	tagPreUpgrade = "-pre_upgrade"
 
 	backupDirMode = 0o750
 
-	// backupTempPattern and restoreWork are the directories for what is being made.
+	// Name patterns of the temporary directories used during a backup and a restore.
 	backupTempPattern  = ".backup-*"
 	restoreTempPattern = ".restore-*"
 )
@@ -67,9 +69,9 @@ func (o BackupOptions) withDefaults(database string) BackupOptions {
 
 func (s *Store) backupOptions() BackupOptions { return s.o.Backups.withDefaults(s.o.Path) }
 
-// Backup makes a snapshot of the database as it is now, while readers and writers
-// go on, and deletes the oldest ones beyond the limit. It returns the snapshot's
-// path below the home.
+// Backup writes a backup without blocking readers or writers, and deletes the oldest
+// backups beyond the limit. It returns the new file's path relative to the installation
+// directory.
 func (s *Store) Backup(ctx context.Context) (path string, err error) {
 	name, err := s.createBackup(ctx, "")
 	if err != nil {
@@ -79,20 +81,21 @@ func (s *Store) Backup(ctx context.Context) (path string, err error) {
 	return backupPathPrefix + name, nil
 }
 
-// createBackup backs up the database in use and returns the backup's name.
+// createBackup backs up the open database and returns the backup's file name.
 func (s *Store) createBackup(ctx context.Context, tag string) (name string, err error) {
 	if s.flushAll(ctx) != nil && ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
-	// A database that cannot be written is all the more worth a snapshot: for us it
-	// has the journal, and for the original almost all.
+	// A failed flush doesn't stop the backup: a database that can't be written needs
+	// one most. The copy includes the journal, so Testudo loses no keep-alive. Wazuh
+	// ignores the journal and sees slightly older ones.
 	s.backupMu.Lock()
 	defer s.backupMu.Unlock()
 	return writeBackup(ctx, s.db.Load(), s.backupOptions().Dir, tag)
 }
 
-// BackupFile is Backup for a file that no Store has open. It leaves the file at its
-// version, and deletes no backups.
+// BackupFile is like Backup for a file that no Store has open. It neither upgrades the
+// file nor deletes old backups.
 func BackupFile(ctx context.Context, database string) (path string, err error) {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: database, ReadOnly: true, Setup: sqlitedb.AnySchema})
 	if err != nil {
@@ -102,7 +105,7 @@ func BackupFile(ctx context.Context, database string) (path string, err error) {
 	return backupPathPrefix + name, errors.Join(err, db.Close())
 }
 
-// writeBackup makes one file in dir and returns its name. It appears whole or not at all.
+// writeBackup atomically creates a backup in dir and returns its file name.
 func writeBackup(ctx context.Context, db *sqlitedb.DB, dir, tag string) (name string, err error) {
 	if err := os.MkdirAll(dir, backupDirMode); err != nil {
 		return "", err
@@ -134,7 +137,8 @@ func writeBackup(ctx context.Context, db *sqlitedb.DB, dir, tag string) (name st
 	return next.Name, syncDir(dir)
 }
 
-// compact rewrites a copy without its free pages and leaves it as one file.
+// compact removes the free pages from a copy of the database and leaves no write-ahead
+// log beside it.
 func compact(ctx context.Context, path string) error {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Rollback: true, Setup: sqlitedb.AnySchema})
 	if err != nil {
@@ -144,7 +148,8 @@ func compact(ctx context.Context, path string) error {
 	return errors.Join(err, db.Close())
 }
 
-// pack compresses a file into the backup b at the path to.
+// pack gzips the file from into the new file to, with the time and order of b in the
+// header.
 func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 	in, err := os.Open(from)
 	if err != nil {
@@ -170,7 +175,7 @@ func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 	return out.Sync()
 }
 
-// contextReader ends with its context.
+// contextReader is a reader that fails once its context is done.
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader
@@ -192,17 +197,17 @@ func syncDir(dir string) error {
 }
 
 const (
-	// backupPoll is how often RunBackups looks whether a snapshot is due, at most:
-	// the clock may be set, the file deleted.
+	// backupPoll is the longest that RunBackups sleeps before checking again whether a
+	// backup is due. The clock may be changed or a backup deleted in the meantime.
 	backupPoll = time.Minute
 
-	// backupRetry is how long it waits after a failure.
+	// backupRetry is how long RunBackups waits after a failed backup.
 	backupRetry = 10 * time.Minute
 )
 
-// RunBackups makes a snapshot whenever the newest is older than the interval
-// allows, until ctx ends. Failures are logged and tried again. It begins by
-// removing what a process that died while it made a snapshot has left.
+// RunBackups makes a backup whenever the newest one is older than the interval, until
+// ctx is done. It logs failures and retries. At its start it removes the temporary
+// files of an interrupted backup or restore.
 func (s *Store) RunBackups(ctx context.Context) error {
 	o := s.backupOptions()
 	if o.Off {
@@ -231,7 +236,7 @@ func (s *Store) RunBackups(ctx context.Context) error {
 	}
 }
 
-// removeTempDirs removes what a process that died has left.
+// removeTempDirs removes the temporary directories that a crashed process left behind.
 func (s *Store) removeTempDirs(o BackupOptions) {
 	s.backupMu.Lock()
 	defer s.backupMu.Unlock()
@@ -245,7 +250,7 @@ func (s *Store) removeTempDirs(o BackupOptions) {
 	}
 }
 
-// backupWait is how long the newest snapshot is good enough.
+// backupWait returns the time until the next backup is due; 0 or less if it is due now.
 func (s *Store) backupWait(o BackupOptions) time.Duration {
 	backups, err := ListBackups(o.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -14,7 +14,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// startHome is start in a directory like a home's.
+// startHome is like start, but puts the database in queue/db of a new installation
+// directory.
 func startHome(t *testing.T, b BackupOptions) *Store {
 	t.Helper()
 	home := t.TempDir()
@@ -27,7 +28,7 @@ func addAgent(t *testing.T, s *Store, id agent.ID, name string) {
 	must(t, s.InsertAgent(t.Context(), NewAgent{ID: id, Name: name, DateAdd: 5}))
 }
 
-// checkNoTempDirs fails when something is left of making backups.
+// checkNoTempDirs fails the test if a backup or restore has left temporary files.
 func checkNoTempDirs(t *testing.T, s *Store) {
 	t.Helper()
 	for _, dir := range []string{s.backupOptions().Dir, filepath.Dir(s.o.Path)} {
@@ -62,15 +63,14 @@ func TestBackup_ThenRestore(t *testing.T) {
 	default:
 		t.Error("nobody is told")
 	}
-	addAgent(t, s, 3, "three") // writes go on
+	addAgent(t, s, 3, "three") // the restored database accepts writes
 	names, err := s.Backups()
 	must(t, err)
 	if len(names) != 2 || !strings.Contains(strings.Join(names, " "), tagPreRestore) {
 		t.Errorf("backups %v", names)
 	}
 	checkNoTempDirs(t, s)
-	// What was there before is there again. The newest is the tagged one, or was
-	// made in the same second.
+	// The pre_restore backup brings back the state from before the restore.
 	for _, n := range names {
 		if strings.Contains(n, tagPreRestore) {
 			must(t, s.Restore(t.Context(), n, false))

@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// A backup's name has the local time, which can go back, and copying changes the time
-// of its file. So our backups carry their time and order in the comment of the gzip
-// header, which other readers ignore.
+// Neither the name nor the modification time orders backups reliably: local time can go
+// back, and copying changes a file's time. So Testudo stores the time and order in the
+// comment of the gzip header, which other readers ignore.
 const (
 	backupComment = "testudo-backup 1 made=%d order=%d"
 
@@ -27,12 +27,12 @@ const (
 // BackupInfo describes one backup.
 type BackupInfo struct {
 	Name  string
-	Tag   string // "", "-pre_restore", "-pre_upgrade", or a user's
+	Tag   string // "", "-pre_restore", "-pre_upgrade", or one that a user added
 	Made  time.Time
 	Bytes int64
 
-	// order is Made in seconds since 1970, or more where that is needed to come after
-	// all earlier backups.
+	// order is the sort key. It is Made in seconds since 1970, raised if necessary to
+	// sort after all earlier backups.
 	order int64
 }
 
@@ -62,7 +62,7 @@ func ListBackups(dir string) ([]BackupInfo, error) {
 func describeBackup(dir string, info fs.FileInfo) BackupInfo {
 	name, modified := info.Name(), info.ModTime().Unix()
 	made, order, err := readBackupComment(filepath.Join(dir, name))
-	if err != nil { // a backup of the original, or of an earlier Testudo
+	if err != nil { // a backup by Wazuh or by an earlier Testudo release
 		made = modified
 		if named, _ := backupDate(name); info.ModTime().Sub(named) > zoneSpread {
 			made = named.Unix() // the file was copied later
@@ -88,8 +88,8 @@ func readBackupComment(path string) (made, order int64, err error) {
 	return made, order, err
 }
 
-// nextBackup describes a backup that comes after the others. If its second is taken,
-// its name has the next free one.
+// nextBackup returns the description of a new backup that sorts after the others. If
+// the name for the current second is taken, it uses the next free second.
 func nextBackup(others []BackupInfo, now time.Time, tag string) BackupInfo {
 	b, named := BackupInfo{Tag: tag, Made: now, order: now.Unix()}, now.Truncate(time.Second)
 	if len(others) > 0 {
@@ -124,7 +124,8 @@ func IsBackupName(name string) bool {
 	return ok
 }
 
-// backupDate reads the time in a backup's name; ok is false for other names.
+// backupDate parses the time in a backup's name. ok is false if name is not a backup's
+// name.
 func backupDate(name string) (at time.Time, ok bool) {
 	rest, ok := strings.CutPrefix(name, backupPrefix)
 	if !ok {
@@ -138,7 +139,7 @@ func backupDate(name string) (at time.Time, ok bool) {
 }
 
 // prune deletes the oldest backups beyond the limit. Backups made before an upgrade are
-// the only way back to the older release, so they are counted apart.
+// the only way back to the older release, so they are counted separately.
 func (s *Store) prune(preUpgrade bool) {
 	s.backupMu.Lock()
 	defer s.backupMu.Unlock()

@@ -11,7 +11,7 @@ import (
 func TestBackups_KeepTheirOrder(t *testing.T) {
 	const day = 24 * time.Hour
 	for what, other := range map[string]struct {
-		named, modified time.Duration // from now
+		named, modified time.Duration // relative to now
 		due             bool
 	}{
 		"zone moved west": {named: 8 * time.Hour, modified: -time.Hour},
@@ -29,10 +29,10 @@ func TestBackups_KeepTheirOrder(t *testing.T) {
 			if wait := s.backupWait(o); wait <= 0 != other.due {
 				t.Errorf("the next backup is due in %s", wait)
 			}
-			for i := range 3 { // in one second
+			for i := range 3 { // usually all within one second
 				path, err := s.Backup(t.Context())
 				must(t, err)
-				if i > 0 { // a copy of the directory gives the files any times
+				if i > 0 { // copying the directory can give the files arbitrary times
 					must(t, os.Chtimes(filepath.Join(o.Dir, last), now, now.Add(day)))
 				}
 				want := []string{last, filepath.Base(path)}

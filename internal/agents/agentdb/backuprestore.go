@@ -15,17 +15,17 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// restoreLimit is how many bytes a snapshot may unpack to.
+// restoreLimit is the largest uncompressed size of a backup, in bytes.
 const restoreLimit = 64 << 30
 
-// Restore puts a snapshot in the place of the database; the newest one for the
-// name "". With saveFirst a snapshot tagged pre_restore is made of what is there
-// now. The snapshot is unpacked, checked and upgraded beside the database before it takes
-// its place in one step; writes wait meanwhile, reads go on or are repeated.
+// Restore replaces the database with the named backup, or with the newest if name is
+// "". If saveFirst is set, it first backs up the current database with the tag
+// pre_restore. The backup is unpacked, checked and upgraded in a temporary directory
+// and then swapped in atomically. Writes wait during the swap; reads continue or are
+// retried.
 //
-// Errors: ErrNoBackup; what Open returns for a file that is no database of
-// agents, is too new or is damaged; those of the file system. The database
-// is then as it was.
+// Restore returns ErrNoBackup, a file system error, or the error that Open would return
+// for a damaged, too new or foreign file. After an error the database is unchanged.
 func (s *Store) Restore(ctx context.Context, name string, saveFirst bool) error {
 	name, err := s.pickBackup(name)
 	if err != nil {
@@ -39,8 +39,8 @@ func (s *Store) Restore(ctx context.Context, name string, saveFirst bool) error 
 	return nil
 }
 
-// pickBackup finds the snapshot. Only names that Backups lists are taken, so no
-// name leads elsewhere.
+// pickBackup resolves the name given to Restore. It accepts only names that Backups
+// lists, which rules out path traversal.
 func (s *Store) pickBackup(name string) (string, error) {
 	names, err := s.Backups()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -85,18 +85,18 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 			return nil
 		}
 		if _, missing := os.Stat(old); missing != nil {
-			return err // the old one was never moved
+			return err // the swap didn't happen, so there is nothing to undo
 		}
 		s.log.Error("The restored agent database does not open; the one before is taken again.", slog.Any("error", err))
 		return errors.Join(err, s.reopen(ctx, func() error { return replaceFile(old, s.o.Path) }))
 	})
 }
 
-// swap puts fresh in the place of path, which stays reachable as old. The
-// database is closed.
+// swap replaces the file at path with fresh and keeps a hard link to the previous file
+// at old. The database must be closed.
 func swap(path, fresh, old string) error {
-	// A log that could not be folded in belongs to the old file and would be taken
-	// for the new one's.
+	// A log that wasn't checkpointed belongs to the old file, and SQLite would apply it
+	// to the new one.
 	for _, suffix := range []string{"-wal", "-journal"} {
 		if info, err := os.Stat(path + suffix); err == nil && info.Size() > 0 {
 			return fmt.Errorf("%s%s is still in use", path, suffix)
@@ -116,7 +116,7 @@ func swap(path, fresh, old string) error {
 	return replaceFile(fresh, path)
 }
 
-// replaceFile renames a file that is on disk over another.
+// replaceFile renames an already synced file over another and syncs the directory.
 func replaceFile(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
@@ -124,7 +124,7 @@ func replaceFile(from, to string) error {
 	return syncDir(filepath.Dir(to))
 }
 
-// unpack decompresses a snapshot into a new file.
+// unpack decompresses a backup into a new file.
 func unpack(ctx context.Context, from, to string) (err error) {
 	in, err := os.Open(from)
 	if err != nil {
@@ -150,7 +150,8 @@ func unpack(ctx context.Context, from, to string) (err error) {
 	return out.Sync()
 }
 
-// checkAndUpgrade checks that a private copy is a sound database of agents, and upgrades it.
+// checkAndUpgrade checks that a temporary copy is an intact agent database, and
+// upgrades it to the current schema.
 func (s *Store) checkAndUpgrade(ctx context.Context, path string) (err error) {
 	db, version, err := openAnyVersion(ctx, path)
 	if err != nil {
@@ -166,9 +167,10 @@ func (s *Store) checkAndUpgrade(ctx context.Context, path string) (err error) {
 	return s.upgrade(ctx, db, version)
 }
 
-// keepOwner gives a file the owner of the one it replaces, as far as we may.
+// keepOwner gives a file the owner of the file it replaces, if the process is allowed
+// to.
 func keepOwner(path string, of fs.FileInfo) {
 	if st, ok := of.Sys().(*syscall.Stat_t); ok {
-		_ = os.Chown(path, int(st.Uid), int(st.Gid)) // without the right to, it is ours
+		_ = os.Chown(path, int(st.Uid), int(st.Gid)) // without permission the file stays ours
 	}
 }

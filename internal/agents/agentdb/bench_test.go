@@ -15,7 +15,7 @@ import (
 
 const benchAgents = 100_000
 
-// reports divides fullReport as the chunks of a worker are.
+// reports returns a full report of n agents, split into chunks as a worker sends them.
 func reports(n int, keepalive int64) (chunks [][]byte) {
 	const perChunk = 110
 	for i := 1; i <= n; i += perChunk {
@@ -32,7 +32,7 @@ func setAllInfo(b *testing.B, s *Store, chunks [][]byte) {
 	}
 }
 
-// BenchmarkSetSyncInfo is the master's part of a report of 100,000 agents.
+// BenchmarkSetSyncInfo measures how fast a master stores a report of 100,000 agents.
 func BenchmarkSetSyncInfo(b *testing.B) {
 	s := start(b)
 	insert(b, s, benchAgents)
@@ -65,7 +65,8 @@ func (r *roster) clearFingerprints() {
 	}
 }
 
-// BenchmarkPendingInfo is the worker's part of a report of 100,000 agents.
+// BenchmarkPendingInfo measures how fast a worker builds and confirms a report of
+// 100,000 agents.
 func BenchmarkPendingInfo(b *testing.B) {
 	s := start(b)
 	insert(b, s, benchAgents)
@@ -124,7 +125,8 @@ func BenchmarkPendingInfo(b *testing.B) {
 	})
 }
 
-// BenchmarkUpdateKeepalive is 50 callers at once, with two that read.
+// BenchmarkUpdateKeepalive measures keep-alives from 25 callers per CPU while two
+// goroutines read.
 func BenchmarkUpdateKeepalive(b *testing.B) {
 	s := start(b)
 	insert(b, s, benchAgents)
@@ -145,7 +147,7 @@ func BenchmarkUpdateKeepalive(b *testing.B) {
 				mu.Lock()
 				times = append(times, time.Since(began))
 				mu.Unlock()
-				<-pause.C // a reader, not a load generator
+				<-pause.C // throttled, because only the read latency matters
 			}
 		})
 	}
@@ -164,7 +166,8 @@ func BenchmarkUpdateKeepalive(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "updates/s")
 }
 
-// BenchmarkOpen is what the start costs: the check of the file, and its agents.
+// BenchmarkOpen measures startup with 100,000 agents: checking the file and loading the
+// roster.
 func BenchmarkOpen(b *testing.B) {
 	s, err := Open(b.Context(), Options{Path: b.TempDir() + "/global.db"})
 	if err != nil {
@@ -188,8 +191,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkLists is what lists cost among 100,000 agents, and what memory these
-// take.
+// BenchmarkLists measures lists, counts and the roster's memory with 100,000 agents.
 func BenchmarkLists(b *testing.B) {
 	s := start(b)
 	before := liveBytes()
@@ -236,7 +238,7 @@ func BenchmarkLists(b *testing.B) {
 	})
 }
 
-// liveBytes is what is in use.
+// liveBytes returns the size of the live heap.
 func liveBytes() int64 {
 	runtime.GC()
 	var m runtime.MemStats
@@ -244,7 +246,7 @@ func liveBytes() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// timed reports the 99th of a hundred times as well.
+// timed benchmarks ask and also reports its 99th percentile latency.
 func timed(b *testing.B, ask func() error) {
 	b.ReportAllocs()
 	var times []time.Duration

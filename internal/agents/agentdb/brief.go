@@ -11,27 +11,26 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Of most agents nothing but the last keep-alive and the status is new. A worker
-// of ours then reports these in brief, with the fingerprint of all else: the
-// master, ours as well, takes them if it has the row with that fingerprint, and
-// asks for the others whole (docs/extensions.md).
+// For most agents only the last keep-alive and the status change between two reports. A
+// Testudo worker sends these in a brief report, with a fingerprint of the other
+// columns. A Testudo master applies them if its own row has the same fingerprint, and
+// otherwise asks for the full row (docs/extensions.md).
 
-// briefRow is one agent of a brief report.
+// briefRow is one agent in a brief report.
 type briefRow struct {
 	id                        agent.ID
 	status                    agent.Status
-	keepalive, disconnectedAt int64 // or noKeepalive
-	code                      int32 // or noCode
+	keepalive, disconnectedAt int64 // nullTime if NULL
+	code                      int32 // nullCode if NULL
 	fingerprint               uint64
 }
 
-// PendingBrief returns the agents above an id that are to be reported and can be
-// in brief, at most max of them, as SetBrief takes them; nil when there are none.
-// last is the highest id among them.
+// PendingBrief returns a brief report for SetBrief, or nil if no agent qualifies. It
+// covers at most limit agents with an id above after that wait to be reported and whose
+// full row the master has already acknowledged. last is the highest id in the report.
 //
-// confirm is for when the master has answered: refused are those that it wants
-// whole, which PendingWhole gives then. The others are marked as reported unless
-// they have changed since.
+// Call confirm with the ids that the master refused; PendingWhole returns these agents
+// next. The others are marked as reported unless they have changed in the meantime.
 func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (list []byte, last agent.ID, confirm func(ctx context.Context, refused []agent.ID) error, err error) {
 	if ctx.Err() != nil {
 		return nil, after, nil, context.Cause(ctx)
@@ -60,9 +59,9 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (li
 	return list, last, confirm, nil
 }
 
-// PendingWhole returns the other agents above an id that are to be reported, at
-// most max of them, as PendingInfo does. What is confirmed can be reported in brief
-// from then on.
+// PendingWhole is like PendingInfo for the agents that can't be sent in a brief report.
+// It returns at most limit agents with an id above after. Once confirmed, they qualify
+// for brief reports.
 func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
 	var pending []pendingAgent
 	last = after
@@ -92,7 +91,8 @@ func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (ch
 	return chunks, last, confirm, err
 }
 
-// setFingerprint takes down the fingerprint of an agent's text.
+// setFingerprint stores the fingerprint of an agent's JSON in d, if fingerprints are
+// wanted.
 func (r *reportWriter) setFingerprint(d *pendingAgent, text []byte) {
 	if !r.wantFingerprints {
 		return
@@ -104,7 +104,7 @@ func (r *reportWriter) setFingerprint(d *pendingAgent, text []byte) {
 }
 
 // appendBrief appends one agent: id, last keep-alive, first letter of the status,
-// time of disconnection, status code and fingerprint.
+// disconnection time, status code and fingerprint.
 func appendBrief(dst []byte, r *briefRow) []byte {
 	dst = append(strconv.AppendInt(dst, int64(r.id), 10), ' ')
 	dst = append(appendTime(dst, r.keepalive), ' ', r.status[0], ' ')
@@ -124,7 +124,7 @@ func appendTime(dst []byte, at int64) []byte {
 	return strconv.AppendInt(dst, at, 10)
 }
 
-// readBrief reads what appendBrief has written of many agents.
+// readBrief parses a sequence of agents written by appendBrief.
 func readBrief(list []byte) ([]briefRow, error) {
 	rows := make([]briefRow, 0, bytes.Count(list, []byte{';'}))
 	for len(list) > 0 {
@@ -167,7 +167,8 @@ func (r *briefRow) read(text []byte) bool {
 	return true
 }
 
-// readTime reads a time, which travels as other reports' numbers do.
+// readTime parses a time, or "-" for NULL. Times are limited to 32 bits, as in full
+// reports.
 func readTime(text string) (int64, error) {
 	if text == "-" {
 		return nullTime, nil
@@ -176,13 +177,12 @@ func readTime(text string) (int64, error) {
 	return at, err
 }
 
-// SetBrief takes in a brief report. It is ErrSyntax, and nothing is written, for
-// what is none. refused are the agents of which something else is new as well, or
-// may be: they are to be reported whole. Agents that are not there are passed
-// over.
+// SetBrief applies a brief report. It returns the agents whose fingerprint doesn't
+// match, which the worker must report in full. Unknown agents are skipped. If list is
+// malformed, SetBrief writes nothing and returns ErrSyntax.
 //
-// Rows are stale as in SetSyncInfo; the node is part of the fingerprint, so that
-// only those without one can be.
+// Stale rows are skipped as in SetSyncInfo. The fingerprint covers the node name, so
+// only rows without a node can be stale.
 func (s *Store) SetBrief(ctx context.Context, list []byte) (refused []agent.ID, err error) {
 	rows, err := readBrief(list)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// sendBrief sends what a worker has in brief to a master and returns which it sent
-// and which the master wants whole.
+// sendBrief sends the worker's brief report to the master. It returns the ids that were
+// sent and the ids that the master refused.
 func sendBrief(t *testing.T, worker, master *Store) (sent string, refused []agent.ID) {
 	t.Helper()
 	list, _, confirm, err := worker.PendingBrief(t.Context(), 0, 100)
@@ -26,7 +26,7 @@ func sendBrief(t *testing.T, worker, master *Store) (sent string, refused []agen
 	return fmt.Sprint(ids), refused
 }
 
-// sendFull sends the rest.
+// sendFull sends the worker's full rows to the master and returns the number of chunks.
 func sendFull(t *testing.T, worker, master *Store) (n int) {
 	t.Helper()
 	chunks, _, confirm, err := worker.PendingWhole(t.Context(), 0, 100)
@@ -55,7 +55,8 @@ func reportData(t *testing.T, s *Store, id agent.ID, node, os string) {
 	}))
 }
 
-// workerAndMaster have three agents, reported whole.
+// workerAndMaster returns two stores with three agents that the worker has already
+// reported in full.
 func workerAndMaster(t *testing.T) (worker, master *Store) {
 	t.Helper()
 	worker, master = start(t), start(t)
@@ -79,7 +80,7 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	ctx := t.Context()
 	must(t, worker.write(ctx, false, func(t *tx) error { return t.setKeepalive(1, 1800000000, true) }))
 	must(t, worker.UpdateConnectionStatus(ctx, 2, "disconnected", syncReq, 3))
-	reportData(t, worker, 3, "w1", "Ubuntu") // goes whole
+	reportData(t, worker, 3, "w1", "Ubuntu") // a new OS name needs a full row
 	sent, refused := sendBrief(t, worker, master)
 	if sent != "[001 002]" || len(refused) > 0 {
 		t.Error(sent, refused)
@@ -93,7 +94,7 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	if due, _, _ := pendingIDs(t, worker, 0); len(due) != 0 {
 		t.Error("still to be sent:", due)
 	}
-	must(t, worker.ReportAll(ctx, "w1")) // another session with the same master
+	must(t, worker.ReportAll(ctx, "w1")) // a new session with the same master
 	if sent, refused := sendBrief(t, worker, master); sent != "[001 002 003]" || len(refused) > 0 {
 		t.Error(sent, refused)
 	}
@@ -193,8 +194,8 @@ func FuzzReadBrief(f *testing.F) {
 	})
 }
 
-// Rows without a node look the same on all workers: there too the newer keep-alive
-// wins.
+// Rows without a node have the same fingerprint on all workers, so the master must
+// compare their keep-alives.
 func TestBrief_WithoutNode(t *testing.T) {
 	const row = "SELECT last_keepalive, connection_status FROM agent WHERE id = 1"
 	for before, want := range map[int64]string{

@@ -27,11 +27,11 @@ func TestSetRelayedInfo_MovesBetweenClocks(t *testing.T) {
 				report(0, 0, agent.Active, 0)
 				time.Sleep(20 * time.Second)
 				report(1, 0, agent.Active, 1)
-				report(0, 5, agent.Active, 1) // late
+				report(0, 5, agent.Active, 1) // a delayed report from the old node
 				report(0, 5, agent.Disconnected, 1)
 				time.Sleep(5 * time.Minute)
-				report(0, 305, agent.Active, 1) // very late
-				report(0, 0, agent.Active, 0)   // it has moved back
+				report(0, 305, agent.Active, 1) // a report delayed by five minutes
+				report(0, 0, agent.Active, 0)   // the agent has moved back
 				checkRoster(t, s)
 			})
 		})

@@ -10,37 +10,38 @@ import (
 	"testudo/internal/platform/steady"
 )
 
-// The reasons for a disconnection that this package gives (status_code,
-// docs/agentdb.md §7.1).
+// The values of status_code that this package sets on disconnection
+// (docs/agentdb.md §7.1).
 const (
 	codeSilent = 4
 	codeReset  = 5
 )
 
-// DisconnectError is returned by DisconnectAgents when agents could not be set to
-// disconnected. JSON is the list of these agents; the others are disconnected.
+// DisconnectError is returned by DisconnectAgents if some agents could not be updated.
+// JSON lists these agents; the others were set to disconnected.
 type DisconnectError struct {
 	JSON []byte
 	err  error
 }
 
-// Error names the agents.
+// Error lists the agents that could not be updated.
 func (e *DisconnectError) Error() string {
 	return fmt.Sprintf("agents cannot be set to disconnected: %s: %v", e.JSON, e.err)
 }
 
-// Unwrap is the error of the first of them.
+// Unwrap returns the error for the first agent that failed.
 func (e *DisconnectError) Unwrap() error { return e.err }
 
-// DisconnectAgents sets those agents above an id to disconnected that are active
-// or pending and were last seen before a time (seconds since 1970), as many as
-// the page of their ids holds.
+// DisconnectAgents disconnects the active and pending agents with an id above after
+// whose last keep-alive is earlier than before, in seconds since 1970. It returns their
+// ids and stops when the page is full.
 func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (Page, error) {
 	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return r.keepalive < before })
 }
 
-// DisconnectSilent is DisconnectAgents for agents whose last keep-alive hasn't changed for
-// longer than silence. It uses the monotonic clock, so no node's wall clock matters.
+// DisconnectSilent is like DisconnectAgents for agents whose last keep-alive hasn't
+// changed for longer than silence. It uses the monotonic clock, so wrong wall clocks
+// don't affect it.
 func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
 	now := steady.Seconds()
 	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return time.Duration(now-r.heardAt)*time.Second > silence })
@@ -86,7 +87,7 @@ func appendID(dst []byte, id agent.ID) []byte {
 	return append(strconv.AppendInt(append(dst, `{"id":`...), int64(id), 10), '}')
 }
 
-// disconnect sets one agent to disconnected, now.
+// disconnect marks one agent as disconnected at the time of the transaction.
 func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
 	err := t.exec("UPDATE agent SET connection_status = 'disconnected', disconnection_time = ?1, status_code = ?2,"+
 		" sync_status = ?3 WHERE id = ?4", t.time, code, sync, int64(id))
@@ -100,12 +101,12 @@ func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
 	return nil
 }
 
-// batchSize is how many agents are changed in one operation where all may be
-// concerned, so that others get their turn in between.
+// batchSize is how many agents a bulk update changes in one operation, so that it
+// doesn't hold up other writes.
 const batchSize = 512
 
-// ResetConnections sets all agents but 0 to disconnected that are active or
-// pending: what a node does at its start. Other changes may come in between.
+// ResetConnections disconnects all active and pending agents except agent 0. A node
+// calls it at startup. It works in batches, so other writes may interleave.
 func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	if sync != synced && sync != syncReq {
 		return s.rejectSyncStatus(ctx, sync)
@@ -113,9 +114,9 @@ func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	return s.updateMatching(ctx, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
-// ResetConnectionsAt is ResetConnections for agents that report to the node of that
-// name, or that haven't said yet where: what the master of a cluster does, whose other
-// agents are still connected to workers.
+// ResetConnectionsAt is like ResetConnections, but only for agents that belong to the
+// named node or to no node yet. A cluster's master uses it, because its other agents
+// are still connected to workers.
 func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error {
 	here := func(r *record) bool {
 		return r.isConnected() && (r.node == node || !isNode(r.node))
@@ -123,8 +124,8 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	return s.updateMatching(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
-// FillUnknownTimes sets an unknown time of registration, and that of disconnection of a
-// disconnected agent, to now. Other programs and older releases store them as 0, which
+// FillUnknownTimes sets missing registration times, and missing disconnection times of
+// disconnected agents, to now. Other programs and older releases store them as 0, which
 // reads as 1970 or as "connected".
 func (s *Store) FillUnknownTimes(ctx context.Context) error {
 	unknown := func(r *record) bool { return r.addedAt <= 0 || r.status == agent.Disconnected && r.disconnectedAt <= 0 }
@@ -146,13 +147,14 @@ func (s *Store) FillUnknownTimes(ctx context.Context) error {
 	})
 }
 
-// isConnected tells whether the agent is active or pending and not the manager itself.
+// isConnected reports whether the agent is active or pending. It is false for agent 0.
 func (r *record) isConnected() bool {
 	return r.id != agent.Manager && isConnected(r.status)
 }
 
-// rejectSyncStatus lets the database say what is wrong with a sync_status; it says
-// nothing when no agent is concerned.
+// rejectSyncStatus tries to write an invalid sync_status, to get SQLite's error text
+// for it. It returns nil if no agent is connected, since a reset would then update no
+// row.
 func (s *Store) rejectSyncStatus(ctx context.Context, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		return t.exec("UPDATE agent SET sync_status = ?1 WHERE id = (SELECT id FROM agent WHERE id <> 0"+
@@ -160,8 +162,8 @@ func (s *Store) rejectSyncStatus(ctx context.Context, sync string) error {
 	})
 }
 
-// updateMatching changes every agent that match finds, some at a time. match is asked
-// with the roster locked.
+// updateMatching calls change for every agent that match selects, in batches of
+// batchSize. match runs with the roster locked.
 func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, change func(*tx, agent.ID) error) error {
 	for after, more := beforeAll, true; more; {
 		err := s.writeInNewTx(ctx, false, func(t *tx) error {
@@ -191,10 +193,10 @@ func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, ch
 	return nil
 }
 
-// ReportAll marks every agent that reports to the node, and has ever connected,
-// as to be reported: for a new session, in which the other end may know nothing.
-// It leaves out agents that ResetConnections disconnected: they are likely to connect
-// again in a moment, here or elsewhere.
+// ReportAll marks all agents of the node that have ever connected as waiting to be
+// reported. A worker calls it for a new session, because the master may know nothing
+// about them. It skips agents that ResetConnections disconnected: they are likely to
+// reconnect in a moment, here or elsewhere.
 func (s *Store) ReportAll(ctx context.Context, node string) error {
 	mine := func(r *record) bool {
 		return r.node == node && !r.syncreq && r.id > agent.Manager &&

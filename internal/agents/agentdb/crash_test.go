@@ -15,12 +15,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// crashPathEnv, set for a process started by TestCrash, is the database on which it
-// writes until it is killed.
+// crashPathEnv names the environment variable that gives TestCrash's child process its
+// database.
 const crashPathEnv = "AGENTDB_CRASH_PATH"
 
-// writeForever writes for ever: each writer inserts agents of its own and changes them,
-// and says what has been acknowledged.
+// writeForever inserts and updates agents from several goroutines, and prints each
+// write that the store has acknowledged.
 func writeForever(t *testing.T, path string) {
 	s := startAt(t, Options{Path: path})
 	var mu sync.Mutex
@@ -59,7 +59,7 @@ func writeForever(t *testing.T, path string) {
 					}
 					ack("%d %d", id, step)
 				}
-				if w == 0 { // rows follow the journal all the time
+				if w == 0 { // one goroutine also keeps flushing the journal
 					if err := s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }); err != nil {
 						t.Error(err)
 						return
@@ -71,8 +71,8 @@ func writeForever(t *testing.T, path string) {
 	all.Wait()
 }
 
-// TestCrash kills a process in the middle of writing, again and again: the file
-// is sound, and everything that was acknowledged is in it.
+// TestCrash repeatedly kills a process in the middle of writing. The file must stay
+// intact and contain every acknowledged write.
 func TestCrash(t *testing.T) {
 	if path := os.Getenv(crashPathEnv); path != "" {
 		writeForever(t, path)
@@ -83,7 +83,7 @@ func TestCrash(t *testing.T) {
 		bursts = 10
 	}
 	path := filepath.Join(t.TempDir(), "global.db")
-	acked := make(map[agent.ID]int) // the last step
+	acked := make(map[agent.ID]int) // each agent's last acknowledged step
 	for n := range bursts {
 		killAfter(t, path, 1+n*7%40, acked)
 		if n%20 == 19 || n == bursts-1 {
@@ -92,8 +92,8 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// killAfter runs a burst, kills it after some acknowledgements and notes all
-// that it has given.
+// killAfter starts a child process, kills it after acks acknowledgements, and records
+// all acknowledgements in acked.
 func killAfter(t *testing.T, path string, acks int, acked map[agent.ID]int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestCrash$")

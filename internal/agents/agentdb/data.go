@@ -9,9 +9,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Data is what an agent tells of itself (docs/agentdb.md §7.1). A nil text is
-// NULL, but: AgentIP is then left as it is, SyncStatus is "synced", and there are
-// no labels.
+// Data is the information that an agent sends about itself (docs/agentdb.md §7.1). A
+// nil string is stored as NULL, with three exceptions: a nil AgentIP keeps the stored
+// address, a nil SyncStatus means "synced", and nil Labels means no labels.
 type Data struct {
 	ID agent.ID
 
@@ -21,10 +21,11 @@ type Data struct {
 
 	ConnectionStatus, SyncStatus, GroupConfigStatus *string
 
-	Labels *string // a line each, KEY:VALUE
+	Labels *string // one KEY:VALUE per line
 }
 
-// stableFields are the texts that rarely change, in the order of updateData's parameters.
+// stableFields returns the fields that rarely change, in the order of updateData's
+// parameters.
 func (d *Data) stableFields() [15]*string {
 	return [...]*string{
 		d.OSName, d.OSVersion, d.OSMajor, d.OSMinor, d.OSCodename, d.OSPlatform, d.OSBuild, d.OSUname, d.OSArch,
@@ -37,11 +38,11 @@ const updateData = "UPDATE agent SET os_name = ?1, os_version = ?2, os_major = ?
 	" merged_sum = ?12, manager_host = ?13, node_name = ?14, group_config_status = ?15," +
 	" last_keepalive = ?16, connection_status = ?17, sync_status = ?18"
 
-// UpdateData writes everything that an agent tells of itself, and that it has
-// shown itself now. The labels replace all that the agent had; if they break off
-// at one that is not allowed, the rest stays written (docs/agentdb.md §7.2).
+// UpdateData stores an agent's data and sets its last keep-alive to now. The labels
+// replace all earlier ones. If a label is rejected, the row and the labels before it
+// stay written (docs/agentdb.md §7.2).
 //
-// Listeners send the same again with each keep-alive: what is not new is not
+// Listeners repeat the same data with every keep-alive, so unchanged data is not
 // written again.
 func (s *Store) UpdateData(ctx context.Context, d Data) error {
 	fingerprint := s.fingerprint(&d)
@@ -75,7 +76,8 @@ func (s *Store) UpdateData(ctx context.Context, d Data) error {
 	})
 }
 
-// keepaliveTime is the last keep-alive of an agent that shows itself now.
+// keepaliveTime returns the last_keepalive to store for an agent that was seen just
+// now.
 func (t *tx) keepaliveTime(id agent.ID) int64 {
 	if id == agent.Manager {
 		return managerKeepalive
@@ -83,7 +85,8 @@ func (t *tx) keepaliveTime(id agent.ID) int64 {
 	return t.time
 }
 
-// updateSeen is UpdateData when only the time and the status may be new.
+// updateSeen is the part of UpdateData for unchanged data: it writes only the time and
+// the status.
 func (t *tx) updateSeen(d *Data, sync string, before agent.Status) error {
 	if orEmpty(d.ConnectionStatus) == string(before) && (sync == synced || sync == syncReq) {
 		return t.setKeepalive(d.ID, t.keepaliveTime(d.ID), sync == syncReq)
@@ -131,7 +134,7 @@ func bindText(st *sqlitedb.Stmt, param int, text *string) {
 	st.BindText(param, *text)
 }
 
-// replaceLabels writes the labels of a text in place of all that are there.
+// replaceLabels replaces all of an agent's labels with the KEY:VALUE lines in text.
 func (t *tx) replaceLabels(id agent.ID, text string) error {
 	if err := t.exec("DELETE FROM labels WHERE id = ?1", int64(id)); err != nil {
 		return err
@@ -152,7 +155,8 @@ func (t *tx) addLabel(id int64, key, value string) error {
 	return t.exec("INSERT INTO labels (id, key, value) VALUES (?1, ?2, ?3)", id, key, value)
 }
 
-// fingerprint is the fingerprint of what d says beside time and status; never 0.
+// fingerprint hashes all of d except the id, the connection status and the sync status.
+// It never returns 0.
 func (s *Store) fingerprint(d *Data) uint64 {
 	var h maphash.Hash
 	h.SetSeed(s.seed)

@@ -6,7 +6,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// maxDepth bounds how deep arrays and objects of a report are nested.
+// maxDepth is the deepest nesting of arrays and objects allowed in a report.
 const maxDepth = 64
 
 // scanner reads the JSON of reports and group assignments.
@@ -14,20 +14,20 @@ type scanner struct{ jsontext.Scanner[string] }
 
 func newScanner(text string) scanner { return scanner{jsontext.NewScanner(text, jsontext.Strict)} }
 
-// kind says what a value is.
+// kind is the type of a value.
 type kind uint8
 
 const (
-	absent kind = iota // not there, null, or nothing that a column takes
+	absent kind = iota // missing, null, or a type that no column accepts
 	number
 	text
 )
 
-// value is a number or a text of a report.
+// value is a number or a string in a report.
 type value struct {
 	kind   kind
-	number int32  // saturated, without fraction (docs/agentdb.md §5)
-	text   string // up to its first NUL
+	number int32  // truncated and clamped to 32 bits (docs/agentdb.md §5)
+	text   string // cut at the first NUL
 }
 
 // value reads one value of at most depth levels. Arrays, objects, true and false count

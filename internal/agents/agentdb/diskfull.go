@@ -12,22 +12,25 @@ import (
 const (
 	condUnwritable = "agent-database-unwritable"
 
-	// quietPeriod is how long no write may have found the disk full for the trouble to
-	// be over: on a full disk a small write may fit now and then.
+	// quietPeriod is how long no write may fail for lack of space before the disk
+	// counts as writable again. One success proves little: a small write may fit on a
+	// full disk.
 	quietPeriod = 5 * time.Second
 )
 
-// diskFull is whether the file can be written. It belongs to the writer.
+// diskFull tracks whether writes fail because the disk is full. Only the writer uses
+// it.
 type diskFull struct {
 	failing logging.Recurring
-	last    time.Time     // when a write found no room; zero while all is well
-	quiet   time.Duration // calmAfter, but in tests
+	last    time.Time     // time of the last failure; zero if writes work
+	quiet   time.Duration // quietPeriod, or shorter in tests
 	timer   *time.Timer
-	due     <-chan time.Time // when it is tried again; nil while all is well
+	due     <-chan time.Time // fires for the next probe; nil if writes work
 }
 
-// checkDiskFull says, once, that the file cannot be written. Who asked for a
-// write is answered each time.
+// checkDiskFull raises a health condition if the transaction or one of its operations
+// failed on a full disk. Repeated failures are logged only once, but every caller still
+// gets its error.
 func (s *Store) checkDiskFull(ran []*op, err error) {
 	for _, o := range ran {
 		if err == nil && sqlitedb.IsFull(o.err) {
@@ -46,7 +49,7 @@ func (s *Store) checkDiskFull(ran []*op, err error) {
 	s.diskFull.arm()
 }
 
-// arm sets when it is tried again, unless it is set.
+// arm schedules the next probe unless one is scheduled already.
 func (b *diskFull) arm() {
 	if b.due == nil {
 		b.timer = time.NewTimer(b.quiet)
@@ -60,8 +63,8 @@ func (b *diskFull) stop() {
 	}
 }
 
-// probe is an operation that writes something, to know whether that is possible
-// again: perhaps nobody else has anything to write.
+// probe returns an operation that tests whether the file can be written again. An idle
+// node might otherwise never find out.
 func (s *Store) probe() *op {
 	s.diskFull.due = nil
 	return &op{needsNewTx: true, fn: func(t *tx) error {
@@ -69,8 +72,8 @@ func (s *Store) probe() *op {
 	}}
 }
 
-// afterProbe ends the trouble when a write has succeeded and none has failed for
-// long enough.
+// afterProbe clears the health condition if the probe succeeded and no write has failed
+// during the quiet period. Otherwise it schedules another probe.
 func (s *Store) afterProbe(probe *op) {
 	if probe.err != nil || time.Since(s.diskFull.last) < s.diskFull.quiet {
 		s.diskFull.arm()

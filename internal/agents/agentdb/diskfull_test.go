@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// logLines hands on the messages of a log.
+// logLines is a slog.Handler that sends each message to a channel.
 type logLines chan string
 
 func (l logLines) Enabled(context.Context, slog.Level) bool { return true }
@@ -22,7 +22,7 @@ func (l logLines) Handle(_ context.Context, r slog.Record) error {
 func (l logLines) WithAttrs([]slog.Attr) slog.Handler { return l }
 func (l logLines) WithGroup(string) slog.Handler      { return l }
 
-// A full disk is told once, and its end by itself, when nobody writes.
+// A full disk is logged once. Recovery is noticed even if no caller writes.
 func TestWriter_ReportsFullDisk(t *testing.T) {
 	logged, board := make(logLines, 100), status.NewBoard()
 	s := start(t, func(o *Options) { o.Log, o.Health = slog.New(logged), board })

@@ -1,13 +1,19 @@
-// Package agentdb keeps what a node knows of the agents: queue/db/global.db, in
-// the schema of the original's version 6, so that each program can open the
-// other's file (docs/agentdb.md §8).
+// Package agentdb stores a node's agents, labels and groups in queue/db/global.db. It
+// uses version 6 of Wazuh's schema, so Wazuh 4.7.5 and Testudo can open each other's
+// file (docs/agentdb.md §8).
 //
-// One goroutine writes ([Store.Run]). It gathers what callers ask for into
-// transactions and answers each caller when its transaction is committed: what
-// was answered is in the file. Readers are many and see committed states only.
+// One goroutine, the writer ([Store.Run]), makes all changes. It batches concurrent
+// operations into transactions and answers each caller after the commit. Readers run
+// concurrently and see only committed data.
 //
-// Beside the file the store keeps a roster, a small record of each agent in
-// memory, that the writer brings up to date after each commit. Lists, counts and
-// the question "what has to be reported" are answered from it, and it spares the
-// file those writes that would change nothing.
+// The store also keeps the roster, a small record of each agent in memory, which the
+// writer updates after each commit. The roster answers lists and counts, and lets the
+// writer skip updates that would change nothing.
+//
+// In a cluster, workers report changed agents to the master, and the master sends
+// changed groups to the workers. The columns sync_status and group_sync_status are
+// "syncreq" while an agent waits for the one or the other.
+//
+// Two frequent changes reach an agent's row only later, in a flush: keep-alives, which
+// go to a journal table first (journal.go), and some changes of sync_status (flush.go).
 package agentdb

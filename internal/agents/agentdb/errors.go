@@ -9,44 +9,44 @@ import (
 )
 
 var (
-	// ErrClosed is returned by operations on a store whose Run has ended or that
-	// is closed.
+	// ErrClosed is returned by operations on a store that is closed or whose Run has
+	// returned.
 	ErrClosed = errors.New("agent database is closed")
 
-	// ErrNewSchema is returned by Open for a global.db of a later release.
+	// ErrNewSchema is returned by Open for a global.db from a Wazuh release after
+	// 4.7.5.
 	ErrNewSchema = errors.New("agent database comes from a release after 4.7.5")
 
-	// ErrNotAgents is returned by Open when the file is a database, but not one of
-	// agents.
+	// ErrNotAgents is returned by Open for an SQLite database that has no agent table.
 	ErrNotAgents = errors.New("database holds no agents")
 
 	// ErrWriteRefused is returned by SQL for a statement that would write, unless
 	// writing is allowed.
 	ErrWriteRefused = errors.New("statement would write, which is not allowed")
 
-	// ErrLabelID is returned by SetSyncInfo for labels of an agent whose id is no
-	// number.
-	ErrLabelID = errors.New("Cannot update labels due to invalid id.") //nolint:staticcheck // what callers are answered
+	// ErrLabelID is returned by SetSyncInfo for an element that has labels but no
+	// numeric id.
+	ErrLabelID = errors.New("Cannot update labels due to invalid id.") //nolint:staticcheck // clients get this text, as from Wazuh
 
-	// ErrSyntax is returned by SetSyncInfo when its argument is no JSON.
+	// ErrSyntax is returned for a report or a list of groups that can't be parsed.
 	ErrSyntax = errors.New("not JSON")
 )
 
-// QueryError is returned when the database refuses a statement. Text is what the
-// database says about it, such as "UNIQUE constraint failed: agent.id".
+// QueryError is returned when SQLite rejects a statement. Text is SQLite's message,
+// such as "UNIQUE constraint failed: agent.id".
 type QueryError struct {
 	Text string
 	err  error
 }
 
-// Error is Text.
+// Error returns e.Text.
 func (e *QueryError) Error() string { return e.Text }
 
-// Unwrap is the error as the database gave it.
+// Unwrap returns the underlying SQLite error.
 func (e *QueryError) Unwrap() error { return e.err }
 
-// asQueryError makes a QueryError of an error of the database. The end of a context
-// and a closed store are not of the database.
+// asQueryError wraps an SQLite error in a QueryError. Context errors pass through
+// unchanged, and a closed database becomes ErrClosed.
 func asQueryError(err error) error {
 	var known *QueryError
 	switch {

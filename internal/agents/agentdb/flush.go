@@ -13,40 +13,42 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Whether an agent is to be reported changes twice with each report of it: when
-// it has changed and when the master has confirmed. The second, and the marks of
-// a new session, are at once so in the roster, which is what counts, and in the
-// file a little later: with the next write of the row, or after marksLater. Until
-// then the record lags.
+// An agent's sync_status changes twice per report: to "syncreq" when the agent changes,
+// and back to "synced" when the master confirms. The confirmation, and ReportAll,
+// change only the roster and mark the record as dirty. The row is updated with its next
+// write, or by a flush after flushDelay.
 //
-// A crash in between does no harm. What the file still calls unreported is
-// reported again, and what it does not yet is marked anew by the next session.
-// Whoever reads the column through the store finds it caught up.
+// A crash before the flush is harmless. Agents that the file still lists as unreported
+// are reported again, and the next session calls ReportAll anyway. Methods that return
+// the column, except Query, flush it first.
 
 const (
-	// flushDelay is how long the file may lag: longer than most agents are silent.
+	// flushDelay is how long rows may stay out of date. Most agents send a keep-alive
+	// sooner, which updates their sync_status at no extra cost.
 	flushDelay = 30 * time.Second
-	// flushPause is how long others get their turn between two parts of it.
+	// flushPause is the gap between two batches of a flush, in which other writes run.
 	flushPause = 10 * time.Millisecond
 )
 
-// setSyncreq records in the roster whether an agent is to be reported.
+// setSyncreq sets whether an agent waits to be reported, in the roster only. The row is
+// updated later.
 func (t *tx) setSyncreq(id agent.ID, syncreq bool) {
 	if r := t.edit(id); r != nil && r.syncreq != syncreq {
 		r.syncreq, r.syncDirty = syncreq, !r.syncDirty
 	}
 }
 
-// flushTimer is the writer's alarm for rows that lag.
+// flushTimer schedules the writer's next flush.
 type flushTimer struct {
 	timer *time.Timer
-	due   <-chan time.Time // nil while nothing lags
+	due   <-chan time.Time // nil while there is nothing to flush
 	next  time.Duration
 
 	failing logging.Recurring
 }
 
-// arm sets the alarm unless it is set. more tells that the parts are not done yet.
+// arm starts the timer if there is unflushed data and the timer isn't running, and
+// stops it if there is none. more is true if the current flush has batches left.
 func (l *flushTimer) arm(unflushed, more bool) {
 	switch {
 	case !unflushed:
@@ -67,7 +69,7 @@ func (l *flushTimer) stop() {
 	}
 }
 
-// flushOp is an operation that writes the next rows that lag.
+// flushOp returns an operation that flushes the next batch of rows.
 func (s *Store) flushOp(l *flushTimer) *op {
 	l.due, l.next = nil, flushPause
 	return &op{fn: func(t *tx) error {
@@ -78,7 +80,8 @@ func (s *Store) flushOp(l *flushTimer) *op {
 	}}
 }
 
-// afterFlush leaves the file alone for a while when it has not taken the part.
+// afterFlush logs the outcome of a flush. After a failure the next attempt waits for
+// flushDelay.
 func (s *Store) afterFlush(l *flushTimer, flush *op) {
 	err := flush.err
 	if err == nil {
@@ -89,7 +92,7 @@ func (s *Store) afterFlush(l *flushTimer, flush *op) {
 	l.failing.Fail(s.log, slog.LevelError, "What the rows of agents lack could not be written; it is kept and tried again.", slog.Any("error", err))
 }
 
-// flushSyncStatus writes what lags of some agents.
+// flushSyncStatus writes the sync_status of the given agents whose record is dirty.
 func (t *tx) flushSyncStatus(ids []agent.ID) error {
 	for _, id := range ids {
 		if r, ok := t.get(id); ok && r.syncDirty {
@@ -101,7 +104,7 @@ func (t *tx) flushSyncStatus(ids []agent.ID) error {
 	return nil
 }
 
-// dirtyIDs returns the agents whose row lags, at most so many.
+// dirtyIDs returns at most limit agents whose sync_status hasn't been flushed.
 func (r *roster) dirtyIDs(limit int) (ids []agent.ID) {
 	limit = min(limit, int(r.dirtyCount.Load()))
 	for a := range r.after(beforeAll) {
@@ -115,12 +118,13 @@ func (r *roster) dirtyIDs(limit int) (ids []agent.ID) {
 	return ids
 }
 
-// hasUnflushed tells whether the file has yet to be told something.
+// hasUnflushed reports whether any record is dirty or the journal has entries.
 func (s *Store) hasUnflushed() bool {
 	return s.roster.dirtyCount.Load() > 0 || s.journal.inUse.Load()
 }
 
-// flushAgents writes what lags of agents, given in ascending order.
+// flushAgents brings the rows of the given agents up to date. The ids must be
+// ascending.
 func (s *Store) flushAgents(ctx context.Context, ids ...agent.ID) error {
 	var dirty []agent.ID
 	for _, id := range ids {
@@ -150,12 +154,12 @@ func (s *Store) flushRows(ctx context.Context, ids []agent.ID) error {
 	return nil
 }
 
-// flushJournal has all rows follow that are behind the journal.
+// flushJournal writes all keep-alives that are only in the journal to the agents' rows.
 func (s *Store) flushJournal(ctx context.Context) error {
 	return s.flushRows(ctx, s.journal.allBehind())
 }
 
-// flushAll writes all that lags.
+// flushAll brings all rows up to date.
 func (s *Store) flushAll(ctx context.Context) error {
 	if err := s.flushJournal(ctx); err != nil {
 		return err
@@ -168,14 +172,16 @@ func (s *Store) flushAll(ctx context.Context) error {
 	return nil
 }
 
-// readGuard is what a statement can read of the columns in which rows lag.
+// readGuard notes whether a statement reads last_keepalive or sync_status, and denies
+// the read while these columns may be out of date.
 type readGuard struct {
 	keepalive, syncStatus bool
-	flushed               bool // it may
+	flushed               bool // the rows are up to date, so reads are allowed
 }
 
-// newReadGuard is for one statement. SQLite tells of no column that a join compares
-// because both sides have it.
+// newReadGuard returns the guard for one statement. SQLite's authorizer doesn't report
+// the columns that a NATURAL or USING join compares, so such a statement is assumed to
+// read both.
 func newReadGuard(statement string, flushed bool) readGuard {
 	lower := strings.ToLower(statement)
 	joins := strings.Contains(lower, "natural") || strings.Contains(lower, "using")
@@ -197,8 +203,9 @@ func (n *readGuard) mayRead(table, column string) bool {
 	return n.flushed
 }
 
-// flushDirectly writes all that lags by the given connection; the roster is to be
-// read anew behind it, and the journal is then empty.
+// flushDirectly brings all rows up to date on c and empties the journal table. It
+// doesn't update the state in memory: unless the store is closing, the caller must
+// reload the roster and clear the journal.
 func (s *Store) flushDirectly(c *sqlitedb.Conn) error {
 	for _, id := range s.journal.allBehind() {
 		if r, ok := s.roster.get(id); ok {
@@ -216,7 +223,7 @@ func (s *Store) flushDirectly(c *sqlitedb.Conn) error {
 	return emptyJournal(c)
 }
 
-// finalFlush writes all that lags at the writer's end.
+// finalFlush brings all rows up to date when the writer stops.
 func (s *Store) finalFlush() error {
 	if !s.hasUnflushed() {
 		return nil

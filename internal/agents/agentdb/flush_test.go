@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// rowSyncStatus is what the file says of an agent, past the store.
+// rowSyncStatus reads an agent's sync_status from its row without flushing first.
 func rowSyncStatus(t *testing.T, s *Store, id agent.ID) (text string) {
 	t.Helper()
 	err := s.read(t.Context(), func(c *sqlitedb.Conn) error {
@@ -23,11 +23,12 @@ func rowSyncStatus(t *testing.T, s *Store, id agent.ID) (text string) {
 	return text
 }
 
-// startConfirmed is a store with agents of worker1 whose confirmation the file lacks.
+// startConfirmed returns a store with three agents whose confirmed report hasn't been
+// flushed to the rows yet.
 func startConfirmed(t *testing.T, change ...func(*Options)) *Store {
 	t.Helper()
 	s := start(t, change...)
-	s.journal.pause() // keep-alives write rows
+	s.journal.pause() // write keep-alives straight to the rows
 	insert(t, s, 3)
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1700000000, agent.Active)))
 	for id := agent.ID(1); id <= 3; id++ {
@@ -64,7 +65,7 @@ func TestSyncStatus_ReadersSeeCurrentValue(t *testing.T) {
 
 func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
 	s := startConfirmed(t)
-	must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // nothing to write of the mark
+	must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // the row still has syncreq
 	if r, _ := s.roster.get(2); !r.syncreq || r.syncDirty || rowSyncStatus(t, s, 2) != syncReq {
 		t.Error(r)
 	}
@@ -101,7 +102,7 @@ func TestSyncStatus_FlushedByTimerAndClose(t *testing.T) {
 		}
 		_, _, confirm := pendingIDs(t, s, 0)
 		must(t, confirm(t.Context()))
-		time.Sleep(flushDelay + time.Second) // of the bubble
+		time.Sleep(flushDelay + time.Second) // synctest's fake clock
 		synctest.Wait()
 		if n := s.roster.dirtyCount.Load(); n != 0 || rowSyncStatus(t, s, 3) != synced {
 			t.Error(n, "rows lag, and the file says", rowSyncStatus(t, s, 3))
@@ -120,8 +121,8 @@ func TestSyncStatus_SurvivesSQLWrite(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// Whichever way a statement reaches the columns in which rows lag, it sees the
-// truth; and only then are the rows written for it.
+// A statement sees the current last_keepalive however it reaches the column. Statements
+// that don't read the column leave the journal running.
 func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 	const first, later = 1990000000, 1990000001
 	s := start(t, func(o *Options) { o.AllowWrites = true })
@@ -166,7 +167,7 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 	}
 }
 
-// A statement may drop our own tables, too.
+// The store keeps working after a statement has dropped Testudo's own tables.
 func TestSQL_DropsExtensionTables(t *testing.T) {
 	s := startWithJournal(t, func(o *Options) { o.AllowWrites, o.Master = true, true })
 	must(t, s.FollowAgent(t.Context(), NewAgent{ID: 7, Name: "a"}))

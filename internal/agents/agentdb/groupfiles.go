@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// groupFilesDir has the groups of releases before 4.4: a file for each agent, named
-	// by its id, with the names of its groups between commas.
+	// groupFilesDir is where Wazuh before 4.4 kept group assignments: one file per
+	// agent, named after its id, with a comma-separated list of groups.
 	groupFilesDir = "queue/agent-groups"
 	maxGroupFile  = 64 << 10
 
@@ -28,8 +28,9 @@ const (
 	readyPoll = 50 * time.Millisecond
 )
 
-// RunGroupImport moves the groups in queue/agent-groups into a master's database, once
-// ready reports that the database has all agents and groups. It returns when ctx ends.
+// RunGroupImport moves the group assignments in queue/agent-groups into a master's
+// database. It waits until ready reports that the database has all agents and groups,
+// and returns only when ctx is done.
 func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
 	dir := s.homePath(groupFilesDir)
 	if _, err := os.Stat(dir); s.o.Master && !errors.Is(err, fs.ErrNotExist) {
@@ -48,7 +49,8 @@ func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
 	return nil
 }
 
-// importGroupFiles deletes the files only after their groups are on the disk.
+// importGroupFiles imports the files in dir. It deletes them only after their groups
+// are safely on disk.
 func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -98,15 +100,16 @@ func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
 		s.log.Warn("Some files in "+groupFilesDir+" name an unknown agent or group, or the agent has got other groups since. They are kept as ID"+skippedSuffix+".",
 			slog.Int("files", len(skipped)))
 	}
-	_ = os.Remove(dir) // only if it is empty
+	_ = os.Remove(dir) // fails unless the directory is empty
 	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
 		return errs[i]
 	}
 	return nil
 }
 
-// importable returns the wanted groups that the agent is to get. Groups assigned in a
-// database of 4.4 or later are newer than any file, and stay.
+// importable returns the wanted groups that exist, or nil if the agent's groups must
+// not be changed. Groups assigned in a database of Wazuh 4.4 or later are newer than
+// any file, so they are kept.
 func (s *Store) importable(id agent.ID, wanted, known []string) []string {
 	r, exists := s.roster.get(id)
 	assigned := r.group != "" && r.group != agent.DefaultGroup && r.group != agent.GroupsText(wanted)

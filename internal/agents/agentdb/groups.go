@@ -12,23 +12,22 @@ import (
 )
 
 var (
-	// ErrDefaultGroup is returned by DeleteGroup for the group that agents without
-	// another one belong to.
+	// ErrDefaultGroup is returned by DeleteGroup for the default group, which agents
+	// without any other group belong to.
 	ErrDefaultGroup = errors.New("the group \"" + agent.DefaultGroup + "\" cannot be deleted")
 
-	// ErrSetGroups is returned when a part of a change of groups could not be made;
-	// the other parts are.
+	// ErrSetGroups is returned when part of a group change failed. The other parts were
+	// applied.
 	ErrSetGroups = errors.New("not all groups could be set")
 )
 
-// Groups is the page [{"name":…},…] of all groups in the order in which they
-// were made.
+// Groups returns the page [{"name":…},…] of all groups in order of creation.
 func (s *Store) Groups(ctx context.Context) (Page, error) {
 	return s.rows(ctx, "SELECT name FROM `group` ORDER BY id")
 }
 
-// GroupNames returns the names of all groups in the order in which they were
-// made; unlike the page of Groups it has no bound.
+// GroupNames returns the names of all groups in order of creation. Unlike Groups, it
+// has no size limit.
 func (s *Store) GroupNames(ctx context.Context) (names []string, err error) {
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT name FROM `group` ORDER BY id", func(st *sqlitedb.Stmt) error {
@@ -39,13 +38,13 @@ func (s *Store) GroupNames(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// FindGroup is the page [{"id":…}] of the group, empty when there is none.
+// FindGroup returns the page [{"id":…}] for a group, or [] if it doesn't exist.
 func (s *Store) FindGroup(ctx context.Context, name string) (Page, error) {
 	return s.rows(ctx, "SELECT id FROM `group` WHERE name = ?1", name)
 }
 
-// InsertGroup adds a group. The error is agent.ErrGroupName, or a QueryError when
-// the group exists.
+// InsertGroup adds a group. It returns agent.ErrGroupName for an invalid name, and a
+// QueryError if the group exists.
 func (s *Store) InsertGroup(ctx context.Context, name string) error {
 	if err := agent.CheckGroupName(name); err != nil {
 		return fmt.Errorf("insert group: %w", err)
@@ -55,14 +54,15 @@ func (s *Store) InsertGroup(ctx context.Context, name string) error {
 	})
 }
 
-// GroupsOfAgent is the flat page of the names of an agent's groups by priority.
+// GroupsOfAgent returns a page with the names of an agent's groups, ordered by
+// priority.
 func (s *Store) GroupsOfAgent(ctx context.Context, id agent.ID) (Page, error) {
 	return s.flat(ctx, "SELECT g.name FROM belongs b JOIN `group` g ON g.id = b.id_group"+
 		" WHERE b.id_agent = ?1 ORDER BY b.priority", int64(id))
 }
 
-// AgentsOfGroup is the flat page of the ids, above after and ascending, of the
-// agents in a group (docs/agentdb.md §18.5).
+// AgentsOfGroup returns a page with the ids of a group's members that are above after,
+// ascending (docs/agentdb.md §18.5).
 func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) (Page, error) {
 	return s.flat(ctx, "SELECT id_agent FROM belongs WHERE id_group = (SELECT id FROM `group` WHERE name = ?1)"+
 		" AND id_agent > ?2 ORDER BY id_agent", name, int64(after))
@@ -77,8 +77,8 @@ func findGroupID(c *sqlitedb.Conn, name string) (number int64, ok bool, err erro
 	return number, ok, err
 }
 
-// DistinctGroups is the page [{"group":…,"group_hash":…},…] of the lists of
-// groups that agents have, with hashes above afterHash, in the order of the hash.
+// DistinctGroups returns the page [{"group":…,"group_hash":…},…] of the different group
+// lists that agents have. It is ordered by hash and starts after afterHash.
 func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, error) {
 	type list struct{ text, hash string }
 	var lists []list
@@ -91,7 +91,8 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 	p := newPager()
 	err := s.read(ctx, func(c *sqlitedb.Conn) error {
 		for _, l := range lists {
-			// An agent that was enrolled with a text has no hash before the first change.
+			// An agent that was inserted with a group list has no group_hash until its
+			// groups first change.
 			known := false
 			err := sqlitedb.Select(c, "SELECT 1 FROM agent WHERE group_hash = ?1 AND id > 0 LIMIT 1",
 				func(*sqlitedb.Stmt) error { known = true; return nil }, l.hash)
@@ -113,7 +114,8 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 	return p.page(), nil
 }
 
-// distinctGroupLists returns the different texts of groups that agents above 0 have.
+// distinctGroupLists returns the set of comma-separated group lists of the agents above
+// 0.
 func (r *roster) distinctGroupLists() map[string]bool {
 	texts := make(map[string]bool)
 	for a := range r.after(agent.Manager) {
@@ -124,8 +126,8 @@ func (r *roster) distinctGroupLists() map[string]bool {
 	return texts
 }
 
-// GroupsOf returns the names of the groups, by priority, of those of the agents
-// that exist.
+// GroupsOf returns each agent's group names, ordered by priority. Unknown agents are
+// left out.
 func (s *Store) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
 	sorted := slices.Clone(ids)
 	slices.Sort(sorted)
@@ -159,7 +161,7 @@ func (r *roster) has(id agent.ID) bool {
 	return ok
 }
 
-// readGroupNames returns the names of all groups by their number.
+// readGroupNames returns the names of all groups by id.
 func readGroupNames(c *sqlitedb.Conn) (map[int64]string, error) {
 	names := map[int64]string{}
 	err := sqlitedb.Select(c, "SELECT id, name FROM `group`", func(st *sqlitedb.Stmt) error {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// assignments divides the groups of n agents as the chunks of a master are.
+// assignments returns group assignments for n agents, split into chunks as a master
+// sends them.
 func assignments(n, groups int, shift int) (chunks [][]byte) {
 	const perChunk = 1500
 	for i := 1; i <= n; i += perChunk {
@@ -41,7 +42,7 @@ func apply(tb testing.TB, s *Store, chunks [][]byte) {
 	}
 }
 
-// startWithGroups is a store with 100,000 agents that have two groups each.
+// startWithGroups returns a store with 100,000 agents in two groups each.
 func startWithGroups(b *testing.B) *Store {
 	b.Helper()
 	s := start(b)
@@ -51,7 +52,7 @@ func startWithGroups(b *testing.B) *Store {
 	return s
 }
 
-// markAllGroupsPending has the groups of all agents wait to be sent out.
+// markAllGroupsPending sets every agent's group_sync_status to "syncreq".
 func markAllGroupsPending(b *testing.B, s *Store) {
 	b.Helper()
 	must(b, s.write(b.Context(), false, func(t *tx) error {
@@ -61,8 +62,8 @@ func markAllGroupsPending(b *testing.B, s *Store) {
 	}))
 }
 
-// BenchmarkSetSyncGroups is 100,000 agents of a worker that get two groups each:
-// for the first time, one of them another, and none changed.
+// BenchmarkSetSyncGroups assigns two groups to each of 100,000 agents on a worker: for
+// the first time, with one group changed, and with none changed.
 func BenchmarkSetSyncGroups(b *testing.B) {
 	for _, kind := range []string{"first", "moved", "same"} {
 		b.Run(kind, func(b *testing.B) {
@@ -88,7 +89,8 @@ func BenchmarkSetSyncGroups(b *testing.B) {
 	}
 }
 
-// BenchmarkPendingGroups is a master that sends out the groups of 100,000 agents.
+// BenchmarkPendingGroups measures how fast a master collects the groups of 100,000
+// agents.
 func BenchmarkPendingGroups(b *testing.B) {
 	s := startWithGroups(b)
 	for b.Loop() {

@@ -12,9 +12,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// TestGroups_Dialogue replays commands and compares the answers with those of
-// the original over the same writes. Lines that begin with "=" are what we answer
-// where we do better than that.
+// TestGroups_Dialogue replays recorded commands and compares the replies with Wazuh's.
+// A line that begins with "=" holds Testudo's reply where it differs on purpose.
 func TestGroups_Dialogue(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master = true })
 	data, err := os.ReadFile("testdata/groups.txt")
@@ -35,7 +34,8 @@ func TestGroups_Dialogue(t *testing.T) {
 	}
 }
 
-// runCommand gives a command of the socket to the store, roughly as the server does.
+// runCommand runs a socket command on the store and formats the reply roughly as the
+// server does.
 func runCommand(t *testing.T, s *Store, command string) string {
 	t.Helper()
 	ctx := t.Context()
@@ -161,7 +161,7 @@ func TestSetGroups_Limits(t *testing.T) {
 		{GroupsRemove, 0, 27, false, `[{"n":101,"p":127}]`},
 		{GroupsAppend, 0, 27, false, `[{"n":128,"p":154}]`},
 		{GroupsRemove, 0, 28, false, `[{"n":100,"p":127}]`},
-		{GroupsAppend, 28, 56, false, `[{"n":100,"p":155}]`}, // those there already move to the end
+		{GroupsAppend, 28, 56, false, `[{"n":100,"p":155}]`}, // groups that the agent already has move to the end
 		{GroupsAppend, 28, 57, true, `[{"n":100,"p":155}]`},
 		{GroupsEmptyOnly, 0, 129, false, `[{"n":100,"p":155}]`},
 		{GroupsOverride, 0, 0, false, `[{"n":0}]`},

@@ -8,33 +8,34 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// groupList is one list of names as agents of a message have it.
+// groupList is a list of group names in a message from the master. Agents with the same
+// list share one groupList.
 type groupList struct {
 	names []string
-	bad   string // why the list cannot be given to anybody
+	bad   string // why the list is invalid; "" if it is valid
 
-	// Filled in by the writer, for its transaction.
+	// resolve sets these fields, which are valid for one transaction.
 	resolved  bool
 	relations []relation
-	missing   bool // one of the names is no group
+	missing   bool // one of the groups doesn't exist
 	text      string
 }
 
-// assignment is the groups of one agent in a message.
+// assignment is one agent's entry in a message from the master.
 type assignment struct {
 	id   agent.ID
-	list *groupList // nil: the element cannot be read
+	list *groupList // nil if the entry is malformed
 }
 
-// maxLists is how many different lists of one message are kept apart at most;
-// those beyond are read again for each agent.
+// maxLists is how many distinct group lists are cached while parsing one message.
+// Further lists are parsed again for each agent.
 const maxLists = 16384
 
-// SetSyncGroups gives agents the groups in list, a JSON array of
-// {"id":1,"groups":["default"]} as a master sends it. Nothing of it is to be sent
-// out again. Agents that have these groups already are not written. ErrSetGroups
-// says that a part was not possible, as in SetGroups; ErrSyntax that the list
-// is no JSON array, of which nothing is done.
+// SetSyncGroups applies the group assignments that a master sends, a JSON array of
+// {"id":1,"groups":["default"]}. It marks the agents' groups as synced and skips agents
+// that have these groups already. Like SetGroups, it returns ErrSetGroups if some
+// assignments failed. If list is not a JSON array, it changes nothing and returns
+// ErrSyntax.
 func (s *Store) SetSyncGroups(ctx context.Context, list []byte) error {
 	all, err := readAssignments(string(list))
 	if err != nil {
@@ -57,7 +58,7 @@ func (s *Store) SetSyncGroups(ctx context.Context, list []byte) error {
 	return failed
 }
 
-// readAssignments reads a message.
+// readAssignments parses the argument of SetSyncGroups.
 func readAssignments(text string) ([]assignment, error) {
 	sc := newScanner(text)
 	known := map[string]*groupList{}
@@ -71,7 +72,7 @@ func readAssignments(text string) ([]assignment, error) {
 	return all, nil
 }
 
-// assignment reads one element. Lists that are written the same are read once.
+// assignment parses one element. known caches parsed group lists by their JSON text.
 func (s *scanner) assignment(known map[string]*groupList) (a assignment) {
 	if s.Peek() != '{' {
 		s.Skip(maxDepth - 1)
@@ -107,7 +108,7 @@ func readGroupList(text string) *groupList {
 	s := newScanner(text)
 	for s.Enter('['); s.More(']'); {
 		v := s.value(maxDepth - 1)
-		// What is no text is like the name of a group that does not exist.
+		// A value that isn't a string becomes "" and fails like an unknown group.
 		l.names = append(l.names, v.text)
 		if v.text != "" && agent.CheckGroupName(v.text) != nil {
 			l.bad = "illegal name of a group"
@@ -119,7 +120,8 @@ func readGroupList(text string) *groupList {
 	return l
 }
 
-// assign writes a part of a message. failed is what was not possible.
+// assign applies a batch of assignments. failed describes the first assignment that was
+// rejected; err is a database error.
 func (t *tx) assign(part []assignment) (failed, err error) {
 	g := newGroupWriter(t, GroupsOverride, synced)
 	ids := make([]agent.ID, 0, len(part))
@@ -135,7 +137,7 @@ func (t *tx) assign(part []assignment) (failed, err error) {
 		case a.list.bad != "":
 			g.fail(a.id, a.list.bad)
 		default:
-			a.list.resolved = false // what it was in another transaction
+			a.list.resolved = false // an earlier transaction may have resolved it
 			good = append(good, a)
 			ids = append(ids, a.id)
 		}
@@ -165,7 +167,7 @@ func (g *groupWriter) assignAlone(one []assignment) error {
 	return g.assignAll(one, []agent.ID{one[0].id})
 }
 
-// assignAll writes the assignments, whose ids ascend.
+// assignAll applies assignments whose ids are ascending.
 func (g *groupWriter) assignAll(all []assignment, ids []agent.ID) error {
 	type change struct {
 		assignment
@@ -202,12 +204,13 @@ func (g *groupWriter) assignAll(all []assignment, ids []agent.ID) error {
 	return nil
 }
 
-// sameGroups compares groups and their order; gaps in the numbers do not count.
+// sameGroups reports whether a and b have the same groups in the same order, ignoring
+// gaps in the priorities.
 func sameGroups(a, b []relation) bool {
 	return slices.EqualFunc(a, b, func(a, b relation) bool { return a.group == b.group })
 }
 
-// resolve finds the groups of a list in the transaction's state.
+// resolve looks up the ids of the list's groups in the current transaction.
 func (g *groupWriter) resolve(l *groupList) error {
 	if l.resolved {
 		return nil
@@ -224,13 +227,15 @@ func (g *groupWriter) resolve(l *groupList) error {
 	return nil
 }
 
-// reassign replaces an agent's relations by those of a list.
+// reassign replaces an agent's memberships with those of l, writing only the
+// difference.
 func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error {
 	for _, r := range old {
 		if slices.Contains(l.relations, r) {
 			continue
 		}
-		// Of an agent that moved from one group to another only this changes.
+		// If another group takes this priority, one UPDATE replaces a DELETE and an
+		// INSERT.
 		i := slices.IndexFunc(l.relations, func(n relation) bool { return n.priority == r.priority })
 		var err error
 		if i >= 0 && !slices.ContainsFunc(old, func(o relation) bool { return o.group == l.relations[i].group }) {
@@ -247,7 +252,7 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 			return o == r || o.priority == r.priority &&
 				!slices.ContainsFunc(old, func(o relation) bool { return o.group == r.group })
 		}) {
-			continue // it is there, or has become so above
+			continue // the row exists, or the loop above has written it
 		}
 		if err := g.t.insertRelation(id, r); err != nil {
 			return err
@@ -256,7 +261,7 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 	return g.t.writeGroupText(id, l.text, g.sync)
 }
 
-// changeRelation gives an agent another group at a priority.
+// changeRelation replaces the group that an agent has at r's priority.
 func (t *tx) changeRelation(id agent.ID, r relation) error {
 	return t.execInts("UPDATE belongs SET id_group = ?2 WHERE id_agent = ?1 AND priority = ?3", int64(id), r.group, r.priority)
 }

@@ -10,11 +10,11 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// hashCache keeps the global hash until groups change.
+// hashCache holds the global group hash until the groups change.
 type hashCache struct {
 	mu    sync.Mutex
 	valid bool
-	epoch uint64 // groupsChanged when it was computed
+	epoch uint64 // Store.groupsEpoch when the hash was computed
 	hash  string
 	ok    bool
 }
@@ -33,8 +33,8 @@ func (g *hashCache) put(at uint64, hash string, ok bool) {
 	}
 }
 
-// GroupsHash is the hash over the groups of all agents (docs/agentdb.md §9.4); ok
-// is false when no agent has groups.
+// GroupsHash returns the hash over the groups of all agents (docs/agentdb.md §9.4). ok
+// is false if no agent has groups.
 func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error) {
 	if hash, ok, valid := s.hashCache.get(s.groupsEpoch.Load()); valid {
 		return hash, ok, nil
@@ -46,10 +46,10 @@ func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error
 	return hash, ok, err
 }
 
-// groupsHash is GroupsHash as c sees it.
+// groupsHash is like GroupsHash, but reads through c on a cache miss.
 func (s *Store) groupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
-	// A change that is committed but not yet counted makes what follows newer than
-	// its number says. It is then computed once more than needed.
+	// If a change is committed but the epoch hasn't grown yet, the hash is cached under
+	// the older epoch. That only costs one extra computation.
 	at := s.groupsEpoch.Load()
 	if hash, ok, valid := s.hashCache.get(at); valid {
 		return hash, ok, nil
@@ -61,12 +61,12 @@ func (s *Store) groupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
 	return hash, ok, err
 }
 
-// computeGroupsHash reads the index of the hashes, which is a fraction of the
-// table, and puts what it finds in the order of the agents.
+// computeGroupsHash reads the agents' hashes from the group_hash index, which is much
+// smaller than the table, and then sorts them by agent id.
 func computeGroupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
 	type entry struct {
 		id   agent.ID
-		hash int32 // number in hashes
+		hash int32 // index into hashes
 	}
 	var entries []entry
 	var hashes []string
@@ -104,8 +104,9 @@ const (
 	groupsMismatch = `["hash_mismatch"]`
 )
 
-// GroupsIntegrity compares a hash with that of GroupsHash: the page
-// ["syncreq"] when groups wait to be sent out, ["synced"] or ["hash_mismatch"].
+// GroupsIntegrity compares hash with the result of GroupsHash. It returns the page
+// ["synced"] or ["hash_mismatch"], or ["syncreq"] if any groups still wait to be sent
+// to the workers.
 func (s *Store) GroupsIntegrity(ctx context.Context, hash string) (Page, error) {
 	if s.roster.anyGroupsPending() {
 		return Page{JSON: []byte(groupsPending)}, nil
@@ -121,7 +122,7 @@ func (s *Store) GroupsIntegrity(ctx context.Context, hash string) (Page, error) 
 	}
 }
 
-// anyGroupsPending tells whether groups of an agent are to be sent out.
+// anyGroupsPending reports whether any agent's groups wait to be sent to the workers.
 func (r *roster) anyGroupsPending() bool {
 	for a := range r.after(beforeAll) {
 		if a.groupsPending {
@@ -131,12 +132,12 @@ func (r *roster) anyGroupsPending() bool {
 	return false
 }
 
-// recalculateBatch is how many agents one operation of the writer looks at.
+// recalculateBatch is how many agents RecalculateGroupHashes checks in one operation.
 const recalculateBatch = 4096
 
-// RecalculateGroupHashes makes the text and the hash of each agent's groups anew
-// from its relations. Whether they are to be sent out stays as it is. Agents
-// whose text and hash are right are not written.
+// RecalculateGroupHashes rebuilds each agent's group and group_hash columns from its
+// memberships. It writes only the rows that are wrong, and doesn't change
+// group_sync_status.
 func (s *Store) RecalculateGroupHashes(ctx context.Context) error {
 	for after, more := agent.Manager, true; more; {
 		err := s.write(ctx, true, func(t *tx) (err error) {
@@ -150,7 +151,8 @@ func (s *Store) RecalculateGroupHashes(ctx context.Context) error {
 	return nil
 }
 
-// recalculate looks at the next agents above after and returns the last.
+// recalculate repairs at most limit agents with an id above after, and returns the last
+// id that it checked.
 func (t *tx) recalculate(after agent.ID, limit int) (last agent.ID, more bool, err error) {
 	type state struct {
 		text, hash string
@@ -197,7 +199,7 @@ func (t *tx) recalculate(after agent.ID, limit int) (last agent.ID, more bool, e
 	return ids[len(ids)-1], len(ids) == limit, nil
 }
 
-// relationsText is the text of an agent's groups.
+// relationsText returns the comma-separated names of an agent's groups.
 func relationsText(of []relation, names map[int64]string) string {
 	if len(of) == 1 {
 		return names[of[0].group]
@@ -209,8 +211,8 @@ func relationsText(of []relation, names map[int64]string) string {
 	return agent.GroupsText(all)
 }
 
-// writeGroupText writes the text of an agent's groups, its hash, and, unless it
-// is "", whether they are to be sent out.
+// writeGroupText writes an agent's comma-separated groups and their hash. It also sets
+// group_sync_status, unless sync is "".
 func (t *tx) writeGroupText(id agent.ID, text, sync string) error {
 	query := "UPDATE agent SET `group` = ?2, group_hash = ?3 WHERE id = ?1"
 	if sync != "" {

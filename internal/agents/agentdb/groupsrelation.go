@@ -7,23 +7,24 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// relation is one of an agent's groups.
+// relation is an agent's membership in one group: a row of the table belongs.
 type relation struct {
 	group    int64
 	priority int64
 }
 
 const (
-	// relationBatch is for how many agents relations are held in memory at once.
+	// relationBatch is the number of agents whose memberships are processed together.
 	relationBatch = 4096
 
-	// scanSpan is how many times more ids than agents asked for a range may span
-	// for being read as a whole.
+	// scanSpan chooses between one range scan and a query per agent. The scan is used
+	// if the range of ids is less than scanSpan times the number of agents wanted
+	// (BenchmarkPendingGroups).
 	scanSpan = 4
 )
 
-// eachRelations calls fn with the relations, by priority, of each of the agents,
-// whose ids ascend. What fn is given is valid during the call.
+// eachRelations calls fn with each agent's memberships, ordered by priority. The ids
+// must be ascending. The slice passed to fn is valid only during the call.
 func eachRelations(c *sqlitedb.Conn, ids []agent.ID, fn func(agent.ID, []relation) error) error {
 	var own []relation
 	for len(ids) > 0 {
@@ -49,7 +50,7 @@ func eachRelations(c *sqlitedb.Conn, ids []agent.ID, fn func(agent.ID, []relatio
 	return nil
 }
 
-// relationsOf appends the relations of one agent.
+// relationsOf appends one agent's memberships, ordered by priority.
 func relationsOf(c *sqlitedb.Conn, id agent.ID, to []relation) ([]relation, error) {
 	st, err := c.Prepare("SELECT id_group, priority FROM belongs WHERE id_agent = ?1 ORDER BY priority")
 	if err != nil {
@@ -65,8 +66,7 @@ func relationsOf(c *sqlitedb.Conn, id agent.ID, to []relation) ([]relation, erro
 	}
 }
 
-// scanRelations is eachRelations in one statement, over all ids from the first
-// to the last.
+// scanRelations implements eachRelations with one scan from the first id to the last.
 func scanRelations(c *sqlitedb.Conn, ids []agent.ID, fn func(agent.ID, []relation) error) (err error) {
 	st, err := c.Prepare("SELECT id_agent, id_group, priority FROM belongs" +
 		" WHERE id_agent BETWEEN ?1 AND ?2 ORDER BY id_agent, priority")

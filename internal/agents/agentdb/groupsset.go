@@ -11,39 +11,39 @@ import (
 
 // The modes of a GroupChange (docs/agentdb.md §9.2).
 const (
-	GroupsOverride  = "override"   // the names take the place of what the agent had
-	GroupsAppend    = "append"     // the names go behind it
-	GroupsEmptyOnly = "empty_only" // the names are given to agents without groups
-	GroupsRemove    = "remove"     // the names are taken away; who has none left gets the default group
+	GroupsOverride  = "override"   // replace the agent's groups
+	GroupsAppend    = "append"     // add the groups at the end
+	GroupsEmptyOnly = "empty_only" // set the groups only if the agent has none
+	GroupsRemove    = "remove"     // remove the groups; an agent left without any gets the default group
 )
 
-// AgentGroups is the groups of one agent in a GroupChange.
+// AgentGroups is one agent's entry in a GroupChange.
 type AgentGroups struct {
 	ID agent.ID
 
-	// Groups are names by priority. "" stands for an element that was no text: it
-	// fails like the name of a group that does not exist.
+	// Groups holds group names, ordered by priority. "" stands for a JSON value that
+	// wasn't a string, and fails like an unknown group.
 	Groups []string
 
-	// Bad says that the element could not be understood: nothing of it is done,
-	// and the change as a whole is an error.
+	// Bad marks an entry that couldn't be parsed. SetGroups skips it and returns
+	// ErrSetGroups.
 	Bad bool
 }
 
-// GroupChange is a change of the groups of agents.
+// GroupChange changes the groups of one or more agents.
 type GroupChange struct {
-	Mode string // GroupsOverride and so on
-	Sync string // the group_sync_status of the changed agents: "synced" or "syncreq"
+	Mode string // GroupsOverride, GroupsAppend, GroupsEmptyOnly or GroupsRemove
+	Sync string // new group_sync_status of the agents: "synced" or "syncreq"
 	Data []AgentGroups
 }
 
-// setBatch is how many agents one operation of the writer changes.
+// setBatch is how many agents have their groups changed in one operation.
 const setBatch = 2048
 
-// SetGroups changes the groups of agents. ErrSetGroups says that a part was not
-// possible: an unknown group or agent, an illegal name, more than
-// agent.MaxGroups. An agent for whom a name is illegal or the names too many
-// keeps what it has; all else is done (docs/agentdb.md §9.2, §18.4).
+// SetGroups changes the groups of agents. It returns ErrSetGroups if the change has an
+// unknown group or agent, an invalid name, or more than agent.MaxGroups groups for one
+// agent. In the last two cases that agent keeps its groups. The rest of the change is
+// still applied (docs/agentdb.md §9.2, §18.4).
 func (s *Store) SetGroups(ctx context.Context, change GroupChange) error {
 	switch change.Mode {
 	case GroupsOverride, GroupsAppend, GroupsEmptyOnly, GroupsRemove:
@@ -80,25 +80,25 @@ func (s *Store) SetGroups(ctx context.Context, change GroupChange) error {
 type groupWriter struct {
 	t          *tx
 	mode, sync string
-	failed     error // the first part that was not possible
+	failed     error // the first failure, wrapping ErrSetGroups
 
-	ids   map[string]int64 // of the groups asked for; 0 is none
+	ids   map[string]int64 // cached group ids; 0 for an unknown name
 	names map[int64]string
-	old   []relation // room
+	old   []relation // reused buffer
 }
 
 func newGroupWriter(t *tx, mode, sync string) *groupWriter {
 	return &groupWriter{t: t, mode: mode, sync: sync, ids: map[string]int64{}, names: map[int64]string{}}
 }
 
-// fail records what was not possible.
+// fail records why an agent's change failed. Only the first failure is kept.
 func (g *groupWriter) fail(id agent.ID, reason string) {
 	if g.failed == nil {
 		g.failed = fmt.Errorf("%w: agent %s: %s", ErrSetGroups, id, reason)
 	}
 }
 
-// groupID returns a group's id, 0 when there is no such group.
+// groupID returns a group's id, or 0 if the group doesn't exist.
 func (g *groupWriter) groupID(name string) (int64, error) {
 	n, ok := g.ids[name]
 	if ok {
@@ -115,7 +115,7 @@ func (g *groupWriter) groupID(name string) (int64, error) {
 	return n, nil
 }
 
-// name is the reverse of number.
+// name returns the name of the group with the given id.
 func (g *groupWriter) name(number int64) (string, error) {
 	name, ok := g.names[number]
 	if ok {
@@ -129,7 +129,8 @@ func (g *groupWriter) name(number int64) (string, error) {
 	return name, err
 }
 
-// set makes the change for one agent. The error is of the database.
+// set applies one agent's change. It returns only database errors; other failures go to
+// g.fail.
 func (g *groupWriter) set(a *AgentGroups) error {
 	if a.Bad {
 		g.fail(a.ID, "cannot be read")
@@ -171,7 +172,8 @@ func (g *groupWriter) set(a *AgentGroups) error {
 	return g.replace(a.ID, old, now)
 }
 
-// validate tells whether all names can be names and are not too many.
+// validate reports whether all names are valid and the agent would have at most
+// agent.MaxGroups groups. It records a failure if not.
 func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	for _, name := range a.Groups {
 		if name != "" && agent.CheckGroupName(name) != nil {
@@ -186,8 +188,8 @@ func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	return true
 }
 
-// addGroups adds the names behind the relations that are there; a name that is there
-// moves. missing says that one of them is no group.
+// addGroups appends the named groups to now. A group that is in now already moves to
+// the end. missing is true if one of the groups doesn't exist.
 func (g *groupWriter) addGroups(names []string, now []relation) (_ []relation, missing bool, err error) {
 	next := int64(0)
 	if n := len(now); n > 0 {
@@ -201,8 +203,8 @@ func (g *groupWriter) addGroups(names []string, now []relation) (_ []relation, m
 	return now, missing, err
 }
 
-// removeGroups takes the names away. Whoever has none left meanwhile gets the default
-// group.
+// removeGroups removes the named groups from now, one by one. Whenever none is left,
+// the agent gets the default group.
 func (g *groupWriter) removeGroups(a *AgentGroups, now []relation) (_ []relation, missing bool, err error) {
 	missing, err = g.eachGroupID(a.Groups, func(number int64) (err error) {
 		now, err = g.orDefault(a.ID, removeGroup(now, number))
@@ -211,8 +213,8 @@ func (g *groupWriter) removeGroups(a *AgentGroups, now []relation) (_ []relation
 	return now, missing, err
 }
 
-// eachGroupID calls do with the groups of these names. missing says that one of
-// them is no group.
+// eachGroupID calls do with the id of each named group that exists. missing is true if
+// any doesn't.
 func (g *groupWriter) eachGroupID(names []string, do func(number int64) error) (missing bool, err error) {
 	for _, name := range names {
 		number, err := g.groupID(name)
@@ -230,12 +232,12 @@ func (g *groupWriter) eachGroupID(names []string, do func(number int64) error) (
 	return missing, nil
 }
 
-// removeGroup takes a group out of relations.
+// removeGroup deletes one group from a list of memberships.
 func removeGroup(now []relation, group int64) []relation {
 	return slices.DeleteFunc(now, func(r relation) bool { return r.group == group })
 }
 
-// orDefault gives the default group to an agent without groups.
+// orDefault returns now, or a membership in the default group if now is empty.
 func (g *groupWriter) orDefault(id agent.ID, now []relation) ([]relation, error) {
 	if len(now) > 0 {
 		return now, nil
@@ -251,8 +253,8 @@ func (g *groupWriter) orDefault(id agent.ID, now []relation) ([]relation, error)
 	return append(now, relation{number, 0}), nil
 }
 
-// replace writes the difference between an agent's old and new relations, and
-// its text.
+// replace writes the difference between an agent's old and new memberships, and updates
+// its group columns.
 func (g *groupWriter) replace(id agent.ID, old, now []relation) error {
 	for _, r := range old {
 		if !slices.Contains(now, r) {
@@ -286,8 +288,8 @@ func (t *tx) deleteRelation(id agent.ID, group int64) error {
 	return t.execInts("DELETE FROM belongs WHERE id_agent = ?1 AND id_group = ?2", int64(id), group)
 }
 
-// execInts runs a statement whose parameters are numbers. Unlike exec it gives
-// SQLite's error as it is.
+// execInts runs a statement with integer parameters. Unlike exec, it doesn't wrap
+// SQLite's error.
 func (t *tx) execInts(query string, numbers ...int64) error {
 	st, err := t.c.Prepare(query)
 	if err != nil {
@@ -300,12 +302,12 @@ func (t *tx) execInts(query string, numbers ...int64) error {
 	return err
 }
 
-// DeleteGroup removes a group. Its members lose it; those that had no other get
-// the default group. On a master of a cluster their groups are to be sent out.
-// A group that is not there is no error; the default group is (ErrDefaultGroup).
+// DeleteGroup removes a group. Members that had no other group get the default group.
+// On a cluster's master, the members' groups are then sent to the workers. An unknown
+// group is not an error. For the default group it returns ErrDefaultGroup.
 //
-// Members leave by the thousand, the group goes with the last ones: a process
-// that dies between leaves a smaller group.
+// Members are removed in batches, and the group itself with the last batch. A crash in
+// between leaves the group with fewer members.
 func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 	if name == agent.DefaultGroup {
 		return ErrDefaultGroup
@@ -326,8 +328,8 @@ func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 	return nil
 }
 
-// shrinkGroup takes some members out of the group, and deletes it when these
-// were all.
+// shrinkGroup removes up to setBatch members from a group, and deletes the group if
+// none are left.
 func (t *tx) shrinkGroup(name, sync string) (more bool, err error) {
 	group, ok, err := findGroupID(t.c, name)
 	if err != nil || !ok {

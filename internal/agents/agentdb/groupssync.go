@@ -16,34 +16,34 @@ import (
 // The conditions of a GroupsQuery.
 const (
 	GroupsNone    = ""            // no agents
-	GroupsPending = "sync_status" // those whose groups are to be sent out
+	GroupsPending = "sync_status" // agents whose groups wait to be sent to the workers
 	GroupsAll     = "all"
 )
 
-// ErrCondition is returned by SyncGroups for a condition that is none of these.
+// ErrCondition is returned by SyncGroups for an unknown GroupsQuery.Condition.
 var ErrCondition = errors.New("unknown condition")
 
 // GroupsQuery asks for the groups of agents (docs/agentdb.md §7.6).
 type GroupsQuery struct {
-	Condition         string   // GroupsNone and so on
-	LastID            agent.ID // only ids above it, and above 0
-	SetSynced         bool     // what is delivered counts as sent out
-	GlobalHash        bool     // the hash over all groups with the last page
-	RegistrationDelta int64    // only agents added more than so many seconds ago
+	Condition         string   // GroupsNone, GroupsPending or GroupsAll
+	LastID            agent.ID // return only ids above this one, and never agent 0
+	SetSynced         bool     // mark the returned agents' groups as synced
+	GlobalHash        bool     // add the global group hash to the last page
+	RegistrationDelta int64    // skip agents added within this many seconds
 }
 
 const (
-	// groupsOverhead is what the original counts of a page's text beside the rows,
-	// beyond the two brackets.
+	// groupsOverhead is how many bytes Wazuh reserves in a page of groups, in addition
+	// to the two brackets.
 	groupsOverhead = 7
 
-	// groupsCandidates is how many agents are looked at at once: more than fit a
-	// page.
+	// groupsCandidates is how many agents are taken from the roster at once. It is more
+	// than fit on a page.
 	groupsCandidates = 3200
 )
 
-// SyncGroups is one page [{"data":[{"id":1,"groups":["default"]},…],"hash":…}].
-// When the hash does not fit behind the last agents it comes with the next page.
+// SyncGroups returns one page [{"data":[{"id":1,"groups":["default"]},…],"hash":…}]. If
+// the hash doesn't fit after the last agents, it comes on the next page.
 func (s *Store) SyncGroups(ctx context.Context, q GroupsQuery) (Page, error) {
 	switch q.Condition {
 	case GroupsNone, GroupsPending, GroupsAll:
@@ -74,7 +74,7 @@ func (s *Store) SyncGroups(ctx context.Context, q GroupsQuery) (Page, error) {
 	return page, err
 }
 
-// markGroupsSynced says that an agent's groups need not be sent out.
+// markGroupsSynced sets an agent's group_sync_status to "synced".
 func (t *tx) markGroupsSynced(id agent.ID) error {
 	if r, ok := t.get(id); !ok || !r.groupsPending {
 		return nil
@@ -93,7 +93,7 @@ func (t *tx) markGroupsSynced(id agent.ID) error {
 	return nil
 }
 
-// groupsPage makes one page and returns the ids on it.
+// groupsPage builds one page and returns it with the ids of its agents.
 func (s *Store) groupsPage(c *sqlitedb.Conn, q GroupsQuery, now int64) (page Page, ids []agent.ID, err error) {
 	w, err := newGroupPage(c)
 	if err != nil {
@@ -127,7 +127,7 @@ func (s *Store) groupsPage(c *sqlitedb.Conn, q GroupsQuery, now int64) (page Pag
 	return w.end(hashText(hash, ok)), ids, nil
 }
 
-// hashText is the member "hash" of the last page.
+// hashText returns the JSON member "hash" for the last page.
 func hashText(hash string, ok bool) []byte {
 	if !ok {
 		return []byte(`,"hash":null`)
@@ -135,11 +135,13 @@ func hashText(hash string, ok bool) []byte {
 	return appendText([]byte(`,"hash":`), hash)
 }
 
-// groupCandidates returns the next agents that a query asks for.
+// groupCandidates returns at most limit agents with an id above after that match q. A
+// negative limit means all.
 func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit int) []agent.ID {
 	var ids []agent.ID
 	for a := range r.after(after) {
-		// An agent from the future was added before the clock was set back.
+		// A time in the future means that the clock was set back, not that the agent is
+		// new.
 		recent := a.addedAt >= now-q.RegistrationDelta && a.addedAt <= now
 		if q.Condition == GroupsPending && !a.groupsPending || recent {
 			continue
@@ -154,7 +156,7 @@ func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit
 // groupPage collects the agents of one page.
 type groupPage struct {
 	p     *pager
-	names map[int64][]byte // groups as JSON
+	names map[int64][]byte // group names as JSON strings, by id
 }
 
 func newGroupPage(c *sqlitedb.Conn) (*groupPage, error) {
@@ -177,7 +179,7 @@ func (w *groupPage) start() {
 	w.p.buf = append(make([]byte, 0, 4096), groupPageHead+"["...)
 }
 
-// add takes in one agent; false when the page is full.
+// add appends one agent. It returns false if the page is full.
 func (w *groupPage) add(id agent.ID, of []relation) bool {
 	return w.p.add(func(dst []byte) []byte {
 		dst = append(dst, `{"id":`...)
@@ -193,7 +195,8 @@ func (w *groupPage) add(id agent.ID, of []relation) bool {
 	})
 }
 
-// end is the text of the page, with the hash if there is one and room for it.
+// end closes the page and adds the hash, if one is given. If the hash doesn't fit, end
+// sets More instead.
 func (w *groupPage) end(hash []byte) Page {
 	page := Page{JSON: append(w.p.buf, ']'), More: w.p.full}
 	if len(hash) > 0 && len(page.JSON)+len(hash)+2 < pageLimit {
@@ -205,16 +208,16 @@ func (w *groupPage) end(hash []byte) Page {
 	return page
 }
 
-// sentGroups is an agent whose groups are on their way.
+// sentGroups identifies an agent whose groups were sent but not yet confirmed.
 type sentGroups struct {
 	id        agent.ID
-	groupsSeq uint32 // as it was then
+	groupsSeq uint32 // record.groupsSeq at the time of sending
 }
 
-// PendingGroups returns the groups of all agents that are to be sent out, as a
-// master's cluster daemon gets them in pages; the last chunk has the hash over
-// all groups, and there is one in any case. confirm takes down that the workers
-// have them, except for agents whose groups have changed since.
+// PendingGroups returns the groups of all agents whose group_sync_status is "syncreq",
+// in chunks that look like the pages of SyncGroups. There is always at least one chunk,
+// and the last one has the global hash. Call confirm once the workers have the groups:
+// it marks them as synced, except for agents whose groups have changed in the meantime.
 func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error) {
 	sent := s.roster.pendingGroups()
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
@@ -244,7 +247,7 @@ func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm fun
 	return chunks, func(ctx context.Context) error { return s.confirmGroups(ctx, sent) }, nil
 }
 
-// pendingGroups returns the agents whose groups are to be sent out.
+// pendingGroups returns the agents whose groups wait to be sent to the workers.
 func (r *roster) pendingGroups() []sentGroups {
 	var due []sentGroups
 	for a := range r.after(agent.Manager) {
@@ -255,7 +258,8 @@ func (r *roster) pendingGroups() []sentGroups {
 	return due
 }
 
-// groupChunks returns all full pages of the agents' groups, and the last page.
+// groupChunks writes the agents' groups to pages. It returns the full pages and the
+// unfinished last one.
 func groupChunks(c *sqlitedb.Conn, ids []agent.ID) (full [][]byte, last *groupPage, err error) {
 	w, err := newGroupPage(c)
 	if err != nil {
@@ -273,14 +277,14 @@ func groupChunks(c *sqlitedb.Conn, ids []agent.ID) (full [][]byte, last *groupPa
 	return full, w, err
 }
 
-// AllGroups makes the texts and hashes of all groups anew and returns the groups
-// of all agents in chunks, without a hash. There is none without agents.
+// AllGroups calls RecalculateGroupHashes and returns the groups of all agents in
+// chunks, without the global hash. It returns no chunk if there are no agents.
 func (s *Store) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 	if err := s.RecalculateGroupHashes(ctx); err != nil {
 		return nil, err
 	}
 	q := GroupsQuery{Condition: GroupsAll}
-	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // the newest agents, too
+	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // includes agents added this second
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -296,7 +300,7 @@ func (s *Store) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 	return chunks, err
 }
 
-// confirmGroups takes down that groups were sent out.
+// confirmGroups marks the sent groups as synced unless they have changed since.
 func (s *Store) confirmGroups(ctx context.Context, sent []sentGroups) error {
 	for part := range slices.Chunk(sent, setBatch) {
 		err := s.writeInNewTx(ctx, false, func(t *tx) error {
@@ -320,9 +324,9 @@ func (s *Store) confirmGroups(ctx context.Context, sent []sentGroups) error {
 	return nil
 }
 
-// confirmRange is confirmGroups in one statement. It does nothing unless all
-// agents between the first and the last that are to be sent out are in the list
-// and unchanged.
+// confirmRange confirms a whole batch with one statement, which BenchmarkConfirmGroups
+// needs. It does nothing and returns false if an agent in the batch's id range has
+// changed its groups since they were sent.
 func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	first, last := sent[0].id, sent[len(sent)-1].id
 	if !t.s.roster.pendingGroupsEqual(sent) {
@@ -341,8 +345,8 @@ func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	return true, nil
 }
 
-// pendingGroupsEqual tells whether the agents to be sent out between the first and the
-// last of the list are exactly these, unchanged since.
+// pendingGroupsEqual reports whether list holds exactly the agents in its id range
+// whose groups wait to be sent, and none of them has changed since.
 func (r *roster) pendingGroupsEqual(list []sentGroups) bool {
 	i := 0
 	for a := range r.after(list[0].id - 1) {

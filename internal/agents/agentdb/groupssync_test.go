@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// page is what a page of groups says.
+// page is a decoded page of SyncGroups.
 type page []struct {
 	Data []struct {
 		ID     agent.ID `json:"id"`
@@ -47,7 +47,7 @@ func insertPlain(t testing.TB, s *Store, from, to int) {
 	}))
 }
 
-// The sizes are those at which pages of the original end, measured.
+// The expected page sizes were measured on Wazuh 4.7.5.
 func TestSyncGroups_PageLimits(t *testing.T) {
 	skipIfShort(t)
 	s := start(t)
@@ -122,7 +122,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 		}
 		return ids, func() { t.Helper(); must(t, ok(t.Context())) }
 	}
-	if ids, _ := pending(); len(ids) != n { // nobody confirms
+	if ids, _ := pending(); len(ids) != n { // never confirmed
 		t.Fatalf("%d agents", len(ids))
 	}
 	ids, confirm := pending()
@@ -131,7 +131,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 	}
 	must(t, set(t, s, GroupsOverride, syncReq, 7, "default"))
 	must(t, set(t, s, GroupsOverride, syncReq, 8, "default"))
-	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // as before; but what came between may be on its way
+	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // changed back, but the first change may already have been sent
 	must(t, s.DeleteAgent(t.Context(), 9))
 	must(t, s.UpdateKeepalive(t.Context(), 10, "active", synced))
 	confirm()
@@ -199,8 +199,8 @@ func TestSetSyncGroups(t *testing.T) {
 	checkGroupsConsistent(t, s)
 }
 
-// checkGroupsConsistent checks that relations, texts, hashes, the roster and the global hash say
-// the same.
+// checkGroupsConsistent checks that memberships, group columns, the roster and the
+// global hash agree.
 func checkGroupsConsistent(t interface {
 	Helper()
 	Errorf(string, ...any)
@@ -237,8 +237,8 @@ func checkGroupsConsistent(t interface {
 	}
 }
 
-// TestGroups_AlwaysAgree is that nothing which changes groups lets relations,
-// texts and hashes fall apart, and that a worker given the pending groups ends
+// TestGroups_AlwaysAgree checks that memberships, group columns and hashes stay
+// consistent under random changes, and that a worker that receives all groups ends up
 // with the master's hash.
 func TestGroups_AlwaysAgree(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
@@ -363,8 +363,8 @@ func FuzzReadAssignments(f *testing.F) {
 	})
 }
 
-// Groups that have changed while they were on their way are still to be sent out,
-// also when all agents were read again meanwhile.
+// Groups that change between sending and confirmation must be sent again, even if the
+// roster is reloaded in between.
 func TestPendingGroups_ChangedBeforeConfirm(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master, o.AllowWrites = true, true })
 	insert(t, s, 1)

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// The columns of a report but for the id: first those that rarely change.
+// Indexes of a report's columns, without the id. The stable columns, which rarely
+// change, come first, and the volatile ones follow.
 const (
 	colName = iota
 	colIP
@@ -27,7 +28,7 @@ const (
 	colManagerHost
 	colNodeName
 	colGroupConfigStatus
-	stableColumns // those before
+	stableColumns // number of stable columns
 )
 
 const (
@@ -38,7 +39,8 @@ const (
 	allColumns
 )
 
-// columnOf is the place of a member of a report, -1 for one that is no column.
+// columnOf returns the column index for a JSON member's name, or -1 if it isn't a
+// column.
 func columnOf(name string) int {
 	switch name {
 	case "name":
@@ -88,29 +90,29 @@ func columnOf(name string) int {
 	}
 }
 
-// infoRow is one agent of a report.
+// infoRow is one agent in a report.
 type infoRow struct {
 	id        value
 	columns   [allColumns]value
-	hasLabels bool // labels is an array
+	hasLabels bool // the member "labels" is present and is an array
 	labels    []label
 }
 
-// label is one label of a report, with the id that it names itself.
+// label is one label in a report. Its id may differ from that of the enclosing agent.
 type label struct {
 	id         int32
 	key, value string
 }
 
-// reset empties the row for the next agent. Its labels' memory is kept.
+// reset clears the row for the next agent and keeps the memory of its labels.
 func (r *infoRow) reset() {
 	labels := r.labels
 	clear(labels)
 	*r = infoRow{labels: labels[:0]}
 }
 
-// infoRow reads one element of a report. Of a member given twice the first
-// counts.
+// infoRow parses one element of a report into r. If a member appears twice, the first
+// wins.
 func (s *scanner) infoRow(r *infoRow) bool {
 	r.reset()
 	if s.Peek() != '{' {
@@ -168,7 +170,7 @@ func (s *scanner) label(r *infoRow) {
 	}
 }
 
-// bind sets a parameter to a value.
+// bind binds v to a statement's parameter.
 func bind(st *sqlitedb.Stmt, param int, v *value) {
 	switch v.kind {
 	case number:
@@ -180,8 +182,8 @@ func bind(st *sqlitedb.Stmt, param int, v *value) {
 	}
 }
 
-// fingerprint is that of the row but for what changes often; never 0. It is the
-// same on every node (docs/extensions.md).
+// fingerprint hashes the row's stable columns and labels. The result is never 0 and is
+// the same on every node (docs/extensions.md).
 func (r *infoRow) fingerprint() uint64 {
 	var buf [1024]byte
 	b := buf[:0]

@@ -12,25 +12,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrInUse is returned by Open when another process has the file. The original's
-// database daemon writes without the locks that would keep two writers apart for
-// long: it holds rows back for up to a minute.
+// ErrInUse is returned by Open if another process uses the file. SQLite's locks don't
+// make sharing it safe, because Wazuh's database daemon leaves changes uncommitted for
+// up to a minute.
 var ErrInUse = errors.New("agent database is in use by another process: stop that, or set \"services.agentdb: external\" to be its client")
 
 const (
-	// socketName is the socket beside the file on which its owner answers.
+	// socketName is the name of the socket in the database's directory on which its
+	// owner serves requests.
 	socketName = "wdb"
 
 	lockMode = 0o640
 
-	// probeTime bounds what is done to find another user of the file.
+	// probeTime bounds the search for another process that uses the file.
 	probeTime = 2 * time.Second
 )
 
-// claim says that the file at path is this process's until release is called.
-// The error is ErrInUse when another process has it, as far as can be seen: one
-// of ours holds a lock, a server listens on the socket beside the file, or, on
-// Linux, a process that we may look at has the file open.
+// claim reserves the file at path for this process until release is called. It returns
+// ErrInUse if another Testudo process holds the lock, if a server listens on the socket
+// beside the file, or, on Linux, if a visible process has the file open.
 func claim(ctx context.Context, path string) (release func() error, err error) {
 	lock, err := lockFile(path)
 	if err != nil {
@@ -42,8 +42,8 @@ func claim(ctx context.Context, path string) (release func() error, err error) {
 	return lock.Close, nil
 }
 
-// lockFile takes the lock that our processes hold on the database at path. The
-// lock file stays: removing it would let two processes lock two files of one name.
+// lockFile takes the lock that Testudo processes hold on the database at path. The lock
+// file is never removed, or two processes could lock different files of the same name.
 func lockFile(path string) (*os.File, error) {
 	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock")
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, lockMode)
@@ -59,7 +59,7 @@ func lockFile(path string) (*os.File, error) {
 	return f, nil
 }
 
-// inUse returns ErrInUse when a foreign process uses the database at path.
+// inUse returns ErrInUse if another process serves the database at path or has it open.
 func inUse(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTime)
 	defer cancel()

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	maxProcesses   = 8192 // processes looked at
-	maxDescriptors = 4096 // open files of one process looked at
+	maxProcesses   = 8192 // most processes to inspect
+	maxDescriptors = 4096 // most open files to inspect per process
 )
 
-// openedBy names a process other than this one that has the file open, "" when
-// none is seen. Processes of other users are seen by root only.
+// openedBy describes another process that has the file open, or returns "" if it finds
+// none. Only root can inspect the processes of other users.
 func openedBy(ctx context.Context, path string) string {
 	file, err := os.Stat(path)
 	if err != nil {
@@ -38,11 +38,11 @@ func openedBy(ctx context.Context, path string) string {
 	return ""
 }
 
-// hasOpen tells whether one of the descriptors listed in dir is the file.
+// hasOpen reports whether one of the descriptors in dir refers to file.
 func hasOpen(dir string, file os.FileInfo) bool {
 	for _, fd := range readDirNames(dir, maxDescriptors) {
 		link := filepath.Join(dir, fd)
-		// The name a descriptor was opened by costs less than the file behind it.
+		// Compare the name first: Readlink is cheaper than Stat.
 		target, err := os.Readlink(link)
 		if err != nil || !strings.HasSuffix(target, file.Name()) {
 			continue
@@ -54,13 +54,14 @@ func hasOpen(dir string, file os.FileInfo) bool {
 	return false
 }
 
-// readDirNames lists at most limit names of a directory, none when it cannot be read.
+// readDirNames returns at most limit names from a directory, or nil if it can't be
+// opened.
 func readDirNames(dir string, limit int) []string {
 	d, err := os.Open(dir)
 	if err != nil {
 		return nil
 	}
 	defer d.Close()
-	names, _ := d.Readdirnames(limit) // what was read before an error is as good
+	names, _ := d.Readdirnames(limit) // use the names read before any error
 	return names
 }

@@ -4,6 +4,6 @@ package agentdb
 
 import "context"
 
-// openedBy would name a process that has the file open; here no way is known to
-// see that.
+// openedBy always returns "": only on Linux can it find the processes that have a file
+// open.
 func openedBy(context.Context, string) string { return "" }

@@ -48,7 +48,7 @@ func TestClaim_ServedOnTheSocket(t *testing.T) {
 	if !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "services.agentdb: external") {
 		t.Errorf("%v, want ErrInUse with the setting", err)
 	}
-	// A dead socket is nobody's.
+	// A stale socket file doesn't count as a user of the database.
 	server.(*net.UnixListener).SetUnlinkOnClose(false)
 	server.Close()
 	if err := claimed(t, path)(); err != nil {
@@ -66,7 +66,7 @@ func TestClaim_OpenElsewhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if err := claimed(t, path)(); err != nil { // we ourselves do not count
+	if err := claimed(t, path)(); err != nil { // our own open file doesn't count
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

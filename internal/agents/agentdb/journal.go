@@ -16,65 +16,68 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Most of what is written is a new last keep-alive of some agent, whose row is
-// large and lies anywhere in the file. The journal takes it in the row's place: a
-// table to whose end each transaction adds which agents have shown themselves
-// when. Rows follow later, each once and many neighbours at a time: after
-// marksLater, before somebody reads them, at the end, or when the file is opened
-// after a crash.
+// Most writes only change an agent's last keep-alive, and updating large rows all over
+// the file is expensive. So each transaction appends its keep-alives to a journal table
+// instead. A flush later copies them to the rows, once per agent and in id order. That
+// happens after flushDelay, before the column is read, at shutdown, and when the file
+// is opened after a crash.
 //
-// Of every agent that the journal names, its last entry says what the roster
-// says: whatever else changes such an agent makes a new entry. And it never says an
-// earlier time than the row, nor any of a row that has none: an agent that another
-// program has put in the place of a removed one gets nothing of that one's.
+// Two invariants hold:
+//   - An agent's last entry matches the roster. Any other change to an agent that is in
+//     the journal adds a new entry.
+//   - An entry's time is never earlier than the row's, and is NULL if the row's is. So
+//     if another program reuses the id of a removed agent, the new agent inherits
+//     nothing.
 
 const (
-	// maxJournalIDs bounds the journal: how often it may name agents before rows
-	// are written at once again.
+	// maxJournalIDs bounds the number of ids in all journal entries together. Beyond
+	// it, keep-alives are written straight to the rows.
 	maxJournalIDs = 4 << 20
-	// journalPauseSeconds is how long rows are written at once after somebody has read the
-	// last keep-alives of many agents, in seconds: who does it once does it again.
+	// journalPauseSeconds is how long keep-alives bypass the journal after a query has
+	// read last_keepalive. Such queries tend to repeat, and each would force a full
+	// flush.
 	journalPauseSeconds = 30
 )
 
-// journalTable makes a table of our own. agents are ids with commas between them.
+// journalTable creates the journal, a table that only Testudo uses. The column agents
+// holds comma-separated ids.
 const journalTable = "CREATE TABLE IF NOT EXISTS t_keepalive" +
 	" (number INTEGER PRIMARY KEY, last_keepalive INTEGER, sync_status TEXT NOT NULL, agents TEXT NOT NULL)"
 
-// journal is what the writer knows of the table. It changes it under the lock,
-// under which others read.
+// journal mirrors the journal table in memory. Only the writer changes it. Other
+// goroutines use the atomic fields, and read agents while holding mu.
 type journal struct {
-	lastNumber int64 // of the last entry
-	idCount    int   // how often the entries name an agent
+	lastNumber int64 // number of the last entry
+	idCount    int   // ids in all entries, counting repeats
 
-	// The agents whose rows have yet to follow before the entries up to upTo can
-	// go, which name agents upToNamed times.
+	// State of the current flush. queue holds the agents still to be flushed. When it
+	// is empty, the entries up to cutNumber, which hold cutIDCount ids, are deleted.
 	queue      []agent.ID
 	cutNumber  int64
 	cutIDCount int
 
 	mu          sync.RWMutex
 	agents      map[agent.ID]journalState
-	behind      atomic.Int64 // rows that are behind
+	behind      atomic.Int64 // number of rows that are older than their entry
 	inUse       atomic.Bool  // agents is not empty
 	pausedUntil atomic.Int64 // seconds since 1970
 }
 
-// journalState is an agent that the journal names.
+// journalState describes an agent that has entries in the journal.
 type journalState struct {
-	last   int64 // number of the last entry
-	behind bool  // the row does not say what the entry says
+	last   int64 // number of the agent's last entry
+	behind bool  // the row is older than that entry
 }
 
-// journalChanges is what a transaction changes of the journal.
+// journalChanges collects a transaction's changes to the journal until the commit.
 type journalChanges struct {
-	deferred map[agent.ID]struct{} // agents with something that the row is not told
-	flushed  map[agent.ID]struct{} // agents whose rows have followed
+	deferred map[agent.ID]struct{} // agents whose keep-alive goes to the journal only
+	flushed  map[agent.ID]struct{} // agents whose rows were brought up to date
 	entered  []agent.ID
-	behind   []bool // of these
+	behind   []bool // for each agent in entered: its row is out of date
 	number   int64
-	popped   int  // off the queue
-	cut      bool // entries up to upTo are gone
+	popped   int  // number of agents taken from journal.queue
+	cut      bool // the entries up to journal.cutNumber were deleted
 }
 
 func newJournal() *journal { return &journal{agents: make(map[agent.ID]journalState)} }
@@ -89,14 +92,15 @@ func (n *journalChanges) reset(number int64) {
 	n.number, n.popped, n.cut = number, 0, false
 }
 
-// accepts tells whether rows may be written later.
+// accepts reports whether keep-alives may go to the journal, that is, whether it is
+// neither paused nor full.
 func (j *journal) accepts(now int64) bool {
 	left := j.pausedUntil.Load() - now
-	rests := left > 0 && left <= journalPauseSeconds // more is of a clock that was set back
+	rests := left > 0 && left <= journalPauseSeconds // a longer pause means that the clock was set back
 	return !rests && j.idCount < maxJournalIDs
 }
 
-// pause has rows written at once for a while.
+// pause makes keep-alives bypass the journal for journalPauseSeconds.
 func (j *journal) pause() { j.pausedUntil.Store(time.Now().Unix() + journalPauseSeconds) }
 
 func (j *journal) isBehind(id agent.ID) bool {
@@ -108,7 +112,8 @@ func (j *journal) isBehind(id agent.ID) bool {
 	return j.agents[id].behind
 }
 
-// allBehind returns the agents whose rows are behind, ascending.
+// allBehind returns the agents whose rows are older than their journal entry,
+// ascending.
 func (j *journal) allBehind() (ids []agent.ID) {
 	if j.behind.Load() == 0 {
 		return nil
@@ -124,9 +129,9 @@ func (j *journal) allBehind() (ids []agent.ID) {
 	return ids
 }
 
-// setKeepalive sets an agent's last keep-alive (noKeepalive keeps the old one) and whether it is
-// to be reported. A later keep-alive goes to the journal if that is open; any other
-// change goes to the row. An unknown agent is ignored.
+// setKeepalive sets an agent's last keep-alive (nullTime keeps the old one) and whether
+// it waits to be reported. A newer keep-alive goes to the journal if possible; any
+// other change goes to the row. An unknown agent is ignored.
 func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
 	r := t.edit(id)
 	if r == nil {
@@ -171,7 +176,8 @@ func writeSyncStatus(c *sqlitedb.Conn, id agent.ID, syncreq bool) error {
 	return sqlitedb.Exec(c, "UPDATE agent SET sync_status = ?1 WHERE id = ?2", syncText(syncreq), int64(id))
 }
 
-// flushKeepalives writes rows that are behind.
+// flushKeepalives copies the given agents' keep-alives from the journal to their rows,
+// where these are out of date.
 func (t *tx) flushKeepalives(ids []agent.ID) error {
 	for _, id := range ids {
 		if _, deferred := t.journal.deferred[id]; !deferred && !t.s.journal.agents[id].behind {
@@ -202,8 +208,8 @@ func syncText(syncreq bool) string {
 	return synced
 }
 
-// flushJournalBatch lets the next rows follow, and shortens the journal when they all
-// have.
+// flushJournalBatch flushes the next batch of agents. After the last batch it deletes
+// the entries that existed when the flush began.
 func (t *tx) flushJournalBatch() error {
 	j := t.s.journal
 	if len(j.queue) == 0 {
@@ -223,13 +229,13 @@ func (t *tx) flushJournalBatch() error {
 	return nil
 }
 
-// journalEntry is what an entry says of its agents.
+// journalEntry holds the column values that all agents of one entry share.
 type journalEntry struct {
 	keepalive int64
 	syncreq   bool
 }
 
-// writeJournal makes the entries of a transaction, at its end.
+// writeJournal appends a transaction's entries just before the commit.
 func (t *tx) writeJournal() error {
 	entries := make(map[journalEntry][]byte)
 	for id, i := range t.changed {
@@ -254,7 +260,7 @@ func (t *tx) writeJournal() error {
 	return nil
 }
 
-// publish takes over what a committed transaction has changed.
+// publish applies the changes of a committed transaction.
 func (j *journal) publish(n *journalChanges) {
 	j.queue = j.queue[n.popped:]
 	if len(n.entered)+len(n.flushed) == 0 && !n.cut {
@@ -289,7 +295,7 @@ func (j *journal) putLocked(id agent.ID, a journalState) {
 	j.agents[id] = a
 }
 
-// clear is for when the table is empty and all rows have followed.
+// clear resets the journal after all rows were flushed and the table was emptied.
 func (j *journal) clear() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -299,8 +305,8 @@ func (j *journal) clear() {
 	j.lastNumber, j.idCount, j.queue = 0, 0, nil
 }
 
-// replayJournal makes the journal's table when there is none, and lets all rows
-// follow that a process which has died, or a backup, has left behind.
+// replayJournal creates the journal table if it is missing. It then flushes and deletes
+// any entries, which a crash or a restored backup may have left.
 func (s *Store) replayJournal(ctx context.Context) error {
 	err := s.db.Load().Write(ctx, func(c *sqlitedb.Conn) error {
 		if err := sqlitedb.Exec(c, journalTable); err != nil {
@@ -327,12 +333,12 @@ func (s *Store) replayJournal(ctx context.Context) error {
 	return nil
 }
 
-// replayQuery passes over agents that another program has heard of since, or has
-// put in the place of others: the journal never says less than their rows did.
+// replayQuery skips rows that another program has updated or replaced since the entry
+// was written. In such a row last_keepalive is later than in the entry, or NULL.
 const replayQuery = keepaliveQuery + " AND (last_keepalive <= ?1 OR last_keepalive IS ?1)"
 
-// readJournal returns what the last entry about each agent says. odd is how many of
-// the names are none of agents: somebody else has written them.
+// readJournal returns each agent's last entry, and the number of ids that aren't
+// numbers. Only another program can have written those.
 func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed int, err error) {
 	last = make(map[agent.ID]journalEntry)
 	const query = "SELECT last_keepalive, sync_status, agents FROM t_keepalive ORDER BY number"
@@ -354,9 +360,9 @@ func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed in
 	return last, malformed, err
 }
 
-// LeftInJournal returns the last keep-alives that a process which has died, or runs,
-// has not put into the agents' rows yet, of a file that is read past a Store. One that
-// is before the row's, or of a row without any, does not count.
+// LeftInJournal returns the keep-alives in the journal, for callers that read the file
+// without a Store. A running or crashed process may not have copied them to the rows
+// yet. The caller must ignore a keep-alive if the row's own is later or NULL.
 func LeftInJournal(c *sqlitedb.Conn) (map[agent.ID]int64, error) {
 	tables := 0
 	err := sqlitedb.Select(c, "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 't_keepalive'", func(*sqlitedb.Stmt) error {
@@ -376,7 +382,7 @@ func LeftInJournal(c *sqlitedb.Conn) (map[agent.ID]int64, error) {
 	return left, err
 }
 
-// emptyJournal leaves an empty table, also when there was none.
+// emptyJournal deletes all entries, and creates the table if it is missing.
 func emptyJournal(c *sqlitedb.Conn) error {
 	if err := sqlitedb.Exec(c, journalTable); err != nil {
 		return err

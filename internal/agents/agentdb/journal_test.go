@@ -16,8 +16,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// openCrashCopy opens a copy of what the file and its log are now: the database of a
-// process that was killed. Nothing must be under way.
+// openCrashCopy opens a copy of the database file and its write-ahead log, as a killed
+// process would leave them. No write may be in progress.
 func openCrashCopy(t testing.TB, s *Store) *Store {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "global.db")
@@ -31,8 +31,8 @@ func openCrashCopy(t testing.TB, s *Store) *Store {
 	return startAt(t, Options{Path: path})
 }
 
-// checkCrashCopy checks that a crash would lose no keep-alive, nor a mark but those
-// that the file is never told at once.
+// checkCrashCopy checks that a crash would lose nothing but unflushed changes of
+// sync_status.
 func checkCrashCopy(t testing.TB, s *Store) {
 	t.Helper()
 	reopened := openCrashCopy(t, s)
@@ -46,8 +46,8 @@ func checkCrashCopy(t testing.TB, s *Store) {
 	}
 }
 
-// startWithJournal is a store with agents of which only the journal knows that they have
-// shown themselves.
+// startWithJournal returns a store with three agents whose latest keep-alives are only
+// in the journal.
 func startWithJournal(t *testing.T, change ...func(*Options)) *Store {
 	t.Helper()
 	s := start(t, change...)
@@ -62,7 +62,7 @@ func startWithJournal(t *testing.T, change ...func(*Options)) *Store {
 	return s
 }
 
-// rowKeepalive is what the file says in the row, past the store.
+// rowKeepalive reads an agent's last_keepalive from its row without flushing first.
 func rowKeepalive(t *testing.T, s *Store, id agent.ID) (at int64) {
 	t.Helper()
 	must(t, s.read(t.Context(), func(c *sqlitedb.Conn) error {
@@ -130,7 +130,7 @@ func TestJournal_IsFlushed(t *testing.T) {
 	must(t, s.Close())
 	synctest.Test(t, func(t *testing.T) {
 		s := startAt(t, behind.o)
-		// The clock of the bubble is another.
+		// synctest's clock starts in 2000, so the agent needs an earlier keep-alive.
 		must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1, agent.Active)))
 		must(t, s.UpdateKeepalive(t.Context(), 1, "active", syncReq))
 		if n := s.journal.behind.Load(); n != 1 {
@@ -148,8 +148,8 @@ func TestJournal_IsFlushed(t *testing.T) {
 	})
 }
 
-// What is written of an agent behind its keep-alive counts after a crash, not
-// the journal's entry of before.
+// After a crash, a write that followed a keep-alive must win over the journal's older
+// entry.
 func TestJournal_LaterWritesWin(t *testing.T) {
 	for name, write := range map[string]func(context.Context, *Store) error{
 		"status": func(ctx context.Context, s *Store) error {
@@ -178,7 +178,7 @@ func TestJournal_LaterWritesWin(t *testing.T) {
 	}
 }
 
-// What another program has written since our process died is newer.
+// A keep-alive that another program wrote after our crash wins over the journal.
 func TestJournal_AnotherProgramInBetween(t *testing.T) {
 	s := startWithJournal(t)
 	now, _ := s.roster.get(1)
@@ -209,7 +209,7 @@ func TestJournal_Pauses(t *testing.T) {
 	}
 }
 
-// A journal that is full takes no more, and is open again when it was cut.
+// Keep-alives bypass a full journal, and use it again after a flush has shortened it.
 func TestJournal_IsBounded(t *testing.T) {
 	s := start(t)
 	insert(t, s, 2)
@@ -232,8 +232,8 @@ func TestJournal_IsBounded(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// Part of what follows may be refused, as on a full disk. What has not followed
-// stays in the journal.
+// If a flush fails partway, as on a full disk, the unflushed keep-alives stay in the
+// journal.
 func TestJournal_FailedFlush(t *testing.T) {
 	s := start(t)
 	const n = batchSize + 100
@@ -261,7 +261,7 @@ func TestJournal_FailedFlush(t *testing.T) {
 	set("DROP TRIGGER no")
 }
 
-// A part that is refused is tried again after a while, not at once.
+// A failed flush is retried after flushDelay, not at once.
 func TestJournal_RetriesFlushLater(t *testing.T) {
 	logged := make(logLines, 100)
 	home := startAt(t, Options{Path: filepath.Join(t.TempDir(), "global.db")})
@@ -276,7 +276,7 @@ func TestJournal_RetriesFlushLater(t *testing.T) {
 			must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
 		}
 		set("CREATE TABLE tries (n)")
-		// What the trigger has done by then stays.
+		// raise(FAIL) keeps the trigger's insert, so the table counts the attempts.
 		set("CREATE TRIGGER no BEFORE UPDATE ON agent BEGIN INSERT INTO tries VALUES (1); SELECT raise(FAIL, 'no room'); END")
 		time.Sleep(4*flushDelay + time.Second)
 		synctest.Wait()
@@ -287,8 +287,8 @@ func TestJournal_RetriesFlushLater(t *testing.T) {
 	})
 }
 
-// An agent that another program has put in the place of one that it, or we, have
-// removed is a new one.
+// If another program reuses the id of a removed agent, the new agent must not inherit
+// the journal's keep-alive.
 func TestJournal_ReusedID(t *testing.T) {
 	const put = "INSERT INTO agent (id, name, date_add) VALUES (2, 'new', 1)"
 	for name, ours := range map[string]bool{"removed by another": false, "removed by us": true} {
@@ -307,7 +307,7 @@ func TestJournal_ReusedID(t *testing.T) {
 	}
 }
 
-// A database whose rows cannot be written can be saved, with its journal.
+// A backup succeeds even if the rows can't be flushed, and includes the journal.
 func TestJournal_InABackup(t *testing.T) {
 	s := startWithJournal(t, func(o *Options) { o.Backups.Dir = t.TempDir() })
 	want, _ := s.roster.get(2)
@@ -329,7 +329,7 @@ func TestJournal_InABackup(t *testing.T) {
 	checkCrashCopy(t, s)
 }
 
-// What is no entry of ours keeps nobody from opening the file.
+// Malformed journal entries don't prevent opening the file.
 func TestJournal_MalformedEntries(t *testing.T) {
 	s := startWithJournal(t)
 	must(t, s.write(t.Context(), false, func(t *tx) error {

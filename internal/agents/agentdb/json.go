@@ -9,11 +9,11 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// appendText appends s as a JSON string the way the database socket writes them
-// (docs/agentdb.md §5): up to the first NUL, bytes above 127 as they are.
+// appendText appends s as a JSON string in the format of the database socket
+// (docs/agentdb.md §5): cut at the first NUL, with bytes above 127 unchanged.
 func appendText[T jsontext.Text](dst []byte, s T) []byte { return jsontext.AppendCString(dst, s) }
 
-// appendColumn appends the value in a column, which must not be NULL.
+// appendColumn appends a column's value as JSON. The column must not be NULL.
 func appendColumn(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 	switch s.ColumnType(col) {
 	case sqlitedb.TypeInteger:
@@ -28,8 +28,8 @@ func appendColumn(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 	}
 }
 
-// appendColumnText appends a text or blob. Most need no escape, so they are
-// copied first and looked at then.
+// appendColumnText appends a text or blob column as a JSON string. Most values need no
+// escaping, so it copies first and checks afterwards.
 func appendColumnText(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 	dst = append(dst, '"')
 	from := len(dst)
@@ -41,11 +41,11 @@ func appendColumnText(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 	return appendText(dst[:from-1], text)
 }
 
-// members are the beginnings `"name":` of a row's members.
+// members holds the prefix `"name":` for each column of a result.
 type members [][]byte
 
-// membersOf reads the names from the statement: those that SQLite gives to the
-// columns, which is the text of an expression without a name.
+// membersOf returns the prefixes for a statement's columns. SQLite names an expression
+// without an alias after its text.
 func membersOf(s *sqlitedb.Stmt) members {
 	m := make(members, s.ColumnCount())
 	for i := range m {
@@ -54,7 +54,7 @@ func membersOf(s *sqlitedb.Stmt) members {
 	return m
 }
 
-// membersNamed makes members of known names.
+// membersNamed returns the prefixes for the given column names.
 func membersNamed(names ...string) members {
 	m := make(members, len(names))
 	for i, name := range names {
@@ -63,13 +63,14 @@ func membersNamed(names ...string) members {
 	return m
 }
 
-// appendRow appends the current row as an object: a member a column, in their
-// order, NULLs left out (docs/agentdb.md §5).
+// appendRow appends the current row as a JSON object with one member per column,
+// leaving out NULLs (docs/agentdb.md §5).
 func (m members) appendRow(dst []byte, s *sqlitedb.Stmt) []byte {
 	return append(m.appendOpenRow(dst, s), '}')
 }
 
-// appendOpenRow is appendRow without the closing brace, for more members.
+// appendOpenRow is like appendRow, but omits the closing brace so that the caller can
+// add members.
 func (m members) appendOpenRow(dst []byte, s *sqlitedb.Stmt) []byte {
 	dst = append(dst, '{')
 	first := true
@@ -86,8 +87,8 @@ func (m members) appendOpenRow(dst []byte, s *sqlitedb.Stmt) []byte {
 	return dst
 }
 
-// appendUTF8 appends s as a JSON string that any reader takes: bytes that are no
-// UTF-8 become the replacement character. For what our own programs read.
+// appendUTF8 is like appendText, but replaces invalid UTF-8 with U+FFFD so that any
+// JSON parser accepts the result. It is used for replies that only Testudo sends.
 func appendUTF8(dst []byte, s string) []byte {
 	if utf8.ValidString(s) {
 		return appendText(dst, s)

@@ -6,19 +6,20 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// AgentState is what a listener must know of an agent at each of its keep-alives.
+// AgentState is the information that the listener needs to handle an agent's
+// keep-alive.
 type AgentState struct {
 	Known  bool   // the database has the agent
-	Groups string // the names, by priority, joined by commas; "" if the agent has none
+	Groups string // comma-separated, ordered by priority; "" if none
 
-	// UpToDate says that the agent is active at the node asked for and its row is as
-	// the last report about it said. If the agent sends the same again, UpdateSeen
-	// is enough.
+	// UpToDate is true if the agent is active at the given node and its row still holds
+	// the data that it last sent. If the agent sends the same data again, UpdateSeen is
+	// enough.
 	UpToDate bool
 }
 
-// AgentState returns how an agent stands with the node of that name. It doesn't look
-// at the file. An unknown agent has the zero AgentState.
+// AgentState returns an agent's state as seen from the named node, or the zero value
+// for an unknown agent. It answers from memory.
 func (s *Store) AgentState(_ context.Context, id agent.ID, node string) (AgentState, error) {
 	r, ok := s.roster.get(id)
 	if !ok {
@@ -27,12 +28,12 @@ func (s *Store) AgentState(_ context.Context, id agent.ID, node string) (AgentSt
 	return AgentState{Known: true, Groups: r.group, UpToDate: r.status == agent.Active && r.node == node && r.fingerprint != 0}, nil
 }
 
-// seenBatch is how many agents UpdateSeen changes in one operation, so that others
-// get their turn.
+// seenBatch is how many agents UpdateSeen changes in one operation, so that it doesn't
+// hold up other writes.
 const seenBatch = 1024
 
-// UpdateSeen records that active agents have shown themselves again, now. Agents in
-// another state, and unknown ones, are ignored.
+// UpdateSeen sets the last keep-alive of active agents to now. It ignores unknown
+// agents and agents in any other state.
 func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error {
 	for len(ids) > 0 {
 		batch := ids[:min(len(ids), seenBatch)]
@@ -55,8 +56,8 @@ func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) err
 	return nil
 }
 
-// UpdateArrival records that an agent has connected to the node of that name: it is
-// pending there. Other nodes so learn where the agent is before its first keep-alive.
+// UpdateArrival records that an agent has connected to the named node, and sets it to
+// pending. This lets other nodes learn where the agent is before its first keep-alive.
 func (s *Store) UpdateArrival(ctx context.Context, id agent.ID, node, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = 'pending', sync_status = ?2, node_name = ?3,"+

@@ -66,8 +66,8 @@ func TestUpdateSeen(t *testing.T) {
 	}
 }
 
-// BenchmarkUpdateSeen writes the keep-alives of 1,000 agents, as of a second with
-// 10,000 agents.
+// BenchmarkUpdateSeen writes 1,000 keep-alives, which is one second's worth for 10,000
+// agents.
 func BenchmarkUpdateSeen(b *testing.B) {
 	s := start(b)
 	insert(b, s, 10000)

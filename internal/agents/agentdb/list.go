@@ -9,16 +9,16 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Filter chooses agents. What is left empty does not narrow the choice.
+// Filter selects agents. Empty fields match every agent.
 type Filter struct {
 	Status  agent.Status
 	Node    string
 	Version string
 	Group   string // one of the agent's groups
-	Name    string // part of the agent's name; case counts
+	Name    string // a substring of the agent's name, case-sensitive
 
-	After agent.ID // only ids above; 0 leaves out the manager itself, -1 does not
-	Limit int      // how many; 0 is 500, and 10000 the most
+	After agent.ID // only ids above this one; 0 excludes the manager, -1 includes it
+	Limit int      // most agents to return; default 500, at most 10,000
 }
 
 const (
@@ -26,23 +26,23 @@ const (
 	maxListed     = 10000
 )
 
-// Agent is what lists show of an agent.
+// Agent is one entry in a list of agents.
 type Agent struct {
 	ID            agent.ID
 	Name          string
-	IP            string // as it was last seen; "" when unknown
+	IP            string // the last address seen; "" if unknown
 	Status        agent.Status
 	Node          string // "unknown" or "" when no node has reported it
 	Version       string
 	Groups        []string
 	LastKeepalive int64 // seconds since 1970; 0 is never
-	Cut           bool  // not all of it; never what Agents returns
+	Cut           bool  // the caller has shortened the fields; Agents never sets it
 }
 
-// Agents returns agents by ascending id. total is how many there are whatever
-// After and Limit say; the manager itself counts only with an After below 0. It
-// does not look at the file. Agents that come, change or go meanwhile may be met
-// or not, and counted or not.
+// Agents returns the matching agents by ascending id, from memory. total counts all
+// matches regardless of After and Limit, but includes the manager only if After is
+// negative. Agents that are added, changed or removed during the call may or may not be
+// included.
 func (s *Store) Agents(ctx context.Context, f Filter) (list []Agent, total int, err error) {
 	if f.Limit <= 0 {
 		f.Limit = defaultListed
@@ -86,7 +86,7 @@ func hasGroup(list, group string) bool {
 	return false
 }
 
-// listed returns the agent as lists show it.
+// listed converts the record to a list entry.
 func (r *record) listed() Agent {
 	a := Agent{ID: r.id, Name: r.name, IP: r.ip, Status: r.status, Node: r.node, Version: r.version}
 	if r.group != "" {
@@ -98,14 +98,14 @@ func (r *record) listed() Agent {
 	return a
 }
 
-// Counts says how many agents there are; the manager itself does not count.
+// Counts holds the numbers of agents, not counting the manager.
 type Counts struct {
 	Total    int
 	ByStatus map[agent.Status]int
-	ByNode   map[string]map[agent.Status]int // "" and "unknown": reported by no node
+	ByNode   map[string]map[agent.Status]int // "" and "unknown" hold agents without a node
 }
 
-// Counts counts the agents, without looking at the file.
+// Counts counts the agents by status and node, from memory.
 func (s *Store) Counts(ctx context.Context) (Counts, error) {
 	c := Counts{ByStatus: make(map[agent.Status]int), ByNode: make(map[string]map[agent.Status]int)}
 	err := s.roster.scan(ctx, beforeAll, func(r *record) {
@@ -128,8 +128,8 @@ func (s *Store) Counts(ctx context.Context) (Counts, error) {
 	return c, err
 }
 
-// ActiveAgents counts the active agents that report to a node, without the
-// manager itself and without looking at the file.
+// ActiveAgents returns the number of active agents at a node, not counting the manager.
+// It answers from memory.
 func (s *Store) ActiveAgents(node string) int {
 	n := 0
 	for r := range s.roster.after(beforeAll) {
@@ -140,7 +140,7 @@ func (s *Store) ActiveAgents(node string) int {
 	return n
 }
 
-// appendPadded appends an id as its String is.
+// appendPadded appends an id with at least three digits, like agent.ID.String.
 func appendPadded(dst []byte, id agent.ID) []byte {
 	for least := agent.ID(100); least > max(id, 1); least /= 10 {
 		dst = append(dst, '0')
@@ -148,7 +148,7 @@ func appendPadded(dst []byte, id agent.ID) []byte {
 	return strconv.AppendInt(dst, int64(id), 10)
 }
 
-// AppendJSON appends the agent as list-agents shows it (docs/agentdb.md §21).
+// AppendJSON appends the agent in the format of list-agents (docs/agentdb.md §21).
 func (a *Agent) AppendJSON(dst []byte) []byte {
 	dst = append(appendPadded(append(dst, `{"id":"`...), a.ID), '"')
 	text := func(name, value string) {
@@ -178,9 +178,9 @@ func (a *Agent) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// EachAgent calls f with the id and name of every agent, agent 0 among them, by
-// ascending id. Agents that come or go meanwhile may be met or not. It does not
-// look at the file.
+// EachAgent calls f with the id and name of every agent, including agent 0, by
+// ascending id. It answers from memory. Agents that are added or removed during the
+// call may or may not be included.
 func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string)) error {
 	type named struct {
 		id   agent.ID
@@ -196,10 +196,10 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string))
 	return nil
 }
 
-// EachNode calls f with the node that agents report to, "" or "unknown" for none:
-// of the agents of ids that exist, in that order, or of all by ascending id when
-// ids is nil. The manager itself is among all. It does not look at the file. f must
-// not use the store.
+// EachNode calls f with each agent's node name, which is "" or "unknown" if it has
+// none. It visits the existing agents in ids in that order or, if ids is nil, all
+// agents including the manager by ascending id. It answers from memory. f must not use
+// the store.
 func (s *Store) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error {
 	if ids == nil {
 		return s.roster.scan(ctx, beforeAll, func(r *record) { f(r.id, r.node) })
@@ -217,8 +217,7 @@ func (s *Store) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID
 	return nil
 }
 
-// Size is how many agents there are, the manager among them. It does not look at
-// the file.
+// Size returns the number of agents, including the manager. It answers from memory.
 func (s *Store) Size() int {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// model is a store under test beside what it has promised: the last keep-alive
-// and the status of each agent, as they follow from what it has answered.
+// model pairs a store with the state that its acknowledged writes imply: each agent's
+// name, status and last keep-alive.
 type model struct {
 	s       *Store
 	agents  map[agent.ID]agentModel
@@ -27,12 +27,12 @@ type model struct {
 }
 
 type agentModel struct {
-	keepalive int64 // or noKeepalive
+	keepalive int64 // nullTime if NULL
 	status    agent.Status
 	name      string
 }
 
-// open runs a store on a file until another takes its place.
+// open opens and runs a store on path and makes it the store under test.
 func (p *model) open(t *rapid.T, path string) {
 	s, err := Open(context.Background(), Options{Path: path, Master: true, AllowWrites: true,
 		Backups: BackupOptions{Dir: filepath.Join(filepath.Dir(path), "backup"), MaxFiles: 1000}})
@@ -43,7 +43,8 @@ func (p *model) open(t *rapid.T, path string) {
 	p.s = s
 }
 
-// kill goes on with what a killed process would have left.
+// kill simulates a crash by continuing with a copy of the store's files. inBetween, if
+// not nil, changes the copy first, as another program might.
 func (p *model) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	dir, err := os.MkdirTemp(filepath.Dir(filepath.Dir(p.s.o.Path)), "home-*")
 	path := filepath.Join(dir, "global.db")
@@ -68,7 +69,8 @@ func (p *model) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	p.open(t, path)
 }
 
-// recordKeepalive takes down that an agent has shown itself now.
+// recordKeepalive checks that an agent's keep-alive lies between since and now, and
+// stores it in the model.
 func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status agent.Status) {
 	was, exists := p.agents[id]
 	if !exists {
@@ -82,7 +84,7 @@ func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status age
 	p.agents[id] = was
 }
 
-// limitPages lets the file grow by n pages at most, as a full disk would.
+// limitPages lets the file grow by at most n pages, to simulate a full disk.
 func (p *model) limitPages(t *rapid.T, n int) {
 	ctx := context.Background()
 	mustRapid(t, p.s.runExclusive(ctx, func(ctx context.Context) error {
@@ -102,9 +104,9 @@ func (p *model) limitPages(t *rapid.T, n int) {
 	}))
 }
 
-// checkMemory checks that the store says what it has promised, wherever it is asked.
+// checkMemory checks that the roster matches the model.
 func (p *model) checkMemory(t *rapid.T) {
-	p.s.journal.pausedUntil.Store(0) // statements have it rest
+	p.s.journal.pausedUntil.Store(0) // end any pause, so that the journal is exercised
 	got := map[agent.ID]agentModel{}
 	for r := range p.s.roster.after(agent.Manager) {
 		got[r.id] = agentModel{r.keepalive, r.status, r.name}
@@ -143,7 +145,7 @@ func someStatus() *rapid.Generator[agent.Status] {
 	return rapid.SampledFrom([]agent.Status{agent.Active, agent.Active, agent.Pending, agent.Disconnected})
 }
 
-// changes is what programs do to agents.
+// changes returns the actions that insert, update and delete agents.
 func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"insert": func(t *rapid.T) {
@@ -201,7 +203,7 @@ func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 	}
 }
 
-// keepalives is the ways in which agents are heard of.
+// keepalives returns the actions that write, flush and read keep-alives.
 func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"keepalive": func(t *rapid.T) {
@@ -261,14 +263,14 @@ func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 	}
 }
 
-// report has w1 report agents, also as they were, and by clocks that are ahead.
+// report applies a report from node w1 whose time is up to 5 s in the past or future.
 func (p *model) report(ctx context.Context, t *rapid.T) {
 	from := int(someID().Draw(t, "from"))
 	to := min(4, from+rapid.IntRange(0, 3).Draw(t, "more"))
 	before := time.Now().Unix()
 	at := before + rapid.Int64Range(-5, 5).Draw(t, "at")
 	status := someStatus().Draw(t, "status")
-	placed := map[agent.ID]bool{} // at a node, which is w1
+	placed := map[agent.ID]bool{} // the agent has a node, which can only be w1
 	for id := range p.agents {
 		r, _ := p.s.roster.get(id)
 		placed[id] = isNode(r.node)
@@ -278,7 +280,7 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 		want, exists := p.agents[id]
 		stale := !placed[id] && want.keepalive != nullTime && at < want.keepalive && want.keepalive <= time.Now().Unix()
 		if r, _ := p.s.roster.get(id); stale && want.keepalive > before {
-			stale = r.keepalive == want.keepalive // it was ahead of the clock, or not any more
+			stale = r.keepalive == want.keepalive // the outcome depends on when the clock ticked
 		}
 		if exists && !stale {
 			p.agents[id] = agentModel{at, status, fmt.Sprintf("agent-%06d", id)}
@@ -286,7 +288,8 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 	}
 }
 
-// disruptions is what happens to the file, behind the roster.
+// disruptions returns the actions that bypass the roster: SQL writes, backups,
+// restores, restarts and crashes.
 func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"statement": func(t *rapid.T) {
@@ -352,7 +355,7 @@ func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 	}
 }
 
-// Whatever is done and however it ends, what was answered is what is there.
+// Every acknowledged write survives any sequence of operations, restarts and crashes.
 func TestStore_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "run-*")

@@ -6,12 +6,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// pageLimit bounds the text of one page (docs/agentdb.md §6).
+// pageLimit is the size limit of one page, in bytes (docs/agentdb.md §6).
 const pageLimit = 65536 - 512
 
-// Page is the result of a query: the text of a JSON array exactly as the
-// database socket sends it (docs/agentdb.md §5). More says that rows beyond the
-// page limit wait, which the socket answers with "due".
+// Page is a query's result as a JSON array, exactly as the database socket sends it
+// (docs/agentdb.md §5). More is true if further rows didn't fit; the socket then
+// replies "due" instead of "ok".
 type Page struct {
 	JSON []byte
 	More bool
@@ -20,7 +20,7 @@ type Page struct {
 // pager collects the rows of a page up to a limit.
 type pager struct {
 	buf   []byte
-	size  int // as the limit counts it: brackets, and each row's length and 1
+	size  int // bytes counted against limit: 2, plus each row's length + 1
 	limit int
 	rows  int
 	full  bool // a row did not fit
@@ -31,8 +31,8 @@ func newPager() *pager { return newPagerOf(pageLimit) }
 
 func newPagerOf(limit int) *pager { return &pager{buf: []byte{'['}, size: 2, limit: limit} }
 
-// add appends what row appends to its argument as one element. It returns false,
-// having added nothing, when the page has no room for it: the page is full then.
+// add appends one element, which the function row writes. If the element doesn't fit,
+// add marks the page as full, adds nothing and returns false.
 func (p *pager) add(row func(dst []byte) []byte) bool {
 	before := len(p.buf)
 	if p.rows > 0 {
@@ -49,10 +49,10 @@ func (p *pager) add(row func(dst []byte) []byte) bool {
 	return true
 }
 
-// page is what has been collected.
+// page closes the array and returns it.
 func (p *pager) page() Page { return Page{JSON: append(p.buf, ']'), More: p.full} }
 
-// rows runs a query and returns all its rows, as objects, that fit one page.
+// rows runs a query and returns as many rows as fit on one page, each as a JSON object.
 func (s *Store) rows(ctx context.Context, query string, args ...any) (Page, error) {
 	p := newPager()
 	err := s.read(ctx, func(c *sqlitedb.Conn) error { return addRows(c, p, query, args...) })
@@ -77,7 +77,7 @@ func addRows(c *sqlitedb.Conn, p *pager, query string, args ...any) error {
 	return ignoreStop(err)
 }
 
-// flat is rows for queries of one column: an array of its values.
+// flat is like rows for a query with one column, and returns an array of plain values.
 func (s *Store) flat(ctx context.Context, query string, args ...any) (Page, error) {
 	p := newPager()
 	err := s.read(ctx, func(c *sqlitedb.Conn) error {

@@ -8,17 +8,19 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// provisionalTTL is how long an agent is foreseen. Enrolment inserts it a moment
-// after its key, or never, when the database is filled from client.keys.
+// provisionalTTL is how long an agent stays provisional. Enrolment inserts an agent a
+// moment after writing its key. No enrolment follows if the database is being refilled
+// from client.keys.
 const provisionalTTL = 24 * time.Hour
 
-// provisionalAgents are the agents that were added because their key was there and whose
-// enrolment has not said so yet, with the time of that in seconds since 1970. It
-// belongs to the writer, is never larger than the agents are many, and is what
-// the table t_foreseen holds.
+// provisionalAgents holds the agents that FollowAgent added from client.keys and that
+// enrolment hasn't inserted yet, each with the time it was added in seconds since 1970.
+// It mirrors the table t_foreseen and has at most one entry per agent. Only the writer
+// uses it.
 type provisionalAgents map[agent.ID]int64
 
-// isProvisional tells whether an agent is foreseen, as this transaction has left it.
+// isProvisional reports whether an agent is provisional, including this transaction's
+// changes.
 func (t *tx) isProvisional(id agent.ID) bool {
 	_, exists := t.get(id)
 	if provisional, changed := t.provisional[id]; changed {
@@ -28,7 +30,7 @@ func (t *tx) isProvisional(id agent.ID) bool {
 	return exists && provisional && t.time-since < int64(provisionalTTL/time.Second)
 }
 
-// setProvisional says whether an agent is foreseen from now on.
+// setProvisional marks an agent as provisional, or removes the mark.
 func (t *tx) setProvisional(id agent.ID, provisional bool) error {
 	var err error
 	if _, was := t.s.provisional[id]; provisional {
@@ -46,7 +48,7 @@ func (t *tx) setProvisional(id agent.ID, provisional bool) error {
 	return nil
 }
 
-// publishProvisional takes over what a committed transaction has foreseen.
+// publishProvisional applies a committed transaction's changes to s.provisional.
 func (s *Store) publishProvisional(t *tx) {
 	for id, provisional := range t.provisional {
 		if provisional {
@@ -57,8 +59,9 @@ func (s *Store) publishProvisional(t *tx) {
 	}
 }
 
-// loadProvisional makes the table when there is none, forgets in it what is not
-// foreseen any more, and reads it. Only a master has one: elsewhere nobody enrols.
+// loadProvisional creates the table t_foreseen if it is missing, deletes its expired
+// and orphaned rows, and loads the rest. Only a master has the table, because only a
+// master enrols agents.
 func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
 	clear(s.provisional)
 	if !s.o.Master {
@@ -81,8 +84,8 @@ func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
 	return nil
 }
 
-// enrolProvisional gives a foreseen agent the values of its enrolment. What has
-// been reported of it meanwhile stays.
+// enrolProvisional overwrites a provisional agent's row with the values from its
+// enrolment. Data that the agent has reported in the meantime is kept.
 func (t *tx) enrolProvisional(a NewAgent) error {
 	err := t.exec("UPDATE agent SET name = ?1, ip = coalesce(?2, ip), register_ip = ?3, internal_key = ?4, date_add = ?5,"+
 		" `group` = coalesce(?6, `group`) WHERE id = ?7",

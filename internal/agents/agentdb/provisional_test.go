@@ -16,8 +16,8 @@ import (
 
 func asMaster(o *Options) { o.Master = true }
 
-// Enrolment writes a key and then inserts the agent. Who follows the keys may be
-// there first; enrolment must not notice.
+// Enrolment writes a key and then inserts the agent. The insert must succeed even if
+// FollowAgent has added the agent in between.
 func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	s := start(t, asMaster)
 	add := func(f func(NewAgent) error, a NewAgent, taken bool) {
@@ -36,12 +36,12 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	}
 	a.Name, a.DateAdd, a.RegisterIP = "web-01", 1700000000, ptr("10.0.0.0")
 	add(insert, a, false)
-	add(insert, a, true) // it is enrolled now
+	add(insert, a, true) // a second insert fails
 	want := `[{"id":1,"name":"web-01","register_ip":"10.0.0.0","internal_key":"k1","date_add":1700000000,"connection_status":"active"}]`
 	if got := dump(t, s, "SELECT id, name, register_ip, internal_key, date_add, connection_status FROM agent WHERE id = 1"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	add(follow, NewAgent{ID: 1, Name: "late"}, false) // it is there, and stays as it is
+	add(follow, NewAgent{ID: 1, Name: "late"}, false) // the agent exists, so nothing changes
 	if got := dump(t, s, "SELECT name FROM agent WHERE id = 1"); got != `[{"name":"web-01"}]` {
 		t.Errorf("who follows too late made it %s", got)
 	}
@@ -57,12 +57,12 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	}
 }
 
-// provisionalPathEnv, set for a process started by TestForeseen_Crash, is the database
-// in which it follows keys until it is killed.
+// provisionalPathEnv names the environment variable that gives TestProvisional_Crash's
+// child process its database.
 const provisionalPathEnv = "AGENTDB_PROVISIONAL_PATH"
 
-// A master that is killed between a key and its enrolment: the agent is still
-// foreseen when it is started again, and only until it is enrolled.
+// If a master is killed between FollowAgent and InsertAgent, the agent is still
+// provisional after the restart and can be inserted exactly once.
 func TestProvisional_Crash(t *testing.T) {
 	if path := os.Getenv(provisionalPathEnv); path != "" {
 		s := startAt(t, Options{Path: path, Master: true})
@@ -95,8 +95,8 @@ func TestProvisional_Crash(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// followUntilKilled kills a process after so many agents and gives the last one
-// that was acknowledged.
+// followUntilKilled starts a child process, kills it after acks agents, and returns the
+// last acknowledged id.
 func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestProvisional_Crash$")
@@ -126,7 +126,7 @@ func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 	return last
 }
 
-// An agent that a statement removes is not foreseen any more.
+// An agent that an SQL statement deletes is no longer provisional.
 func TestProvisional_DeletedBySQL(t *testing.T) {
 	s := start(t, asMaster, func(o *Options) { o.AllowWrites = true })
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "a"}); err != nil {
@@ -143,7 +143,7 @@ func TestProvisional_DeletedBySQL(t *testing.T) {
 	}
 }
 
-// What is foreseen is forgotten with the agent, and when it is old.
+// An agent stops being provisional when it is deleted, or after provisionalTTL.
 func TestProvisional_Expires(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "global.db")
 	s := startAt(t, Options{Path: path, Master: true})
@@ -177,7 +177,7 @@ func TestProvisional_Expires(t *testing.T) {
 	}
 }
 
-// On a worker nobody enrols, so nothing is remembered.
+// Workers don't enrol agents, so FollowAgent doesn't make them provisional there.
 func TestFollowAgent_OnAWorker(t *testing.T) {
 	s := start(t)
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "web"}); err != nil {
@@ -199,7 +199,7 @@ func TestSignals(t *testing.T) {
 			return false
 		}
 	}
-	signalled(s.InfoChanged()) // of the insertion itself
+	signalled(s.InfoChanged()) // discard the signals from the setup
 	signalled(s.GroupsChanged())
 	for _, c := range []struct {
 		name         string

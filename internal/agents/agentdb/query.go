@@ -9,18 +9,18 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// AgentName is the page [{"name":…}], or [] for an unknown agent.
+// AgentName returns the page [{"name":…}], or [] for an unknown agent.
 func (s *Store) AgentName(ctx context.Context, id agent.ID) (Page, error) {
 	return s.rows(ctx, "SELECT name FROM agent WHERE id = ?1", int64(id))
 }
 
-// AgentGroup is the page [{"group":…}] with the text of the agent's groups; [{}]
-// when it has none, [] for an unknown agent.
+// AgentGroup returns the page [{"group":…}] with the agent's comma-separated groups.
+// The page is [{}] if the agent has none, and [] for an unknown agent.
 func (s *Store) AgentGroup(ctx context.Context, id agent.ID) (Page, error) {
 	return s.rows(ctx, "SELECT `group` FROM agent WHERE id = ?1", int64(id))
 }
 
-// AgentInfo is the page with the agent's whole row.
+// AgentInfo returns a page with all columns of the agent's row.
 func (s *Store) AgentInfo(ctx context.Context, id agent.ID) (Page, error) {
 	if err := s.flushAgents(ctx, id); err != nil {
 		return Page{}, err
@@ -28,31 +28,31 @@ func (s *Store) AgentInfo(ctx context.Context, id agent.ID) (Page, error) {
 	return s.rows(ctx, "SELECT * FROM agent WHERE id = ?1", int64(id))
 }
 
-// Labels is the page of the agent's labels, by key.
+// Labels returns a page with the agent's labels, ordered by key.
 func (s *Store) Labels(ctx context.Context, id agent.ID) (Page, error) {
 	return s.rows(ctx, "SELECT id, key, value FROM labels WHERE id = ?1 ORDER BY key", int64(id))
 }
 
-// FindAgent is the page of the ids of the agents with the name that were
-// registered with the address ip or with a network that is written ip/….
+// FindAgent returns a page with the ids of the agents that have the given name and were
+// registered with the address ip or with a network "ip/…".
 func (s *Store) FindAgent(ctx context.Context, name, ip string) (Page, error) {
 	return s.rows(ctx, "SELECT id FROM agent WHERE name = ?1 AND (register_ip = ?2 OR"+
 		" substr(register_ip, 1, length(?2) + 1) = ?2 || '/' AND length(register_ip) > length(?2) + 1)", name, ip)
 }
 
-// AllAgents is the page of the ids above the given one, ascending.
+// AllAgents returns a page with the ids above after, ascending.
 func (s *Store) AllAgents(ctx context.Context, after agent.ID) (Page, error) {
 	return s.idPage(ctx, after, -1, func(*record) bool { return true })
 }
 
-// NodeFilter narrows AgentsByStatus to the agents of one node, and to as many.
+// NodeFilter restricts AgentsByStatus to at most Limit agents of one node.
 type NodeFilter struct {
 	Node  string
-	Limit int64 // below 0: no limit
+	Limit int64 // negative for no limit
 }
 
-// AgentsByStatus is the page of the ids above the given one, ascending, of the
-// agents with a connection status. One that there is not has no agents.
+// AgentsByStatus returns a page with the ids above after, ascending, of the agents with
+// the given connection status. An invalid status matches no agent.
 func (s *Store) AgentsByStatus(ctx context.Context, after agent.ID, status string, node *NodeFilter) (Page, error) {
 	if !agent.Status(status).Valid() {
 		return newPager().page(), ctx.Err()
@@ -67,7 +67,8 @@ func (s *Store) AgentsByStatus(ctx context.Context, after agent.ID, status strin
 	})
 }
 
-// idPage answers from the roster. match is asked with the roster locked.
+// idPage returns a page with the ids of matching agents, from the roster. match runs
+// with the roster locked.
 func (s *Store) idPage(ctx context.Context, after agent.ID, limit int64, match func(*record) bool) (Page, error) {
 	if ctx.Err() != nil {
 		return Page{}, context.Cause(ctx)
@@ -84,10 +85,10 @@ func (s *Store) idPage(ctx context.Context, after agent.ID, limit int64, match f
 	return p.page(), nil
 }
 
-// SQL runs one statement; text behind it is ignored. Its rows come as AgentInfo's
-// do, cut off in the middle behind 64 KiB. A statement that writes is refused with
-// ErrWriteRefused unless both the caller and Options.AllowWrites want it. Files
-// beside the database, settings and transactions are out of its reach.
+// SQL runs one statement and ignores any text after it. It returns the rows as JSON
+// objects and stops after the row that exceeds 64 KiB. A statement that writes fails
+// with ErrWriteRefused unless both write and Options.AllowWrites are set. The statement
+// can't access other files, change settings or control transactions.
 func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, error) {
 	if endsTransaction(statement) {
 		return newPager().page(), nil
@@ -117,9 +118,9 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 		return Page{}, ErrWriteRefused
 	}
 	err = s.runExclusive(ctx, func(context.Context) error {
-		// With the caller's context: the statement may take long and can be ended.
+		// Use the caller's context, so that a slow statement can be cancelled.
 		err := s.db.Load().WriteThen(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) error {
-			// All agents are read again behind it, and what the file does not say is lost.
+			// The roster is reloaded afterwards, which would lose unflushed changes.
 			if err := s.flushDirectly(c); err != nil {
 				return err
 			}
@@ -127,7 +128,7 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 			if err := run(c); err != nil {
 				return err
 			}
-			return emptyJournal(c) // the statement may have been about it
+			return emptyJournal(c) // the statement may have changed or dropped the table
 		}, func(c *sqlitedb.Conn) {
 			s.journal.clear()
 			s.groupsEpoch.Add(1)
@@ -140,8 +141,9 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 	return p.page(), err
 }
 
-// endsTransaction recognises the statements about transactions that programs
-// send around others: there is nothing to begin or to end.
+// endsTransaction reports whether a statement begins or ends a transaction. Clients
+// send these around other statements; SQL ignores them, since it commits each statement
+// itself.
 func endsTransaction(statement string) bool {
 	word, _, _ := strings.Cut(strings.TrimSpace(statement), " ")
 	switch strings.ToLower(strings.TrimRight(word, ";")) {
@@ -152,9 +154,9 @@ func endsTransaction(statement string) bool {
 	}
 }
 
-// setsOnlyStates recognises updates of agents that give plain values to what
-// changes often, and to nothing else: by these programs mark agents as to be
-// reported. What it does not recognise is taken for more than that.
+// setsOnlyStates reports whether a statement only assigns simple values to the volatile
+// columns of agents, so that fingerprints stay valid. Programs use such updates to mark
+// agents for reporting. In doubt it returns false.
 func setsOnlyStates(statement string) bool {
 	rest, ok := strings.CutPrefix(statement, "UPDATE agent SET ")
 	if !ok {
@@ -170,7 +172,7 @@ func setsOnlyStates(statement string) bool {
 		}
 		if inner, quoted := strings.CutPrefix(value, "'"); quoted {
 			if value, ok = strings.CutSuffix(inner, "'"); !ok {
-				return false // what looks like the end of it may be part of a text
+				return false // the separator that was found may be inside a string
 			}
 		}
 		if !ok || strings.Trim(value, "_0123456789abcdefghijklmnopqrstuvwxyz") != "" {
@@ -180,8 +182,8 @@ func setsOnlyStates(statement string) bool {
 	return true
 }
 
-// sqlLimit is where the text of a statement's rows is cut off: the longest answer
-// of the socket.
+// sqlLimit is the size at which SQL stops reading rows: that of the socket's longest
+// reply.
 const sqlLimit = 65536
 
 func runStatement(c *sqlitedb.Conn, statement string, p *pager) error {
@@ -203,11 +205,11 @@ func runStatement(c *sqlitedb.Conn, statement string, p *pager) error {
 	return ignoreStop(err)
 }
 
-// Query calls each with every row of a statement that only reads; args are the
-// values of its parameters. It sees one committed state, and ends after
-// Options.QueryTime. The column sync_status may lag behind what other methods
-// say; last_keepalive does not, if the statement names it. Of these statements
-// the last few stay prepared. A QueryError is what the database says of it.
+// Query runs a read-only statement with the given parameters and calls each for every
+// row. It sees one committed state and times out after Options.QueryTime. The column
+// sync_status may be out of date; last_keepalive is current if the statement mentions
+// it by name. The most recent statements stay prepared. SQLite's errors are returned as
+// a QueryError.
 func (s *Store) Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.QueryTime)
 	defer cancel()

@@ -15,7 +15,8 @@ import (
 
 var keepalivePattern = regexp.MustCompile(`"last_keepalive":(\d+)`)
 
-// Whoever reads after an answer sees what was answered, whatever else goes on.
+// A read that follows an acknowledged write sees that write, whatever runs
+// concurrently.
 func TestReaders_SeeAcknowledgedWrites(t *testing.T) {
 	const agents, first = 6, 1700000000
 	rounds := 60
@@ -59,7 +60,8 @@ func TestReaders_SeeAcknowledgedWrites(t *testing.T) {
 	checkCrashCopy(t, s)
 }
 
-// backgroundOps are what may go on beside.
+// backgroundOps returns operations that the test repeats concurrently with its reads
+// and writes.
 func backgroundOps(ctx context.Context, s *Store) []func() error {
 	return []func() error{
 		func() error { return s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() }) },
@@ -83,7 +85,8 @@ func backgroundOps(ctx context.Context, s *Store) []func() error {
 	}
 }
 
-// readKeepalive asks in one of several ways.
+// readKeepalive reads an agent's last keep-alive through one of four methods, chosen by
+// way.
 func readKeepalive(ctx context.Context, s *Store, id, way int) (at int64, err error) {
 	var page Page
 	switch way % 4 {

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// refill completes the new database at path after another program has overwritten the
-// old one in place (sqlitedb.Protection). The roster has every agent with its state and
-// groups, and client.keys has the keys. Labels and operating systems come from the saved
+// refill rebuilds the database at path after another program has overwritten the open
+// file in place (see sqlitedb.Protection). Agents, states and groups come from the
+// roster, and keys from client.keys. Labels and operating systems come from the rescued
 // copy or a backup, until the agents report them again.
 func (s *Store) refill(ctx context.Context, path string) error {
 	if s.checkAndUpgrade(ctx, path) != nil {
@@ -42,12 +42,12 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		return emptyJournal(c)
 	})
 	s.groupsEpoch.Add(1)
-	s.replacedSignal.notify() // for groups without agents, and the manager's row
+	s.replacedSignal.notify() // so that empty groups and the manager's row are added again
 	return errors.Join(err, db.Close())
 }
 
-// unpackNewest replaces path by the newest usable backup and returns its name. Without
-// one it removes path.
+// unpackNewest replaces path with the newest usable backup and returns its name. If
+// there is none, it removes path.
 func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 	names, _ := s.Backups() // the directory may be gone too
 	for _, name := range slices.Backward(names) {
@@ -61,7 +61,7 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 	return "none", os.RemoveAll(path)
 }
 
-// writeRoster makes the agents in the file those of the roster.
+// writeRoster makes the agent table match the roster.
 func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	var ids, stale []agent.ID
 	s.roster.mu.Lock()
@@ -74,7 +74,7 @@ func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	err := sqlitedb.Select(c, "SELECT id, date_add FROM agent", func(st *sqlitedb.Stmt) error {
 		id := agent.ID(st.ColumnInt64(0))
 		if r, ok := s.roster.get(id); !ok || id != agent.Manager && r.addedAt != st.ColumnInt64(1) {
-			stale = append(stale, id) // removed, or its id went to another agent
+			stale = append(stale, id) // removed, or its id was reused
 		}
 		return nil
 	})
@@ -111,7 +111,8 @@ func writeRecord(c *sqlitedb.Conn, r *record) error {
 	return rewriteGroups(c, r.id, splitGroups(r.group))
 }
 
-// writeMissingKeys copies key and address from client.keys into the rows that lack them.
+// writeMissingKeys copies keys and registration addresses from client.keys into the
+// rows that have no key.
 func (s *Store) writeMissingKeys(c *sqlitedb.Conn) (err error) {
 	f, readErr := os.Open(s.homePath("etc/client.keys"))
 	if readErr == nil {

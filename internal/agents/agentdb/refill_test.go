@@ -28,7 +28,7 @@ func TestRefill_AfterTruncation(t *testing.T) {
 		must(t, s.db.Load().Alone(t.Context(), func(c *sqlitedb.Conn) error {
 			must(t, os.Truncate(s.o.Path, 0))
 			must(t, os.Truncate(s.o.Path+"-wal", 0))
-			return sqlitedb.ExecAll(c, "PRAGMA shrink_memory") // like a file larger than the cache
+			return sqlitedb.ExecAll(c, "PRAGMA shrink_memory") // empty the page cache, as if the file were too large for it
 		}))
 		must(t, s.Close())
 

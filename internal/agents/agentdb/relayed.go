@@ -10,37 +10,39 @@ import (
 )
 
 const (
-	// usualDelay is how old a keep-alive can be when its report arrives, in seconds.
-	// Smaller differences between clocks can't be told from such delays.
+	// usualDelay is the normal maximum age of a keep-alive when its report arrives, in
+	// seconds. A smaller clock difference can't be distinguished from that delay.
 	usualDelay = 60
 
-	// maxClocks and maxMoves bound the maps of nodeClocks. A full map starts over.
+	// maxClocks and maxMoves bound the maps of nodeClocks. A full map is emptied.
 	maxClocks = 1024
 	maxMoves  = 1 << 16
 )
 
-// SetRelayedInfo is SetSyncInfo for a report that another program relays, with times
-// by the unknown clock of the reporting node. It estimates this clock from the node's
-// newest keep-alives to decide which rows are stale, and stores future times as now.
+// SetRelayedInfo is like SetSyncInfo for a report that another program relays, whose
+// times come from the reporting node's clock. It estimates that clock's offset from the
+// node's newest keep-alives to decide which rows are stale. Times in the future are
+// stored as now.
 func (s *Store) SetRelayedInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, (*tx).admitRelayed)
 }
 
-// nodeClocks estimates the clocks of nodes whose reports are relayed. It belongs to the
-// writer.
+// nodeClocks estimates the clock offsets of the nodes whose reports are relayed. Only
+// the writer uses it.
 type nodeClocks struct {
 	byNode       map[string]*nodeClock
 	previousNode map[agent.ID]string // the former node of agents that have moved
 }
 
-// nodeClock holds the greatest lead of a node's keep-alives over our clock, in seconds,
-// for the last two periods with reports. A delay only ever lowers a lead.
+// nodeClock holds how far a node's keep-alives were ahead of our clock, in seconds: the
+// maximum for each of the last two periods with reports. The maximum is the best
+// estimate, because a delay can only lower the value.
 type nodeClock struct {
 	current, previous int64
 	since             int32 // steady.Seconds at the start of the current period
 }
 
-// observe records the lead of one keep-alive.
+// observe records that a keep-alive from node was lead seconds ahead of our clock.
 func (c *nodeClocks) observe(node string, lead int64) {
 	now := steady.Seconds()
 	switch n := c.byNode[node]; {
@@ -85,7 +87,8 @@ func (c *nodeClocks) moved(id agent.ID, from string) {
 	c.previousNode[id] = from
 }
 
-// admitRelayed returns whether a relayed row is to be stored, and caps its times.
+// admitRelayed reports whether a relayed row should be stored. If so, it also replaces
+// future times in the row with now.
 func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 	clocks, node := &t.s.clocks, r.columns[colNodeName].text
 	keepalive := r.columns[colLastKeepalive].time()
@@ -106,7 +109,8 @@ func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 		clocks.moved(ours.id, ours.node)
 	}
 	for _, col := range [...]int{colLastKeepalive, colDisconnectionTime} {
-		// The greatest number is no time: a manager's own row has it for "always".
+		// math.MaxInt32 is not a real time: the manager's own row uses it for "always
+		// connected".
 		if v := &r.columns[col]; v.time() >= t.time+usualDelay && v.number < math.MaxInt32 {
 			v.number = int32(t.time)
 		}

@@ -27,17 +27,18 @@ const (
 	beforeAll agent.ID = math.MinInt32
 )
 
-// record is what the roster keeps of an agent. An absent text is "".
+// record holds the columns of an agent that the roster keeps in memory. NULL strings
+// are "".
 type record struct {
 	id            agent.ID
-	hasIP         bool  // the column is not NULL
-	syncreq       bool  // to be reported (sync_status)
-	groupsPending bool  // its groups are to be sent out (group_sync_status)
-	syncDirty     bool  // the column sync_status says the opposite of syncreq, see mark
-	code          int32 // or noCode
+	hasIP         bool  // the column ip is not NULL
+	syncreq       bool  // waits to be reported to the master (sync_status)
+	groupsPending bool  // its groups wait to be sent to the workers (group_sync_status)
+	syncDirty     bool  // the row's sync_status is the opposite of syncreq; see flush.go
+	code          int32 // status_code, or nullCode
 	heardAt       int32 // steady.Seconds when keepalive last changed
 
-	// groupsSeq is another one with each change of the groups that is to be sent out.
+	// groupsSeq changes with every group change that must be sent to the workers.
 	groupsSeq uint32
 
 	status  agent.Status
@@ -45,21 +46,21 @@ type record struct {
 	ip      string
 	node    string
 	version string
-	group   string // the text of the groups
+	group   string // comma-separated group names
 
-	keepalive      int64 // seconds since 1970, or noKeepalive
+	keepalive      int64 // seconds since 1970, or nullTime
 	addedAt        int64 // seconds since 1970
-	disconnectedAt int64 // seconds since 1970 of the disconnection, 0 for none, or noKeepalive
+	disconnectedAt int64 // seconds since 1970; 0 while connected, or nullTime
 
-	// seq grows with each change of what is reported of the agent.
+	// seq grows with every transaction that changes the record.
 	seq uint64
 
-	// fingerprint is a fingerprint of the columns that rarely change and of the labels,
-	// as they were last written together; 0 is unknown.
+	// fingerprint is a hash of the rarely changing columns and the labels, from the
+	// last time they were written together; 0 if unknown.
 	fingerprint uint64
 
-	// ackedFingerprint is the fingerprint of what the master has confirmed to have of these, for
-	// as long as it is so; 0 for nothing.
+	// ackedFingerprint is the fingerprint of the row that the master last acknowledged;
+	// 0 if there is none or the row has changed since.
 	ackedFingerprint uint64
 }
 
@@ -71,7 +72,7 @@ type roster struct {
 	records []record // by ascending id
 	seq     uint64   // the highest record.seq; only the writer uses it
 
-	dirtyCount atomic.Int64 // number of records with lags set
+	dirtyCount atomic.Int64 // number of records with syncDirty set
 }
 
 // indexLocked returns the index of an agent, or the index at which it would be inserted.
@@ -91,7 +92,8 @@ func (r *roster) get(id agent.ID) (record, bool) {
 }
 
 // after yields the agents with an id above the given one, ascending. It holds the read
-// lock during the loop, whose body must neither use the roster nor keep the pointer.
+// lock during the loop, so the loop body must not call the roster's methods or keep the
+// pointer.
 func (r *roster) after(id agent.ID) iter.Seq[*record] {
 	return func(yield func(*record) bool) {
 		r.mu.RLock()
@@ -114,7 +116,7 @@ func (r *roster) afterLocked(id agent.ID) []record {
 	return r.records[i:]
 }
 
-// scanBatch is how many agents scan visits before it lets the writer in.
+// scanBatch is how many agents scan visits before it releases the lock.
 const scanBatch = 4096
 
 // scan is like after, but releases the lock between batches, so a slow visit doesn't
@@ -158,7 +160,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 	r.removeLocked(removed)
 }
 
-// storeLocked overwrites dst with src and keeps the count of lagging records.
+// storeLocked overwrites dst with src and updates dirtyCount.
 func (r *roster) storeLocked(dst, src *record) {
 	switch {
 	case src.syncDirty && !dst.syncDirty:
@@ -175,9 +177,9 @@ func (r *roster) storeLocked(dst, src *record) {
 	dst.ownStrings(&old)
 }
 
-// ownStrings replaces the strings of r by those of old where they are equal, and by
-// copies otherwise. A caller's string may be part of a large message, which the roster
-// would keep in memory. Values that many agents have in common share one copy.
+// ownStrings copies the strings of r, or reuses those of old where they are equal. A
+// caller's string may be a slice of a large message, which the roster would otherwise
+// keep in memory. Values that many agents have in common share one copy.
 func (r *record) ownStrings(old *record) {
 	r.name = reuse(old.name, r.name, strings.Clone)
 	r.ip = reuse(old.ip, r.ip, strings.Clone)
@@ -228,7 +230,7 @@ func (r *roster) removeLocked(ids []agent.ID) {
 	r.records = slices.Delete(r.records, size-n, size)
 }
 
-// publish brings the roster up to date with a committed transaction.
+// publish applies a committed transaction to the roster and signals the changes.
 func (s *Store) publish(t *tx) {
 	if t.groupsChanged {
 		s.groupsEpoch.Add(1)

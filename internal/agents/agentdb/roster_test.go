@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// checkRoster checks that the roster says what the table and the journal say.
+// checkRoster checks that the roster matches the agent table with the journal applied.
 func checkRoster(t testing.TB, s *Store) {
 	t.Helper()
 	var want []record
@@ -64,7 +64,7 @@ func checkRoster(t testing.TB, s *Store) {
 		r := *p
 		r.seq, r.fingerprint, r.ackedFingerprint, r.groupsSeq, r.heardAt = 0, 0, 0, 0, 0
 		if r.syncDirty {
-			r.syncreq, r.syncDirty = !r.syncreq, false // what the table is known to say
+			r.syncreq, r.syncDirty = !r.syncreq, false // the value that the row should still have
 		}
 		got = append(got, r)
 	}
@@ -84,7 +84,7 @@ func checkRoster(t testing.TB, s *Store) {
 	}
 }
 
-// Whatever is done, the roster is the table.
+// The roster matches the table after any sequence of operations.
 func TestRoster_MatchesTable(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := start(t)
@@ -158,7 +158,7 @@ func TestRoster_MatchesTable(t *testing.T) {
 	})
 }
 
-// manyAtOnce makes one transaction of several operations, some of them put off.
+// manyAtOnce sends concurrent keep-alives, so that several share a transaction.
 func manyAtOnce(ctx context.Context, t *rapid.T, s *Store, id *rapid.Generator[agent.ID], status, sync *rapid.Generator[string]) {
 	ids := rapid.SliceOfN(id, 1, 70).Draw(t, "ids")
 	done := make(chan struct{})
@@ -174,7 +174,7 @@ func manyAtOnce(ctx context.Context, t *rapid.T, s *Store, id *rapid.Generator[a
 	}
 }
 
-// recordOf makes a record whose columns differ with n.
+// recordOf returns a record whose fields are derived from n.
 func recordOf(id agent.ID, n int) record {
 	return record{
 		id: id, status: agent.Statuses()[n%4], hasIP: n%5 > 0, syncreq: n%2 == 0, groupsPending: n%3 == 0, syncDirty: n%7 == 0, code: int32(n),
@@ -184,8 +184,8 @@ func recordOf(id agent.ID, n int) record {
 	}
 }
 
-// Whatever is put and removed in whatever order, a roster is a sorted list of
-// records.
+// After any sequence of insertions, updates and removals the roster holds the right
+// records, sorted by id.
 func TestRoster_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := &Store{roster: new(roster)}
@@ -232,7 +232,8 @@ func checkRecords(t *rapid.T, r *roster, want []record) {
 	}
 }
 
-// checkSearch asks for a list and makes it by hand as well.
+// checkSearch compares Agents for a random filter with a simple reference
+// implementation.
 func checkSearch(t *rapid.T, s *Store, all []record) {
 	sometimes := func(name string, values ...string) string {
 		return rapid.SampledFrom(append(values, "", "")).Draw(t, name)

@@ -12,10 +12,10 @@ import (
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
 	" connection_status, sync_status, group_sync_status, status_code FROM agent"
 
-// loadRoster reads all agents. keep says that of those that are known what rarely
-// changes is as it was.
+// loadRoster replaces the roster with the rows of the agent table. Set keepFingerprints
+// only if the columns that the fingerprints cover haven't changed.
 func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
-	s.roster.seq++ // nothing handed out before is still the same
+	s.roster.seq++ // voids all outstanding confirmations
 	s.groupsSeq++
 	var records []record
 	err := sqlitedb.Select(c, "SELECT count(*) FROM agent", func(st *sqlitedb.Stmt) error {
@@ -52,7 +52,8 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	return nil
 }
 
-// reloadAfterWrite is loadRoster for what was written behind the records' back.
+// reloadAfterWrite reloads the state in memory after a write that bypassed tx.edit. It
+// logs failures.
 func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keepFingerprints bool) {
 	err := errors.Join(s.loadRoster(c, keepFingerprints), s.loadProvisional(c))
 	if err != nil {
@@ -90,8 +91,8 @@ func readRecord(st *sqlitedb.Stmt) record {
 	return c
 }
 
-// reloadRecord replaces an agent's record by what the table holds, for values whose
-// form the table may have changed.
+// reloadRecord reads an agent's record back from its row. This is needed when SQLite
+// may have converted a value to the column's type.
 func (t *tx) reloadRecord(id agent.ID) error {
 	err := sqlitedb.Select(t.c, selectRecord+" WHERE id = ?1", func(st *sqlitedb.Stmt) error {
 		if r := t.edit(id); r != nil {

@@ -8,14 +8,14 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// SchemaVersion is the metadata's db_version (docs/agentdb.md §8).
+// SchemaVersion is the current db_version in the table metadata (docs/agentdb.md §8).
 const SchemaVersion = 6
 
 // managerKeepalive is the last keep-alive of the manager's own row: 31 December 9999.
 const managerKeepalive = 253402300799
 
-// schema returns the statements that make the tables. The texts of the checks
-// are seen by callers, in the errors of the database.
+// schema returns the statements that create the tables. Clients see the text of the
+// CHECK constraints in error messages, so don't reformat it.
 func schema() []string {
 	return []string{
 		"CREATE TABLE agent (" + `
@@ -75,7 +75,7 @@ func schema() []string {
 	}
 }
 
-// firstRows returns the statements that add the rows that every database has.
+// firstRows returns the statements that insert the initial rows of a database.
 func firstRows() []string {
 	return []string{
 		"REPLACE INTO metadata (key, value) VALUES ('db_version', '" + strconv.Itoa(SchemaVersion) + "')",
@@ -85,15 +85,16 @@ func firstRows() []string {
 	}
 }
 
-// provisionalTable makes a table of our own, see foreseen. The original does not
-// know it and does no harm to it: agents that it deletes go from there, too.
+// provisionalTable creates the table behind provisionalAgents. Wazuh ignores it, and
+// the foreign key keeps it consistent when Wazuh deletes agents.
 const provisionalTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
 	" (id INTEGER PRIMARY KEY REFERENCES agent (id) ON DELETE CASCADE, since INTEGER NOT NULL)"
 
 // noTables is the version of an empty file.
 const noTables = -1
 
-// setUp makes the schema in an empty file and checks the version of another.
+// setUp creates the schema in an empty file, and checks the schema version of any
+// other.
 func setUp(c *sqlitedb.Conn) error {
 	if version, err := ReadVersion(c); err != nil || version != noTables {
 		return err
@@ -104,8 +105,9 @@ func setUp(c *sqlitedb.Conn) error {
 	return nil
 }
 
-// ReadVersion returns the version of a database's schema: 0 for releases before 4.0,
-// which wrote none, and -1 for an empty file. Errors: ErrNewSchema, ErrNotAgents.
+// ReadVersion returns a database's schema version: 0 for Wazuh before 4.0, which stored
+// none, and -1 for an empty file. It returns ErrNewSchema or ErrNotAgents for a
+// database that Testudo can't use.
 func ReadVersion(c *sqlitedb.Conn) (version int, err error) {
 	tables, err := sqlitedb.Tables(c)
 	switch {

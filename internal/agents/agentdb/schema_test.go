@@ -11,8 +11,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// goldenCopy returns the path of a copy, which may be written, of a database that
-// was made by a 4.7.5 node.
+// goldenCopy returns the path of a writable copy of a database that Wazuh 4.7.5
+// created.
 func goldenCopy(t *testing.T) string {
 	t.Helper()
 	data := recording.Read(t, "golden/db/global.db")
@@ -23,7 +23,8 @@ func goldenCopy(t *testing.T) string {
 	return path
 }
 
-// describeSchema is everything of a schema but its white space.
+// describeSchema returns a description of the schema and the initial rows that doesn't
+// depend on white space.
 func describeSchema(t *testing.T, s *Store) string {
 	t.Helper()
 	var all []string
@@ -68,7 +69,8 @@ func TestOpen_WazuhFile(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// As it was: no file beside it, and in rollback journal mode.
+	// Close leaves the file as Wazuh does: in rollback journal mode, with no log beside
+	// it.
 	data, err := os.ReadFile(path)
 	if err != nil || data[18] != 1 {
 		t.Error("journal mode", data[18], err)
@@ -135,7 +137,7 @@ func TestOpen_RefusesUnusableFiles(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			path := tt.path(t)
-			for range 2 { // the refusal leaves it free
+			for range 2 { // a failed Open must release the lock
 				s, err := Open(t.Context(), Options{Path: path})
 				if !errors.Is(err, tt.want) || !strings.Contains(err.Error(), tt.text) {
 					t.Fatal(s, err)

@@ -8,42 +8,42 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// SetSyncInfo takes in a report: a JSON array of agents as SyncInfo makes it
-// (docs/agentdb.md §7.4). It is ErrSyntax for what is not JSON; nothing is written
-// then. Something else than an array writes nothing either. The first agent that
-// the database refuses ends the work with a QueryError (or ErrLabelID), those
-// before it stay written. Agents without a row are passed over. If they have labels the
-// result is an UnknownAgentError, but the others are written.
+// SetSyncInfo applies a worker's report, a JSON array of agents in the format of
+// SyncInfo (docs/agentdb.md §7.4). For invalid JSON it writes nothing and returns
+// ErrSyntax. Valid JSON that isn't an array is ignored. The first agent that the
+// database rejects ends the call with a QueryError or ErrLabelID; earlier agents stay
+// written. Unknown agents are skipped. If one of them has labels, the call returns an
+// UnknownAgentError but still writes the others.
 //
-// The newest wins: a row is passed over, with its labels, when it is stale. That
-// is the case only when it and ours do not name the same node, so that the agent
-// has moved from one to another, and
+// The newest report wins, so stale rows are skipped with their labels. A row can be
+// stale only if it doesn't name the same node as the stored row, which happens when the
+// agent has moved. It is then stale if
 //
-//   - its last keep-alive is before ours or not given, while ours is; or
-//   - the two are of the same second and both name a node, ours says active or
-//     pending, and the row says neither: the old node noticed that the agent had
-//     gone.
+//   - its last keep-alive is missing or earlier than the stored one; or
+//   - both keep-alives are equal, both rows name a node, and only the stored row is
+//     active or pending: the old node has just noticed that the agent left.
 //
-// "unknown" is no node: an agent has it until it has told its new node more than
-// that it is there.
+// The name "unknown" doesn't count as a node. An agent has it until it first sends its
+// data.
 //
-// A last keep-alive of ours that lies ahead of our own clock proves nothing: the
-// row is taken. Rows of the node that we know the agent at always apply, whatever
-// their times, so that its changes of status do, and a clock set back does no
-// harm. The times of the report must be by our clock; see SetRelayedInfo for others.
+// A stored keep-alive in the future is not trusted, so the reported row wins. Rows from
+// the agent's current node always win, so that status changes apply and a clock that
+// was set back does no harm. The report's times must be converted to our clock;
+// otherwise use SetRelayedInfo.
 func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, func(t *tx, ours record, r *infoRow) bool {
 		return !t.isStale(&ours, r, r.columns[colLastKeepalive].time())
 	})
 }
 
-// UnknownAgentError says that a report names agents without a row. The others are stored.
+// UnknownAgentError is returned by SetSyncInfo if a report has labels for an agent that
+// doesn't exist. The other agents were stored.
 type UnknownAgentError struct{ error }
 
 // Unwrap returns the QueryError.
 func (e UnknownAgentError) Unwrap() error { return e.error }
 
-// admission returns whether a row of a report replaces our record.
+// admission reports whether a reported row should replace the stored record.
 type admission func(t *tx, ours record, r *infoRow) bool
 
 func (s *Store) setReport(ctx context.Context, array []byte, admit admission) error {
@@ -74,23 +74,25 @@ func (s *Store) setReport(ctx context.Context, array []byte, admit admission) er
 	return cmp.Or(failed, unknown)
 }
 
-// reportBatch is how many rows of a report are handed to the writer at once.
+// reportBatch is how many rows of a report are written in one operation.
 const reportBatch = 128
 
-// borrowRows returns an empty slice with room for reportPiece rows.
+// borrowRows returns an empty slice with a capacity of reportBatch from a pool. The
+// pool halves the bytes allocated in BenchmarkSetSyncInfo.
 func (s *Store) borrowRows() (rows []infoRow, release func()) {
 	p, _ := s.rowPool.Get().(*[]infoRow)
 	if p == nil {
 		p = new(make([]infoRow, 0, reportBatch))
 	}
 	return *p, func() {
-		clear((*p)[:reportBatch]) // they hold parts of the report
+		clear((*p)[:reportBatch]) // the rows would keep the report in memory
 		s.rowPool.Put(p)
 	}
 }
 
-// setInfo applies rows in their order. The first refusal of the labels of an agent
-// without a row goes to unknown: a worker may keep agents that this node has removed.
+// setInfo applies rows in order. Rejected labels of an unknown agent don't stop it,
+// because a worker may still have agents that this node has removed. The first such
+// error is stored in *unknown.
 func (t *tx) setInfo(rows []infoRow, admit admission, unknown *error) error {
 	for i := range rows {
 		r := &rows[i]
@@ -143,8 +145,8 @@ func (t *tx) setAgent(r *infoRow, admit admission) error {
 	return nil
 }
 
-// isStale reports whether a row is older than what we have; see SetSyncInfo. theirs is the
-// row's last keep-alive.
+// isStale reports whether a reported row is older than the stored record; see
+// SetSyncInfo. theirs is the row's last keep-alive.
 func (t *tx) isStale(ours *record, r *infoRow, theirs int64) bool {
 	node := &r.columns[colNodeName]
 	named := node.kind == text && isNode(node.text)
@@ -158,8 +160,8 @@ func (t *tx) isStale(ours *record, r *infoRow, theirs int64) bool {
 		isConnected(ours.status) && !isConnected(agent.Status(r.columns[colConnectionStatus].text))
 }
 
-// isBefore reports whether a last keep-alive is before ours, or not given, while
-// ours proves something.
+// isBefore reports whether the stored keep-alive is plausible and the reported one is
+// earlier or missing.
 func (t *tx) isBefore(theirs, ours int64) bool {
 	return t.isPlausible(ours) && (theirs == nullTime || theirs < ours)
 }
@@ -167,7 +169,7 @@ func (t *tx) isBefore(theirs, ours int64) bool {
 // isPlausible reports whether a last keep-alive is known and not ahead of our clock.
 func (t *tx) isPlausible(keepalive int64) bool { return keepalive != nullTime && keepalive <= t.time }
 
-// isNode reports whether a name is that of a node.
+// isNode reports whether name is a real node name, not "" or "unknown".
 func isNode(name string) bool { return name != "" && name != unknownNode }
 
 func isConnected(s agent.Status) bool { return s == agent.Active || s == agent.Pending }
@@ -175,7 +177,8 @@ func isConnected(s agent.Status) bool { return s == agent.Active || s == agent.P
 const volatileQuery = "UPDATE agent SET last_keepalive = ?1, connection_status = ?2, disconnection_time = ?3," +
 	" status_code = ?4, sync_status = 'synced' WHERE id = ?5"
 
-// writeVolatile writes a row of which only what changes often may be new.
+// writeVolatile writes only the volatile columns of a row whose fingerprint hasn't
+// changed.
 func (t *tx) writeVolatile(id agent.ID, r *infoRow) error {
 	st, err := t.c.Prepare(volatileQuery)
 	if err != nil {
@@ -196,12 +199,12 @@ const fullRowColumns = "UPDATE agent SET os_name = ?3, os_version = ?4, os_major
 	" manager_host = ?15, node_name = ?16, group_config_status = ?17, last_keepalive = ?18," +
 	" disconnection_time = ?20, status_code = ?21, sync_status = 'synced'"
 
-// costlyColumns are the columns that are written only when they are new, as the index
-// in columns: name and address have an index of the table's, and its check of the
-// status costs as much as all other columns.
+// costlyColumns returns the columns that writeFullRow writes only if they have changed
+// (BenchmarkSetSyncInfo/full). name and ip are indexed, and the CHECK on
+// connection_status costs as much as all other columns together.
 func costlyColumns() [3]int { return [...]int{colName, colIP, colConnectionStatus} }
 
-// differs reports whether one of these is new.
+// differs reports whether col, one of costlyColumns, differs from the stored record.
 func (r *infoRow) differs(col int, ours *record) bool {
 	v := &r.columns[col]
 	switch col {
@@ -214,8 +217,8 @@ func (r *infoRow) differs(col int, ours *record) bool {
 	}
 }
 
-// fullRowQuery is the statement for a whole row. Bit i of which says that
-// rarelyNew()[i] is written.
+// fullRowQuery returns the UPDATE for a full row. If bit i of which is set, the
+// statement includes costlyColumns()[i].
 func fullRowQuery(which int) string {
 	query := fullRowColumns
 	for i, assignment := range [...]string{", name = ?1", ", ip = ?2", ", connection_status = ?19"} {
@@ -226,7 +229,7 @@ func fullRowQuery(which int) string {
 	return query + " WHERE id = ?22"
 }
 
-// writeFullRow writes a whole row.
+// writeFullRow writes all columns of a reported row, except unchanged costly ones.
 func (t *tx) writeFullRow(ours *record, r *infoRow) error {
 	which, same := 0, [allColumns]bool{}
 	for i, col := range costlyColumns() {
@@ -250,8 +253,9 @@ func (t *tx) writeFullRow(ours *record, r *infoRow) error {
 	return step(st)
 }
 
-// updateRecord brings an agent's record up to date with a row that was written, whose
-// fingerprint it loses if the row is not as agents' rows are.
+// updateRecord updates an agent's record after its row was written. If the row has
+// values of unexpected types, the record is read back from the table and loses its
+// fingerprints.
 func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 	if !r.hasExpectedTypes() {
 		return t.reloadRecord(id)
@@ -270,7 +274,7 @@ func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 	return nil
 }
 
-// time is the value of a column that holds a time.
+// time returns v as a time, or nullTime if it isn't a number.
 func (v *value) time() int64 {
 	if v.kind != number {
 		return nullTime
@@ -278,8 +282,8 @@ func (v *value) time() int64 {
 	return int64(v.number)
 }
 
-// onlyKeepalive reports whether of what changes often only the last keep-alive
-// may be new.
+// onlyKeepalive reports whether all volatile columns other than last_keepalive equal
+// the stored record.
 func (r *infoRow) onlyKeepalive(ours *record) bool {
 	status, code := &r.columns[colConnectionStatus], &r.columns[colStatusCode]
 	return status.kind == text && status.text == string(ours.status) && code.kind == number && code.number == ours.code &&
@@ -287,7 +291,8 @@ func (r *infoRow) onlyKeepalive(ours *record) bool {
 		r.columns[colDisconnectionTime].time() == ours.disconnectedAt
 }
 
-// hasExpectedTypes reports whether numbers are numbers and texts are texts.
+// hasExpectedTypes reports whether every value that is present has the type of its
+// column.
 func (r *infoRow) hasExpectedTypes() bool {
 	for i := range r.columns {
 		k := r.columns[i].kind
@@ -299,7 +304,8 @@ func (r *infoRow) hasExpectedTypes() bool {
 	return true
 }
 
-// setLabels replaces an agent's labels by those of the row, if it has any list.
+// setLabels replaces an agent's labels with those of the row, if the row has a labels
+// array.
 func (t *tx) setLabels(id agent.ID, r *infoRow) error {
 	if !r.hasLabels {
 		return nil

@@ -95,7 +95,7 @@ func TestSetSyncInfo_Labels(t *testing.T) {
 			if got := dump(t, s, "SELECT id, key, value FROM labels ORDER BY id, key"); got != tt.want {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
-			// What another agent's labels became does not stay.
+			// Repeating the first report restores its labels.
 			if err := s.SetSyncInfo(t.Context(), []byte(first)); err != nil {
 				t.Fatal(err)
 			}
@@ -178,7 +178,8 @@ func TestSetSyncInfo_NewestWins(t *testing.T) {
 				t.Fatal(err)
 			}
 			ours := dump(t, s, row)
-			// In one transaction with the first, and in one of its own.
+			// Apply the second report both in the same transaction as the first and on
+			// its own.
 			for _, text := range []string{tt.ours[:len(tt.ours)-1] + "," + tt.theirs[1:], tt.theirs} {
 				if err := s.SetSyncInfo(t.Context(), []byte(text)); err != nil {
 					t.Fatal(err)
@@ -205,7 +206,7 @@ func TestSetSyncInfo_Manager(t *testing.T) {
 	}
 }
 
-// A whole worker's report goes from one database to another and back out.
+// A report carries every reported column and all labels from the worker to the master.
 func TestSetSyncInfo_CarriesEverything(t *testing.T) {
 	worker, master := start(t), start(t)
 	insert(t, worker, 700)
@@ -254,7 +255,8 @@ func TestSetSyncInfo_CarriesEverything(t *testing.T) {
 	checkRoster(t, worker)
 }
 
-// FuzzScanner compares what is JSON, and what is in it, with encoding/json.
+// FuzzScanner checks that the scanner accepts the same inputs and reads the same values
+// as encoding/json.
 func FuzzScanner(f *testing.F) {
 	for _, seed := range []string{
 		`[{"id":1,"name":"a\u00e4\ud83d\ude00\n","x":[1,{"y":null}],"status_code":-1.5e3}]`, `[]`, `{}`, `"a`, `[1,]`, `01`, `-`, `1.`, `[{"id":}]`,
@@ -311,7 +313,7 @@ func FuzzScanner(f *testing.F) {
 	})
 }
 
-// depthOf is an upper bound of the nesting.
+// depthOf returns an upper bound on the nesting depth of text.
 func depthOf(text string) int { return strings.Count(text, "[") + strings.Count(text, "{") }
 
 func FuzzSetSyncInfo(f *testing.F) {

@@ -20,54 +20,55 @@ import (
 )
 
 const (
-	// fileMode is the mode of a newly made file.
+	// fileMode is the mode of new database and backup files.
 	fileMode = 0o640
 
-	// logPages is how far the write-ahead log may grow, 16 MiB: more than a full
-	// report of some ten thousand agents.
+	// logPages is the size of the write-ahead log that triggers a checkpoint, in pages.
+	// 16 MiB hold a full report of some ten thousand agents.
 	logPages = 4096
 
-	// maxCheckedSize is up to which size a file's structure is checked at Open; it
-	// takes less than a second.
+	// maxCheckedSize is the largest file whose integrity Open checks. At this size the
+	// check takes less than a second.
 	maxCheckedSize = 96 << 20
 
-	// queryTime bounds one statement given to SQL unless Options say otherwise.
+	// queryTime is the default for Options.QueryTime.
 	queryTime = 20 * time.Second
 )
 
 // Options describes an agent database to open.
 type Options struct {
-	// Path is the file, queue/db/global.db of a home. Its directory must exist.
+	// Path is the database file, normally queue/db/global.db in the installation
+	// directory. Its directory must exist.
 	Path string
 
-	// Master says that the node is the master of a cluster: groups that change
-	// because a group was deleted are then to be sent to the workers.
+	// Master is true on a cluster's master. When a master deletes a group, the members'
+	// new groups are sent to the workers.
 	Master bool
 
 	// AllowWrites lets SQL run statements that write.
 	AllowWrites bool
 
-	// QueryTime bounds the time of one statement given to SQL; 20 s unless set.
+	// QueryTime is the timeout for one call of SQL or Query. The default is 20 s.
 	QueryTime time.Duration
 
-	// Backups says where snapshots go, when and how many.
+	// Backups configures the backups.
 	Backups BackupOptions
 
-	// Readers is how many reads may run at once; 4 unless set.
+	// Readers is the number of reads that may run concurrently. The default is 4.
 	Readers int
 
-	// Log gets what goes wrong; nil for none.
+	// Log receives the store's log messages. It may be nil.
 	Log *slog.Logger
 
-	// Metrics counts; nil for none.
+	// Metrics receives the store's metrics. It may be nil.
 	Metrics *status.Registry
 
-	// Health gets that the file cannot be written; nil for nobody.
+	// Health receives conditions such as a full disk. It may be nil.
 	Health *status.Board
 }
 
-// Store is an open agent database. Its methods may be called by many goroutines
-// at once. Those that write need Run to be running, and wait for it.
+// Store is an open agent database. It is safe for concurrent use. Methods that write
+// block until Run is running.
 type Store struct {
 	o    Options
 	log  *slog.Logger
@@ -76,36 +77,36 @@ type Store struct {
 
 	ops     *commit.Queue[*op]
 	close   func() error
-	release func() error // gives the file up for other processes
+	release func() error // releases the lock on the file
 
 	roster      *roster
 	groupsEpoch atomic.Uint64 // grows whenever the groups of an agent may have changed
 	journal     *journal
-	hashCache   hashCache // what GroupsHash has computed
+	hashCache   hashCache // the last result of GroupsHash
 
 	rowPool sync.Pool       // of *[]infoRow, for SetSyncInfo
-	recent  sqlitedb.Recent // statements of Query
+	recent  sqlitedb.Recent // prepared statements of Query
 
 	infoSignal, groupsSignal, replacedSignal signal
 
 	backupMu      sync.Mutex // held while a backup is made
-	hadGroupFiles bool       // Open upgraded a version whose groups were in files
+	hadGroupFiles bool       // Open upgraded a schema that kept groups in files
 
-	// For the writer alone.
+	// Only the writer uses these fields.
 	tx          *tx
 	provisional provisionalAgents
 	clocks      nodeClocks
-	cursor      agent.ID // of SyncInfo
-	groupsSeq   uint32   // the last one given, see record
+	cursor      agent.ID // the last id that SyncInfo returned
+	groupsSeq   uint32   // the latest record.groupsSeq
 	diskFull    diskFull
 }
 
-// Open opens the database, and makes it when there is none. A file of a 4.7.5
-// node is used as it is; an older one is backed up and upgraded.
-// The context bounds the opening only.
+// Open opens the database, creating it if necessary. It uses a file of Wazuh 4.7.5
+// unchanged, and backs up and upgrades an older one. ctx applies only to the opening.
 //
-// Errors: ErrInUse; ErrNewSchema and ErrNotAgents; sqlitedb.ErrNotDatabase and
-// sqlitedb.ErrDamaged, with advice; sqlitedb.ErrBusy; those of the file system.
+// Open may return ErrInUse, ErrNewSchema, ErrNotAgents, sqlitedb.ErrBusy or a file
+// system error. It also returns sqlitedb.ErrNotDatabase and sqlitedb.ErrDamaged, with
+// advice for the operator.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -174,12 +175,13 @@ func (s *Store) openFile(ctx context.Context) (*sqlitedb.DB, error) {
 	return db, nil
 }
 
-// homePath returns the path of a file of the home in whose queue/db the database is.
+// homePath returns the path of a file in the installation directory, two levels above
+// the database.
 func (s *Store) homePath(name string) string {
 	return filepath.Join(filepath.Dir(s.o.Path), "..", "..", name)
 }
 
-// withAdvice says what to do about a file that cannot be used.
+// withAdvice adds recovery advice to the error for a file that is too new or damaged.
 func withAdvice(err error) error {
 	if errors.Is(err, ErrNewSchema) {
 		return fmt.Errorf("%w; the file is unchanged. Restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'", err)
@@ -190,22 +192,22 @@ func withAdvice(err error) error {
 	return err
 }
 
-// reopen closes the file, lets replace put another in its place and opens that.
-// For operations given to between. When the new file cannot be opened the store
-// answers errors until another reopen succeeds.
+// reopen closes the file, calls replace to swap it, and opens the result. It must run
+// inside runExclusive. If the new file can't be opened, the store returns errors until
+// another reopen succeeds.
 func (s *Store) reopen(ctx context.Context, replace func() error) error {
 	err := s.db.Load().Close()
 	if err == nil {
 		err = replace()
 	}
-	// Whatever has become of it: a file that can be opened is better than none.
+	// Open the file even if replace failed, so that the store stays usable.
 	s.cursor = 0
 	s.groupsEpoch.Add(1)
 	return errors.Join(err, s.load(ctx))
 }
 
-// Close ends Run, waits for it, and closes the file. Later calls return what the
-// first did.
+// Close stops Run, waits for it to return, and closes the file. Further calls return
+// the same result.
 func (s *Store) Close() error { return s.close() }
 
 func (s *Store) shutDown() error {
@@ -213,8 +215,8 @@ func (s *Store) shutDown() error {
 	return errors.Join(s.db.Load().Close(), s.release())
 }
 
-// read calls fn with a connection that sees one committed state of the database.
-// fn must not keep the connection. Errors of the database are QueryErrors.
+// read calls fn with a connection that sees one committed state of the database. fn
+// must not keep the connection. SQLite's errors are returned as a QueryError.
 func (s *Store) read(ctx context.Context, fn func(*sqlitedb.Conn) error) error {
 	db := s.db.Load()
 	err := db.Read(ctx, fn)
@@ -226,7 +228,7 @@ func (s *Store) read(ctx context.Context, fn func(*sqlitedb.Conn) error) error {
 	return asQueryError(err)
 }
 
-// errStop ends a query whose further rows are not wanted.
+// errStop is returned by a row callback to end a query early.
 var errStop = errors.New("enough rows")
 
 func ignoreStop(err error) error {
@@ -236,12 +238,13 @@ func ignoreStop(err error) error {
 	return err
 }
 
-// CheckOpen returns why Open would refuse the file at path: it is in use, damaged, too
-// new, or no agent database. It changes nothing. A missing or older file is fine.
+// CheckOpen returns the error with which Open would refuse the file at path because it
+// is in use, damaged, too new or not an agent database. It changes nothing. A missing
+// or older file is not an error.
 func CheckOpen(ctx context.Context, path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil // rights are the caller's to check
+		return nil // the caller checks permissions
 	}
 	if err := inUse(ctx, path); err != nil {
 		return err
@@ -262,22 +265,22 @@ func CheckOpen(ctx context.Context, path string) error {
 	return nil // only a writer can recover the file after some crashes
 }
 
-// signal tells one listener that something has changed; one value may stand for
-// many changes.
+// signal wakes one receiver after a change. Several changes may merge into one wake-up.
 type signal chan struct{}
 
 func newSignal() signal { return make(signal, 1) }
 
 func (h signal) notify() { wakeup.Notify(h) }
 
-// InfoChanged gets a value soon after agents have changed that are to be
-// reported. It is for one listener.
+// InfoChanged returns a channel that receives a value soon after an agent starts
+// waiting to be reported, or changes while it waits. It supports one receiver.
 func (s *Store) InfoChanged() <-chan struct{} { return s.infoSignal }
 
-// GroupsChanged gets a value soon after groups of agents have changed that are
-// to be sent out. It is for one listener.
+// GroupsChanged returns a channel that receives a value soon after a group change that
+// must be sent to the workers. It supports one receiver.
 func (s *Store) GroupsChanged() <-chan struct{} { return s.groupsSignal }
 
-// Replaced gets a value after the database has been replaced by a backup: what was
-// made of other files is as old as that. It is for one listener.
+// Replaced returns a channel that receives a value after the database was restored or
+// rebuilt. Rows derived from other files, such as client.keys, may then be out of date.
+// It supports one receiver.
 func (s *Store) Replaced() <-chan struct{} { return s.replacedSignal }

@@ -61,8 +61,8 @@ func insert(t testing.TB, s *Store, n int) {
 	}
 }
 
-// skipIfShort skips a test of one caller and very many rows with -short: the race
-// detector makes each row some thirty times as slow, and finds nothing there.
+// skipIfShort skips a single-threaded test with thousands of rows under -short. The
+// race detector makes such a test about thirty times slower and can find nothing in it.
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -70,7 +70,7 @@ func skipIfShort(t *testing.T) {
 	}
 }
 
-// fullReport is a report of the agents from to to, as a worker sends it.
+// fullReport returns a worker's report for the agents with ids in [from, to].
 func fullReport(from, to int, node string, keepalive int64, status agent.Status) []byte {
 	out := []byte{'['}
 	for i := from; i <= to; i++ {
@@ -86,7 +86,7 @@ func fullReport(from, to int, node string, keepalive int64, status agent.Status)
 	return append(out, ']')
 }
 
-// dump returns the result of a query as text, of rows that have caught up.
+// dump flushes all rows and returns the result of a query as JSON.
 func dump(t testing.TB, s *Store, query string, args ...any) string {
 	t.Helper()
 	if err := s.flushAll(t.Context()); err != nil {

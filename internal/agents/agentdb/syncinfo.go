@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// reportColumns are the columns of an agent that a worker reports, in the order of
-// docs/agentdb.md §7.3. The names of labels follow by themselves.
+// reportColumns lists the columns that a worker reports for each agent, in the order of
+// docs/agentdb.md §7.3. Labels are read separately.
 const reportColumns = "id, name, ip, os_name, os_version, os_major, os_minor, os_codename, os_build, os_platform, os_uname," +
 	" os_arch, version, config_sum, merged_sum, manager_host, node_name, last_keepalive, connection_status," +
 	" disconnection_time, group_config_status, status_code"
@@ -23,14 +23,14 @@ const (
 	scanLabels           = "SELECT id, key, value FROM labels WHERE id > ?1 ORDER BY id, key"
 )
 
-// reportWriter writes agents as the objects of a report.
+// reportWriter formats agents as the JSON objects of a report.
 type reportWriter struct {
 	c      *sqlitedb.Conn
 	agent  members
 	labels members
 
-	wantFingerprints bool    // fingerprints are wanted
-	row              infoRow // room
+	wantFingerprints bool    // compute each agent's fingerprint
+	row              infoRow // reused by setFingerprint
 }
 
 func newReportWriter(c *sqlitedb.Conn) (*reportWriter, error) {
@@ -41,7 +41,7 @@ func newReportWriter(c *sqlitedb.Conn) (*reportWriter, error) {
 	return &reportWriter{c: c, agent: membersOf(st), labels: membersNamed("id", "key", "value")}, nil
 }
 
-// appendAgent appends one agent; nothing when there is none with the id.
+// appendAgent appends one agent with its labels, or nothing if the agent doesn't exist.
 func (r *reportWriter) appendAgent(dst []byte, id agent.ID) ([]byte, error) {
 	before := len(dst)
 	err := sqlitedb.Select(r.c, selectReported, func(st *sqlitedb.Stmt) error {
@@ -76,13 +76,12 @@ func closeAgent(dst []byte, labels int) []byte {
 	return append(dst, '}')
 }
 
-// SyncInfo is the page of the agents that are to be reported (docs/agentdb.md
-// §7.3), and marks them as reported at once: the way of a caller that cannot
-// confirm. There is one position for all callers. It is set by from, stays after
-// a page with More and goes back to 0 after any other.
+// SyncInfo returns a page of the agents that wait to be reported
+// (docs/agentdb.md §7.3). It marks them as reported at once, for callers that can't
+// confirm. All callers share one cursor, which from sets if it isn't nil. The cursor
+// advances after a page with More set, and returns to 0 after any other.
 //
-// An agent whose record alone is larger than a page cannot be delivered this way;
-// it is passed over and stays to be reported.
+// An agent that is larger than a whole page is skipped and keeps waiting.
 func (s *Store) SyncInfo(ctx context.Context, from *agent.ID) (Page, error) {
 	var page Page
 	err := s.writeInNewTx(ctx, false, func(t *tx) (err error) {
@@ -127,15 +126,16 @@ func (t *tx) syncInfo() (Page, error) {
 	return p.page(), nil
 }
 
-// pendingAgent is an agent that is to be reported, and which state of it.
+// pendingAgent identifies an agent that waits to be reported, and the version of its
+// record.
 type pendingAgent struct {
 	id          agent.ID
 	seq         uint64
-	fingerprint uint64 // of the text that is sent, if wanted
+	fingerprint uint64 // of the row that is sent, if requested
 }
 
-// pendingInfo returns the agents above id that are to be reported, ascending; at most max
-// of them unless that is 0.
+// pendingInfo returns the agents with an id above after that wait to be reported,
+// ascending. A limit of 0 means all.
 func (r *roster) pendingInfo(after agent.ID, limit int) []pendingAgent {
 	var list []pendingAgent
 	for a := range r.after(after) {
@@ -149,15 +149,14 @@ func (r *roster) pendingInfo(after agent.ID, limit int) []pendingAgent {
 	return list
 }
 
-// PendingInfo returns what is to be reported to the master: at most max agents
-// (0 is no limit) by ascending id, in chunks each of which is a JSON array as
-// SyncInfo makes it, of some 64 KiB. more says that further agents wait.
+// PendingInfo returns at most limit agents that wait to be reported to the master, by
+// ascending id; 0 means no limit. Each chunk is a JSON array of about 64 KiB in the
+// format of SyncInfo. more is true if further agents wait.
 //
-// Nothing is marked until confirm is called, which is for when the master has
-// confirmed: it marks those agents as reported that have not changed since. The
-// file learns of it a little later, see mark: what was not confirmed, and perhaps a
-// little more, is reported again after a crash.
-// Calling it never, or twice, does no harm.
+// Call confirm once the master has stored the chunks. It marks the agents as reported,
+// except those that have changed in the meantime. Calling it twice, or never, is safe.
+// The marks reach the file with the next flush, so after a crash some agents may be
+// reported again.
 func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
 	pending := s.roster.pendingInfo(0, limit)
 	if more = limit > 0 && len(pending) == limit; more {
@@ -167,7 +166,8 @@ func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, mo
 		return nil, false, nil, err
 	}
 	if len(pending) > 0 {
-		// The rows are read after the list: they are as new as it says, or newer.
+		// The rows are read after the list, so they are at least as new as its seq
+		// values.
 		err = s.read(ctx, func(c *sqlitedb.Conn) (err error) {
 			chunks, err = pendingChunks(c, pending, false)
 			return err
@@ -177,7 +177,7 @@ func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, mo
 	return chunks, more, confirm, err
 }
 
-// flushPending has the rows follow of agents that are to be reported.
+// flushPending copies the listed agents' keep-alives from the journal to their rows.
 func (s *Store) flushPending(ctx context.Context, pending []pendingAgent) error {
 	var ids []agent.ID
 	for _, d := range pending {
@@ -193,14 +193,14 @@ func (s *Store) confirmInfo(ctx context.Context, pending []pendingAgent) error {
 	return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) { t.setSyncreq(d.id, false) })
 }
 
-// confirmEach calls fn for those agents that have not changed since the list was
-// made, some at a time.
+// confirmEach calls fn, in batches, for each agent that hasn't changed since it was
+// listed.
 func (s *Store) confirmEach(ctx context.Context, pending []pendingAgent, fn func(*tx, pendingAgent)) error {
 	for batch := range slices.Chunk(pending, batchSize) {
 		err := s.write(ctx, false, func(t *tx) error {
 			for _, d := range batch {
 				if _, changed := t.changed[d.id]; changed {
-					continue // in this very transaction
+					continue // changed earlier in this transaction
 				}
 				if r, ok := t.s.roster.get(d.id); ok && r.syncreq && r.seq == d.seq {
 					fn(t, d)
@@ -215,17 +215,19 @@ func (s *Store) confirmEach(ctx context.Context, pending []pendingAgent, fn func
 	return nil
 }
 
-// maxScanSpan is up to how many times more ids than agents a list may span for being
-// read in one go rather than agent by agent.
+// maxScanSpan chooses between one range scan and a query per agent. The scan is used if
+// the range of ids is less than maxScanSpan times the number of agents wanted. It makes
+// BenchmarkPendingInfo/collect several times faster.
 const maxScanSpan = 8
 
-// chunker divides a report.
+// chunker splits a report into JSON arrays of at most pageLimit bytes.
 type chunker struct {
 	chunks [][]byte
 	p      *pager
 }
 
-// add takes in one agent's text. One that is longer than a chunk gets its own.
+// add appends one agent's JSON. An agent that is larger than pageLimit gets a chunk of
+// its own.
 func (k *chunker) add(text []byte) {
 	row := func(dst []byte) []byte { return append(dst, text...) }
 	if k.p != nil && k.p.add(row) {
@@ -245,8 +247,8 @@ func (k *chunker) end() {
 	}
 }
 
-// pendingChunks reads the agents of the list, which is not empty.
-// printed fills in their fingerprints.
+// pendingChunks reads the listed agents and returns them in chunks. The list must not
+// be empty. If wantFingerprints is set, it stores each agent's fingerprint in the list.
 func pendingChunks(c *sqlitedb.Conn, pending []pendingAgent, wantFingerprints bool) ([][]byte, error) {
 	r, err := newReportWriter(c)
 	if err != nil {
@@ -278,7 +280,8 @@ func (r *reportWriter) lookUp(pending []pendingAgent, k *chunker) error {
 	return nil
 }
 
-// scan reads the table from end to end, the labels beside it.
+// scan reads the listed agents in one pass over the agent table, merging in the labels
+// from a second cursor.
 func (r *reportWriter) scan(pending []pendingAgent, k *chunker) (err error) {
 	labels, err := r.c.Prepare(scanLabels)
 	if err != nil {
@@ -301,7 +304,7 @@ func (r *reportWriter) scan(pending []pendingAgent, k *chunker) (err error) {
 			return errStop
 		}
 		if int64(pending[0].id) != id {
-			return nil // became due after the list was made
+			return nil // not in the list
 		}
 		text = r.agent.appendOpenRow(text[:0], st)
 		n := 0

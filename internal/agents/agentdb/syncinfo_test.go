@@ -102,7 +102,7 @@ func TestSyncInfo_SharedCursor(t *testing.T) {
 	}
 }
 
-// An agent whose record fills more than a page does not stop the others.
+// An agent that is larger than a page doesn't block the others.
 func TestSyncInfo_OversizedAgent(t *testing.T) {
 	s := start(t)
 	insert(t, s, 2)
@@ -140,7 +140,7 @@ func TestPendingInfo_IsMarkedWhenConfirmed(t *testing.T) {
 	if fmt.Sprint(again) != "[1 2 3 4 5]" {
 		t.Error("not confirmed, not offered again:", again)
 	}
-	// 2 changes before the confirmation, 3 goes.
+	// Before the confirmation, agent 2 changes and agent 3 is deleted.
 	if err := s.UpdateConnectionStatus(ctx, 2, "disconnected", "syncreq", 3); err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func TestPendingInfo_IsMarkedWhenConfirmed(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// Another process of the node: what was confirmed stays so, the rest does too.
+	// After a restart the same agents still wait to be reported.
 	s = startAt(t, s.o)
 	if after, _, _ := pendingIDs(t, s, 0); fmt.Sprint(after) != "[2 4 5]" {
 		t.Error(after)
@@ -189,7 +189,7 @@ func TestPendingInfo_ReloadVoidsConfirm(t *testing.T) {
 	}
 }
 
-// Looked up one by one or scanned, the chunks are the same.
+// A range scan and a query per agent produce the same chunks.
 func TestPendingInfo_ScanAndLookUp(t *testing.T) {
 	s := start(t)
 	insert(t, s, 300)
@@ -248,7 +248,7 @@ func TestReportAll(t *testing.T) {
 	}
 	checkRoster(t, s)
 
-	// After a restart of the node the master hears of agents when they are back.
+	// After a node restarts, its agents are reported only once they reconnect.
 	if err := s.ResetConnections(ctx, synced); err != nil {
 		t.Fatal(err)
 	}

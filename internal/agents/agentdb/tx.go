@@ -5,31 +5,31 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// tx is what an operation of the writer works with: the connection, inside a
-// transaction, and the agents as that transaction has left them so far.
+// tx is the transaction in which the writer runs operations. It holds the connection
+// and the records changed so far.
 //
-// An operation that changes one of the columns which a record holds, or adds or
-// removes an agent, must say so with edit, add or remove, after the statement
-// has succeeded. The roster takes it over when the transaction is committed.
+// An operation that adds or removes an agent, or changes a column that a record holds,
+// must call add, remove or edit after its statement has succeeded. The roster gets
+// these changes after the commit.
 type tx struct {
 	s    *Store
 	c    *sqlitedb.Conn
-	time int64 // seconds since 1970, one for the whole transaction
+	time int64 // start of the transaction, in seconds since 1970
 
-	changed        map[agent.ID]int // index in records; -1 is an agent that was removed
+	changed        map[agent.ID]int // index into records; -1 for a removed agent
 	records        []record
-	fullRowQueries [8]string // see setAllQuery
+	fullRowQueries [8]string // cached results of fullRowQuery
 	journal        journalChanges
-	provisional    map[agent.ID]bool // see foresee
-	groupsChanged  bool              // what makes up the global hash has changed
-	reload         bool              // anything may have changed
+	provisional    map[agent.ID]bool // changes made by setProvisional
+	groupsChanged  bool              // the global group hash may have changed
+	reload         bool              // reload the roster after the commit
 }
 
 func newTx(s *Store) *tx {
 	return &tx{s: s, changed: make(map[agent.ID]int)}
 }
 
-// reset forgets the last transaction.
+// reset prepares t for the next transaction.
 func (t *tx) reset() {
 	if len(t.changed) > maxKeptRecords {
 		t.changed, t.records = make(map[agent.ID]int), nil
@@ -42,11 +42,11 @@ func (t *tx) reset() {
 	t.journal.reset(t.s.journal.lastNumber)
 }
 
-// maxKeptRecords is for how many changed agents the memory is kept.
+// maxKeptRecords is the largest number of changed agents whose buffers reset keeps for
+// reuse.
 const maxKeptRecords = 8192
 
-// exec runs a statement with the values of its parameters; a *string that is nil
-// is NULL.
+// exec runs a statement with the given parameters. A nil *string is bound as NULL.
 func (t *tx) exec(query string, args ...any) error {
 	return asQueryError(sqlitedb.Exec(t.c, query, plainArgs(args)...))
 }
@@ -57,7 +57,7 @@ func step(st *sqlitedb.Stmt) error {
 	return asQueryError(err)
 }
 
-// plainArgs replaces pointers by what they point to.
+// plainArgs dereferences the *string values in args, in place.
 func plainArgs(args []any) []any {
 	for i, a := range args {
 		if p, ok := a.(*string); ok {
@@ -70,7 +70,7 @@ func plainArgs(args []any) []any {
 	return args
 }
 
-// get returns the agent's record as this transaction has left it.
+// get returns an agent's record, including this transaction's changes.
 func (t *tx) get(id agent.ID) (record, bool) {
 	if i, ok := t.changed[id]; ok {
 		if i < 0 {
@@ -81,8 +81,8 @@ func (t *tx) get(id agent.ID) (record, bool) {
 	return t.s.roster.get(id)
 }
 
-// edit returns the agent's record for changing, nil when there is no such agent.
-// It is valid until the next call of edit or add.
+// edit returns an agent's record for modification, or nil if the agent doesn't exist.
+// The pointer is valid until the next call of edit or add.
 func (t *tx) edit(id agent.ID) *record {
 	if i, ok := t.changed[id]; ok {
 		if i < 0 {
@@ -99,18 +99,18 @@ func (t *tx) edit(id agent.ID) *record {
 	return &t.records[len(t.records)-1]
 }
 
-// add takes in a new agent.
+// add records a newly inserted agent.
 func (t *tx) add(r record) {
 	t.changed[r.id] = len(t.records)
 	t.records = append(t.records, r)
 }
 
-// remove drops an agent.
+// remove records that an agent was deleted.
 func (t *tx) remove(id agent.ID) { t.changed[id] = -1 }
 
-// invalidateGroupsHash says that the global hash of the groups has to be made anew.
+// invalidateGroupsHash discards the cached global group hash after the commit.
 func (t *tx) invalidateGroupsHash() { t.groupsChanged = true }
 
-// reloadRoster says that agents were changed in ways not told to edit, add and
-// remove: all records are read again after the commit.
+// reloadRoster makes the writer reload all records after the commit. Tests use it after
+// changing rows without edit, add or remove.
 func (t *tx) reloadRoster() { t.reload = true }

@@ -14,12 +14,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// firstGroupsVersion is the first version, that of release 4.4, in which the table belongs
-// says which groups an agent has and in which order.
+// firstGroupsVersion is the schema version of Wazuh 4.4. From this version on, the
+// table belongs determines an agent's groups and their order.
 const firstGroupsVersion = 4
 
-// FileVersion is ReadVersion for a file, which it doesn't change. Its errors are those
-// that Open would return, and fs.ErrNotExist.
+// FileVersion is like ReadVersion for a file, which it opens read-only. It returns the
+// same errors as Open, or fs.ErrNotExist.
 func FileVersion(ctx context.Context, path string) (version int, err error) {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(c *sqlitedb.Conn) (err error) {
 		version, err = ReadVersion(c)
@@ -99,7 +99,8 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error
 	return nil
 }
 
-// deleteOrphans returns statements that do what the foreign keys would have done.
+// deleteOrphans returns statements that delete the rows of missing agents and groups.
+// Foreign keys are off during an upgrade.
 func deleteOrphans() []string {
 	return []string{
 		"DELETE FROM labels WHERE id NOT IN (SELECT id FROM agent)",
@@ -139,8 +140,9 @@ func epochOf(column string) string {
 	return fmt.Sprintf("iif(%[1]s LIKE '%%-%%:%%', unixepoch(%[1]s, 'utc'), %[1]s)", column)
 }
 
-// AgentView returns a WITH clause through which a statement sees the listed columns of
-// an older file's agents as an upgrade would leave them; "" if none is needed.
+// AgentView returns a WITH clause that makes an older file's agent table look upgraded,
+// for the columns that lists of agents need. It returns "" if the file needs no such
+// clause.
 func AgentView(c *sqlitedb.Conn) (string, error) {
 	old, err := sqlitedb.Columns(c, "agent")
 	if err != nil || slices.Contains(old, "connection_status") {
@@ -153,7 +155,7 @@ func AgentView(c *sqlitedb.Conn) (string, error) {
 	return "WITH agent AS (SELECT " + strings.Join(columns, ", ") + " FROM main.agent) ", nil
 }
 
-// upgradeGroups makes each agent's memberships, text of groups and hash agree.
+// upgradeGroups makes each agent's memberships, group column and group hash consistent.
 func upgradeGroups(c *sqlitedb.Conn, version int) error {
 	const query = "SELECT id, `group`, (SELECT group_concat(g.name ORDER BY priority) FROM belongs" +
 		" JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id) FROM agent WHERE id > 0 ORDER BY id"
@@ -177,8 +179,8 @@ func upgradeGroups(c *sqlitedb.Conn, version int) error {
 	return nil
 }
 
-// splitGroups returns the names in a text of groups, each once. Of more than
-// agent.MaxGroups it keeps the last, whose settings win.
+// splitGroups returns the distinct names in a comma-separated list. If there are more
+// than agent.MaxGroups, it keeps the last ones, because their settings take precedence.
 func splitGroups(text string) (names []string) {
 	for name := range strings.SplitSeq(text, ",") {
 		if name = strings.TrimSpace(name); name != "" && !slices.Contains(names, name) {
@@ -188,8 +190,8 @@ func splitGroups(text string) (names []string) {
 	return names
 }
 
-// rewriteGroups sets an agent's groups in a file that no roster describes, and adds the
-// groups that are missing.
+// rewriteGroups sets an agent's groups and creates the missing ones. It doesn't update
+// the roster, so it is only for files that are being upgraded or rebuilt.
 func rewriteGroups(c *sqlitedb.Conn, id agent.ID, names []string) error {
 	if err := sqlitedb.Exec(c, "DELETE FROM belongs WHERE id_agent = ?1", id); err != nil {
 		return err

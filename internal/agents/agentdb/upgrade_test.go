@@ -14,8 +14,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// oldFile makes a home with a global.db of the version. Agent 1 is in the groups web and
-// default; agent 2 has none and has never connected.
+// oldFile creates an installation directory with a global.db of the given schema
+// version, and returns the file's path. Agent 1 is in the groups web and default; agent
+// 2 has no group and has never connected.
 func oldFile(t *testing.T, version int, more ...string) string {
 	t.Helper()
 	steps := [][]string{{

@@ -8,9 +8,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Fragmentation returns, in percent, how many neighbouring pages of the
-// database's trees are apart in the file, and how many of its pages are free. It
-// reads the whole file.
+// Fragmentation returns two percentages: of consecutive B-tree pages that aren't
+// adjacent in the file, and of pages that are free. It reads the whole file.
 func (s *Store) Fragmentation(ctx context.Context) (fragmentation, free int, err error) {
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
 		fragmentation, free, err = measureFragmentation(c)
@@ -45,8 +44,8 @@ func measureFragmentation(c *sqlitedb.Conn) (fragmentation, free int, err error)
 
 func vacuum(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, "VACUUM") }
 
-// Vacuum rewrites the database without its gaps, which writes wait for, and
-// returns the fragmentation afterwards.
+// Vacuum compacts the database and returns the remaining fragmentation in percent.
+// Writes wait until it has finished.
 func (s *Store) Vacuum(ctx context.Context) (fragmentation int, err error) {
 	err = s.runExclusive(ctx, func(ctx context.Context) error {
 		db := s.db.Load()

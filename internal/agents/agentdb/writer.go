@@ -13,52 +13,50 @@ import (
 )
 
 const (
-	// queueLength is how many operations may wait for the writer; callers of more
-	// wait themselves.
+	// queueLength is the capacity of the writer's queue. Further callers block.
 	queueLength = 1024
 
-	// batchTime is how long operations are added to a transaction: what a caller
-	// waits for those before it.
+	// batchTime bounds one transaction, and so how long a caller waits for earlier
+	// operations.
 	batchTime = 10 * time.Millisecond
 )
 
-// op is one operation on its way through the writer.
+// op is an operation queued for the writer.
 type op struct {
 	commit.Ticket
 	fn func(*tx) error
-	// instead of fn: runs between transactions, on nothing but the store.
+	// exclusive, if set, runs instead of fn and outside any transaction.
 	exclusive func(ctx context.Context) error
 
-	durable    bool // the commit waits for the disk
-	needsNewTx bool // nothing uncommitted may precede it
+	durable    bool // the commit must be synced to disk
+	needsNewTx bool // must be the first operation of its transaction
 
 	err error // the result
 }
 
-// write hands fn to the writer and returns when the transaction in which it ran
-// is committed. durable says that what fn writes cannot be had again from
-// elsewhere: it then survives a power cut, not only the death of the process.
+// write queues fn for the writer and returns when its transaction is committed. Set
+// durable for data that can't be recovered from elsewhere: it then survives a power
+// cut, not just a crash of the process.
 //
-// fn runs in the writer's goroutine and must be quick. It shares the transaction
-// with others: the statements that succeeded stay even when fn returns an error,
-// which is handed to the caller as it is. fn may be run a second time from the
-// start, after its first effects were rolled back. What fn changes of the agents
-// must be told to the tx, see there.
+// fn runs on the writer's goroutine and must be quick. It shares the transaction with
+// other operations, so its successful statements are committed even if it returns an
+// error. That error is returned unchanged. fn may run a second time after a rollback.
+// It must record its changes to agents as described at tx.
 //
-// When ctx ends before fn has begun, fn will not run and the context's error is
-// returned. Once begun it is waited for.
+// If ctx is done before fn starts, fn doesn't run and write returns the context's
+// error. Once fn has started, write waits for it.
 func (s *Store) write(ctx context.Context, durable bool, fn func(*tx) error) error {
 	return s.submit(ctx, &op{fn: fn, durable: durable})
 }
 
-// writeInNewTx is write for an fn that must see all earlier changes committed, and
-// so in the roster.
+// writeInNewTx is like write, but commits all earlier operations first, so that fn sees
+// their changes in the roster.
 func (s *Store) writeInNewTx(ctx context.Context, durable bool, fn func(*tx) error) error {
 	return s.submit(ctx, &op{fn: fn, durable: durable, needsNewTx: true})
 }
 
-// runExclusive runs fn in the writer's goroutine outside of any transaction. fn may
-// use s.db.Load().Alone, and s.reopen.
+// runExclusive runs fn on the writer's goroutine, outside any transaction. fn may use
+// s.db.Load().Alone and s.reopen.
 func (s *Store) runExclusive(ctx context.Context, fn func(ctx context.Context) error) error {
 	return s.submit(ctx, &op{exclusive: fn})
 }
@@ -70,9 +68,9 @@ func (s *Store) submit(ctx context.Context, o *op) error {
 	return o.err
 }
 
-// Run is the writer. It ends with ctx, when what it has begun is committed;
-// operations that still wait then get ErrClosed, as do all later ones. It is
-// called once.
+// Run runs the writer until ctx is done or the store is closed, and commits the current
+// batch before it returns. Queued and later operations then fail with ErrClosed. Call
+// it only once.
 func (s *Store) Run(ctx context.Context) error {
 	return s.ops.Run(func() error { return s.writeLoop(ctx) })
 }
@@ -114,8 +112,8 @@ func (s *Store) writeLoop(ctx context.Context) error {
 	}
 }
 
-// commit runs the first operations of the batch in one transaction, answers
-// them, and returns the others.
+// commit runs a prefix of the batch in one transaction, answers these operations, and
+// returns the rest.
 func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	if o := batch[0]; o.exclusive != nil {
 		if o.Start() {
@@ -147,7 +145,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	var panicked *panicError
 	switch {
 	case errors.As(err, &panicked):
-		// The transaction is rolled back. Without the culprit it may be repeated.
+		// The transaction was rolled back. Retry it without the operation that
+		// panicked.
 		s.log.Error("An operation on the agent database broke off.", slog.Any("panic", panicked.value), slog.String("stack", string(panicked.stack)))
 		batch[ran].err = fmt.Errorf("operation broke off: %v", panicked.value)
 		batch[ran].Finish()
@@ -164,7 +163,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	return batch[ran:]
 }
 
-// recordMetrics tells the metrics of a transaction and of what waits.
+// recordMetrics records a transaction's duration and results, and the length of the
+// queue.
 func (s *Store) recordMetrics(ran []*op, waiting int, took time.Duration) {
 	failed := 0
 	for _, o := range ran {
@@ -178,7 +178,7 @@ func (s *Store) recordMetrics(ran []*op, waiting int, took time.Duration) {
 	s.o.Metrics.Set(writesWaiting, float64(waiting+s.ops.Len()))
 }
 
-// finishAll tells those callers that still wait.
+// finishAll wakes the callers that haven't given up.
 func finishAll(batch []*op) {
 	for _, o := range batch {
 		if o.Start() {
@@ -187,7 +187,7 @@ func finishAll(batch []*op) {
 	}
 }
 
-// runAll runs the first operations of the batch (see runBatch) and writes the journal.
+// runAll calls runBatch and then writes the journal.
 func (t *tx) runAll(batch []*op) (ran int, err error) {
 	if ran, err = t.runBatch(batch); err == nil {
 		err = t.writeJournal()
@@ -195,9 +195,9 @@ func (t *tx) runAll(batch []*op) (ran int, err error) {
 	return ran, err
 }
 
-// runBatch runs operations until the transaction is long enough. ran counts
-// those that the transaction's fate concerns; with a panicError it is the place
-// of the one that broke.
+// runBatch runs operations until batchTime has passed or the next one needs its own
+// transaction. ran is the number of operations that belong to this transaction. If err
+// is a panicError, ran is the index of the operation that panicked.
 func (t *tx) runBatch(batch []*op) (ran int, err error) {
 	started := time.Now()
 	t.time = started.Unix()
@@ -224,7 +224,7 @@ func (t *tx) runBatch(batch []*op) (ran int, err error) {
 	return len(batch), nil
 }
 
-// panicError is an operation that panicked.
+// panicError describes a panic in an operation.
 type panicError struct {
 	value any
 	stack []byte
@@ -241,7 +241,7 @@ func (t *tx) run(fn func(*tx) error) (panicked bool, err error) {
 	return false, fn(t)
 }
 
-// callExclusive runs an operation outside of a transaction.
+// callExclusive calls o.exclusive and turns a panic into an error.
 func (s *Store) callExclusive(ctx context.Context, o *op) (err error) {
 	defer func() {
 		if v := recover(); v != nil {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// runInOneTx runs operations in one transaction: they are queued while the writer
-// is held up. It returns their errors.
+// runInOneTx queues ops while the writer is blocked, so that they share a transaction,
+// and returns their errors.
 func runInOneTx(t *testing.T, s *Store, ops ...func() error) []error {
 	t.Helper()
 	held, release := make(chan struct{}), make(chan struct{})
@@ -30,9 +30,9 @@ func runInOneTx(t *testing.T, s *Store, ops ...func() error) []error {
 		results[i] = make(chan error, 1)
 		waiting := s.ops.Len()
 		go func() { results[i] <- fn() }()
-		for s.ops.Len() == waiting { // until it is queued
+		for s.ops.Len() == waiting { // wait until the operation is queued
 			select {
-			case err := <-results[i]: // refused before it came to that
+			case err := <-results[i]: // it failed before it was queued
 				results[i] <- err
 				waiting = -1
 			default:
@@ -75,7 +75,7 @@ func TestWriter_FailuresAreIsolated(t *testing.T) {
 	if got := dump(t, s, "SELECT id, name FROM agent WHERE id > 0"); got != `[{"id":1,"name":"a"},{"id":2,"name":"c"}]` {
 		t.Error(got)
 	}
-	// What an operation did before it returned an error stays.
+	// An operation's writes are committed even though it returned an error.
 	if got := dump(t, s, "SELECT value FROM info WHERE key = 'k'"); got != fmt.Sprintf(`[{"value":"%d"}]`, runs) {
 		t.Error(got, runs)
 	}
@@ -131,7 +131,7 @@ func TestWriter_Closed(t *testing.T) {
 	}
 }
 
-// limitPages lets the file grow by n pages at most, as a full disk would.
+// limitPages lets the file grow by at most n pages, to simulate a full disk.
 func limitPages(t *testing.T, s *Store, n int) {
 	t.Helper()
 	err := s.runExclusive(t.Context(), func(ctx context.Context) error {
@@ -171,7 +171,7 @@ func TestWriter_FullDisk(t *testing.T) {
 		t.Error(failed)
 	}
 	checkRoster(t, s)
-	// All of a transaction fails with it, and only that.
+	// A full disk fails the operations of the current transaction, but not later ones.
 	long := strings.Repeat("n", 5000)
 	errs := runInOneTx(t, s,
 		func() error { return s.UpdateKeepalive(ctx, 1, "active", "syncreq") },
