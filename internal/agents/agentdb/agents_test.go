@@ -52,7 +52,7 @@ func TestAgents_Writes(t *testing.T) {
 		{"keepalive with a bad sync", []call{func(ctx context.Context, s *Store) error {
 			return s.UpdateKeepalive(ctx, 1, "never_connected", "no")
 		}}, untouched, badSync},
-		{"keepalive of nobody", []call{func(ctx context.Context, s *Store) error { return s.UpdateKeepalive(ctx, 99, "x", "y") }}, untouched, ""},
+		{"keepalive of an unknown agent", []call{func(ctx context.Context, s *Store) error { return s.UpdateKeepalive(ctx, 99, "x", "y") }}, untouched, ""},
 		{"disconnected", []call{func(ctx context.Context, s *Store) error {
 			return s.UpdateConnectionStatus(ctx, 1, "disconnected", "syncreq", 3)
 		}}, `[{"ip":"10.0.0.1","node_name":"unknown","sync_status":"syncreq","connection_status":"disconnected","disconnection_time":NOW,"group_config_status":"not synced","status_code":3}]`, ""},
@@ -89,7 +89,7 @@ func TestAgents_Writes(t *testing.T) {
 			func(ctx context.Context, s *Store) error { return s.UpdateKeepalive(ctx, 1, "pending", "synced") },
 			func(ctx context.Context, s *Store) error { return s.ResetConnections(ctx, "syncreq") },
 		}, `[{"ip":"10.0.0.1","node_name":"unknown","last_keepalive":NOW,"sync_status":"syncreq","connection_status":"disconnected","disconnection_time":NOW,"group_config_status":"not synced","status_code":5}]`, ""},
-		{"reset of one that never came", []call{func(ctx context.Context, s *Store) error { return s.ResetConnections(ctx, "bad") }}, untouched, ""},
+		{"reset of an agent that never connected", []call{func(ctx context.Context, s *Store) error { return s.ResetConnections(ctx, "bad") }}, untouched, ""},
 		{"reset with a bad sync", []call{
 			func(ctx context.Context, s *Store) error {
 				return s.UpdateConnectionStatus(ctx, 1, "active", "synced", 0)
@@ -231,9 +231,9 @@ func TestAgents_Reads(t *testing.T) {
 		want string
 	}{
 		{"name", func() (Page, error) { return s.AgentName(ctx, 1) }, `[{"name":"odd \"name\"\n"}]`},
-		{"name of nobody", func() (Page, error) { return s.AgentName(ctx, 9) }, `[]`},
+		{"name of an unknown agent", func() (Page, error) { return s.AgentName(ctx, 9) }, `[]`},
 		{"no group", func() (Page, error) { return s.AgentGroup(ctx, 1) }, `[{}]`},
-		{"group of nobody", func() (Page, error) { return s.AgentGroup(ctx, 9) }, `[]`},
+		{"group of an unknown agent", func() (Page, error) { return s.AgentGroup(ctx, 9) }, `[]`},
 		{"no labels", func() (Page, error) { return s.Labels(ctx, 1) }, `[]`},
 		{"info", func() (Page, error) { return s.AgentInfo(ctx, 2) },
 			`[{"id":2,"name":"same","register_ip":"10.0.0.0/24","node_name":"unknown","date_add":17,"group_sync_status":"synced","sync_status":"synced","connection_status":"never_connected","disconnection_time":0,"group_config_status":"not synced","status_code":0}]`},
@@ -241,8 +241,8 @@ func TestAgents_Reads(t *testing.T) {
 		{"find by wild card", func() (Page, error) { return s.FindAgent(ctx, "same", "%") }, `[]`},
 		{"find by another name", func() (Page, error) { return s.FindAgent(ctx, "Same", "10.0.0.0") }, `[]`},
 		{"all", func() (Page, error) { return s.AllAgents(ctx, -1) }, `[{"id":0},{"id":1},{"id":2},{"id":3},{"id":4},{"id":5}]`},
-		{"all behind 3", func() (Page, error) { return s.AllAgents(ctx, 3) }, `[{"id":4},{"id":5}]`},
-		{"all behind all", func() (Page, error) { return s.AllAgents(ctx, math.MaxInt32) }, `[]`},
+		{"all after 3", func() (Page, error) { return s.AllAgents(ctx, 3) }, `[{"id":4},{"id":5}]`},
+		{"all after the highest id", func() (Page, error) { return s.AllAgents(ctx, math.MaxInt32) }, `[]`},
 		{"by status", func() (Page, error) { return s.AgentsByStatus(ctx, 0, "active", nil) }, `[{"id":3}]`},
 		{"by no status", func() (Page, error) { return s.AgentsByStatus(ctx, 0, "x", nil) }, `[]`},
 		{"by node", func() (Page, error) {

@@ -244,7 +244,7 @@ func (s *Store) removeTempDirs(o BackupOptions) {
 		left, _ := filepath.Glob(pattern)
 		for _, dir := range left {
 			if err := os.RemoveAll(dir); err != nil {
-				s.log.Warn("What an interrupted backup left stays.", slog.Any("error", err))
+				s.log.Warn("Can't delete the temporary files of an interrupted backup; remove them by hand.", slog.Any("error", err))
 			}
 		}
 	}

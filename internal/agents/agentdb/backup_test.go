@@ -61,7 +61,7 @@ func TestBackup_ThenRestore(t *testing.T) {
 	select {
 	case <-s.Replaced():
 	default:
-		t.Error("nobody is told")
+		t.Error("Replaced was not signalled")
 	}
 	addAgent(t, s, 3, "three") // the restored database accepts writes
 	names, err := s.Backups()

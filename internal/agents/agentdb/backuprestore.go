@@ -75,7 +75,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	}
 	if saveFirst {
 		if _, err := s.createBackup(ctx, tagPreRestore); err != nil {
-			return fmt.Errorf("save what is there: %w", err)
+			return fmt.Errorf("back up the current database: %w", err)
 		}
 	}
 	old := filepath.Join(work, "old.db")
@@ -87,7 +87,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 		if _, missing := os.Stat(old); missing != nil {
 			return err // the swap didn't happen, so there is nothing to undo
 		}
-		s.log.Error("The restored agent database does not open; the one before is taken again.", slog.Any("error", err))
+		s.log.Error("Can't open the restored agent database; going back to the previous one.", slog.Any("error", err))
 		return errors.Join(err, s.reopen(ctx, func() error { return replaceFile(old, s.o.Path) }))
 	})
 }

@@ -66,10 +66,10 @@ func workerAndMaster(t *testing.T) (worker, master *Store) {
 		reportData(t, worker, id, "w1", "Debian")
 	}
 	if sent, _ := sendBrief(t, worker, master); sent != "[]" {
-		t.Fatal("in brief before the master has anything:", sent)
+		t.Fatal("sent in brief before any full report:", sent)
 	}
 	if sendFull(t, worker, master) == 0 {
-		t.Fatal("nothing whole")
+		t.Fatal("no full report was sent")
 	}
 	checkSameRows(t, worker, master)
 	return worker, master
@@ -86,7 +86,7 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 		t.Error(sent, refused)
 	}
 	if sendFull(t, worker, master) != 1 {
-		t.Error("what changed did not go whole")
+		t.Error("the changed agent was not sent in full")
 	}
 	checkSameRows(t, worker, master)
 	checkRoster(t, worker)
@@ -123,7 +123,7 @@ func TestBrief_RefusedOnFingerprintMismatch(t *testing.T) {
 				t.Error(sent, refused)
 			}
 			if due, _, _ := pendingIDs(t, worker, 0); len(due) != 1 {
-				t.Fatal("not to be sent any more:", due)
+				t.Fatal("the refused agent no longer waits to be reported:", due)
 			}
 			sendFull(t, worker, master)
 			checkSameRows(t, worker, master)
@@ -150,7 +150,7 @@ func TestBrief_ChangedAgentStaysPending(t *testing.T) {
 	must(t, err)
 	must(t, confirm(t.Context(), nil))
 	if sendFull(t, worker, master) != 1 {
-		t.Error("lost")
+		t.Error("the change was not reported")
 	}
 	checkSameRows(t, worker, master)
 }

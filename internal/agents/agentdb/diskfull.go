@@ -45,7 +45,7 @@ func (s *Store) checkDiskFull(ran []*op, err error) {
 	s.diskFull.failing.Fail(s.log, slog.LevelError, "The agent database cannot be written.",
 		slog.String("path", s.o.Path), slog.String("error", text))
 	s.o.Health.Raise(condUnwritable, status.Critical, "The agent database cannot be written: "+text+".",
-		"Make room on the disk of queue/db; the node goes on by itself.")
+		"Free space on the disk that holds queue/db; the node recovers automatically.")
 	s.diskFull.arm()
 }
 

@@ -18,7 +18,7 @@ var (
 	ErrNewSchema = errors.New("agent database comes from a release after 4.7.5")
 
 	// ErrNotAgents is returned by Open for an SQLite database that has no agent table.
-	ErrNotAgents = errors.New("database holds no agents")
+	ErrNotAgents = errors.New("database has no agent table")
 
 	// ErrWriteRefused is returned by SQL for a statement that would write, unless
 	// writing is allowed.

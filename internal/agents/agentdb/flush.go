@@ -85,11 +85,11 @@ func (s *Store) flushOp(l *flushTimer) *op {
 func (s *Store) afterFlush(l *flushTimer, flush *op) {
 	err := flush.err
 	if err == nil {
-		l.failing.Recovered(s.log, "What the rows of agents lacked is written again.")
+		l.failing.Recovered(s.log, "Keep-alives and sync states are written to the agents' rows again.")
 		return
 	}
 	l.next = flushDelay
-	l.failing.Fail(s.log, slog.LevelError, "What the rows of agents lack could not be written; it is kept and tried again.", slog.Any("error", err))
+	l.failing.Fail(s.log, slog.LevelError, "Can't write keep-alives and sync states to the agents' rows; retrying in 30 s.", slog.Any("error", err))
 }
 
 // flushSyncStatus writes the sync_status of the given agents whose record is dirty.
@@ -229,7 +229,7 @@ func (s *Store) finalFlush() error {
 		return nil
 	}
 	if err := s.db.Load().Write(context.Background(), s.flushDirectly); err != nil {
-		return fmt.Errorf("agent database: write what the rows of agents lack: %w", err)
+		return fmt.Errorf("agent database: flush keep-alives and sync states: %w", err)
 	}
 	return nil
 }

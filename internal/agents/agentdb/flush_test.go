@@ -37,7 +37,7 @@ func startConfirmed(t *testing.T, change ...func(*Options)) *Store {
 	_, _, confirm := pendingIDs(t, s, 0)
 	must(t, confirm(t.Context()))
 	if got := rowSyncStatus(t, s, 2); got != syncReq {
-		t.Fatal("the file says", got, "at once")
+		t.Fatal("the row has", got, "before any flush")
 	}
 	return s
 }
@@ -74,11 +74,11 @@ func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
 		t.Error(r)
 	}
 	if n := s.roster.dirtyCount.Load(); n != 1 {
-		t.Error(n, "rows lag")
+		t.Error(n, "records are dirty")
 	}
 	must(t, s.DeleteAgent(t.Context(), 3))
 	if n := s.roster.dirtyCount.Load(); n != 0 {
-		t.Error(n, "rows lag")
+		t.Error(n, "records are dirty")
 	}
 	checkRoster(t, s)
 }
@@ -88,24 +88,24 @@ func TestSyncStatus_FlushedByTimerAndClose(t *testing.T) {
 	must(t, s.Close())
 	s = startAt(t, s.o)
 	if got := rowSyncStatus(t, s, 3); got != synced {
-		t.Error("after the end the file says", got)
+		t.Error("after Close the row has", got)
 	}
 	must(t, s.ReportAll(t.Context(), "worker1"))
 	if got := rowSyncStatus(t, s, 3); got != synced {
-		t.Error("a new session wrote", got)
+		t.Error("ReportAll wrote", got)
 	}
 	must(t, s.Close())
 	synctest.Test(t, func(t *testing.T) {
 		s := startAt(t, s.o)
 		if due, _, _ := pendingIDs(t, s, 0); len(due) != 3 {
-			t.Error("of a new session are left", due)
+			t.Error("waiting after ReportAll and a restart:", due)
 		}
 		_, _, confirm := pendingIDs(t, s, 0)
 		must(t, confirm(t.Context()))
 		time.Sleep(flushDelay + time.Second) // synctest's fake clock
 		synctest.Wait()
 		if n := s.roster.dirtyCount.Load(); n != 0 || rowSyncStatus(t, s, 3) != synced {
-			t.Error(n, "rows lag, and the file says", rowSyncStatus(t, s, 3))
+			t.Error(n, "records are dirty, and the row has", rowSyncStatus(t, s, 3))
 		}
 	})
 }
@@ -137,7 +137,7 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		statement, want string
-		rests           bool
+		paused          bool
 	}{
 		{"SELECT id, last_keepalive AS at FROM agent WHERE id = 2", `[{"id":2,"at":1990000001}]`, true},
 		{"SELECT a.\"LAST_KEEPALIVE\" AS at FROM agent a WHERE id = 2", `[{"at":1990000001}]`, true},
@@ -161,8 +161,8 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 			t.Fatal("the row is not behind")
 		}
 		page, err := s.SQL(t.Context(), tt.statement, false)
-		if err != nil || string(page.JSON) != tt.want || s.journal.accepts(time.Now().Unix()) == tt.rests {
-			t.Errorf("%s: %s, %v; rows are written at once: %v", tt.statement, page.JSON, err, !tt.rests)
+		if err != nil || string(page.JSON) != tt.want || s.journal.accepts(time.Now().Unix()) == tt.paused {
+			t.Errorf("%s: %s, %v; rows are written at once: %v", tt.statement, page.JSON, err, !tt.paused)
 		}
 	}
 }

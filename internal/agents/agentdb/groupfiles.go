@@ -97,7 +97,7 @@ func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
 		s.log.Info("The groups in "+groupFilesDir+" were moved into the agent database.", slog.Int("agents", len(change.Data)))
 	}
 	if len(skipped) > 0 {
-		s.log.Warn("Some files in "+groupFilesDir+" name an unknown agent or group, or the agent has got other groups since. They are kept as ID"+skippedSuffix+".",
+		s.log.Warn("Some files in "+groupFilesDir+" name an unknown agent or group, or an agent whose groups have changed since. They are kept as ID"+skippedSuffix+".",
 			slog.Int("files", len(skipped)))
 	}
 	_ = os.Remove(dir) // fails unless the directory is empty

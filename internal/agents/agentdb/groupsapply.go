@@ -111,7 +111,7 @@ func readGroupList(text string) *groupList {
 		// A value that isn't a string becomes "" and fails like an unknown group.
 		l.names = append(l.names, v.text)
 		if v.text != "" && agent.CheckGroupName(v.text) != nil {
-			l.bad = "illegal name of a group"
+			l.bad = "invalid group name"
 		}
 	}
 	if len(l.names) > agent.MaxGroups {

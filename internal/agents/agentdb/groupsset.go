@@ -177,7 +177,7 @@ func (g *groupWriter) set(a *AgentGroups) error {
 func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	for _, name := range a.Groups {
 		if name != "" && agent.CheckGroupName(name) != nil {
-			g.fail(a.ID, "illegal name of a group")
+			g.fail(a.ID, "invalid group name")
 			return false
 		}
 	}

@@ -336,7 +336,7 @@ func FuzzReadAssignments(f *testing.F) {
 		var all []json.RawMessage
 		if reference := json.Unmarshal([]byte(text), &all); reference != nil || all == nil {
 			if err == nil && json.Valid([]byte(text)) {
-				t.Fatalf("%q: taken, though it is no array", text)
+				t.Fatalf("%q: accepted, though it is not an array", text)
 			}
 			return
 		}
@@ -385,12 +385,12 @@ func TestPendingGroups_ChangedBeforeConfirm(t *testing.T) {
 	readAgain()
 	must(t, confirm(t.Context()))
 	if r, _ := s.roster.get(1); !r.groupsPending {
-		t.Error("nobody will be told of the groups")
+		t.Error("the changed groups will not be sent")
 	}
 	_, confirm, err = s.PendingGroups(t.Context())
 	must(t, err)
 	must(t, confirm(t.Context()))
 	if r, _ := s.roster.get(1); r.groupsPending {
-		t.Error("what was confirmed is still to be sent out")
+		t.Error("the confirmed groups still wait to be sent")
 	}
 }

@@ -96,8 +96,8 @@ func (n *journalChanges) reset(number int64) {
 // neither paused nor full.
 func (j *journal) accepts(now int64) bool {
 	left := j.pausedUntil.Load() - now
-	rests := left > 0 && left <= journalPauseSeconds // a longer pause means that the clock was set back
-	return !rests && j.idCount < maxJournalIDs
+	paused := left > 0 && left <= journalPauseSeconds // a longer pause means that the clock was set back
+	return !paused && j.idCount < maxJournalIDs
 }
 
 // pause makes keep-alives bypass the journal for journalPauseSeconds.
@@ -317,7 +317,7 @@ func (s *Store) replayJournal(ctx context.Context) error {
 			return err
 		}
 		if malformed > 0 {
-			s.log.Warn("The journal of keep-alives names what are no agents; these are passed over.", slog.Int("names", malformed))
+			s.log.Warn("The keep-alive journal has invalid agent ids; they are ignored.", slog.Int("names", malformed))
 		}
 		for id, entry := range last {
 			if err := sqlitedb.Exec(c, replayQuery, timeOrNil(entry.keepalive), syncText(entry.syncreq), int64(id)); err != nil {

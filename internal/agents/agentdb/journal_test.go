@@ -41,7 +41,7 @@ func checkCrashCopy(t testing.TB, s *Store) {
 		want := *p
 		got, ok := reopened.roster.get(want.id)
 		if !ok || got.keepalive != want.keepalive || got.status != want.status || got.syncreq != (want.syncreq != want.syncDirty) {
-			t.Errorf("a crash makes of %+v: %+v", want, got)
+			t.Errorf("a crash turns %+v into %+v", want, got)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func startWithJournal(t *testing.T, change ...func(*Options)) *Store {
 		must(t, s.UpdateKeepalive(t.Context(), id, "active", syncReq))
 	}
 	if got := rowKeepalive(t, s, 2); got != 1650000000 || s.journal.behind.Load() != 3 {
-		t.Fatalf("the row says %d at once, %d are behind", got, s.journal.behind.Load())
+		t.Fatalf("the row has %d before any flush, %d rows are behind", got, s.journal.behind.Load())
 	}
 	return s
 }
@@ -96,7 +96,7 @@ func TestJournal_ReadersSeeCurrentKeepalive(t *testing.T) {
 			})
 			return text, err
 		},
-		"page of those to report": func(s *Store) ([]byte, error) {
+		"SyncInfo page": func(s *Store) ([]byte, error) {
 			page, err := s.SyncInfo(t.Context(), nil)
 			return page.JSON, err
 		},
@@ -125,7 +125,7 @@ func TestJournal_IsFlushed(t *testing.T) {
 	must(t, behind.Close())
 	s := startAt(t, behind.o)
 	if got := rowKeepalive(t, s, 3); got <= 1650000000 {
-		t.Error("after the end the row says", got)
+		t.Error("after Close the row has", got)
 	}
 	must(t, s.Close())
 	synctest.Test(t, func(t *testing.T) {
@@ -140,10 +140,10 @@ func TestJournal_IsFlushed(t *testing.T) {
 		synctest.Wait()
 		want, _ := s.roster.get(1)
 		if got := rowKeepalive(t, s, 1); got != want.keepalive || s.journal.behind.Load() != 0 {
-			t.Error("after a while the row says", got)
+			t.Error("after flushDelay the row has", got)
 		}
 		if left := dump(t, s, "SELECT * FROM t_keepalive"); left != "[]" || len(s.journal.agents) != 0 || s.journal.idCount != 0 {
-			t.Errorf("left are %s, %v, %d", left, s.journal.agents, s.journal.idCount)
+			t.Errorf("the journal still has %s, %v, %d", left, s.journal.agents, s.journal.idCount)
 		}
 	})
 }
@@ -158,7 +158,7 @@ func TestJournal_LaterWritesWin(t *testing.T) {
 		"report": func(ctx context.Context, s *Store) error {
 			return s.SetSyncInfo(ctx, fullReport(2, 2, "worker1", 1600000000, agent.Active))
 		},
-		"another agent of the id": func(ctx context.Context, s *Store) error {
+		"id reused": func(ctx context.Context, s *Store) error {
 			if err := s.DeleteAgent(ctx, 2); err != nil {
 				return err
 			}
@@ -196,16 +196,16 @@ func TestJournal_AnotherProgramInBetween(t *testing.T) {
 func TestJournal_Pauses(t *testing.T) {
 	s := startWithJournal(t)
 	if _, err := s.SQL(t.Context(), "SELECT count(*) FROM agent", false); err != nil || !s.journal.accepts(time.Now().Unix()) {
-		t.Error("a count is taken for a look at the last keep-alives", err)
+		t.Error("a count paused the journal", err)
 	}
 	if _, err := s.SQL(t.Context(), "SELECT max(last_keepalive) FROM agent", false); err != nil || s.journal.accepts(time.Now().Unix()) {
-		t.Error("the journal goes on for somebody who looks at the last keep-alives", err)
+		t.Error("reading last_keepalive did not pause the journal", err)
 	}
 	if n := s.journal.behind.Load(); n != 0 {
 		t.Error(n, "rows are behind")
 	}
 	if !s.journal.accepts(time.Now().Unix() - 3600) {
-		t.Error("it rests for as long as the clock was set back")
+		t.Error("setting the clock back prolonged the pause")
 	}
 }
 
@@ -222,12 +222,12 @@ func TestJournal_IsBounded(t *testing.T) {
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000001, agent.Active)))
 	if got := rowKeepalive(t, s, 2); got != 1700000001 {
-		t.Error("the row says", got)
+		t.Error("the row has", got)
 	}
 	must(t, s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }))
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000002, agent.Active)))
 	if got := rowKeepalive(t, s, 2); got != 1700000001 || s.journal.idCount != 2 {
-		t.Errorf("the row says %d, %d agents are named", got, s.journal.idCount)
+		t.Errorf("the row has %d, the journal has %d ids", got, s.journal.idCount)
 	}
 	checkRoster(t, s)
 }
@@ -282,7 +282,7 @@ func TestJournal_RetriesFlushLater(t *testing.T) {
 		synctest.Wait()
 		set("DROP TRIGGER no")
 		if got := dump(t, s, "SELECT count(*) AS n FROM tries"); got != `[{"n":4}]` || len(logged) != 1 {
-			t.Errorf("tried %s, said %d times", got, len(logged))
+			t.Errorf("tried %s, logged %d times", got, len(logged))
 		}
 	})
 }
@@ -323,7 +323,7 @@ func TestJournal_InABackup(t *testing.T) {
 	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000001, agent.Active)))
 	must(t, s.Restore(t.Context(), filepath.Base(path), false))
 	if got := rowKeepalive(t, s, 2); got != want.keepalive || s.journal.behind.Load() != 0 {
-		t.Error("the row says", got)
+		t.Error("the row has", got)
 	}
 	checkRoster(t, s)
 	checkCrashCopy(t, s)

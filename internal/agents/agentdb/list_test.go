@@ -36,7 +36,7 @@ func TestEachAgent_AscendingAcrossBatches(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.EachAgent(ctx, func(agent.ID, string) {}); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v of an ended context", err)
+		t.Errorf("got %v with a cancelled context", err)
 	}
 }
 

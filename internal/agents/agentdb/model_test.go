@@ -78,7 +78,7 @@ func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status age
 	}
 	r, _ := p.s.roster.get(id)
 	if r.keepalive < since || r.keepalive > time.Now().Unix() {
-		t.Fatalf("agent %d shows itself at %d and is said to have at %d", id, since, r.keepalive)
+		t.Fatalf("agent %d sent a keep-alive at %d, but the roster has %d", id, since, r.keepalive)
 	}
 	was.keepalive, was.status = r.keepalive, status
 	p.agents[id] = was
@@ -112,10 +112,10 @@ func (p *model) checkMemory(t *rapid.T) {
 		got[r.id] = agentModel{r.keepalive, r.status, r.name}
 	}
 	if fmt.Sprint(got) != fmt.Sprint(p.agents) {
-		t.Fatalf("in memory: %v\nwas promised: %v", got, p.agents)
+		t.Fatalf("in memory: %v\nwant: %v", got, p.agents)
 	}
 	if p.s.roster.dirtyCount.Load() < 0 || p.s.journal.behind.Load() < 0 || p.s.journal.idCount < 0 {
-		t.Fatal("less than nothing", p.s.roster.dirtyCount.Load(), p.s.journal.behind.Load(), p.s.journal.idCount)
+		t.Fatal("negative counter", p.s.roster.dirtyCount.Load(), p.s.journal.behind.Load(), p.s.journal.idCount)
 	}
 }
 
@@ -133,7 +133,7 @@ func (p *model) checkFile(t *rapid.T) {
 		})
 	}))
 	if fmt.Sprint(got) != fmt.Sprint(p.agents) {
-		t.Fatalf("in the file: %v\nwas promised: %v", got, p.agents)
+		t.Fatalf("in the file: %v\nwant: %v", got, p.agents)
 	}
 }
 
@@ -195,7 +195,7 @@ func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 			}
 		},
 		"mark all": func(t *rapid.T) { mustRapid(t, p.s.ReportAll(ctx, "w1")) },
-		"report on": func(t *rapid.T) {
+		"report and confirm": func(t *rapid.T) {
 			_, _, confirm, err := p.s.PendingInfo(ctx, 0)
 			mustRapid(t, err)
 			mustRapid(t, confirm(ctx))
@@ -234,7 +234,7 @@ func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 				p.recordKeepalive(t, since, id, agent.Active)
 			}
 		},
-		"rows follow": func(t *rapid.T) {
+		"flush journal": func(t *rapid.T) {
 			mustRapid(t, p.s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() }))
 		},
 		"full disk": func(t *rapid.T) {
@@ -254,12 +254,12 @@ func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 				_ = p.s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() })
 				p.checkMemory(t)
 			}
-			if rapid.Bool().Draw(t, "killed on it") {
+			if rapid.Bool().Draw(t, "kill") {
 				p.kill(t, nil)
 			}
 			p.limitPages(t, 1<<20)
 		},
-		"look": func(t *rapid.T) { p.checkFile(t) },
+		"check file": func(t *rapid.T) { p.checkFile(t) },
 	}
 }
 

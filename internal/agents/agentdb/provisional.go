@@ -79,7 +79,7 @@ func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("read which agents are foreseen: %w", err)
+		return fmt.Errorf("load provisional agents: %w", err)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	}
 	add(follow, NewAgent{ID: 1, Name: "late"}, false) // the agent exists, so nothing changes
 	if got := dump(t, s, "SELECT name FROM agent WHERE id = 1"); got != `[{"name":"web-01"}]` {
-		t.Errorf("who follows too late made it %s", got)
+		t.Errorf("a late FollowAgent changed the row to %s", got)
 	}
 
 	add(follow, NewAgent{ID: 2, Name: "db"}, false)
@@ -53,7 +53,7 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	add(insert, NewAgent{ID: 2, Name: "db"}, false)
 	add(insert, NewAgent{ID: 2, Name: "db"}, true)
 	if len(s.provisional) != 0 {
-		t.Errorf("%d agents still foreseen", len(s.provisional))
+		t.Errorf("%d agents are still provisional", len(s.provisional))
 	}
 }
 
@@ -90,7 +90,7 @@ func TestProvisional_Crash(t *testing.T) {
 		}
 	}
 	if left := dump(t, s, "SELECT id FROM t_foreseen WHERE id <= ?1", int64(last)); left != "[]" {
-		t.Errorf("still foreseen: %s", left)
+		t.Errorf("still provisional: %s", left)
 	}
 	checkRoster(t, s)
 }
@@ -156,7 +156,7 @@ func TestProvisional_Expires(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := dump(t, s, "SELECT id FROM t_foreseen"); got != `[{"id":1},{"id":2}]` {
-		t.Errorf("foreseen: %s", got)
+		t.Errorf("provisional: %s", got)
 	}
 	long := int64(provisionalTTL / time.Second)
 	err := s.write(t.Context(), true, func(t *tx) error {
@@ -170,10 +170,10 @@ func TestProvisional_Expires(t *testing.T) {
 		t.Fatal(err)
 	}
 	if broken := new(QueryError); !errors.As(s.InsertAgent(t.Context(), NewAgent{ID: 1, Name: "a"}), &broken) {
-		t.Error("what was foreseen long ago is foreseen still")
+		t.Error("an expired agent is still provisional")
 	}
 	if got := dump(t, s, "SELECT id FROM t_foreseen"); got != `[{"id":2}]` {
-		t.Errorf("foreseen after a restart: %s", got)
+		t.Errorf("provisional after a restart: %s", got)
 	}
 }
 

@@ -228,7 +228,7 @@ func checkRecords(t *rapid.T, r *roster, want []record) {
 		t.Fatal(cmp.Diff(want, got, cmp.AllowUnexported(record{})))
 	}
 	if n := r.dirtyCount.Load(); n != lagging {
-		t.Fatalf("%d records are counted as lagging, want %d", n, lagging)
+		t.Fatalf("%d records are counted as dirty, want %d", n, lagging)
 	}
 }
 

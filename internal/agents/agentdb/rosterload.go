@@ -57,7 +57,7 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keepFingerprints bool) {
 	err := errors.Join(s.loadRoster(c, keepFingerprints), s.loadProvisional(c))
 	if err != nil {
-		s.log.Error("The agents could not be read again; lists and counts are old until the next start.", slog.Any("error", err))
+		s.log.Error("Can't reload the agents from the database; lists and counts are out of date until the node restarts.", slog.Any("error", err))
 	}
 }
 

@@ -100,7 +100,7 @@ func setUp(c *sqlitedb.Conn) error {
 		return err
 	}
 	if err := sqlitedb.ExecAll(c, append(schema(), firstRows()...)...); err != nil {
-		return fmt.Errorf("make the tables: %w", err)
+		return fmt.Errorf("create the tables: %w", err)
 	}
 	return nil
 }

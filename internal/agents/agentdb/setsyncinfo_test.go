@@ -29,8 +29,8 @@ func TestSetSyncInfo(t *testing.T) {
 		{"no id", `[{` + row + `}]`, before, ""},
 		{"id as text", `[{"id":"1",` + row + `}]`, before, ""},
 		{"id as text with labels", `[{"id":"1","labels":[]}]`, before, ErrLabelID.Error()},
-		{"not there", `[{"id":77,` + row + `}]`, before, ""},
-		{"least", `[{"id":1,` + row + `}]`, least, ""},
+		{"unknown agent", `[{"id":77,` + row + `}]`, before, ""},
+		{"minimal", `[{"id":1,` + row + `}]`, least, ""},
 		{"twice", `[{"id":1,` + row + `},{"id":1,` + row + `}]`, least, ""},
 		{"blanks", " [ { \"id\" : 1 , " + row + " } ] \n", least, ""},
 		{"no name", `[{"id":1,"connection_status":"active","group_config_status":"synced"}]`, before, "NOT NULL constraint failed: agent.name"},
@@ -43,12 +43,12 @@ func TestSetSyncInfo(t *testing.T) {
 			`[{"name":"a","last_keepalive":2147483647,"sync_status":"synced","connection_status":"active","disconnection_time":-2147483648,"group_config_status":"synced","status_code":4}]`, ""},
 		{"numbers of another form", `[{"id":1.2,` + row + `,"last_keepalive":1.5e3,"disconnection_time":1e400,"status_code":-4.7}]`,
 			`[{"name":"a","last_keepalive":1500,"sync_status":"synced","connection_status":"active","disconnection_time":2147483647,"group_config_status":"synced","status_code":-4}]`, ""},
-		{"kinds as they come", `[{"id":1,` + row + `,"status_code":"x","version":7,"last_keepalive":"12","os_name":true,"ip":{"a":1}}]`,
+		{"unexpected types", `[{"id":1,` + row + `,"status_code":"x","version":7,"last_keepalive":"12","os_name":true,"ip":{"a":1}}]`,
 			`[{"name":"a","version":"7","last_keepalive":12,"sync_status":"synced","connection_status":"active","group_config_status":"synced","status_code":"x"}]`, ""},
 		{"texts", `[{"id":1,` + row + `,"os_name":"\u00e4\ud83d\ude00\/\n\"","version":"cut\u0000off","node_name":""}]`,
 			`[{"name":"a","os_name":"ä😀/\n\"","version":"cut","node_name":"","sync_status":"synced","connection_status":"active","group_config_status":"synced"}]`, ""},
 		{"cut off", `[{"id":1,` + row + `}`, before, ErrSyntax.Error()},
-		{"more behind", `[{"id":1,` + row + `}] x`, before, ErrSyntax.Error()},
+		{"trailing text", `[{"id":1,` + row + `}] x`, before, ErrSyntax.Error()},
 		{"empty", ``, before, ErrSyntax.Error()},
 		{"too deep", strings.Repeat("[", 100000), before, ErrSyntax.Error()},
 	}
@@ -79,7 +79,7 @@ func TestSetSyncInfo_Labels(t *testing.T) {
 		{"others", row + `,"labels":[{"id":1,"key":"z","value":"1"},{"id":1,"key":"a","value":""}]}]`, `[{"id":1,"key":"a","value":""},{"id":1,"key":"z","value":"1"}]`, ""},
 		{"broken ones", row + `,"labels":[1,{"id":"1","key":"z","value":"1"},{"id":1,"key":2,"value":"1"},{"id":1,"key":"x"},{"id":1,"key":"ok","value":"1"}]}]`, `[{"id":1,"key":"ok","value":"1"}]`, ""},
 		{"of another agent", row + `,"labels":[{"id":2,"key":"z","value":"1"}]}]`, `[{"id":2,"key":"z","value":"1"}]`, ""},
-		{"of nobody", row + `,"labels":[{"id":9,"key":"z","value":"1"}]}]`, `[]`, "FOREIGN KEY constraint failed"},
+		{"of an unknown agent", row + `,"labels":[{"id":9,"key":"z","value":"1"}]}]`, `[]`, "FOREIGN KEY constraint failed"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -112,7 +112,7 @@ func (t *tx) syncInfo() (Page, error) {
 			return Page{}, asQueryError(err)
 		}
 		if len(text)+3 >= pageLimit {
-			t.s.log.Warn("An agent's record is too long to be reported.", slog.Int("agent", int(pending.id)), slog.Int("bytes", len(text)))
+			t.s.log.Warn("An agent's data is too large to report to the master; it is skipped.", slog.Int("agent", int(pending.id)), slog.Int("bytes", len(text)))
 			continue
 		}
 		if !p.add(func(dst []byte) []byte { return append(dst, text...) }) {

@@ -60,7 +60,7 @@ func TestSyncInfo(t *testing.T) {
 	}
 	before := agent.ID(-1)
 	if got := page(&before); !strings.HasPrefix(got, `[{"id":0,`) {
-		t.Error("the manager, asked for:", got)
+		t.Error("with a cursor of -1:", got)
 	}
 	err := s.UpdateData(ctx, with(fullData(3), func(d *Data) { d.SyncStatus, d.Labels = ptr("syncreq"), ptr("b:1\na:\"2\"") }))
 	if err != nil {
@@ -166,7 +166,7 @@ func TestPendingInfo_IsMarkedWhenConfirmed(t *testing.T) {
 		t.Error(after)
 	}
 	if err := confirm(ctx); err == nil {
-		t.Error("a closed store confirms")
+		t.Error("confirm succeeded on a closed store")
 	}
 }
 

@@ -147,8 +147,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	case errors.As(err, &panicked):
 		// The transaction was rolled back. Retry it without the operation that
 		// panicked.
-		s.log.Error("An operation on the agent database broke off.", slog.Any("panic", panicked.value), slog.String("stack", string(panicked.stack)))
-		batch[ran].err = fmt.Errorf("operation broke off: %v", panicked.value)
+		s.log.Error("An operation on the agent database panicked and was rolled back.", slog.Any("panic", panicked.value), slog.String("stack", string(panicked.stack)))
+		batch[ran].err = fmt.Errorf("operation panicked: %v", panicked.value)
 		batch[ran].Finish()
 		return append(batch[:ran:ran], batch[ran+1:]...)
 	case err != nil:
@@ -245,7 +245,7 @@ func (t *tx) run(fn func(*tx) error) (panicked bool, err error) {
 func (s *Store) callExclusive(ctx context.Context, o *op) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = fmt.Errorf("operation broke off: %v", v)
+			err = fmt.Errorf("operation panicked: %v", v)
 		}
 	}()
 	return o.exclusive(context.WithoutCancel(ctx))

@@ -231,7 +231,7 @@ func TestSQL(t *testing.T) {
 	endless := "with recursive n(i) as (select 1 union all select i + 1 from n) select %s from n"
 	page, err := s.SQL(ctx, fmt.Sprintf(endless, "i"), false)
 	if err != nil || len(page.JSON) > 66000 || !page.More {
-		t.Error("rows without end:", len(page.JSON), err)
+		t.Error("endless query:", len(page.JSON), err)
 	}
 	short, cancel := context.WithCancel(ctx)
 	cancel()
