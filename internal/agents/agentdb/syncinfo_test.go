@@ -3,6 +3,7 @@ package agentdb
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
 )
 
 func pendingIDs(t *testing.T, s *Store, max int) (ids []int, more bool, confirm func(context.Context) error) {
@@ -205,22 +207,20 @@ func TestPendingInfo_ScanAndLookUp(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	few, _, _, err := s.PendingInfo(ctx, 0) // 30 of 300
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.write(ctx, false, func(t *tx) error {
-		t.reloadRoster()
-		return t.exec("DELETE FROM agent WHERE id > 130")
-	}); err != nil {
-		t.Fatal(err)
-	}
-	many, _, _, err := s.PendingInfo(ctx, 0) // 30 of 130
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(few) != 1 || len(many) != 1 || string(few[0]) != string(many[0]) {
-		t.Errorf("%s\n%s", few, many)
+	pending := s.roster.pendingInfo(0, 0)
+	must(t, s.flushPending(ctx, pending))
+	var scanned, lookedUp chunker
+	must(t, s.read(ctx, func(c *sqlitedb.Conn) error {
+		w, err := newReportWriter(c)
+		if err != nil {
+			return err
+		}
+		return errors.Join(w.scan(pending, &scanned), w.lookUp(pending, &lookedUp))
+	}))
+	scanned.end()
+	lookedUp.end()
+	if d := cmp.Diff(lookedUp.chunks, scanned.chunks); d != "" || len(scanned.chunks) != 1 {
+		t.Errorf("%d chunks (-looked up +scanned):\n%s", len(scanned.chunks), d)
 	}
 }
 
