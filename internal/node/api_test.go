@@ -107,7 +107,7 @@ func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
 	ln.Close()
 	c := enrolmentHome(t, "w1", config.Worker, port)
 	n := run(t, c)
-	const text = "Agents that ask this node for a key get none"
+	const text = "Agents can't enrol at this node"
 	if s := statusOf(t, n).Enrolment; s == nil || !strings.Contains(s.NoKeys, text) {
 		t.Errorf("status: %+v", s)
 	}

@@ -42,7 +42,7 @@ func TestCheckEnrolment(t *testing.T) {
 		"no key":             {func(c *config.Config) { c.Auth.CertificateKey = "etc/no.key" }, "etc/no.key: error: auth.ssl_manager_key: read private key: open "},
 		"a bad key":          {func(c *config.Config) { c.Auth.CertificateKey = "etc/other.key" }, "etc/other.key: error: auth.ssl_manager_key: read private key etc/other.key: no usable"},
 		"a bad authority":    {func(c *config.Config) { c.Auth.AgentCA = "etc/other.key" }, "etc/other.key: error: auth.ssl_agent_ca: authority of agents' certificates: "},
-		"no ciphers":         {func(c *config.Config) { c.Auth.Ciphers = "eNULL" }, "etc/ossec.conf: error: auth.ciphers: the list leaves"},
+		"no ciphers":         {func(c *config.Config) { c.Auth.Ciphers = "eNULL" }, "etc/ossec.conf: error: auth.ciphers: the list selects"},
 		"a password to make": {func(c *config.Config) { c.Auth.UsePassword = true }, ""},
 		"a port in use":      {func(c *config.Config) { c.Auth.Port = used }, fmt.Sprintf("etc/ossec.conf: error: auth.port: 127.0.0.1:%d (tcp) is in use by another program", used)},
 		"another's address":  {func(c *config.Config) { c.Testudo.Enrolment.Address = "192.0.2.1" }, "etc/ossec.conf: error: enrolment.address: 192.0.2.1:0 (tcp) can't be opened"},

@@ -53,7 +53,7 @@ func (c *startCheck) certificates(now time.Time) {
 
 func (c *startCheck) ciphers() {
 	if suites, unknown := enrolport.Ciphers(c.cfg.Auth.Ciphers); len(suites) == 0 {
-		c.add(config.SeverityError, "auth.ciphers", "", "the list leaves no cipher that this program has")
+		c.add(config.SeverityError, "auth.ciphers", "", "the list selects no supported cipher")
 	} else if len(unknown) > 0 {
 		c.add(config.SeverityWarning, "auth.ciphers", "", "unknown words are ignored: "+strings.Join(unknown, ", "))
 	}

@@ -56,7 +56,7 @@ func (n *Node) addKeys(o Options) (err error) {
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		n.log.Warn("The name of this machine is not known: an agent may enrol under it", "error", err)
+		n.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
 	}
 	e.master = registrar.NewMaster(registrar.MasterConfig{
 		Keys: e.keys, Agents: n.registrarAgents(), Home: n.home, HostName: host, Settings: n.authSettings(),
@@ -118,7 +118,7 @@ func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 	go func() {
 		defer close(watching)
 		if err := n.agents.watcher.Watch(ctx, changed); err != nil && ctx.Err() == nil {
-			n.log.Warn("client.keys is not watched for new keys", "error", err)
+			n.log.Warn("Can't watch client.keys for changes", "error", err)
 		}
 	}()
 	err := local.Run(ctx, changed)

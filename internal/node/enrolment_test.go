@@ -322,7 +322,7 @@ func TestNew_LeavesNoListener(t *testing.T) {
 	c := enrolmentHome(t, "m", config.Master, port)
 	c.Auth.Port = used
 	if _, err := build(t, c); err == nil {
-		t.Fatal("the port is taken, and nobody minds")
+		t.Fatal("New succeeded although the port is taken")
 	}
 	again, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {

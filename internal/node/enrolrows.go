@@ -80,7 +80,7 @@ func (e registrarAgents) readRow(ctx context.Context, id agent.ID) (r agentRow, 
 	}
 	var rows []agentRow
 	if err := json.Unmarshal(page.JSON, &rows); err != nil {
-		return r, false, fmt.Errorf("the answer of the agent database is no list of rows: %w", err)
+		return r, false, fmt.Errorf("the answer of the agent database is not a list of rows: %w", err)
 	}
 	if len(rows) == 0 {
 		return r, false, nil
@@ -194,7 +194,7 @@ func (e registrarAgents) Delete(ctx context.Context, id agent.ID, name string) e
 	}
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			e.log.Warn("Something of a removed agent is left.", slog.String("agent", id.String()), slog.Any("error", err))
+			e.log.Warn("Can't delete some files of a removed agent.", slog.String("agent", id.String()), slog.Any("error", err))
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ func (n *Node) updateGauges(ctx context.Context) error {
 			n.metrics.Set(bundleCache, float64(n.spool.Bytes()))
 		}
 		if err := n.countFiles(ctx); err != nil && ctx.Err() == nil {
-			n.log.Debug("files are not counted", "error", err)
+			n.log.Debug("Can't count the files by state", "error", err)
 		}
 	}
 }

@@ -119,7 +119,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		return n, fmt.Errorf("clean file tree: %w", err)
 	}
 	if err := groups.CleanRemoved(n.home); err != nil { // the leftovers only waste space
-		n.log.Warn("Files of removed groups are left.", slog.Any("error", err))
+		n.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
 	}
 	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
 	if err != nil {
@@ -165,7 +165,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
 	if err := sdnotify.Ready(); err != nil {
-		n.log.Debug("systemd was not told of readiness", "error", err)
+		n.log.Debug("Can't notify systemd of readiness", "error", err)
 	}
 	err := n.group.Run(ctx)
 	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn {
@@ -184,16 +184,16 @@ func (n *Node) Close() {
 		n.log.Error("Closing the sockets of the listener failed", "error", err)
 	}
 	if err := n.analysis.close(); err != nil {
-		n.log.Error("Closing what the analysis has open failed", "error", err)
+		n.log.Error("Closing the analysis failed", "error", err)
 	}
 	if err := n.api.close(); err != nil {
-		n.log.Error("The local socket is not closed properly", "error", err)
+		n.log.Error("Closing the local socket failed", "error", err)
 	}
 	if err := n.enrol.close(); err != nil {
-		n.log.Error("Enrolment is not closed properly", "error", err)
+		n.log.Error("Closing enrolment failed", "error", err)
 	}
 	if err := n.agents.close(); err != nil {
-		n.log.Error("The agent database is not closed properly", "error", err)
+		n.log.Error("Closing the agent database failed", "error", err)
 	}
 	if n.spool != nil {
 		_ = n.spool.Close()

@@ -91,7 +91,7 @@ func TestNew_LeavesNoSocket(t *testing.T) {
 	_, port := listenOnFreePort(t)
 	c := homeOf(t, "m", config.Master, port)
 	if _, err := build(t, c); err == nil {
-		t.Fatal("the port is taken, and nobody minds")
+		t.Fatal("New succeeded although the port is taken")
 	}
 	if _, err := os.Lstat(filepath.Join(c.Home, databaseSocket)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the socket is there: %v", err)
@@ -107,7 +107,7 @@ func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := build(t, c); err == nil {
-		t.Fatal("the port is taken, and nobody minds")
+		t.Fatal("New succeeded although the port is taken")
 	}
 	if _, err := os.Lstat(left); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("it is still there: %v", err)

@@ -49,7 +49,7 @@ func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(argument, &members); err != nil || members == nil {
-		return f, badArgument("get_nodes: the argument is no JSON object")
+		return f, badArgument("get_nodes: the argument is not a JSON object")
 	}
 	for key, value := range members {
 		read, known := filterKeys[key]
@@ -127,7 +127,7 @@ func readLimit(f *NodeFilter, value json.RawMessage) error {
 	}
 	switch {
 	case err != nil:
-		return badArgument("get_nodes: 'limit' is no whole number")
+		return badArgument("get_nodes: 'limit' is not an integer")
 	case n > maxLimit:
 		return fault.New(fault.LimitTooHigh, string(value))
 	case n == 0:

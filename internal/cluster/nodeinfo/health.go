@@ -54,7 +54,7 @@ func ParseHealthFilter(argument []byte) (HealthFilter, error) {
 		}
 		return HealthFilter{wanted: func(name string) bool { _, ok := names[name]; return ok }}, nil
 	}
-	return HealthFilter{}, badArgument("get_health: names are wanted as a list")
+	return HealthFilter{}, badArgument("get_health: the argument must be a list of names")
 }
 
 func (f *HealthFilter) selects(name string) bool { return f.all || f.wanted != nil && f.wanted(name) }

@@ -199,7 +199,7 @@ func TestTally(t *testing.T) {
 		}
 		set(6, errors.New("stuck"))
 		pairtest.Quiet(3 * tallyEvery)
-		if n := tally.ActiveAgents("w1"); n != 5 || log.Count("Agents not counted.") != 1 {
+		if n := tally.ActiveAgents("w1"); n != 5 || log.Count("Can't count the agents in the external database; keeping the last numbers.") != 1 {
 			t.Errorf("%d while it cannot be counted:\n%s", n, log)
 		}
 		set(6, nil)

@@ -37,7 +37,7 @@ type orderedList []NodeHealth
 func (l *orderedList) UnmarshalJSON(data []byte) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	if open, err := dec.Token(); err != nil || open != json.Delim('{') {
-		return fmt.Errorf("nodes: no object")
+		return fmt.Errorf("nodes: not an object")
 	}
 	for dec.More() {
 		if _, err := dec.Token(); err != nil { // skip the key; "info" repeats the name

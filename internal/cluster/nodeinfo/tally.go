@@ -46,7 +46,7 @@ func (t *Tally) Run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil:
-			t.failed.Fail(t.log, slog.LevelWarn, "Agents not counted.", slog.Any("error", err))
+			t.failed.Fail(t.log, slog.LevelWarn, "Can't count the agents in the external database; keeping the last numbers.", slog.Any("error", err))
 		default:
 			t.failed.Recovered(t.log, "Agents are counted again.")
 			t.latest.Store(&counts)

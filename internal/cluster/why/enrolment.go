@@ -19,16 +19,16 @@ type Enrolment interface {
 func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string) {
 	connected := link.Connected()
 	if connected.IsZero() {
-		return "Agents that ask this node for a key get none: only the master gives out keys, and this worker has no master.", link.Problem().Since,
-			"Bring the way to the master back; meanwhile agents can enrol at the master itself, and at workers that have it."
+		return "Agents can't enrol at this node: only the master gives out keys, and this worker has no master.", link.Problem().Since,
+			"Restore the connection to the master. Meanwhile agents can enrol at the master or at a connected worker."
 	}
 	t := e.Problem()
 	if !t.Exists() || t.Last.Before(connected) { // failures in an earlier session no longer matter
 		return "", time.Time{}, ""
 	}
-	return fmt.Sprintf("Agents that ask this node for a key get none: the master's enrolment did not answer %s, last at %s: %s.",
+	return fmt.Sprintf("Agents can't enrol at this node: the master's enrolment did not answer %s, last at %s: %s.",
 			formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)), t.Since,
-		"See on the master whether enrolment runs: 'testudo doctor' there, or its wazuh-authd where that is the original's."
+		"Check that enrolment runs on the master: run 'testudo doctor' there, or check wazuh-authd on a Wazuh master."
 }
 
 // addEnrolment adds a warning if agents can't enrol at this worker.

@@ -36,8 +36,8 @@ func FromHealth(name string, h nodeinfo.Health, now time.Time) []Report {
 		r := Report{Node: logging.Quote(name), ToldBy: master, State: Gone, Known: known}
 		r.Summary = fmt.Sprintf("%s is not connected.", logging.Quote(name))
 		r.add(Finding{
-			Severity: Critical, Text: "The master, which is no Testudo node, does not have it among its nodes, and does not remember those who left.",
-			Remedy: "See the logs of the master and of the node for the last lines about each other.",
+			Severity: Critical, Text: "The master doesn't list it, and a Wazuh master keeps no record of disconnected nodes.",
+			Remedy: "Check the logs of the master and the node for their last connection.",
 		})
 		reports = append(reports, r.sorted())
 	}
@@ -53,7 +53,7 @@ func fromHealth(n *nodeinfo.NodeHealth, master string, now time.Time) Report {
 	}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", n.Address)})
 	if now.Sub(s.LastKeepAlive) > lateKeepAlive {
-		r.add(Finding{Severity: Warning, Since: optionalTime(s.LastKeepAlive), Text: "It has sent no keep-alive for longer than it should.", Remedy: "See how busy the node is, and the network between."})
+		r.add(Finding{Severity: Warning, Since: optionalTime(s.LastKeepAlive), Text: "Its keep-alive is overdue.", Remedy: "Check the node's load and the network between it and the master."})
 	}
 	switch {
 	case s.Check.Ended.IsZero():

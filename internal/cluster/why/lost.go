@@ -105,13 +105,13 @@ func forgetHint(name string) string {
 func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 	f := Finding{
 		Address: s.Address, Since: optionalTime(s.Since), Code: fault.Decrypt,
-		Text:   fmt.Sprintf("A peer at %s has another cluster key: its hello can't be decrypted", s.Address),
+		Text:   fmt.Sprintf("A peer at %s has a different cluster key: its hello can't be decrypted", s.Address),
 		Remedy: "Set the master's <key> in the <cluster> section of etc/ossec.conf on that node, and restart it.",
 	}
 	if s.WrongClock {
 		f.Code = 0
-		f.Text = fmt.Sprintf("A peer at %s has another time: its hello is outside limits.token_age", s.Address)
-		f.Remedy = "Let the clocks of all nodes follow the same source (NTP)."
+		f.Text = fmt.Sprintf("A peer at %s has a different time: its hello is outside limits.token_age", s.Address)
+		f.Remedy = "Synchronise the clocks of all nodes with NTP."
 	}
 	f.Text += fmt.Sprintf(" (%s, last at %s).", formatTimes(s.Times), formatTime(s.Last))
 	var names []string

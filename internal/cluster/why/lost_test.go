@@ -22,7 +22,7 @@ func TestMaster_LostNodesComeFirst(t *testing.T) {
 		text   string
 	}{
 		"absent":            {func(w *world) { w.absent = []member.Departure{departure("w2")} }, AbsentWorker, "Worker w2 (192.0.2.3) is absent"},
-		"key":               {func(w *world) { w.undecryptable = []member.Stranger{{}} }, UndecryptablePeer, "another cluster key"},
+		"key":               {func(w *world) { w.undecryptable = []member.Stranger{{}} }, UndecryptablePeer, "different cluster key"},
 		"clock":             {func(w *world) { w.undecryptable = []member.Stranger{{WrongClock: true}} }, UndecryptablePeer, "token_age"},
 		"cluster":           {refusal("w2", fault.WrongCluster), RefusedPeer, "cluster c"},
 		"version":           {refusal("w2", fault.WrongVersion), RefusedPeer, "version 4.7.4"},

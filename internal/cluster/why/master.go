@@ -152,14 +152,14 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 	code, advice := codeAndAdvice(d.Fault)
 	f := Finding{
 		Severity: Critical, Since: optionalTime(d.Ended), Code: code, Remedy: advice,
-		Text:  fmt.Sprintf("Its session from %s, which had begun at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
+		Text:  fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
 		Waits: "the worker, which tries again by itself as long as it runs",
 	}
 	if d.BeforeStart {
 		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
 	}
 	if f.Remedy == "" {
-		f.Remedy = "See whether the node runs and its network; ask the node itself with 'testudo ctl why' there."
+		f.Remedy = "Check that the node runs and can reach the master; run 'testudo ctl why' on that node."
 	}
 	f.Remedy += " " + forgetHint(d.Name)
 	r.add(f)
@@ -212,7 +212,7 @@ func (m *Master) addStrangers(r *Report, registry Registry, address string) {
 		code, advice := codeAndAdvice(s.Fault)
 		r.add(Finding{
 			Severity: Warning, Since: optionalTime(s.Since), Code: code, Remedy: advice,
-			Text: fmt.Sprintf("Something at %s connects and is not understood (%s, last at %s): %s. This may be the node.",
+			Text: fmt.Sprintf("A peer at %s connects without a valid hello (%s, last at %s): %s. It may be this node.",
 				s.Address, formatTimes(s.Times), formatTime(s.Last), s.Reason),
 		})
 	}
@@ -224,8 +224,8 @@ func (m *Master) reportUnknown(registry Registry, name string) Report {
 	r := Report{Node: name, ToldBy: m.cfg.Name, State: Unknown}
 	r.Summary = fmt.Sprintf("No node called %s is known to %s.", name, m.cfg.Name)
 	r.add(Finding{
-		Severity: Critical, Since: optionalTime(m.cfg.Started), Text: "Nothing under this name has reached this master.",
-		Remedy: "See whether the name is written as in the node's <node_name>, whether the node runs, and what 'testudo ctl why' says there.",
+		Severity: Critical, Since: optionalTime(m.cfg.Started), Text: "No node with this name has contacted this master.",
+		Remedy: "Check that the name matches the node's <node_name> and that the node runs; run 'testudo ctl why' on that node.",
 	})
 	m.addStrangers(&r, registry, "")
 	r.Known = []string{m.cfg.Name}
@@ -245,8 +245,8 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	s := m.cfg.Snapshot(w)
 	m.addSilence(&r, &s)
 	m.addFiles(&r, w.Name, &s.Files)
-	r.addTransferProblem(s.Info.Problem, "The states of its agents do not all reach this master's database")
-	r.addTransferProblem(s.Groups.Problem, "The groups of agents do not all reach its database")
+	r.addTransferProblem(s.Info.Problem, "Storing the states of its agents in this master's database")
+	r.addTransferProblem(s.Groups.Problem, "Storing the groups of agents in its database")
 	m.addRefusals(&r, registry, w.Name)
 	conditions := m.cfg.Board.All()
 	wrong := make([]string, len(conditions))
@@ -255,13 +255,13 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	}
 	if len(wrong) > 0 {
 		r.Findings = append(r.Findings, Finding{
-			Severity: Note, Text: fmt.Sprintf("Something is wrong on the master, which may concern it: %s.", strings.Join(wrong, ", ")),
+			Severity: Note, Text: fmt.Sprintf("The master has conditions that may affect it: %s.", strings.Join(wrong, ", ")),
 			Remedy: fmt.Sprintf("See 'testudo ctl why %s'.", m.cfg.Name),
 		})
 	}
 	r.Summary = fmt.Sprintf("%s is connected and in step.", w.Name)
 	if r.State != Well {
-		r.Summary = fmt.Sprintf("%s is connected, but not all of it is as it should be.", w.Name)
+		r.Summary = fmt.Sprintf("%s is connected, but has problems.", w.Name)
 	}
 	return r.sorted()
 }
@@ -273,9 +273,9 @@ func (m *Master) addSilence(r *Report, w *nodeinfo.Snapshot) {
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
 		r.add(Finding{
 			Severity: Warning, Since: optionalTime(last), Code: fault.RequestTimeout,
-			Text:   "It has sent no keep-alive for longer than it should.",
-			Waits:  fmt.Sprintf("any sign of life; after %s without one its connection is closed", m.cfg.Silence),
-			Remedy: "See how busy the node is, and the network between.",
+			Text:   "Its keep-alive is overdue.",
+			Waits:  fmt.Sprintf("its next message; after %s of silence the master disconnects it", m.cfg.Silence),
+			Remedy: "Check the node's load and the network between it and the master.",
 		})
 	}
 }
@@ -284,25 +284,25 @@ func (m *Master) addSilence(r *Report, w *nodeinfo.Snapshot) {
 func (m *Master) addFiles(r *Report, worker string, t *integrity.Status) {
 	switch {
 	case !t.Ready:
-		r.add(Finding{Severity: Warning, Text: "Its files have not been compared: this master has not read its own yet.", Waits: "the first reading of the master's files"})
+		r.add(Finding{Severity: Warning, Text: "Its files have not been compared: this master has not read its own yet.", Waits: "the master's first scan of its files"})
 		return
 	case t.InStepSince.IsZero() && t.BehindSince.IsZero() && !t.Problem.Exists():
 		r.add(Finding{Severity: Warning, Text: "Its files have not been compared since it connected.", Waits: "its next check, which the worker begins (sync_integrity)"})
 	case !t.BehindSince.IsZero():
 		f := Finding{
 			Severity: Warning, Since: optionalTime(t.BehindSince),
-			Text:  fmt.Sprintf("Its files are not the master's: it was to create %d, to update %d and to delete %d.", t.Missing, t.Shared, t.Extra),
-			Waits: "its next check, which will tell whether it has them",
+			Text:  fmt.Sprintf("Its files differ from the master's: %d to create, %d to update and %d to delete.", t.Missing, t.Shared, t.Extra),
+			Waits: "its next check, which will show whether it has caught up",
 		}
 		if !t.Compared {
-			f.Text = "Its files are not the master's; what it lacks is not known yet."
+			f.Text = "Its files differ from the master's; the differences aren't known yet."
 		}
 		if !t.Busy.IsZero() {
-			f.Waits = "the end of the synchronisation that is under way since " + t.Busy.UTC().Format(time.TimeOnly+" MST")
+			f.Waits = "the end of the synchronisation that began at " + t.Busy.UTC().Format(time.TimeOnly+" MST")
 		}
 		r.add(f)
 	case !t.InStepSince.IsZero():
-		r.add(Finding{Severity: Note, Since: optionalTime(t.InStepSince), Text: "Its files are the master's."})
+		r.add(Finding{Severity: Note, Since: optionalTime(t.InStepSince), Text: "Its files match the master's."})
 	}
 	if left, total := m.cfg.LeftOut(worker); total > 0 {
 		r.add(Finding{
@@ -340,9 +340,9 @@ func formatLeftOut(files []integrity.LeftOut) string {
 func (r *Report) addTransferProblem(p status.Problem, what string) {
 	if p.Exists() {
 		r.add(Finding{
-			Severity: Warning, Since: optionalTime(p.Since), Waits: "the next turn, which sends them again",
-			Text:   fmt.Sprintf("%s: failed %s, last with %s.", what, formatTimes(p.Failures), logging.Quote(p.Text)),
-			Remedy: "See the log of the node whose database it is, and 'testudo doctor' there.",
+			Severity: Warning, Since: optionalTime(p.Since), Waits: "the next synchronisation, which sends them again",
+			Text:   fmt.Sprintf("%s failed %s, last with %s.", what, formatTimes(p.Failures), logging.Quote(p.Text)),
+			Remedy: "Check the log of the node with that database, and run 'testudo doctor' there.",
 		})
 	}
 }

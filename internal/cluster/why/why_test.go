@@ -104,7 +104,7 @@ var reportTests = []struct {
 	want    []finding
 }{
 	{"all is well", "w1", func(*world) {}, Well, "connected and in step", []finding{
-		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files are the master's", 0, "", ""},
+		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files match the master's", 0, "", ""},
 	}},
 	{"the master", "m", func(*world) {}, Well, "is the master and runs.", nil},
 	{"the master with a condition", "m", func(w *world) { w.board.Raise("x", status.Critical, "disk full", "make room") }, Behind, "something is wrong", []finding{
@@ -113,34 +113,34 @@ var reportTests = []struct {
 	{"a worker of such a master", "w1", func(w *world) { w.board.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in step", []finding{
 		{Note, "shrink-held", 0, "", "'testudo ctl why m'"},
 	}},
-	{"silent", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Now().Add(-100 * time.Second) }, Behind, "not all of it", []finding{
-		{Warning, "no keep-alive", fault.RequestTimeout, "after 2m0s", "network"},
+	{"silent", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Now().Add(-100 * time.Second) }, Behind, "has problems", []finding{
+		{Warning, "keep-alive is overdue", fault.RequestTimeout, "after 2m0s", "network"},
 	}},
-	{"never a keep-alive", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Time{} }, Behind, "not all of it", []finding{
-		{Warning, "no keep-alive", fault.RequestTimeout, "", ""},
+	{"never a keep-alive", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Time{} }, Behind, "has problems", []finding{
+		{Warning, "keep-alive is overdue", fault.RequestTimeout, "", ""},
 	}},
-	{"master not ready", "w1", func(w *world) { w.files = integrity.Status{} }, Behind, "", []finding{{Warning, "not read its own yet", 0, "first reading", ""}}},
+	{"master not ready", "w1", func(w *world) { w.files = integrity.Status{} }, Behind, "", []finding{{Warning, "not read its own yet", 0, "first scan", ""}}},
 	{"not compared", "w1", func(w *world) { w.files = integrity.Status{Ready: true} }, Behind, "", []finding{{Warning, "not been compared since it connected", 0, "next check", ""}}},
 	{"behind", "w1", func(w *world) {
 		w.files = integrity.Status{Ready: true, Compared: true, BehindSince: began, Missing: 1, Shared: 2, Extra: 3}
 		w.leftTotal, w.left = 5, []integrity.LeftOut{{Path: "a", Reason: "too large"}, {Path: "b"}, {Path: "c"}, {Path: "d"}}
-	}, Behind, "not all of it", []finding{
-		{Warning, "to create 1, to update 2 and to delete 3", 0, "next check", ""},
+	}, Behind, "has problems", []finding{
+		{Warning, "1 to create, 2 to update and 3 to delete", 0, "next check", ""},
 		{Warning, "5 of the files do not reach it: a (too large); b (); c (); and others.", 0, "", "testudo files --node w1"},
 	}},
-	{"behind, nobody knows how", "w1", func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: began} }, Behind, "", []finding{
-		{Warning, "what it lacks is not known yet", 0, "next check", ""},
+	{"behind, differences unknown", "w1", func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: began} }, Behind, "", []finding{
+		{Warning, "differences aren't known yet", 0, "next check", ""},
 	}},
 	{"behind and busy", "w1", func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: began, Busy: began} }, Behind, "", []finding{
-		{Warning, "Its files are not the master's", 0, "under way since", ""},
+		{Warning, "Its files differ", 0, "that began at", ""},
 	}},
 	{"failing", "w1", func(w *world) {
 		err := fmt.Errorf("receive metadata: %w", fault.New(fault.ReceiveTimeout, nil))
 		w.files.Problem = status.Problem{Failures: 2, Text: err.Error(), Err: err}
 	}, Behind, "", []finding{{Warning, "failed twice: receive metadata: Error 3039", fault.ReceiveTimeout, "next check", "network"}}},
 	{"agents", "w1", func(w *world) { w.transfers = status.Problem{Failures: 1, Text: "disk I/O error"} }, Behind, "", []finding{
-		{Warning, "states of its agents do not all reach this master's database: failed once, last with disk I/O error", 0, "", ""},
-		{Warning, "groups of agents do not all reach its database", 0, "", ""},
+		{Warning, "states of its agents in this master's database failed once, last with disk I/O error", 0, "", ""},
+		{Warning, "groups of agents in its database failed", 0, "", ""},
 	}},
 	{"its name is used twice", "w1", func(w *world) { w.refusals = []member.Refusal{refused("w1", fault.DuplicateName)} }, Behind, "", []finding{
 		{Critical, "A node of this name, at 192.0.2.9, was refused 3 times", fault.DuplicateName, "", "unique"},
@@ -153,7 +153,7 @@ var reportTests = []struct {
 		w.undecryptable = []member.Stranger{
 			{Address: "192.0.2.3", Since: began, Last: began, Times: 9, Reason: "Error 3025", Fault: fault.New(fault.Decrypt, nil)}, {Address: "192.0.2.77"},
 		}
-	}, Gone, "", []finding{{Warning, "Something at 192.0.2.3 connects and is not understood (9 times", fault.Decrypt, "", "<key>"}}},
+	}, Gone, "", []finding{{Warning, "A peer at 192.0.2.3 connects without a valid hello (9 times", fault.Decrypt, "", "<key>"}}},
 	{"gone and refused since", "w2", func(w *world) {
 		w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongVersion)}
 	}, Gone, "", []finding{{Critical, "has version 4.7.4", fault.WrongVersion, "", "same version"}}},
@@ -163,7 +163,7 @@ var reportTests = []struct {
 	{"unknown", "w\n4", func(w *world) {
 		w.strangers = []member.Stranger{{Address: "192.0.2.77", Times: 1, Reason: "no hello"}}
 	}, Unknown, `No node called w\n4`, []finding{
-		{Critical, "Nothing under this name", 0, "", "<node_name>"}, {Warning, "Something at 192.0.2.77", 0, "", ""},
+		{Critical, "No node with this name", 0, "", "<node_name>"}, {Warning, "A peer at 192.0.2.77", 0, "", ""},
 	}},
 }
 

@@ -112,7 +112,7 @@ func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 // reportWithoutMaster returns the report for a node about which the master couldn't be asked.
 func (w *Worker) reportWithoutMaster(name string, err error) Report {
 	r := Report{Node: logging.Quote(name), ToldBy: w.cfg.Name, State: Unknown}
-	r.Summary = fmt.Sprintf("%s cannot say anything about other nodes: it has no answer from its master.", w.cfg.Name)
+	r.Summary = fmt.Sprintf("%s can't report on other nodes: it has no answer from its master.", w.cfg.Name)
 	if err != nil {
 		code, advice := codeAndAdvice(fault.From(err))
 		r.add(Finding{Severity: Critical, Code: code, Remedy: advice, Text: sentence(logging.Quote(err.Error()))})
@@ -127,7 +127,7 @@ func (w *Worker) Report() Report {
 	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected())}
 	w.addLink(&r)
 	if r.State == Well && !w.cfg.InStep() {
-		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not been the master's since it started.", Waits: "the check and synchronisation of files"})
+		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"})
 	}
 	w.addEnrolment(&r)
 	r.addConditions(w.cfg.Board, "On this node")
@@ -138,7 +138,7 @@ func (w *Worker) Report() Report {
 	case Gone:
 		r.Summary = fmt.Sprintf("%s runs, but has no master.", w.cfg.Name)
 	default:
-		r.Summary = fmt.Sprintf("%s runs and is connected to its master, but not all is as it should be.", w.cfg.Name)
+		r.Summary = fmt.Sprintf("%s runs and is connected to its master, but has problems.", w.cfg.Name)
 	}
 	return r.sorted()
 }
@@ -155,12 +155,12 @@ func (w *Worker) addLink(r *Report) {
 		r.State, r.Since = Gone, optionalTime(t.Since)
 	}
 	if !t.Exists() {
-		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first try to connect"})
+		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first connection attempt"})
 		return
 	}
 	code, advice := codeAndAdvice(asFault(t.Err))
 	f := Finding{
-		Severity: Critical, Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next try, which comes by itself within some seconds",
+		Severity: Critical, Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next connection attempt, in a few seconds",
 		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
 			link.MasterAddress(), formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)),
 	}

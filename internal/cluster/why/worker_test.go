@@ -48,17 +48,17 @@ func TestWorker_Enrolment(t *testing.T) {
 		state State
 		want  string
 	}{
-		"all is well":        {link{connected: began}, enrolment{}, Well, ""},
-		"no master":          {cut, enrolment{}, Gone, "this worker has no master"},
-		"no master at first": {link{}, enrolment{}, Gone, "this worker has no master"},
-		"master without":     {link{connected: began}, failing, Behind, "did not answer 3 times, last at " + began.UTC().Format(time.DateTime) + " UTC: nobody answers at queue/sockets/auth."},
-		"master is back":     {link{connected: began.Add(time.Second)}, failing, Well, ""},
-		"no enrolment here":  {cut, nil, Gone, ""},
+		"all is well":              {link{connected: began}, enrolment{}, Well, ""},
+		"no master":                {cut, enrolment{}, Gone, "this worker has no master"},
+		"no master at first":       {link{}, enrolment{}, Gone, "this worker has no master"},
+		"master's enrolment fails": {link{connected: began}, failing, Behind, "did not answer 3 times, last at " + began.UTC().Format(time.DateTime) + " UTC: nobody answers at queue/sockets/auth."},
+		"master is back":           {link{connected: began.Add(time.Second)}, failing, Well, ""},
+		"no enrolment here":        {cut, nil, Gone, ""},
 	} {
 		w := worker(c.link, true, nil)
 		w.cfg.Enrolment = c.keys
 		r := w.Report()
-		found := finding{Warning, "Agents that ask this node for a key get none", 0, "", ""}.in(r)
+		found := finding{Warning, "Agents can't enrol at this node", 0, "", ""}.in(r)
 		if r.State != c.state || found != (c.want != "") || found && !(finding{Warning, c.want, 0, "", " "}).in(r) {
 			t.Errorf("%s: %+v", name, r)
 		}
@@ -75,10 +75,10 @@ func TestWorker_Report(t *testing.T) {
 		want  finding
 	}{
 		"well":            {worker(link{connected: began}, true, nil), Well, finding{Note, "connected to its master", 0, "", ""}},
-		"not yet in step": {worker(link{connected: began}, false, nil), Behind, finding{Warning, "not been the master's", 0, "", ""}},
-		"refused":         {worker(link{problem: problem}, true, nil), Gone, finding{Critical, "at 192.0.2.1:1516, tried twice", fault.WrongVersion, "next try", "Do this."}},
+		"not yet in step": {worker(link{connected: began}, false, nil), Behind, finding{Warning, "not matched the master's", 0, "", ""}},
+		"refused":         {worker(link{problem: problem}, true, nil), Gone, finding{Critical, "at 192.0.2.1:1516, tried twice", fault.WrongVersion, "next connection attempt", "Do this."}},
 		"without a hint":  {worker(link{problem: without}, true, nil), Gone, finding{Critical, "refuses", fault.WrongVersion, "", "same version"}},
-		"just started":    {worker(link{}, false, nil), Gone, finding{Warning, "not reached its master yet", 0, "first try", ""}},
+		"just started":    {worker(link{}, false, nil), Gone, finding{Warning, "not reached its master yet", 0, "first connection attempt", ""}},
 	} {
 		if r := c.w.Report(); r.State != c.state || !c.want.in(r) {
 			t.Errorf("%s: %+v", name, r)
@@ -169,7 +169,7 @@ func TestFromHealth(t *testing.T) {
 	if len(all) != 4 || all[0].State != Well || all[1].State != Behind || all[3].State != Well {
 		t.Errorf("%+v", all)
 	}
-	if !(finding{Warning, "no keep-alive", 0, "", ""}).in(all[1]) || !(finding{Warning, "not been compared", 0, "", ""}).in(all[1]) ||
+	if !(finding{Warning, "keep-alive is overdue", 0, "", ""}).in(all[1]) || !(finding{Warning, "not been compared", 0, "", ""}).in(all[1]) ||
 		!(finding{Note, "under way", 0, "", ""}).in(all[2]) || !(finding{Note, "were compared", 0, "", ""}).in(all[0]) {
 		t.Errorf("%+v", all)
 	}

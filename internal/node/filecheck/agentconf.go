@@ -28,7 +28,7 @@ func AgentConf(content []byte) error {
 	}
 	for _, root := range roots {
 		if root.Name != "agent_config" {
-			return lineError(root.Line, fmt.Sprintf("<%.64s> stands outside of <agent_config>", root.Name))
+			return lineError(root.Line, fmt.Sprintf("<%.64s> is outside of <agent_config>", root.Name))
 		}
 	}
 	return nil

@@ -101,7 +101,7 @@ func TestCheck(t *testing.T) {
 		{confPath, "\ufeff<agent_config\r\n os='a'><x>$1 && $HOME \\< b</x></agent_config><agent_config/>", "", "ok"},
 		{confPath, "", "", "ok"},
 		{confPath, "<agent_config>\n<a></agent_config>", "", "line 2: Element 'a' not closed"},
-		{confPath, "<agent_config/>\n<syscheck/>", "", "line 2: <syscheck> stands outside"},
+		{confPath, "<agent_config/>\n<syscheck/>", "", "line 2: <syscheck> is outside"},
 		{confPath, "<agent_config/>\n\x00\n", "", "line 2: the line has a NUL"},
 		{confPath, utf16("<agent_config/>"), "", "line 1: the file is in UTF-16LE"},
 		{mergedPath, "#web\n!1 a\n<!15 agent.conf\n<agent_config/>", "", "ok"},

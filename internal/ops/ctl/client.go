@@ -40,7 +40,7 @@ var (
 	// ErrSilent means that the local node accepted the request and didn't answer in
 	// time. Error 3020 alone doesn't show this, because the node may have passed on
 	// another node's timeout.
-	ErrSilent = errors.New("the node takes questions and does not answer")
+	ErrSilent = errors.New("the node accepts requests but does not answer")
 	// ErrClosed means that the node closed the connection without an answer.
 	ErrClosed = errors.New("the node closes the connection without an answer")
 )
@@ -122,7 +122,7 @@ func (c *Client) Config(ctx context.Context) (Config, error) {
 	}
 	var cfg Config
 	if err := json.Unmarshal(answer, &cfg); err != nil {
-		return Config{}, errors.New("read the node's configuration: no JSON object of the cluster section")
+		return Config{}, errors.New("read the node's configuration: the answer is not a JSON object")
 	}
 	return cfg, nil
 }
@@ -246,7 +246,7 @@ func parseOverview(answer []byte) ([]Agent, error) {
 	}
 	plain, ok := outcome.Result.(*result.Plain)
 	if !ok {
-		return nil, errors.New("read the agents: a result of another kind")
+		return nil, errors.New("read the agents: unexpected kind of result")
 	}
 	var body struct {
 		Items []Agent `json:"items"`

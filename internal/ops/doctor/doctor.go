@@ -112,7 +112,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		_, err = os.Stat(filepath.Join(dir, config.ConfPath))
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		x.add("home", Error, fmt.Sprintf("This user may not look into %s, so nothing can be said of it.", dir), "Run doctor as root, or as the account that runs the node.")
+		x.add("home", Error, fmt.Sprintf("This user has no access to %s, so it can't be checked.", dir), "Run doctor as root, or as the account that runs the node.")
 		return x.done()
 	}
 	if info == nil || !info.IsDir() {
@@ -146,8 +146,8 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 	}
 	x.start(ctx)
 	if len(left) > 0 {
-		x.add("configuration", Warning, fmt.Sprintf("Not looked at, because what they should be is not known: %s.", strings.Join(left, ", ")),
-			"Examine again when the configuration is right.")
+		x.add("configuration", Warning, fmt.Sprintf("Skipped because the configuration has errors: %s.", strings.Join(left, ", ")),
+			"Correct the configuration and run doctor again.")
 	}
 	return x.done()
 }
@@ -193,11 +193,11 @@ func (x *exam) configuration(context.Context) {
 		case config.SeverityError:
 			remedy := "Correct " + p.File
 			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
-				remedy = "Put " + p.File + " back, or make a home with 'testudo init --role master --name NAME' where there has never been one"
+				remedy = "Put " + p.File + " back, or create a new home with 'testudo init --role master --name NAME'"
 			}
 			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text)
 		case config.SeverityWarning:
-			x.warn("Look whether it is meant so.", "%s", text)
+			x.warn("Check that this is intended.", "%s", text)
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
@@ -259,19 +259,19 @@ func (x *exam) process(ctx context.Context) {
 	}
 	switch {
 	case errors.Is(err, ctl.ErrClosed):
-		x.fail("See logs/cluster.log, which names too many connections; end the programs that hold them, or raise local.connections in "+config.SettingsPath+".",
-			"The node closes the connection without an answer: it is ending, or too many programs ask it.")
+		x.fail("Check logs/cluster.log for too many connections; end the programs that hold them, or raise local.connections in "+config.SettingsPath+".",
+			"The node closes the connection without an answer: it is stopping, or has too many local connections.")
 	case x.stuck && pid > 0 && isSuspended(pid):
-		x.fail(fmt.Sprintf("Let it go on with 'kill -CONT %d', and see who stopped it.", pid), "The node is stopped as by SIGSTOP, process %d: it does nothing.", pid)
+		x.fail(fmt.Sprintf("Resume it with 'kill -CONT %d', and find out what suspended it.", pid), "The node, process %d, is suspended by a signal such as SIGSTOP.", pid)
 	case x.stuck:
-		x.fail("See logs/cluster.log and how busy the machine is; start the node again when it does not come to itself.",
-			"The node takes questions, but has not answered in %s.", x.timeout)
+		x.fail("Check logs/cluster.log and the machine's load; restart the node if it doesn't recover.",
+			"The node accepts connections, but has not answered in %s.", x.timeout)
 	case x.Running && pid > 0:
 		x.fine("The node runs, as process %d.", pid)
 	case x.Running:
 		x.fine("The node runs.")
 	case pid > 0:
-		x.fail(fmt.Sprintf("See logs/cluster.log; end process %d when it does not come to itself, and start the node again.", pid),
+		x.fail(fmt.Sprintf("See logs/cluster.log; end process %d if it doesn't recover, and start the node again.", pid),
 			"Process %d has the node's pid file and runs, but nobody answers in queue/cluster/%s.", pid, home.Socket)
 	default:
 		x.warn("Start it with 'testudo node' or the installation's control script.", "No node runs in this home.")
@@ -279,7 +279,7 @@ func (x *exam) process(ctx context.Context) {
 	switch {
 	case !x.Running, x.stuck:
 	case err != nil:
-		x.fail("See logs/cluster.log.", "The node does not answer as it should: %s.", err)
+		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
 	case config.HasErrors(x.problems): // an invalid configuration can't be compared
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
 		x.warn("Start the node again, so that it uses what etc/ossec.conf says now.",
@@ -294,7 +294,7 @@ func (x *exam) node(ctx context.Context) {
 	}
 	reports, err := x.client.Why(ctx, x.Node)
 	if err != nil {
-		x.fail(cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log."), "The node does not say how it is: %s.", err)
+		x.fail(cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log."), "The node doesn't report its state: %s.", err)
 		return
 	}
 	n := len(x.Findings)

@@ -150,7 +150,7 @@ func TestExamine_StoppedNode(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if strings.Contains(formatFindings(r), key) {
-		t.Error("the key is told")
+		t.Error("the report contains the cluster key")
 	}
 	for _, f := range r.Findings {
 		if !slices.Contains(Checks(), f.Check) || (f.Severity == Fine) != (f.Remedy == "") {
@@ -181,7 +181,7 @@ var broken = []struct {
 	{"configuration cut off", nil, func(b *testHome) { b.write("etc/ossec.conf", "<ossec_config><cluster>") }, "configuration", Error, "", "Correct"},
 	{"wrong type of node", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") }, "configuration", Error, "Error 3004", "Correct"},
 	{"cluster disabled", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Error, "disabled", "<disabled>"},
-	{"what only node -t looks at", nil, func(b *testHome) { b.write("queue/sockets/logtest", "") }, "sockets", Error, "logtest", "node -t"},
+	{"problem that only node -t finds", nil, func(b *testHome) { b.write("queue/sockets/logtest", "") }, "sockets", Error, "logtest", "node -t"},
 	{"strange setting", nil, func(b *testHome) { b.write("etc/testudo.yaml", "nonsense: 1\n") }, "configuration", Error, "nonsense", "Correct"},
 	{"short key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, "short") }, "key", Error, "5 characters, not 32", "openssl rand -hex 16"},
 	{"key of other characters", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("-", 32)) }, "key", Error, "other than letters and digits", "openssl"},
@@ -189,11 +189,11 @@ var broken = []struct {
 	{"a process that does not answer", nil, func(b *testHome) {
 		b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", os.Getpid()), strconv.Itoa(os.Getpid()))
 	}, "process", Error, "nobody answers", "logs/cluster.log"},
-	{"no socket where one is to be", nil, func(b *testHome) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is no socket", "Move it away"},
+	{"no socket where one is to be", nil, func(b *testHome) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is not a socket", "Move it away"},
 	{"agent database served beside the node", nil, func(b *testHome) { b.listen("unix", b.path("queue/db/wdb")) }, "sockets", Error, "Another program answers at queue/db/wdb", "services"},
 	{"agent database of another program", nil, func(b *testHome) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "nobody answers at queue/db/wdb", "embedded"},
 	{"port taken", nil, func(b *testHome) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
-	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*testHome) {}, "ports", Error, "no address of this machine", "0.0.0.0"},
+	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*testHome) {}, "ports", Error, "not an address of this machine", "0.0.0.0"},
 	{"no master", func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" }, func(*testHome) {}, "ports", Error, "master cannot be reached at 127.0.0.1", "<nodes>"},
 	{"keys in UTF-16", nil, func(b *testHome) { b.write("etc/client.keys", "\xff\xfe0\x00") }, "content", Error, "UTF-16", "Repair"},
 	{"broken agent.conf", nil, func(b *testHome) { b.write("etc/shared/default/agent.conf", "\n<a>") }, "content", Error, "agent.conf is broken: line 2", "Repair"},
@@ -201,14 +201,14 @@ var broken = []struct {
 	{"a file where a directory is", nil, func(b *testHome) {
 		_ = os.RemoveAll(b.path("queue/rids"))
 		b.write("queue/rids", "")
-	}, "files", Error, "queue/rids is no directory", "Move it away"},
+	}, "files", Error, "queue/rids is not a directory", "Move it away"},
 	{"everybody reads the key", nil, func(b *testHome) { b.chmod("etc/ossec.conf", 0o644) }, "files", Warning, "the cluster's key", "chmod o-r"},
 	{"everybody writes the keys", nil, func(b *testHome) { b.chmod("etc/client.keys", 0o642) }, "files", Error, "write the file etc/client.keys", "chmod o-w"},
 	{"a directory where a file is", nil, func(b *testHome) {
 		_ = os.Remove(b.path("etc/client.keys"))
 		_ = os.Mkdir(b.path("etc/client.keys"), 0o750)
-	}, "files", Error, "etc/client.keys is no regular file", "put the file back"},
-	{"database that is none", nil, func(b *testHome) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
+	}, "files", Error, "etc/client.keys is not a regular file", "put the file back"},
+	{"not a database", nil, func(b *testHome) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
 	{"database damaged", nil, func(b *testHome) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "made and filled again"},
 	{"another version is installed", nil, func(b *testHome) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "version 4.7.4", "etc/testudo.yaml"},
 	{"files of the future", nil, func(b *testHome) {
@@ -267,7 +267,7 @@ func TestExamine_BrokenConfigurationSkipsChecks(t *testing.T) {
 		b.listen("tcp", portOf(b)) // the check "ports" would report this
 		harm(b)
 		r := Examine(t.Context(), b.dir)
-		wantFinding(t, r, "configuration", Warning, "Not looked at, because what they should be is not known: sockets, ports, enrolment, agents, analysis, limits, versions.", "again")
+		wantFinding(t, r, "configuration", Warning, "Skipped because the configuration has errors: sockets, ports, enrolment, agents, analysis, limits, versions.", "again")
 		for _, f := range r.Findings {
 			if f.Check == "ports" || f.Severity == Error && f.Check != "configuration" || strings.Contains(f.Text, "disabled") {
 				t.Errorf("%+v", f)
@@ -287,7 +287,7 @@ func TestExamine_BrokenHomes(t *testing.T) {
 				t.Errorf("worst is %s", r.Worst)
 			}
 			if strings.Contains(formatFindings(r), key) {
-				t.Error("the key is told")
+				t.Error("the report contains the cluster key")
 			}
 		})
 	}
@@ -359,7 +359,7 @@ func TestExamine_UserWithoutAccess(t *testing.T) {
 	b.chmod("etc", 0)
 	t.Cleanup(func() { b.chmod("etc", 0o770) })
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "home", Error, "This user may not look into", "as root")
+	wantFinding(t, r, "home", Error, "This user has no access to", "as root")
 	if len(r.Findings) != 1 {
 		t.Errorf("%s", formatFindings(r))
 	}

@@ -48,7 +48,7 @@ func (x *exam) enrolment(ctx context.Context) {
 		}
 	}
 	if !auth.RemoteEnrollment {
-		x.fine("Agents do not enrol from elsewhere (<remote_enrollment>no).")
+		x.fine("Remote enrolment is disabled (<remote_enrollment>no).")
 		return
 	}
 	host := x.cfg.Testudo.Enrolment.Address
@@ -67,7 +67,7 @@ func (x *exam) enrolment(ctx context.Context) {
 func (x *exam) externalEnrolment(ctx context.Context) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
 		x.warn("Start it if agents are to enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
-			"Enrolment is another program's (services.enrolment: external), and nobody answers at %s: %s.", authSocket, dialReason(err))
+			"Enrolment is left to another program (services.enrolment: external), and nobody answers at %s: %s.", authSocket, dialReason(err))
 		return
 	}
 	x.fine("The program that enrols agents answers at %s.", authSocket)
@@ -79,7 +79,7 @@ func (x *exam) certificate(now time.Time) {
 	auth := &x.cfg.Auth
 	const remedy = "Put the right files there, or move both away and make new ones with 'testudo init --force'."
 	if _, err := certificate.ReadPair(x.Home, auth.Certificate, auth.CertificateKey); err != nil {
-		x.fail(remedy, "The certificate for agents cannot be used, and the node does not start without: %s.", err)
+		x.fail(remedy, "The certificate for agents cannot be used, and the node does not start without it: %s.", err)
 		return
 	}
 	info, err := certificate.ReadInfo(x.Home, auth.Certificate)
@@ -88,7 +88,7 @@ func (x *exam) certificate(now time.Time) {
 	case err != nil:
 		x.fail(remedy, "The certificate for agents cannot be read: %s.", err)
 	case now.Before(info.NotBefore):
-		x.warn("See whether the clock is right.", "The certificate %s is not valid before %s: agents that check it do not enrol.", auth.Certificate, info.NotBefore.UTC().Format(time.DateOnly))
+		x.warn("Check the system clock.", "The certificate %s is not valid before %s: agents that check it do not enrol.", auth.Certificate, info.NotBefore.UTC().Format(time.DateOnly))
 	case now.After(info.NotAfter):
 		x.warn(remedy, "The certificate %s has expired on %s: agents that check it do not enrol.", auth.Certificate, until)
 	case now.After(info.NotAfter.Add(-expiresSoon)):
@@ -98,8 +98,8 @@ func (x *exam) certificate(now time.Time) {
 	}
 	if auth.AgentCA != "" {
 		if _, err := certificate.ReadChain(x.Home, auth.AgentCA); err != nil {
-			x.fail("Put the certificate of who signs agents' certificates there, or take <ssl_agent_ca> out of etc/ossec.conf.",
-				"The authority of agents' certificates cannot be used, and the node does not start without: %s.", err)
+			x.fail("Put the CA certificate that signed the agents' certificates there, or remove <ssl_agent_ca> from etc/ossec.conf.",
+				"The CA certificate for agents cannot be used, and the node does not start without it: %s.", err)
 		}
 	}
 	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // the check "files" covers the default path
@@ -124,7 +124,7 @@ func (x *exam) password() {
 		return // exam.start reports it
 	case err != nil:
 		x.fail("Write the password into its first line, or remove the file: the node makes one when it starts.",
-			"The first line of %s is no password, and the node does not start with it.", passwordPath)
+			"The first line of %s is not a valid password, and the node does not start with it.", passwordPath)
 		return
 	}
 	x.fine("Agents need the password in %s.", passwordPath)

@@ -37,7 +37,7 @@ func TestExamine_Enrolment(t *testing.T) {
 		}, Error, "the node does not start without", "testudo init --force"},
 		{"no authority of agents", func(b *testHome) {
 			b.edit(config.ConfPath, "<!-- <ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca> -->", "<ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca>")
-		}, Error, "authority of agents", "ssl_agent_ca"},
+		}, Error, "CA certificate for agents", "ssl_agent_ca"},
 		{"password to be made", func(b *testHome) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "makes a password", ""},
 		{"password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
@@ -46,14 +46,14 @@ func TestExamine_Enrolment(t *testing.T) {
 		{"no password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
 			b.write(passwordPath, "\n")
-		}, Error, "is no password", "first line"},
+		}, Error, "not a valid password", "first line"},
 		{"disabled", func(b *testHome) {
 			b.edit(config.ConfPath, "<disabled>no</disabled>\n\n    <!-- The port at", "<disabled>yes</disabled>\n\n    <!-- The port at")
 		}, Fine, "do not enrol at this node", ""},
 		{"local only", func(b *testHome) {
 			b.edit(config.ConfPath, "<remote_enrollment>yes", "<remote_enrollment>no")
-		}, Fine, "from elsewhere", ""},
-		{"another program that is away", external, Warning, "another program's", "embedded"},
+		}, Fine, "Remote enrolment is disabled", ""},
+		{"another program that is away", external, Warning, "left to another program", "embedded"},
 		{"another program", func(b *testHome) {
 			external(b)
 			b.listen("unix", b.path(authSocket))
@@ -66,7 +66,7 @@ func TestExamine_Enrolment(t *testing.T) {
 				b.t.Fatal(err)
 			}
 			b.t.Cleanup(func() { _ = lock.Release() })
-		}, Warning, "another program's", "Start it if"},
+		}, Warning, "left to another program", "Start it if"},
 		{"node with socket", func(b *testHome) {
 			b.serve(fakeNode(asConfigured))
 			b.listen("unix", b.path(authSocket))

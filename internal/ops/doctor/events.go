@@ -49,7 +49,7 @@ func (x *exam) analysis(ctx context.Context) {
 	for _, p := range problems {
 		text := strings.TrimSuffix(p.Error(), ".")
 		if p.Warning {
-			x.warn("Look whether it is meant so.", "The ruleset has a mistake: %s.", text)
+			x.warn("Check that this is intended.", "The ruleset has a mistake: %s.", text)
 		} else {
 			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used, and %s: %s.", effect, text)
 		}
@@ -88,8 +88,8 @@ func (x *exam) isImplicitlyExternal(ctx context.Context, setting, socket string)
 func (x *exam) externalService(ctx context.Context, what, setting, socket string) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, socket)); err != nil {
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",
-			"%s is another program's (%s: external), and nobody answers at %s: %s.", what, setting, socket, dialReason(err))
+			"%s is left to another program (%s: external), and nobody answers at %s: %s.", what, setting, socket, dialReason(err))
 		return
 	}
-	x.fine("%s is another program's, which answers at %s.", what, socket)
+	x.fine("%s is left to another program, which answers at %s.", what, socket)
 }

@@ -44,6 +44,6 @@ func TestExamine_EventsLeftToOthers(t *testing.T) {
 	b.listen("unix", b.path("queue/sockets/remote"))
 	b.listen("unix", b.path("queue/sockets/analysis"))
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "agents", Fine, "another program's, which answers at queue/sockets/remote", "")
-	wantFinding(t, r, "analysis", Fine, "another program's, which answers at queue/sockets/analysis", "")
+	wantFinding(t, r, "agents", Fine, "another program, which answers at queue/sockets/remote", "")
+	wantFinding(t, r, "analysis", Fine, "another program, which answers at queue/sockets/analysis", "")
 }

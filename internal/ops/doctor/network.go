@@ -32,7 +32,7 @@ func (x *exam) sockets(ctx context.Context) {
 		x.fine("The agent database answers at %s.", database)
 	case external:
 		x.fail("Start the daemon that serves it, or set services.agentdb to embedded in etc/testudo.yaml.",
-			"The agent database is another program's (services.agentdb: external), and nobody answers at %s: %s.", database, dialReason(err))
+			"The agent database is left to another program (services.agentdb: external), and nobody answers at %s: %s.", database, dialReason(err))
 	case x.Running:
 		x.fail("See logs/cluster.log; start the node again.", "The node runs, but its agent database does not answer at %s: %s.", database, dialReason(err))
 	}
@@ -61,7 +61,7 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	switch {
 	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // a starting node empties that directory
 	case info.Mode().Type() != fs.ModeSocket:
-		x.fail("Move it away.", "%s is no socket, and the node does not start while it is there.", name)
+		x.fail("Move it away.", "%s is not a socket, and the node does not start while it is there.", name)
 	case err == nil && x.pid() == 0: // if a node serves it, the check "process" reports that
 		x.fail("End that program, or leave the service to it: see services in "+config.SettingsPath+".",
 			"Another program answers at %s, and the node does not start while it does.", name)
@@ -132,7 +132,7 @@ func (x *exam) ports(ctx context.Context) {
 // master checks that a worker can connect to its master.
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
-		x.fail("See whether the master runs, whether <nodes> and <port> name it, and what is between the two nodes.",
+		x.fail("Check that the master runs, that <nodes> and <port> name it, and that no firewall blocks the port.",
 			"The master cannot be reached at %s: %s.", address, dialReason(err))
 		return
 	}
@@ -165,7 +165,7 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 	case errors.As(err, &system) && errors.Is(system, syscall.EADDRINUSE):
 		x.add("", severity, fmt.Sprintf("The %s port %s is taken by another program.", what, address), remedy)
 	case errors.As(err, &system) && errors.Is(system, syscall.EADDRNOTAVAIL):
-		x.add("", severity, fmt.Sprintf("The %s port cannot be opened: %s is no address of this machine.", what, address),
+		x.add("", severity, fmt.Sprintf("The %s port cannot be opened: %s is not an address of this machine.", what, address),
 			"Set an address of this machine, or 0.0.0.0 for all.")
 	default:
 		x.add("", severity, fmt.Sprintf("The %s port %s cannot be opened: %s.", what, address, dialReason(err)), remedy)
@@ -198,7 +198,7 @@ func (x *exam) clock(ctx context.Context) {
 	n := len(x.Findings)
 	now := time.Now()
 	if newest, path := x.newest(); newest.After(now.Add(time.Hour)) {
-		x.warn("See whether the clock is right now; if so, 'touch' the file.",
+		x.warn("Check the system clock; if it is right, 'touch' the file.",
 			"%s was changed at %s, which is in the future: the clock has been set back, or was wrong.", path, newest.UTC().Format(time.DateTime+" MST"))
 	}
 	if x.answers() && x.isWorker() {
@@ -230,10 +230,10 @@ func skew(other, asked, answered time.Time) time.Duration {
 }
 
 func (x *exam) skew(master string, d time.Duration) {
-	const remedy = "Let the clocks of all nodes follow the same source (NTP)."
+	const remedy = "Synchronise the clocks of all nodes with NTP."
 	switch ahead := d.Abs(); {
 	case ahead >= skewError:
-		x.fail(remedy, "The clock of the master %s differs from this one by %s: agents will seem to be silent or fresh when they are not.", master, ahead.Round(time.Second))
+		x.fail(remedy, "The clock of the master %s differs from this one by %s: agents will wrongly appear disconnected or active.", master, ahead.Round(time.Second))
 	case ahead >= skewWarning:
 		x.warn(remedy, "The clock of the master %s differs from this one by %s.", master, ahead.Round(time.Millisecond))
 	default:

@@ -73,7 +73,7 @@ func TestExamine_NodeWithoutAnswers(t *testing.T) {
 		Why:    func(context.Context, []byte) ([]byte, error) { return nil, fault.New(fault.RequestTimeout, nil) },
 	})
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "process", Error, "does not answer as it should", "log")
+	wantFinding(t, r, "process", Error, "answers with an error", "log")
 	wantFinding(t, r, "node", Error, "Error 3020", "overloaded")
 }
 
@@ -111,14 +111,14 @@ func TestExamine_StuckNode(t *testing.T) {
 	if _, err := syscall.Wait4(pid, &stopped, syscall.WUNTRACED, nil); err != nil || !stopped.Stopped() {
 		t.Fatal(err, stopped)
 	}
-	wantFinding(t, examine(t.Context(), b.dir, patience), "process", Error, "stopped as by SIGSTOP", fmt.Sprintf("kill -CONT %d", pid))
+	wantFinding(t, examine(t.Context(), b.dir, patience), "process", Error, "suspended by a signal", fmt.Sprintf("kill -CONT %d", pid))
 }
 
 func TestExamine_FullNode(t *testing.T) {
 	b := newHome(t, nil)
 	b.listen("unix", b.path("queue/cluster/c-internal.sock"))
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "process", Error, "too many programs ask it", "local.connections")
+	wantFinding(t, r, "process", Error, "too many local connections", "local.connections")
 	for _, f := range r.Findings {
 		if (f.Severity == Fine) != (f.Remedy == "") {
 			t.Errorf("%+v", f)

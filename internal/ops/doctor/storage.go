@@ -30,7 +30,7 @@ func (x *exam) newest() (at time.Time, path string) {
 // secret.
 var secrets = map[string]string{
 	config.ConfPath: "the cluster's key", home.KeysPath: "the keys of all agents", agentDatabase: "the keys of all agents",
-	config.AuthKeyPath: "the private key that agents know this node by", passwordPath: "the password of enrolment",
+	config.AuthKeyPath: "the private key of this node's certificate", passwordPath: "the password of enrolment",
 }
 
 // neededFiles lists the files that a node must be able to read.
@@ -47,7 +47,7 @@ func (x *exam) files(context.Context) {
 		x.file(name)
 	}
 	if len(x.Findings) == n {
-		x.fine("The directories and files of the home are there, and only those may use them who should.")
+		x.fine("The directories and files of the home exist and have the right permissions.")
 	}
 }
 
@@ -58,10 +58,10 @@ func (x *exam) directory(d home.Directory) {
 	case errors.Is(err, fs.ErrNotExist):
 		return // a starting node creates it
 	case err != nil:
-		x.fail(chownRemedy(d.Path), "The directory %s cannot be looked at: %s.", d.Path, reason(err))
+		x.fail(chownRemedy(d.Path), "The directory %s cannot be accessed: %s.", d.Path, reason(err))
 		return
 	case !info.IsDir():
-		x.fail("Move it away; the node makes the directory when it starts.", "%s is no directory.", d.Path)
+		x.fail("Move it away; the node makes the directory when it starts.", "%s is not a directory.", d.Path)
 		return
 	case info.Mode().Perm()&0o002 != 0:
 		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Everybody may put files into the directory %s.", d.Path)
@@ -89,12 +89,12 @@ func (x *exam) file(name string) {
 	info, err := os.Stat(path)
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			x.fail(chownRemedy(name), "The file %s cannot be looked at: %s.", name, reason(err))
+			x.fail(chownRemedy(name), "The file %s cannot be accessed: %s.", name, reason(err))
 		}
 		return
 	}
 	if !info.Mode().IsRegular() {
-		x.fail("Move it away and put the file back.", "%s is no regular file.", name)
+		x.fail("Move it away and put the file back.", "%s is not a regular file.", name)
 		return
 	}
 	if info.Mode().Perm()&0o002 != 0 {
@@ -154,7 +154,7 @@ func (x *exam) disk(context.Context) {
 }
 
 func (x *exam) space(dir string, s space) {
-	const remedy = "Make room: old files below logs/ and backup/ are the first to look at."
+	const remedy = "Make room, starting with old files below logs/ and backup/."
 	severity := rateSpace(s.free, s.total, freeWarning, freeError)
 	text := fmt.Sprintf("The file system of %s has %s of %s left.", describeDir(dir), screen.Size(s.free), screen.Size(s.total))
 	if severity == Fine {
@@ -201,7 +201,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
 	case errors.Is(err, context.DeadlineExceeded):
-		x.warn("'testudo db check' takes the time that it needs.", "The database %s (%s) could not be read to its end in %s.", name, screen.Size(info.Size()), databaseTimeout)
+		x.warn("Run 'testudo db check', which has no time limit.", "The database %s (%s) could not be read to its end in %s.", name, screen.Size(info.Size()), databaseTimeout)
 	default:
 		x.fail(remedy, "The database %s cannot be read: %s.", name, err)
 	}

@@ -45,7 +45,7 @@ func (s *Severity) UnmarshalJSON(data []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("read severity: %q is none", word)
+	return fmt.Errorf("read severity: unknown value %q", word)
 }
 
 // maxConditions bounds a Board, because the name of a condition may come from a peer.

@@ -14,8 +14,8 @@ type healthReport struct {
 	Conditions []Condition `json:"conditions"`
 }
 
-const index = `/metrics  figures for Prometheus
-/healthz  200, or 503 while a critical condition is up; the conditions as JSON
+const index = `/metrics  metrics for Prometheus
+/healthz  200, or 503 while a critical condition is raised; the conditions as JSON
 /readyz   200 once the node is ready, else 503; the same JSON
 /status   what the node is doing, as JSON
 `
@@ -49,7 +49,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		header.Set("Cache-Control", "no-store")
 		header.Set("X-Content-Type-Options", "nosniff")
 		if !s.AllowRemote && !isLoopback(hostOf(r.Host)) {
-			http.Error(w, "ask by a loopback address or localhost", http.StatusForbidden)
+			http.Error(w, "the Host header must be a loopback address or localhost", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)
