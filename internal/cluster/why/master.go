@@ -103,9 +103,9 @@ func (m *Master) Report(name string) Report {
 	if name == m.cfg.Name {
 		return m.reportSelf(r)
 	}
-	if i := slices.IndexFunc(r.Members(), func(w member.Member) bool { return w.Name == name }); i >= 0 {
-		if list := r.Members(); i < len(list) && list[i].Name == name {
-			return m.reportConnected(r, list[i])
+	for _, w := range r.Members() {
+		if w.Name == name {
+			return m.reportConnected(r, w)
 		}
 	}
 	for _, d := range r.Absent() {

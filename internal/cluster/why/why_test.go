@@ -244,3 +244,22 @@ func TestOffer_RefusesLongNames(t *testing.T) {
 		}
 	})
 }
+
+// shrinking is a Registry whose first worker disconnects after each call to Members.
+type shrinking struct{ *world }
+
+func (s shrinking) Members() []member.Member {
+	members := s.members
+	s.members = members[min(1, len(members)):]
+	return members
+}
+
+func TestMaster_ReportWhileAnotherWorkerLeaves(t *testing.T) {
+	w := healthyWorld()
+	w.members = append([]member.Member{{Name: "w0"}}, w.members...)
+	m := w.master()
+	m.cfg.Registry = func() Registry { return shrinking{w} }
+	if r := m.Report("w1"); r.State != Well {
+		t.Errorf("a connected worker is reported as %s", r.State)
+	}
+}
