@@ -70,7 +70,7 @@ func TestApply_AcrossFileSystemsBrokenOff(t *testing.T) {
 		cancel()
 		h.must(stage.Close())
 		wantNoTemporary(t, h)
-		if done.Created == 10 { // too late: what was begun is finished
+		if done.Created == 10 { // cancelled after the first change, so Apply finishes
 			if err != nil || done.Updated != 1 {
 				t.Errorf("%+v %v", done, err)
 			}
@@ -85,8 +85,8 @@ func TestApply_AcrossFileSystemsBrokenOff(t *testing.T) {
 	}
 }
 
-// A device that is full leaves the old files, says so, and is no error when it
-// has room again.
+// On a full disk Apply keeps the old files and reports the error. It succeeds once
+// there is space again.
 func TestApply_FullDisk(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/rules/a", strings.Repeat("a", 300<<10), "etc/rules/b", strings.Repeat("b", 300<<10), "etc/rules/c", "small")

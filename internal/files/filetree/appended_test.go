@@ -10,8 +10,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// While it is appended to a file counts as it was when its reading began; then its
-// new end is read, too.
+// A file that is appended to during a scan is hashed up to its initial size. The next
+// scan reads the rest.
 func TestScan_FileThatIsAppendedToWhileRead(t *testing.T) {
 	for name, size := range map[string]int{"less than a block": 10, "a block": blockSize, "more": 2*blockSize + 7} {
 		t.Run(name, func(t *testing.T) {
@@ -45,7 +45,8 @@ func TestScan_FileThatIsAppendedToWhileRead(t *testing.T) {
 	}
 }
 
-// A file that grows because it is written anew is none that is appended to.
+// A file that grows by being rewritten must not be mistaken for one that is appended
+// to.
 func TestScan_FileThatIsWrittenAnewWhileRead(t *testing.T) {
 	h := newHome(t).write("etc/client.keys", "one\n")
 	tree := h.open(func(o *Options) { o.Workers = 1 })

@@ -12,55 +12,53 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// The classes of a difference, as they stand in Problem.Class.
+// Values of Problem.Class: the three lists of a manifest.Difference.
 const (
 	ClassMissing = "missing"
 	ClassExtra   = "extra"
 	ClassShared  = "shared"
 )
 
-// fewFiles is up to how many files are made durable one by one. More are by one
-// sync of the file system, which may have to write what others left unwritten.
+// fewFiles is the largest number of files that are synced one by one. For more files
+// Apply syncs the whole file system, which also flushes the writes of other programs.
 const fewFiles = 4
 
-// Applied says what Apply did.
+// Applied is the result of Apply.
 type Applied struct {
 	Created, Updated, Removed int
-	// Problems are the files of the difference that are not as they should be.
+	// Problems lists the files that could not be written or removed.
 	Problems []Problem
 }
 
-// Apply makes the synchronised directories equal to what the difference says,
-// from the staged contents, in the order missing, extra, shared
-// (docs/integrity.md §6).
+// Apply changes the synchronised directories as d describes, using the staged files. It
+// handles missing, extra and shared files in this order (docs/integrity.md §6).
 //
-// First each entry is checked against Options.Items and each content against its
-// entry's digest; then all contents are made durable at once; then each file is
-// renamed into its place. Whenever it is interrupted, each file is wholly the old
-// one or wholly the new one. A file that fails is a Problem and the rest goes on;
-// an error is returned when nothing more could be done: the sync failed, or ctx
-// ended before the first file was placed or removed. From then on the whole
-// difference is applied, whatever becomes of ctx: rules and decoders belong together.
+// Apply first checks each entry against Options.Items and each staged file against its
+// digest. It then syncs the staged files and renames them into place. After a crash
+// each file is either the complete old version or the complete new one.
 //
-// What stands in the way of a file or directory is removed when it is extra
-// itself, a link or something else that is never synchronised, or a directory
-// that is empty without its extra files. Directories emptied by a removal go too
-// where the item says so, upwards to the item's own directory, which stays. A
-// directory that holds excluded file names only counts as empty.
+// A file that fails becomes a Problem, and Apply continues. Apply returns an error only
+// if the sync fails or ctx ends before the first change. After the first change it
+// ignores ctx, because rules and decoders must be replaced together.
+//
+// Apply removes an obstacle at the path of a file or directory if the obstacle is an
+// extra file, a link, a special file, or a directory that contains only extra files. If
+// the item has RemoveEmpty, Apply also removes emptied directories, up to but excluding
+// the item's top directory. A directory with only excluded files counts as empty.
 func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, error) {
 	a := &application{
 		Tree: s.tree, stage: s, ctx: ctx, extra: d.Extra, handled: make([]bool, len(d.Extra)),
 		itemDirs: map[string]*os.Root{}, emptied: map[string]manifest.Item{},
 	}
 	defer a.close()
-	defer s.tree.hear() // the watch tells of it only later
+	defer s.tree.hear() // Watch reports these changes only later
 	if err := a.run(d); err != nil {
 		return a.done, fmt.Errorf("applying a difference: %w", err)
 	}
 	return a.done, nil
 }
 
-// application is one run of Apply.
+// applier holds the state of one call of Apply.
 type application struct {
 	*Tree
 	stage *Stage
@@ -68,16 +66,16 @@ type application struct {
 	done  Applied
 
 	extra   []manifest.Entry
-	handled []bool         // extra entries that are dealt with
-	extraAt map[string]int // index by path, made when first needed
+	handled []bool         // by index in extra: already removed or refused
+	extraAt map[string]int // index in extra by path; built on first use
 
 	itemDirs   map[string]*os.Root // by item key
 	parent     *dirHandle          // the directory used last, or nil
 	parentPath string
-	emptied    map[string]manifest.Item // directories that files were removed from
+	emptied    map[string]manifest.Item // directories from which files were removed
 }
 
-// placing is one file that is to get its staged content.
+// placement is a staged file and its destination.
 type placing struct {
 	entry  *manifest.Entry
 	class  string
@@ -114,7 +112,7 @@ func (a *application) run(d manifest.Difference) error {
 	return nil
 }
 
-// stopped returns the error of ctx, as long as nothing has been placed or removed.
+// stopped returns the error of ctx, or nil once a file has been placed or removed.
 func (a *application) stopped() error {
 	if a.done.Created+a.done.Updated+a.done.Removed > 0 {
 		return nil
@@ -126,7 +124,8 @@ func (a *application) problem(class, path string, err error) {
 	a.done.Problems = append(a.done.Problems, Problem{Path: path, Class: class, Err: err})
 }
 
-// verify returns the entries that may be written and whose content is there.
+// verify returns the entries that are allowed and staged with the right digest. It
+// records a problem for each other entry.
 func (a *application) verify(class string, entries []manifest.Entry) []placing {
 	list := make([]placing, 0, len(entries))
 	for i := range entries {
@@ -152,7 +151,8 @@ func (a *application) verify(class string, entries []manifest.Entry) []placing {
 	return list
 }
 
-// verifyExtra takes out the extra entries that must not be removed.
+// verifyExtra refuses extra entries that are outside the synchronised directories or
+// are also to be written.
 func (a *application) verifyExtra() {
 	for i := range a.extra {
 		e := &a.extra[i]
@@ -167,8 +167,8 @@ func (a *application) verifyExtra() {
 	}
 }
 
-// syncStage makes the contents durable, so that no rename can come to disk
-// before the content it shows.
+// syncStage makes the staged files durable, so that a rename can't reach the disk
+// before the file's content.
 func (a *application) syncStage(missing, shared []placing) error {
 	count := len(missing) + len(shared)
 	if count == 0 {
@@ -189,7 +189,7 @@ func (a *application) syncStage(missing, shared []placing) error {
 	return nil
 }
 
-// place puts each file into its place. The error is one that ends all.
+// place moves staged files to their destinations. An error ends the whole Apply.
 func (a *application) place(list []placing) error {
 	var across []placing
 	for _, p := range list {
@@ -220,8 +220,8 @@ func (a *application) install(p placing) error {
 	} else {
 		a.done.Updated++
 	}
-	// Renaming changes the ctime only: if nothing else changed, the content is
-	// the one that was hashed, and the next scan need not read it.
+	// A rename changes only the ctime. If the rest of the stamp is unchanged, the
+	// digest is still valid and the next scan need not read the file.
 	var st unix.Stat_t
 	if fstatat(a.parent.fd(), lastName(p.entry.Path), &st, unix.AT_SYMLINK_NOFOLLOW) == nil {
 		is := stampOf(&st)

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// pair is a master's and a worker's home.
+// pair holds the homes and trees of a master and a worker.
 type pair struct {
 	master, worker home
 	from, to       *Tree
@@ -30,7 +30,7 @@ func newPair(t testing.TB) *pair {
 	return p
 }
 
-// sync does one round: the worker becomes what the master is.
+// sync runs one round that copies the master's files to the worker.
 func (p *pair) sync(t tester) Applied {
 	t.Helper()
 	d := manifest.Compare(scan(t, p.from).Manifest, scan(t, p.to).Manifest)
@@ -61,8 +61,8 @@ func (p *pair) sync(t tester) Applied {
 	return done
 }
 
-// converge does one round and checks that nothing is left to do, and that what
-// was written need not be read.
+// converge runs one round and checks that the trees are equal and that the next scan
+// hashes no file.
 func (p *pair) converge(t tester) Applied {
 	t.Helper()
 	done := p.sync(t)
@@ -128,7 +128,7 @@ func TestApply_Owner(t *testing.T) {
 	}
 }
 
-// What stands in the way of a file or directory is gone after one round.
+// One round removes any obstacle at the path of a file or directory.
 func TestApply_InTheWay(t *testing.T) {
 	cases := map[string]struct {
 		master []string
@@ -189,14 +189,14 @@ func TestApply_EmptiedDirectories(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/shared/stay/a", "1")
 	p.worker.write(
-		"etc/shared/stay/a", "1", "etc/shared/stay/b", "2", // keeps a file
-		"etc/shared/empty/a", "1", // goes
-		"etc/shared/nest/deep/er/a", "1", // goes, with those above
-		"etc/shared/excluded/a", "1", "etc/shared/excluded/ar.conf", "x", // goes
-		"etc/shared/edited/a", "1", "etc/shared/edited/.a.swp", "x", // stays for the file
-		"etc/shared/parent/a", "1", "etc/shared/parent/child/b", "2", // goes, whatever the order
-		"etc/rules/empty/a", "1", // stays: rules keep their directories
-		"var/multigroups/g/merged.mg", "1", // goes, var/multigroups stays
+		"etc/shared/stay/a", "1", "etc/shared/stay/b", "2", // stays: still has a file
+		"etc/shared/empty/a", "1", // removed
+		"etc/shared/nest/deep/er/a", "1", // removed with its parents
+		"etc/shared/excluded/a", "1", "etc/shared/excluded/ar.conf", "x", // removed: only an excluded file is left
+		"etc/shared/edited/a", "1", "etc/shared/edited/.a.swp", "x", // stays because of the swap file
+		"etc/shared/parent/a", "1", "etc/shared/parent/child/b", "2", // removed in any order
+		"etc/rules/empty/a", "1", // stays: etc/rules keeps empty directories
+		"var/multigroups/g/merged.mg", "1", // removed, but var/multigroups stays
 	)
 	p.worker.must(os.MkdirAll(p.worker.path("etc/shared/withdir/d"), 0o770))
 	p.worker.write("etc/shared/withdir/a", "1")
@@ -210,7 +210,7 @@ func TestApply_EmptiedDirectories(t *testing.T) {
 			t.Errorf("%s: exists %v", path, !want)
 		}
 	}
-	// When everything goes, the item's own directory stays.
+	// The item's top directory stays even when it is empty.
 	p.master.remove("etc/shared/stay")
 	p.converge(t)
 	if !p.worker.exists("etc/shared") {
@@ -263,14 +263,15 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 	}
 }
 
-// An item's directory may be a link to another disk. No link below it is followed.
+// An item's top directory may be a link to another disk. Links below it are not
+// followed.
 func TestApply_Links(t *testing.T) {
 	p := newPair(t)
 	outside := home{t, t.TempDir()}.write("a", "mine")
 	p.worker.remove("etc/rules").remove("etc/lists").write("etc/elsewhere/x", "1")
 	disk := home{t, t.TempDir()}
 	p.worker.link(disk.dir, "etc/rules")
-	p.worker.link("elsewhere", "etc/lists") // stays inside
+	p.worker.link("elsewhere", "etc/lists") // the target is inside the home
 	p.worker.link(outside.dir, "etc/decoders/out")
 	p.worker.link("../decoders", "etc/shared/over")
 	p.master.write("etc/rules/a", "theirs", "etc/rules/b", "theirs", "etc/lists/l", "1", "etc/decoders/out/a", "theirs", "etc/shared/over/c", "1")
@@ -297,7 +298,7 @@ func TestScan_MissingDiskIsNoEmptyDirectory(t *testing.T) {
 	wantProblems(t, scan.Directories, "etc/rules: leads nowhere")
 }
 
-// While some files are new and others old, the tree says so.
+// IsApplying is true for as long as only some of the files are in place.
 func TestApply_IsApplying(t *testing.T) {
 	h := newHome(t)
 	tree := h.open()
@@ -345,8 +346,7 @@ func TestApply_EndsWithItsContext(t *testing.T) {
 	}
 }
 
-// Whatever the two trees hold, one round makes the worker's equal to the
-// master's.
+// For any two trees, one round makes the worker's equal to the master's.
 func TestApply_OneRoundIsEnough(t *testing.T) {
 	name := rapid.StringMatching(`etc/(rules|shared)(/[abc]){1,3}`)
 	content := rapid.SampledFrom([]string{"", "1", "2"})

@@ -108,7 +108,7 @@ func BenchmarkOpenFile10k(b *testing.B) {
 	}
 }
 
-// The first synchronisation of a large tree: stage and apply.
+// BenchmarkApply10k stages and applies a large tree, as in a first synchronisation.
 func BenchmarkApply10k(b *testing.B) {
 	d, contents := firstSync(large)
 	b.ReportAllocs()
@@ -143,7 +143,8 @@ func BenchmarkApply10k(b *testing.B) {
 	b.ReportMetric(float64(apply.Milliseconds())/float64(n), "apply-ms/op")
 }
 
-// What the machine needs for the same files at least: write, one sync, rename.
+// BenchmarkMachineLimit10k is the baseline for BenchmarkApply10k: it only writes the
+// same files, syncs once and renames them.
 func BenchmarkMachineLimit10k(b *testing.B) {
 	_, contents := firstSync(large)
 	for b.Loop() {

@@ -14,15 +14,14 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// The cache file, all numbers little-endian:
+// Format of the cache file; all numbers are little-endian:
 //
-//	16 bytes  "testudo-digests" and the version of the form
+//	16 bytes  "testudo-digests" and the format version
 //	 8 bytes  number of records
-//	104 bytes each record: device, inode, size, mtime, ctime (ns), digest
-//	64 bytes  BLAKE2b-512 of all before
+//	104 bytes per record: device, inode, size, mtime, ctime (ns), digest
+//	64 bytes  BLAKE2b-512 of all preceding bytes
 //
-// Devices may be numbered anew at a restart of the machine: then nothing is
-// found in it and every file is hashed once.
+// A reboot may renumber devices. No record matches then, and every file is hashed once.
 const (
 	cacheMagic   = "testudo-digests\x01"
 	cacheHeader  = len(cacheMagic) + 8
@@ -33,8 +32,7 @@ const (
 
 var errCache = errors.New("not a digest cache, or a damaged one")
 
-// loadCache returns what the cache file holds. One that is absent or damaged
-// holds nothing.
+// loadCache returns the digests in the cache file, or nil if it is missing or damaged.
 func (t *Tree) loadCache() map[stamp]manifest.Digest {
 	if t.opts.CacheFile == "" {
 		return nil
@@ -52,7 +50,7 @@ func (t *Tree) readCacheFile() (map[stamp]manifest.Digest, error) {
 		return nil, err
 	}
 	defer dir.Close()
-	// A crash may have left it.
+	// Remove a temporary file that a crash may have left.
 	if err := dir.Remove(temporaryName(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -64,16 +62,16 @@ func (t *Tree) readCacheFile() (map[stamp]manifest.Digest, error) {
 	return readCache(f)
 }
 
-// cacheDir opens the directory of the cache file, which may be reached through
-// links: its name comes from no peer.
+// cacheDir opens the directory of the cache file. It follows links, which is safe
+// because the path never comes from a peer.
 func (t *Tree) cacheDir() (dir *os.Root, name string, err error) {
 	path := filepath.Join(t.home, t.opts.CacheFile)
 	dir, err = os.OpenRoot(filepath.Dir(path))
 	return dir, filepath.Base(path), err
 }
 
-// saveCache writes the settled digests. A failure is told once: without the
-// cache a restart takes longer, nothing else.
+// saveCache writes the digests of settled files. It logs only the first of consecutive
+// failures, because a missing cache merely slows down the next start.
 func (t *Tree) saveCache() {
 	t.saved, t.unsaved = time.Now(), 0
 	if t.opts.CacheFile == "" {
@@ -85,12 +83,12 @@ func (t *Tree) saveCache() {
 	}
 	t.cacheBroken = err != nil
 	if t.cacheBroken {
-		t.unsaved = 1 // tried again after saveEvery
+		t.unsaved = 1 // retry after saveEvery
 	}
 }
 
-// replaceCache writes the cache beside its place and renames it. It is not made
-// durable: a damaged one is noticed by its checksum.
+// replaceCache writes the cache to a temporary file and renames it. It doesn't sync,
+// because the checksum detects a damaged file.
 func (t *Tree) replaceCache() error {
 	dir, name, err := t.cacheDir()
 	if err != nil {
@@ -165,7 +163,7 @@ func readCache(r io.Reader) (map[stamp]manifest.Digest, error) {
 	if string(head[:len(cacheMagic)]) != cacheMagic || count > cacheRecords {
 		return nil, errCache
 	}
-	known := map[stamp]manifest.Digest{} // grows with what is there, not with what is announced
+	known := map[stamp]manifest.Digest{} // not preallocated: count is not verified yet
 	var record [cacheRecord]byte
 	for range count {
 		if _, err := io.ReadFull(all, record[:]); err != nil {

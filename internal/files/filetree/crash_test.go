@@ -17,18 +17,20 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// crashChild names the environment variable that makes the test binary apply
-// bundles to the home it holds until it is killed.
+// crashChild is an environment variable with the path of a home. If it is set, the test
+// binary applies changes to that home until it is killed.
 const crashChild = "TESTUDO_FILETREE_CRASH_HOME"
 
-// crashContent is the content of a file in a version, known by its first line.
+// crashContent returns one version of a file. The first line names the path and
+// version.
 func crashContent(path string, version int) []byte {
 	head := fmt.Sprintf("%s %d\n", path, version)
 	size := []int{0, 40, 5000, 300 << 10}[(len(path)+version*3+int(path[len(path)-1]))%4]
 	return append([]byte(head), bytes.Repeat([]byte{byte('a' + version%26)}, size)...)
 }
 
-// crashFiles are the files of a version: some in each, some in every other one.
+// crashFiles returns the files of a version. Some files exist in all versions, others
+// in every second one.
 func crashFiles(version int) *manifest.Manifest {
 	var entries []manifest.Entry
 	for i := range 30 {
@@ -45,7 +47,8 @@ func crashFiles(version int) *manifest.Manifest {
 	return m
 }
 
-// applyForEver is the child: it applies one version after the other and says so.
+// applyForEver runs in the child process. It applies one version after another and
+// prints each number.
 func applyForEver(dir string) int {
 	tree, err := Open(dir, Options{Items: manifest.DefaultItems(), CacheFile: "queue/db/testudo-digests"})
 	for version := 0; err == nil; version++ {
@@ -83,7 +86,8 @@ func applyVersion(tree *Tree, version int) error {
 	return stage.Close()
 }
 
-// A process killed at any instant leaves each file whole: the old or the new one.
+// Killing the process at any moment leaves each file complete, in its old or new
+// version.
 func TestApply_KilledAtAnyInstant(t *testing.T) {
 	for _, across := range []bool{false, true} {
 		t.Run(fmt.Sprintf("across file systems %v", across), func(t *testing.T) {
@@ -133,13 +137,13 @@ func killDuringApply(t *testing.T, h home) {
 	}
 	<-time.After(time.Duration(rand.IntN(40_000)) * time.Microsecond)
 	h.must(child.Process.Kill())
-	_ = child.Wait() // killed
+	_ = child.Wait() // fails because the child was killed
 	if stderr.Len() > 0 {
 		t.Fatalf("child: %s", stderr.String())
 	}
 }
 
-// checkWhole checks that each file is what some version has.
+// checkWhole checks that each file equals one of its versions.
 func checkWhole(t *testing.T, h home, versions map[string]bool) {
 	t.Helper()
 	h.must(filepath.WalkDir(h.path("etc"), func(path string, e fs.DirEntry, err error) error {

@@ -50,7 +50,7 @@ func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write fun
 	return stampOf(&st), err
 }
 
-// own gives an open file or directory to the owner from Options.
+// chown gives an open file or directory to the owner from Options.
 func (t *Tree) own(f *os.File) error {
 	if t.opts.UID <= 0 && t.opts.GID <= 0 {
 		return nil

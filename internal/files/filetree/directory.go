@@ -11,37 +11,37 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// directory is what one synchronised directory held at the last scan.
+// directory is the content of one synchronised directory at the last scan.
 type directory struct {
 	path string // relative to the home
-	// stamp is the directory's own state when its names were read. While it
-	// stays the same, so do the names. Zero: the names have to be read.
+	// stamp is the directory's stamp when it was listed. An unchanged stamp means
+	// unchanged names. The zero value forces a new listing.
 	stamp stamp
-	// absent says that it was not there.
+	// absent is true if the directory didn't exist.
 	absent bool
 	files  []file
 	dirs   []*directory
-	// unnameable are the names that cannot travel.
+	// badNames lists entries whose names the protocol can't carry.
 	unnameable []Problem
 }
 
-// file is one file of a directory that is synchronised by its name.
+// file is a directory entry whose name qualifies it for synchronisation.
 type file struct {
 	name string
-	// stamp is the state of the content (of a link's target) that was hashed.
+	// stamp is the stamp of the file, or of a link's target, when it was hashed.
 	stamp stamp
-	// settled says that the stamp tells every change since.
+	// settled is true if any later change is certain to alter the stamp.
 	settled bool
-	// link says that the name is a link.
+	// link is true if the entry is a symbolic link.
 	link bool
-	// entry is the file in the manifest; nil when it is not there.
+	// entry is the file's manifest entry, or nil if the file is not in the manifest.
 	entry *manifest.Entry
 }
 
-// name returns the last part of the directory's path.
+// name returns the last element of the directory's path.
 func (d *directory) name() string { return lastName(d.path) }
 
-// eachFile calls f for each file of the directory and those below.
+// eachFile calls f for each file in the directory and its subdirectories.
 func (d *directory) eachFile(f func(*file)) {
 	for i := range d.files {
 		f(&d.files[i])
@@ -51,10 +51,10 @@ func (d *directory) eachFile(f func(*file)) {
 	}
 }
 
-// steady tells whether nothing below the directory may change unheard of.
+// steady reports whether a watch would notice every change below the directory.
 func (d *directory) steady() bool {
 	if d.absent {
-		return true // the directory above it is watched
+		return true // the parent directory is watched
 	}
 	for i := range d.files {
 		if f := &d.files[i]; f.link || f.entry == nil || !f.settled {
@@ -64,7 +64,7 @@ func (d *directory) steady() bool {
 	return d.stamp != stamp{} && !slices.ContainsFunc(d.dirs, func(sub *directory) bool { return !sub.steady() })
 }
 
-// clear forgets everything and tells whether there were entries.
+// clear empties d and reports whether it contained manifest entries.
 func (d *directory) clear() bool {
 	had := false
 	d.eachFile(func(f *file) { had = had || f.entry != nil })
@@ -72,18 +72,18 @@ func (d *directory) clear() bool {
 	return had
 }
 
-// walker is one scan of one item.
+// walker holds the state of a scan. item is the item being walked.
 type walker struct {
 	*Tree
 	item   manifest.Item
 	nested bool
 	out    *Scan
 	pool   *hashPool
-	names  []byte // for reading directories
+	names  []byte // buffer for readNames
 	stat   unix.Stat_t
 }
 
-// walkRoot scans the item's own directory and those below.
+// walkRoot scans the item's top directory and its subdirectories.
 func (w *walker) walkRoot(d *directory) error {
 	fd, err := openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW, 0)
 	if errors.Is(err, unix.ENOENT) {
@@ -99,8 +99,8 @@ func (w *walker) walkRoot(d *directory) error {
 	return w.walk(fd, d, 0)
 }
 
-// noDirectory takes note that a directory cannot be read. One that is not there
-// is simply empty.
+// dropDirectory empties a directory that can't be read and records the problem. A
+// missing directory is not a problem.
 func (w *walker) noDirectory(d *directory, err error) {
 	w.dirty = d.clear() || w.dirty
 	d.absent = errors.Is(err, unix.ENOENT)
@@ -109,8 +109,8 @@ func (w *walker) noDirectory(d *directory, err error) {
 	}
 }
 
-// walk scans an open directory, which it closes, and those below. It returns an
-// error only when the scan is to end.
+// walk scans an open directory and its subdirectories, and closes fd. It returns an
+// error only if the context has ended.
 func (w *walker) walk(fd int, d *directory, depth int) error {
 	handle := newHandle(fd)
 	defer handle.release()
@@ -129,7 +129,7 @@ func (w *walker) walk(fd int, d *directory, depth int) error {
 	for _, sub := range d.dirs {
 		subFD, err := openat(fd, sub.name(), openDirFlags, 0)
 		if err != nil {
-			// Gone or replaced: read the names anew at the next scan.
+			// The subdirectory was deleted or replaced, so the next scan lists d again.
 			if isKind(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP) {
 				d.stamp, err = stamp{}, unix.ENOENT
 			}
@@ -143,8 +143,8 @@ func (w *walker) walk(fd int, d *directory, depth int) error {
 	return nil
 }
 
-// files looks at each file of the directory, after reading its names if they
-// may have changed.
+// checkFiles checks each file of the directory. It lists the directory again if the
+// names may have changed.
 func (w *walker) files(dir *handle, d *directory) error {
 	now := time.Now()
 	if err := unix.Fstat(dir.fd, &w.stat); err != nil {
@@ -176,8 +176,8 @@ func (w *walker) files(dir *handle, d *directory) error {
 	return nil
 }
 
-// list reads the names in the directory and looks at each that is new or known.
-// complete is false when it could not look at one.
+// list reads the names in the directory and checks each file. complete is false if
+// lstat failed for an entry.
 func (w *walker) list(dir *handle, d *directory) (complete bool, err error) {
 	names, err := readNames(dir.fd, w.names)
 	if err != nil {
@@ -217,7 +217,7 @@ func (w *walker) list(dir *handle, d *directory) (complete bool, err error) {
 	return complete, nil
 }
 
-// cannotTravel takes note of a name that no path of the protocol can hold.
+// refuseName reports whether the protocol can't carry a name, and records the problem.
 func (w *walker) cannotTravel(d *directory, name string) bool {
 	err := manifest.CheckPath(d.path + "/" + name)
 	if err != nil {
@@ -226,14 +226,15 @@ func (w *walker) cannotTravel(d *directory, name string) bool {
 	return err != nil
 }
 
-// ownsFile tells whether a file below nested items belongs to this item.
+// ownsFile reports whether a file belongs to the current item rather than a nested one.
 func (w *walker) ownsFile(d *directory, name string) bool {
 	owner, err := w.opts.Items.Match(d.path + "/" + name)
 	return err == nil && owner.Key == w.item.Key
 }
 
-// look decides, by w.stat (of the name itself, not of a link's target), whether
-// the file's entry still holds.
+// checkFile keeps the file's entry if its stamp is unchanged. Otherwise it takes the
+// digest from the cache or queues the file for hashing. w.stat must hold the file's
+// lstat.
 func (w *walker) look(dir *handle, d *directory, f *file) {
 	link := w.stat.Mode&unix.S_IFMT == unix.S_IFLNK
 	f.link = link
@@ -263,7 +264,8 @@ func (w *walker) look(dir *handle, d *directory, f *file) {
 	w.pool.add(dir, job{dir: d, file: f, link: link, key: w.item.Key})
 }
 
-// unreadable takes note that a file cannot be read, unless it is just gone.
+// unreadable removes a file from the manifest and records the error, unless the file no
+// longer exists.
 func (w *walker) unreadable(d *directory, f *file, err error) {
 	if errors.Is(err, unix.ENOENT) {
 		w.forget(f)
@@ -272,7 +274,7 @@ func (w *walker) unreadable(d *directory, f *file, err error) {
 	w.report(d, f, err)
 }
 
-// report takes the file out of the manifest and says why.
+// report removes a file from the manifest and records the error.
 func (w *walker) report(d *directory, f *file, err error) {
 	w.forget(f)
 	w.out.Unreadable = append(w.out.Unreadable, Problem{Path: d.path + "/" + f.name, Err: err})

@@ -14,11 +14,11 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// attempts is how often a file that changes while it is read is read again.
+// hashAttempts is how many times a scan reads a file that keeps changing.
 const attempts = 3
 
-// handle is an open directory that a walk and the hashing of its files share.
-// The last of them closes it.
+// sharedFD is a reference-counted directory descriptor, shared by the walk and the hash
+// jobs. The last release closes it.
 type handle struct {
 	fd   int
 	refs atomic.Int32
@@ -36,14 +36,14 @@ func (h *handle) release() {
 	}
 }
 
-// hashed is a content: its digest, and the state of its file at that time.
+// hashResult is the digest of a file and the stamp that the file had when it was read.
 type hashed struct {
 	stamp   stamp
 	settled bool
 	digest  manifest.Digest
 }
 
-// job is one file to be hashed.
+// job is a file to hash, and the outcome.
 type job struct {
 	dir  *directory
 	file *file
@@ -58,8 +58,8 @@ type job struct {
 
 func (j *job) path() string { return j.dir.path + "/" + j.file.name }
 
-// hashPool hashes files while the walk goes on, a few at a time. Results are in
-// jobs after wait.
+// hashPool hashes up to Options.Workers files at a time while the walk continues. The
+// results are in jobs after wait returns.
 type hashPool struct {
 	ctx   context.Context
 	tree  *Tree
@@ -73,7 +73,7 @@ func newHashPool(ctx context.Context, t *Tree) *hashPool {
 	return p
 }
 
-// add has a file of an open directory hashed. It waits while too many are.
+// add starts hashing a file in dir. It blocks while all workers are busy.
 func (p *hashPool) add(dir *handle, j job) {
 	dir.refs.Add(1)
 	p.jobs = append(p.jobs, &j)
@@ -87,7 +87,8 @@ func (p *hashPool) add(dir *handle, j job) {
 // wait returns when all jobs are done.
 func (p *hashPool) wait() { _ = p.group.Wait() }
 
-// hash reads a file until it stays the same during the reading.
+// hash computes the digest of the job's file. It retries if the file changes during the
+// read, and returns ErrChanging after hashAttempts tries.
 func (t *Tree) hash(ctx context.Context, dirfd int, j *job) error {
 	flags := openFileFlags
 	if !j.link {
@@ -112,7 +113,7 @@ func (t *Tree) hash(ctx context.Context, dirfd int, j *job) error {
 	return ErrChanging
 }
 
-// reading is what is needed to read one file after the other.
+// hashBuffer is a reusable hasher and read buffer.
 type reading struct {
 	hasher *manifest.Hasher
 	block  []byte
@@ -122,9 +123,9 @@ func (t *Tree) newReading() *reading { return t.readings.Get().(*reading) }
 
 func (t *Tree) endReading(r *reading) { t.readings.Put(r) }
 
-// read hashes an open file and tells whether it stayed the same. One of which we
-// know a beginning and that is only being appended to counts as it was when we
-// began: of client.keys, while many agents enrol, there would be nothing else.
+// read hashes an open file and reports whether the file stayed unchanged. A file that
+// is only being appended to counts as unchanged, with its size at the start of the
+// read. Otherwise client.keys could never be hashed while many agents enrol.
 func (r *reading) read(ctx context.Context, t *Tree, fd int, j *job) (same bool, err error) {
 	now := time.Now()
 	var st unix.Stat_t
@@ -138,7 +139,7 @@ func (r *reading) read(ctx context.Context, t *Tree, fd int, j *job) (same bool,
 	r.hasher.Reset()
 	j.reads++
 	appended, known := false, j.file.beginning(before.size)
-	// Not further than the file was long: what is behind it is another reading's.
+	// Stop at the initial size. The next scan reads any appended bytes.
 	for left := before.size; left > 0; {
 		if err := ctx.Err(); err != nil {
 			return false, err
@@ -177,8 +178,8 @@ func (r *reading) read(ctx context.Context, t *Tree, fd int, j *job) (same bool,
 	return true, nil
 }
 
-// beginning is the file's last entry, if what it was could be the beginning of a
-// content of so many bytes.
+// prefixEntry returns the file's previous entry if that version could be a prefix of a
+// file of this size, else nil.
 func (f *file) beginning(size int64) *manifest.Entry {
 	if e := f.entry; e != nil && e.Size > 0 && e.Size < size {
 		return e

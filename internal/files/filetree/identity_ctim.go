@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// Identity gives what tells a file from another one in its place, and its last
-// change of any kind, in ns since 1970; both are 0 where the system does not tell.
+// Identity returns the inode number of a file and its ctime in ns since 1970. Both are
+// 0 if the system doesn't provide them.
 func Identity(info fs.FileInfo) (inode uint64, changed int64) {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return st.Ino, st.Ctim.Nano()

@@ -4,5 +4,5 @@ package filetree
 
 import "io/fs"
 
-// Identity is not known here: size and time of modification have to do.
+// Identity returns zeros on this system, so callers can compare only size and mtime.
 func Identity(fs.FileInfo) (inode uint64, changed int64) { return 0, 0 }

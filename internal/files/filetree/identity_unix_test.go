@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// Another content of the same length, with the time of modification put back,
-// still shows.
+// Identity reveals a rewrite that keeps the file's size and restores its mtime.
 func TestIdentity_TimesPutBack(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	write := func(text string) (inode uint64, changed int64) {
@@ -37,7 +36,7 @@ func TestIdentity_TimesPutBack(t *testing.T) {
 			t.Fatalf("inode %d became %d", inode, again)
 		}
 		if after > before {
-			return // a coarse clock may need some turns
+			return // a coarse clock may need several writes to advance
 		}
 	}
 }

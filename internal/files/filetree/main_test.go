@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// home is a home's directory in a test.
+// home is a temporary home directory with helper methods.
 type home struct {
 	t   testing.TB
 	dir string
@@ -49,7 +49,7 @@ func (h home) must(err error) {
 
 func (h home) path(rel string) string { return filepath.Join(h.dir, rel) }
 
-// write makes files: path and content in turn.
+// write creates files from alternating paths and contents.
 func (h home) write(pairs ...string) home {
 	h.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -88,8 +88,8 @@ func (h home) exists(rel string) bool {
 	return err == nil
 }
 
-// open opens the tree. Changes made just before a scan are taken for settled,
-// unless a test says otherwise.
+// open opens the tree with a racy window of zero, so that scans trust the stamps of
+// files that were just written.
 func (h home) open(change ...func(*Options)) *Tree {
 	h.t.Helper()
 	o := Options{Items: manifest.DefaultItems(), CacheFile: "queue/db/testudo-digests", UID: -1, GID: -1}
@@ -109,7 +109,7 @@ func (h home) open(change ...func(*Options)) *Tree {
 
 func stampDev[T int32 | uint64](dev T) uint64 { return uint64(dev) }
 
-// setWindow makes every file system one whose times tell changes so far apart.
+// setWindow sets the racy window of all file systems in the home.
 func (t *Tree) setWindow(d time.Duration) {
 	t.windows.byDev = map[uint64]time.Duration{}
 	for _, dir := range []string{".", "etc", "etc/rules", "etc/lists", "queue"} {
@@ -120,7 +120,7 @@ func (t *Tree) setWindow(d time.Duration) {
 	}
 }
 
-// tester is what *testing.T and *rapid.T have in common.
+// tester is the common subset of *testing.T and *rapid.T.
 type tester interface {
 	Helper()
 	Fatal(...any)
@@ -136,8 +136,7 @@ func scan(t tester, tree *Tree) *Scan {
 	return s
 }
 
-// listing is the manifest as "path=digest of content" would be, with contents
-// named by the test.
+// listing returns the paths in a manifest.
 func listing(m *manifest.Manifest) []string {
 	var names []string
 	for _, e := range m.Entries() {
@@ -154,7 +153,8 @@ func wantFiles(t tester, m *manifest.Manifest, want ...string) {
 	}
 }
 
-// wantProblems compares problems with "path: words of the error".
+// wantProblems compares problems with strings of the form "path: part of the error
+// text".
 func wantProblems(t tester, got []Problem, want ...string) {
 	t.Helper()
 	left := slices.Clone(got)
@@ -174,7 +174,7 @@ func wantProblems(t tester, got []Problem, want ...string) {
 	}
 }
 
-// unprivileged takes the rights of root from the test, if it has them.
+// unprivileged drops root privileges, if the test has them, until the test ends.
 func unprivileged(h home) {
 	h.t.Helper()
 	if os.Geteuid() != 0 {
@@ -191,7 +191,7 @@ func unprivileged(h home) {
 	h.t.Cleanup(func() { h.must(syscall.Setresuid(-1, 0, -1)) })
 }
 
-// manyFiles writes n files of 2 KiB as a large tree has them.
+// manyFiles writes n files of 2 KiB into 50 group directories.
 func manyFiles(h home, n int) {
 	for i := range n {
 		name := fmt.Sprintf("etc/shared/group%02d/file%05d.conf", i%50, i)
@@ -199,7 +199,7 @@ func manyFiles(h home, n int) {
 	}
 }
 
-// cpuTime is what the process has used.
+// cpuTime returns the CPU time that the process has used.
 func cpuTime(t testing.TB) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

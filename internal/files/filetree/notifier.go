@@ -6,9 +6,9 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// notifier is an fsnotify.Watcher whose errors are always taken. fsnotify sends some
-// errors while it holds the lock of Add and Close, so the goroutine that calls these
-// can't be the one that receives the errors.
+// notifier is an fsnotify.Watcher with a goroutine that drains its errors. fsnotify
+// sends some errors while holding the lock that Add and Close need, so a caller of
+// these methods would deadlock if it also had to receive the errors.
 type notifier struct {
 	*fsnotify.Watcher
 	failure chan error // holds one error; further ones are dropped until it is read
@@ -32,7 +32,7 @@ func newNotifier() (*notifier, error) {
 	return n, nil
 }
 
-// Close removes all watches and waits for the reader of errors.
+// Close removes all watches and waits for the goroutine that drains errors.
 func (n *notifier) Close() error {
 	defer n.reader.Wait()
 	return n.Watcher.Close()

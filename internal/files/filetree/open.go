@@ -10,10 +10,12 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// OpenFile opens a synchronised file for reading, as far as it is long now. The
-// path must be one that Items.Match accepts (else *manifest.PathError), the file
-// a regular one or a link to one (else ErrNotRegular). It never waits for another
-// end, as opening a FIFO would. Errors are *fs.PathError otherwise.
+// OpenFile opens a synchronised file for reading. The reader stops at the size that the
+// file has now. OpenFile never blocks, not even on a FIFO.
+//
+// The error is a *manifest.PathError if Items.Match refuses the path, and otherwise an
+// *fs.PathError. It wraps ErrNotRegular if the file is neither regular nor a link to a
+// regular file.
 func (t *Tree) OpenFile(path string) (io.ReadCloser, error) {
 	item, err := t.opts.Items.Match(path)
 	if err != nil {
@@ -35,8 +37,8 @@ func (t *Tree) OpenFile(path string) (io.ReadCloser, error) {
 	return &content{fd: fd, left: st.Size, path: path}, nil
 }
 
-// content reads an open file. An os.File takes three more system calls, which
-// counts when ten thousand small files are read (BenchmarkOpenFile10k).
+// fileReader reads from a descriptor. An os.File needs three more system calls, which
+// matters for 10,000 small files (BenchmarkOpenFile10k).
 type content struct {
 	fd   int // -1 when closed
 	left int64
@@ -54,7 +56,7 @@ func (c *content) Read(p []byte) (int, error) {
 			continue
 		case err != nil:
 			return 0, &fs.PathError{Op: "read", Path: c.path, Err: err}
-		case n == 0 && len(p) > 0: // it has become shorter
+		case n == 0 && len(p) > 0: // the file was truncated
 			return 0, io.EOF
 		}
 		if c.left -= int64(n); c.left == 0 {
@@ -93,7 +95,7 @@ func (t *Tree) openForReading(item manifest.Item, path string) (int, error) {
 		return -1, err
 	}
 	defer unix.Close(dir)
-	// What the name leads to is looked at first: opening a device may act on it.
+	// Check the type first, because opening a device can have side effects.
 	var st unix.Stat_t
 	if err := fstatat(dir, below[slash+1:], &st, 0); err != nil {
 		return -1, err

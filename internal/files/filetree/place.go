@@ -77,7 +77,7 @@ func (a *application) copyBeside(p *placing, devices map[uint64]*os.File) error 
 		}
 		devices[p.stamp.dev] = dir
 	}
-	// The space is needed for the next copies.
+	// Free the space for the next copies.
 	return a.stage.remove(p.member)
 }
 

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// removeExtra removes one extra file, unless that is done. An absent one is
-// fine.
+// removeExtra removes the extra file with index i, unless it is already handled. A
+// missing file is not a problem.
 func (a *application) removeExtra(i int) {
 	if a.handled[i] {
 		return
@@ -38,13 +38,14 @@ func (a *application) removeExtra(i int) {
 	case err == nil:
 		a.done.Removed++
 	case errors.Is(err, fs.ErrNotExist), isKind(err, syscall.ENOTDIR, syscall.EISDIR):
-		// There is no such file.
+		// The file doesn't exist.
 	default:
 		a.problem(ClassExtra, e.Path, err)
 	}
 }
 
-// extraIndex finds the extra entry of a path that is still to be removed.
+// extraIndex returns the index of a path in a.extra, and whether that file is still to
+// be removed.
 func (a *application) extraIndex(path string) (int, bool) {
 	if a.extraAt == nil {
 		a.extraAt = make(map[string]int, len(a.extra))
@@ -65,8 +66,7 @@ func unlink(dir *os.Root, name string) error {
 	return withoutPath(dir.Remove(name))
 }
 
-// prune removes the directories that were emptied, deepest first, and those
-// above them that are empty then.
+// prune removes emptied directories, deepest first, and any parents that become empty.
 func (a *application) prune() {
 	a.closeParent()
 	dirs := slices.SortedFunc(maps.Keys(a.emptied), func(x, y string) int {
@@ -81,8 +81,8 @@ func (a *application) prune() {
 	a.closeParent()
 }
 
-// removeEmpty removes a directory that holds nothing, or excluded files only,
-// and tells whether it is gone.
+// removeEmpty removes a directory that is empty or contains only excluded files. It
+// reports whether it did.
 func (a *application) removeEmpty(item manifest.Item, dir string) bool {
 	parent, err := a.openParent(item, dir, false)
 	if err != nil {
@@ -98,14 +98,15 @@ func (a *application) removeEmpty(item manifest.Item, dir string) bool {
 	return err == nil
 }
 
-// holdsItem tells whether a directory is an item's own, or one is below it.
+// holdsItem reports whether dir is the top directory of an item, or one of its
+// ancestors.
 func (a *application) holdsItem(dir string) bool {
 	return slices.ContainsFunc(a.opts.Items.List, func(item manifest.Item) bool {
 		return strings.HasPrefix(item.Dir()+"/", dir+"/")
 	})
 }
 
-// onlyExcluded tells whether a directory holds nothing but excluded files.
+// onlyExcluded reports whether a directory contains nothing but excluded files.
 func (a *application) onlyExcluded(parent *os.Root, name string) bool {
 	dir, err := openSubdir(parent, name)
 	if err != nil {
@@ -117,15 +118,16 @@ func (a *application) onlyExcluded(parent *os.Root, name string) bool {
 		return false
 	}
 	defer f.Close()
-	// One entry more than there are excluded names settles it, however many follow.
+	// Reading one entry more than there are excluded names is enough to decide.
 	entries, err := f.ReadDir(len(a.opts.Items.ExcludedFiles) + 1)
 	return errors.Is(err, io.EOF) || err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		return e.IsDir() || !slices.Contains(a.opts.Items.ExcludedFiles, e.Name())
 	})
 }
 
-// hollow checks that a directory holds nothing but directories, excluded files,
-// and what is no regular file, or removes it with those.
+// removeDisposable removes a directory tree that contains only directories, excluded
+// files, links and special files. It returns ErrInTheWay at any other file. If remove
+// is false, it only checks.
 func (a *application) hollow(parent *os.Root, name string, remove bool, depth int) error {
 	if depth > maxDepth {
 		return ErrTooDeep
@@ -158,8 +160,7 @@ func (a *application) hollow(parent *os.Root, name string, remove bool, depth in
 	return withoutPath(parent.Remove(name))
 }
 
-// temporaryName is the name that a file has beside its place until it is
-// complete.
+// temporaryName returns the name of the temporary file for name, in the same directory.
 func temporaryName(name string) string {
 	if len(name)+len("..tmp") > manifest.MaxName {
 		name = manifest.DigestOf([]byte(name)).String()[:32]
@@ -167,10 +168,9 @@ func temporaryName(name string) string {
 	return "." + name + ".tmp"
 }
 
-// CleanTemporary removes the files that an interrupted Apply (of ours or of the
-// original) left beside their places: .NAME.tmp, where NAME could be a
-// synchronised file, and what an interrupted atomicfile.Write left there. Neither
-// may be running. It returns how many it removed.
+// CleanTemporary removes leftover temporary files and returns their number. An
+// interrupted Apply or Wazuh leaves .NAME.tmp beside a synchronised file NAME, and
+// atomicfile.Write leaves its own. None of these writers may be running.
 func (t *Tree) CleanTemporary(ctx context.Context) (int, error) {
 	removed := 0
 	var failed []error

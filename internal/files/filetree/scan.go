@@ -11,35 +11,36 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// saveEvery bounds how long digests are kept in memory only.
+// A scan saves the cache once saveDigests digests are unsaved, or saveEvery after the
+// last save.
 const (
 	saveEvery  = time.Minute
 	saveDigest = 1000
 )
 
-// Scan is what the synchronised directories held.
+// Scan is the result of scanning the synchronised directories.
 type Scan struct {
-	// Manifest holds every file that could be read. It is the same pointer as
-	// after the scan before when nothing changed.
+	// Manifest lists every file that could be read. If nothing changed, it is the same
+	// pointer as in the previous scan.
 	Manifest *manifest.Manifest
-	// Unreadable are files that belong to the tree and could not be read: no
-	// permission, not a regular file, a link that leads nowhere, changing all
-	// the time, a name that cannot travel.
+	// Unreadable lists synchronised files that could not be read: files without
+	// permission, special files, dangling links, files that keep changing, and names
+	// that the protocol can't carry.
 	Unreadable []Problem
-	// Directories are directories that could not be read, with all below.
+	// Directories lists directories that could not be read. Manifest lacks their
+	// content.
 	Directories []Problem
-	// Hashed and HashedBytes count the contents that had to be read.
+	// Hashed and HashedBytes count the files and bytes that the scan read.
 	Hashed      int
 	HashedBytes int64
-	// Steady says that a watch hears of whatever changes what was found: no file
-	// is a link, on a file system that others may write to, unreadable, or so
-	// new that a further change might not show.
+	// Steady is true if Watch would notice any change to this result. It is false if a
+	// file is a link, unreadable, on a network file system, or so new that another
+	// change might leave its times unchanged.
 	Steady bool
 }
 
-// Spare returns the difference without the extra files that this scan could not
-// read: what a master cannot read at the moment must not be deleted at its
-// workers.
+// Spare returns d without the extra files that this scan could not read. Workers must
+// not delete a file just because the master can't read it at the moment.
 func (s *Scan) Spare(d manifest.Difference) manifest.Difference {
 	path := func(problems []Problem) []string {
 		paths := make([]string, len(problems))
@@ -51,10 +52,9 @@ func (s *Scan) Spare(d manifest.Difference) manifest.Difference {
 	return d.Spare(path(s.Unreadable), path(s.Directories))
 }
 
-// Scan finds out what the synchronised directories hold. Files whose state is
-// that of the last scan are not read again. A scan waits for the one before. The
-// error is that of the context; files and directories that cannot be read are in
-// the result.
+// Scan lists and hashes the synchronised files. It doesn't read files that are
+// unchanged since the last scan. Concurrent scans run one after the other. Scan fails
+// if ctx ends; unreadable files and directories are reported in the result.
 func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	t.scanning.Lock()
 	defer t.scanning.Unlock()
@@ -90,7 +90,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	return out, nil
 }
 
-// settle takes over what the hashing found.
+// collectHashes stores the results of the hash jobs.
 func (w *walker) settle() {
 	for _, j := range w.pool.jobs {
 		if j.reads > 0 {
@@ -102,8 +102,7 @@ func (w *walker) settle() {
 			w.unsaved++
 			w.take(j.dir, j.file, j.result, j.key)
 		case errors.Is(j.err, ErrChanging) && j.file.entry != nil:
-			// What was known last is better than nothing; it is read again at
-			// the next scan.
+			// Keep the previous entry. The next scan reads the file again.
 			j.file.settled = false
 			w.out.Unreadable = append(w.out.Unreadable, Problem{Path: j.path(), Err: j.err})
 		default:
@@ -112,7 +111,7 @@ func (w *walker) settle() {
 	}
 }
 
-// take makes a file's entry of its state and digest, if it has another yet.
+// setEntry updates the stamp of a file and, if it differs, the manifest entry.
 func (t *Tree) take(d *directory, f *file, h hashed, key string) {
 	f.stamp, f.settled = h.stamp, h.settled
 	mod := h.stamp.modTime()
@@ -128,7 +127,7 @@ func (t *Tree) take(d *directory, f *file, h hashed, key string) {
 	t.dirty = true
 }
 
-// rebuild makes the manifest of the files' entries.
+// rebuild creates a new manifest from the files' entries.
 func (t *Tree) rebuild() error {
 	var files []*file
 	for i := range t.roots {
@@ -152,7 +151,7 @@ func (t *Tree) rebuild() error {
 	return nil
 }
 
-// maybeSave writes the cache file when much or nothing recently was saved.
+// maybeSave writes the cache file if many digests are unsaved or the last save is old.
 func (t *Tree) maybeSave() {
 	if t.unsaved > 0 && (t.unsaved >= saveDigest || time.Since(t.saved) >= saveEvery) {
 		t.saveCache()

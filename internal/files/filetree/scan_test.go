@@ -80,8 +80,8 @@ func TestScan_Changes(t *testing.T) {
 		change func()
 		files  string
 		hashed int
-		same   bool // the same pointer
-		sum    bool // the same sum
+		same   bool // the manifest is the same pointer
+		sum    bool // the manifest has the same sum
 	}{
 		{"content", func() { h.write("etc/rules/a", "11") }, "a dir/b dir/c", 1, false, false},
 		{"touched", func() { h.must(os.Chtimes(h.path("etc/rules/a"), stamp, stamp)) }, "a dir/b dir/c", 1, false, true},
@@ -146,7 +146,7 @@ func TestScan_Links(t *testing.T) {
 	if e, _ := s.Manifest.Lookup("etc/rules/far"); e.Digest != manifest.DigestOf([]byte("2")) || e.Size != 1 {
 		t.Errorf("far: %+v", e)
 	}
-	// The state of what the link leads to counts, not that of the link.
+	// A scan compares the stamp of a link's target, not that of the link.
 	h.write("outside/file", "22")
 	s = scan(t, tree)
 	if e, _ := s.Manifest.Lookup("etc/rules/far"); e.Digest != manifest.DigestOf([]byte("22")) || s.Hashed != 1 {
@@ -213,7 +213,7 @@ func TestScan_WithoutPermission(t *testing.T) {
 		wantFiles(t, s.Manifest, "etc/rules/open")
 		wantProblems(t, s.Unreadable, "etc/rules/closed: permission denied")
 		wantProblems(t, s.Directories, "etc/shared/g: permission denied", "etc/lists: permission denied")
-		// A worker that has them must keep them.
+		// A worker must not delete the files that the master can't read.
 		if d := s.Spare(manifest.Compare(s.Manifest, before.Manifest)); !d.Empty() {
 			t.Errorf("the worker would be told %+v", d)
 		}
@@ -248,8 +248,8 @@ func TestScan_NestedItems(t *testing.T) {
 	}
 }
 
-// meddler changes something each time a hashing asks whether it is to end: after
-// it looked at the file, before it reads.
+// meddler is a context that calls meddle whenever the hashing code checks for
+// cancellation, which is between the fstat of a file and each read.
 type meddler struct {
 	context.Context
 	meddle func()
@@ -299,7 +299,7 @@ func TestScan_AfterOneThatWasBrokenOff(t *testing.T) {
 	}
 }
 
-// counting calls f each time the scan looks whether it is to end.
+// counting is a context that calls f at each check for cancellation.
 type counting struct {
 	context.Context
 	f func()
@@ -310,8 +310,8 @@ func (c counting) Err() error {
 	return c.Context.Err()
 }
 
-// Whatever happens to the files, a scan that knows the past finds what one that
-// knows nothing finds.
+// After any changes, an incremental scan has the same result as the first scan of a new
+// Tree.
 func TestScan_EqualsAFreshScan(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHome(t)
@@ -331,7 +331,7 @@ func TestScan_EqualsAFreshScan(t *testing.T) {
 						f.Close()
 					}
 				case "remove":
-					if _, err := os.Lstat(path); err == nil { // RemoveAll waits in a FIFO above
+					if _, err := os.Lstat(path); err == nil { // RemoveAll would block if a parent is a FIFO
 						os.RemoveAll(path)
 					}
 				case "mkdir":

@@ -75,7 +75,7 @@ func TestScan_FileThatChangesWhileRead(t *testing.T) {
 	s = scan(t, tree)
 	wantFiles(t, s.Manifest, "etc/rules/calm", "etc/rules/log")
 	wantProblems(t, s.Unreadable)
-	// One that is known already keeps its last entry meanwhile.
+	// A file that was scanned before keeps its previous entry while it changes.
 	known := s.Manifest
 	n = 100
 	h.write("etc/rules/log", "changed")

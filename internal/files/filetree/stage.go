@@ -12,29 +12,29 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Stage holds contents that came from a master until Apply puts them into their
-// places. One goroutine at a time may use it. How many and how large they are is
-// bounded by the caller, who reads them.
+// Stage is a temporary directory that holds files from the master until Apply moves
+// them into place. It is not safe for concurrent use. The caller must limit the number
+// and size of the files.
 type Stage struct {
 	tree    *Tree
-	parent  *os.Root // the directory that it is in
+	parent  *os.Root // the directory that contains the stage
 	name    string
 	dir     *dirHandle
 	members map[string]*member
 	count   int
 }
 
-// member is one staged content, under a name made up here.
+// member is a staged file. Its name is a sequence number, never a peer's path.
 type member struct {
 	name    string
 	digest  manifest.Digest
-	stamp   stamp // when it was complete
-	claimed bool  // an entry of the difference is to have it
+	stamp   stamp // after the file was written
+	claimed bool  // an entry of the difference uses this file
 }
 
-// NewStage makes the directory dir (relative to the home, mode 0770, and those
-// above it where they are missing), which must not exist yet. dir is the
-// caller's own choice, never a peer's: links above it are followed.
+// NewStage creates the directory dir, relative to the home, and any missing parents,
+// with mode 0770. dir must not exist yet. It must not come from a peer, because
+// NewStage follows links in the parent directories.
 func (t *Tree) NewStage(dir string) (*Stage, error) {
 	s := &Stage{tree: t, name: filepath.Base(dir), members: map[string]*member{}}
 	err := fs.ErrInvalid
@@ -47,8 +47,7 @@ func (t *Tree) NewStage(dir string) (*Stage, error) {
 	return s, nil
 }
 
-// open makes the stage in the directory parent. When it fails it leaves nothing
-// open.
+// open creates the stage directory in parent. On failure it leaves nothing open.
 func (s *Stage) open(parent string) error {
 	root, err := openOrMake(parent)
 	if err != nil {
@@ -68,8 +67,8 @@ func (s *Stage) open(parent string) error {
 	return nil
 }
 
-// openOrMake opens a directory, made first, with those above it, where they are
-// missing.
+// openOrMake opens a directory. It first creates the directory and its parents if they
+// are missing.
 func openOrMake(dir string) (*os.Root, error) {
 	root, err := os.OpenRoot(dir)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -86,10 +85,12 @@ func openOrMake(dir string) (*os.Root, error) {
 	return above.OpenRoot(filepath.Base(dir))
 }
 
-// Put stages the content of one file and returns its length. A content put for
-// the same path before is replaced. A path that is not synchronised is a
-// *manifest.PathError, and nothing is read: the caller may go on with the next
-// file, Apply reports this one. Any other error is that of reading or writing.
+// Put stages the content of a file and returns its length. It replaces content staged
+// earlier for the same path.
+//
+// If the path is not synchronised, Put reads nothing and returns a *manifest.PathError.
+// The caller may continue with the next file, and Apply reports the problem. Other
+// errors come from reading or writing.
 func (s *Stage) Put(path string, r io.Reader) (int64, error) {
 	item, err := s.tree.opts.Items.Match(path)
 	if err != nil {
@@ -110,20 +111,20 @@ func (s *Stage) Put(path string, r io.Reader) (int64, error) {
 	return n, nil
 }
 
-// write makes the member's file, with the mode and owner that it is to have in
-// its place. When it fails it leaves nothing behind.
+// write creates the member's file with its final mode and owner. On failure it removes
+// the file.
 func (s *Stage) write(m *member, item manifest.Item, r io.Reader) (n int64, err error) {
 	m.stamp, err = s.tree.createFile(s.dir.Root, m.name, item.Mode, func(f *os.File) (err error) {
 		n, err = s.copy(m, f, r)
 		return err
 	})
 	if err != nil {
-		_ = s.remove(m) // it may not exist; Close removes the rest
+		_ = s.remove(m) // the file may not exist; Close removes any leftovers
 	}
 	return n, err
 }
 
-// copy writes the content to f and hashes it on the way.
+// copy writes r to f and stores its digest in m.
 func (s *Stage) copy(m *member, f *os.File, r io.Reader) (n int64, err error) {
 	block := s.tree.newReading()
 	defer s.tree.endReading(block)
@@ -145,7 +146,8 @@ func (s *Stage) copy(m *member, f *os.File, r io.Reader) (n int64, err error) {
 	}
 }
 
-// fill reads until p is full or the reader ends, which is io.EOF as it comes.
+// fill reads until p is full or r fails. Unlike io.ReadFull, it returns io.EOF
+// unchanged, and it gives up after 100 empty reads.
 func fill(r io.Reader, p []byte) (n int, err error) {
 	for empty := 0; n < len(p) && err == nil; {
 		var k int
@@ -165,7 +167,7 @@ func (s *Stage) remove(m *member) error {
 	return withoutPath(s.dir.Remove(m.name))
 }
 
-// Close removes the stage and what is left in it.
+// Close removes the stage directory and any files left in it.
 func (s *Stage) Close() error {
 	err := errors.Join(s.dir.Close(), s.parent.RemoveAll(s.name), s.parent.Close())
 	if err != nil {

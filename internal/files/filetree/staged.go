@@ -7,8 +7,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Digest is the digest of the content that is staged for a path. It says whether
-// there is one.
+// Digest returns the digest of the content staged for a path, and whether there is any.
 func (s *Stage) Digest(path string) (manifest.Digest, bool) {
 	m := s.members[path]
 	if m == nil {

@@ -49,8 +49,8 @@ func TestScan_Steady(t *testing.T) {
 	}
 }
 
-// becomesSteady scans until every file but links and the like has settled, and
-// tells what the scan after that says.
+// becomesSteady scans until all directories and readable files have settled, and
+// returns Steady of the last scan.
 func becomesSteady(t *testing.T, tree *Tree) bool {
 	t.Helper()
 	for {

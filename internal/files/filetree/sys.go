@@ -19,8 +19,8 @@ const (
 	openFileFlags = unix.O_RDONLY | unix.O_NONBLOCK | unix.O_NOCTTY | unix.O_CLOEXEC
 )
 
-// stamp is the state of a file that changes with its content: when a file has
-// the same stamp as before, its content is the same (but see windows).
+// stamp is the metadata that changes whenever a file's content does. An unchanged stamp
+// means unchanged content, except shortly after a write; see racyWindows.
 type stamp struct {
 	dev, ino     uint64
 	size         int64
@@ -35,18 +35,16 @@ func stampOf(st *unix.Stat_t) stamp {
 	}
 }
 
-// modTime returns the modification time as the original computes it, in Unix
-// seconds.
+// modTime returns the mtime in Unix seconds, rounded as Wazuh rounds it.
 func (s stamp) modTime() float64 {
 	t := time.Unix(0, s.mtime)
 	return float64(t.Unix()) + 1e-9*float64(t.Nanosecond())
 }
 
-// windows says for how long after a change a file's times cannot tell a second
-// change from the first, by file system. Times come from a clock that ticks (4
-// to 10 ms), on network file systems from another machine's clock, on old file
-// systems in whole seconds. A content that was read sooner after the last change
-// than this is read again at the next scan.
+// racyWindows holds, for each file system, the period after a write in which another
+// write may leave the file's times unchanged. The kernel's clock ticks every 4 to 10
+// ms, network file systems use another machine's clock, and old file systems store
+// whole seconds. The next scan reads a file again if it was hashed within this period.
 type windows struct {
 	mu    sync.Mutex
 	byDev map[uint64]time.Duration
@@ -57,9 +55,8 @@ const (
 	coarseWindow = 2 * time.Second
 )
 
-// settled tells whether a change after now would give the file another stamp.
-// now is from before the stamp was taken; fd is any descriptor of the file's
-// file system.
+// settled reports whether any change after now would alter the stamp. The caller must
+// take now before the stamp. fd is any descriptor on the file's file system.
 func (w *windows) settled(s stamp, now time.Time, fd int) bool {
 	window := w.of(s.dev, fd)
 	if s.ctime%int64(time.Second) == 0 {
@@ -68,7 +65,7 @@ func (w *windows) settled(s stamp, now time.Time, fd int) bool {
 	return s.ctime < now.Add(-window).UnixNano()
 }
 
-// coarse tells whether the times of a file system are to be taken with care.
+// coarse reports whether a file system's times may be imprecise or cached.
 func (w *windows) coarse(dev uint64, fd int) bool { return w.of(dev, fd) == coarseWindow }
 
 func (w *windows) of(dev uint64, fd int) time.Duration {
@@ -88,7 +85,7 @@ func (w *windows) of(dev uint64, fd int) time.Duration {
 	return window
 }
 
-// retry calls f until it is not interrupted by a signal.
+// retry calls f again for as long as it fails with EINTR.
 func retry(f func() error) error {
 	for {
 		if err := f(); !errors.Is(err, unix.EINTR) {
@@ -113,8 +110,7 @@ func openat(dirfd int, name string, flags int, mode uint32) (int, error) {
 	}
 }
 
-// readNames returns the names in an open directory, in the order of the file
-// system, without . and ...
+// readNames returns the unsorted names in an open directory, without "." and "..".
 func readNames(fd int, buf []byte) ([]string, error) {
 	if _, err := unix.Seek(fd, 0, 0); err != nil {
 		return nil, err
@@ -135,8 +131,8 @@ func readNames(fd int, buf []byte) ([]string, error) {
 	}
 }
 
-// descend opens the directory rel ("" = dir itself) below an open one, through
-// no symbolic link. The caller closes what it gets.
+// descend opens the directory rel below dir without following links. An empty rel opens
+// dir itself. The caller must close the returned descriptor.
 func descend(dir int, rel string) (int, error) {
 	fd, err := openat(dir, ".", openDirFlags, 0)
 	if rel == "" {
@@ -154,10 +150,10 @@ func descend(dir int, rel string) (int, error) {
 	return fd, err
 }
 
-// lastName returns what stands behind the last slash of a path.
+// lastName returns the part of a path after the last slash.
 func lastName(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
-// isKind tells whether the error is one of the numbers.
+// isErrno reports whether err wraps one of the error numbers.
 func isKind(err error, kinds ...unix.Errno) bool {
 	var errno unix.Errno
 	return errors.As(err, &errno) && slices.Contains(kinds, errno)

@@ -6,13 +6,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// noBeneath remembers that the kernel (before 5.6), or what guards it, does not
-// know openat2.
+// beneathOpener opens files with openat2. missing is set if the kernel is older than
+// 5.6 or a sandbox forbids the call.
 type noBeneath struct{ missing atomic.Bool }
 
-// openBeneath opens a path below a directory in one call, through no symbolic
-// link at all. ok is false when that cannot be: then the path has to be walked.
-// Walking takes twice as long in BenchmarkOpenFile10k.
+// openBeneath opens a path below a directory in one system call and follows no links.
+// If ok is false, the caller must open the path element by element, which takes twice
+// as long in BenchmarkOpenFile10k.
 func (n *noBeneath) openBeneath(dirfd int, path string, flags int) (fd int, ok bool) {
 	if n.missing.Load() {
 		return -1, false
@@ -28,12 +28,11 @@ func (n *noBeneath) openBeneath(dirfd int, path string, flags int) (fd int, ok b
 	return fd, err == nil
 }
 
-// syncFileSystem makes everything written to the descriptor's file system
-// durable.
+// syncFileSystem makes all writes to the descriptor's file system durable.
 func syncFileSystem(fd int) error { return retry(func() error { return unix.Syncfs(fd) }) }
 
-// remoteFileSystem tells whether another machine or program keeps the files,
-// so that times follow another clock or may be remembered for a while.
+// remoteFileSystem reports whether fd is on a network, FUSE or FAT file system, whose
+// times may be coarse, cached, or set by another machine's clock.
 func remoteFileSystem(fd int) bool {
 	var st unix.Statfs_t
 	if err := retry(func() error { return unix.Fstatfs(fd, &st) }); err != nil {

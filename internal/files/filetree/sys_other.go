@@ -4,13 +4,13 @@ package filetree
 
 import "golang.org/x/sys/unix"
 
-// noBeneath: only Linux opens a path through no link in one call.
+// beneathOpener always fails here, because only Linux has openat2.
 type noBeneath struct{}
 
 func (*noBeneath) openBeneath(int, string, int) (fd int, ok bool) { return -1, false }
 
-// syncFileSystem makes everything written durable.
+// syncFileSystem makes all writes to all file systems durable.
 func syncFileSystem(int) error { return unix.Sync() }
 
-// remoteFileSystem is not known here; times are taken with care.
+// remoteFileSystem assumes the worst, because it can't detect the type on this system.
 func remoteFileSystem(int) bool { return true }

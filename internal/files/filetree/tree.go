@@ -1,12 +1,10 @@
-// Package filetree is a home's synchronised directories on disk. It finds out
-// what they hold (Scan, cheap when nothing changed), tells when something may
-// have changed (Watch), opens files for sending (OpenFile), and makes them equal
-// to what a master said (Stage and Apply, docs/integrity.md §6).
+// Package filetree reads and writes the synchronised directories of a home. Scan lists
+// and hashes their files, Watch reports possible changes, and OpenFile opens a file for
+// sending. Stage and Apply install the files from a master (docs/integrity.md §6).
 //
-// Which directories those are is said by manifest.Items. An item's own directory
-// may be reached through symbolic links (package confine). Below it no link to a
-// directory is ever followed, so no name leads out of it. Links to files are read
-// through.
+// manifest.Items defines the directories. The path to an item's top directory may
+// contain symbolic links (see package confine). Below it, links to directories are
+// never followed, so no path can escape. Links to files are followed for reading.
 package filetree
 
 import (
@@ -28,57 +26,54 @@ import (
 )
 
 var (
-	// ErrNotRegular is returned when a file is neither a regular file nor a
-	// link to one: a FIFO, a socket, a device.
+	// ErrNotRegular is returned for a FIFO, socket, device or other file that is
+	// neither regular nor a link to a regular file.
 	ErrNotRegular = errors.New("not a regular file")
 	// ErrChanging is returned when a file changed each time it was read.
 	ErrChanging = errors.New("changes while it is being read")
-	// ErrTooDeep is returned when a directory has too many directories above it.
+	// ErrTooDeep is returned for a directory more than 100 levels below its item.
 	ErrTooDeep = errors.New("too many directories above it")
-	// ErrNotStaged is returned when a file that is to be written was not put
-	// into the stage.
+	// ErrNotStaged is returned for a file that Apply should write but the stage lacks.
 	ErrNotStaged = errors.New("its content did not come")
-	// ErrDigest is returned when a staged content is not the one expected.
+	// ErrDigest is returned for a staged file whose digest differs from its entry.
 	ErrDigest = errors.New("its content is not the one announced")
-	// ErrInTheWay is returned when something that is not synchronised stands
-	// where a file or a directory is to be written.
+	// ErrInTheWay is returned when an unsynchronised file or directory occupies a path
+	// that Apply needs.
 	ErrInTheWay = errors.New("something that is not synchronised is in the way")
 )
 
 const (
-	// maxDepth bounds the directories below an item, and so the descriptors
-	// that a walk holds open.
+	// maxDepth limits the directory levels below an item, and so the descriptors that a
+	// walk holds open.
 	maxDepth = 100
-	// blockSize is how much of a file is read at once.
+	// blockSize is the number of bytes read from a file at once.
 	blockSize = 128 << 10
-	// maxKnown bounds the digests that Apply leaves for the next scan; files
-	// beyond it are hashed again.
+	// maxKnown limits the digests that Apply passes to the next scan. That scan hashes
+	// any further files again.
 	maxKnown = 1 << 18
 )
 
-// Options says how a Tree works.
+// Options configures a Tree.
 type Options struct {
-	// Items is the table of what is synchronised.
+	// Items defines which files are synchronised.
 	Items manifest.Items
-	// CacheFile keeps digests across restarts; relative to the home, "" = none.
-	// A damaged one is ignored and written anew.
+	// CacheFile is the file that keeps digests across restarts, relative to the home.
+	// It is optional. A damaged file is ignored and rewritten.
 	CacheFile string
-	// Workers is how many files are hashed at once; 0 = GOMAXPROCS.
+	// Workers is the number of files hashed in parallel. The default is GOMAXPROCS.
 	Workers int
-	// UID and GID are the owner of files and directories that Apply writes. A
-	// value of 0 or below leaves what the system gives.
+	// UID and GID set the owner of the files and directories that Apply creates. Values
+	// below 1 keep the system's default.
 	UID, GID int
-	// Log gets what nobody else is told; nil = nothing.
+	// Log receives problems that no method returns. It may be nil.
 	Log *slog.Logger
 }
 
-// Problem says what is wrong with one file or directory.
+// Problem is an error that concerns one file or directory.
 type Problem struct {
-	// Path is relative to the home. Names that cannot travel are written with
-	// escapes.
+	// Path is relative to the home. Control characters and invalid UTF-8 are escaped.
 	Path string
-	// Class is the class of the difference that the file stands in: "missing",
-	// "extra" or "shared"; "" after a scan.
+	// Class is ClassMissing, ClassExtra or ClassShared for Apply, and "" for Scan.
 	Class string
 	Err   error
 }
@@ -86,54 +81,53 @@ type Problem struct {
 // String returns the problem as one line.
 func (p Problem) String() string { return fmt.Sprintf("%q: %v", p.Path, p.Err) }
 
-// Tree is the synchronised directories of one home. Its methods may be called
-// from several goroutines; scans and applications wait for each other where
-// they must.
+// Tree gives access to the synchronised directories of one home. It is safe for
+// concurrent use.
 type Tree struct {
 	home     string
 	opts     Options
 	log      *slog.Logger
 	root     confine.Dir
 	dir      *os.File  // the home
-	readings sync.Pool // of *reading
+	readings sync.Pool // of *hashBuffer
 	windows  windows
 	noBeneath
 
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot
 	last     *manifest.Manifest
-	// dirty says that last is not what the directories below roots hold.
+	// dirty is true if roots has changed since last was built.
 	dirty       bool
-	unsaved     int // digests learnt since the cache was written
+	unsaved     int // digests computed since the cache was written
 	saved       time.Time
 	cacheBroken bool
 
 	knownMu sync.Mutex
-	// known are digests by the state of their files, from the cache file and
-	// from Apply, until the next complete scan.
+	// known holds the digests from the cache file and from Apply until the next scan
+	// completes.
 	known map[stamp]manifest.Digest
 
 	watched atomic.Bool // all directories are being watched
-	warned  atomic.Bool // it was logged that something is not watched
-	heard   steady.Time // when something last changed as far as is known
+	warned  atomic.Bool // a failed watch has been logged
+	heard   steady.Time // time of the last known change
 
 	applying atomic.Int32 // calls of Apply that are replacing files
 }
 
-// IsApplying returns whether Apply is replacing files: some may be new and others
-// still old.
+// IsApplying reports whether Apply is replacing files, so that some may be new and
+// others still old.
 func (t *Tree) IsApplying() bool { return t.applying.Load() > 0 }
 
-// itemRoot is an item and what its directory held at the last scan.
+// itemRoot is an item and the content of its directory at the last scan.
 type itemRoot struct {
 	item manifest.Item
 	dir  *directory
-	// nested says that the directory of another item lies inside this one's.
+	// nested is true if this item's directory contains that of another item.
 	nested bool
 }
 
-// Open opens the synchronised directories of a home, which must exist. The
-// directories themselves need not.
+// Open returns the Tree of a home. The home must exist; its synchronised directories
+// may be missing.
 func Open(home string, o Options) (*Tree, error) {
 	home, err := filepath.Abs(home)
 	if err != nil {
@@ -166,8 +160,8 @@ func Open(home string, o Options) (*Tree, error) {
 	return t, nil
 }
 
-// Close writes what was learnt to the cache file and closes the home. No other
-// method may be running.
+// Close saves new digests to the cache file and closes the home. No other method may be
+// running.
 func (t *Tree) Close() error {
 	t.scanning.Lock()
 	defer t.scanning.Unlock()
@@ -177,7 +171,7 @@ func (t *Tree) Close() error {
 	return errors.Join(t.dir.Close(), t.root.Close())
 }
 
-// remember notes the digest of a file in a known state for the next scan.
+// remember stores the digest of a file with this stamp for the next scan.
 func (t *Tree) remember(s stamp, d manifest.Digest) {
 	t.knownMu.Lock()
 	defer t.knownMu.Unlock()
@@ -196,7 +190,7 @@ func (t *Tree) recall(s stamp) (manifest.Digest, bool) {
 	return d, ok
 }
 
-// printable returns a path as it can be shown and sent.
+// printable escapes control characters and invalid UTF-8 in a path.
 func printable(path string) string {
 	quoted := strconv.Quote(path)
 	return quoted[1 : len(quoted)-1]

@@ -14,18 +14,17 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// gather is how long events are gathered before they are told: a change comes
-// in several.
+// debounce is how long Watch collects events before it notifies, because one change
+// causes several events.
 const gather = 20 * time.Millisecond
 
-// retryLinks is the time between two looks at links that lead nowhere.
+// retryLinks is the interval between checks of dangling links.
 const retryLinks = time.Second
 
-// Watch sends to changed, without waiting for a receiver, when something in the
-// synchronised directories may have changed. Many changes at once are told once,
-// some that change nothing may be told; what is not told the next scan finds.
-// When watching is not possible it says so in the log, sends once, and waits. It
-// returns nil when ctx ends.
+// Watch sends to changed, without blocking, when a synchronised file may have changed.
+// It merges bursts of changes and may notify needlessly. It may also miss changes, so
+// callers must scan periodically. If watching is impossible, Watch logs a warning,
+// notifies once and waits. It returns when ctx ends.
 func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	w, err := t.newWatch()
 	if err != nil {
@@ -35,41 +34,40 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 		return nil
 	}
 	w.addRoots()
-	wakeup.Notify(changed) // a file may have changed since the caller first looked
+	wakeup.Notify(changed) // a file may have changed since the caller's last scan
 	w.run(ctx, changed)
 	t.watched.Store(false)
 	return w.notify.Close()
 }
 
-// warnOnce says what is not watched, once for all who watch the tree.
+// warnOnce logs a failed watch, once for all callers of Watch.
 func (t *Tree) warnOnce(msg string, args ...any) {
 	if !t.warned.Swap(true) {
 		t.log.Warn(msg, args...)
 	}
 }
 
-// Quiet tells whether all synchronised directories are being watched and
-// nothing has been heard of them since a moment. It is a hint: what has just
-// happened may not have been heard of yet, and of the targets of links nothing
-// is heard at all.
+// Quiet reports whether all synchronised directories are watched and no change has been
+// seen since the given time. The result is only a hint: the latest events may still be
+// queued, and changes to the targets of links cause no events.
 func (t *Tree) Quiet(since time.Time) bool {
 	return t.watched.Load() && t.heard.Load().Before(since)
 }
 
-// hear takes down that something has changed just now.
+// markChanged records the current time as that of the last change.
 func (t *Tree) hear() { t.heard.Store(time.Now()) }
 
-// watch is one running Watch. It belongs to one goroutine.
+// watch holds the state of one call of Watch. Only one goroutine uses it.
 type watch struct {
 	*Tree
 	notify *notifier
 
 	dirs     map[string]struct{} // directories that are watched
 	dangling []string            // links to items' directories whose targets are missing
-	moved    bool                // one of them has got another name, or its name leads elsewhere
+	moved    bool                // a watched directory was renamed or replaced
 
-	failed    map[string]struct{} // directories that cannot be watched, at most mostFailed
-	uncounted bool                // there were more of them
+	failed    map[string]struct{} // directories that can't be watched, at most maxFailed
+	uncounted bool                // more than maxFailed directories have failed
 }
 
 func (t *Tree) newWatch() (*watch, error) {
@@ -125,23 +123,23 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 	}
 }
 
-// relevant tells whether an event may be about a synchronised file. It goes on
-// watching what has become a directory.
+// relevant reports whether an event may concern a synchronised file. It also starts
+// watching new directories.
 func (w *watch) relevant(event fsnotify.Event) bool {
 	rel, err := filepath.Rel(w.home, event.Name)
 	if err != nil {
 		return true
 	}
 	if event.Op == fsnotify.Chmod {
-		// No content changes, but perhaps who may read it: no reason to hurry, but
-		// to look when it is time.
+		// The content is unchanged, but the file may have become readable or
+		// unreadable. That can wait for the next periodic scan.
 		if _, err := w.opts.Items.Match(rel); err == nil || w.inside(rel) {
 			w.hear()
 		}
 		return w.readableNow(rel)
 	}
 	if event.Has(fsnotify.Remove) || event.Has(fsnotify.Rename) {
-		w.succeed(rel) // there is nothing to watch any more
+		w.succeed(rel) // a removed directory needs no watch
 		_, watched := w.dirs[rel]
 		delete(w.dirs, rel)
 		w.moved = w.moved || watched && (event.Has(fsnotify.Rename) || w.leadsToRoot(rel))
@@ -156,12 +154,13 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		}
 	}
 	_, err = w.opts.Items.Match(rel)
-	// A name that is gone may have been a directory.
+	// A removed name may have been a directory.
 	gone := !event.Has(fsnotify.Create) && !event.Has(fsnotify.Write)
 	return w.moved || err == nil || gone && w.inside(rel) && !w.opts.Items.Excluded(lastName(rel))
 }
 
-// inside tells whether a path is an item's directory or lies in a recursive one.
+// inside reports whether a path is an item's top directory or is below a recursive
+// item.
 func (w *watch) inside(rel string) bool {
 	for i := range w.opts.Items.List {
 		item := &w.opts.Items.List[i]
@@ -172,7 +171,8 @@ func (w *watch) inside(rel string) bool {
 	return false
 }
 
-// leadsToRoot tells whether the path is an item's directory or above one.
+// leadsToRoot reports whether a path is an item's top directory or one of its
+// ancestors.
 func (w *watch) leadsToRoot(rel string) bool {
 	for i := range w.opts.Items.List {
 		below, found := strings.CutPrefix(w.opts.Items.List[i].Dir(), rel)

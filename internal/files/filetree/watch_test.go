@@ -16,8 +16,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// watching runs Watch. told waits for it to tell something, quiet until it has
-// told nothing for a while and whether it told nothing at all.
+// watching starts Watch. notified waits for a notification and reports whether one
+// came. quiet waits until notifications stop and reports whether there were none.
 func watching(h home, tree *Tree) (told, quiet func() bool) {
 	h.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -47,7 +47,7 @@ func watching(h home, tree *Tree) (told, quiet func() bool) {
 			}
 		}
 	}
-	// Watch is ready when it tells of a file written again and again.
+	// Rewrite a file until Watch reports it, which shows that Watch is ready.
 	for range 1000 {
 		h.write("etc/rules/ready", "")
 		select {
@@ -157,7 +157,7 @@ func TestWatch_DirectoriesThatComeLater(t *testing.T) {
 	}
 }
 
-// buffer is a log that goroutines share.
+// buffer is a bytes.Buffer that is safe for concurrent use.
 type buffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -201,7 +201,7 @@ func TestWatch_WhenItCannotWatch(t *testing.T) {
 	}
 }
 
-// Several may watch a tree; that a directory is not watched concerns all of them.
+// A failed watch is logged once, even if the tree has several watchers.
 func TestWatch_FailureIsLoggedOnce(t *testing.T) {
 	h := newHome(t)
 	var log buffer
@@ -216,7 +216,7 @@ func TestWatch_FailureIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// What root makes and gives away then is watched from then on.
+// A directory that root creates is watched as soon as it becomes readable.
 func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	h := newHome(t).write("etc/rules/dir/below/a", "1")
 	h.must(os.Chmod(h.path("etc/rules/dir"), 0))
@@ -256,14 +256,14 @@ func TestWatch_LostEventsAreTold(t *testing.T) {
 	go func() { w.run(ctx, changed); close(ended) }()
 	w.notify.Errors <- os.ErrDeadlineExceeded
 	<-changed
-	h.write("etc/rules/a", "1") // watched by what followed the loss
+	h.write("etc/rules/a", "1") // the watches were renewed after the error
 	<-changed
 	cancel()
 	<-ended
 	h.must(w.notify.Close())
 }
 
-// newWatchOf is a watch that watches nothing yet.
+// newWatchOf returns a watch with no directories.
 func newWatchOf(t *testing.T, h home) *watch {
 	t.Helper()
 	tree := h.open(func(o *Options) { o.Items = manifest.DefaultItems() })
@@ -290,7 +290,7 @@ func TestWatch_QuietUntilSomethingIsHeard(t *testing.T) {
 	changed := make(chan struct{}, 1)
 	earlier := time.Now()
 	go func() { ended <- tree.Watch(ctx, changed) }()
-	<-changed // the watch has begun
+	<-changed // the watch has started
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for !tree.Quiet(time.Now()) {
@@ -319,12 +319,12 @@ func TestWatch_QuietUntilSomethingIsHeard(t *testing.T) {
 	}
 }
 
-// What was applied has been heard of before the watch tells of it: a worker that
-// looks again at once must not take its last scan for what it has now.
+// Quiet is false right after Apply, before Watch reports the change. Otherwise a worker
+// that checks again at once would reuse an outdated scan.
 func TestApply_IsHeardOfAtOnce(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/rules/a.xml", "a")
-	p.to.watched.Store(true) // by a watch that is behind
+	p.to.watched.Store(true) // simulates a watch whose events are delayed
 	before := time.Now()
 	if !p.to.Quiet(before) {
 		t.Fatal("not quiet, but nothing has happened")

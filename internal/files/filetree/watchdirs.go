@@ -25,7 +25,8 @@ func (w *watch) renew() {
 	w.addRoots()
 }
 
-// linkMended returns whether a dangling link has got its target. No watch reports that.
+// linkMended reports whether the target of a dangling link has appeared. That causes no
+// event.
 func (w *watch) linkMended() bool {
 	return slices.ContainsFunc(w.dangling, func(link string) bool {
 		_, err := os.Stat(link)
@@ -33,8 +34,9 @@ func (w *watch) linkMended() bool {
 	})
 }
 
-// addRoots watches every item's directory, with the directories below if it is recursive.
-// It also watches the directories above, where the item's may appear or be replaced.
+// addRoots watches each item's directory, and its subdirectories if the item is
+// recursive. It also watches the ancestors, to notice when an item's directory is
+// created or replaced.
 func (w *watch) addRoots() {
 	failed := !w.complete()
 	clear(w.failed)
@@ -51,7 +53,8 @@ func (w *watch) addRoots() {
 	}
 }
 
-// addPath watches the directories from the home down to rel. It returns whether rel exists.
+// addPath watches the directories from the home down to rel. It reports whether rel
+// exists.
 func (w *watch) addPath(rel string) bool {
 	if rel != "." && !w.addPath(filepath.Dir(rel)) {
 		return false
@@ -68,8 +71,8 @@ func (w *watch) addPath(rel string) bool {
 	return false
 }
 
-// rely takes down that everything is watched. Of what happened before nothing was
-// heard.
+// markComplete records that all directories are watched. It counts as a change, because
+// earlier events may have been missed.
 func (w *watch) rely(again bool) {
 	w.hear()
 	w.watched.Store(true)
@@ -78,8 +81,8 @@ func (w *watch) rely(again bool) {
 	}
 }
 
-// addBelow watches a directory and all below it, if it belongs to a recursive
-// item. It follows no link.
+// addBelow watches a directory and its subdirectories, without following links. It
+// returns false and does nothing if the directory is outside the recursive items.
 func (w *watch) addBelow(rel string) bool {
 	if !w.inside(rel) {
 		return false
@@ -113,8 +116,9 @@ func (w *watch) add(rel string) bool {
 	return err == nil
 }
 
-// readableNow retries a failed watch after a change of rights, as when root makes a
-// directory and then gives it to the account. It returns whether the retry worked.
+// readableNow retries a failed watch after a change of permissions, as when root
+// creates a directory and then gives it to the node's user. It reports whether the
+// retry worked.
 func (w *watch) readableNow(rel string) bool {
 	if _, failed := w.failed[rel]; !failed {
 		return false
@@ -124,14 +128,14 @@ func (w *watch) readableNow(rel string) bool {
 	return !failed
 }
 
-// mostFailed bounds the directories that are remembered for not being watched.
+// maxFailed limits the number of unwatchable directories that are remembered.
 const mostFailed = 256
 
-// complete tells whether every directory is watched.
+// complete reports whether every directory is watched.
 func (w *watch) complete() bool { return len(w.failed) == 0 && !w.uncounted }
 
-// fail tells the first failure only: mostly the limit of watches is reached, and
-// the others fail alike.
+// fail records that a directory can't be watched. Only the first failure is logged: the
+// usual cause is the inotify limit, which makes all further directories fail too.
 func (w *watch) fail(rel string, err error) {
 	w.warnOnce("A synchronised directory is not watched, its changes are found by the periodic scan.", "directory", rel, "error", err)
 	if len(w.failed) < mostFailed {
@@ -142,8 +146,8 @@ func (w *watch) fail(rel string, err error) {
 	w.watched.Store(false)
 }
 
-// succeed takes down that a directory is watched or gone. With the last one that
-// was not, the watch can be relied upon again.
+// clearFailure records that a directory is now watched or has been removed. If it was
+// the last failed one, the watch is complete again.
 func (w *watch) succeed(rel string) {
 	if _, failed := w.failed[rel]; !failed {
 		return
