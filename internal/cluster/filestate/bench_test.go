@@ -11,7 +11,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// tree is a picture of n files, all in the same state.
+// tree returns a snapshot of n files that are all in the same state.
 func tree(n int, state State, content string) iter.Seq[Row] {
 	d := manifest.DigestOf([]byte(content))
 	names := make([]string, n)
@@ -43,7 +43,7 @@ func benchStore(b *testing.B) *Store {
 
 const benchFiles = 10_000
 
-// BenchmarkSet_Same is a round in which nothing changed.
+// BenchmarkSet_Same measures a round in which nothing has changed.
 func BenchmarkSet_Same(b *testing.B) {
 	s, rows := benchStore(b), tree(benchFiles, Synchronized, "a")
 	b.ReportAllocs()
@@ -55,7 +55,7 @@ func BenchmarkSet_Same(b *testing.B) {
 	}
 }
 
-// BenchmarkSet_AllChange is every file of a node in another state than before.
+// BenchmarkSet_AllChange changes the state of every file of a node.
 func BenchmarkSet_AllChange(b *testing.B) {
 	s := benchStore(b)
 	states := []iter.Seq[Row]{tree(benchFiles, Pending, "a"), tree(benchFiles, Synchronized, "a")}
@@ -68,7 +68,7 @@ func BenchmarkSet_AllChange(b *testing.B) {
 	}
 }
 
-// BenchmarkSet_First is the first picture of a node.
+// BenchmarkSet_First writes the first snapshot of a node.
 func BenchmarkSet_First(b *testing.B) {
 	s, rows := benchStore(b), tree(benchFiles, Pending, "a")
 	b.ReportAllocs()
@@ -80,8 +80,8 @@ func BenchmarkSet_First(b *testing.B) {
 	}
 }
 
-// BenchmarkSet_OneOf500000 is one changed file in a cluster of 50 workers of
-// 10,000 files, after a restart: the node's rows are walked.
+// BenchmarkSet_OneOf500000 changes one file in a database of 50 nodes with 10,000 files
+// each. There is no master, so all rows are stored.
 func BenchmarkSet_OneOf500000(b *testing.B) {
 	s := benchStore(b)
 	for i := range 50 {

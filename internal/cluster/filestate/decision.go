@@ -9,18 +9,17 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// shrink is the kind of change that can be held back: the master's tree lost
-// most of its files at once.
+// shrink is the only value of the column kind. It is named after the first reason for
+// holding changes back: the master has lost many files at once.
 const shrink = "shrink"
 
-// Held says that the master holds a change back until an operator decides.
+// Held describes a change that the master holds back until an operator decides.
 type Held struct {
 	Since  time.Time
-	Detail string // what would happen, in one sentence
+	Detail string // one sentence about the change
 }
 
-// SetHeld records that a shrink is held back, for other processes to see; nil
-// when none is.
+// SetHeld records the held-back change for other processes to read. nil clears it.
 func (s *Store) SetHeld(ctx context.Context, h *Held) error {
 	err := s.database().Write(ctx, func(c *sqlitedb.Conn) error {
 		if h == nil {
@@ -34,8 +33,7 @@ func (s *Store) SetHeld(ctx context.Context, h *Held) error {
 	return nil
 }
 
-// HeldBack returns what the node that owns the database at path holds back, nil
-// when nothing.
+// HeldBack returns the held-back change recorded in the database at path, or nil.
 func HeldBack(ctx context.Context, path string) (*Held, error) {
 	var h *Held
 	err := withDatabase(ctx, path, func(db *sqlitedb.DB) error {
@@ -50,8 +48,8 @@ func HeldBack(ctx context.Context, path string) (*Held, error) {
 	return h, err
 }
 
-// AcceptShrink lets the next shrink before until pass, in the database at path of
-// a node that may be running. The database must be there.
+// AcceptShrink records an operator's permission to release a held-back change, valid
+// until the given time. The database at path must exist; its node may be running.
 func AcceptShrink(ctx context.Context, path string, until time.Time) (err error) {
 	o := options(path)
 	o.Readers, o.Existing = 1, true
@@ -69,9 +67,9 @@ func AcceptShrink(ctx context.Context, path string, until time.Time) (err error)
 	return nil
 }
 
-// TakeShrinkDecision reports whether an operator has let a shrink pass, and uses
-// the decision up. It is cheap enough for each scan. A decision whose time is
-// over is dropped.
+// TakeShrinkDecision reports whether an operator has called AcceptShrink, and deletes
+// that decision. An expired decision doesn't count. The call is cheap enough for every
+// scan.
 func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
 	db := s.database()
 	there, goodFor := false, time.Time{}

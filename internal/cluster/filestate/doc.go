@@ -1,17 +1,12 @@
-// Package filestate keeps the answer to "what does each node have of each
-// synchronised file, and why not": one row a node and file in the SQLite
-// database queue/db/cluster.db. Of a worker's rows it stores only the ones that differ
-// from the master's (inherit.go).
+// Package filestate records the state of each synchronised file on each node in the
+// SQLite database queue/db/cluster.db. Queries return one row per node and file, but
+// only the rows in which a worker differs from the master are stored (inherit.go).
 //
-// The database is a view. Whoever knows the truth (the master's and the
-// worker's side of the file synchronisation) hands over the whole picture of a
-// node, again and again, and the [Store] writes what differs from the rows that
-// are there. So nothing is lost by losing the file: a damaged one is moved aside
-// and the next pictures fill a new one. It also means that nobody waits for the
-// disk: of one node at most one picture waits to be written, a newer one takes
-// the place of an older one, and one goroutine writes.
+// The database is a cache. Package integrity repeatedly passes a snapshot of all files
+// of a node to the [Store], which writes the differences. A damaged database is moved
+// aside, and the next snapshots fill a new one. Callers never wait for the disk: one
+// goroutine writes, and a node's newer snapshot replaces an unwritten older one.
 //
-// Other processes read at the same time ([Query], [Walk], [Counts], [Nodes]),
-// and write one thing: an operator's decision to let a held-back shrink of the
-// tree pass ([AcceptShrink]).
+// Other processes may read concurrently with [Query], [Walk], [Counts] and [Nodes].
+// Their only write is [AcceptShrink].
 package filestate

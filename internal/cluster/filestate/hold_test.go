@@ -8,11 +8,11 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// held opens a store for which three rows are many.
+// openDelaying opens a store that delays snapshots of three or more rows.
 func held(t *testing.T, path string, back time.Duration) *Store {
 	t.Helper()
 	s := mustOpen(t, path)
-	s.pageRows, s.holdBack = 3, back // nothing is written before the first Set, so nobody reads them yet
+	s.pageRows, s.holdBack = 3, back // no race: the writer reads these only after the first Set
 	return s
 }
 
@@ -24,7 +24,7 @@ func many(state State) []Row {
 	return rows
 }
 
-// afterTurn does something and waits until the writer has tried to write it.
+// afterAttempt calls do and waits for the writer's next attempt.
 func afterTurn(s *Store, do func()) {
 	s.mu.Lock()
 	turn := s.turn.Next()
@@ -33,13 +33,12 @@ func afterTurn(s *Store, do func()) {
 	<-turn
 }
 
-// A large picture waits for a newer one; the node itself, and small pictures, do
-// not wait.
+// A large snapshot is delayed. Node states and small snapshots are written at once.
 func TestSet_LargePictureIsHeldBack(t *testing.T) {
 	path := newPath(t)
 	s := held(t, path, time.Hour)
 	afterTurn(s, func() {
-		s.mu.Lock() // all in one turn
+		s.mu.Lock() // submit all updates for the same attempt
 		s.waiting["w1"] = &order{rows: picture(many(Pending)...), since: time.Now(), node: &NodeState{Node: "w1", Connected: true}}
 		s.waiting["w2"] = &order{rows: picture(many(Pending)[:2]...), since: time.Now()}
 		s.asked += 2
@@ -56,7 +55,7 @@ func TestSet_LargePictureIsHeldBack(t *testing.T) {
 		t.Errorf("%d nodes wait, want 1", n)
 	}
 	s.Set("w1", picture(many(Synchronized)...))
-	mustFlush(t, s) // who waits gets all
+	mustFlush(t, s) // Flush also writes delayed snapshots
 	for _, r := range mustQuery(t, path, Filter{Node: "w1"}) {
 		if r.State != Synchronized {
 			t.Errorf("%s is %s", r.File, r.State)
@@ -82,7 +81,7 @@ func TestSet_HeldPictureIsWrittenInTime(t *testing.T) {
 	}
 }
 
-// A small picture that follows a held one is not held.
+// A small snapshot that replaces a delayed one is written at once.
 func TestSet_SmallAfterHeld(t *testing.T) {
 	path := newPath(t)
 	s := held(t, path, time.Hour)

@@ -46,8 +46,9 @@ func expand(c *sqlitedb.Conn, source, node string) error {
 	return sqlitedb.Exec(c, `DELETE FROM inherited WHERE ?1 IN (source, node)`, node)
 }
 
-// detach prepares a change to a node's row, so that it neither shows at other nodes nor
-// uncovers an inherited file.
+// detach must precede a change to a node's row. It ensures that changing a row of the
+// source leaves the workers' rows as they are, and that deleting a worker's row doesn't
+// reveal an inherited one.
 func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 	var conflict bool
 	var err error

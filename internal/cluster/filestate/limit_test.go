@@ -116,7 +116,7 @@ func TestStore_ManyAtOnce(t *testing.T) {
 	}
 }
 
-// What comes while a write does not succeed is newer than what it returns.
+// An update submitted during a failed write takes precedence over the failed one.
 func TestPutBack_NewerWins(t *testing.T) {
 	old, newer := picture(Row{File: "old"}), picture(Row{File: "newer"})
 	oldNode, newerNode := &NodeState{Files: 1}, &NodeState{Files: 2}

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// change is a row to write, or to delete when its state is empty.
+// change is a row to write, or to delete if state is empty.
 type change struct {
 	file, reason string
 	state        State
@@ -18,16 +18,16 @@ type change struct {
 	since        int64
 }
 
-// errHeld is returned for a picture that is to wait.
+// errDeferred means that a snapshot should be written later.
 var errHeld = errors.New("picture is held back")
 
-// mergePicture makes the rows of a node equal to the picture. Both are sorted by
-// file and walked side by side, so memory does not grow with their length. A
-// young picture that is large and has changed is errHeld, and nothing is done.
+// mergeSnapshot makes the rows of a node equal to a snapshot. Both are sorted by file
+// and compared page by page, so memory use is constant. If the snapshot is young, large
+// and changed, mergeSnapshot writes nothing and returns errDeferred.
 func (s *Store) mergePicture(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
 	k := s.nodes[node]
 	if k == nil {
-		return nil // there was no room for it
+		return nil // the node limit was reached
 	}
 	sum, err := summarise(s.seed, rows)
 	if err != nil {
@@ -54,19 +54,20 @@ func (s *Store) mergePicture(ctx context.Context, node string, rows iter.Seq[Row
 	return nil
 }
 
-// merge is the walk through one node's rows.
+// merge compares a snapshot with the stored rows of one node.
 type merge struct {
 	db   *sqlitedb.DB
 	node string
 	now  int64
-	rows int // in a page, and in a transaction
+	rows int // maximum changes per transaction
 
 	// Changes are written only up to the cursor's position, so they don't disturb it.
 	stored  cursor
 	changes []change
 }
 
-// row compares one row of the picture, deleting those that sort before it.
+// mergeRow compares one row of the snapshot with the database. It deletes the stored
+// rows that sort before it.
 func (m *merge) row(ctx context.Context, r Row) error {
 	for {
 		old, err := m.stored.peek(ctx)
@@ -97,8 +98,8 @@ func (m *merge) row(ctx context.Context, r Row) error {
 	})
 }
 
-// finish deletes the rows behind the end of the picture and writes the counts. It
-// compacts the rows against those of master, unless that is "".
+// finish deletes the stored rows after the end of the snapshot and writes the counts.
+// It compacts the rows against those of master, unless master is "".
 func (m *merge) finish(ctx context.Context, counts map[State]int, master string) error {
 	for {
 		old, err := m.stored.peek(ctx)
@@ -141,8 +142,8 @@ const (
 	replaceRow = `REPLACE INTO file_state(node, file, state, digest, reason, since) VALUES(?1, ?2, ?3, ?4, ?5, ?6)`
 )
 
-// writeChanges applies changes. Arguments are bound by hand: this is the one
-// place where hundreds of thousands of rows may pass.
+// writeChanges writes changes to a node's rows. It binds the arguments directly,
+// because it may handle hundreds of thousands of rows.
 func writeChanges(c *sqlitedb.Conn, node string, changes []change) error {
 	source, err := sourceNode(c)
 	if err != nil {

@@ -7,28 +7,27 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// NodeState is what is known of a node as a whole.
+// NodeState summarises the connection and synchronisation of one node.
 type NodeState struct {
 	Node, Role, Version, Address string
 
 	Connected      bool
-	ConnectedSince time.Time // of the present connection, or of the last one
+	ConnectedSince time.Time // start of the current or last connection
 	LastCheck      time.Time // end of the last comparison
-	LastSync       time.Time // end of the last transfer of files
+	LastSync       time.Time // end of the last file transfer
 	InStepSince    time.Time // zero while the node's files differ
 
-	Lag         time.Duration   // how far behind the master; resolution 1 ms
-	Files       int             // in the node's manifest
-	ManifestSum manifest.Digest // of the node's manifest
+	Lag         time.Duration   // delay behind the master; stored in milliseconds
+	Files       int             // number of files in the node's manifest
+	ManifestSum manifest.Digest // digest of the node's manifest
 }
 
-// equal reports whether the two look the same in the database, which keeps times
-// in milliseconds.
+// equal reports whether n and o are equal at the database's millisecond precision.
 func (n NodeState) equal(o NodeState) bool {
 	return n.stored() == o.stored()
 }
 
-// stored is n as it comes back from the database.
+// stored returns n with its times truncated to milliseconds, as in the database.
 func (n NodeState) stored() NodeState {
 	for _, t := range []*time.Time{&n.ConnectedSince, &n.LastCheck, &n.LastSync, &n.InStepSince} {
 		if !t.IsZero() {
@@ -57,7 +56,7 @@ func writeNode(c *sqlitedb.Conn, n NodeState, now time.Time) error {
 const selectNodes = `SELECT node, role, version, address, connected, connected_since, last_check,
 	last_sync, in_step_since, lag, files, manifest_sum, touched FROM node_state ORDER BY node`
 
-// readNodes hands each node, and when it was last heard of, to each.
+// readNodes calls each with the state of every node and the time it was last written.
 func readNodes(c *sqlitedb.Conn, each func(NodeState, time.Time)) error {
 	return sqlitedb.Select(c, selectNodes, func(s *sqlitedb.Stmt) error {
 		each(NodeState{

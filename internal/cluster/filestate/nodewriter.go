@@ -9,17 +9,18 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// step is one change to the tables of nodes: write when it is set, else forget.
+// nodeChange either writes the state of a node or, if write is nil, deletes the node
+// named forget.
 type step struct {
 	forget string
 	write  *NodeState
 }
 
-// writeNodes writes the parts of all orders that are about whole nodes, in one
-// transaction. A node that only has rows is entered by name.
+// writeNodes writes the node states and deletions of a batch in one transaction. A node
+// that has only file rows gets an empty state.
 func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string]*order) error {
 	now := time.Now()
-	after := maps.Clone(s.nodes) // becomes true when the transaction does
+	after := maps.Clone(s.nodes) // replaces s.nodes after the commit
 	var steps []step
 	for _, name := range names {
 		steps = s.planNode(steps, after, name, batch[name], now)
@@ -37,7 +38,7 @@ func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string
 	return nil
 }
 
-// planNode appends the steps for one node and does them to the register r.
+// planNode appends the changes for one node and applies them to r.
 func (s *Store) planNode(steps []step, r register, name string, o *order, now time.Time) []step {
 	if o.forget {
 		steps = append(steps, step{forget: name})

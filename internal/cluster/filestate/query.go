@@ -9,17 +9,17 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Filter chooses rows. The zero value is all.
+// Filter selects rows. The zero value selects all rows.
 type Filter struct {
 	Node       string // only this node
 	State      State  // only this state
-	FilePrefix string // only files whose path begins so
-	Limit      int    // at most so many rows; 0 is no limit
+	FilePrefix string // only paths with this prefix
+	Limit      int    // maximum number of rows; 0 means no limit
 }
 
-// Query returns the rows that f chooses from the database at path, which another
-// process may be writing, sorted by node and file. A missing file is
-// fs.ErrNotExist. Without a limit the result may be very long; see Walk.
+// Query returns the rows that match f from the database at path, sorted by node and
+// file. Another process may be writing the database. A missing database is
+// fs.ErrNotExist. Use Walk for large results.
 func Query(ctx context.Context, path string, f Filter) ([]Row, error) {
 	var rows []Row
 	err := Walk(ctx, path, f, func(r Row) error {
@@ -29,10 +29,9 @@ func Query(ctx context.Context, path string, f Filter) ([]Row, error) {
 	return rows, err
 }
 
-// Walk hands the rows that f chooses to each, in the order of Query, without
-// holding more than a page of them. An error of each ends the walk and is
-// returned. While each takes its time the database may change: a row is then
-// seen as it was or as it is, and none twice.
+// Walk calls each for the rows that Query would return, reading them page by page. It
+// stops at the first error from each and returns it. If the database changes meanwhile,
+// each row appears at most once, in its old or new state.
 func Walk(ctx context.Context, path string, f Filter, each func(Row) error) error {
 	return withDatabase(ctx, path, func(db *sqlitedb.DB) error {
 		var nodes []string
@@ -72,8 +71,7 @@ func walkNodes(ctx context.Context, db *sqlitedb.DB, nodes []string, f Filter, e
 	return nil
 }
 
-// Counts returns how many files of each node are in each state, from the
-// database at path.
+// Counts returns the number of files by node and state from the database at path.
 func Counts(ctx context.Context, path string) (map[string]map[State]int, error) {
 	var counts map[string]map[State]int
 	err := withDatabase(ctx, path, func(db *sqlitedb.DB) (err error) {
@@ -83,7 +81,7 @@ func Counts(ctx context.Context, path string) (map[string]map[State]int, error) 
 	return counts, err
 }
 
-// Counts returns how many files of each node are in each state.
+// Counts returns the number of files by node and state.
 func (s *Store) Counts(ctx context.Context) (map[string]map[State]int, error) {
 	counts, err := readCounts(ctx, s.database())
 	if err != nil {
@@ -118,7 +116,7 @@ func Nodes(ctx context.Context, path string) ([]NodeState, error) {
 	return nodes, err
 }
 
-// withDatabase opens the database at path for reading during use.
+// withDatabase opens the database at path read-only, calls use and closes the database.
 func withDatabase(ctx context.Context, path string, use func(*sqlitedb.DB) error) (err error) {
 	o := options(path)
 	o.Readers, o.ReadOnly = 1, true

@@ -128,7 +128,7 @@ func TestSetNode(t *testing.T) {
 	bare := NodeState{Node: "w2"}
 	s.SetNode(full)
 	s.SetNode(bare)
-	s.Set("w3", nil) // known by its rows alone
+	s.Set("w3", nil) // w3 gets no SetNode
 	check := func(t *testing.T, want ...NodeState) {
 		t.Helper()
 		mustFlush(t, s)
@@ -143,7 +143,7 @@ func TestSetNode(t *testing.T) {
 	s.SetNode(full)
 	check(t, full, bare, NodeState{Node: "w3"})
 
-	// Rows that come later do not touch what is known of the node.
+	// A later Set leaves the node's state unchanged.
 	s.Set("w1", picture(Row{File: "f", State: Pending}))
 	check(t, full, bare, NodeState{Node: "w3"})
 }

@@ -7,17 +7,18 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// register is what the writing goroutine knows of each node in the database.
+// nodeTable is the writer's in-memory copy of the nodes in the database, by name.
 type register map[string]*known
 
 type known struct {
 	state   NodeState // as stored
 	touched time.Time // when it was last written
-	picture summary   // of the rows, when merged
-	merged  bool      // the rows in the database are exactly picture
+	picture summary   // summary of the last snapshot; valid if merged
+	merged  bool      // the rows in the database equal that snapshot
 }
 
-// readRegister loads what an earlier process left. Its connections are gone.
+// readNodeTable loads the nodes that an earlier process stored, and marks them all as
+// disconnected.
 func readRegister(ctx context.Context, db *sqlitedb.DB) (register, error) {
 	r := make(register)
 	err := db.Write(ctx, func(c *sqlitedb.Conn) error {
@@ -31,7 +32,7 @@ func readRegister(ctx context.Context, db *sqlitedb.DB) (register, error) {
 	return r, err
 }
 
-// oldestAbsent is the disconnected node that was written longest ago.
+// oldestAbsent returns the disconnected node that was written longest ago.
 func (r register) oldestAbsent() (node string, ok bool) {
 	var oldest time.Time
 	for name, k := range r {

@@ -14,16 +14,16 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// damagedKept is how many files that were moved aside are kept.
+// damagedKept is the number of damaged databases that are kept.
 const damagedKept = 2
 
-// needsReopening reports whether err will not go away by itself.
+// needsReopening reports whether err persists until the database is reopened.
 func needsReopening(err error) bool {
 	return unusable(err) || errors.Is(err, sqlitedb.ErrClosed)
 }
 
-// unusable reports whether the file must be replaced. A file of another
-// application or of a later release holds nothing that we could not see again.
+// unusable reports whether the database file must be replaced. That includes a file of
+// another application or a later release, because the content can be rebuilt.
 func unusable(err error) bool {
 	return sqlitedb.IsBroken(err) || errors.Is(err, sqlitedb.ErrForeign) || errors.Is(err, sqlitedb.ErrSchema)
 }
@@ -44,8 +44,8 @@ func (s *Store) openOrRebuild(ctx context.Context) (*sqlitedb.DB, register, erro
 	return s.openChecked(ctx)
 }
 
-// openChecked opens the database and reads what it knows of nodes. After an
-// unclean end, which leaves a log, the whole file is checked.
+// openChecked opens the database and reads its nodes. A non-empty write-ahead log means
+// an unclean shutdown, so it then checks the whole file.
 func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, register, error) {
 	wal, err := os.Stat(s.path + "-wal")
 	unclean := err == nil && wal.Size() > 0
@@ -69,8 +69,9 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, register, error)
 	return db, nodes, nil
 }
 
-// refill keeps the copy of an overwritten file if it is one of ours, and has the writer
-// fill it again.
+// refill handles a database that another program has overwritten; path is a copy of it.
+// It deletes the copy unless that is a valid cluster.db, and tells the writer to fill
+// the database again.
 func (s *Store) refill(ctx context.Context, path string) error {
 	s.overwritten.Store(true)
 	wakeup.Notify(s.kick)
@@ -81,8 +82,8 @@ func (s *Store) refill(ctx context.Context, path string) error {
 	return db.Close()
 }
 
-// rewriteNodes writes the register again after the file was overwritten, and asks for
-// the states of all files.
+// rewriteNodes restores the node states after the database was overwritten. It advances
+// the epoch, which makes callers send their snapshots again.
 func (s *Store) rewriteNodes(ctx context.Context) error {
 	if !s.overwritten.Swap(false) {
 		return nil
@@ -104,7 +105,7 @@ func (s *Store) rewriteNodes(ctx context.Context) error {
 	return nil
 }
 
-// reopen replaces the database in use, because of cause.
+// reopen closes the database after the error cause and opens or rebuilds it.
 func (s *Store) reopen(ctx context.Context, cause error) error {
 	s.dbMu.Lock()
 	defer s.dbMu.Unlock()
@@ -119,8 +120,8 @@ func (s *Store) reopen(ctx context.Context, cause error) error {
 	return nil
 }
 
-// moveAside renames the database and the files beside it and drops what earlier
-// calls moved, but for the last ones. It returns the new name.
+// moveAside renames the database and its -wal and -shm files, and returns the new name.
+// It deletes all but the newest damagedKept such databases.
 func moveAside(path string, now time.Time) (string, error) {
 	const mark = ".damaged-"
 	aside := path + mark + now.UTC().Format("20060102T150405.000")

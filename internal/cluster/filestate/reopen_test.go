@@ -84,7 +84,7 @@ func TestOpen_KeepsTwoDamagedFiles(t *testing.T) {
 	}
 }
 
-// asides lists the databases that were moved aside.
+// damagedFiles lists the databases that were moved aside.
 func asides(t *testing.T, path string) (out []string) {
 	t.Helper()
 	all, err := filepath.Glob(path + ".damaged-*")
@@ -112,7 +112,7 @@ func TestStore_ReplacesAFileDamagedWhileItRuns(t *testing.T) {
 	s := mustOpenLogged(t, path, log)
 	s.Set("w1", tree(3000, Pending, "a"))
 	mustFlush(t, s)
-	// Reading again from the file, without the log that holds everything so far.
+	// Closing moves the write-ahead log into the file, which the test then damages.
 	if err := s.database().Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func TestStore_TriesAgainWhatCouldNotBeWritten(t *testing.T) {
 	if s.Waiting() != 1 {
 		t.Error("what could not be written was dropped")
 	}
-	s.Set("w1", tree(20, Pending, "a")) // newer than what failed
+	s.Set("w1", tree(20, Pending, "a")) // replaces the snapshot that failed
 	mkdir()
 	mustFlush(t, s)
 	if n := len(mustQuery(t, path, Filter{})); n != 20 {
@@ -185,7 +185,7 @@ func TestOpen_ModeOfTheFile(t *testing.T) {
 
 const writerEnv = "FILESTATE_WRITE_UNTIL_KILLED"
 
-// writeUntilKilled is the child of TestStore_SurvivesKill.
+// writeUntilKilled runs in the child process of TestStore_SurvivesKill.
 func writeUntilKilled(path string) {
 	ctx := context.Background()
 	s, err := Open(ctx, path, nil)
@@ -217,7 +217,7 @@ func TestStore_SurvivesKill(t *testing.T) {
 				t.Errorf("the writer says %q", lines.Text())
 			}
 		}
-		pause := time.NewTimer(time.Duration(round) * 5 * time.Millisecond) // somewhere in the next write
+		pause := time.NewTimer(time.Duration(round) * 5 * time.Millisecond) // kill at varying points of the next write
 		<-pause.C
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)

@@ -13,18 +13,18 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// State says how far a node is with a file.
+// State is the synchronisation state of a file on a node.
 type State string
 
-// The four states of a file at a node.
+// The states of a file on a node.
 const (
-	Synchronized State = "synchronized"  // as on the master
-	Pending      State = "pending"       // differs; on its way or waiting for its turn
-	Failed       State = "failed"        // differs, and Row.Reason says why it stays so
+	Synchronized State = "synchronized"  // equal to the master's file
+	Pending      State = "pending"       // differs, and will be sent
+	Failed       State = "failed"        // differs and can't be updated; see Row.Reason
 	ToBeDeleted  State = "to be deleted" // not on the master
 )
 
-// States lists all states in the order in which people read them.
+// States returns all states in display order.
 func States() []State { return []State{Synchronized, Pending, Failed, ToBeDeleted} }
 
 // Valid reports whether s is one of the four states.
@@ -36,25 +36,25 @@ func (s State) Valid() bool {
 	return false
 }
 
-// ErrPicture is returned by Flush, and logged, when the rows given to Set are
-// not strictly ascending by file or hold an unknown state. The picture is
-// dropped; the node's rows stay as they were.
+// ErrSnapshot is logged, and returned by Flush, if the rows given to Set are not
+// strictly ascending by file or have an unknown state. The snapshot is dropped, and the
+// node keeps its previous rows.
 var ErrPicture = errors.New("unusable picture of a node's files")
 
-// reasonBytes bounds the text of a row; longer reasons are cut.
+// maxReasonBytes limits the length of Row.Reason; longer reasons are truncated.
 const reasonBytes = 1024
 
-// Row is one file at one node.
+// Row is the state of one file on one node.
 type Row struct {
 	Node   string
-	File   string // relative to the home, slashes
+	File   string // slash-separated, relative to the home
 	State  State
-	Reason string          // why the file failed; cut at 1024 bytes
-	Digest manifest.Digest // of the content the node should have, of its own when to be deleted; zero when unknown
-	Since  time.Time       // when this combination of state, digest and reason began
+	Reason string          // why the file failed; truncated to 1024 bytes
+	Digest manifest.Digest // of the master's file, or of the node's if it is to be deleted; zero if unknown
+	Since  time.Time       // when State, Digest or Reason last changed
 }
 
-// cleanReason makes a reason fit for the database.
+// cleanReason replaces invalid UTF-8 in a reason and truncates it.
 func cleanReason(s string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) <= reasonBytes {
@@ -67,7 +67,7 @@ func cleanReason(s string) string {
 	return s[:cut]
 }
 
-// summary is what is remembered of a picture to know it again.
+// summary holds the counts of a snapshot, and hashes to recognise it.
 type summary struct {
 	fingerprint uint64
 	names       uint64 // hash of the file names, without files to be deleted
@@ -75,7 +75,7 @@ type summary struct {
 	rows        int
 }
 
-// summarise walks a picture once, checking it.
+// summarise validates a snapshot and returns its summary.
 func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 	sum := summary{counts: make(map[State]int, 4)}
 	var h maphash.Hash
@@ -94,7 +94,7 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 		if r.State != ToBeDeleted {
 			sum.names += maphash.String(seed, r.File)
 		}
-		var head [9]byte // lengths keep neighbours apart; the four states begin with four letters
+		var head [9]byte // the lengths delimit the fields; each state has its own first letter
 		binary.BigEndian.PutUint32(head[0:], uint32(len(r.File)))
 		binary.BigEndian.PutUint32(head[4:], uint32(len(r.Reason)))
 		head[8] = r.State[0]

@@ -9,11 +9,11 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// appID marks cluster.db as ours ("Tcls").
+// appID is the SQLite application ID of cluster.db ("Tcls").
 const appID = 0x54636c73
 
-// migrations is the schema, oldest first. Times are milliseconds since 1970,
-// NULL when it never happened; digests are 64 bytes, NULL when unknown.
+// migrations returns the schema changes, oldest first. Times are milliseconds since
+// 1970, or NULL for never. Digests are 64 bytes, or NULL if unknown.
 func migrations() []string {
 	return []string{`
 CREATE TABLE file_state(
@@ -68,7 +68,7 @@ CREATE INDEX inherited_batch ON inherited(batch);
 `}
 }
 
-// options describes the database at path as its owner opens it.
+// options returns the settings with which the node opens the database at path.
 func options(path string) sqlitedb.Options {
 	return sqlitedb.Options{Path: path, Readers: 2, Migrations: migrations(), AppID: appID}
 }
@@ -86,7 +86,7 @@ func openAnyVersion(ctx context.Context, o sqlitedb.Options) (*sqlitedb.DB, erro
 	return db, err
 }
 
-// timeArg is a time as a statement's argument.
+// timeArg converts a time to an SQL argument; the zero time becomes NULL.
 func timeArg(t time.Time) any {
 	if t.IsZero() {
 		return nil
@@ -102,7 +102,7 @@ func columnTime(s *sqlitedb.Stmt, col int) time.Time {
 	return time.UnixMilli(s.ColumnInt64(col))
 }
 
-// digestArg is a digest as a statement's argument.
+// digestArg converts a digest to an SQL argument; the zero digest becomes NULL.
 func digestArg(d manifest.Digest) any {
 	if d.IsZero() {
 		return nil
@@ -110,7 +110,7 @@ func digestArg(d manifest.Digest) any {
 	return d[:]
 }
 
-// columnDigest reads a digest; anything that is not one is the zero digest.
+// columnDigest reads a digest. A value of the wrong length gives the zero digest.
 func columnDigest(s *sqlitedb.Stmt, col int) (d manifest.Digest) {
 	if s.ColumnLen(col) == len(d) {
 		s.ColumnBytes(col, d[:])

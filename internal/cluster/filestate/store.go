@@ -17,93 +17,92 @@ import (
 )
 
 const (
-	// defaultNodeLimit bounds how many nodes the database remembers: names come
-	// from peers. It is well above the number of workers a master takes.
+	// defaultNodeLimit limits the nodes in the database, because peers choose their own
+	// names. It is well above the number of workers that a master accepts.
 	defaultNodeLimit = 4096
 
-	// pageRows is how many rows are read or written at once: enough to be fast,
-	// few enough to need little memory and to let an operator's decision in
-	// between.
+	// pageRows is the number of rows read or written in one transaction. It is large
+	// enough to be fast, and small enough to save memory and not block AcceptShrink.
 	pageRows = 2048
 
-	// gather is how long changes are collected before they are written together.
+	// batchDelay is how long the writer collects changes before it writes them
+	// together.
 	gather = 100 * time.Millisecond
 
-	// holdBack is how long a picture of at least pageRows rows that has changed
-	// waits for a newer one: while a large sync goes on pictures of all files
-	// follow one another within a second, and writing each costs as much as the
-	// sync itself.
+	// holdBack is how long a changed snapshot of at least pageRows rows waits for a
+	// newer one. A large synchronisation produces several snapshots a second, and
+	// writing each would cost as much as the synchronisation itself.
 	holdBack = 2 * time.Second
 
-	// retryAfter is the pause after a write that did not succeed (disk full).
+	// retryAfter is the pause after a failed write, for example on a full disk.
 	retryAfter = 5 * time.Second
 
-	// closeGrace is how long Close may take to write what is waiting.
+	// closeGrace limits the time that Close spends on pending writes.
 	closeGrace = 5 * time.Second
 )
 
 // ErrClosed is returned by operations on a closed store.
 var ErrClosed = errors.New("file state store is closed")
 
-// Store is the writing side of cluster.db. One process holds one; its methods
-// may be called from any goroutine, and Set, SetNode and Forget never wait.
+// Store writes cluster.db. Only one process may have it open. A Store is safe for
+// concurrent use, and Set, SetNode and Forget never block.
 type Store struct {
 	path  string
 	log   *slog.Logger
 	limit int
 	seed  maphash.Seed
 
-	pageRows int           // pageRows, but in tests
-	holdBack time.Duration // holdBack, but in tests
+	pageRows int           // the constant pageRows, except in tests
+	holdBack time.Duration // the constant holdBack, except in tests
 
 	stop  context.CancelFunc
-	ended chan struct{} // closed when the writing goroutine is gone
-	kick  chan struct{} // there is something to write
-	hurry chan struct{} // somebody waits for it
+	ended chan struct{} // closed when the writer has stopped
+	kick  chan struct{} // signals that there is something to write
+	hurry chan struct{} // signals that Flush is waiting
 	close func() error
 
 	epoch       atomic.Uint64
-	overwritten atomic.Bool // by another program; rewriteNodes is due
+	overwritten atomic.Bool // another program has overwritten the file; see rewriteNodes
 	health      *status.Board
 
 	dbMu sync.RWMutex
-	db   *sqlitedb.DB // replaced when the file turns out to be damaged
+	db   *sqlitedb.DB // replaced if the file turns out to be damaged
 
 	mu      sync.Mutex
-	waiting map[string]*order // by node; at most limit
-	asked   uint64            // changes handed over so far
-	tried   uint64            // changes that an attempt to write has dealt with
-	lastErr error             // of the last attempt
+	waiting map[string]*order // by node; at most limit entries
+	asked   uint64            // number of updates submitted so far
+	tried   uint64            // number of updates that the writer has attempted
+	lastErr error             // result of the last attempt
 	turn    wakeup.Broadcast  // notified at the end of each attempt
-	refused int               // changes dropped because limit was reached
+	refused int               // updates dropped because limit was reached
 
-	nodes register // used by the writing goroutine alone
+	nodes register // used only by the writer goroutine
 }
 
-// order is what waits to be written for one node. forget comes first.
+// update holds the unwritten changes of one node. forget is applied first.
 type order struct {
 	forget bool
 	node   *NodeState
 	rows   iter.Seq[Row]
-	since  time.Time // when the first picture came that has not been written
-	held   bool      // it was found to be large and waits
+	since  time.Time // when the oldest unwritten snapshot was submitted
+	held   bool      // the snapshot is large and is being delayed
 }
 
-// Option changes how Open sets up a store.
+// Option configures a Store in Open.
 type Option func(*Store)
 
-// WithNodeLimit sets how many nodes are remembered (4096 unless set). For one
-// more, the node that has been away for the longest is forgotten.
+// WithNodeLimit sets the maximum number of nodes; the default is 4096. A further node
+// replaces the one that has been disconnected for longest.
 func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
 
-// WithHealth sets the board that gets a file that vanishes and can't be rebuilt.
+// WithHealth sets the board on which the Store reports a database that has vanished and
+// can't be rebuilt.
 func WithHealth(b *status.Board) Option { return func(s *Store) { s.health = b } }
 
-// Open opens the database at path, making it with mode 0640 when it is absent,
-// and starts the goroutine that writes. A file that is no database or a damaged
-// one is renamed to path.damaged-TIME, with a warning, and made anew. Every node
-// counts as disconnected until SetNode says otherwise. log, nil for none, gets
-// what goes wrong with the file. Close ends the store.
+// Open opens the database at path and starts the writer goroutine, which Close stops. A
+// missing database is created with mode 0640. A damaged one is renamed to
+// path.damaged-TIME and recreated, with a warning. All nodes start as disconnected. log
+// receives problems with the database and may be nil.
 func Open(ctx context.Context, path string, log *slog.Logger, opts ...Option) (*Store, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -137,9 +136,8 @@ func Open(ctx context.Context, path string, log *slog.Logger, opts ...Option) (*
 	return s, nil
 }
 
-// Close writes what is waiting (for at most 5 s), marks all nodes disconnected,
-// ends the writing goroutine and closes the database. Later calls return what
-// the first did.
+// Close writes pending changes for at most 5 s, marks all nodes as disconnected, stops
+// the writer and closes the database. Later calls return the result of the first.
 func (s *Store) Close() error { return s.close() }
 
 func (s *Store) shutDown() error {
@@ -154,21 +152,21 @@ func (s *Store) shutDown() error {
 	return errors.Join(err, s.database().Close())
 }
 
-// Run waits for the end of ctx and closes the store: the form in which a group
-// of tasks owns it.
+// Run waits until ctx ends and then closes the store. It lets a lifecycle.Group own the
+// store.
 func (s *Store) Run(ctx context.Context) error {
 	<-ctx.Done()
 	return s.Close()
 }
 
-// Set hands over the whole picture of a node: all its files, strictly ascending
-// by File (Row.Node is not read). Since may be zero: a row that is new or
-// changed then gets the time of writing; one that has not changed keeps the time
-// it has. The picture is walked later and perhaps more than once, so it must not
-// change; until then a newer one takes its place. Handing over the same picture
-// at each round is cheap: it is recognised without looking at the database. A
-// large one that has changed waits up to two seconds for a newer one.
-// nil is a node without files.
+// Set submits a snapshot of all files of a node, strictly ascending by File. nil means
+// no files. Row.Node is ignored. A new or changed row with a zero Since gets the time
+// of writing; an unchanged row keeps its time.
+//
+// The writer iterates over rows later and possibly more than once, so the rows must not
+// change. A newer snapshot replaces an unwritten one. Repeating the same snapshot is
+// cheap and doesn't touch the database. A large, changed snapshot is delayed by up to
+// two seconds.
 func (s *Store) Set(node string, rows iter.Seq[Row]) {
 	if rows == nil {
 		rows = func(func(Row) bool) {}
@@ -181,13 +179,12 @@ func (s *Store) Set(node string, rows iter.Seq[Row]) {
 	})
 }
 
-// SetNode hands over what is known of a node as a whole.
+// SetNode submits the state of a node.
 func (s *Store) SetNode(n NodeState) {
 	s.order(n.Node, func(o *order) { o.node = &n })
 }
 
-// Forget removes all rows of a node, unless something is handed over for it
-// afterwards.
+// Forget deletes a node and its rows. A later Set or SetNode adds the node again.
 func (s *Store) Forget(node string) {
 	s.order(node, func(o *order) { *o = order{forget: true} })
 }
@@ -209,15 +206,15 @@ func (s *Store) order(node string, change func(*order)) {
 	wakeup.Notify(s.kick)
 }
 
-// Waiting is how many nodes have something that is not written yet.
+// Waiting returns the number of nodes with unwritten changes.
 func (s *Store) Waiting() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.waiting)
 }
 
-// Flush waits until everything that was handed over before the call has been
-// written, and returns why it was not.
+// Flush waits until the writer has attempted all changes submitted so far, and returns
+// the error of that attempt.
 func (s *Store) Flush(ctx context.Context) error {
 	s.mu.Lock()
 	want := s.asked
@@ -238,12 +235,11 @@ func (s *Store) Flush(ctx context.Context) error {
 	return s.lastErr
 }
 
-// Epoch changes when the rows were lost because the file had to be made anew.
-// Whoever hands a picture over only when it has changed hands all over again
-// then.
+// Epoch returns a number that changes whenever the database was recreated and lost its
+// rows. Callers that submit only changed snapshots must then submit all of them again.
 func (s *Store) Epoch() uint64 { return s.epoch.Load() }
 
-// database is the database in use at this moment.
+// database returns the current database; reopen may replace it.
 func (s *Store) database() *sqlitedb.DB {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()

@@ -71,7 +71,7 @@ func mustQuery(t *testing.T, path string, f Filter) []Row {
 	return rows
 }
 
-// logged collects what a store reports.
+// logged returns a logger and the buffer that it writes to.
 func logged() (*slog.Logger, *bytes.Buffer) {
 	var buf bytes.Buffer
 	return slog.New(slog.NewTextHandler(&buf, nil)), &buf
@@ -83,7 +83,7 @@ func at(minute int) time.Time {
 	return time.UnixMilli(1_800_000_000_123).Add(time.Duration(minute) * time.Minute)
 }
 
-// picture makes rows from "file state" pairs.
+// snapshotOf returns an iterator over rows.
 func picture(rows ...Row) iter.Seq[Row] { return slices.Values(rows) }
 
 func TestSet_RowsComeBack(t *testing.T) {
@@ -165,11 +165,11 @@ func TestSet_SinceLeftOutIsNow(t *testing.T) {
 	}
 }
 
-// Whatever was there and whatever comes: afterwards the rows are the picture.
+// After Set, a node's rows equal the snapshot, whatever they were before.
 func TestSet_MergeProperty(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
-	s.pageRows = 3 // nothing is written before the first Set, so nobody reads it yet
+	s.pageRows = 3 // no race: the writer reads it only after the first Set
 	row := rapid.Custom(func(t *rapid.T) Row {
 		return Row{
 			File:   rapid.StringMatching(`[a-c/ü]{1,3}`).Draw(t, "file"),
@@ -237,7 +237,7 @@ func TestSet_NewestPictureOfANodeWins(t *testing.T) {
 			<-proceed
 		})
 	})
-	<-entered // the writer is busy from here on
+	<-entered // the writer is now blocked
 	walked := 0
 	for i := range 1000 {
 		s.Set("w1", func(yield func(Row) bool) {
@@ -304,7 +304,7 @@ func TestSet_LongReasonIsCut(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	long := Row{File: "f", State: Failed, Reason: "x" + strings.Repeat("ü", 4000) + "\xff", Since: at(0)}
-	for i := range 2 { // the second is equal although its end is not stored
+	for i := range 2 { // the second Set must match the truncated reason
 		long.Since = at(i)
 		s.Set("w1", picture(long, Row{File: fmt.Sprint("g", i), State: Pending}))
 		mustFlush(t, s)
@@ -329,7 +329,7 @@ func TestForget(t *testing.T) {
 	mustFlush(t, s)
 	s.Forget("w1")
 	s.Forget("w2")
-	s.Set("w2", rows) // comes back
+	s.Set("w2", rows) // adds w2 again
 	mustFlush(t, s)
 	var got []string
 	nodes, err := Nodes(t.Context(), path)

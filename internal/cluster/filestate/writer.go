@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// write is the writing goroutine.
+// write is the main loop of the writer goroutine.
 func (s *Store) write(ctx context.Context) {
 	defer close(s.ended)
-	trouble := false // the last attempt did not succeed
+	trouble := false // the last attempt failed
 	for {
 		hurried, more := s.waitForWork(ctx, trouble)
 		if !more {
@@ -35,8 +35,8 @@ func (s *Store) write(ctx context.Context) {
 	}
 }
 
-// waitForWork returns when something should be written; hurried says that
-// somebody waits for all of it. more is false when the store is being closed.
+// waitForWork blocks until there is something to write. hurried is true if Flush is
+// waiting, so that no snapshot may be delayed. more is false if the store is closing.
 func (s *Store) waitForWork(ctx context.Context, trouble bool) (hurried, more bool) {
 	pause := gather
 	if trouble {
@@ -66,8 +66,8 @@ func (s *Store) waitForWork(ctx context.Context, trouble bool) (hurried, more bo
 	}
 }
 
-// heldDue tells when the first picture that is held back is to be written; it
-// never does while there is none.
+// heldDue returns a channel that fires when the first delayed snapshot is due. The
+// channel is nil if no snapshot is delayed.
 func (s *Store) heldDue() (due <-chan time.Time, stop func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +84,7 @@ func (s *Store) heldDue() (due <-chan time.Time, stop func()) {
 	return t.C, func() { t.Stop() }
 }
 
-// disconnectAll hands over that no node is connected any more.
+// disconnectAll queues updates that mark every node as disconnected.
 func (s *Store) disconnectAll() {
 	for _, k := range s.nodes {
 		if k.state.Connected {
@@ -108,9 +108,9 @@ func (s *Store) disconnectAll() {
 	}
 }
 
-// attempt writes what waits: all of it, or without the large pictures whose
-// time has not come. What was not written waits on, unless something newer does.
-// The error is one that may be gone next time.
+// attempt writes the pending updates. Unless all is true, it skips large snapshots that
+// are not due yet. It queues unwritten updates again and returns an error that a retry
+// may resolve.
 func (s *Store) attempt(ctx context.Context, all bool) error {
 	s.mu.Lock()
 	batch, upTo, refused := s.waiting, s.asked, s.refused
@@ -146,7 +146,8 @@ func (s *Store) attempt(ctx context.Context, all bool) error {
 
 func (o *order) empty() bool { return !o.forget && o.node == nil && o.rows == nil }
 
-// putBackLocked returns what was not written behind what came since.
+// putBackLocked queues an unwritten update again. Parts that were submitted in the
+// meantime take precedence.
 func (s *Store) putBackLocked(node string, old *order) {
 	newer := s.waiting[node]
 	if newer == nil {
@@ -168,8 +169,8 @@ func (s *Store) putBackLocked(node string, old *order) {
 	}
 }
 
-// writeBatch writes orders and takes from each what has been dealt with. bad is
-// about pictures that no repetition makes better; err ended the work.
+// writeBatch writes updates and clears the parts that it has handled. bad reports
+// invalid snapshots, which are not retried. err is the failure that stopped the batch.
 func (s *Store) writeBatch(ctx context.Context, batch map[string]*order, all bool) (bad, err error) {
 	if err := s.rewriteNodes(ctx); err != nil {
 		return nil, err
