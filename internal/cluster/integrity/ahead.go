@@ -8,28 +8,29 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Ahead is a file that a worker adds to before the master's copy of it comes:
-// client.keys, with the keys that the master has just given to agents there.
+// Ahead describes a file that the worker appends to before the master's new version
+// arrives. That file is client.keys, which gets the keys of agents that enrol at the
+// worker.
 type Ahead struct {
 	Path string
-	// Is tells whether the file is as the master gave it but for what was added.
-	Is func() bool // nil: there is no such file
+	// Is reports whether the file is the master's version plus the worker's additions.
+	Is func() bool // nil if no file is ahead
 }
 
-// ahead is what a worker knows of such a file.
+// aheadTracker remembers the master's version of the Ahead file.
 type ahead struct {
 	Ahead
-	given atomic.Pointer[manifest.Digest] // of the master's copy that came last
+	given atomic.Pointer[manifest.Digest] // digest of the master's latest version
 
-	// Of the last manifest in which the master's copy stands for the file.
+	// Cache for forComparison: result is the manifest source with digest substituted.
 	of     *manifest.Manifest
 	as     manifest.Digest
 	behind *manifest.Manifest
 }
 
-// compared is the manifest that is compared with the master's: a file that is
-// ahead counts as the copy that it began as. Else each agent that enrols would
-// fetch the whole file, and a copy without its key.
+// forComparison returns the manifest to compare with the master's. While the file is
+// ahead, the manifest lists the digest of the master's version. Otherwise each
+// enrolment would make the worker fetch the whole file, possibly without the new key.
 func (a *ahead) compared(own *manifest.Manifest) *manifest.Manifest {
 	given := a.given.Load()
 	if a.Is == nil || given == nil {
@@ -55,7 +56,7 @@ func (a *ahead) compared(own *manifest.Manifest) *manifest.Manifest {
 	return a.behind
 }
 
-// inStep takes down that a manifest is the master's.
+// inStep records that m equals the master's manifest.
 func (a *ahead) inStep(m *manifest.Manifest) {
 	if a.Is == nil {
 		return
@@ -67,7 +68,7 @@ func (a *ahead) inStep(m *manifest.Manifest) {
 	}
 }
 
-// applied takes down what a package has brought.
+// applied records the master's version of the file after a package was applied.
 func (a *ahead) applied(diff manifest.Difference, problems []filetree.Problem) {
 	is := func(e manifest.Entry) bool { return e.Path == a.Path }
 	if a.Is == nil || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return p.Path == a.Path }) {

@@ -12,7 +12,8 @@ func keysEntry(content string) manifest.Entry {
 	return manifest.Entry{Path: "etc/client.keys", ItemKey: "etc/", Digest: manifest.DigestOf([]byte(content))}
 }
 
-// with is a tree of a rule and of client.keys.
+// manifestWith returns a manifest of one rule file and client.keys with the given
+// contents.
 func with(t *testing.T, rule, keys string) *manifest.Manifest {
 	t.Helper()
 	m, err := manifest.New([]manifest.Entry{
@@ -24,8 +25,8 @@ func with(t *testing.T, rule, keys string) *manifest.Manifest {
 	return m
 }
 
-// A file that this node has added to counts as the master's copy of it for as
-// long as nobody else has changed it, and only that file.
+// A file that the worker has appended to is compared as the master's version until
+// another program changes it. Other files are unaffected.
 func TestAhead(t *testing.T) {
 	added := true
 	a := ahead{Ahead: Ahead{Path: "etc/client.keys", Is: func() bool { return added }}}

@@ -25,8 +25,8 @@ const condApply = "files-not-applied"
 
 func isReceiveTimeout(err error) bool { return fault.Has(err, fault.ReceiveTimeout) }
 
-// apply stages a package and moves its files into place. It made progress when
-// there was something to do and all of it succeeded.
+// apply stages a package and moves its files into place. progress is true if the
+// package had changes and all of them succeeded.
 func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Upload, early *earlyStage) (progress bool, err error) {
 	defer u.Close()
 	defer early.discard() // it may still be reading u
@@ -36,7 +36,7 @@ func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Uplo
 	began := time.Now()
 	stage, diff, err := early.take(u.Path())
 	if err != nil {
-		if !errors.Is(err, session.ErrGivenUp) { // it was whole at once
+		if !errors.Is(err, session.ErrGivenUp) { // not just a package that arrived in one piece
 			log.Debug("The package is unpacked now that it is whole", "reason", err)
 		}
 		stage, diff, err = c.stage(ctx, u.Path(), u.Reader())
@@ -58,7 +58,7 @@ func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Uplo
 	return progress, nil
 }
 
-// stage unpacks a package beside its path.
+// stage unpacks a package into a new directory beside path.
 func (c *comparing) stage(ctx context.Context, path string, content io.Reader) (*filetree.Stage, manifest.Difference, error) {
 	stage, err := c.w.tree.NewStage(path + "dir")
 	if err != nil {
@@ -71,8 +71,7 @@ func (c *comparing) stage(ctx context.Context, path string, content io.Reader) (
 	return stage, diff, nil
 }
 
-// unpack puts the members into the stage and returns the difference they
-// belong to.
+// unpack puts the package's files into the stage and returns its metadata.
 func (c *comparing) unpack(ctx context.Context, stage *filetree.Stage, content io.Reader) (manifest.Difference, error) {
 	var diff *manifest.Difference
 	err := bundle.Read(ctx, content, c.w.cfg.Package, func(path string, content io.Reader) error {
@@ -92,7 +91,7 @@ func (c *comparing) unpack(ctx context.Context, stage *filetree.Stage, content i
 	return *diff, nil
 }
 
-// memberError is returned when the content of one file cannot be stored.
+// memberError is returned when one file of a package can't be stored.
 type memberError struct {
 	path string
 	err  error
@@ -102,8 +101,9 @@ func (e *memberError) Error() string { return e.err.Error() }
 
 func (e *memberError) Unwrap() error { return e.err }
 
-// general is why a package could not be unpacked. When that is the disk's fault the
-// file is left out that it came upon, which is another one in the next round.
+// withoutFileName removes the file name from a disk error that occurred while
+// unpacking. The next round may fail at another file, and the log should treat that as
+// the same error.
 func general(err error) error {
 	var member *memberError
 	var errno syscall.Errno
@@ -113,8 +113,8 @@ func general(err error) error {
 	return err
 }
 
-// put stages one member. One that is not synchronised here, by this node's own
-// table, is passed over: the others are good, and applying reports it.
+// put stages one file. It skips a file that this node's configuration doesn't
+// synchronise; Apply reports it later, and the other files are still installed.
 func put(stage *filetree.Stage, path string, content io.Reader) error {
 	_, err := stage.Put(path, content)
 	var elsewhere *manifest.PathError
@@ -146,7 +146,7 @@ func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.
 		c.w.rescued = manifest.Digest{}
 		c.w.cfg.Health.Clear(condApply)
 		if taken > 0 && diff.Empty() {
-			c.w.ready.Store(true) // all is here, whatever the master says of it
+			c.w.ready.Store(true) // the files are complete despite the master's wrong digests
 		}
 		return taken == 0, nil
 	}
@@ -157,7 +157,8 @@ func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.
 	return false, nil
 }
 
-// complain logs what could not be applied and tells the master.
+// reportProblems logs the files that could not be applied and reports them to the
+// master.
 func (c *comparing) complain(ctx context.Context, log *slog.Logger, problems []filetree.Problem) {
 	count := map[string]int{}
 	for _, p := range problems {
@@ -171,7 +172,7 @@ func (c *comparing) complain(ctx context.Context, log *slog.Logger, problems []f
 	c.tell(ctx, log, problems)
 }
 
-// noneApplied takes down that none of a package's files could be applied.
+// noneApplied records and reports that all files of a package failed with err.
 func (c *comparing) noneApplied(ctx context.Context, log *slog.Logger, diff manifest.Difference, err error) {
 	problems := make([]filetree.Problem, 0, diff.Len())
 	for _, e := range slices.Concat(diff.Missing, diff.Shared, diff.Extra) {
@@ -181,7 +182,7 @@ func (c *comparing) noneApplied(ctx context.Context, log *slog.Logger, diff mani
 	c.tell(ctx, log, problems)
 }
 
-// notStored takes down that a package could not be unpacked because of one file.
+// notStored records and reports the file at which unpacking a package failed.
 func (c *comparing) notStored(ctx context.Context, log *slog.Logger, m *memberError) {
 	e := manifest.Entry{Path: m.path}
 	problems := []filetree.Problem{{Path: m.path, Err: m.err}}
@@ -189,7 +190,8 @@ func (c *comparing) notStored(ctx context.Context, log *slog.Logger, m *memberEr
 	c.tell(ctx, log, problems)
 }
 
-// tell reports problems to a master that asks for them.
+// sendFailures sends problems to a Testudo master. A Wazuh master doesn't know the
+// command.
 func (c *comparing) tell(ctx context.Context, log *slog.Logger, problems []filetree.Problem) {
 	if len(problems) == 0 || !c.s.PeerIsTestudo() {
 		return
@@ -207,7 +209,7 @@ func (c *comparing) tell(ctx context.Context, log *slog.Logger, problems []filet
 	}
 }
 
-// show takes down the worker's own picture after a package.
+// recordFiles records the worker's file states after a package.
 func (c *comparing) show(diff manifest.Difference, problems []filetree.Problem) {
 	c.mu.Lock()
 	own := c.own

@@ -18,14 +18,16 @@ import (
 const (
 	// archiveDir is writable for the node in a 4.7.5 installation too, unlike its parent.
 	archiveDir = "backup/db"
-	// There are two series of archives, so that routine ones never displace that of a loss.
+	// The archives form two series, so that routine archives never displace the archive
+	// of a loss.
 	seriesLost, seriesReplaced = "files-lost-", "files-replaced-"
-	// maxArchives bounds the archives of a series, maxArchived the bytes of the files in one.
+	// maxArchives limits the archives per series, and maxArchived the bytes of file
+	// content per archive.
 	maxArchives, maxArchived = 5, 128 << 20
 )
 
-// fitting returns client.keys and the smallest other files that have at most limit bytes
-// together, and the number of files left out.
+// filesThatFit returns client.keys and the smallest other files up to a total of limit
+// bytes. It also returns the number of files left out.
 func fitting(m *manifest.Manifest, limit int64) (files []manifest.Entry, leftOut int) {
 	for _, e := range slices.SortedStableFunc(slices.Values(m.Entries()), func(a, b manifest.Entry) int { return cmp.Compare(a.Size, b.Size) }) {
 		if e.Path != keysFile {
@@ -44,7 +46,7 @@ func saveArchive(home confine.Dir, tree Tree, series string, files []manifest.En
 	if err := home.MkdirAll(archiveDir, 0o750); err != nil {
 		return "", err
 	}
-	leftovers, _ := fs.Glob(home.FS(), archiveDir+"/."+series+"*") // of a crash
+	leftovers, _ := fs.Glob(home.FS(), archiveDir+"/."+series+"*") // from a crash
 	older, _ := fs.Glob(home.FS(), archiveDir+"/"+series+"*.tar")
 	name := archiveDir + "/" + series + time.Now().UTC().Format("20060102T150405.000Z") + ".tar"
 	r, w := io.Pipe()
@@ -71,7 +73,7 @@ func writeTar(w io.Writer, tree Tree, files []manifest.Entry) error {
 	return cmp.Or(archive.Close(), buffer.Flush())
 }
 
-// addToTar adds the present content of a file, which may have grown since the scan.
+// addToTar adds the current content of a file, which may have grown since the scan.
 func addToTar(archive *tar.Writer, tree Tree, path string) error {
 	f, err := tree.OpenFile(path)
 	if err != nil {

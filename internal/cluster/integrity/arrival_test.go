@@ -14,7 +14,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// nodeStates keeps the last state of each node while it was connected.
+// nodeStates is a States that keeps the last connected state of each node.
 type nodeStates map[string]filestate.NodeState
 
 func (nodeStates) Set(string, iter.Seq[filestate.Row]) {}

@@ -7,11 +7,11 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// mostAway bounds how many absent workers are remembered.
+// maxAbsent limits the number of disconnected workers that are remembered.
 const mostAway = 256
 
-// away remembers what workers had when they left, so that what is shown of
-// them stays true while the master's files change.
+// absentWorkers remembers the manifests of disconnected workers, so that their file
+// states stay correct when the master's files change.
 type away struct {
 	states States
 
@@ -20,7 +20,8 @@ type away struct {
 	node map[string]filestate.NodeState
 }
 
-// left takes down a worker that was in step with m; nil when it was not.
+// left records a worker that has disconnected. m is the manifest that it was in step
+// with, or nil if it was behind.
 func (a *away) left(n filestate.NodeState, m *manifest.Manifest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -43,7 +44,7 @@ func (a *away) returned(name string) {
 // Forget stops updating the file states of an absent worker.
 func (m *Master) Forget(worker string) { m.local.away.returned(worker) }
 
-// show brings the pictures of the absent up to a new generation.
+// refresh updates the file states of all absent workers for a new generation.
 func (a *away) show(g *generation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

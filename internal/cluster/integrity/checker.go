@@ -11,30 +11,33 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Checker judges the content of files. One goroutine at a time calls it.
+// Checker validates the content of files. It is called by one goroutine at a time.
 type Checker interface {
-	// Select returns a function that tells which files Check can judge at present.
+	// Select returns a function that reports whether Check can currently validate a
+	// file.
 	Select() func(path string) bool
-	// Check judges all files that differ from their last good versions, and sets Err of
-	// the broken ones.
+	// Check validates the files that differ from their last good versions. It sets Err
+	// for each broken file.
 	Check(ctx context.Context, changes []*Change)
 }
 
 // Change is a new version of a file.
 type Change struct {
 	Path string
-	// Content is the new version. A Checker may replace it with a form that all workers can
-	// read, but doesn't change its bytes.
+	// Content is the new version. A Checker may replace the slice with a form that all
+	// workers can read, but must not modify the bytes.
 	Content []byte
 	// Previous returns the version that workers have, if it is known.
 	Previous func() (content []byte, known bool)
-	Err      error // why the file is broken, with the line; it holds no secret
+	Err      error // why the file is broken, with the line number; never contains secrets
 }
 
-// maxChecked bounds the size of a file whose content is judged. Larger files pass.
+// maxChecked is the size of the largest file that is validated. Larger files pass
+// unchecked.
 const maxChecked = 256 << 20
 
-// readEntry returns the content that a scan has found; false if the file has changed since.
+// readEntry returns the content of a scanned file, or false if the file has changed
+// since the scan.
 func readEntry(tree Tree, e manifest.Entry) ([]byte, bool) {
 	f, err := tree.OpenFile(e.Path)
 	if err != nil {
@@ -46,10 +49,11 @@ func readEntry(tree Tree, e manifest.Entry) ([]byte, bool) {
 	return content, err == nil && manifest.DigestOf(content) == e.Digest
 }
 
-// maxNamed bounds the files and directories that conditions name.
+// maxNamed limits the files and directories that a health condition lists.
 const maxNamed = 8
 
-// describe returns a text for each of the first files of a map from path to reason.
+// describe sorts a map from path to reason and returns its first maxNamed paths, with a
+// text for each.
 func describe(reasons map[string]string) (paths, texts []string) {
 	paths = slices.Sorted(maps.Keys(reasons))[:min(len(reasons), maxNamed)]
 	for _, path := range paths {
@@ -61,13 +65,14 @@ func describe(reasons map[string]string) (paths, texts []string) {
 	return paths, texts
 }
 
-// brokenCondition is a kind of condition that is raised for each broken file, as NAME:PATH.
+// brokenCondition is a health condition that is raised for each broken file, under the
+// name NAME:PATH.
 type brokenCondition struct {
 	name, detail, remedy string
-	ofKeys               status.Severity // for client.keys; other files are warnings
+	ofKeys               status.Severity // severity for client.keys; other files are warnings
 }
 
-// update changes the board from one set of broken files to the next.
+// update clears the conditions of repaired files and raises those of the files in now.
 func (c brokenCondition) update(board *status.Board, before, now map[string]string) {
 	paths, texts := describe(now)
 	for path := range before {

@@ -18,12 +18,12 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// inStep is how long a worker may take to get a change, with the default
-// intervals: the master's scan, its own turn, the confirmation.
+// inStep is how long a change may take to reach a worker with the default intervals. It
+// covers the master's scan, the worker's check and the confirmation.
 const inStep = 30 * time.Second
 
-// run runs a test in a bubble of its own time, once with workers that use the
-// extensions and once with workers that speak 4.7.5 only.
+// run runs a test with synctest's fake clock, once with Testudo's protocol extensions
+// and once with the plain Wazuh 4.7.5 protocol.
 func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	for _, plain := range []bool{false, true} {
 		name := map[bool]string{false: "extended", true: "plain"}[plain]
@@ -205,7 +205,7 @@ func TestCluster_ShrinkIsHeldBack(t *testing.T) {
 		if h := boss.Store.Held(); h == nil || !strings.Contains(h.Detail, "client.keys") {
 			t.Errorf("recorded as held back: %v", h)
 		}
-		boss.Write("etc/client.keys", "2 b any 0\n") // somebody enrols
+		boss.Write("etc/client.keys", "2 b any 0\n") // an agent enrols
 		c.Wait(inStep, held(boss, "most of its keys are still missing"))
 		boss.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n2 b any 0\n")
 		c.Wait(inStep, held(boss, ""))
@@ -213,12 +213,12 @@ func TestCluster_ShrinkIsHeldBack(t *testing.T) {
 			t.Errorf("still recorded as held back: %v", h)
 		}
 
-		// A restart does not forget what was accepted.
+		// The accepted state survives a restart.
 		boss.Stop()
 		boss.Remove("etc/rules")
 		c.StartMaster()
 		c.Wait(inStep, held(boss, "20 of 20 files in etc/rules are gone"))
-		time.Sleep(time.Minute) // the bubble's
+		time.Sleep(time.Minute) // fake time
 		if got := worker.Read("etc/rules/7.xml"); got != "rule" {
 			t.Errorf("the worker lost a held back file: %s", got)
 		}

@@ -14,12 +14,12 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// copiesDir holds the last released version of each file that a Checker judges, under the
-// file's own path.
+// copiesDir holds the last released version of each file that the Checker validates,
+// under the file's own path.
 const copiesDir = "queue/db/testudo-released"
 
-// copies is the content of copiesDir. While a file is held back, new workers get its copy.
-// Copies aren't synced to disk: their digests are verified instead.
+// copies manages the files in copiesDir. While a file is held back, new workers get its
+// copy. Copies aren't synced to disk; their digests are verified instead.
 type copies struct {
 	home    confine.Dir
 	log     *slog.Logger
@@ -29,10 +29,10 @@ type copies struct {
 	files map[string]released
 }
 
-// released is a version of a file that may go to the workers.
+// released is a version of a file that may be sent to workers.
 type released struct {
 	manifest.Entry
-	source manifest.Digest // of the master's file; not Digest if the Checker has replaced the content
+	source manifest.Digest // digest of the master's file; differs from Digest if the Checker replaced the content
 }
 
 // load finds the copies that belong to the accepted state, and deletes all others.
@@ -77,8 +77,8 @@ func (c *copies) read(file string) ([]byte, bool) {
 	return content, true
 }
 
-// save replaces the copy of a file. After a failure the file has no copy, because the old
-// one would take workers back in time.
+// save replaces the copy of a file. On failure it deletes the old copy, which would
+// otherwise roll workers back to an outdated version.
 func (c *copies) save(r released, content []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,8 +95,8 @@ func (c *copies) save(r released, content []byte) {
 	c.files[r.Path] = r
 }
 
-// prune deletes the copies that aren't needed. It forgets all of them if somebody has
-// deleted the directory.
+// prune deletes the copies that aren't needed. It forgets all copies if the directory
+// has been deleted.
 func (c *copies) prune(needed func(file string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,11 +1,10 @@
-// Package integrity keeps the synchronised files of a cluster equal: the
-// master's tree is what should be, each worker compares its own with it, and
-// gets the difference (docs/integrity.md).
+// Package integrity keeps the synchronised files of all nodes equal to the master's.
+// Each worker regularly compares its files with the master's and receives the
+// difference (docs/integrity.md).
 //
-// master.go and worker.go are the two ends of the conversation; read side by
-// side they tell all of it. local.go is the master's view of its own tree,
-// gate.go holds back broken files and what looks like an accident, and rescue.go
-// saves the files that a worker loses.
+// master.go and worker.go implement the two ends of the exchange. local.go scans the
+// master's own files, gate.go holds back broken files and accidental deletions, and
+// rescue.go archives the files that a worker is about to lose.
 package integrity
 
 import (
@@ -20,8 +19,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Commands of the exchange. Those that begin with t_ are spoken between
-// Testudo nodes only (docs/extensions.md).
+// Commands of the exchange. Only Testudo nodes know the commands that begin with t_
+// (docs/extensions.md).
 const (
 	cmdPermission = "syn_i_w_m_p"
 	cmdCheck      = "syn_i_w_m"
@@ -32,14 +31,14 @@ const (
 	cmdFailed     = "t_failed"
 )
 
-// Subtags of the log lines.
+// Task names in log lines.
 const (
 	taskCheck = "Integrity check"
 	taskSync  = "Integrity sync"
 	taskLocal = "Local integrity"
 )
 
-// Tree is the node's synchronised files on disk.
+// Tree gives access to the node's synchronised files. *filetree.Tree implements it.
 type Tree interface {
 	Scan(ctx context.Context) (*filetree.Scan, error)
 	Watch(ctx context.Context, changed chan<- struct{}) error
@@ -48,36 +47,34 @@ type Tree interface {
 	NewStage(dir string) (*filetree.Stage, error)
 }
 
-// States takes down what each node has of each file.
+// States records the state of each file on each node. *filestate.Store implements it.
 type States interface {
 	Set(node string, rows iter.Seq[filestate.Row])
 	SetNode(filestate.NodeState)
-	Epoch() uint64 // changes when all that was taken down is lost
+	Epoch() uint64 // changes when the recorded states were lost
 }
 
-// settle is how long a tree must be left alone by the watch before it is read,
-// so that a hundred files copied at once are one change.
+// settleDelay is how long the files must stay unchanged before a scan, so that copying
+// many files counts as one change.
 const settle = 50 * time.Millisecond
 
-// restless is how long a tree that is never left alone is not read, as when many
+// maxSettleDelay limits the wait for a scan when the files keep changing, as when many
 // agents enrol.
 const restless = 2 * time.Second
 
-// trusted is how old a scan may be while all directories are watched, the watch
-// has heard nothing, and the scan found nothing that a watch would not hear of.
-// What changes unheard of all the same (a mapped file, something mounted over a
-// directory) is found after this time.
+// maxScanAge is how long a scan stays valid if the watch covers all its files and
+// reports no change. It limits the delay for changes that cause no event, such as
+// writes to a mapped file or a mount over a directory.
 const trusted = time.Minute
 
-// lastScan is what a tree's last scan found.
+// lastScan is the most recent scan of a tree.
 type lastScan struct {
 	scan *filetree.Scan
-	at   time.Time // when it was begun
+	at   time.Time // when the scan started
 }
 
-// holds says whether the scan is as good as a new one, for reuse: nothing has
-// been heard of since, and it is younger than age, or, when a watch hears of
-// everything, than trusted.
+// isCurrent reports whether the scan can be reused. The watch must have seen no change,
+// and the scan must be younger than age or, if it is Steady, than maxScanAge.
 func (l lastScan) holds(tree Tree, age time.Duration) bool {
 	if l.scan == nil {
 		return false
@@ -88,34 +85,36 @@ func (l lastScan) holds(tree Tree, age time.Duration) bool {
 	return time.Since(l.at) < age && tree.Quiet(l.at)
 }
 
-// rest keeps a tree from being read again and again while it changes all the time,
-// as a large client.keys when many agents enrol: what is read goes to every node.
+// scanThrottle delays scans after large changes. Without it, a large client.keys would
+// be hashed and sent to every node continuously while many agents enrol.
 type rest struct{ until steady.Time }
 
 const (
-	// restBytes is how much changed content is read in a second because of the watch.
+	// throttleBytes is the number of changed bytes per second that scans triggered by
+	// the watch may read.
 	restBytes = 16 << 20
-	// restMost is how long the watch is not listened to at most.
+	// maxThrottle is the longest delay.
 	restMost = time.Second
 )
 
-// after says how much there was to read, just now.
+// after starts a delay in proportion to the bytes that a scan has just read.
 func (r *rest) after(bytes int64) {
 	d := min(time.Duration(float64(bytes)/restBytes*float64(time.Second)), restMost)
 	r.until.Store(time.Now().Add(d))
 }
 
-// left is how long a change has to wait.
+// remaining returns the rest of the delay.
 func (r *rest) left() time.Duration { return max(time.Until(r.until.Load()), 0) }
 
-// follow forwards the tree's changes to wake until ctx ends.
+// follow watches the tree and sends to wake once changes have settled. It returns when
+// ctx ends.
 func follow(ctx context.Context, tree Tree, rest *rest, wake chan<- struct{}) error {
 	changed := make(chan struct{}, 1)
 	done := make(chan error, 1)
 	go func() { done <- tree.Watch(ctx, changed) }()
 	quiet := time.NewTimer(time.Hour)
 	quiet.Stop()
-	var first time.Time // of the changes that have not been told
+	var first time.Time // time of the oldest change not yet sent to wake
 	for {
 		select {
 		case <-changed:

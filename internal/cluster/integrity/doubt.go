@@ -9,19 +9,20 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// A 4.7.5 master announces the digests of its last look and packs what it has by
-// then, so that a file that is being written arrives with another content than
-// announced. Mostly that passes with the next round. But when it looked at a
-// file during the last write to it, it holds the digest of half a file, with the
-// time of the whole one, and never looks again.
+// A Wazuh 4.7.5 master announces the digests from its last scan but packs the current
+// content. A file that is being written therefore arrives with the wrong digest, which
+// the next round usually corrects. But if the master scanned the file during the final
+// write, it keeps the digest of the partial file with the mtime of the complete one,
+// and never hashes it again.
 
-// weigh leaves a file of a 4.7.5 master that is not what was announced for the
-// next round, and takes it as it is when it comes like that again. It returns
-// what there is to do, without what this node has already, and how many files
-// were taken so. The caller holds w.apply.
+// acceptMismatches handles files from a Wazuh 4.7.5 master that don't match their
+// announced digests. It lets such a file fail once, and accepts it if the next package
+// has a mismatch for it too. It returns the difference without the mismatched files
+// that the worker already has, and the number of accepted files. The caller must hold
+// w.apply.
 func (c *comparing) weigh(log *slog.Logger, stage *filetree.Stage, d manifest.Difference) (manifest.Difference, int) {
 	if c.s.PeerIsTestudo() {
-		return d, 0 // it packs nothing but what it announces
+		return d, 0 // a Testudo master verifies digests while packing
 	}
 	c.mu.Lock()
 	own := c.own
@@ -54,7 +55,7 @@ func (c *comparing) weigh(log *slog.Logger, stage *filetree.Stage, d manifest.Di
 	return d, taken
 }
 
-// holds says whether a tree has a file with the content of an entry.
+// hasContent reports whether m lists the entry's path with the same digest.
 func holds(m *manifest.Manifest, e manifest.Entry) bool {
 	if m == nil {
 		return false
@@ -63,8 +64,8 @@ func holds(m *manifest.Manifest, e manifest.Entry) bool {
 	return ok && own.Digest == e.Digest
 }
 
-// passing says whether all problems are files that weigh has left for the next
-// round.
+// onlyMismatches reports whether all problems are digest mismatches of a Wazuh master,
+// which acceptMismatches resolves in the next round. If so, it logs them.
 func (c *comparing) passing(log *slog.Logger, problems []filetree.Problem) bool {
 	if c.s.PeerIsTestudo() || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return !errors.Is(p.Err, filetree.ErrDigest) }) {
 		return false
@@ -75,10 +76,10 @@ func (c *comparing) passing(log *slog.Logger, problems []filetree.Problem) bool 
 }
 
 // postponeWipe reports whether to ignore a package that deletes all files of the
-// worker. A 4.7.5 master that has just started compares with an empty list until it
-// has hashed its files; obeying would leave the worker without keys and local rules
-// for a round. That master permits the next check only after hashing, so one package
-// is ignored for each connection.
+// worker. A Wazuh 4.7.5 master that has just started compares with an empty list until
+// it has hashed its files; obeying would leave the worker without keys and local rules
+// for a round. That master permits the next check only after hashing, so only one
+// package per connection is ignored.
 func (c *comparing) postponeWipe(log *slog.Logger, diff manifest.Difference) bool {
 	c.mu.Lock()
 	own := c.own

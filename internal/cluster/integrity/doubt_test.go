@@ -11,13 +11,13 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// A master that announces the digest of half a file, and sends all of it, is
-// believed the second time, and its file not written again the third time.
+// The master announces the digest of a partial file but sends the complete one. The
+// worker accepts it the second time and doesn't rewrite it the third time.
 func TestDoubt_AFileThatIsNotWhatWasAnnounced(t *testing.T) {
 	const file = "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker := c.Node("1")
-		var seen []string // what the worker has before each package
+		var seen []string // the worker's file before each package
 		var written []os.FileInfo
 		sendAs := func(class string) attack {
 			return func(ctx context.Context, s *session.Session) error {
@@ -50,8 +50,8 @@ func TestDoubt_AFileThatIsNotWhatWasAnnounced(t *testing.T) {
 	})
 }
 
-// A 4.7.5 master that hasn't hashed its files yet calls all files of a worker extra.
-// The worker deletes them only when the master repeats that.
+// A Wazuh 4.7.5 master that hasn't hashed its files yet lists all files of a worker as
+// extra. The worker deletes them only when the master repeats that.
 func TestDoubt_AMasterThatListsNoFiles(t *testing.T) {
 	const keys, rules = "etc/client.keys", "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {

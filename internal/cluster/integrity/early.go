@@ -9,16 +9,16 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// earlyStage is a package that is unpacked while it arrives. Nothing is applied
-// before the session says that the very same package is whole. Whatever goes
-// wrong with it is forgotten, and the package unpacked when it is whole, which
-// then finds the same to complain of.
+// earlyStage unpacks a package while it is still arriving. Its files are applied only
+// after the session confirms that this same package is complete. Its errors are not
+// reported: the worker then unpacks the complete package again, which reports any
+// lasting error.
 type earlyStage struct {
 	cancel context.CancelFunc
-	began  chan struct{} // closed when it is known which file is followed
-	done   chan struct{} // closed at the end
+	began  chan struct{} // closed when path is set
+	done   chan struct{} // closed when unpacking has ended
 
-	path string // of that file, set before began is closed; empty for none
+	path string // path of the upload being unpacked, or "" if there is none
 
 	// set before done is closed
 	stage *filetree.Stage
@@ -28,12 +28,12 @@ type earlyStage struct {
 
 var errOtherPackage = errors.New("another file than the one that was followed")
 
-// unpackEarly begins with what the peer sends next. The result is to be
-// discarded.
+// unpackEarly starts unpacking the peer's next upload. The caller must call discard on
+// the result.
 func (c *comparing) unpackEarly(ctx context.Context, d *session.Delivery) *earlyStage {
 	ctx, cancel := context.WithCancel(ctx)
 	e := &earlyStage{cancel: cancel, began: make(chan struct{}), done: make(chan struct{})}
-	go func() { // discard waits for it
+	go func() { // discard waits for this goroutine
 		defer close(e.done)
 		arrival, err := d.Follow(ctx)
 		if err == nil {
@@ -49,15 +49,15 @@ func (c *comparing) unpackEarly(ctx context.Context, d *session.Delivery) *early
 	return e
 }
 
-// take hands the stage over, if it is that of the package with this path; it is
-// then the caller's to close. The delivery must be settled.
+// take returns the stage if it belongs to the package at path; the caller must then
+// close it. The upload must already be complete.
 func (e *earlyStage) take(path string) (*filetree.Stage, manifest.Difference, error) {
 	<-e.began
 	if e.path != "" && e.path != path {
 		e.discard()
 		return nil, manifest.Difference{}, errOtherPackage
 	}
-	<-e.done // soon, when nothing is followed
+	<-e.done // returns at once if there is no upload
 	if e.err != nil {
 		return nil, manifest.Difference{}, e.err
 	}
@@ -66,12 +66,12 @@ func (e *earlyStage) take(path string) (*filetree.Stage, manifest.Difference, er
 	return stage, e.diff, nil
 }
 
-// discard ends the work and removes what nobody has taken.
+// discard stops unpacking and removes the stage, unless take has returned it.
 func (e *earlyStage) discard() {
 	e.cancel()
 	<-e.done
 	if e.stage != nil {
-		_ = e.stage.Close() // what stays is removed at the next start
+		_ = e.stage.Close() // leftovers are removed at the next start
 		e.stage = nil
 	}
 }

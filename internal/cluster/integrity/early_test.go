@@ -13,8 +13,8 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// The package that counts is the one whose path is announced at its end, not
-// the one that a worker has begun to unpack.
+// The worker applies the upload that the master names at the end, even if it has
+// started to unpack another.
 func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		const decoy, real = "/queue/cluster/1/decoy.zip", "/queue/cluster/1/real.zip"
@@ -52,8 +52,7 @@ func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 	})
 }
 
-// Of a package that is still arriving the files are in the stage, and none in
-// its place.
+// While a package is arriving, its files are staged but none is installed.
 func TestEarly_StagedBeforeItIsWhole(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		const path = "/queue/cluster/1/slow.zip"

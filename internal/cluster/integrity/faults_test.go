@@ -20,7 +20,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// incompressible is content that needs its own size on the wire.
+// incompressible returns size random bytes.
 func incompressible(size int) string {
 	b := make([]byte, size)
 	_, _ = rand.Read(b) // never fails
@@ -33,7 +33,7 @@ func TestCluster_CorruptedConnections(t *testing.T) {
 		for i := range 40 {
 			boss.Write(fmt.Sprintf("etc/shared/default/file%d", i), incompressible(500))
 		}
-		// Each connection has one byte turned over, a little later each time.
+		// Each connection gets one corrupted byte, at a later offset each time.
 		c.Faults.Script(func(n int) []faultnet.Fault {
 			if n > 30 {
 				return nil
@@ -92,8 +92,8 @@ func TestCluster_MasterIsReplacedByOneWithOtherFiles(t *testing.T) {
 	})
 }
 
-// Two live workers of one name never push each other out; when one goes the
-// other has its place.
+// A second worker with the same name doesn't displace the connected one. It gets in
+// once the first has stopped.
 func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -108,7 +108,7 @@ func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 		for round := range 4 {
 			want := fmt.Sprint(round + 1)
 			boss.Write("etc/rules/a.xml", want)
-			time.Sleep(2 * time.Minute) // the bubble's
+			time.Sleep(2 * time.Minute) // fake time
 			if got := in.Read("etc/rules/a.xml"); got != want {
 				t.Errorf("round %d: the one connected has %q", round, got)
 			}
@@ -133,8 +133,8 @@ func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 	})
 }
 
-// A worker whose connection hangs on the master's side comes back within
-// seconds and not when the master has noticed the silence.
+// A worker whose old connection is half-open on the master reconnects within seconds,
+// without waiting for the keep-alive timeout.
 func TestCluster_HangingSessionGivesUpItsPlace(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -156,8 +156,8 @@ func TestCluster_HangingSessionGivesUpItsPlace(t *testing.T) {
 	})
 }
 
-// A worker that gets no byte for timeout_receiving_file calls the package off;
-// the master then sends smaller ones, and larger ones again later.
+// A worker that receives nothing for timeout_receiving_file cancels the package. The
+// master then lowers the size limit and later raises it again.
 func TestCluster_CalledOffPackageShrinksTheLimit(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		com := &c.Config.Intervals.Communication
@@ -178,7 +178,7 @@ func TestCluster_CalledOffPackageShrinksTheLimit(t *testing.T) {
 		for i := range 6 {
 			boss.Write(fmt.Sprintf("etc/lists/list%d", i), "small")
 		}
-		for i := range 12 { // quick ones
+		for i := range 12 { // fast transfers
 			boss.Write("etc/lists/list0", fmt.Sprint(i))
 			c.WaitEqual(inStep)
 		}
@@ -189,7 +189,7 @@ func TestCluster_CalledOffPackageShrinksTheLimit(t *testing.T) {
 	})
 }
 
-// cancel_task ends a transfer in its middle, and only the one it names.
+// cancel_task aborts a running transfer, but only if it names that transfer.
 func TestCluster_CancelInTheMiddle(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -226,8 +226,7 @@ func TestCluster_CancelInTheMiddle(t *testing.T) {
 	})
 }
 
-// received says what is missing when less than so many bytes of an upload have
-// come.
+// received returns "" once the upload has atLeast bytes, and otherwise its progress.
 func (p *peer) received(atLeast int64) string {
 	found, err := filepath.Glob(filepath.Join(p.home, "queue/cluster/*/*.zip"))
 	if err != nil || len(found) != 1 {
@@ -243,8 +242,8 @@ func (p *peer) received(atLeast int64) string {
 	return ""
 }
 
-// A worker that refuses syn_m_c is told nothing and asked for nothing more; its
-// files are shown as failed, and its next check is answered.
+// If a worker refuses syn_m_c, the master marks its files as failed, logs that once and
+// still answers its next check.
 func TestCluster_RefusedSync(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -276,7 +275,7 @@ func TestCluster_RefusedSync(t *testing.T) {
 	})
 }
 
-// What a worker cannot apply, and why, is known at the master at once.
+// The master learns at once which files a worker could not apply, and why.
 func TestCluster_FailuresAreReportedToTheMaster(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss, worker := c.Node(clustertest.MasterName), c.Node("1")

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// restlessTree changes every few milliseconds, for a while.
+// restlessTree reports a change at each interval every, for the duration span.
 type restlessTree struct {
 	Tree
 	every, span time.Duration
@@ -30,7 +30,7 @@ func (r restlessTree) Watch(ctx context.Context, changed chan<- struct{}) error 
 	return nil
 }
 
-// A tree is read when it has been left alone, and, when it never is, all the same.
+// follow notifies once changes have settled, and periodically if they never do.
 func TestFollow(t *testing.T) {
 	tests := []struct {
 		name        string

@@ -54,20 +54,20 @@ func (ed edits) apply(m *manifest.Manifest) *manifest.Manifest {
 			entries = append(entries, *e)
 		}
 	}
-	edited, _ := manifest.New(entries) // no path comes twice
+	edited, _ := manifest.New(entries) // the paths are unique
 	return edited
 }
 
-// inspection is the Checker's verdict on one scan.
+// inspection is the Checker's result for one scan.
 type inspection struct {
 	selected  func(path string) bool
 	changes   []*Change
-	versions  map[string]released // of the changes, and of files whose content is replaced
+	versions  map[string]released // changed files, and files whose content the Checker replaced
 	broken    map[string]string   // path to reason
 	unsettled []string            // files that have changed since the scan
 }
 
-// inspect has the Checker judge the files that differ from their copies.
+// inspect runs the Checker on the files that differ from their copies.
 func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspection {
 	in := &inspection{selected: func(string) bool { return false }, versions: map[string]released{}, broken: map[string]string{}}
 	if g.cfg.Checker == nil {
@@ -103,8 +103,9 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 	return in
 }
 
-// candidate returns the state that the guard judges. In it, files that are broken, unsettled
-// or unreadable are as they were last accepted; kept has the reasons by path.
+// candidate returns the manifest that the shrink guard examines. Broken, unsettled and
+// unreadable files appear in their last accepted versions; kept maps their paths to the
+// reasons.
 func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.Manifest, kept map[string]string) {
 	kept, changed := map[string]string{}, edits{}
 	for path, v := range in.versions {
@@ -134,7 +135,7 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 	return changed.apply(scan.Manifest), kept
 }
 
-// pass returns what the workers are to have after a scan; nil if ctx has ended.
+// pass returns the generation that workers get after a scan, or nil if ctx has ended.
 func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	in := g.inspect(ctx, scan.Manifest)
 	if ctx.Err() != nil {
@@ -146,7 +147,8 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	if g.cfg.HoldShrink {
 		lost = g.guard.losses(state)
 	}
-	// One decision releases one kind: confirming a deletion doesn't send a broken file.
+	// A decision releases either the losses or the broken files, so that confirming a
+	// deletion doesn't also send a broken file.
 	switch {
 	case !g.report.isOverruled(ctx, lost, in.broken):
 	case len(lost) > 0:
@@ -177,8 +179,8 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	return g.publish(scan, in, held)
 }
 
-// publish makes a generation in which copies stand in for files that are held back or whose
-// content is replaced. A held file without a copy is left out.
+// publish builds a generation in which copies replace the files that are held back or
+// were converted by the Checker. A held file without a copy is left out.
 func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]string) *generation {
 	standIns := edits{}
 	for path, v := range in.versions {

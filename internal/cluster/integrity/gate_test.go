@@ -32,10 +32,11 @@ func (wordChecker) Check(_ context.Context, changes []*integrity.Change) {
 	}
 }
 
-// settles lets some rounds pass and compares a node's files; "" stands for no file.
+// settles waits for several rounds and then checks a node's files. "" means that the
+// file must not exist.
 func settles(t *testing.T, n *clustertest.Node, want map[string]string) {
 	t.Helper()
-	time.Sleep(inStep) // the bubble's
+	time.Sleep(inStep) // fake time
 	for path, content := range want {
 		if got := n.Read(path); got != content && (content != "" || !strings.Contains(got, "no such file")) {
 			t.Fatalf("%s has %q in %s, want %q", n.Name, got, path, content)
@@ -50,7 +51,7 @@ func TestGate_BrokenFile(t *testing.T) {
 		boss.Write(ruleA, "good\r")
 		settles(t, worker, map[string]string{ruleA: "good"})
 
-		boss.Store.AcceptShrink() // given in advance, it isn't about these files
+		boss.Store.AcceptShrink() // a decision made in advance must not release these files
 		boss.Write(ruleA, "broken")
 		boss.Write(ruleB, "broken")
 		boss.Write(someList, "travels")
@@ -143,7 +144,7 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		boss.Write(ruleA, "later")
 		settles(t, worker, map[string]string{ruleA: "later", ruleB: "renamed and edited"})
 
-		boss.Stop() // it is a worker for a while
+		boss.Stop() // simulate a period as a worker
 		home, err := os.OpenRoot(boss.Home)
 		if err != nil {
 			t.Fatal(err)

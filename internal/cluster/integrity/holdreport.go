@@ -23,17 +23,18 @@ const (
 
 var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, status.Critical}
 
-// holdReport tells the operator what the gate holds back, and takes the operator's decision.
+// holdReport reports held-back files to the operator and reads the operator's decision.
 type holdReport struct {
 	cfg *MasterConfig
 	log *slog.Logger
 
 	lost     logging.Recurring
-	broken   map[string]string // as logged: path to reason
+	broken   map[string]string // broken files already logged: path to reason
 	recorded *string           // the last summary that cfg.Held has stored
 }
 
-// summary says what the operator's next decision releases; "" if nothing is held back.
+// summary describes the changes that the operator's next decision releases. It returns
+// "" if nothing is held back.
 func summary(lost losses, broken map[string]string) string {
 	texts := slices.Sorted(maps.Values(lost))
 	if len(lost) == 0 {
@@ -44,8 +45,8 @@ func summary(lost losses, broken map[string]string) string {
 	return strings.Join(texts, "; ")
 }
 
-// isOverruled returns whether something is held back and the operator has accepted it. It
-// uses the decision up.
+// isOverruled reports whether changes are held back and the operator has accepted them.
+// It consumes the decision.
 func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[string]string) bool {
 	if len(lost)+len(broken) == 0 {
 		return false
@@ -54,7 +55,7 @@ func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[st
 	if err != nil {
 		r.log.Error("Decision about held back files is not readable", "error", err)
 	}
-	// A decision that was given in advance is about a loss, not about the next typing error.
+	// A decision made in advance applies to a loss, but not to a file that broke later.
 	accepted = accepted && (len(lost) > 0 || maps.Equal(broken, r.broken))
 	if accepted {
 		r.log.Warn("Held back files are accepted by the operator: " + summary(lost, broken))
@@ -62,13 +63,14 @@ func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[st
 	return accepted
 }
 
-// update brings log, conditions, metric and 'testudo files' up to date.
+// update refreshes the log, the health conditions, the metric and the record for
+// 'testudo files'.
 func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, broken map[string]string) {
 	why := summary(lost, broken)
 	if len(lost) > 0 {
 		r.lost.Fail(r.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedyShrink+".")
 		severity := status.Critical
-		if lostFiles == 1 && lost[keysFile] == "" { // probably meant, so the health check mustn't fail
+		if lostFiles == 1 && lost[keysFile] == "" { // probably intended, so the health check must not fail
 			severity = status.Warning
 		}
 		r.cfg.Health.Raise(condShrink, severity, why, remedyShrink)

@@ -15,8 +15,8 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// after makes a hostile master that sends a package and then a good one, and
-// checks that the worker takes the good one and lives.
+// afterAttack runs a hostile master that performs an attack and then sends a valid
+// package. It checks that the worker still applies that package.
 func after(t *testing.T, c *clustertest.Cluster, evil attack) (*clustertest.Node, *hostileMaster) {
 	t.Helper()
 	good := sends(text("etc/rules/good.xml", "good"),
@@ -81,8 +81,8 @@ func TestHostile_Row14_MemberNamesThatLeadOut(t *testing.T) {
 	}
 }
 
-// Nothing but the synchronised directories' own files is written or removed,
-// whatever the master's metadata say.
+// The master's metadata can't make a worker write or remove anything but synchronised
+// files.
 func TestHostile_Row15_MetadataThatLeadOut(t *testing.T) {
 	cases := map[string]struct{ path, key string }{
 		"outside the home":          {"../outside/victim", "etc/rules/"},
@@ -138,8 +138,7 @@ func hostileRow15(t *testing.T, c *clustertest.Cluster, path, key, class string)
 	}
 }
 
-// Items of the original's "merged" kind are files like all others: nothing is
-// taken apart.
+// A file with Wazuh's "merged" flag is treated as an ordinary file and is not split.
 func TestHostile_Row16_MergedIsAnOrdinaryFile(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		_, unharmed := outside(t, c)
@@ -154,8 +153,8 @@ func TestHostile_Row16_MergedIsAnOrdinaryFile(t *testing.T) {
 	})
 }
 
-// A master that announces packages without end and never sends them costs a
-// worker one goroutine, and the worker takes a good package afterwards.
+// Announcing many packages without sending them doesn't pile up goroutines on the
+// worker, and it still applies the next valid package.
 func TestHostile_Row25_PackagesAnnouncedWithoutEnd(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := after(t, c, func(ctx context.Context, s *session.Session) error {
@@ -182,7 +181,7 @@ func TestHostile_Row25_PackagesAnnouncedWithoutEnd(t *testing.T) {
 	})
 }
 
-// A verdict that nobody waits for is no news.
+// The worker doesn't log confirmations that it didn't ask for.
 func TestHostile_Row25_VerdictsWithoutEnd(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := after(t, c, func(ctx context.Context, s *session.Session) error {
@@ -200,8 +199,8 @@ func TestHostile_Row25_VerdictsWithoutEnd(t *testing.T) {
 	})
 }
 
-// A member that the worker's own table does not synchronise spoils nothing: the
-// others arrive, and the master is told which did not.
+// A file that the worker doesn't synchronise is refused and logged. The other files of
+// the package are still applied.
 func TestHostile_Row15_OneBadEntryAmongGoodOnes(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := after(t, c, sends(text("etc/rules/one.xml", "1"), text("etc/elsewhere/two.xml", "2"), text("etc/lists/three", "3"),

@@ -21,7 +21,7 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// bubble runs a test in its own time, with a cluster to attack.
+// bubble runs a test with a new cluster and synctest's fake clock.
 func bubble(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -31,14 +31,15 @@ func bubble(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	})
 }
 
-// peer is a peer that knows the key and keeps to no rule.
+// peer is a node that has the cluster key but may violate the protocol.
 type peer struct {
 	*session.Session
 	t    *testing.T
 	home string
 }
 
-// establish makes a session of a connection; the caller runs it.
+// establish creates a session on conn and returns it with its home. The caller must run
+// it.
 func establish(t *testing.T, conn net.Conn) (*session.Session, string) {
 	t.Helper()
 	key, err := wire.NewKey(clustertest.Key)
@@ -54,8 +55,8 @@ func establish(t *testing.T, conn net.Conn) (*session.Session, string) {
 	return session.New(conn, session.Config{Key: key, Home: root, Log: slog.New(slog.DiscardHandler)}), dir
 }
 
-// hostileWorker connects to the cluster's master under a name. It ends with
-// the function it gives back.
+// hostileWorker connects to the cluster's master under the given name. The returned
+// function disconnects it.
 func hostileWorker(t *testing.T, c *clustertest.Cluster, name string, mux *session.Mux) (*peer, func()) {
 	t.Helper()
 	conn, err := c.Faults.Dialer(c.Network.Host("10.0.9.9").DialContext)(t.Context(), "tcp", "10.0.0.1:1516")
@@ -76,7 +77,7 @@ func hostileWorker(t *testing.T, c *clustertest.Cluster, name string, mux *sessi
 	}
 }
 
-// ask is a request that the other end must take.
+// ask sends a request and fails the test if it is refused.
 func (p *peer) ask(command, payload string) string {
 	p.t.Helper()
 	answer, err := p.Request(p.t.Context(), command, []byte(payload))
@@ -86,7 +87,7 @@ func (p *peer) ask(command, payload string) string {
 	return string(answer)
 }
 
-// member is one part of a package.
+// member is one file in a package.
 type member struct {
 	path    string
 	content io.Reader
@@ -94,8 +95,8 @@ type member struct {
 
 func text(path, content string) member { return member{path, strings.NewReader(content)} }
 
-// bombBytes is the size of a bomb: far beyond the limit of those who get it. With
-// -short it is smaller, as making one takes most of a test's time.
+// bombBytes returns the uncompressed size of a zip bomb, far above the receiver's
+// limit. It is smaller with -short, because compressing it takes most of a test's time.
 func bombBytes() int64 {
 	if testing.Short() {
 		return 24 << 20
@@ -103,7 +104,7 @@ func bombBytes() int64 {
 	return 128 << 20
 }
 
-// zeros is content that shrinks to next to nothing.
+// zeros returns a member of zero bytes, which compresses extremely well.
 func zeros(path string, bytes int64) member {
 	return member{path, io.LimitReader(nothing{}, bytes)}
 }
@@ -115,7 +116,7 @@ func (nothing) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// pack writes a package as the original does, without any check.
+// pack writes a package in Wazuh's format without validating it.
 func pack(members ...member) func(io.Writer) error {
 	return func(w io.Writer) error {
 		for i, m := range members {
@@ -139,23 +140,23 @@ func pack(members ...member) func(io.Writer) error {
 	}
 }
 
-// entry is the JSON of one entry of files_metadata.json.
+// entry returns the JSON of one entry in files_metadata.json.
 func entry(path, key, content string) string {
 	return fmt.Sprintf(`%q: {"mod_time": 1.5, "cluster_item_key": %q, "merged": false, "hash": "%s"}`,
 		path, key, manifest.DigestOf([]byte(content)))
 }
 
-// metadata is a master's files_metadata.json.
+// metadata returns a master's files_metadata.json.
 func metadata(missing, extra, shared []string) member {
 	object := func(entries []string) string { return "{" + strings.Join(entries, ", ") + "}" }
 	return text("files_metadata.json", fmt.Sprintf(`{"missing": %s, "extra": %s, "shared": %s}`,
 		object(missing), object(extra), object(shared)))
 }
 
-// attack is what a hostile master does instead of giving its verdict.
+// attack is a hostile master's response to a worker's check.
 type attack func(ctx context.Context, s *session.Session) error
 
-// sends is the attack by a package.
+// sends returns an attack that sends a package with these members.
 func sends(members ...member) attack {
 	return func(ctx context.Context, s *session.Session) error {
 		_, err := s.SendPackage(ctx, "syn_m_c", pack(members...))
@@ -163,14 +164,14 @@ func sends(members ...member) attack {
 	}
 }
 
-// hostileMaster takes every worker and answers each of its checks with the next
-// attack. After the last it finds the worker in step.
+// hostileMaster accepts any worker and answers each check with the next attack. After
+// the last attack it confirms that the worker is in step.
 type hostileMaster struct {
 	t        *testing.T
 	attacks  chan attack
-	verdicts chan error // how each attack ended
+	verdicts chan error // the result of each attack
 	reports  chan string
-	finished chan struct{} // one for each check after the last attack
+	finished chan struct{} // gets a value for each check after the last attack
 }
 
 func serveHostile(t *testing.T, c *clustertest.Cluster, attacks ...attack) *hostileMaster {
@@ -246,8 +247,7 @@ func (h *hostileMaster) check(ctx context.Context, d *session.Delivery) {
 	}
 }
 
-// wait waits until the worker has suffered all attacks and been asked once
-// more.
+// wait blocks until all attacks have run and the worker has checked once more.
 func (h *hostileMaster) wait() {
 	h.t.Helper()
 	select {
@@ -257,8 +257,8 @@ func (h *hostileMaster) wait() {
 	}
 }
 
-// outside makes a directory beside the homes with one file in it, and fails the
-// test at its end when it has changed.
+// outside creates a directory with one file beside the homes. check fails the test if
+// the directory has changed.
 func outside(t *testing.T, c *clustertest.Cluster) (dir string, check func()) {
 	t.Helper()
 	dir = filepath.Join(c.Dir, "outside")

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// attacked starts a master with a file and lets a hostile worker at it. What
-// the worker announces afterwards in good faith must be answered.
+// attacked starts a master with one file and runs assault as a hostile worker. It then
+// verifies that the master still answers a valid check.
 func attacked(t *testing.T, assault func(t *testing.T, c *clustertest.Cluster, p *peer)) *clustertest.Node {
 	t.Helper()
 	var boss *clustertest.Node
@@ -64,7 +64,7 @@ func need(want, got string) string {
 	return ""
 }
 
-// check sends a package of metadata.
+// check sends a package as the worker's metadata.
 func (p *peer) check(members ...member) {
 	p.t.Helper()
 	if _, err := p.SendPackage(p.t.Context(), "syn_i_w_m", pack(members...)); err != nil {
@@ -72,7 +72,7 @@ func (p *peer) check(members ...member) {
 	}
 }
 
-// own is a worker's files_metadata.json with one file.
+// workerMetadata returns a worker's files_metadata.json with one entry.
 func own(path, key, content string) member {
 	return text("files_metadata.json", "{"+entry(path, key, content)+"}")
 }
@@ -109,8 +109,8 @@ func TestHostile_Row14_MembersFromAWorker(t *testing.T) {
 	})
 }
 
-// The paths of a worker's metadata touch nothing on the master, and those that
-// cannot be are refused.
+// Paths in a worker's metadata never affect the master's files, and invalid ones are
+// refused.
 func TestHostile_Row15_MetadataFromAWorker(t *testing.T) {
 	attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
 		_, unharmed := outside(t, c)
@@ -137,8 +137,7 @@ func TestHostile_Row25_ChecksAnnouncedWithoutEnd(t *testing.T) {
 	})
 }
 
-// Tampering that keeps a file's length and time of modification is noticed, and
-// undone on a worker.
+// A worker notices and reverts a change that preserves the file's size and mtime.
 func TestHostile_Row29_TamperingThatKeepsTheTime(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.StartMaster().Write("etc/rules/a.xml", "level 12")
@@ -161,8 +160,8 @@ func TestHostile_Row29_TamperingThatKeepsTheTime(t *testing.T) {
 	})
 }
 
-// The package of a file whose compressed form would hold the separator can be
-// read by a node that cuts packages at every separator, as the original does.
+// A receiver that splits packages at every separator, as Wazuh does, can read files
+// whose compressed form would normally contain the separator.
 func TestHostile_Row30_SeparatorInsideCompressedData(t *testing.T) {
 	chance := rand.NewChaCha8([32]byte{30})
 	random := func(n int) string {
@@ -211,7 +210,7 @@ func TestHostile_Row30_SeparatorInsideCompressedData(t *testing.T) {
 	})
 }
 
-// naive reads a package by cutting it at its separators.
+// splitPackage reads a package by splitting it at its separators.
 func naive(t *testing.T, r io.Reader) map[string]string {
 	t.Helper()
 	all, err := io.ReadAll(r)
@@ -235,8 +234,8 @@ func naive(t *testing.T, r io.Reader) map[string]string {
 	return files
 }
 
-// An unknown cluster_item_key ends the check and nothing else: the lock opens,
-// and the log says why.
+// An unknown cluster_item_key fails only that check. The master releases the lock and
+// logs the reason.
 func TestHostile_Row31_UnknownItemKey(t *testing.T) {
 	boss := attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
 		p.check(own("etc/rules/a.xml", "etc/unknown/", "a"))

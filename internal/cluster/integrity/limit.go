@@ -2,15 +2,15 @@ package integrity
 
 import "time"
 
-// sizeLimit is the package limit of one worker (docs/integrity.md §5.4): it
-// shrinks when the worker calls a transfer off and grows after quick ones.
+// sizeLimit is the package size limit for one worker (docs/integrity.md §5.4). It
+// shrinks when the worker cancels a transfer and grows after fast transfers.
 type sizeLimit struct {
 	now, min, max int64
 	tolerance     float64
 	patience      time.Duration // how long the worker waits for a package
 }
 
-// after adapts the limit to a transfer and tells whether it changed.
+// after adjusts the limit after a transfer and reports whether it changed.
 func (l *sizeLimit) after(sent int64, took time.Duration, cancelled bool) bool {
 	old := l.now
 	switch {

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// line is a worker's own line in its States: itself as a whole.
+// ownState holds the worker's own NodeState and submits each change to States.
 type line struct {
 	states States
 
@@ -23,9 +23,8 @@ func (l *line) update(change func(*filestate.NodeState)) {
 	l.states.SetNode(l.node)
 }
 
-// connected takes down that there is a session with a master; the returned
-// function, that it has ended, and that nobody can say any more what the
-// master's files are.
+// connected records the start of a session with a master. The returned function records
+// its end, after which the worker no longer counts as in step.
 func (c *comparing) connected() (left func()) {
 	l := &c.w.line
 	l.update(func(n *filestate.NodeState) {
@@ -37,7 +36,7 @@ func (c *comparing) connected() (left func()) {
 	}
 }
 
-// inStep takes down that the worker has what the master has.
+// inStep records that the worker's files equal the master's.
 func (l *line) inStep(own *manifest.Manifest) {
 	now := time.Now()
 	l.update(func(n *filestate.NodeState) {
@@ -48,12 +47,12 @@ func (l *line) inStep(own *manifest.Manifest) {
 	})
 }
 
-// differs takes down that the master has sent something else.
+// differs records that the master has found a difference.
 func (l *line) differs() {
 	l.update(func(n *filestate.NodeState) { n.LastCheck, n.InStepSince = time.Now(), time.Time{} })
 }
 
-// synced takes down that a package has been dealt with.
+// synced records that a package has been processed.
 func (l *line) synced() {
 	l.update(func(n *filestate.NodeState) { n.LastSync = time.Now() })
 }

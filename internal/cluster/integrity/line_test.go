@@ -10,8 +10,8 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-// What a worker shows of itself is true without its master, and while a file
-// cannot be put into its place.
+// A worker's own state stays correct while a file can't be installed and while the
+// master is down.
 func TestWorker_ItsOwnLineStaysTrue(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -57,20 +57,20 @@ func TestWorker_ItsOwnLineStaysTrue(t *testing.T) {
 	})
 }
 
-// A package that did not reach the worker is no synchronisation.
+// A package that didn't reach the worker doesn't update LastSync.
 func TestMaster_LastSyncIsOneThatSucceeded(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.StartMaster()
 		boss.Write("etc/lists/large", incompressible(200_000))
 		c.Faults.Script(func(int) []faultnet.Fault { return []faultnet.Fault{faultnet.Reset(faultnet.Read, 50_000)} })
 		c.StartWorker("1")
-		c.Wait(time.Minute, func() string { // each session shows its own
+		c.Wait(time.Minute, func() string { // each new session resets LastCheck
 			if boss.Store.NodeState("1").LastCheck.IsZero() {
 				return "not checked yet"
 			}
 			return ""
 		})
-		time.Sleep(inStep) // the bubble's
+		time.Sleep(inStep) // fake time
 		if n := boss.Store.NodeState("1"); !n.LastSync.IsZero() {
 			t.Errorf("with packages that are cut off: %+v", n)
 		}

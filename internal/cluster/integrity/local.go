@@ -22,12 +22,12 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// generation is one state of the master's tree, as workers are compared with.
+// generation is one version of the master's files, with which workers are compared.
 type generation struct {
 	number   uint64
 	manifest *manifest.Manifest
-	withheld map[string]string // unreadable or held file or directory to reason; nothing of it is deleted at a worker
-	standIns edits             // where manifest differs from the disk
+	withheld map[string]string // path to reason, for unreadable or held files and directories; workers keep these
+	standIns edits             // entries in which manifest differs from the files on disk
 	at       time.Time         // when the change was noticed
 }
 
@@ -42,8 +42,8 @@ func (g *generation) spare(d manifest.Difference) manifest.Difference {
 	return d.Spare(paths, paths)
 }
 
-// local is the master's knowledge of its own tree: scanned at start, each
-// period and whenever the watch says so.
+// localTree tracks the master's own files. It scans them at the start, periodically,
+// and when the watch reports a change.
 type local struct {
 	cfg  MasterConfig
 	tree Tree
@@ -54,12 +54,12 @@ type local struct {
 	away       away
 	unreadable logging.Recurring
 	failed     logging.Recurring
-	last       lastScan // of which nothing was withheld; belongs to run
+	last       lastScan // set only if nothing was withheld; used only by run
 	rest       rest
 
 	mu      sync.Mutex
 	current *generation
-	waiting map[chan<- struct{}]struct{} // poked at each new generation
+	waiting map[chan<- struct{}]struct{} // notified of each new generation
 }
 
 func (l *local) run(ctx context.Context) error {
@@ -89,8 +89,8 @@ func (l *local) loop(ctx context.Context, wake <-chan struct{}) error {
 	}
 }
 
-// recalculate brings the knowledge up to date. A tree that cannot be read
-// leaves it as it was.
+// recalculate scans the files and publishes a new generation if they have changed. If
+// the scan fails, the current generation stays.
 func (l *local) recalculate(ctx context.Context, level slog.Level) {
 	l.log.Log(ctx, level, "Starting.")
 	began := time.Now()
@@ -125,7 +125,7 @@ func (l *local) recalculate(ctx context.Context, level slog.Level) {
 	finished(scan)
 }
 
-// report logs what could not be read.
+// report logs the unreadable files of a scan and updates their health condition.
 func (l *local) report(scan *filetree.Scan) {
 	problems := slices.Concat(scan.Directories, scan.Unreadable)
 	if len(problems) == 0 {
@@ -179,15 +179,14 @@ func reasons(scan *filetree.Scan) map[string]string {
 	return m
 }
 
-// now is the state workers are compared with; nil before the first scan.
+// latest returns the current generation, or nil before the first scan.
 func (l *local) now() *generation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current
 }
 
-// subscribe has wake poked at each new generation, until the returned function
-// is called.
+// subscribe notifies wake of each new generation until cancel is called.
 func (l *local) subscribe(wake chan<- struct{}) (cancel func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -199,7 +198,8 @@ func (l *local) subscribe(wake chan<- struct{}) (cancel func()) {
 	}
 }
 
-// published is the master's tree as workers see it: with copies in place of held files.
+// releasedTree is the master's tree as workers see it, with copies in place of held
+// files.
 type published struct {
 	Tree
 	local *local

@@ -20,11 +20,12 @@ const (
 
 var emptyDigest = manifest.DigestOf(nil)
 
-// losses says what looks like an accident, by directory (with a final slash) or keysFile.
+// losses maps a directory (with a trailing slash) or keysFile to the description of a
+// deletion that looks accidental.
 type losses map[string]string
 
-// of returns the loss that concerns a file, "" for none. A loss in a group concerns the
-// multigroups that have this group, and all whose members are unknown.
+// of returns the loss that affects a file, or "". A loss in a group also affects the
+// multigroups that contain the group or whose members are unknown.
 func (l losses) of(e manifest.Entry, members func(hash string) []string) string {
 	if e.ItemKey == multigroupsDir {
 		var groups []string
@@ -40,7 +41,8 @@ func (l losses) of(e manifest.Entry, members func(hash string) []string) string 
 	return cmp.Or(l[e.Path], l[e.ItemKey], l[groupOf(e.Path)])
 }
 
-// groupOf returns the directory of a file's group with a final slash, "" for none.
+// groupOf returns the directory of a file's group with a trailing slash, or "" if it
+// has none.
 func groupOf(file string) string {
 	below, shared := strings.CutPrefix(file, sharedDir)
 	if slash := strings.IndexByte(below, '/'); shared && slash >= 0 {
@@ -49,18 +51,19 @@ func groupOf(file string) string {
 	return ""
 }
 
-// tally counts the files that one directory had.
+// tally counts the previous files of a directory, and how many are now gone or empty.
 type tally struct{ files, gone, emptied int }
 
-// isAccident returns whether more than the ratio of the files is lost. One file among
-// several is no accident, and neither is one emptied file.
+// isAccident reports whether the share of lost files exceeds ratio. A single lost file
+// counts only if it was deleted and was the directory's only file.
 func (t tally) isAccident(ratio float64) bool {
 	lost := t.gone + t.emptied
 	return float64(lost) > ratio*float64(t.files) && (lost > 1 || t.gone == t.files)
 }
 
-// counts returns whether a file is somebody's work. Generated files come and go, and
-// "rm *" leaves hidden ones.
+// isUserFile reports whether a file counts towards losses. Generated files don't,
+// because they come and go, and hidden files don't, because "rm *" leaves them.
+// client.keys has its own check.
 func counts(file string) bool {
 	return file != keysFile && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
 }
@@ -99,9 +102,10 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 	return byDir
 }
 
-// findLosses judges each directory by itself. Deleting the directory of a group is the way
-// to remove that group, so this is an accident only for "default", for many at once, and for
-// a group that had most of all synchronised files.
+// findLosses returns the directories whose losses look accidental. Deleting a group's
+// directory is the normal way to remove the group. That counts as an accident only for
+// "default", for many groups at once, and for a group that held most of all
+// synchronised files.
 func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir string) bool) losses {
 	byDir, found := tallies(before, now), losses{}
 	shared, groups := byDir[sharedDir], 0
@@ -124,16 +128,16 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 	return found
 }
 
-// isFirstMerge returns whether a group has just got its first merged.mg. No agent has its
-// files yet, and that merged.mg may have kept "rm -r" from deleting the directory.
+// isFirstMerge reports whether a group has just got its first merged.mg. No agent has
+// its files yet, and that merged.mg may have kept "rm -r" from deleting the directory.
 func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 	_, had := before.Lookup(group + mergedName)
 	_, has := now.Lookup(group + mergedName)
 	return has && !had
 }
 
-// isReplacement returns whether a directory has at least as many files with content as before,
-// as after deploying files under new names.
+// isReplacement reports whether a directory has at least as many non-empty files as
+// before, as after deploying files under new names.
 func isReplacement(before, now *manifest.Manifest, dir string) bool {
 	filled := func(m *manifest.Manifest) (n int) {
 		for _, e := range m.Entries() {

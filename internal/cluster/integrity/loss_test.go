@@ -9,7 +9,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// filesIn makes a manifest of names below dir. NAME=CONTENT has a content other than NAME.
+// filesIn returns a manifest of the names below dir, plus three unrelated files. A
+// file's content is its name, unless given as NAME=CONTENT.
 func filesIn(dir, names string) *manifest.Manifest {
 	files := edits{}
 	for word := range strings.FieldsSeq(names) {

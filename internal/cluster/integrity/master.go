@@ -22,29 +22,29 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// MasterConfig is what the master's end needs. Durations and sizes are those
-// of cluster.json (docs/configuration.md, "cluster.json").
+// MasterConfig configures a Master. Durations and sizes come from cluster.json
+// (docs/configuration.md, "cluster.json").
 type MasterConfig struct {
 	Node           string
 	Version        string
 	Items          manifest.Items
 	Recalculate    time.Duration
-	MaxLocked      time.Duration // a check that lasts longer no longer keeps the next one out
+	MaxLocked      time.Duration // after this time a running check no longer blocks the next one
 	ReceiveTimeout time.Duration
 	MaxZip, MinZip int64
 	Tolerance      float64
 	Level          int
-	Limits         manifest.Limits // of a worker's metadata
+	Limits         manifest.Limits // for a worker's metadata
 	Watch          bool
 
 	HoldShrink  bool
 	ShrinkRatio float64
-	Decision    func(ctx context.Context) (accepted bool, err error) // the operator's, about a held back state
-	Held        func(ctx context.Context, h *filestate.Held) error   // records what is held back, nil for nothing; may be nil
-	KeysRemoved func() bool                                          // no agent has a key because all were removed as they should be; may be nil
-	Members     func(hash string) []string                           // the groups of a multigroup, nil if unknown; may be nil
+	Decision    func(ctx context.Context) (accepted bool, err error) // reads and consumes the operator's decision on held-back files
+	Held        func(ctx context.Context, h *filestate.Held) error   // records the held-back change, or clears it for nil; may be nil
+	KeysRemoved func() bool                                          // reports whether all agents were removed on purpose; may be nil
+	Members     func(hash string) []string                           // returns the groups of a multigroup, or nil if unknown; may be nil
 
-	Checker Checker // finds the files to hold back as broken; nil: none are
+	Checker Checker // finds broken files to hold back; may be nil
 
 	Home    confine.Dir
 	States  States
@@ -60,11 +60,11 @@ type Master struct {
 	pack  packer
 
 	mu      sync.Mutex
-	workers map[string]*checking // connected ones, by name
+	workers map[string]*checking // connected workers by name
 }
 
-// NewMaster returns the master's end over its tree. Compressed files are kept
-// in the spool, one copy for all workers.
+// NewMaster returns a Master for the tree. All workers share the compressed files in
+// spool.
 func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 	log := cfg.Log.With(logging.Task(taskLocal))
 	l := &local{cfg: cfg, tree: tree, log: log, started: time.Now(), away: away{states: cfg.States}, waiting: make(map[chan<- struct{}]struct{})}
@@ -72,20 +72,19 @@ func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 	return &Master{cfg: cfg, local: l, pack: packer{tree: published{tree, l}, spool: spool}, workers: make(map[string]*checking)}
 }
 
-// Run keeps the knowledge of the master's own tree up to date until ctx ends.
+// Run scans the master's files periodically and on changes until ctx ends.
 func (m *Master) Run(ctx context.Context) error { return m.local.run(ctx) }
 
-// Ready says whether the tree has been read once: before that no worker is
-// compared with it.
+// Ready reports whether the first scan has finished. No worker is compared before that.
 func (m *Master) Ready() bool { return m.local.now() != nil }
 
-// Released returns the version of a file that the master last let go to its workers. It knows
-// only files that the Checker selects.
+// Released returns the last version of a file that the master released to its workers.
+// It knows only files that the Checker selects.
 func (m *Master) Released(path string) (content []byte, ok bool) {
 	return m.local.gate.copies.read(path)
 }
 
-// Files is how many files the tree has.
+// Files returns the number of files in the current generation.
 func (m *Master) Files() int {
 	if g := m.local.now(); g != nil {
 		return g.manifest.Len()
@@ -93,31 +92,31 @@ func (m *Master) Files() int {
 	return 0
 }
 
-// checking is the conversation with one worker.
+// masterSession is the master's state for one connected worker.
 type checking struct {
 	m        *Master
 	s        *session.Session
 	limit    sizeLimit
-	arrival  sync.Once         // by run, or by a check that overtakes it
-	changed  chan struct{}     // poked at each new generation
-	failing  logging.Recurring // checks
-	unsent   logging.Recurring // packages
-	leftOut  logging.Recurring // files too large or unreadable
-	unsteady atomic.Int32      // packages in a row that left files out
+	arrival  sync.Once         // calls arrived, from run or from a check that comes first
+	changed  chan struct{}     // notified of each new generation
+	failing  logging.Recurring // failed checks
+	unsent   logging.Recurring // failed packages
+	leftOut  logging.Recurring // files that are too large or unreadable
+	unsteady atomic.Int32      // consecutive packages that left files out
 
 	mu     sync.Mutex
 	status Status
 	faults status.Tracker     // failures since the worker was last in step
-	behind time.Time          // since when it is known not to be
-	busy   time.Time          // since when a check is under way; zero when none is
-	has    *manifest.Manifest // what the worker is in step with, nil when it is not
+	behind time.Time          // since when the worker is known to be behind
+	busy   time.Time          // start of the running check; zero if there is none
+	has    *manifest.Manifest // the manifest that the worker is in step with; nil if it is behind
 	node   filestate.NodeState
-	shown  picture           // what States has of the worker while it is in step
-	failed map[string]string // what the worker could not apply, or did not take, and why
-	open   *openSync         // what is shown of it while it is out of step
+	shown  picture           // the snapshot in States while the worker is in step
+	failed map[string]string // path to reason, for files that the worker refused or could not apply
+	open   *openSync         // the worker's difference while it is behind
 }
 
-// picture names what was handed to States: a generation, in an epoch of theirs.
+// snapshotID identifies a snapshot given to States, by generation and States.Epoch.
 type picture struct{ generation, epoch uint64 }
 
 // Offer implements cluster.Exchange.
@@ -131,7 +130,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// run announces each change to a worker that understands it.
+// run registers the worker and, if it supports pushes, notifies it of each new
+// generation.
 func (c *checking) run(ctx context.Context) {
 	defer c.m.enter(c)()
 	defer c.left()
@@ -151,8 +151,8 @@ func (c *checking) run(ctx context.Context) {
 	}
 }
 
-// permission answers whether a check may start now: when the tree is known and
-// no other check of this worker is under way.
+// permission tells a worker whether it may start a check. It may if the master has
+// scanned its files and no other check of this worker is running.
 func (c *checking) permission(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -162,8 +162,8 @@ func (c *checking) permission(context.Context, *session.Session, []byte) (sessio
 	return session.OK("True"), nil
 }
 
-// freeLocked says whether no check is under way. The lock opens when its check
-// ends, in whatever way; MaxLocked is the original's safeguard.
+// freeLocked reports whether no check is running. Every check releases its lock when it
+// ends; MaxLocked is an additional safeguard, as in Wazuh.
 func (c *checking) freeLocked() bool {
 	if c.busy.IsZero() {
 		return true
@@ -176,8 +176,8 @@ func (c *checking) freeLocked() bool {
 	return true
 }
 
-// lock takes the lock for one check and returns its release, which leaves a
-// lock alone that a later check has taken.
+// lock marks a check as running. The returned function clears the mark, unless a later
+// check has set it since.
 func (c *checking) lock() (release func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,7 +192,8 @@ func (c *checking) lock() (release func()) {
 	}
 }
 
-// check is the task of one metadata package: compare, and send what differs.
+// check receives a worker's metadata, compares it with the master's and sends the
+// difference.
 func (c *checking) check(ctx context.Context, d *session.Delivery) {
 	c.arrival.Do(c.arrived)
 	defer c.lock()()
@@ -247,7 +248,8 @@ func (c *checking) checkFailed(ctx context.Context, log *slog.Logger, err error)
 	c.failing.Fail(log, slog.LevelError, "Error in synchronization process: "+logging.Quote(err.Error()))
 }
 
-// compare reads a worker's metadata and compares it with a generation.
+// compare reads a worker's metadata and returns its difference from a generation, and
+// the number of the worker's files.
 func (c *checking) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
 	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
 	if err != nil {
@@ -262,17 +264,17 @@ func (c *checking) compare(ctx context.Context, u *session.Upload, g *generation
 	return g.spare(diff), theirs.Len(), nil
 }
 
-// isOddlyNamed says whether an entry that cannot stand in our tree is a file of
-// a synchronised directory all the same, with a control character in its name.
-// To a 4.7.5 worker it is a file like any other; we never have it, so the worker
-// is told to remove it, and its other files do not wait for that.
+// isOddlyNamed reports whether an entry is inside a synchronised directory and invalid
+// only because of its name, such as one with a control character. A Wazuh 4.7.5 worker
+// lists such files. The master tells it to delete them instead of failing the whole
+// check.
 func isOddlyNamed(items manifest.Items, e manifest.Entry) bool {
 	item, known := items.Lookup(e.ItemKey)
 	return known && item.Recursive && strings.HasPrefix(e.Path, item.Key) && path.Clean(e.Path) == e.Path &&
 		manifest.CheckPath(e.Path) != nil
 }
 
-// digest answers a Testudo worker's question whether its tree is the master's:
+// digest compares a Testudo worker's manifest digest with the master's. The reply is
 // "in step", "differs" or "busy".
 func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	c.arrival.Do(c.arrived)
@@ -289,7 +291,8 @@ func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte)
 	case g == nil || !free:
 		return session.OK(answerBusy), nil
 	case g.manifest.Sum() != sum:
-		// A worker may have copies of what the master cannot read, and all else.
+		// A worker that keeps files which the master withholds has another digest, but
+		// may still be in step.
 		if len(g.withheld) == 0 || !c.had(g) {
 			c.differs(g)
 		}
@@ -310,7 +313,7 @@ const (
 	answerBusy    = "busy"
 )
 
-// sync sends what a worker lacks and tells it what it has too much.
+// sync sends a worker its missing and changed files and the list of files to delete.
 func (c *checking) sync(ctx context.Context, g *generation, diff manifest.Difference) {
 	log := c.s.Log().With(logging.Task(taskSync))
 	log.Info("Starting.")
@@ -356,8 +359,8 @@ func (c *checking) syncFailed(ctx context.Context, log *slog.Logger, err error) 
 	}
 }
 
-// refusal is why a package did not go. What the worker says of it is the same
-// whichever file was on its way.
+// refusal returns the worker's own error if it refused a package, and otherwise err.
+// This drops the name of the file being sent, so that repeated failures look alike.
 func refusal(err error) error {
 	var cancelled *session.CancelledError
 	if remote, ok := errors.AsType[*session.RemoteError](err); ok && !errors.As(err, &cancelled) {
@@ -366,11 +369,11 @@ func refusal(err error) error {
 	return err
 }
 
-// maxUnsteady is how many packages in a row may miss a file that was just being written
-// before that is worth a warning.
+// maxUnsteady is the number of consecutive packages that may leave out a changing file
+// before the master warns.
 const maxUnsteady = 10
 
-// warn tells of files that cannot be sent, once and not each round.
+// warn logs the files that a package left out, once rather than in every round.
 func (c *checking) warn(log *slog.Logger, p *parcel) {
 	if len(p.left) == 0 {
 		c.unsteady.Store(0)

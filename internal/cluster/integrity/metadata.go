@@ -16,7 +16,7 @@ var (
 	errNotAlone   = errors.New("a worker's package may hold nothing but " + bundle.MetadataName)
 )
 
-// readMetadata reads the manifest out of a worker's package.
+// readMetadata reads the manifest from a worker's package.
 func readMetadata(ctx context.Context, u *session.Upload, l manifest.Limits) (*manifest.Manifest, error) {
 	var m *manifest.Manifest
 	limits := bundle.Limits{Members: 1, MemberBytes: l.Bytes, TotalBytes: l.Bytes}

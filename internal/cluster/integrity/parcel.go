@@ -16,47 +16,47 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Reasons of files that are left out of a package; operators read them.
+// Reasons for leaving a file out of a package, as shown to operators.
 const (
 	reasonTooLarge = "too large: %d bytes, the package limit is %d"
 	reasonName     = "its name cannot stand in a package"
 	reasonChanged  = "changed while it was read; it goes with the next round"
 )
 
-// Files are compressed while those before them are on their way, so many of
-// them, or so many of their bytes, at a time. Larger ones are compressed before
-// the package is announced: whoever waits for it must see some progress.
+// A batch of up to batchFiles files or batchBytes bytes is compressed while the
+// previous one is sent. Files above largeFile are compressed before the package is
+// announced, so that the receiver doesn't time out waiting for data.
 const (
 	batchFiles = 64
 	batchBytes = 8 << 20
 	largeFile  = 8 << 20
 )
 
-// packer makes parcels out of the master's tree.
+// packer builds packages from the master's files.
 type packer struct {
 	tree  Tree
 	spool *bundle.Spool
 }
 
-// parcel is a package to be sent: the files of a difference, in its order, as
-// far as they fit.
+// outgoing is a package to be sent. It holds the files of a difference, in order, up to
+// the size limit.
 type parcel struct {
 	*packer
-	difference manifest.Difference // before anything is left out
+	difference manifest.Difference // including files that are left out
 	limit      int64
-	large      bool                      // the receiver takes a file of any size, alone in its package
-	left       map[string]string         // path to reason
-	ready      map[string]*bundle.Packed // large files, until they are written
+	large      bool                      // the receiver accepts a file above the limit if it is alone in its package
+	left       map[string]string         // files left out: path to reason
+	ready      map[string]*bundle.Packed // compressed large files that are not written yet
 
-	// what has been written
+	// progress of writeTo
 	room    int64
 	files   int
-	shared  int  // of difference.Shared, so many have had their turn
-	missing int  // the same
-	cut     bool // the limit ended the package: the rest goes with the next
+	shared  int  // entries of difference.Shared that have been handled
+	missing int  // entries of difference.Missing that have been handled
+	cut     bool // the limit was reached; the next package has the rest
 }
 
-// pack prepares a parcel up to a limit in bytes; it is to be released.
+// pack prepares a package of at most limit bytes. The caller must release it.
 func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, large bool) (*parcel, error) {
 	out := &parcel{
 		packer: p, difference: d, limit: limit, room: limit, large: large,
@@ -86,8 +86,8 @@ func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, l
 	return out, nil
 }
 
-// keepsOut says why a file cannot be in the package, if that is known before it
-// is read.
+// exclusion returns the reason why a file's size or name excludes it from the package,
+// or "".
 func (p *parcel) keepsOut(e *manifest.Entry) string {
 	switch {
 	case e.Size > p.limit && !p.large:
@@ -105,7 +105,7 @@ func (p *parcel) release() {
 	clear(p.ready)
 }
 
-// writeTo writes the package: the files, then the metadata of those that went.
+// writeTo writes the package: first the files, then the metadata of the files written.
 func (p *parcel) writeTo(ctx context.Context, w io.Writer, level int) error {
 	bw := bundle.NewWriter(w, level)
 	if err := p.writeFiles(ctx, bw, p.difference.Shared, &p.shared); err != nil {
@@ -117,7 +117,7 @@ func (p *parcel) writeTo(ctx context.Context, w io.Writer, level int) error {
 	return bw.Close(p.sent().WriteJSON)
 }
 
-// sent is the difference as the worker is told: without the files left out.
+// sent returns the difference for the metadata, without the files that were left out.
 func (p *parcel) sent() manifest.Difference {
 	took := func(entries []manifest.Entry, turns int) []manifest.Entry {
 		isLeft := func(e manifest.Entry) bool { _, out := p.left[e.Path]; return out }
@@ -132,7 +132,8 @@ func (p *parcel) sent() manifest.Difference {
 	return d
 }
 
-// compressed is a batch of files. One that cannot be packed has a reason.
+// batch is a group of files that are compressed together. reasons explains each file
+// that could not be compressed.
 type compressed struct {
 	entries []manifest.Entry
 	packed  []*bundle.Packed
@@ -148,8 +149,9 @@ func (c *compressed) release() {
 	}
 }
 
-// writeFiles writes files while they fit, each batch while the next one is
-// compressed. turns counts those that were considered.
+// writeFiles writes files until the limit is reached. It compresses the next batch
+// while it writes the current one. handled counts the files that were written or left
+// out.
 func (p *parcel) writeFiles(ctx context.Context, bw *bundle.Writer, entries []manifest.Entry, turns *int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	ahead := p.compress(ctx, &entries)
@@ -167,7 +169,7 @@ func (p *parcel) writeFiles(ctx context.Context, bw *bundle.Writer, entries []ma
 	return nil
 }
 
-// write writes a batch and gives its files up.
+// write writes a batch and releases its files.
 func (p *parcel) write(bw *bundle.Writer, b *compressed, turns *int) error {
 	defer b.release()
 	if b.err != nil {
@@ -195,9 +197,8 @@ func (p *parcel) write(bw *bundle.Writer, b *compressed, turns *int) error {
 	return nil
 }
 
-// compress takes the next files off a list and compresses them in the
-// background. The one result, without entries when the list is empty, must be
-// received and released.
+// compress removes the next batch from entries and compresses it in the background. The
+// caller must receive and release the result, which is empty if no entries were left.
 func (p *parcel) compress(ctx context.Context, entries *[]manifest.Entry) <-chan *compressed {
 	b := p.nextBatch(entries)
 	done := make(chan *compressed, 1)
@@ -226,7 +227,7 @@ func (p *parcel) nextBatch(entries *[]manifest.Entry) *compressed {
 	return b
 }
 
-// compressAll compresses a batch's files side by side.
+// compressAll compresses the files of a batch in parallel.
 func (p *packer) compressAll(ctx context.Context, b *compressed) error {
 	var next atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
@@ -249,9 +250,9 @@ func (p *packer) compressAll(ctx context.Context, b *compressed) error {
 	return g.Wait()
 }
 
-// get compresses one file, or finds it compressed. What has been appended to it
-// since it was looked at goes with the next round: while many agents enrol
-// client.keys is never again what it was.
+// get returns a compressed file from the spool, compressing it if necessary. It reads
+// only the scanned size and leaves appended bytes for the next round. Otherwise
+// client.keys would never match its digest while many agents enrol.
 func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, error) {
 	return p.spool.Get(ctx, e.Digest, func() (io.ReadCloser, error) {
 		f, err := p.tree.OpenFile(e.Path)
@@ -262,7 +263,7 @@ func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, er
 	})
 }
 
-// beginning is a file as far as it is to be read.
+// limitedFile reads the first part of a file and closes the whole.
 type beginning struct {
 	io.Reader
 	io.Closer

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// folder is a Tree of which files can only be opened.
+// folder is a Tree that implements only OpenFile.
 type folder struct {
 	Tree
 	dir string
@@ -26,7 +26,7 @@ func (f folder) OpenFile(path string) (io.ReadCloser, error) {
 	return os.Open(filepath.Join(f.dir, path))
 }
 
-// entry writes a file and gives its entry.
+// entry writes a file and returns its manifest entry.
 func (f folder) entry(t *testing.T, path, content string) manifest.Entry {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(f.dir, path), []byte(content), 0o600); err != nil {
@@ -52,7 +52,8 @@ func newPacker(t *testing.T) (*packer, folder) {
 	return &packer{f, spool}, f
 }
 
-// written gives the members of a parcel and the paths its metadata names.
+// written writes a package and returns the paths of its members and the paths in its
+// metadata.
 func written(t *testing.T, p *parcel) (members, announced []string) {
 	t.Helper()
 	var buf bytes.Buffer
@@ -76,8 +77,8 @@ func written(t *testing.T, p *parcel) (members, announced []string) {
 	return members, announced
 }
 
-// What turns out not to go while the package is on its way is not in its
-// metadata either.
+// A file that turns out to be unsendable during the transfer is also left out of the
+// metadata.
 func TestParcel_LeavesOutWhatItCannotSend(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference
@@ -109,7 +110,7 @@ func TestParcel_LeavesOutWhatItCannotSend(t *testing.T) {
 	}
 }
 
-// A file that has been appended to since goes as it was.
+// A file that was appended to after the scan is sent with its scanned content.
 func TestParcel_FileThatHasGrown(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference
@@ -145,7 +146,7 @@ func TestParcel_EndsAtTheLimit(t *testing.T) {
 	}
 }
 
-// A transfer that breaks off gives all up and leaves nothing running.
+// An aborted transfer returns its error and leaves no goroutine running.
 func TestParcel_BreaksOff(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference

@@ -11,11 +11,11 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Pictures are made while they are walked: of each of many workers one may be
-// waiting to be written, and most are replaced by a newer one before.
+// Snapshots generate their rows during iteration. This saves memory and time, because
+// one per worker may be waiting to be written, and most are replaced before that.
 
-// pictureOf is the state of each file at a worker: what differs is pending, or
-// failed where a reason is known. Its arguments must not change any more.
+// snapshotOf returns the states of a worker's files. A file that differs is pending, or
+// failed if why has a reason for it. The arguments must not change afterwards.
 func pictureOf(node string, g *generation, d manifest.Difference, why map[string]string) iter.Seq[filestate.Row] {
 	return func(yield func(filestate.Row) bool) {
 		missing, shared := d.Missing, d.Shared
@@ -36,13 +36,14 @@ func pictureOf(node string, g *generation, d manifest.Difference, why map[string
 	}
 }
 
-// ownRows is the picture of the node's own files: what it has it has, what it
-// cannot read has failed.
+// ownRows returns the states of the node's own files: synchronized, or failed if they
+// are withheld.
 func ownRows(node string, g *generation) iter.Seq[filestate.Row] {
 	return pictureOf(node, g, manifest.Difference{}, nil)
 }
 
-// next takes the first entry off a sorted list when it has the path.
+// popIfFirst removes the first entry of a list if it has this path, and reports whether
+// it did.
 func next(list *[]manifest.Entry, path string) bool {
 	found := len(*list) > 0 && (*list)[0].Path == path
 	if found {
@@ -51,7 +52,8 @@ func next(list *[]manifest.Entry, path string) bool {
 	return found
 }
 
-// otherRows are the files that the master does not have, or cannot read.
+// otherRows returns sorted rows for the files outside the generation's manifest: the
+// worker's extra files and the master's withheld files.
 func otherRows(node string, g *generation, d manifest.Difference, why map[string]string) []filestate.Row {
 	rows := failedRows(node, g)
 	for _, e := range d.Extra {
@@ -61,7 +63,7 @@ func otherRows(node string, g *generation, d manifest.Difference, why map[string
 	return rows
 }
 
-// mergeRows walks the rows of entries and others, both sorted, in one order.
+// mergeRows yields the rows of entries and others in file order. Both must be sorted.
 func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, others []filestate.Row, yield func(filestate.Row) bool) {
 	for _, e := range entries {
 		for len(others) > 0 && others[0].File < e.Path {
@@ -81,8 +83,8 @@ func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, 
 	}
 }
 
-// failedRows are the files that the master withholds. One that changes all
-// the time is in the manifest as well, as it was last.
+// failedRows returns rows for the withheld files that are not in the manifest. A file
+// that keeps changing is withheld but stays in the manifest with its previous entry.
 func failedRows(node string, g *generation) []filestate.Row {
 	var rows []filestate.Row
 	for path, reason := range g.withheld {
@@ -94,7 +96,7 @@ func failedRows(node string, g *generation) []filestate.Row {
 	return rows
 }
 
-// rowsAfter is a worker's own picture after a package.
+// rowsAfter returns the states of a worker's own files after it has applied a package.
 func rowsAfter(node string, own *manifest.Manifest, diff manifest.Difference, problems []filetree.Problem) []filestate.Row {
 	why := make(map[string]string, len(problems))
 	for _, p := range problems {

@@ -8,19 +8,19 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Reader tells what is in a node's tree, for others than the exchange.
+// Reader gives other packages the manifest of a node's files.
 type Reader struct {
 	tree Tree
 
-	mu   sync.Mutex // held while the tree is read
+	mu   sync.Mutex // held during a scan
 	last lastScan
 }
 
-// NewReader returns a reader of the tree.
+// NewReader returns a Reader for the tree.
 func NewReader(tree Tree) *Reader { return &Reader{tree: tree} }
 
-// Manifest is what the tree holds now. It is read only when the watch has heard
-// of something since the last time, or does not hear of everything.
+// Manifest returns the current manifest. It reuses the previous scan if the watch
+// covers all files and has seen no change.
 func (r *Reader) Manifest(ctx context.Context) (*manifest.Manifest, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -49,7 +49,8 @@ func TestGeneral(t *testing.T) {
 	}
 }
 
-// What keeps a file from leaving is told of the one whose fault it is.
+// The reason for a left-out file distinguishes a fault of the file from one of the
+// spool.
 func TestReasonOf(t *testing.T) {
 	for _, c := range []struct {
 		err  error

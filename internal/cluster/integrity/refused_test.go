@@ -10,17 +10,17 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// A worker that cannot store packages is one failure, not a new one each round.
+// If a worker can't store packages, both sides log that once instead of in every round.
 func TestCluster_PackagesThatCannotBeStoredAreToldOnce(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.StartMaster()
 		worker := c.StartWorker("1")
-		time.Sleep(inStep) // the bubble's
+		time.Sleep(inStep) // fake time
 		worker.Remove("queue/cluster/1")
 		worker.Write("queue/cluster/1", "in the way")
-		for i := range 6 { // another file comes first each time
+		for i := range 6 { // each package starts with a different file
 			boss.Write(fmt.Sprintf("etc/lists/%d", 9-i), incompressible(300_000))
-			time.Sleep(10 * time.Second) // the bubble's
+			time.Sleep(10 * time.Second) // fake time
 		}
 		for node, line := range map[*clustertest.Node]string{boss: `Error sending zip file`, worker: `Unhandled error processing`} {
 			if n := node.Log.Count(line); n != 1 {
@@ -36,15 +36,15 @@ func TestCluster_PackagesThatCannotBeStoredAreToldOnce(t *testing.T) {
 	})
 }
 
-// A worker that has asked and is behind is not shown in step, though what it
-// lacks cannot be found out while its metadata do not arrive.
+// A worker that is behind is not shown as in step, even if the master can't receive its
+// metadata.
 func TestMaster_WorkerThatCannotBeCheckedIsBehind(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.StartMaster()
 		boss.Write("etc/rules/a.xml", "a")
 		c.StartWorker("1")
 		c.WaitEqual(inStep)
-		time.Sleep(inStep) // the bubble's
+		time.Sleep(inStep) // fake time
 		boss.Remove("queue/cluster/1")
 		boss.Write("queue/cluster/1", "in the way")
 		boss.Write("etc/rules/a.xml", "b")

@@ -19,18 +19,18 @@ const (
 	remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/operating.md. Delete the archive when you no longer need it."
 )
 
-// damage describes what a package takes from a worker.
+// damage describes the data that a package removes from a worker.
 type damage struct {
 	files   *manifest.Manifest // the worker's versions of the files that are deleted or replaced
-	keys    int                // agent keys that vanish
-	deleted int                // files that vanish
-	most    bool               // most keys vanish, or most files of a directory
+	keys    int                // number of agent keys removed
+	deleted int                // number of files deleted
+	most    bool               // most keys, or most files of a directory, are removed
 }
 
-// rescue saves the files that a package deletes or replaces, if they may exist nowhere else.
-// That is so for a large loss, and for the first package of a connection: the master may be
-// new, or restored from a backup. After an error the package must not be applied. The caller
-// holds w.apply.
+// rescue archives the files that a package deletes or replaces, if they may exist
+// nowhere else. That applies to a large loss, and to the first package of a connection,
+// because the master may be new or restored from a backup. After an error the package
+// must not be applied. The caller must hold w.apply.
 func (c *comparing) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
 	c.mu.Lock()
 	w, own := c.w, c.own
@@ -43,7 +43,8 @@ func (c *comparing) rescue(ctx context.Context, log *slog.Logger, stage *filetre
 	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
 		return nil
 	}
-	// A Testudo master lets only deliberate losses pass, and a worker without keys is new.
+	// A Testudo master releases only deliberate losses, and a worker without keys is
+	// new.
 	alarming := d.most && d.keys+d.deleted > 1 && hasKeys(own) && (first || !c.s.PeerIsTestudo())
 	series := seriesReplaced
 	if alarming {
@@ -96,8 +97,9 @@ func (w *Worker) forgetLoss() {
 	}
 }
 
-// assess returns the damage that a package does. Each enrolment changes client.keys, so after
-// the first package it compares keys only if that file shrinks by half.
+// assess returns the damage that a package would do. Each enrolment changes
+// client.keys, so after the first package assess compares the keys only if that file
+// shrinks by half.
 func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff manifest.Difference, first bool) (d damage) {
 	doomed, changes, shrinks := edits{}, edits{}, false
 	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {

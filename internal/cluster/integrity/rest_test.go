@@ -15,7 +15,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// growing is a Tree with a file that is another one at each look.
+// growing is a Tree with one file that grows at each scan.
 type growing struct {
 	Tree
 	size  int64
@@ -41,12 +41,12 @@ func (noStates) Set(string, iter.Seq[filestate.Row]) {}
 func (noStates) SetNode(filestate.NodeState)         {}
 func (noStates) Epoch() uint64                       { return 0 }
 
-// The watch is heard at once where little has changed. A large file that changes
-// all the time is left alone for as long as all of it may take; the period is kept.
+// Small changes trigger a scan at once. A large file that keeps changing is scanned
+// less often, but at least once a second.
 func TestLocal_RestsBetweenLargeChanges(t *testing.T) {
 	for name, c := range map[string]struct {
 		size  int64
-		scans int // in ten seconds
+		scans int // expected in ten seconds
 	}{
 		"a rule": {2 << 10, 100}, "8 MiB": {8 << 20, 19}, "1 GiB": {1 << 30, 10},
 	} {

@@ -8,17 +8,19 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// condBrokenReceived is never critical: a load balancer would give up all workers at once.
+// condBrokenReceived is never critical, because a load balancer would then drop all
+// workers at once.
 var condBrokenReceived = brokenCondition{"broken-file-received", "the master has sent a broken file: ", "repair it on the master", status.Warning}
 
-// review is a worker's verdict on the files of a 4.7.5 master, which sends broken files too.
+// review is the Checker's result for a worker's files. It is needed because a Wazuh
+// 4.7.5 master doesn't hold back broken files.
 type review struct {
 	of     *manifest.Manifest
 	good   map[string]manifest.Digest
 	broken map[string]string // path to reason
 }
 
-// reviewFiles reports the broken files of the worker's tree.
+// reviewFiles validates the worker's changed files and reports the broken ones.
 func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
 	own, err := w.read(ctx, log)
 	if err != nil || own == w.review.of {

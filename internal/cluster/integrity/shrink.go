@@ -18,12 +18,13 @@ import (
 )
 
 const (
-	// acceptedFile keeps the last state that went to the workers.
+	// acceptedFile stores the last manifest that was released to the workers.
 	acceptedFile = "queue/db/testudo-accepted.json"
 	// keysLostFile is an empty file that exists while the loss of all keys is held back.
 	keysLostFile = "queue/db/testudo-keys-lost"
 
-	// noteAge is how long an announced deletion may take.
+	// noteAge is how long a note from package removal waits for the deletion that it
+	// announces.
 	noteAge = time.Minute
 )
 
@@ -33,14 +34,14 @@ const (
 type shrinkGuard struct {
 	ratio float64
 	home  confine.Dir
-	// keysRemoved returns whether all agents were removed on purpose; may be nil.
+	// keysRemoved reports whether all agents were removed on purpose. It may be nil.
 	keysRemoved func() bool
 	members     func(hash string) []string // see MasterConfig.Members
 	log         *slog.Logger
 
 	accepted *manifest.Manifest
 	lost     losses // of the previous scan; nil before the first
-	keysLost bool   // held for the agents' keys
+	keysLost bool   // client.keys is held back because it lost all keys
 	saved    manifest.Digest
 	unsaved  logging.Recurring
 }
@@ -64,13 +65,15 @@ func (g *shrinkGuard) load() error {
 	return nil
 }
 
-// exists returns whether a file exists or, for a name with a final slash, a directory.
+// exists reports whether a file exists or, for a name with a trailing slash, a
+// directory.
 func (g *shrinkGuard) exists(name string) bool {
 	info, err := g.home.Stat(path.Clean(name))
 	return err == nil && info.IsDir() == strings.HasSuffix(name, "/")
 }
 
-// forgetRemoved takes the files out of the accepted state that a verb or the API has deleted.
+// forgetRemoved drops files from the accepted state if a command or the API deleted
+// them on purpose.
 func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 	notes := removal.Notes(g.home)
 	if len(notes) == 0 {
@@ -99,11 +102,12 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 	}
 }
 
-// losses returns what a state has lost, where that is too much to be meant.
+// losses returns the deletions since the accepted state that look accidental.
 func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	found := findLosses(g.accepted, now, g.ratio, g.exists)
 	for dir := range found {
-		// Files that come after a loss don't make up for it.
+		// New files count as replacements only if they appear in the same scan as the
+		// loss.
 		if g.lost != nil && g.lost[dir] == "" && isReplacement(g.accepted, now, dir) {
 			delete(found, dir)
 		}
@@ -115,8 +119,8 @@ func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	return found
 }
 
-// keysSuspicion returns why the keys count as lost, or "". Once they are lost, it is
-// not enough that an agent enrols and the file has one key again.
+// keysSuspicion returns why the keys count as lost, or "". Once they are lost, a single
+// new enrolment doesn't end the suspicion.
 func (g *shrinkGuard) keysSuspicion(m *manifest.Manifest) string {
 	if !hasKeys(g.accepted) || g.keysRemoved != nil && g.keysRemoved() {
 		return ""
@@ -141,8 +145,8 @@ func hasKeys(m *manifest.Manifest) bool {
 	return ok && e.Digest != emptyDigest
 }
 
-// accept makes a state the accepted one, except for its losses. It returns the files that
-// are held back for them, with the reason.
+// accept makes now the accepted state, except for its losses. It returns the files that
+// are held back because of them, with the reasons.
 func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[string]string) {
 	held, undone := map[string]string{}, edits{}
 	diff := manifest.Compare(g.accepted, now)
@@ -153,7 +157,7 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 			held[old.Path], undone[old.Path] = why, &old
 		}
 	}
-	for _, e := range diff.Extra { // new files travel, but don't make a loss look smaller
+	for _, e := range diff.Extra { // new files are sent, but must not make a loss look smaller
 		if lost.of(e, g.members) != "" {
 			undone[e.Path] = nil
 		}
@@ -162,8 +166,8 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 	return held
 }
 
-// save writes the guard's state to disk: a node that starts with an empty tree must notice
-// it too.
+// save writes the guard's state to disk, so that a master also notices files that
+// vanished while it was stopped.
 func (g *shrinkGuard) save() {
 	var err error
 	switch marked := g.exists(keysLostFile); {

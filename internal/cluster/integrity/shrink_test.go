@@ -25,10 +25,10 @@ func TestShrinkGuard_KeysThatAreLost(t *testing.T) {
 	g := &shrinkGuard{ratio: 0.5, accepted: treeWithKeys(t, all), keysRemoved: func() bool { return removed }}
 	for _, step := range []struct {
 		keys    string
-		removed bool // as they should be
+		removed bool // the agents were removed on purpose
 		want    string
 	}{
-		{all[:len(all)/5], false, ""}, // fewer keys are no accident
+		{all[:len(all)/5], false, ""}, // having fewer keys is not suspicious
 		{"", true, ""},
 		{"", false, "has become empty"},
 		{all[:len(all)/10], false, "most of its keys are still missing"},

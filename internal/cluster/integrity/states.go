@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// arrived and left keep the node's own line: connected or not, since when.
+// arrived records that the worker has connected.
 func (c *checking) arrived() {
 	c.m.local.away.returned(c.s.Name())
 	w := c.s.Worker()
@@ -44,7 +44,7 @@ func (c *checking) updateNode(change func(*filestate.NodeState)) {
 	c.m.cfg.States.SetNode(c.node)
 }
 
-// inStep takes down that the worker has all of a generation.
+// inStep records that the worker has all files of a generation.
 func (c *checking) inStep(g *generation) {
 	now := time.Now()
 	c.unsent.Recovered(c.s.Log(), "Packages reach the worker again.")
@@ -65,8 +65,8 @@ func (c *checking) inStep(g *generation) {
 	member.RecordLag(c.m.cfg.Metrics, n.Node, true, n.Lag)
 }
 
-// differs takes down that the worker does not have all of a generation, before it
-// is known what it lacks.
+// differs records that the worker is behind a generation, before its difference is
+// known.
 func (c *checking) differs(g *generation) {
 	now := time.Now()
 	c.mu.Lock()
@@ -78,16 +78,14 @@ func (c *checking) differs(g *generation) {
 	member.RecordLag(c.m.cfg.Metrics, n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)))
 }
 
-// had says whether the worker was in step with a generation when it was compared
-// last.
+// wasInStep reports whether the worker's last check found it in step with g.
 func (c *checking) had(g *generation) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.shown.generation == g.number
 }
 
-// markBehindLocked takes down that what States show of the worker is not true any
-// more.
+// markBehindLocked records that the worker is behind and its snapshot is outdated.
 func (c *checking) markBehindLocked(now time.Time) {
 	c.shown = picture{}
 	if c.behind.IsZero() {
@@ -95,7 +93,8 @@ func (c *checking) markBehindLocked(now time.Time) {
 	}
 }
 
-// outOfStep takes down what the worker lacks, and why where that is known.
+// outOfStep records the worker's difference, and the reasons for files that can't be
+// sent.
 func (c *checking) outOfStep(g *generation, d manifest.Difference, left map[string]string) {
 	now := time.Now()
 	c.mu.Lock()
@@ -111,14 +110,14 @@ func (c *checking) outOfStep(g *generation, d manifest.Difference, left map[stri
 	member.RecordLag(c.m.cfg.Metrics, n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)))
 }
 
-// openSync is what a worker is to get.
+// pendingSync is a difference that the worker has yet to apply.
 type openSync struct {
 	generation *generation
 	difference manifest.Difference
-	left       map[string]string // what does not go, and why
+	left       map[string]string // files that can't be sent: path to reason
 }
 
-// showOpenLocked takes down the files of a worker that is out of step.
+// recordPendingLocked submits the file states of a worker that is behind.
 func (c *checking) showOpenLocked() {
 	if c.open == nil {
 		return
@@ -131,7 +130,7 @@ func (c *checking) showOpenLocked() {
 	c.m.cfg.States.Set(c.node.Node, pictureOf(c.node.Node, c.open.generation, c.open.difference, why))
 }
 
-// showLeft takes down which files turned out not to go, and why.
+// recordLeftOut records the files that turned out to be unsendable, with the reasons.
 func (c *checking) showLeft(left map[string]string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,8 +140,9 @@ func (c *checking) showLeft(left map[string]string) {
 	}
 }
 
-// refused takes down that a worker did not take a package: its disk may be
-// full. A transfer that was only called off or cut is on its way again soon.
+// refused marks all files of a package as failed if the worker refused it, for example
+// because its disk is full. It ignores cancelled and interrupted transfers, which are
+// retried soon.
 func (c *checking) refused(err error, p *parcel) {
 	var cancelled *session.CancelledError
 	var remote *session.RemoteError
@@ -169,16 +169,16 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// failure is one file a worker could not apply, in its report.
+// failure is an item in a worker's report of files that it could not apply.
 type failure struct {
 	File   string `json:"file"`
 	Reason string `json:"reason"`
 }
 
-// mostFailures bounds a report.
+// maxFailures limits the items in a report.
 const mostFailures = 1000
 
-// report takes a Testudo worker's account of files it could not apply.
+// report handles a Testudo worker's report of files that it could not apply.
 func (c *checking) report(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	var list []failure
 	if err := json.Unmarshal(payload, &list); err != nil {
@@ -200,7 +200,7 @@ func (c *checking) report(_ context.Context, _ *session.Session, payload []byte)
 	return session.OK("Thanks"), nil
 }
 
-// send sends a parcel as the package of a synchronisation.
+// send transfers a package to the worker.
 func (c *checking) send(ctx context.Context, p *parcel) (session.Sent, error) {
 	sent, err := c.s.SendPackage(ctx, cmdSync, func(w io.Writer) error { return p.writeTo(ctx, w, c.m.cfg.Level) })
 	c.m.cfg.Metrics.Add(bundleBytesTotal, sent.Bytes)

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// A file that changes all the time is in the manifest, as it was last, and
-// among the unreadable ones. It must not stand in a picture twice.
+// A file that keeps changing is both in the manifest and withheld. A snapshot must list
+// it only once.
 func TestPictures_ChangingFileStandsOnce(t *testing.T) {
 	m, err := manifest.New([]manifest.Entry{{Path: "etc/rules/a"}, {Path: "etc/rules/b"}})
 	if err != nil {
@@ -58,7 +58,7 @@ func TestPictures_OfADifference(t *testing.T) {
 		{Node: "w", File: "h", State: filestate.Failed, Digest: manifest.Digest{1}, Reason: "full"},
 		{Node: "w", File: "i", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
 	}
-	for range 2 { // it may be walked more than once, and not to its end
+	for range 2 { // a snapshot may be iterated repeatedly or partly
 		for range picture {
 			break
 		}

@@ -9,26 +9,26 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Status is how the exchange with a worker stands, for overviews
-// (docs/nodeinfo.md §2).
+// Status is the state of the exchange with one worker (docs/nodeinfo.md §2).
 type Status struct {
-	Free                     bool      // no check is under way
-	CheckStarted, CheckEnded time.Time // the last comparison that ended; zero when there was none
-	SyncStarted, SyncEnded   time.Time // the last package that was sent; zero when there was none
+	Free                     bool      // no check is running
+	CheckStarted, CheckEnded time.Time // the last finished check; zero if there was none
+	SyncStarted, SyncEnded   time.Time // the last package sent; zero if there was none
 
-	Synced                 bool // a synchronisation has begun; what was to be done in the last one:
-	Missing, Extra, Shared int  // files to create, to delete and to update
+	Synced                 bool // a synchronisation has started in this session
+	Missing, Extra, Shared int  // files to create, delete and update in the last synchronisation
 
-	Ready       bool      // the master has read its own files
-	InStepSince time.Time // since when the worker's files are the master's; zero when they are not known to be
-	BehindSince time.Time // since when they are known not to be; zero when they are not
-	Compared    bool      // Missing, Extra and Shared are current; they may not be when the worker is behind
-	Busy        time.Time // since when a check is under way; zero when none is
+	Ready       bool      // the master has scanned its own files
+	InStepSince time.Time // zero unless the worker is known to be in step
+	BehindSince time.Time // zero unless the worker is known to be behind
+	Compared    bool      // Missing, Extra and Shared describe the worker's current difference
+	Busy        time.Time // start of the running check; zero if there is none
 
 	Problem status.Problem // failed checks and synchronisations since the worker was last in step
 }
 
-// Status is how the exchange with a connected worker stands.
+// Status returns the state of the exchange with a worker, or false if the worker is not
+// connected.
 func (m *Master) Status(worker string) (Status, bool) {
 	c := m.worker(worker)
 	if c == nil {
@@ -44,14 +44,14 @@ func (m *Master) Status(worker string) (Status, bool) {
 	return s, true
 }
 
-// worker is a connected worker by name, nil when there is none.
+// worker returns the session of a connected worker, or nil.
 func (m *Master) worker(name string) *checking {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.workers[name]
 }
 
-// enter makes a worker known until the returned function is called.
+// register adds a worker's session to m.workers until the returned function is called.
 func (m *Master) enter(c *checking) (leave func()) {
 	name := c.s.Name()
 	m.mu.Lock()
@@ -66,14 +66,14 @@ func (m *Master) enter(c *checking) (leave func()) {
 	}
 }
 
-// checked takes down that a comparison has ended.
+// checked records that a check has ended.
 func (c *checking) checked(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.status.CheckStarted, c.status.CheckEnded = began, time.Now()
 }
 
-// syncing takes down what a synchronisation is to do.
+// syncing records the numbers of files in a synchronisation that is starting.
 func (c *checking) syncing(d manifest.Difference) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -81,7 +81,7 @@ func (c *checking) syncing(d manifest.Difference) {
 	s.Synced, s.Missing, s.Extra, s.Shared = true, len(d.Missing), len(d.Extra), len(d.Shared)
 }
 
-// synced takes down that its package has been sent.
+// synced records that a package has been sent.
 func (c *checking) synced(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,10 +90,10 @@ func (c *checking) synced(began time.Time) {
 	c.m.cfg.States.SetNode(c.node)
 }
 
-// mostLeft bounds the files that Master.LeftOut returns.
+// maxLeftOut limits the files that Master.LeftOut returns.
 const mostLeft = 10
 
-// LeftOut is a file that does not reach a worker.
+// LeftOut is a file that can't be synchronised to a worker, with the reason.
 type LeftOut struct{ Path, Reason string }
 
 // LeftOut returns the first ten files, by path, that don't reach a connected worker, and the

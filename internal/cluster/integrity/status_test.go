@@ -70,7 +70,7 @@ func TestReader_ReadsWhatChanged(t *testing.T) {
 	})
 }
 
-// A worker that does not take a file stays behind, and the master can say why.
+// A worker that refuses a file stays behind, and Status shows that.
 func TestMaster_StatusWhileBehind(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -98,7 +98,7 @@ func TestMaster_StatusWhileBehind(t *testing.T) {
 			t.Errorf("behind: %+v", trouble)
 		}
 		boss.Remove("etc/rules/big.xml")
-		time.Sleep(inStep) // the trees are equal at once, but the master has to find out
+		time.Sleep(inStep) // the trees are already equal, but the master needs a check to notice
 		if trouble, _ := boss.Master.Status("1"); !trouble.BehindSince.IsZero() || trouble.Problem.Exists() || leftOut() > 0 {
 			t.Errorf("in step again: %+v", trouble)
 		}
@@ -107,14 +107,14 @@ func TestMaster_StatusWhileBehind(t *testing.T) {
 	})
 }
 
-// The files that are named are few, whatever their number.
+// LeftOut names at most ten files but counts all.
 func TestMaster_LeftOutIsBounded(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
 		boss.Write("etc/rules/a.xml", "a")
 		c.Config.Intervals.Communication.MaxZipSize = 10 << 10
 		c.Config.Intervals.Communication.MinZipSize = 10 << 10
-		c.Plain = true // to a Testudo worker large files go all the same
+		c.Plain = true // a Testudo worker would get the large files anyway
 		for i := range 15 {
 			boss.Write("etc/lists/big"+strings.Repeat("x", i), incompressible(11<<10))
 		}

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/files/filetree"
 )
 
-// heard is a Tree of which only the watch is asked.
+// changedAt is a Tree that implements only Quiet.
 type heard struct {
 	Tree
 	at time.Time
@@ -20,7 +20,7 @@ func TestLastScan_HoldsWhileTheWatchIsQuiet(t *testing.T) {
 	for name, c := range map[string]struct {
 		steady  bool
 		changed bool
-		age     time.Duration // what the caller takes in any case
+		age     time.Duration // the age argument of isCurrent
 		after   time.Duration
 		want    bool
 	}{

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// bad are things that stand where a file was and cannot be read as one.
+// unreadableKinds returns functions that create various unreadable files at a path.
 func bad() map[string]func(path string) error {
 	return map[string]func(path string) error{
 		"a FIFO":           func(p string) error { return unix.Mkfifo(p, 0o660) },
@@ -29,7 +29,7 @@ func bad() map[string]func(path string) error {
 	}
 }
 
-// become puts something else in a file's place.
+// replaceFile removes a file and calls create for its path.
 func become(t *testing.T, n *clustertest.Node, path string, what func(string) error) {
 	t.Helper()
 	n.Remove(path)
@@ -38,7 +38,7 @@ func become(t *testing.T, n *clustertest.Node, path string, what func(string) er
 	}
 }
 
-// twoRules starts a master with two rules and a worker that has them.
+// twoRules starts a master with two rule files and a worker that has them.
 func twoRules(c *clustertest.Cluster) (boss, worker *clustertest.Node) {
 	boss = c.Node(clustertest.MasterName)
 	boss.Write("etc/rules/a.xml", "a")
@@ -49,8 +49,8 @@ func twoRules(c *clustertest.Cluster) (boss, worker *clustertest.Node) {
 	return boss, worker
 }
 
-// What the master cannot read is deleted nowhere, is shown as failed with its
-// reason, and does not keep anything else from arriving.
+// A file that the master can't read is not deleted on workers. It is shown as failed
+// with a reason, and other files still arrive.
 func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 	for name, what := range bad() {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 				boss.Write("etc/rules/c.xml", "new")
 				c.Wait(inStep, func() string { return need("changed", worker.Read("etc/rules/b.xml")) })
 				c.Wait(inStep, func() string { return need("new", worker.Read("etc/rules/c.xml")) })
-				time.Sleep(time.Minute) // the bubble's
+				time.Sleep(time.Minute) // fake time
 				if got := worker.Read("etc/rules/a.xml"); got != "a" {
 					t.Errorf("the worker's copy of what the master cannot read is %q", got)
 				}
@@ -71,16 +71,16 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 						t.Errorf("at %s the file is %q: %s", node, row.State, row.Reason)
 					}
 				}
-				// The worker has all else, and goes on to have it.
+				// The worker has all other files, so it stays in step.
 				before := boss.Store.NodeState("1")
 				time.Sleep(time.Minute)
 				if now := boss.Store.NodeState("1"); before.InStepSince.IsZero() || now.InStepSince != before.InStepSince || now.Lag != before.Lag {
 					t.Errorf("in step since %v with a lag of %v, a minute later since %v, %v", before.InStepSince, before.Lag, now.InStepSince, now.Lag)
 				}
-				// It stays so over a restart.
+				// The worker also keeps the file when the master restarts.
 				boss.Stop()
 				c.StartMaster()
-				time.Sleep(time.Minute) // the bubble's
+				time.Sleep(time.Minute) // fake time
 				if got := worker.Read("etc/rules/a.xml"); got != "a" {
 					t.Errorf("after a restart the worker's copy is %q", got)
 				}
@@ -93,8 +93,8 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 	}
 }
 
-// Another file that becomes unreadable while one is given up, with no other
-// change, is noticed: the deleted one goes at the workers too.
+// One unreadable file is deleted while another appears, so the manifest doesn't change.
+// Workers must still delete the first file.
 func TestCluster_UnreadableTakesTurns(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -127,7 +127,7 @@ func isFailed(n *clustertest.Node, file string) string {
 	return ""
 }
 
-// Agents' keys that cannot be read and come back empty are still an accident.
+// A client.keys that is unreadable and then reappears empty is still held back.
 func TestCluster_UnreadableKeysDoNotOpenTheGate(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -154,7 +154,7 @@ func TestCluster_UnreadableKeysDoNotOpenTheGate(t *testing.T) {
 	})
 }
 
-// Whatever a worker has in the place of a file, the file comes.
+// The master's file replaces any unreadable file on a worker.
 func TestCluster_UnreadableOnAWorker(t *testing.T) {
 	for name, what := range bad() {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,8 @@ func TestCluster_UnreadableOnAWorker(t *testing.T) {
 	}
 }
 
-// Files become directories and directories files, on either end.
+// Files are replaced by directories and directories by files, on the master and on the
+// worker.
 func TestCluster_FilesAndDirectoriesTradePlaces(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)
@@ -207,7 +208,7 @@ func TestCluster_FilesAndDirectoriesTradePlaces(t *testing.T) {
 	})
 }
 
-// A whole directory that cannot be read keeps its files at the workers.
+// Workers keep the files of a directory that the master can't read.
 func TestCluster_UnreadableDirectoryOnTheMaster(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		boss := c.Node(clustertest.MasterName)

@@ -21,23 +21,23 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// WorkerConfig is what the worker's end needs. Durations are those of
-// cluster.json (docs/configuration.md, "cluster.json").
+// WorkerConfig configures a Worker. Durations come from cluster.json
+// (docs/configuration.md, "cluster.json").
 type WorkerConfig struct {
 	Node           string
 	Interval       time.Duration // between checks
-	Rescan         time.Duration // how old the last scan may be while the watch hears nothing
+	Rescan         time.Duration // how long a scan is reused while the watch sees no change
 	ReceiveTimeout time.Duration
 	Level          int
 	Watch          bool
-	Package        bundle.Limits   // of what the master sends
-	Limits         manifest.Limits // of its metadata
+	Package        bundle.Limits   // for the master's packages
+	Limits         manifest.Limits // for the metadata in them
 
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
 
-	Home         confine.Dir                                    // gets archives of the files that the master takes away; nil: there are none
-	BackupAgents func(context.Context) (path string, err error) // saves the agent database; may be nil
+	Home         confine.Dir                                    // where deleted and replaced files are archived; nil disables archives
+	BackupAgents func(context.Context) (path string, err error) // backs up the agent database; may be nil
 
 	States  States
 	Health  *status.Board
@@ -51,30 +51,30 @@ type Worker struct {
 	tree Tree
 	wake chan struct{}
 
-	apply  sync.Mutex // one package at a time
+	apply  sync.Mutex // held while a package is applied
 	rest   rest
-	known  lastScan // belongs to the session's run
-	review review   // belongs to the session's run
+	known  lastScan // used only by workerSession.run
+	review review   // used only by workerSession.run
 	ahead  ahead
 	ready  atomic.Bool
-	shown  atomic.Pointer[manifest.Manifest] // whose picture is in States
-	epoch  atomic.Uint64                     // of States then
+	shown  atomic.Pointer[manifest.Manifest] // the manifest last recorded in States
+	epoch  atomic.Uint64                     // States.Epoch at that time
 	line   line
 	failed logging.Recurring
 	unread logging.Recurring
 	doubts logging.Recurring
 
-	rescued     manifest.Digest        // of the files saved for a package that isn't applied yet; guarded by apply
-	lossArchive atomic.Pointer[string] // the archive that condLost names
+	rescued     manifest.Digest        // sum of the files archived for a package that isn't applied yet; guarded by apply
+	lossArchive atomic.Pointer[string] // the archive named in condLost
 }
 
-// NewWorker returns the worker's end over its tree.
+// NewWorker returns a Worker for the tree.
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
 	return &Worker{cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: ahead{Ahead: cfg.Ahead}, line: line{states: cfg.States}}
 }
 
-// Run watches the worker's own tree until ctx ends, so that a change made
-// behind the master's back is undone at once.
+// Run watches the worker's own files until ctx ends, so that local changes are reverted
+// at once.
 func (w *Worker) Run(ctx context.Context) error {
 	if !w.cfg.Watch {
 		<-ctx.Done()
@@ -83,26 +83,26 @@ func (w *Worker) Run(ctx context.Context) error {
 	return follow(ctx, w.tree, &w.rest, w.wake)
 }
 
-// Ready says whether the worker has been in step with its master since it
-// started.
+// Ready reports whether the worker has been in step with its master at least once since
+// it started.
 func (w *Worker) Ready() bool { return w.ready.Load() }
 
-// comparing is the conversation with one master.
+// workerSession is the worker's state for one connection to a master.
 type comparing struct {
 	w *Worker
 	s *session.Session
 
-	doubted       map[string]bool // files of the last package that were not what was announced; guarded by w.apply
+	doubted       map[string]bool // files of the last package that didn't match their digests; guarded by w.apply
 	wipePostponed bool            // see postponeWipe; guarded by w.apply
 	caughtUp      atomic.Bool     // the worker was in step with this master, or has applied a package
 
 	mu       sync.Mutex
 	applying int                // packages announced or being applied
-	asked    time.Time          // start of the check that waits for its verdict
-	waiting  bool               // that check has got none yet
-	own      *manifest.Manifest // what that check was about
-	encoded  []byte             // its package, kept while the tree stays the same
-	of       *manifest.Manifest // the tree of encoded
+	asked    time.Time          // start of the latest check that sent metadata
+	waiting  bool               // the master has not confirmed that check yet
+	own      *manifest.Manifest // the manifest sent in that check
+	encoded  []byte             // cached package with the metadata
+	of       *manifest.Manifest // the manifest in encoded
 }
 
 // Offer implements cluster.Exchange.
@@ -117,8 +117,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// run checks at once, each interval, and whenever something is known to have
-// changed on either side.
+// run starts a check immediately, after each interval, and whenever either side has
+// changed.
 func (c *comparing) run(ctx context.Context) {
 	defer c.connected()()
 	turn := time.NewTimer(0)
@@ -138,8 +138,8 @@ func (c *comparing) run(ctx context.Context) {
 	}
 }
 
-// busyPause is how long a worker waits that found its Testudo master still
-// occupied with the end of the previous check.
+// busyPause is the delay before a retry when a Testudo master is still finishing the
+// previous check.
 const busyPause = 100 * time.Millisecond
 
 func (c *comparing) busy() bool {
@@ -148,11 +148,11 @@ func (c *comparing) busy() bool {
 	return c.applying > 0
 }
 
-// check is one turn: ask the master whether our tree is its own. It says
-// whether the master was busy.
+// check compares the worker's files with the master's once. It reports whether the
+// master was busy.
 func (c *comparing) check(ctx context.Context) (busy bool) {
 	if c.busy() {
-		return false // the end of applying wakes us
+		return false // receive triggers another check after a successful package
 	}
 	log := c.s.Log().With(logging.Task(taskCheck))
 	if c.w.cfg.Checker != nil && (!c.s.PeerIsTestudo() || len(c.w.review.broken) > 0) {
@@ -203,8 +203,8 @@ func (c *comparing) permitted(ctx context.Context, log *slog.Logger) bool {
 	return false
 }
 
-// read gives the worker's own tree: as it was scanned last while that is recent
-// and nothing has been heard of it since, else scanned anew.
+// read returns the worker's manifest. It reuses the last scan if that is recent and the
+// watch has seen no change.
 func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest, error) {
 	if w.known.holds(w.tree, w.cfg.Rescan) {
 		return w.known.scan.Manifest, nil
@@ -228,15 +228,14 @@ func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest
 	return scan.Manifest, nil
 }
 
-// compareDigest asks a Testudo master whether the trees are the same, without
-// sending the metadata.
+// compareDigest asks a Testudo master whether the manifests are equal, by sending only
+// a digest.
 func (c *comparing) compareDigest(ctx context.Context, own *manifest.Manifest) (string, error) {
 	answer, err := c.s.Request(ctx, cmdDigest, []byte(own.Sum().String()))
 	return string(answer), err
 }
 
-// sendMetadata sends the worker's manifest; the verdict comes as a request of
-// the master's.
+// sendMetadata sends the worker's manifest. The master answers with a separate request.
 func (c *comparing) sendMetadata(ctx context.Context, own *manifest.Manifest, began time.Time) error {
 	c.mu.Lock()
 	c.asked, c.own, c.waiting = began, own, true
@@ -262,7 +261,7 @@ func (c *comparing) sendMetadata(ctx context.Context, own *manifest.Manifest, be
 	return err
 }
 
-// inStep is the verdict that nothing differs.
+// inStep handles the master's confirmation that nothing differs.
 func (c *comparing) inStep(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	own, began := c.own, c.asked
@@ -293,8 +292,8 @@ func (c *comparing) stepped(log *slog.Logger, own *manifest.Manifest, began time
 	w.line.inStep(own)
 }
 
-// receive is the task of one package of the master's: stage it, apply it, look
-// again. After a failure the next look waits for its turn.
+// receive stages and applies one package from the master. After a success it triggers
+// the next check at once; after a failure that check waits for the interval.
 func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
 	c.addApplying(1)
 	c.w.line.differs()
