@@ -10,7 +10,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// benchFiles are n files of size bytes, each different.
+// benchFiles returns n distinct files of size bytes, and their digests.
 func benchFiles(n, size int, loud bool) (files [][]byte, digests []manifest.Digest) {
 	for i := range n {
 		b := prose(size + 100)[i%100 : i%100+size]
@@ -77,7 +77,7 @@ func BenchmarkUnpack(b *testing.B) {
 	}
 }
 
-// BenchmarkSpool packs into an empty spool, with digests checked.
+// BenchmarkSpool compresses files into an empty spool and verifies their digests.
 func BenchmarkSpool(b *testing.B) {
 	for _, c := range benchCases {
 		files, digests := benchFiles(c.n, c.size, c.loud)
@@ -109,7 +109,7 @@ func BenchmarkSpool(b *testing.B) {
 	}
 }
 
-// BenchmarkSpoolToPackage writes packages of what the spool has already.
+// BenchmarkSpoolToPackage writes packages from files that are already in the spool.
 func BenchmarkSpoolToPackage(b *testing.B) {
 	for _, c := range benchCases {
 		files, digests := benchFiles(c.n, c.size, c.loud)

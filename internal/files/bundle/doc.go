@@ -1,14 +1,14 @@
-// Package bundle writes and reads the package in which synchronised files
-// travel (docs/integrity.md §5), and keeps compressed files for several
+// Package bundle writes and reads the package in which synchronised files are
+// transferred (docs/integrity.md §5). It also caches compressed files for several
 // receivers.
 //
 //	package = member ( "|@@//@@|" member )*
 //	member  = PATH "|//@@//|" ZLIB(content)
 //
-// A receiver of the original kind cuts a package at every "|@@//@@|", also at
-// one that happens to occur inside compressed data, and then can read nothing
-// of it. Whatever the content, the members written here hold none; packer.go
-// says how. The reader here follows the structure and is indifferent to it.
+// Wazuh splits a package at every "|@@//@@|", even inside compressed data, and then
+// can't read any of it. The compressed data written here never contains that separator;
+// see packer.go. The reader here parses the structure, so it accepts the separator
+// inside compressed data.
 //
-// Memory never grows with the size of a file or of a package.
+// Memory use doesn't grow with the size of a file or a package.
 package bundle

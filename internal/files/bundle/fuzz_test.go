@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// FuzzRead feeds any bytes: only the documented errors come, the limits hold,
-// and what is read is read again from a package written of it.
+// FuzzRead checks that Read returns only the documented errors and enforces its limits,
+// and that the members survive being written and read again.
 func FuzzRead(f *testing.F) {
 	worked, _ := hex.DecodeString(example)
 	f.Add(worked)
@@ -52,8 +52,8 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzPack packs any content at any level, at the start or near the end of a
-// stored block or of a segment.
+// FuzzPack compresses arbitrary content at any level, placed at the start of the stream
+// or near the end of a stored block or segment.
 func FuzzPack(f *testing.F) {
 	f.Add([]byte(fileSeparator), uint8(1), uint8(4), true)
 	f.Add(joined(noise(40), fileSeparator, noise(500)), uint8(0), uint8(0), false)

@@ -11,7 +11,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// currentLocked gives the generation to append to.
+// currentLocked returns the generation to append to. It starts a new one if the last is
+// full.
 func (s *Spool) currentLocked() (*generation, error) {
 	if n := len(s.gens); n > 0 && s.gens[n-1].cost < s.max/generations {
 		return s.gens[n-1], nil
@@ -31,7 +32,7 @@ func (s *Spool) currentLocked() (*generation, error) {
 	return g, nil
 }
 
-// insertLocked makes e findable, unless its generation has gone meanwhile.
+// insertLocked adds e to the index, unless its generation has been dropped meanwhile.
 func (s *Spool) insertLocked(d manifest.Digest, e *entry) {
 	g := e.gen
 	if g.dropped {
@@ -43,11 +44,11 @@ func (s *Spool) insertLocked(d manifest.Digest, e *entry) {
 	s.shrinkLocked()
 }
 
-// shrinkLocked drops old generations, never the current one, while all are
-// over the limit.
+// shrinkLocked drops the oldest generations while the spool is over its limit. It never
+// drops the current one.
 func (s *Spool) shrinkLocked() {
 	for len(s.gens) > 1 && s.costLocked() > s.max {
-		// A file that cannot be removed now is removed at the next opening.
+		// OpenSpool removes any file that can't be removed now.
 		_ = s.dropOldestLocked()
 	}
 }
@@ -59,16 +60,16 @@ func (s *Spool) costLocked() (cost int64) {
 	return cost
 }
 
-// forgetAllLocked gives the disk back what the spool has of it: a file that is
-// compressed anew costs less than one that cannot be sent.
+// forgetAllLocked drops all generations to free disk space. Compressing files again is
+// better than not being able to send them.
 func (s *Spool) forgetAllLocked() {
 	for len(s.gens) > 0 {
-		// A file that cannot be removed now is removed at the next opening.
+		// OpenSpool removes any file that can't be removed now.
 		_ = s.dropOldestLocked()
 	}
 }
 
-// isFull says whether an error is that of a full disk.
+// isFull reports whether err means a full disk or an exceeded quota.
 func isFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
@@ -83,37 +84,38 @@ func (s *Spool) dropOldestLocked() error {
 	g.digests, g.dropped = nil, true
 	err := s.root.Remove(g.name)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = nil // who empties the directory may
+		err = nil // a clean-up job may have deleted it
 	}
 	g.users++
 	s.releaseLocked(g)
 	return err
 }
 
-// releaseLocked ends one use of g, and closes it after the last.
+// releaseLocked ends one use of g. It closes the file of a dropped generation after the
+// last use.
 func (s *Spool) releaseLocked(g *generation) {
 	g.users--
 	if g.dropped && g.users == 0 {
-		_ = g.file.Close() // nothing of it will be read
+		_ = g.file.Close() // the content is no longer needed
 	}
 }
 
-// SpoolError is returned when a compressed file cannot be kept: the disk is at
-// fault, not the file.
+// SpoolError is returned when the spool can't store a compressed file. The fault lies
+// with the disk, not with that file.
 type SpoolError struct{ Err error }
 
 func (e *SpoolError) Error() string {
-	if p, ok := errors.AsType[*fs.PathError](e.Err); ok { // its name tells nobody anything
+	if p, ok := errors.AsType[*fs.PathError](e.Err); ok { // the spool file's name doesn't help an operator
 		return "writing to the spool: " + p.Err.Error()
 	}
 	return "writing to the spool: " + e.Err.Error()
 }
 
-// Unwrap gives the disk's error.
+// Unwrap returns the underlying error.
 func (e *SpoolError) Unwrap() error { return e.Err }
 
-// appender writes one entry to the end of a generation, beside others that do
-// the same. Each write takes its place first, so that writing needs no lock.
+// appender appends one entry to a generation, concurrently with other appenders. Each
+// Write reserves its range under the lock and then writes without it.
 type appender struct {
 	spool   *Spool
 	gen     *generation

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Every package of the recorded connection, joined from its pieces, holds the
-// files that were recorded as its content.
+// Each package in a recording of Wazuh nodes contains the files that were recorded for
+// it.
 func TestRecordings(t *testing.T) {
 	packages := make(map[string][]byte)
 	type message struct {
@@ -68,7 +68,8 @@ func TestRecordings(t *testing.T) {
 	}
 }
 
-// cutAndInflate is a receiver as the interpreter of the original sees one.
+// cutAndInflate is a Python script that splits and inflates a package in the way that
+// Wazuh does.
 const cutAndInflate = `
 import sys, json, zlib, base64
 out = []
@@ -93,7 +94,7 @@ func TestPython_ReadsOurPackages(t *testing.T) {
 	for name, content := range adversarial() {
 		files = append(files, file{"etc/lists/" + name, string(content)})
 	}
-	// Longer than what the original reads at a time.
+	// Add a file that is larger than Wazuh's read buffer.
 	files = append(files, file{"etc/lists/large", string(noise(11 << 20))}, file{MetadataName, "{}"})
 	for _, level := range []int{1, 9} {
 		cmd := exec.CommandContext(t.Context(), python, "-c", cutAndInflate)

@@ -2,16 +2,16 @@ package bundle
 
 import "fmt"
 
-// Limits bound what a package can make its reader do (docs/wire.md §11). A
-// field that is not positive has the value of DefaultLimits.
+// Limits bounds the size of a package that Read accepts (docs/wire.md §11). A field
+// that is not positive takes its value from DefaultLimits.
 type Limits struct {
-	Members     int   // in a package, metadata included
-	PathBytes   int   // of one path
-	MemberBytes int64 // of one member's content, not compressed
-	TotalBytes  int64 // of all contents together
+	Members     int   // per package, including the metadata
+	PathBytes   int   // per path
+	MemberBytes int64 // per member, uncompressed
+	TotalBytes  int64 // per package, uncompressed
 }
 
-// DefaultLimits are generous, and finite.
+// DefaultLimits returns limits that are far above the size of normal packages.
 func DefaultLimits() Limits {
 	return Limits{Members: 1_000_001, PathBytes: 4096, MemberBytes: 16 << 30, TotalBytes: 16 << 30}
 }
@@ -33,7 +33,7 @@ func positive[N int | int64](n, otherwise N) N {
 	return otherwise
 }
 
-// A LimitError says which limit a package is over.
+// A LimitError reports which limit a package exceeds.
 type LimitError struct {
 	What  string // "members", "bytes of a path", "bytes of a member" or "bytes in all"
 	Limit int64

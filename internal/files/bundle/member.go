@@ -7,45 +7,44 @@ import (
 	"strings"
 )
 
-// MetadataName is the path of the member that describes the others. It is the
-// last one here; receivers take it anywhere.
+// MetadataName is the path of the member that describes the others. Writer puts it
+// last, but receivers accept it in any position.
 const MetadataName = "files_metadata.json"
 
 const (
 	pathSeparator = "|//@@//|"
 	fileSeparator = "|@@//@@|"
-	// In both separators '|' is the first and the last byte and nowhere else.
-	// So two overlap by one byte at most, and a search that fails inside a
-	// separator need not go back.
+	// Both separators have '|' as their first and last byte and nowhere else. Two
+	// separators therefore overlap by at most one byte, and a search never has to
+	// backtrack.
 	separatorSize = len(fileSeparator)
 )
 
 var (
-	// ErrPath is returned when a path cannot be that of a member: not clean and
-	// relative, not UTF-8, or with a separator in it.
+	// ErrPath is returned for a member path that is not clean and relative, is not
+	// UTF-8, or contains a separator.
 	ErrPath = errors.New("no path of a member")
-	// ErrMalformed is returned when bytes are not a package: a member without
-	// a path or with a broken zlib stream, a cut package, an empty one.
+	// ErrMalformed is returned for a package that is empty or truncated, or has a
+	// member without a path or with an invalid zlib stream.
 	ErrMalformed = errors.New("malformed package")
 	// ErrDuplicate is returned when two members have the same path.
 	ErrDuplicate = errors.New("two members of one path")
 )
 
-// MemberSize is what a member counts towards the limit of a package
-// (docs/integrity.md §5.4): its path, both separators and packed compressed
-// bytes.
+// MemberSize returns the bytes that a member counts towards the package limit
+// (docs/integrity.md §5.4): its path, both separators and its compressed size, packed.
 func MemberSize(path string, packed int64) int64 {
 	return int64(len(path)) + 2*int64(separatorSize) + packed
 }
 
-// CheckPath tells whether path can be that of a member; the error is ErrPath.
-// A file of another name cannot be sent, and would spoil the whole package.
+// CheckPath returns ErrPath if path is not valid for a member. Such a path would make
+// the whole package unreadable.
 func CheckPath(path string) error {
 	if !fs.ValidPath(path) || path == "." || strings.ContainsRune(path, 0) {
 		return fmt.Errorf("%w: %q", ErrPath, path)
 	}
-	// A receiver cuts at the first separators it sees, which may begin in the
-	// path and end in the separator behind it.
+	// A receiver splits at the first separator it finds. A false one could start in the
+	// path and end in the real separator.
 	whole := path + pathSeparator
 	if strings.Index(whole, pathSeparator) != len(path) || strings.Contains(whole, fileSeparator) {
 		return fmt.Errorf("%w, it holds a separator: %q", ErrPath, path)

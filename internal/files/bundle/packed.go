@@ -14,7 +14,7 @@ type Packed struct {
 	released atomic.Bool
 }
 
-// Size is the number of compressed bytes.
+// Size returns the number of compressed bytes.
 func (p *Packed) Size() int64 { return p.entry.packed }
 
 // WriteTo writes the compressed bytes to w.
@@ -43,7 +43,7 @@ func (p *Packed) WriteTo(w io.Writer) (int64, error) {
 	return done, nil
 }
 
-// Release gives the compressed file up. Calling it again does nothing.
+// Release allows the spool to delete the compressed file. Further calls do nothing.
 func (p *Packed) Release() {
 	if p.released.Swap(true) {
 		return

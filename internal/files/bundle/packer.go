@@ -14,53 +14,54 @@ import (
 )
 
 const (
-	// segment is how many clear bytes are compressed, checked and written at a
-	// time.
+	// segment is the number of uncompressed bytes that are compressed, checked and
+	// written at a time.
 	segment = 128 << 10
-	// maxSkip bounds how many segments are stored untried between two tries of
-	// a content that does not shrink.
+	// maxSkip limits the consecutive segments that are stored without trying to
+	// compress them.
 	maxSkip = 64
 
-	maxStored = 65535 // bytes of a stored block
+	maxStored = 65535 // maximum size of a stored deflate block
 	worstSize = segment + segment/8 + 1024
 )
 
-// A packer makes zlib streams in which the file separator does not occur.
+// A packer writes zlib streams that never contain the file separator.
 //
-// Each segment of the content is compressed up to a sync flush, hence to whole
-// bytes, and searched before it is written, together with the last bytes
-// before it. If the separator is there, the segment is written instead as
-// stored blocks, where content and output are the same bytes, with a block's
-// end inside each separator. That leaves none, because no match can contain a
-// stored block's header: it is preceded by whole bytes, its first byte is 0 or
-// 1, and no separator has such a byte. Nor can one reach over the end of the
-// stream, whose last block is an empty one (01 00 00 ff ff): behind ff there
-// are only the four bytes of the checksum before the separator that follows,
-// and one that is not the true one would need seven.
+// It compresses the content segment by segment, with a sync flush after each to end on
+// a byte boundary. It searches the output, including the last bytes of the previous
+// segment, for the separator. If it finds one, it writes the segment as stored
+// (uncompressed) blocks instead, and ends a block in the middle of each separator in
+// the content.
 //
-// Swapping the segment is invisible to the compressor, whose references count
+// That leaves no separator. A match can't span the header of a stored block, because
+// the header's first byte is 0 or 1 and no separator contains such a byte. A match
+// can't span the end of the stream either: the last block is empty (01 00 00 ff ff) and
+// only four checksum bytes follow, but a false match that ends in the real separator
+// needs seven.
+//
+// The compressor is unaffected by the substitution, because its back-references count
 // bytes of content, not of output.
 //
-// Content that does not shrink is stored without trying, which is several
-// times faster; it is tried again now and then.
+// After an incompressible segment the packer stores some segments without trying to
+// compress them, which is several times faster (BenchmarkPack).
 type packer struct {
 	level   int
 	deflate *flate.Writer // nil at level 0
-	stale   bool          // deflate has not seen the bytes before, so must not refer to them
+	stale   bool          // deflate has missed earlier bytes and must be reset
 
 	w     io.Writer
 	sum   hash.Hash32
-	also  io.Writer // sees every clear byte, nil for none
-	seg   []byte    // clear bytes that wait
+	also  io.Writer // gets a copy of the uncompressed bytes; may be nil
+	seg   []byte    // uncompressed bytes of the current segment
 	out   bytes.Buffer
-	tail  []byte // last bytes written, fewer than a separator's
-	skip  int    // segments still to be stored untried
-	tries int    // of segments that did not shrink, in a row
+	tail  []byte // the last bytes written, one fewer than a separator has
+	skip  int    // segments left to store without trying to compress
+	tries int    // consecutive attempts that didn't shrink their segment
 
 	packed int64
 }
 
-// newPacker makes a packer of level 0 (stored) to 9; other levels are 1.
+// newPacker returns a packer for a level from 0 (stored) to 9. Any other level means 1.
 func newPacker(level int) *packer {
 	if level < flate.NoCompression || level > flate.BestCompression {
 		level = flate.BestSpeed
@@ -73,13 +74,13 @@ func newPacker(level int) *packer {
 	}
 	p.out.Grow(worstSize)
 	if level != flate.NoCompression {
-		// The error is for levels that do not exist.
+		// NewWriter fails only for an invalid level.
 		p.deflate, _ = flate.NewWriter(nil, level)
 	}
 	return p
 }
 
-// start begins a stream to w. also, if any, sees the clear bytes.
+// start begins a new stream to w. If tee is not nil, it gets the uncompressed bytes.
 func (p *packer) start(w, also io.Writer) {
 	p.w, p.also, p.stale = w, also, true
 	p.seg, p.tail = p.seg[:0], p.tail[:0]
@@ -90,7 +91,7 @@ func (p *packer) start(w, also io.Writer) {
 	p.out.Write(p.header())
 }
 
-// header is the zlib header that names the level.
+// header returns the zlib header for the packer's level.
 func (p *packer) header() []byte {
 	switch {
 	case p.level <= 1:
@@ -103,7 +104,7 @@ func (p *packer) header() []byte {
 	return []byte{0x78, 0xda}
 }
 
-// Write adds clear bytes to the stream.
+// Write adds uncompressed bytes to the stream.
 func (p *packer) Write(b []byte) (int, error) {
 	total := len(b)
 	for len(b) > 0 {
@@ -141,14 +142,14 @@ func (p *packer) readFrom(ctx context.Context, r io.Reader) error {
 	}
 }
 
-// finish writes the rest of the stream and forgets where it went.
+// finish writes the end of the stream and drops the references to the writers.
 func (p *packer) finish() error {
 	err := p.flush(true)
 	p.w, p.also = nil, nil
 	return err
 }
 
-// flush writes the waiting segment, and the end of the stream after the last.
+// flush writes the current segment. If last is true, it also ends the stream.
 func (p *packer) flush(last bool) error {
 	_, _ = p.sum.Write(p.seg)
 	if p.also != nil {
@@ -171,10 +172,9 @@ func (p *packer) flush(last bool) error {
 	return err
 }
 
-// encode appends the encoded segment to out, and the final block after the
-// last.
+// encode appends the encoded segment to out. If last is true, it adds the final block.
 func (p *packer) encode(last bool) error {
-	before := p.out.Len() // the header at most
+	before := p.out.Len() // out is empty or holds the zlib header
 	if p.deflate == nil || p.skip > 0 {
 		p.skip = max(0, p.skip-1)
 		p.stale = true
@@ -202,7 +202,8 @@ func (p *packer) encode(last bool) error {
 	return nil
 }
 
-// learn decides, by the size that the segment got, how many to store untried.
+// updateSkip sets how many segments to store without trying, given this segment's
+// compressed size. The number doubles with each incompressible segment.
 func (p *packer) learn(size int) {
 	if size < len(p.seg)-len(p.seg)/32 {
 		p.tries = 0
@@ -212,8 +213,8 @@ func (p *packer) learn(size int) {
 	p.tries = min(p.tries+1, 16)
 }
 
-// separated tells whether the file separator occurs in out, or across the
-// border between what has been written and out.
+// hasSeparator reports whether the file separator occurs in out, or spans the written
+// bytes and out.
 func (p *packer) separated() bool {
 	out := p.out.Bytes()
 	if bytes.Contains(out, []byte(fileSeparator)) {
@@ -225,7 +226,7 @@ func (p *packer) separated() bool {
 	return bytes.Contains(border[:n], []byte(fileSeparator))
 }
 
-// store puts the segment into out, from position at on, as stored blocks.
+// store truncates out to the length at and appends the segment as stored blocks.
 func (p *packer) store(at int, last bool) {
 	p.out.Truncate(at)
 	const half = separatorSize / 2
@@ -243,7 +244,7 @@ func (p *packer) store(at int, last bool) {
 	}
 }
 
-// block puts the header of a stored block of n bytes into out.
+// block appends the header of a stored block of n bytes to out.
 func (p *packer) block(n int, final bool) {
 	var h [5]byte
 	if final {

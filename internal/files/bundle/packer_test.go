@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// noise is n bytes that do not shrink.
+// noise returns n incompressible bytes.
 func noise(n int) []byte {
 	b := make([]byte, n)
 	rnd := rand.NewChaCha8([32]byte{byte(n), byte(n >> 8)})
@@ -23,7 +23,7 @@ func noise(n int) []byte {
 	return b
 }
 
-// prose is n bytes that shrink.
+// prose returns n bytes of compressible text.
 func prose(n int) []byte {
 	var b bytes.Buffer
 	for i := 0; b.Len() < n; i++ {
@@ -45,8 +45,8 @@ func joined(parts ...any) []byte {
 	return b
 }
 
-// contents that make a naive package unreadable (docs/integrity.md §5.3), and
-// their neighbours.
+// adversarial returns contents whose plain compression would contain the separator
+// (docs/integrity.md §5.3), and related edge cases.
 func adversarial() map[string][]byte {
 	border := noise(3 * segment)
 	copy(border[segment-4:], fileSeparator)
@@ -99,8 +99,8 @@ func pack(t testing.TB, level int, content io.Reader) []byte {
 	return out.Bytes()
 }
 
-// checkPacked holds packed to being a zlib stream of content in which, and
-// across whose end, there is no file separator.
+// checkPacked checks that packed is a zlib stream of content, and that no file
+// separator occurs in it or across its end.
 func checkPacked(t testing.TB, packed, content []byte) {
 	t.Helper()
 	if i := bytes.Index(joined(packed, fileSeparator), []byte(fileSeparator)); i != len(packed) {
@@ -115,7 +115,7 @@ func checkPacked(t testing.TB, packed, content []byte) {
 	}
 }
 
-// Row 30 of docs/wire.md §11.
+// Compressed output never contains the file separator (row 30 of docs/wire.md §11).
 func TestPacker_NeverASeparator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("many bytes for one goroutine: not with -short")
@@ -133,7 +133,7 @@ func TestPacker_NeverASeparator(t *testing.T) {
 	}
 }
 
-// The proof that the above is needed: without the check the separator is there.
+// Ordinary zlib output does contain the separator, which is why packer exists.
 func TestPacker_PlainCompressionHasSeparators(t *testing.T) {
 	content := adversarial()["separator in noise"]
 	var out bytes.Buffer
@@ -159,7 +159,7 @@ func TestPacker_Property(t *testing.T) {
 			content = append(content, p...)
 		}
 		if pad := rapid.IntRange(0, 20).Draw(t, "to a border"); pad > 0 && len(content) > 0 {
-			// The pieces straddle the end of a segment or of a stored block.
+			// Make the pieces straddle the end of a segment or stored block.
 			size := rapid.SampledFrom([]int{segment, maxStored}).Draw(t, "border")
 			content = append(noise(max(0, size-pad)), content...)
 		}
@@ -190,7 +190,7 @@ func TestPacker_Property(t *testing.T) {
 	})
 }
 
-// A separator may also come about in compressed bytes, at a border.
+// The packer also finds a separator that spans the output of two segments.
 func TestPacker_SearchesAcrossBorders(t *testing.T) {
 	for cut := range separatorSize + 1 {
 		p := newPacker(1)
@@ -209,7 +209,7 @@ func TestPacker_SearchesAcrossBorders(t *testing.T) {
 	}
 }
 
-// Swapping a segment for stored blocks leaves later references right.
+// Back-references stay valid after a segment is replaced by stored blocks.
 func TestPacker_RefersAcrossStoredSegments(t *testing.T) {
 	text := prose(segment / 2)
 	content := joined(text, noise(segment/2-100), fileSeparator, text, noise(segment/3), text)

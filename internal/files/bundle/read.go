@@ -11,19 +11,18 @@ import (
 	"github.com/klauspost/compress/zlib"
 )
 
-// readBuffer is how much of a package is read at a time, in bytes.
+// readBuffer is the size of the buffer for reading a package, in bytes.
 const readBuffer = 64 << 10
 
-// Read reads a package from r and calls each for every member in its order.
-// each need not read all of the content, which ends with io.EOF at its end and
-// must not be kept; what it leaves is read over, since only a whole member is
-// known to be sound. An error of each ends the reading and is returned,
-// wrapped.
+// Read reads a package from r and calls each for every member, in order. each must not
+// use content after it returns. It need not read all of it: Read consumes the rest to
+// verify the member. An error from each stops Read and is returned wrapped.
 //
-// Paths are clean and relative and differ from one another, but may be any
-// otherwise: whether a member is wanted there is for each to decide, best
-// before reading its content. Other errors: ErrMalformed, ErrPath,
-// ErrDuplicate, *LimitError, the error of ctx, those of reading r.
+// Paths are clean, relative and unique, but otherwise unchecked. each should decide
+// whether a path is allowed before it reads the content.
+//
+// Read may also return ErrMalformed, ErrPath, ErrDuplicate, a *LimitError, or an error
+// from ctx or r.
 func Read(ctx context.Context, r io.Reader, l Limits, each func(path string, content io.Reader) error) error {
 	p := &parser{
 		source: source{ctx: ctx, r: r},
@@ -47,8 +46,8 @@ func Read(ctx context.Context, r io.Reader, l Limits, each func(path string, con
 	return nil
 }
 
-// source is the reader of a package; it keeps its own error apart from those
-// of what is read.
+// source wraps the reader of a package and remembers its error, to distinguish I/O
+// errors from malformed data.
 type source struct {
 	ctx context.Context
 	r   io.Reader
@@ -70,15 +69,15 @@ func (s *source) Read(b []byte) (int, error) {
 type parser struct {
 	source source
 	r      *bufio.Reader
-	zlib   io.ReadCloser // of the last member, reset for the next
+	zlib   io.ReadCloser // reused for all members
 	limits Limits
-	left   int64 // bytes that contents may still have
+	left   int64 // remaining bytes of Limits.TotalBytes
 	paths  map[string]struct{}
 	buf    []byte
 }
 
-// malformed is the error for bytes that should not be there or are missing,
-// unless the source has failed.
+// malformed wraps why in ErrMalformed. If the source has failed, it returns that error
+// instead.
 func (p *parser) malformed(why error) error {
 	if p.source.err != nil {
 		return p.source.err
@@ -91,7 +90,7 @@ var (
 	errSeparator = errors.New("path is cut by a file separator")
 )
 
-// path reads up to the path separator.
+// path reads and validates a member's path, and consumes the path separator.
 func (p *parser) path() (string, error) {
 	if len(p.paths) >= p.limits.Members {
 		return "", &LimitError{limitMembers, int64(p.limits.Members)}
@@ -121,7 +120,7 @@ func (p *parser) path() (string, error) {
 	return path, nil
 }
 
-// member hands one member's content to each and reads over the rest of it.
+// member calls each with one member's content and discards the unread rest.
 func (p *parser) member(path string, each func(string, io.Reader) error) error {
 	c := &content{p: p, left: p.limits.MemberBytes}
 	if err := p.inflate(); err != nil {
@@ -132,7 +131,7 @@ func (p *parser) member(path string, each func(string, io.Reader) error) error {
 		_, err = io.Copy(io.Discard, c)
 	}
 	if c.err != nil && !errors.Is(c.err, io.EOF) && !errors.Is(err, c.err) {
-		err = c.err // each has swallowed it, or replaced it with its own
+		err = c.err // each has ignored or replaced the read error
 	}
 	if c.err == nil {
 		c.err = errKept
@@ -140,8 +139,8 @@ func (p *parser) member(path string, each func(string, io.Reader) error) error {
 	return err
 }
 
-// inflate begins a zlib stream. It reads byte by byte from p.r, hence nothing
-// behind the stream's end.
+// inflate starts reading a zlib stream. p.r is an io.ByteReader, so zlib doesn't read
+// beyond the end of the stream.
 func (p *parser) inflate() (err error) {
 	if p.zlib == nil {
 		p.zlib, err = zlib.NewReader(p.r)
@@ -150,8 +149,8 @@ func (p *parser) inflate() (err error) {
 	return p.zlib.(zlib.Resetter).Reset(p.r, nil)
 }
 
-// next reads over what is between a member's end and the next file separator,
-// which is nothing as a rule. It tells whether there is another member.
+// next skips to the end of the next file separator and reports whether it found one.
+// Normally the separator follows a member directly.
 func (p *parser) next() (bool, error) {
 	matched := 0
 	for matched < separatorSize {
@@ -172,10 +171,10 @@ func (p *parser) next() (bool, error) {
 	return true, nil
 }
 
-// errKept is what a content gives that is read after its turn.
+// errStale is returned when a member's content is read after the callback has returned.
 var errKept = errors.New("content read after its turn")
 
-// content is a member's content, within the limits.
+// content reads a member's uncompressed content and enforces the limits.
 type content struct {
 	p    *parser
 	left int64
@@ -190,7 +189,7 @@ func (c *content) Read(b []byte) (int, error) {
 		c.err = err
 		return 0, err
 	}
-	// One byte more than allowed tells an end from an excess.
+	// Read one byte beyond the limit to detect content that is too long.
 	allowed := min(c.left, c.p.left)
 	if int64(len(b)) > allowed {
 		b = b[:allowed+1]

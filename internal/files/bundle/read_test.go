@@ -37,7 +37,7 @@ func deflated(content string) string {
 
 func member(path, content string) string { return path + pathSeparator + deflated(content) }
 
-// written is a package of these files; the last is the metadata.
+// written returns a package of the files. The last file is the metadata.
 func written(t testing.TB, level int, files []file) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -57,7 +57,7 @@ func written(t testing.TB, level int, files []file) []byte {
 	return b.Bytes()
 }
 
-// The example of docs/integrity.md §5.1.
+// example is the package shown in docs/integrity.md §5.1.
 const example = "6574632f72756c65732f612e786d6c" + "7c2f2f40402f2f7c" +
 	"7801b3492fca2f2dd0b7e30200103102e1" + "7c40402f2f40407c" +
 	"66696c65735f6d657461646174612e6a736f6e" + "7c2f2f40402f2f7c" +
@@ -115,8 +115,8 @@ func TestRead_WhatWriterWrites(t *testing.T) {
 	}
 }
 
-// cutAsOriginal reads a package as the original's receiver does: cut at every
-// file separator, then at the first path separator (docs/integrity.md §5.2).
+// cutAsOriginal reads a package as Wazuh does: it splits at every file separator, then
+// each part at its first path separator (docs/integrity.md §5.2).
 func cutAsOriginal(t testing.TB, b []byte) (files []file) {
 	t.Helper()
 	for _, part := range bytes.Split(b, []byte(fileSeparator)) {
@@ -185,8 +185,7 @@ func TestRead_Tolerates(t *testing.T) {
 	}
 }
 
-// Row 14 of docs/wire.md §11, a path that leads elsewhere, and what is no
-// package.
+// Read refuses malformed packages and paths that escape (row 14 of docs/wire.md §11).
 func TestRead_Refuses(t *testing.T) {
 	whole := member("a", strings.Repeat("content", 100))
 	for _, c := range []struct {
@@ -214,7 +213,7 @@ func TestRead_Refuses(t *testing.T) {
 		if _, err := readAll(strings.NewReader(c.sent), Limits{}); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
-		// The same when nobody looks at the contents.
+		// The error is the same if the callback doesn't read the content.
 		err := Read(t.Context(), strings.NewReader(c.sent), Limits{}, func(string, io.Reader) error { return nil })
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s, contents unread: %v, want %v", c.name, err, c.want)
@@ -222,7 +221,7 @@ func TestRead_Refuses(t *testing.T) {
 	}
 }
 
-// Row 13 of docs/wire.md §11 among others: what is inflated has its limits.
+// Read enforces each limit, also against a zip bomb (row 13 of docs/wire.md §11).
 func TestRead_Limits(t *testing.T) {
 	two := member("aa", "12345") + fileSeparator + member("bb", "123456")
 	for _, c := range []struct {

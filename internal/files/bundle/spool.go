@@ -15,18 +15,17 @@ import (
 )
 
 const (
-	generations   = 4    // files that a full spool has, about
-	entryCost     = 1024 // what an entry counts at least, for its place in memory
+	generations   = 4    // approximate number of files in a full spool
+	entryCost     = 1024 // minimum bytes charged per entry, for its memory
 	copyBuffer    = 64 << 10
 	spoolPrefix   = "packed-"
 	spoolSuffix   = ".spool"
-	spoolFileMode = 0o600 // keys of agents are in it
+	spoolFileMode = 0o600 // the spool contains agents' keys
 	spoolDirMode  = 0o770
 )
 
 var (
-	// ErrChanged is returned when a file's content is not the one whose digest
-	// was asked for.
+	// ErrChanged is returned when a file's content doesn't match the requested digest.
 	ErrChanged = errors.New("content has another digest")
 	// ErrSpoolClosed is returned when a closed Spool is used.
 	ErrSpoolClosed = errors.New("spool of compressed files is closed")
@@ -34,18 +33,17 @@ var (
 	ErrReleased = errors.New("compressed file is released")
 )
 
-// A Spool keeps files compressed on disk, found by the digest of their content,
-// so that a file is compressed once however many nodes it is sent to. It is
-// safe for concurrent use.
+// A Spool is a disk cache of compressed files, indexed by the digest of their content.
+// It lets a master compress a file once for all workers. It is safe for concurrent use.
 //
-// Compressed bytes are appended to a file, the current generation; when the
-// spool is full its oldest generation goes as a whole, and when the disk is full
-// all of them. What is being read from it stays readable until it is released.
+// Compressed data is appended to a file called a generation. A full spool drops its
+// oldest generation, and a full disk drops all of them. A Packed stays readable until
+// it is released, even if its generation is dropped.
 type Spool struct {
 	root    confine.Dir
 	dir     string
 	max     int64
-	packers sync.Pool // of *worker
+	packers sync.Pool // of *packState
 	buffers sync.Pool // of *[copyBuffer]byte
 
 	mu       sync.Mutex
@@ -56,19 +54,18 @@ type Spool struct {
 	closed   bool
 }
 
-// generation is one file of the spool. Its fields but file are guarded by
-// Spool.mu.
+// generation is one file of the spool. Spool.mu guards all fields except file.
 type generation struct {
 	file    *os.File
 	name    string
-	size    int64 // bytes appended or about to be
-	cost    int64 // size, or more for many small entries
+	size    int64 // bytes written or reserved
+	cost    int64 // size, with each entry counted as at least entryCost
 	users   int   // entries being read or written
 	dropped bool
 	digests []manifest.Digest
 }
 
-// entry is one compressed file. It does not change.
+// entry locates one compressed file. It is immutable.
 type entry struct {
 	gen     *generation
 	extents []extent
@@ -77,22 +74,22 @@ type entry struct {
 
 type extent struct{ at, size int64 }
 
-// flight is the packing of one file, for which others may wait.
+// flight is a compression in progress, which other callers of Get can wait for.
 type flight struct {
 	done chan struct{}
 	err  error // set before done is closed
 }
 
-// worker is what packing one file needs.
+// packState is the reusable state for compressing and hashing a file.
 type worker struct {
 	packer *packer
 	hash   *manifest.Hasher
 }
 
-// OpenSpool opens an empty spool in dir, which is made if it is not there;
-// what an earlier one left in it is removed. Its files have maxBytes together
-// at most, apart from what is being packed or read: one entry may be larger,
-// until the next. level is as for NewWriter.
+// OpenSpool opens an empty spool in dir. It creates dir if necessary and removes the
+// files of an earlier spool. maxBytes limits the total size, not counting files that
+// are being compressed or read. A single larger file stays until the next one is added.
+// level is as for NewWriter.
 func OpenSpool(root confine.Dir, dir string, maxBytes int64, level int) (*Spool, error) {
 	s := &Spool{
 		root:    root,
@@ -130,7 +127,7 @@ func (s *Spool) clean() error {
 	return err
 }
 
-// Close removes the spool's files. What has been given out stays readable.
+// Close removes the spool's files. Unreleased Packed values stay readable.
 func (s *Spool) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -142,7 +139,7 @@ func (s *Spool) Close() error {
 	return err
 }
 
-// Bytes is how many bytes the spool's files have together.
+// Bytes returns the total size of the spool's files.
 func (s *Spool) Bytes() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,11 +150,12 @@ func (s *Spool) Bytes() int64 {
 	return n
 }
 
-// Get gives the compressed form of the content with digest d, which must be
-// released. If the spool does not have it, open gives the content, and it is
-// compressed while its digest is checked; callers that want the same meanwhile
-// wait for that. The error is ErrChanged when the content is another, else
-// that of opening, reading or writing, or of ctx.
+// Get returns the compressed content with digest d; the caller must release it. On a
+// cache miss Get calls open, compresses the content and verifies its digest. Concurrent
+// callers for the same digest wait for that result.
+//
+// Get returns ErrChanged if the digest doesn't match. Other errors come from open, I/O
+// or ctx.
 func (s *Spool) Get(ctx context.Context, d manifest.Digest, open func() (io.ReadCloser, error)) (*Packed, error) {
 	for {
 		s.mu.Lock()
@@ -180,7 +178,7 @@ func (s *Spool) Get(ctx context.Context, d manifest.Digest, open func() (io.Read
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		// What became of the leader's own context is not our failure.
+		// If only the other caller's context has ended, try again.
 		if f.err != nil && !errors.Is(f.err, context.Canceled) && !errors.Is(f.err, context.DeadlineExceeded) {
 			return nil, f.err
 		}
@@ -190,7 +188,8 @@ func (s *Spool) Get(ctx context.Context, d manifest.Digest, open func() (io.Read
 	}
 }
 
-// leadLocked packs the content on behalf of all who want it. It unlocks s.mu.
+// leadLocked compresses the content for this and all concurrent callers. It unlocks
+// s.mu.
 func (s *Spool) leadLocked(ctx context.Context, d manifest.Digest, open func() (io.ReadCloser, error)) (*Packed, error) {
 	defer s.mu.Unlock()
 	f := &flight{done: make(chan struct{})}
@@ -210,8 +209,8 @@ func (s *Spool) leadLocked(ctx context.Context, d manifest.Digest, open func() (
 	return &Packed{spool: s, entry: e}, nil
 }
 
-// packLocked packs the content into the current generation, which is in use then
-// on behalf of the entry. It unlocks s.mu meanwhile.
+// packLocked compresses the content into the current generation, and counts the new
+// entry as a user of it. It releases s.mu while it compresses.
 func (s *Spool) packLocked(ctx context.Context, d manifest.Digest, open func() (io.ReadCloser, error)) (*entry, error) {
 	if s.closed {
 		return nil, ErrSpoolClosed
@@ -230,7 +229,7 @@ func (s *Spool) packLocked(ctx context.Context, d manifest.Digest, open func() (
 	return e, err
 }
 
-// pack compresses a content into generation g and checks its digest.
+// pack compresses the content into generation g and verifies its digest.
 func (s *Spool) pack(ctx context.Context, g *generation, d manifest.Digest, open func() (io.ReadCloser, error)) (_ *entry, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func filesIn(t testing.TB, dir string) (names []string) {
 	return names
 }
 
-// opens gives an open function for content that counts its calls.
+// opens returns an open function for content that counts its calls.
 func opens(content []byte, count *atomic.Int64) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) {
 		count.Add(1)
@@ -127,7 +127,7 @@ func TestSpool_OneFlightForAll(t *testing.T) {
 	})
 }
 
-// A file being packed does not hold up another.
+// Compressing one file doesn't block another.
 func TestSpool_OthersGoOnMeanwhile(t *testing.T) {
 	s, _ := openSpool(t, 1<<30)
 	slow, quick := noise(5*segment), noise(6*segment)
@@ -151,7 +151,7 @@ func TestSpool_OthersGoOnMeanwhile(t *testing.T) {
 	}
 	_ = w.Close()
 	if p = <-done; p != nil {
-		checkContent(t, p, slow) // in two places of the file
+		checkContent(t, p, slow) // stored in two extents
 		p.Release()
 	}
 }
@@ -184,7 +184,7 @@ func TestSpool_ErrorsOfOpening(t *testing.T) {
 	}
 }
 
-// The one who packs goes away; who waited takes over.
+// If the compressing caller is cancelled, a waiting caller takes over.
 func TestSpool_LeaderCancelled(t *testing.T) {
 	s, _ := openSpool(t, 1<<30)
 	content := noise(3 * segment)
@@ -253,7 +253,7 @@ func TestSpool_BoundedBytes(t *testing.T) {
 	if len(s.entries) > 12 {
 		t.Errorf("%d entries remembered", len(s.entries))
 	}
-	checkContent(t, kept, first) // its generation is long gone
+	checkContent(t, kept, first) // readable although its generation was dropped
 	kept.Release()
 	kept.Release()
 	if _, err := kept.WriteTo(io.Discard); !errors.Is(err, ErrReleased) {
@@ -264,7 +264,7 @@ func TestSpool_BoundedBytes(t *testing.T) {
 	}
 }
 
-// Many tiny files are bounded too, by their place in memory.
+// entryCost also limits the number of tiny files.
 func TestSpool_BoundedEntries(t *testing.T) {
 	s, _ := openSpool(t, 100*entryCost)
 	for i := range 1000 {
@@ -275,7 +275,7 @@ func TestSpool_BoundedEntries(t *testing.T) {
 	}
 }
 
-// A full disk gets back what is kept for later, and the file is packed all the same.
+// On a full disk the spool drops its cached files and then compresses the file.
 func TestSpool_FullDisk(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_RDWR, 0)
 	if err != nil {
@@ -352,7 +352,7 @@ func TestSpool_Closed(t *testing.T) {
 	}
 }
 
-// The spool makes its directory again, unless a file is in the way.
+// The spool recreates its directory, unless a file is in the way.
 func TestSpool_DirectoryGone(t *testing.T) {
 	s, dir := openSpool(t, 1<<20)
 	if err := errors.Join(os.Remove(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
@@ -360,7 +360,7 @@ func TestSpool_DirectoryGone(t *testing.T) {
 	}
 	content := []byte("content")
 	if _, err := s.Get(t.Context(), manifest.DigestOf(content), opens(content, new(atomic.Int64))); !errors.Is(err, fs.ErrExist) || err.Error() != "writing to the spool: file exists" {
-		t.Errorf("%v", err) // the file's name is no one's business
+		t.Errorf("%v", err) // the error must not name the spool file
 	}
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
@@ -370,7 +370,7 @@ func TestSpool_DirectoryGone(t *testing.T) {
 	p.Release()
 }
 
-// Everything at once, for the race detector, and into packages.
+// Concurrent writers share a small spool. This test is mainly for the race detector.
 func TestSpool_ConcurrentPackages(t *testing.T) {
 	s, _ := openSpool(t, 300_000)
 	var files []file

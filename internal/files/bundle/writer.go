@@ -8,37 +8,38 @@ import (
 	"io"
 )
 
-// writeAhead is the size of a writer's buffer: small members leave together.
+// writeBuffer is the size of a Writer's buffer, which combines small members into one
+// write.
 const writeAhead = 64 << 10
 
 // ErrWriterClosed is returned when a member is added to a closed Writer.
 var ErrWriterClosed = errors.New("package is closed")
 
-// A Writer writes a package. It is for one goroutine. After an error the
-// package is worthless and every further call gives that error again; only
-// ErrPath and ErrDuplicate, which are found before anything is written, leave
-// it as it was.
+// A Writer writes a package. It is not safe for concurrent use. After an error the
+// package is unusable and every further call returns the same error. The exceptions are
+// ErrPath and ErrDuplicate, which are detected before anything is written.
 type Writer struct {
 	w      *bufio.Writer
 	level  int
-	packer *packer // made when first needed
+	packer *packer // created on first use
 	paths  map[string]struct{}
 	err    error
 }
 
-// NewWriter writes to w, compressing with level 0 (stored) to 9.
+// NewWriter returns a Writer that writes to w and compresses at a level from 0 (stored)
+// to 9.
 func NewWriter(w io.Writer, level int) *Writer {
 	return &Writer{w: bufio.NewWriterSize(w, writeAhead), level: level, paths: make(map[string]struct{})}
 }
 
-// Add compresses content into a member.
+// Add compresses content and writes it as a member.
 func (w *Writer) Add(path string, content io.Reader) error {
 	return w.add(path, func() error {
 		return w.pack(func(p *packer) error { return p.readFrom(context.Background(), content) })
 	})
 }
 
-// AddPacked copies a compressed file into a member. It does not release it.
+// AddPacked writes an already compressed file as a member. It does not release p.
 func (w *Writer) AddPacked(path string, p *Packed) error {
 	return w.add(path, func() error {
 		_, err := p.WriteTo(w.w)
@@ -46,8 +47,8 @@ func (w *Writer) AddPacked(path string, p *Packed) error {
 	})
 }
 
-// Close writes the metadata member, which metadata produces, and ends the
-// package. It does not close what it writes to.
+// Close calls metadata to write the last member and flushes the package. It does not
+// close the underlying writer.
 func (w *Writer) Close(metadata func(io.Writer) error) error {
 	err := w.add(MetadataName, func() error {
 		return w.pack(func(p *packer) error { return metadata(p) })
@@ -64,7 +65,7 @@ func (w *Writer) Close(metadata func(io.Writer) error) error {
 	return nil
 }
 
-// add writes a member, its compressed bytes by content.
+// add writes a member's path and calls content to write its compressed bytes.
 func (w *Writer) add(path string, content func() error) error {
 	if w.err != nil {
 		return w.err
@@ -81,7 +82,7 @@ func (w *Writer) add(path string, content func() error) error {
 	}
 	w.paths[path] = struct{}{}
 	for _, s := range []string{separator, path, pathSeparator} {
-		// bufio keeps the error and gives it with the content.
+		// bufio remembers an error and returns it from the next write.
 		_, _ = w.w.WriteString(s)
 	}
 	if err := content(); err != nil {
@@ -90,7 +91,7 @@ func (w *Writer) add(path string, content func() error) error {
 	return w.err
 }
 
-// pack compresses what fill produces.
+// pack compresses the bytes that fill writes.
 func (w *Writer) pack(fill func(*packer) error) error {
 	if w.packer == nil {
 		w.packer = newPacker(w.level)
