@@ -1,6 +1,6 @@
-// Package atomicfile writes a file whole or not at all: into a temporary file
-// beside the target, which then takes the target's place by a rename. Everything
-// happens below a confine.Dir, so no name leads outside it.
+// Package atomicfile replaces a file atomically: it writes a temporary file in the same
+// directory and renames it. All names are relative to a confine.Dir and can't escape
+// it.
 package atomicfile
 
 import (
@@ -17,27 +17,27 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Keep leaves the owner, as UID, or the group, as GID: that of the file
-// replaced, as far as we may, else our own.
+// Keep, as UID or GID, preserves the owner or group of the replaced file if the process
+// is permitted to. Otherwise the file belongs to the process.
 const Keep = -1
 
-// Options says how the file is to be.
+// Options sets the mode, owner and durability of a file.
 type Options struct {
-	Mode     fs.FileMode // permission bits, whatever the umask; 0 for those of the file replaced, else 0600
-	UID, GID int         // owner; Keep leaves it
-	Sync     bool        // return only when file and name are on disk
+	Mode     fs.FileMode // permission bits, regardless of the umask; 0 keeps the old file's, or 0600 for a new file
+	UID, GID int         // owner and group, or Keep
+	Sync     bool        // sync the file and its directory before returning
 }
 
-// Write puts data in place of the file called name below root. A link at name
-// is itself replaced, not what it points to. On failure the file is as before
-// and nothing is left beside it.
+// Write replaces or creates the file name in root. If name is a link, Write replaces
+// the link and not its target. If writing fails, the old file is unchanged and no
+// temporary file remains.
 func Write(root confine.Dir, name string, data []byte, o Options) error {
 	_, err := WriteFrom(root, name, bytes.NewReader(data), o)
 	return err
 }
 
-// WriteFrom is Write for what r gives until its end. It returns the number of
-// bytes written; an error of r leaves the file as before.
+// WriteFrom is like Write but reads the content from r. It returns the number of bytes
+// written. An error from r leaves the old file unchanged.
 func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, error) {
 	old, err := root.Lstat(name)
 	switch {
@@ -70,8 +70,8 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 	return n, nil
 }
 
-// nameless is an error without the name of the temporary file, which is new each
-// time: who logs it must see that it is the same again.
+// withoutTempName removes the temporary file's name from an error. That name is random,
+// so it would keep the log from recognising a repeated failure.
 func nameless(err error, temporary string) error {
 	base := path.Base(temporary)
 	if p, ok := errors.AsType[*fs.PathError](err); ok && path.Base(p.Path) == base {
@@ -83,14 +83,13 @@ func nameless(err error, temporary string) error {
 	return err
 }
 
-// fill writes the content and gives the file its mode and owner; it closes the
-// file in any case.
+// fill writes the content and sets the owner and mode. It always closes the file.
 func fill(file *os.File, r io.Reader, old fs.FileInfo, o Options) (n int64, err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 	if n, err = io.Copy(file, r); err != nil {
 		return n, err
 	}
-	// The owner first: giving a file away may clear bits of its mode.
+	// Set the owner first, because chown may clear mode bits.
 	if err := chown(file, old, o); err != nil {
 		return n, err
 	}
@@ -110,8 +109,8 @@ func fill(file *os.File, r io.Reader, old fs.FileInfo, o Options) (n int64, err 
 	return n, nil
 }
 
-// create makes a new file beside name. A generated name that is taken, which
-// chance makes all but impossible, is not tried twice.
+// create creates a temporary file beside name. It doesn't retry, because a collision of
+// the random name is practically impossible.
 func create(root confine.Dir, name string) (file *os.File, temporary string, err error) {
 	dir, base := path.Split(name)
 	temporary = dir + temporaryName(base)
@@ -127,8 +126,8 @@ const (
 	maxName    = 255
 )
 
-// temporaryName is hidden, tells whose it is, and is never too long for a
-// directory.
+// temporaryName returns a hidden, random name that contains base, shortened to fit
+// maxName.
 func temporaryName(base string) string {
 	room := maxName - len(prefix) - 1 - randomSize - len(suffix)
 	if len(base) > room {
@@ -137,9 +136,9 @@ func temporaryName(base string) string {
 	return prefix + base + "." + rand.Text()[:randomSize] + suffix
 }
 
-// IsTemporary tells whether base, the last part of a path, is a name that this
-// package gives to its temporary files. A crash can leave such a file; whoever
-// cleans up or lists directories knows it by this.
+// IsTemporary reports whether base, the last element of a path, has the form of this
+// package's temporary files. Callers use it to skip or remove files that a crash has
+// left.
 func IsTemporary(base string) bool {
 	inner, ok := strings.CutSuffix(base, suffix)
 	if !ok || !strings.HasPrefix(inner, prefix) || len(inner) < len(prefix)+1+randomSize {

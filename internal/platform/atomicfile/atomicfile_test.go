@@ -28,7 +28,7 @@ func openRoot(t *testing.T) (*os.Root, string) {
 	return root, dir
 }
 
-// holds demands that dir holds exactly these files with these contents.
+// wantFiles checks that dir contains exactly these files with these contents.
 func holds(t *testing.T, dir string, files map[string]string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -151,14 +151,14 @@ func TestWriteFrom_FailureLeavesNoTrace(t *testing.T) {
 				t.Errorf("error %v, want %v", err, tc.want)
 			}
 			if err := os.Remove(filepath.Join(dir, "d")); err != nil {
-				t.Error(err) // a trace in it
+				t.Error(err) // fails if a temporary file is left in d
 			}
 			holds(t, dir, map[string]string{"f": "before"})
 		})
 	}
 }
 
-// What goes wrong again is told in the same words, without a name made up for once.
+// A repeated failure has the same text, without the random temporary name.
 func TestWrite_FailuresAreAlike(t *testing.T) {
 	root, _ := openRoot(t)
 	want := "write file no/f: no such file or directory"

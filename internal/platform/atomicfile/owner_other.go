@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// chown does nothing where files have no owner by number.
+// chown does nothing on systems without numeric owners.
 func chown(*os.File, fs.FileInfo, Options) error { return nil }

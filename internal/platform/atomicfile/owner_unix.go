@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// chown gives the file the owner that o asks for. What Keep asks for is done
-// as far as we may; what is asked for by number must be done.
+// chown sets the owner and group from o. It ignores a failure to preserve them for
+// Keep, but returns a failure to set an explicit ID.
 func chown(file *os.File, old fs.FileInfo, o Options) error {
 	info, err := file.Stat()
 	if err != nil {
@@ -38,8 +38,8 @@ func chown(file *os.File, old fs.FileInfo, o Options) error {
 	return file.Chown(uid, gid)
 }
 
-// unless gives wanted when it is asked for and not so already, else -1, which
-// changes nothing.
+// chownArg returns wanted if it is asked for and differs from now. Otherwise it returns
+// -1, which Chown ignores.
 func unless(asked bool, wanted, now uint32) int {
 	if !asked || wanted == now {
 		return -1

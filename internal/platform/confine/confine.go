@@ -1,8 +1,8 @@
-// Package confine keeps file names inside a directory, as os.Root does, but lets an
+// Package confine restricts file names to a directory, as os.Root does, but lets an
 // operator move parts of that directory to another disk.
 //
-// The first two elements of a name may be symbolic links to anywhere: "queue" or
-// "etc/shared". Deeper elements, which peers and users may choose, can't lead out.
+// The first two elements of a name, such as "queue" or "etc/shared", may be symbolic
+// links to anywhere. Deeper elements, which peers and users may choose, can't escape.
 package confine
 
 import (
@@ -10,8 +10,8 @@ import (
 	"os"
 )
 
-// Dir is a directory that no name leads out of. Its methods are those of *os.Root,
-// which is a Dir too.
+// Dir is a directory that names can't escape from. Its methods are a subset of those of
+// *os.Root, which implements Dir.
 type Dir interface {
 	Name() string
 	FS() fs.FS

@@ -16,8 +16,8 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// moved opens a directory with a/b/c/file and a/file. The names have been moved elsewhere
-// and replaced by links.
+// moved opens a directory that contains a/b/c/file and a/file. It then moves each of
+// the given names elsewhere and leaves a link in its place.
 func moved(t *testing.T, names ...string) Dir {
 	t.Helper()
 	dir := t.TempDir()

@@ -15,11 +15,11 @@ import (
 const linkDepth = 2
 
 // linked is a Dir that follows the operator's links. It resolves them in each call, so
-// a directory may move while it is open.
+// a subdirectory may be moved while the Dir is open.
 type linked struct {
 	root      *os.Root
 	path      string // absolute
-	errEscape error  // os.Root's error for a name that leads out
+	errEscape error  // os.Root's error for a name that escapes
 }
 
 // Open opens a directory whose first two levels may hold links to other places.
@@ -36,8 +36,8 @@ func Open(dir string) (Dir, error) {
 	return &linked{root: root, path: path, errEscape: errors.Unwrap(escape)}, nil
 }
 
-// get runs op in the directory. If a link at an allowed level leads out of it, get runs
-// op in the link's target.
+// get runs op in the directory. If name escapes through a link at an allowed level, get
+// runs op again in the link's target.
 func get[T any](d *linked, name string, op func(*os.Root, string) (T, error)) (T, error) {
 	result, err := op(d.root, name)
 	if !errors.Is(err, d.errEscape) || !fs.ValidPath(name) {
@@ -71,19 +71,20 @@ func (d *linked) do(name string, op func(*os.Root, string) error) error {
 	return err
 }
 
-// openTarget returns the directory that holds rest behind a link, and rest's name in it.
-// An empty rest is the link's target itself.
+// openTarget resolves a link and returns a root and the name of rest within it. An
+// empty rest means the link's target itself.
 func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, within string, err error) {
 	target, err := filepath.EvalSymlinks(link)
 	if err != nil {
-		// Not wrapped: a disk that isn't mounted must not count as an absent file.
+		// The error is not wrapped, because an unmounted disk must not look like
+		// fs.ErrNotExist.
 		return nil, "", fmt.Errorf("%s is a link that leads nowhere (%s); mount its disk or correct the link", link, err.Error())
 	}
 	targetInfo, err := os.Stat(target)
 	if err != nil {
 		return nil, "", err
 	}
-	// The service account must not steer root to files that aren't the account's.
+	// The service account must not be able to point root at another user's files.
 	if os.Geteuid() == 0 && owner(info) != 0 && owner(info) != owner(targetInfo) {
 		return nil, "", fmt.Errorf("%w: the link %s and its target have different owners; if you made the link, run: chown -h root %[2]s",
 			fs.ErrPermission, link)

@@ -49,7 +49,7 @@ func (d *linked) Lchown(name string, uid, gid int) error {
 	return d.do(name, func(r *os.Root, name string) error { return r.Lchown(name, uid, gid) })
 }
 
-// Rename fails with EXDEV if the two names lie on different disks.
+// Rename fails with EXDEV if the two names are on different file systems.
 func (d *linked) Rename(from, to string) error {
 	err := d.root.Rename(from, to)
 	if !errors.Is(err, d.errEscape) || !fs.ValidPath(from) || !fs.ValidPath(to) {
@@ -71,7 +71,7 @@ func (d *linked) Rename(from, to string) error {
 	return nil
 }
 
-// fileSystem is a linked directory as an fs.FS.
+// fileSystem adapts a linked directory to fs.FS.
 type fileSystem struct{ dir *linked }
 
 func (f fileSystem) Open(name string) (fs.File, error) {
