@@ -19,7 +19,7 @@ import (
 const startPage = 256
 
 // errTruncated is returned when the server has truncated a long reply.
-var errTruncated = errors.New("the reply is cut")
+var errTruncated = errors.New("the reply was truncated")
 
 // Query runs an SQL statement and decodes the rows into a slice of structs.
 func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R, err error) {
@@ -111,7 +111,7 @@ type fileBackend struct {
 
 func openFile(ctx context.Context, path string) (*fileBackend, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is not there; %w", path, ErrNoFile)
+		return nil, fmt.Errorf("%s doesn't exist; %w", path, ErrNoFile)
 	}
 	var view string
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(c *sqlitedb.Conn) (err error) {

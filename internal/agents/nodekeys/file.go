@@ -42,7 +42,7 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 	}()
 	k.lock, err = home.Reserve(dir)
 	if errors.Is(err, home.ErrInUse) && home.WasReserved(dir) && cfg.EnrolmentEmbedded() {
-		return k, fmt.Errorf("%w, which changes its keys; try again when it has ended", err)
+		return k, fmt.Errorf("%w, which may change its keys; try again when it has finished", err)
 	}
 	if inUse, ok := errors.AsType[*home.InUseError](err); ok && inUse.As != "" {
 		cfg, _ = home.ReadConfig(dir, inUse.As)

@@ -90,7 +90,7 @@ func TestFile_ManyAtOnce(t *testing.T) {
 	reported := 0
 	err := keys.Import(t.Context(), list, false, func(k agent.Key, outcome nodekeys.Outcome, err error) {
 		if want := list[reported]; !reflect.DeepEqual(k, want) {
-			t.Fatalf("reported of %s in the place of %s", k.Text, want.Text)
+			t.Fatalf("reported %s, want %s", k.Text, want.Text)
 		}
 		if failed := k.Text == "002"; failed != (outcome == nodekeys.Failed) || failed != errors.Is(err, keystore.ErrDuplicateID) {
 			t.Errorf("%s: %v, %v", k.Text, outcome, err)
@@ -98,7 +98,7 @@ func TestFile_ManyAtOnce(t *testing.T) {
 		reported++
 	})
 	if err != nil || reported != 300 {
-		t.Errorf("reported of %d, %v", reported, err)
+		t.Errorf("reported %d keys, %v", reported, err)
 	}
 	var ids []string
 	kept := 0
@@ -113,7 +113,7 @@ func TestFile_ManyAtOnce(t *testing.T) {
 	most := 0
 	removed, err := keys.RemoveAll(t.Context(), append(ids, "999"), func(done, total int) { most = max(most, done*1000/total) })
 	if err != nil || removed != 298 || most < 990 {
-		t.Errorf("removed %d, %v; reported of %d", removed, err, most)
+		t.Errorf("removed %d, %v; progress reached %d per mille", removed, err, most)
 	}
 	if got := lines(t, dir); len(got) != 2 {
 		t.Errorf("%d lines are left", len(got))

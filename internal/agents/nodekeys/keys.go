@@ -17,12 +17,12 @@ import (
 
 var (
 	// ErrNoService is returned when no process serves the enrolment socket.
-	ErrNoService = errors.New("nobody registers agents")
+	ErrNoService = errors.New("no enrolment service is running")
 	// ErrWorker is returned by Open for the home of a worker.
 	ErrWorker = errors.New("agents get their keys from the master")
 	// ErrGroups is returned when groups are requested while no enrolment service is
 	// running. Groups are stored in the node's database, not in client.keys.
-	ErrGroups = errors.New("groups can be given by a node that runs only")
+	ErrGroups = errors.New("groups can only be assigned while the node is running")
 )
 
 // Origin names the way in which Keys makes its changes.
@@ -65,7 +65,7 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	switch {
 	case config.HasErrors(problems):
-		return nil, fmt.Errorf("whether %s is a master's home cannot be told, as its configuration has errors; 'testudo node -t' shows them", dir)
+		return nil, fmt.Errorf("can't tell whether %s is a master's home, because its configuration has errors; 'testudo node -t' shows them", dir)
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
 		return nil, ErrWorker
 	}

@@ -152,7 +152,7 @@ func TestSocket_Refusals(t *testing.T) {
 	}
 	text = `x`
 	if _, err := keys.Add(t.Context(), nodekeys.Addition{Name: "web-01"}); err == nil {
-		t.Error("an answer without sense")
+		t.Error("a malformed answer was accepted")
 	}
 	asked := len(r.asked)
 	for name, a := range map[string]nodekeys.Addition{
@@ -163,7 +163,7 @@ func TestSocket_Refusals(t *testing.T) {
 		}
 	}
 	if len(r.asked) != asked {
-		t.Error("what cannot be was asked for")
+		t.Error("an invalid addition reached the socket")
 	}
 }
 

@@ -59,7 +59,7 @@ func Find(dir, id string) (agent.Key, error) {
 	case len(same) == 1:
 		return same[0], nil
 	case len(same) > 1:
-		return agent.Key{}, fmt.Errorf("agent %s: several have this number; write it as the list shows it", id)
+		return agent.Key{}, fmt.Errorf("agent %s: several ids have this number; spell the id as the list shows it", id)
 	}
 	return agent.Key{}, fmt.Errorf("agent %s: %w", id, ErrUnknown)
 }

@@ -65,7 +65,7 @@ func TestFind(t *testing.T) {
 		}
 	}
 	if _, err := nodekeys.Find(dir, "012"); err == nil || !strings.Contains(err.Error(), "several") {
-		t.Errorf("two of a number: got %v", err)
+		t.Errorf("two ids with one number: got %v", err)
 	}
 	if _, err := nodekeys.Find(dir, "web-01"); !errors.Is(err, agent.ErrID) {
 		t.Errorf("a name: got %v", err)
@@ -92,12 +92,12 @@ func TestText_RoundTrip(t *testing.T) {
 
 func TestImport_ErrorsHideLineContent(t *testing.T) {
 	for name, text := range map[string]string{
-		"a word":          "\nsecretsecret!\n",
-		"base64 of less":  "\n" + base64.StdEncoding.EncodeToString([]byte("007 web-01 secret")),
-		"base64 of more":  "\n" + base64.StdEncoding.EncodeToString([]byte("007 a any secret\n008 b any secret")),
-		"a removed agent": "\n007 !web-01 any secret",
-		"no number":       "\nx web-01 any secret",
-		"too long":        "\n" + strings.Repeat("secret ", 2000),
+		"a word":                 "\nsecretsecret!\n",
+		"base64 of three fields": "\n" + base64.StdEncoding.EncodeToString([]byte("007 web-01 secret")),
+		"base64 of two lines":    "\n" + base64.StdEncoding.EncodeToString([]byte("007 a any secret\n008 b any secret")),
+		"a removed agent":        "\n007 !web-01 any secret",
+		"no number":              "\nx web-01 any secret",
+		"too long":               "\n" + strings.Repeat("secret ", 2000),
 	} {
 		_, err := read(t, text)
 		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "line ") {
@@ -127,7 +127,7 @@ func FuzzImport(f *testing.F) {
 		}
 		for i := range list {
 			if !reflect.DeepEqual(list[i], again[i]) {
-				t.Fatalf("key %d: another one", i)
+				t.Fatalf("key %d changed", i)
 			}
 		}
 	})

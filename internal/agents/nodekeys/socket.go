@@ -45,7 +45,7 @@ func (s socketKeys) explain(err error) error {
 	case err == nil, unixsock.IsDialError(err):
 		return err
 	}
-	return fmt.Errorf("ask who registers agents at %s: %w", s.path(), err)
+	return fmt.Errorf("ask the enrolment service at %s: %w", s.path(), err)
 }
 
 func (s socketKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
@@ -95,7 +95,7 @@ var meanings = map[int]string{
 	enrolment.CodeInternal:    "the node's log says why",
 	enrolment.CodeAddressUsed: "another agent has this address",
 	enrolment.CodeNameUsed:    "another agent has this name, or it is the name of this host",
-	enrolment.CodeKey:         "a key has 1 to 128 characters, no blanks among them",
+	enrolment.CodeKey:         "a key has 1 to 128 characters and no spaces",
 	enrolment.CodeNoID:        "an id has 1 to 8 digits and is not 0",
 	enrolment.CodeIDUsed:      "another agent has this id",
 	enrolment.CodeGroups:      "one of the groups does not exist, or there are too many",

@@ -25,7 +25,7 @@ func TestAgents_MeasuresRealNodes(t *testing.T) {
 		}
 	}
 	if r.InfoFull.Workers != 1 || r.Groups.Workers != 2 {
-		t.Error("another number of workers")
+		t.Error("wrong number of workers")
 	}
 	if r.Rate.Achieved <= 0 || r.Rate.ReadMS.Samples == 0 || r.Rate.WriteMS.Samples == 0 || r.Rate.PeakRSS == 0 {
 		t.Errorf("rate: %+v", r.Rate)
@@ -39,7 +39,7 @@ func TestAgents_MeasuresRealNodes(t *testing.T) {
 		}
 	}
 	if len(steps) < 10 {
-		t.Errorf("steps told: %q", steps)
+		t.Errorf("steps reported: %q", steps)
 	}
 	if _, err := json.Marshal(r); err != nil {
 		t.Error(err)

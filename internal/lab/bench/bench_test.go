@@ -43,7 +43,7 @@ func TestIntegrity_MeasuresARealCluster(t *testing.T) {
 		t.Error("no memory was measured")
 	}
 	if len(steps) < 4 {
-		t.Errorf("steps told: %q", steps)
+		t.Errorf("steps reported: %q", steps)
 	}
 	if table := r.Table(0); !strings.Contains(table, "40 files of 2.0 KiB, 2 workers") {
 		t.Errorf("table:\n%s", table)
@@ -73,7 +73,7 @@ func TestTree_IsTheSameForASeed(t *testing.T) {
 func TestSamples(t *testing.T) {
 	var s bench.Samples
 	if s.Median() != 0 || s.P99() != 0 {
-		t.Error("no samples, but figures")
+		t.Error("empty samples give non-zero figures")
 	}
 	for i := 1; i <= 100; i++ {
 		s.Add(time.Duration(i) * time.Second)

@@ -207,7 +207,7 @@ const frozenCalls = 20
 // frozen stops one worker with SIGSTOP and leaves calls waiting for it. Meanwhile it
 // measures calls on the master and on the other worker, which must not slow down.
 func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
-	b.o.Progress("the same beside calls that wait for a stopped node")
+	b.o.Progress("the same calls, while others wait for a stopped node")
 	stuck := f.Workers()[1]
 	if err := stuck.Signal(syscall.SIGSTOP); err != nil {
 		return err

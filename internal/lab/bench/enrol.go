@@ -205,7 +205,7 @@ const (
 func warm(ctx context.Context, s enrolSite) error {
 	r, err := enrolAt(ctx, s, simulate.EnrolOptions{Count: warmAgents, Clients: 4})
 	if err == nil && r.Enrolled == 0 {
-		err = fmt.Errorf("nobody gets a key at %s: %v", s.server, r.Failures)
+		err = fmt.Errorf("no agent gets a key from %s: %v", s.server, r.Failures)
 	}
 	return err
 }

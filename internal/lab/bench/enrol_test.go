@@ -47,7 +47,7 @@ func TestEnrol_MeasuresRealNodes(t *testing.T) {
 		}
 	}
 	if len(steps) < 18 {
-		t.Errorf("steps told: %q", steps)
+		t.Errorf("steps reported: %q", steps)
 	}
 	if _, err := json.Marshal(r); err != nil {
 		t.Error(err)
@@ -61,7 +61,7 @@ func TestEnrol_ServerUnreachable(t *testing.T) {
 	_, err := bench.Enrol(t.Context(), bench.EnrolOptions{
 		Clients: []int{1}, Time: 50 * time.Millisecond, Rounds: 1, Servers: []string{"127.0.0.1:1"},
 	})
-	if err == nil || !strings.Contains(err.Error(), "nobody gets a key at 127.0.0.1:1") {
+	if err == nil || !strings.Contains(err.Error(), "no agent gets a key from 127.0.0.1:1") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -33,7 +33,7 @@ func (b *enrolBench) baselines(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if b.report.Sync, err = syncedLines(filepath.Join(dir, "lines")); err != nil {
-		return fmt.Errorf("measure how fast a line is durable: %w", err)
+		return fmt.Errorf("measure a synced append: %w", err)
 	}
 	bare, err := startBare(ctx, dir)
 	if err != nil {

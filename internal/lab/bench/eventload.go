@@ -51,7 +51,7 @@ type eventBench struct {
 
 // measure runs the analysis at full load, and then at half the rate it reached.
 func (b *eventBench) measure(ctx context.Context, progress func(string)) (full, half EventRun, err error) {
-	progress(b.target.home + ": as many events as it takes")
+	progress(b.target.home + ": full load")
 	if full, err = b.run(ctx, 0, nil); err != nil {
 		return full, half, err
 	}

@@ -58,7 +58,7 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 	}
 	started := len(o.Homes) == 0
 	if started {
-		o.Progress("a node of its own")
+		o.Progress("starting a node")
 		f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return useRuleset(n.Home, o.Ruleset) })
 		if err != nil {
 			return nil, err
@@ -133,7 +133,7 @@ func waitForRules(ctx context.Context, home string) error {
 		return err == nil
 	})
 	if err != nil {
-		return fmt.Errorf("the node doesn't analyse events; its log may say why: %w", err)
+		return fmt.Errorf("the node's analysis hasn't started; check its log: %w", err)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 	}
 	wait := syscall.NsecToTimeval(int64(sendTime))
 	if err := syscall.SetsockoptTimeval(t.socket, syscall.SOL_SOCKET, syscall.SO_SNDTIMEO, &wait); err != nil {
-		return nil, fmt.Errorf("bound the time of sending: %w", err)
+		return nil, fmt.Errorf("set the send timeout: %w", err)
 	}
 	path := filepath.Join(home, "queue/sockets/queue")
 	if err := syscall.Connect(t.socket, &syscall.SockaddrUnix{Name: path}); err != nil {

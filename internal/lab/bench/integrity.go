@@ -128,7 +128,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	o.Progress("the machine's own limit")
+	o.Progress("baseline copy")
 	took, err := copyBaseline(ctx, o.Tree, f.Master().Home, filepath.Join(f.Dir(), "limit"))
 	if err != nil {
 		return err

@@ -73,7 +73,7 @@ func Line(ctx context.Context, o LineOptions) (report *LineReport, err error) {
 	if err := errors.Join(b.seal(), allowFiles(o.Agents+o.Idle)); err != nil {
 		return nil, err
 	}
-	o.Progress("a node of its own")
+	o.Progress("starting a node")
 	f, err := startEventNode(ctx, o.Dir, b.prepare)
 	if err != nil {
 		return nil, err

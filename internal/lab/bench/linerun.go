@@ -19,7 +19,7 @@ const (
 
 // measure runs the node at full load, and then at half the rate it reached.
 func (b *lineBench) measure(ctx context.Context) (full, half EventRun, err error) {
-	b.o.Progress("as many events as the node takes")
+	b.o.Progress("full load")
 	if full, err = b.run(ctx, 0); err != nil {
 		return full, half, err
 	}
@@ -107,7 +107,7 @@ func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	}
 	// Skip two intervals: after its first keep-alive an agent receives its group's
 	// files, and with the second it reports them. Only then is it idle.
-	b.o.Progress(fmt.Sprintf("%d idle agents keep themselves alive", b.o.Idle))
+	b.o.Progress(fmt.Sprintf("%d idle agents send keep-alives", b.o.Idle))
 	if err := poll.Sleep(ctx, 2*idleNotify); err != nil {
 		return nil, err
 	}

@@ -37,7 +37,7 @@ const clusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
 // report registers the simulated agents and makes them report to the workers.
 func (s *show) report(ctx context.Context) error {
 	workers := s.fleet.Workers()
-	s.out.Linef("Registering %d simulated agents on the master; their keys and groups travel to the workers.", agentsEach*len(workers))
+	s.out.Linef("Registering %d simulated agents on the master; the workers receive their keys and groups.", agentsEach*len(workers))
 	var err error
 	s.agents, err = simulate.New(ctx, simulate.Options{
 		Nodes: fleet.Homes(s.fleet.Nodes()), Count: agentsEach * len(workers), Keepalive: beatEvery, Groups: agentGroups, Connections: 4,

@@ -33,7 +33,7 @@ const (
 func (s *show) attack(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
-	s.out.Linef("Somebody guesses root's password over ssh at %s, whose agent sends %d lines like:", enrolName, guesses)
+	s.out.Linef("An attacker guesses root's password over ssh on %s. Its agent sends %d lines like:", enrolName, guesses)
 	s.out.Linef("  %s", failedLogin(1))
 	alerts, err := poll.OpenTail(filepath.Join(node.Home, simulate.AlertPath))
 	if err != nil {

@@ -39,7 +39,7 @@ func (s *show) call(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	asked, owner := workers[0], workers[len(workers)-1]
 	c := &Call{Agent: s.result.Enrolled.Agent, Function: module + "." + function}
-	s.out.Linef("A program on %s has agent %s restarted, which is connected to %s.", asked.Name, c.Agent, owner.Name)
+	s.out.Linef("A program asks %s to restart agent %s, which is connected to %s.", asked.Name, c.Agent, owner.Name)
 	began := time.Now()
 	answer, err := localsock.Ask(ctx, asked.LocalSocket(), localsock.ClientOptions{}, "dapi", restartRequest(c.Agent))
 	c.Answered = stats.Milliseconds(time.Since(began))
@@ -80,7 +80,7 @@ func checkRestarted(answer []byte, agent string) error {
 	}
 	affected, ok := o.Result.(*result.Affected)
 	if !ok || len(affected.Items) != 1 || string(affected.Items[0]) != fmt.Sprintf("%q", agent) {
-		return fmt.Errorf("the answer is not that agent %s was restarted: %.200s", agent, answer)
+		return fmt.Errorf("the answer doesn't list agent %s as restarted: %.200s", agent, answer)
 	}
 	return nil
 }
@@ -128,14 +128,14 @@ func findRecord(ctx context.Context, n *fleet.Node, matches func(dapi.Record) bo
 	if i := slices.IndexFunc(status.Requests.Last, matches); i >= 0 {
 		return status.Requests.Last[i], nil
 	}
-	return dapi.Record{}, fmt.Errorf("%s does not remember the request", n.Name)
+	return dapi.Record{}, fmt.Errorf("%s has no record of the request", n.Name)
 }
 
 // showCall prints the path of the call and the time at each hop.
 func (s *show) showCall(c *Call) {
-	roles := []string{"was asked, and asked the master", "knew the agent's node, and asked it", "sent the agent the message"}
+	roles := []string{"forwarded the request to the master", "routed it to the agent's node", "sent the command to the agent"}
 	for i, hop := range c.Path {
-		s.out.Linef("  %-9s %-37s %7.2f ms, of which %.2f its own", hop.Node, roles[i], hop.Took, hop.Own)
+		s.out.Linef("  %-9s %-37s %7.2f ms, %.2f ms of it on this node", hop.Node, roles[i], hop.Took, hop.Own)
 	}
-	s.out.Linef("  the answer was there after %.2f ms; the agent had stopped after %.2f ms and was back after %.2f ms", c.Answered, c.Delivered, c.Back)
+	s.out.Linef("  the answer arrived after %.2f ms; the agent stopped after %.2f ms and was back after %.2f ms", c.Answered, c.Delivered, c.Back)
 }

@@ -138,9 +138,9 @@ func TestDemo_Once(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"12 agents report to worker1", "moves from worker1 to worker2", "restarted, which is connected to worker2", "knew the agent's node", "the answer was there after", "All 24 agents are the same on all 3 nodes",
+		"12 agents report to worker1", "moves from worker1 to worker2", "restart agent 025, which is connected to worker2", "routed it to the agent's node", "the answer arrived after", "All 24 agents are the same on all 3 nodes",
 		"tortoise-01, asks worker1 for a key", "it is agent 025 and has its key after", "SHA-256 of its key",
-		"ALERT at worker2 after", "goes on at worker1 after", "alerts at worker1",
+		"ALERT at worker2 after", "fails over to worker1 after", "alerts at worker1",
 		"arrived at worker1 after", "arrived at worker2 after", "healed on worker1 after", "worker2 is back", "the same on all 3 nodes",
 	} {
 		if !strings.Contains(shown.String(), want) {
@@ -178,7 +178,7 @@ func TestDemo_KeepsRunning(t *testing.T) {
 	defer cancel()
 	shown, wait := start(ctx, t, demo.Options{Keep: true})
 	found := shown.wait(t, `kill -9  (\d+) `)
-	shown.wait(t, "Ctrl-C ends all of it")
+	shown.wait(t, "Ctrl-C stops the cluster")
 	pid, err := strconv.Atoi(found[1])
 	if err != nil {
 		t.Fatal(err)
@@ -186,15 +186,15 @@ func TestDemo_KeepsRunning(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	shown.wait(t, `worker1 has ended`)
-	shown.wait(t, `(?s)worker1 has ended.*worker1 is in step again`)
+	shown.wait(t, `worker1 has exited`)
+	shown.wait(t, `(?s)worker1 has exited.*worker1 is in step again`)
 	cancel()
 	r, err := wait()
 	if err != nil || !r.Converged {
 		t.Errorf("got %+v, %v", r, err)
 	}
 	if _, err := os.Stat(r.Homes + "/master/etc/ossec.conf"); err != nil {
-		t.Errorf("the homes were to be kept: %v", err)
+		t.Errorf("the homes weren't kept: %v", err)
 	}
 }
 

@@ -35,7 +35,7 @@ const enrolName = "tortoise-01"
 // enrol requests a key from the first worker and measures when it appears on each node.
 func (s *show) enrol(ctx context.Context) error {
 	asked := s.fleet.Workers()[0]
-	s.out.Linef("An agent, %s, asks %s for a key; the master gives it.", enrolName, asked.Name)
+	s.out.Linef("An agent, %s, asks %s for a key; the master issues it.", enrolName, asked.Name)
 	nodes := s.fleet.Nodes()
 	seen := make([]sighting, len(nodes))
 	began := time.Now()
@@ -91,7 +91,7 @@ func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighti
 		return found.after > 0, err
 	})
 	if err != nil {
-		err = fmt.Errorf("%s: the agent's key is not there: %w", n.Name, err)
+		err = fmt.Errorf("%s doesn't have the agent's key: %w", n.Name, err)
 	}
 	return found, err
 }
@@ -99,7 +99,7 @@ func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighti
 // showEnrolled prints when each node had the key. It shows a fingerprint, never the
 // key.
 func (s *show) showEnrolled(key agent.Key, nodes []*fleet.Node, e *Enrolled) {
-	s.out.Linef("  it is agent %s and has its key after %.0f ms; it can connect to any node where that is known:", e.Agent, e.Answered)
+	s.out.Linef("  it is agent %s and has its key after %.0f ms; it can connect to any node that has the key:", e.Agent, e.Answered)
 	rows := make([][]string, 0, len(nodes))
 	for _, n := range nodes {
 		rows = append(rows, []string{n.Name, n.Role, e.Agent, fingerprint(key.Secret), fmt.Sprintf("%.0f ms", e.Known[n.Name])})

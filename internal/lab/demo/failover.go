@@ -59,7 +59,7 @@ func (s *show) awaitFailover(ctx context.Context, f *failover) error {
 		return fmt.Errorf("the agent finds no other node: %w", err)
 	}
 	s.result.Failover = &Failover{Arrived: map[string]int64{}, Away: stats.Milliseconds(time.Since(began))}
-	s.out.Linef("  agent %s goes on at %s after %.0f ms", s.key.Text, s.fleet.Workers()[len(s.fleet.Workers())-2].Name, s.result.Failover.Away)
+	s.out.Linef("  agent %s fails over to %s after %.0f ms", s.key.Text, s.fleet.Workers()[len(s.fleet.Workers())-2].Name, s.result.Failover.Away)
 	return nil
 }
 
@@ -78,9 +78,9 @@ func (s *show) endFailover(f *failover) error {
 		return errors.New(r.Problem)
 	}
 	if result.Lost > 0 {
-		s.out.Linef("  %d are lost: they reached the node in its last moment", result.Lost)
+		s.out.Linef("  %d were lost: they reached the node just before it was killed", result.Lost)
 	} else {
-		s.out.Linef("  none is lost, none came twice")
+		s.out.Linef("  none was lost, none arrived twice")
 	}
 	return nil
 }

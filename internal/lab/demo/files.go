@@ -24,7 +24,7 @@ const ruleFile = "etc/rules/demo_rules.xml"
 
 // rule returns the content of ruleFile with the given alert level.
 func rule(level int) []byte {
-	return fmt.Appendf(nil, `<!-- A rule of the demonstration: change its level on the master. -->
+	return fmt.Appendf(nil, `<!-- A demo rule: change its level on the master. -->
 <group name="demo,">
   <rule id="100900" level="%d">
     <match>tortoise</match>
@@ -54,7 +54,7 @@ func writeRule(n *fleet.Node, level int) error {
 // start starts all nodes and waits until they are ready.
 func (s *show) start(ctx context.Context) error {
 	nodes := s.fleet.Nodes()
-	s.out.Linef("Starting a master and %d workers, each a process of its own, in %s ...", len(nodes)-1, s.fleet.Dir())
+	s.out.Linef("Starting a master and %d workers as separate processes in %s ...", len(nodes)-1, s.fleet.Dir())
 	began := time.Now()
 	bar := s.out.Progress("Nodes ready", int64(len(nodes)), screen.Pieces)
 	err := s.fleet.Start(ctx, func(n *fleet.Node) {
@@ -128,7 +128,7 @@ func (s *show) killAndReturn(ctx context.Context) error {
 	s.out.Linef("Starting %s again.", victim.Name)
 	err = s.awaitRule(ctx, []*fleet.Node{victim}, rule(7), victim.Start, func(n *fleet.Node, after time.Duration) {
 		s.result.Returned = stats.Milliseconds(after)
-		s.out.Linef("  %s is back and has what it missed after %.0f ms", n.Name, stats.Milliseconds(after))
+		s.out.Linef("  %s is back and has caught up after %.0f ms", n.Name, stats.Milliseconds(after))
 	})
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func (s *show) awaitRule(ctx context.Context, nodes []*fleet.Node, want []byte, 
 		return len(waiting) == 0
 	})
 	if err != nil {
-		return fmt.Errorf("%s: not there after %.0f s: %w", waiting[0].Name, time.Since(began).Seconds(), err)
+		return fmt.Errorf("%s doesn't have the rule after %.0f s: %w", waiting[0].Name, time.Since(began).Seconds(), err)
 	}
 	return nil
 }
@@ -197,7 +197,7 @@ func (s *show) compareFiles(ctx context.Context) error {
 			return err
 		}
 		if d := manifest.Compare(master, worker); !d.Empty() {
-			return fmt.Errorf("%s %w: %d files missing, %d other, %d too many",
+			return fmt.Errorf("%s %w: %d files missing, %d different, %d extra",
 				n.Name, errDiffers, len(d.Missing), len(d.Shared), len(d.Extra))
 		}
 	}

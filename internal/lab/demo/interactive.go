@@ -20,11 +20,11 @@ const restartAfter = 3 * time.Second
 func (s *show) hints() {
 	master, worker := s.fleet.Master(), s.fleet.Workers()[0]
 	homes := fleet.Homes(s.fleet.Nodes())
-	s.out.Linef("\nThe cluster goes on. Its homes: %s", strings.Join(homes, " "))
+	s.out.Linef("\nThe cluster keeps running. Its homes: %s", strings.Join(homes, " "))
 	s.out.Linef("Try in another terminal:")
 	s.out.Linef("  edit     %s    and see it arrive", filepath.Join(master.Home, ruleFile))
 	s.out.Linef("  rm       %s    and see it come back", filepath.Join(worker.Home, ruleFile))
-	s.out.Linef("  kill -9  %d    (%s; it is started again after %.0f s)", worker.PID(), worker.Name, restartAfter.Seconds())
+	s.out.Linef("  kill -9  %d    (%s; it restarts after %.0f s)", worker.PID(), worker.Name, restartAfter.Seconds())
 	s.out.Linef("  %s files --home %s", s.o.Command, master.Home)
 	s.out.Linef("  %s agents --home %s --watch", s.o.Command, master.Home)
 	s.out.Linef("  %s ctl agents --home %s", s.o.Command, worker.Home)
@@ -34,7 +34,7 @@ func (s *show) hints() {
 	s.out.Linef("  tail -f  %s", filepath.Join(worker.Home, simulate.AlertPath))
 	s.out.Linef("  %s simulate fleet --enroll 127.0.0.1:%d --servers 127.0.0.1:%d --alerts --check %s", s.o.Command, worker.EnrolPort, worker.AgentPort, worker.Home)
 	s.out.Linef("  curl http://%s/metrics", master.Metrics)
-	s.out.Linef("Ctrl-C ends all of it.\n")
+	s.out.Linef("Ctrl-C stops the cluster.\n")
 }
 
 // keepRunning restarts dead nodes, keeps the agents alive and prints sync events, until
@@ -60,7 +60,7 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 		if ctx.Err() != nil {
 			return // the whole demo is shutting down
 		}
-		s.out.Linef("%s  %s has ended; it is started again in %.0f s", clock(time.Now()), n.Name, restartAfter.Seconds())
+		s.out.Linef("%s  %s has exited; restarting it in %.0f s", clock(time.Now()), n.Name, restartAfter.Seconds())
 		if poll.Sleep(ctx, restartAfter) != nil {
 			return
 		}

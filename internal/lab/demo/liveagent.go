@@ -83,7 +83,7 @@ func (s *show) servers() []agentline.Server {
 func (s *show) connect(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
-	s.out.Linef("The agent connects to %s, as a load balancer might have it.", node.Name)
+	s.out.Linef("The agent connects to %s, as if a load balancer had sent it there.", node.Name)
 	g := new(liveAgent)
 	var err error
 	if g.agent, err = agentline.New(agentline.Config{
@@ -94,9 +94,9 @@ func (s *show) connect(ctx context.Context) error {
 	began := time.Now()
 	g.stop, s.live = poll.Start(ctx, g.agent.Run), g
 	if err := g.await(ctx, 1, 0); err != nil {
-		return fmt.Errorf("%s doesn't let it in: %w", node.Name, err)
+		return fmt.Errorf("%s doesn't accept the agent: %w", node.Name, err)
 	}
-	s.out.Linef("  %s has let it in after %.0f ms", node.Name, stats.Milliseconds(time.Since(began)))
+	s.out.Linef("  %s accepted it after %.0f ms", node.Name, stats.Milliseconds(time.Since(began)))
 	if err := s.awaitReport(ctx, s.key.Text, node.Name); err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (n *Node) Get(ctx context.Context, path string) (body []byte, err error) {
 	defer answer.Body.Close()
 	body, err = io.ReadAll(io.LimitReader(answer.Body, pageBytes))
 	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("answer is %s", answer.Status)
+		err = fmt.Errorf("status %s", answer.Status)
 	}
 	return body, err
 }

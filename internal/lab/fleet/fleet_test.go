@@ -110,7 +110,7 @@ func TestFleet_StartsAndLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(string(seen), "/elsewhere") {
-		t.Errorf("a node sees what is meant for us: %s", seen)
+		t.Errorf("a node inherited our environment: %s", seen)
 	}
 	if !strings.HasSuffix(string(seen), "-r -q -d]") {
 		t.Errorf("flags are not passed on: %s", seen)
@@ -137,7 +137,7 @@ func TestFleet_EnrolmentPorts(t *testing.T) {
 			t.Errorf("%s enrols at %q, %d, want %d; %v", n.Name, c.Testudo.Enrolment.Address, c.Auth.Port, n.EnrolPort, problems)
 		}
 		if seen[n.EnrolPort] {
-			t.Errorf("port %d is that of two", n.EnrolPort)
+			t.Errorf("port %d is used twice", n.EnrolPort)
 		}
 		seen[n.EnrolPort] = true
 	}
@@ -185,7 +185,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 		if keep {
 			// New must neither overwrite nor remove an existing home.
 			if _, err := New(t.Context(), Options{Dir: dir}); err == nil {
-				t.Error("a home was made over another")
+				t.Error("New overwrote an existing home")
 			}
 			if _, err := os.Stat(f.Master().Home); err != nil {
 				t.Error(err)
@@ -199,7 +199,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(other); err != nil {
-		t.Errorf("a file of somebody else: %v", err)
+		t.Errorf("an unrelated file was removed: %v", err)
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 
 var (
 	// ErrRunning is returned by Start if the node is already running.
-	ErrRunning = errors.New("runs already")
+	ErrRunning = errors.New("is already running")
 	// ErrNotRunning is returned when a node has no process.
 	ErrNotRunning = errors.New("does not run")
 	// ErrEnded is returned when a process exits before it becomes ready.

@@ -55,6 +55,6 @@ func TestCPUOf_IsExact(t *testing.T) {
 		t.Errorf("30 ms of work took %v of CPU", spent)
 	}
 	if _, err := cpuOf(1<<22 + 1); err == nil {
-		t.Error("a process that is not there has a clock")
+		t.Error("cpuOf succeeded for a missing process")
 	}
 }

@@ -74,7 +74,7 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 		return err == nil && len(keys.ours) == 0, err
 	})
 	if err != nil {
-		return 0, fmt.Errorf("keys that are to go: %w", err)
+		return 0, fmt.Errorf("wait for the keys to be removed: %w", err)
 	}
 	for i := range s.nodes {
 		n := &s.nodes[i]
@@ -112,7 +112,7 @@ func awaitHome(ctx context.Context, n node, holds func(root confine.Dir) (bool, 
 	}
 	defer root.Close()
 	if err := poll.Until(ctx, awaitEvery, func() (bool, error) { return holds(root) }); err != nil {
-		return fmt.Errorf("%s has not followed the master: %w", n.name, err)
+		return fmt.Errorf("%s hasn't received the master's change: %w", n.name, err)
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (s *Simulation) removeGroups(ctx context.Context, removed *Removed) error {
 				return !slices.ContainsFunc(left, func(name string) bool { return gone[name] }), err
 			})
 			if err != nil {
-				return fmt.Errorf("groups that are to go: %w", err)
+				return fmt.Errorf("wait for the groups to be removed: %w", err)
 			}
 		}
 	}

@@ -222,7 +222,7 @@ func TestEnrolName(t *testing.T) {
 		}
 	}
 	if isEnrolName(enrolName("1f", 1), "2f") || !isEnrolName(enrolName("1f", 1), "1f") {
-		t.Error("marks are not statuses apart")
+		t.Error("isEnrolName ignores the mark")
 	}
 }
 
@@ -251,7 +251,7 @@ func TestEnrolment_KeysInHomes(t *testing.T) {
 	if h := r.Homes[1]; h.Have != 1 || h.Missing != 1 || h.Other != 1 {
 		t.Errorf("got %+v", h)
 	}
-	if r.Problem != "1 keys are missing in the homes, 1 are others" {
+	if r.Problem != "1 keys are missing from the homes, 1 differ" {
 		t.Errorf("problem %q", r.Problem)
 	}
 }

@@ -84,7 +84,7 @@ func TestEnrolment_AsksRealPorts(t *testing.T) {
 	e.Run(t.Context())
 	report := e.Report()
 	if report.Enrolled != 20 || report.Servers[0].Enrolled != 20 || report.Failures["ERROR: Invalid request for new agent"] != 20 {
-		t.Errorf("where a password is not wanted there are no keys for it: %+v", report)
+		t.Errorf("the server without a password must refuse requests that have one: %+v", report)
 	}
 	for _, q := range r.asked {
 		if !isEnrolName(q.Name, "aa") || q.Version != enrolVersion || len(q.Groups) != 2 {
@@ -100,6 +100,6 @@ func TestEnrolment_AsksRealPorts(t *testing.T) {
 		t.Errorf("got %+v", report)
 	}
 	if _, err := NewEnrolment(EnrolOptions{Servers: []string{one}, Count: 1, CA: "absent"}); err == nil {
-		t.Error("an authority that is not there")
+		t.Error("a missing CA file was accepted")
 	}
 }

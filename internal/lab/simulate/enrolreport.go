@@ -85,11 +85,11 @@ func (r *EnrolReport) problem() string {
 	case r.Twice > 0:
 		return fmt.Sprintf("%d ids were given twice", r.Twice)
 	case missing+other > 0:
-		return fmt.Sprintf("%d keys are missing in the homes, %d are others", missing, other)
+		return fmt.Sprintf("%d keys are missing from the homes, %d differ", missing, other)
 	case r.GaveUp > 0:
 		return fmt.Sprintf("%d of %d agents got no key", r.GaveUp, r.Agents)
 	case r.Enrolled == 0:
-		return "no agent began"
+		return "no agent was started"
 	}
 	return ""
 }

@@ -28,7 +28,7 @@ const (
 
 // ErrEnrolment is returned when an enrolment daemon other than a Testudo node runs on
 // the master. Such a daemon keeps client.keys in memory and would overwrite our lines.
-var ErrEnrolment = errors.New("an enrolment daemon is running and owns client.keys; stop it for the time of the simulation")
+var ErrEnrolment = errors.New("an enrolment daemon is running and owns client.keys; stop it during the simulation")
 
 // lockKeys takes the lock on a home's client.keys that all Testudo processes respect. A
 // running node rereads the file afterwards. If another enrolment daemon is running,

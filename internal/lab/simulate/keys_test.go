@@ -134,7 +134,7 @@ func TestKeys_OtherLinesAreKept(t *testing.T) {
 		t.Errorf("%+v, %v", k.ours, err)
 	}
 	if changed, err := k.extend(2, 0); changed || err != nil {
-		t.Error("agents there are enough of")
+		t.Error("extend added agents although there were enough")
 	}
 	clear(k.ours)
 	if err := writeKeys(root, guardOf(t, root), k); err != nil {
@@ -210,7 +210,7 @@ func TestGroups_OnlyOurOwn(t *testing.T) {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	if !ownGroup(root, Group(0)) || ownGroup(root, Group(1)) {
-		t.Error("a group that somebody else made was taken for ours")
+		t.Error("ownGroup doesn't tell marked groups from unmarked ones")
 	}
 	// A directory that holds another file is not removed.
 	if err := root.WriteFile(filepath.Join(sharedPath, Group(0), "notes.txt"), nil, 0o640); err != nil {
@@ -257,14 +257,14 @@ func TestLockKeys(t *testing.T) {
 	}
 	defer ln.Close()
 	if err := try(); !errors.Is(err, ErrEnrolment) {
-		t.Errorf("beside another daemon: %v", err)
+		t.Errorf("with another daemon: %v", err)
 	}
 	ours, err := keystore.Open(root, keystore.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(try(), ours.Close()); err != nil {
-		t.Errorf("beside one of ours: %v", err)
+		t.Errorf("with a Testudo node: %v", err)
 	}
 }
 
@@ -277,7 +277,7 @@ func TestMarker(t *testing.T) {
 	}
 	for _, sum := range []string{"", "51d", strings.Repeat("a", 32), "51d" + strings.Repeat("x", 29)} {
 		if _, ok := seqOf(sum); ok {
-			t.Errorf("%q was taken", sum)
+			t.Errorf("%q was accepted", sum)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func FuzzReadKeys(f *testing.F) {
 			}
 		}
 		if again := parseKeys(string(k.others)); len(again.ours) > 0 || !bytes.Equal(again.others, k.others) {
-			t.Error("the lines of others are read differently again")
+			t.Error("parsing the other lines again gives a different result")
 		}
 	})
 }

@@ -52,7 +52,7 @@ func (s *Simulation) register(ctx context.Context) ([]agent.ID, error) {
 		n := &s.nodes[i]
 		err := s.await(ctx, n, "Agents known to "+n.name, len(ids), "SELECT count(*) AS n FROM agent WHERE "+ourRows)
 		if err != nil {
-			return nil, fmt.Errorf("%s has not learnt of all agents; a worker gets them from etc/client.keys: %w", n.name, err)
+			return nil, fmt.Errorf("%s doesn't have all agents; a worker gets them from etc/client.keys: %w", n.name, err)
 		}
 	}
 	return ids[:s.o.Count], nil
@@ -243,7 +243,7 @@ func (s *Simulation) makeGroups(ctx context.Context) error {
 		err := s.await(ctx, n, "Groups known to "+n.name, len(names), fmt.Sprintf("SELECT count(*) AS n FROM \"group\" WHERE %s AND name < '%s'",
 			ourGroups, Group(len(names))))
 		if err != nil {
-			return fmt.Errorf("%s has not learnt of all groups; a worker gets them as directories of etc/shared: %w", n.name, err)
+			return fmt.Errorf("%s doesn't have all groups; a worker gets them as directories of etc/shared: %w", n.name, err)
 		}
 	}
 	return nil

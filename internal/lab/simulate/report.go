@@ -126,7 +126,7 @@ func (s *Simulation) Report() Report {
 	r := s.report
 	switch {
 	case !r.Compared:
-		r.Problem = "the simulation did not come to its end"
+		r.Problem = "the simulation didn't finish"
 	case r.Wrong > 0:
 		r.Problem = "the nodes do not agree"
 	case r.StateLag.Late+r.GroupLag.Late > 0:

@@ -21,7 +21,7 @@ func groupText(m *member) string { return strings.Join(m.groups(), ",") }
 // have every agent's groups. It gives up after Options.Patience. Remaining differences
 // appear in the report and are not an error.
 func (s *Simulation) Settle(ctx context.Context) error {
-	s.o.Step("Comparing what the nodes say of every agent")
+	s.o.Step("Comparing every agent across the nodes")
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, s.o.Patience)
 	defer cancel()
@@ -55,7 +55,7 @@ func (s *Simulation) compare(ctx context.Context) (wrong int, examples []string,
 				if problem := s.differs(n, m, r); problem != "" {
 					wrong++
 					if len(examples) < maxExamples {
-						examples = append(examples, fmt.Sprintf("%s says of agent %s: %s", n.name, m.id, problem))
+						examples = append(examples, fmt.Sprintf("%s, agent %s: %s", n.name, m.id, problem))
 					}
 				}
 			}
@@ -88,10 +88,10 @@ func (s *Simulation) differs(n *node, m *member, r agentRow) string {
 		return fmt.Sprintf("is %s, not %s", r.Status, want)
 	}
 	if seq, ok := seqOf(r.ConfigSum); !ok || seq != m.seq {
-		return fmt.Sprintf("data of write %d, not of the last, %d", seq, m.seq)
+		return fmt.Sprintf("has the data of write %d, not of the last write %d", seq, m.seq)
 	}
 	if m.state == active && r.LastKeepalive < m.wrote {
-		return fmt.Sprintf("last keep-alive %d s before the last written", m.wrote-r.LastKeepalive)
+		return fmt.Sprintf("last keep-alive is %d s older than the last one written", m.wrote-r.LastKeepalive)
 	}
 	return ""
 }

@@ -179,7 +179,7 @@ func TestSimulation_DoesNotConverge(t *testing.T) {
 	if r.Converged || r.Wrong == 0 || len(r.Examples) == 0 || r.StateLag.Late == 0 || r.Problem == "" {
 		t.Errorf("%+v", r)
 	}
-	if want := "m says of agent 001: reports to unknown, not w1"; r.Examples[0] != want && !strings.Contains(r.Examples[0], "groups") {
+	if want := "m, agent 001: reports to unknown, not w1"; r.Examples[0] != want && !strings.Contains(r.Examples[0], "groups") {
 		t.Errorf("got %q, want %q", r.Examples[0], want)
 	}
 }
@@ -257,13 +257,13 @@ func TestNew_Refused(t *testing.T) {
 		change func(*simulate.Options)
 		want   string
 	}{
-		"no nodes":     {func(o *simulate.Options) { o.Nodes = nil }, "1 to 64 nodes"},
-		"one twice":    {func(o *simulate.Options) { o.Nodes = append(o.Nodes, o.Nodes[0]) }, "both called m"},
-		"a file":       {func(o *simulate.Options) { o.Nodes = []string{dead} }, "neither the home of a node nor a socket"},
-		"no agents":    {func(o *simulate.Options) { o.Count = 0 }, "agents"},
-		"much churn":   {func(o *simulate.Options) { o.Churn = 2 }, "churn"},
-		"no time":      {func(o *simulate.Options) { o.Keepalive = 0 }, "100 ms"},
-		"many sockets": {func(o *simulate.Options) { o.Connections = 1000 }, "64 connections"},
+		"no nodes":             {func(o *simulate.Options) { o.Nodes = nil }, "1 to 64 nodes"},
+		"duplicate node":       {func(o *simulate.Options) { o.Nodes = append(o.Nodes, o.Nodes[0]) }, "both called m"},
+		"a file":               {func(o *simulate.Options) { o.Nodes = []string{dead} }, "neither the home of a node nor a socket"},
+		"no agents":            {func(o *simulate.Options) { o.Count = 0 }, "agents"},
+		"churn too high":       {func(o *simulate.Options) { o.Churn = 2 }, "churn"},
+		"no interval":          {func(o *simulate.Options) { o.Keepalive = 0 }, "100 ms"},
+		"too many connections": {func(o *simulate.Options) { o.Connections = 1000 }, "64 connections"},
 	} {
 		o := options(master)
 		c.change(&o)

@@ -99,12 +99,12 @@ func (s *Simulation) Prepare(ctx context.Context) error {
 		}
 	}
 	if err := s.startSeqs(ctx); err != nil {
-		return fmt.Errorf("read what agents of an earlier run have: %w", err)
+		return fmt.Errorf("read the agents of an earlier run: %w", err)
 	}
 	registered := time.Now()
-	s.o.Step("Giving the agents their groups")
+	s.o.Step("Assigning groups to the agents")
 	if err := s.assignAll(ctx); err != nil {
-		return fmt.Errorf("give the agents their groups: %w", err)
+		return fmt.Errorf("assign groups to the agents: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -191,7 +191,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 	defer unhookProbes()
 	p.run(ctx, broken.Done())
 	ended := time.Since(p.began)
-	stopTimer := time.AfterFunc(s.o.Patience, func() { cancel(fmt.Errorf("writes under way: %w", context.DeadlineExceeded)) })
+	stopTimer := time.AfterFunc(s.o.Patience, func() { cancel(fmt.Errorf("wait for writes in flight: %w", context.DeadlineExceeded)) })
 	for _, queue := range append(p.queues, p.master) {
 		close(queue)
 	}

@@ -157,7 +157,7 @@ func awaitRow(ctx context.Context, n *node, id agent.ID, wanted func(agentRow) b
 		return len(rows) > 0 && wanted(rows[0]), err
 	})
 	if err != nil {
-		return fmt.Errorf("%s does not know yet: %w", n.name, err)
+		return fmt.Errorf("%s hasn't received the change: %w", n.name, err)
 	}
 	return nil
 }
