@@ -93,12 +93,12 @@ func Enrol(ctx context.Context, o EnrolOptions) (report *EnrolReport, err error)
 		return &b.report, b.measureAll(ctx, sites)
 	}
 	for _, agents := range slices.Compact([]int{0, o.Many}) {
-		f, err := b.cluster(ctx, agents)
+		f, startErr := b.cluster(ctx, agents)
 		if f != nil {
 			defer func() { err = errors.Join(err, f.Close(), removeIfThere(f.Dir())) }()
 		}
-		if err != nil {
-			return nil, err
+		if startErr != nil {
+			return nil, startErr
 		}
 		for _, n := range f.Nodes() {
 			sites = append(sites, enrolSite{n.Role, agents, n.EnrolAddress(), agent.Secret{}, meterOf(f)})

@@ -59,9 +59,9 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 	started := len(o.Homes) == 0
 	if started {
 		o.Progress("starting a node")
-		f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return useRuleset(n.Home, o.Ruleset) })
-		if err != nil {
-			return nil, err
+		f, startErr := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return useRuleset(n.Home, o.Ruleset) })
+		if startErr != nil {
+			return nil, startErr
 		}
 		defer func() { err = errors.Join(err, f.Close()) }()
 		o.Homes = []string{f.Master().Home}
