@@ -36,7 +36,7 @@ func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Uplo
 	began := time.Now()
 	stage, diff, err := early.take(u.Path())
 	if err != nil {
-		if !errors.Is(err, session.ErrGivenUp) { // not just a package that arrived in one piece
+		if !errors.Is(err, session.ErrGivenUp) { // ErrGivenUp means that the package arrived in one piece
 			log.Debug("The package is unpacked now that it is whole", "reason", err)
 		}
 		stage, diff, err = c.stage(ctx, u.Path(), u.Reader())

@@ -40,7 +40,7 @@ func (c *copies) load(accepted *manifest.Manifest) {
 	c.files = map[string]released{}
 	_ = fs.WalkDir(c.home.FS(), copiesDir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
-			return nil //nolint:nilerr // a missing copy is made again
+			return nil //nolint:nilerr // a missing copy is recreated later
 		}
 		file := strings.TrimPrefix(name, copiesDir+"/")
 		e, _ := accepted.Lookup(file)

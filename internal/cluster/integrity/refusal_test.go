@@ -22,7 +22,7 @@ func TestRefusal(t *testing.T) {
 		{cancelled, cancelled},
 		{other, other},
 	} {
-		if got := refusal(c.err); got != c.want { //nolint:errorlint // the very same
+		if got := refusal(c.err); got != c.want { //nolint:errorlint // the error must be returned unwrapped
 			t.Errorf("%v is told as %v", c.err, got)
 		}
 	}

@@ -136,7 +136,7 @@ func (s *Stage) copy(m *member, f *os.File, r io.Reader) (n int64, err error) {
 			return n, fmt.Errorf("writing: %w", withoutPath(werr))
 		}
 		n += int64(filled)
-		if err == io.EOF { //nolint:errorlint // an EOF inside another error is no end
+		if err == io.EOF { //nolint:errorlint // a wrapped EOF is a read error
 			m.digest = block.hasher.Digest()
 			return n, nil
 		}

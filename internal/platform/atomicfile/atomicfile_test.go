@@ -171,11 +171,11 @@ func TestWrite_FailuresAreAlike(t *testing.T) {
 		"write":  &fs.PathError{Op: "write", Path: "/home/d/.f.ABCDEFGHIJKL.tmp~", Err: syscall.ENOSPC},
 		"rename": &os.LinkError{Op: "renameat", Old: "d/.f.ABCDEFGHIJKL.tmp~", New: "d/f", Err: syscall.ENOSPC},
 	} {
-		if got := nameless(err, "d/.f.ABCDEFGHIJKL.tmp~"); got != syscall.ENOSPC { //nolint:errorlint // nothing around it
+		if got := nameless(err, "d/.f.ABCDEFGHIJKL.tmp~"); got != syscall.ENOSPC { //nolint:errorlint // the error must not be wrapped
 			t.Errorf("%s: %v", doing, got)
 		}
 	}
-	if err := error(&fs.PathError{Op: "read", Path: "source", Err: syscall.EIO}); nameless(err, "f.tmp~") != err { //nolint:errorlint // the very same
+	if err := error(&fs.PathError{Op: "read", Path: "source", Err: syscall.EIO}); nameless(err, "f.tmp~") != err { //nolint:errorlint // the error must be returned unwrapped
 		t.Error("the name of what is read is lost")
 	}
 }
