@@ -72,18 +72,18 @@ func AcceptShrink(ctx context.Context, path string, until time.Time) (err error)
 // scan.
 func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
 	db := s.database()
-	there, goodFor := false, time.Time{}
-	look := func(c *sqlitedb.Conn) error {
-		there = false
+	found, goodFor := false, time.Time{}
+	find := func(c *sqlitedb.Conn) error {
+		found = false
 		return sqlitedb.Select(c, `SELECT good_for FROM decision WHERE kind = ?1`, func(st *sqlitedb.Stmt) error {
-			there, goodFor = true, columnTime(st, 0)
+			found, goodFor = true, columnTime(st, 0)
 			return nil
 		}, shrink)
 	}
-	err := db.Read(ctx, look)
-	if err == nil && there {
+	err := db.Read(ctx, find)
+	if err == nil && found {
 		err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-			if err := look(c); err != nil || !there {
+			if err := find(c); err != nil || !found {
 				return err
 			}
 			return sqlitedb.Exec(c, `DELETE FROM decision WHERE kind = ?1`, shrink)
@@ -92,5 +92,5 @@ func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("look for a decision in %s: %w", s.path, err)
 	}
-	return there && time.Now().Before(goodFor), nil
+	return found && time.Now().Before(goodFor), nil
 }

@@ -172,7 +172,7 @@ func TestOpen_MigratesVersion1(t *testing.T) {
 	s := mustOpen(t, path)
 	s.SetNode(NodeState{Node: "m", Role: "master", Connected: true})
 	for _, node := range []string{"m", "w"} {
-		s.Set(node, picture(Row{File: "a", State: Synchronized}))
+		s.Set(node, snapshotOf(Row{File: "a", State: Synchronized}))
 	}
 	mustFlush(t, s)
 	if diff := cmp.Diff(want, mustQuery(t, path, Filter{})); diff != "" {

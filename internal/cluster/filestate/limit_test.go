@@ -21,7 +21,7 @@ func TestNodeLimit(t *testing.T) {
 		}
 		return out
 	}
-	rows := picture(Row{File: "f", State: Pending})
+	rows := snapshotOf(Row{File: "f", State: Pending})
 	t.Run("the longest absent makes room", func(t *testing.T) {
 		path := newPath(t)
 		s := mustOpen(t, path, WithNodeLimit(3))
@@ -86,7 +86,7 @@ func TestNodeLimit(t *testing.T) {
 	})
 }
 
-func TestStore_ManyAtOnce(t *testing.T) {
+func TestStore_ConcurrentUse(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	var wg sync.WaitGroup
@@ -118,24 +118,24 @@ func TestStore_ManyAtOnce(t *testing.T) {
 
 // An update submitted during a failed write takes precedence over the failed one.
 func TestPutBack_NewerWins(t *testing.T) {
-	old, newer := picture(Row{File: "old"}), picture(Row{File: "newer"})
+	old, newer := snapshotOf(Row{File: "old"}), snapshotOf(Row{File: "newer"})
 	oldNode, newerNode := &NodeState{Files: 1}, &NodeState{Files: 2}
 	tests := []struct {
 		name  string
-		back  order
-		since *order
+		back  update
+		since *update
 		want  string
 	}{
-		{"nothing came", order{rows: old, node: oldNode}, nil, "old 1"},
-		{"rows came", order{rows: old, node: oldNode}, &order{rows: newer}, "newer 1"},
-		{"a node came", order{rows: old, node: oldNode}, &order{node: newerNode}, "old 2"},
-		{"both came", order{rows: old, node: oldNode}, &order{rows: newer, node: newerNode}, "newer 2"},
-		{"forgotten since", order{rows: old, node: oldNode}, &order{forget: true}, "forget"},
-		{"to be forgotten first", order{forget: true}, &order{rows: newer}, "forget newer"},
+		{"nothing came", update{rows: old, node: oldNode}, nil, "old 1"},
+		{"rows came", update{rows: old, node: oldNode}, &update{rows: newer}, "newer 1"},
+		{"a node came", update{rows: old, node: oldNode}, &update{node: newerNode}, "old 2"},
+		{"both came", update{rows: old, node: oldNode}, &update{rows: newer, node: newerNode}, "newer 2"},
+		{"forgotten since", update{rows: old, node: oldNode}, &update{forget: true}, "forget"},
+		{"to be forgotten first", update{forget: true}, &update{rows: newer}, "forget newer"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := &Store{waiting: map[string]*order{}}
+			s := &Store{waiting: map[string]*update{}}
 			if tt.since != nil {
 				s.waiting["w1"] = tt.since
 			}

@@ -19,12 +19,12 @@ type change struct {
 }
 
 // errDeferred means that a snapshot should be written later.
-var errHeld = errors.New("picture is held back")
+var errDeferred = errors.New("picture is held back")
 
 // mergeSnapshot makes the rows of a node equal to a snapshot. Both are sorted by file
 // and compared page by page, so memory use is constant. If the snapshot is young, large
 // and changed, mergeSnapshot writes nothing and returns errDeferred.
-func (s *Store) mergePicture(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
+func (s *Store) mergeSnapshot(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
 	k := s.nodes[node]
 	if k == nil {
 		return nil // the node limit was reached
@@ -33,33 +33,33 @@ func (s *Store) mergePicture(ctx context.Context, node string, rows iter.Seq[Row
 	if err != nil {
 		return err
 	}
-	if k.merged && k.picture.fingerprint == sum.fingerprint {
+	if k.merged && k.snapshot.fingerprint == sum.fingerprint {
 		return nil
 	}
 	if young && sum.rows >= s.pageRows {
-		return errHeld
+		return errDeferred
 	}
 	k.merged = false
-	m := &merge{db: s.database(), node: node, now: time.Now().UnixMilli(), rows: s.pageRows}
+	m := &merge{db: s.database(), node: node, now: time.Now().UnixMilli(), maxChanges: s.pageRows}
 	m.stored = cursor{db: m.db, filter: Filter{Node: node}, size: s.pageRows}
 	for r := range rows {
-		if err := m.row(ctx, r); err != nil {
+		if err := m.mergeRow(ctx, r); err != nil {
 			return err
 		}
 	}
 	if err := m.finish(ctx, sum.counts, s.nodes.inheritFrom(node, sum)); err != nil {
 		return err
 	}
-	k.picture, k.merged = sum, true
+	k.snapshot, k.merged = sum, true
 	return nil
 }
 
 // merge compares a snapshot with the stored rows of one node.
 type merge struct {
-	db   *sqlitedb.DB
-	node string
-	now  int64
-	rows int // maximum changes per transaction
+	db         *sqlitedb.DB
+	node       string
+	now        int64
+	maxChanges int // maximum changes per transaction
 
 	// Changes are written only up to the cursor's position, so they don't disturb it.
 	stored  cursor
@@ -68,7 +68,7 @@ type merge struct {
 
 // mergeRow compares one row of the snapshot with the database. It deletes the stored
 // rows that sort before it.
-func (m *merge) row(ctx context.Context, r Row) error {
+func (m *merge) mergeRow(ctx context.Context, r Row) error {
 	for {
 		old, err := m.stored.peek(ctx)
 		if err != nil {
@@ -79,7 +79,7 @@ func (m *merge) row(ctx context.Context, r Row) error {
 		}
 		m.stored.advance()
 		if old.File < r.File {
-			if err := m.change(ctx, change{file: old.File}); err != nil {
+			if err := m.addChange(ctx, change{file: old.File}); err != nil {
 				return err
 			}
 			continue
@@ -93,7 +93,7 @@ func (m *merge) row(ctx context.Context, r Row) error {
 	if !r.Since.IsZero() {
 		since = r.Since.UnixMilli()
 	}
-	return m.change(ctx, change{
+	return m.addChange(ctx, change{
 		file: r.File, state: r.State, digest: r.Digest, reason: cleanReason(r.Reason), since: since,
 	})
 }
@@ -110,7 +110,7 @@ func (m *merge) finish(ctx context.Context, counts map[State]int, master string)
 			break
 		}
 		m.stored.advance()
-		if err := m.change(ctx, change{file: old.File}); err != nil {
+		if err := m.addChange(ctx, change{file: old.File}); err != nil {
 			return err
 		}
 	}
@@ -127,9 +127,9 @@ func (m *merge) finish(ctx context.Context, counts map[State]int, master string)
 	})
 }
 
-func (m *merge) change(ctx context.Context, ch change) error {
+func (m *merge) addChange(ctx context.Context, ch change) error {
 	m.changes = append(m.changes, ch)
-	if len(m.changes) < m.rows {
+	if len(m.changes) < m.maxChanges {
 		return nil
 	}
 	err := m.db.Write(ctx, func(c *sqlitedb.Conn) error { return writeChanges(c, m.node, m.changes) })

@@ -11,22 +11,22 @@ import (
 
 // nodeChange either writes the state of a node or, if write is nil, deletes the node
 // named forget.
-type step struct {
+type nodeChange struct {
 	forget string
 	write  *NodeState
 }
 
 // writeNodes writes the node states and deletions of a batch in one transaction. A node
 // that has only file rows gets an empty state.
-func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string]*order) error {
+func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string]*update) error {
 	now := time.Now()
 	after := maps.Clone(s.nodes) // replaces s.nodes after the commit
-	var steps []step
+	var steps []nodeChange
 	for _, name := range names {
 		steps = s.planNode(steps, after, name, batch[name], now)
 	}
 	if len(steps) > 0 {
-		err := s.database().Write(ctx, func(c *sqlitedb.Conn) error { return takeSteps(c, steps, now) })
+		err := s.database().Write(ctx, func(c *sqlitedb.Conn) error { return writeNodeChanges(c, steps, now) })
 		if err != nil {
 			return err
 		}
@@ -39,9 +39,9 @@ func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string
 }
 
 // planNode appends the changes for one node and applies them to r.
-func (s *Store) planNode(steps []step, r register, name string, o *order, now time.Time) []step {
+func (s *Store) planNode(steps []nodeChange, r nodeTable, name string, o *update, now time.Time) []nodeChange {
 	if o.forget {
-		steps = append(steps, step{forget: name})
+		steps = append(steps, nodeChange{forget: name})
 		delete(r, name)
 	}
 	if o.node == nil && o.rows == nil {
@@ -51,26 +51,26 @@ func (s *Store) planNode(steps []step, r register, name string, o *order, now ti
 	if old != nil && (o.node == nil || old.state.equal(*o.node)) {
 		return steps
 	}
-	next := &known{state: NodeState{Node: name}, touched: now}
+	next := &nodeRecord{state: NodeState{Node: name}, touched: now}
 	if o.node != nil {
 		next.state = o.node.stored()
 	}
 	if old != nil {
-		next.picture, next.merged = old.picture, old.merged
+		next.snapshot, next.merged = old.snapshot, old.merged
 	} else if len(r) >= s.limit {
 		gone, ok := r.oldestAbsent()
 		if !ok {
 			s.log.Warn("Too many connected nodes: file states dropped.", slog.Int("limit", s.limit), slog.String("node", name))
 			return steps
 		}
-		steps = append(steps, step{forget: gone})
+		steps = append(steps, nodeChange{forget: gone})
 		delete(r, gone)
 	}
 	r[name] = next
-	return append(steps, step{write: &next.state})
+	return append(steps, nodeChange{write: &next.state})
 }
 
-func takeSteps(c *sqlitedb.Conn, steps []step, now time.Time) error {
+func writeNodeChanges(c *sqlitedb.Conn, steps []nodeChange, now time.Time) error {
 	for _, st := range steps {
 		var err error
 		if st.write != nil {

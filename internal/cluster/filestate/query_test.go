@@ -24,7 +24,7 @@ func TestQuery_Filters(t *testing.T) {
 		{File: "etc/rules_of_mine", State: Pending},
 	}
 	for _, node := range []string{"w1", "w2"} {
-		s.Set(node, picture(files...))
+		s.Set(node, snapshotOf(files...))
 	}
 	mustFlush(t, s)
 	tests := []struct {
@@ -125,9 +125,9 @@ func TestSetNode(t *testing.T) {
 		ConnectedSince: at(0), LastCheck: at(1), LastSync: at(2), InStepSince: at(3),
 		Lag: 1500 * time.Millisecond, Files: 12, ManifestSum: digest("tree"),
 	}
-	bare := NodeState{Node: "w2"}
+	minimal := NodeState{Node: "w2"}
 	s.SetNode(full)
-	s.SetNode(bare)
+	s.SetNode(minimal)
 	s.Set("w3", nil) // w3 gets no SetNode
 	check := func(t *testing.T, want ...NodeState) {
 		t.Helper()
@@ -137,18 +137,18 @@ func TestSetNode(t *testing.T) {
 			t.Error(diff, err)
 		}
 	}
-	check(t, full, bare, NodeState{Node: "w3"})
+	check(t, full, minimal, NodeState{Node: "w3"})
 
 	full.Lag, full.InStepSince = 0, time.Time{}
 	s.SetNode(full)
-	check(t, full, bare, NodeState{Node: "w3"})
+	check(t, full, minimal, NodeState{Node: "w3"})
 
 	// A later Set leaves the node's state unchanged.
-	s.Set("w1", picture(Row{File: "f", State: Pending}))
-	check(t, full, bare, NodeState{Node: "w3"})
+	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
+	check(t, full, minimal, NodeState{Node: "w3"})
 }
 
-func TestSetNode_NobodyIsConnectedToAClosedStore(t *testing.T) {
+func TestClose_DisconnectsAllNodes(t *testing.T) {
 	connected := func(t *testing.T, path string) (n int) {
 		nodes, err := Nodes(t.Context(), path)
 		if err != nil {

@@ -29,7 +29,7 @@ func unusable(err error) bool {
 }
 
 // openOrRebuild opens the database, replacing an unusable file.
-func (s *Store) openOrRebuild(ctx context.Context) (*sqlitedb.DB, register, error) {
+func (s *Store) openOrRebuild(ctx context.Context) (*sqlitedb.DB, nodeTable, error) {
 	db, nodes, err := s.openChecked(ctx)
 	if !unusable(err) {
 		return db, nodes, err
@@ -46,7 +46,7 @@ func (s *Store) openOrRebuild(ctx context.Context) (*sqlitedb.DB, register, erro
 
 // openChecked opens the database and reads its nodes. A non-empty write-ahead log means
 // an unclean shutdown, so it then checks the whole file.
-func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, register, error) {
+func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, nodeTable, error) {
 	wal, err := os.Stat(s.path + "-wal")
 	unclean := err == nil && wal.Size() > 0
 	db, err := sqlitedb.Open(ctx, options(s.path))
@@ -56,9 +56,9 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, register, error)
 	if unclean {
 		err = db.QuickCheck(ctx)
 	}
-	var nodes register
+	var nodes nodeTable
 	if err == nil {
-		nodes, err = readRegister(ctx, db)
+		nodes, err = readNodeTable(ctx, db)
 	}
 	if err == nil {
 		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.health, Refill: s.refill})

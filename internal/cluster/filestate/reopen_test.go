@@ -57,7 +57,7 @@ func TestOpen_ReplacesAnUnusableFile(t *testing.T) {
 			if n := len(mustQuery(t, path, Filter{})); n != 10 {
 				t.Errorf("%d rows, want 10", n)
 			}
-			aside := asides(t, path)
+			aside := damagedFiles(t, path)
 			if len(aside) != 1 || !strings.Contains(buf.String(), aside[0]) || !strings.Contains(buf.String(), "level=WARN") {
 				t.Errorf("moved to %q, log: %s", aside, buf)
 			}
@@ -76,16 +76,16 @@ func TestOpen_KeepsTwoDamagedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := asides(t, path); len(got) != damagedKept {
+	if got := damagedFiles(t, path); len(got) != damagedKept {
 		t.Error(got)
 	}
-	if data, err := os.ReadFile(asides(t, path)[1]); string(data) != "damage 4" {
+	if data, err := os.ReadFile(damagedFiles(t, path)[1]); string(data) != "damage 4" {
 		t.Error(string(data), err)
 	}
 }
 
 // damagedFiles lists the databases that were moved aside.
-func asides(t *testing.T, path string) (out []string) {
+func damagedFiles(t *testing.T, path string) (out []string) {
 	t.Helper()
 	all, err := filepath.Glob(path + ".damaged-*")
 	if err != nil {
@@ -127,12 +127,12 @@ func TestStore_ReplacesAFileDamagedWhileItRuns(t *testing.T) {
 	if n := len(mustQuery(t, path, Filter{State: Synchronized})); n != 3000 {
 		t.Errorf("%d rows, want 3000", n)
 	}
-	if len(asides(t, path)) != 1 || s.Epoch() != 1 {
+	if len(damagedFiles(t, path)) != 1 || s.Epoch() != 1 {
 		t.Errorf("nothing was moved aside, epoch %d; log: %s", s.Epoch(), buf)
 	}
 }
 
-func TestStore_TriesAgainWhatCouldNotBeWritten(t *testing.T) {
+func TestStore_RetriesFailedWrites(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db", "cluster.db")
 	mkdir := func() {
 		if err := os.Mkdir(filepath.Dir(path), 0o750); err != nil {

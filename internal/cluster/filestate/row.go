@@ -39,10 +39,10 @@ func (s State) Valid() bool {
 // ErrSnapshot is logged, and returned by Flush, if the rows given to Set are not
 // strictly ascending by file or have an unknown state. The snapshot is dropped, and the
 // node keeps its previous rows.
-var ErrPicture = errors.New("unusable picture of a node's files")
+var ErrSnapshot = errors.New("unusable picture of a node's files")
 
 // maxReasonBytes limits the length of Row.Reason; longer reasons are truncated.
-const reasonBytes = 1024
+const maxReasonBytes = 1024
 
 // Row is the state of one file on one node.
 type Row struct {
@@ -57,10 +57,10 @@ type Row struct {
 // cleanReason replaces invalid UTF-8 in a reason and truncates it.
 func cleanReason(s string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) <= reasonBytes {
+	if len(s) <= maxReasonBytes {
 		return s
 	}
-	cut := reasonBytes
+	cut := maxReasonBytes
 	for !utf8.RuneStart(s[cut]) {
 		cut--
 	}
@@ -83,10 +83,10 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 	previous := ""
 	for r := range rows {
 		if r.File <= previous {
-			return summary{}, fmt.Errorf("%w: %q follows %q", ErrPicture, r.File, previous)
+			return summary{}, fmt.Errorf("%w: %q follows %q", ErrSnapshot, r.File, previous)
 		}
 		if !r.State.Valid() {
-			return summary{}, fmt.Errorf("%w: %q has state %q", ErrPicture, r.File, r.State)
+			return summary{}, fmt.Errorf("%w: %q has state %q", ErrSnapshot, r.File, r.State)
 		}
 		previous = r.File
 		sum.counts[r.State]++

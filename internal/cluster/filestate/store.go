@@ -27,7 +27,7 @@ const (
 
 	// batchDelay is how long the writer collects changes before it writes them
 	// together.
-	gather = 100 * time.Millisecond
+	batchDelay = 100 * time.Millisecond
 
 	// holdBack is how long a changed snapshot of at least pageRows rows waits for a
 	// newer one. A large synchronisation produces several snapshots a second, and
@@ -68,19 +68,19 @@ type Store struct {
 	dbMu sync.RWMutex
 	db   *sqlitedb.DB // replaced if the file turns out to be damaged
 
-	mu      sync.Mutex
-	waiting map[string]*order // by node; at most limit entries
-	asked   uint64            // number of updates submitted so far
-	tried   uint64            // number of updates that the writer has attempted
-	lastErr error             // result of the last attempt
-	turn    wakeup.Broadcast  // notified at the end of each attempt
-	refused int               // updates dropped because limit was reached
+	mu        sync.Mutex
+	waiting   map[string]*update // by node; at most limit entries
+	submitted uint64             // number of updates submitted so far
+	attempted uint64             // number of updates that the writer has attempted
+	lastErr   error              // result of the last attempt
+	turn      wakeup.Broadcast   // notified at the end of each attempt
+	dropped   int                // updates dropped because limit was reached
 
-	nodes register // used only by the writer goroutine
+	nodes nodeTable // used only by the writer goroutine
 }
 
 // update holds the unwritten changes of one node. forget is applied first.
-type order struct {
+type update struct {
 	forget bool
 	node   *NodeState
 	rows   iter.Seq[Row]
@@ -115,7 +115,7 @@ func Open(ctx context.Context, path string, log *slog.Logger, opts ...Option) (*
 		ended:   make(chan struct{}),
 		kick:    make(chan struct{}, 1),
 		hurry:   make(chan struct{}, 1),
-		waiting: make(map[string]*order),
+		waiting: make(map[string]*update),
 
 		pageRows: pageRows,
 		holdBack: holdBack,
@@ -171,7 +171,7 @@ func (s *Store) Set(node string, rows iter.Seq[Row]) {
 	if rows == nil {
 		rows = func(func(Row) bool) {}
 	}
-	s.order(node, func(o *order) {
+	s.submit(node, func(o *update) {
 		if o.rows == nil {
 			o.since = time.Now()
 		}
@@ -181,28 +181,28 @@ func (s *Store) Set(node string, rows iter.Seq[Row]) {
 
 // SetNode submits the state of a node.
 func (s *Store) SetNode(n NodeState) {
-	s.order(n.Node, func(o *order) { o.node = &n })
+	s.submit(n.Node, func(o *update) { o.node = &n })
 }
 
 // Forget deletes a node and its rows. A later Set or SetNode adds the node again.
 func (s *Store) Forget(node string) {
-	s.order(node, func(o *order) { *o = order{forget: true} })
+	s.submit(node, func(o *update) { *o = update{forget: true} })
 }
 
-func (s *Store) order(node string, change func(*order)) {
+func (s *Store) submit(node string, change func(*update)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	o := s.waiting[node]
 	if o == nil {
 		if len(s.waiting) >= s.limit {
-			s.refused++
+			s.dropped++
 			return
 		}
-		o = &order{}
+		o = &update{}
 		s.waiting[node] = o
 	}
 	change(o)
-	s.asked++
+	s.submitted++
 	wakeup.Notify(s.kick)
 }
 
@@ -217,8 +217,8 @@ func (s *Store) Waiting() int {
 // the error of that attempt.
 func (s *Store) Flush(ctx context.Context) error {
 	s.mu.Lock()
-	want := s.asked
-	for s.tried < want {
+	want := s.submitted
+	for s.attempted < want {
 		turn := s.turn.Next()
 		s.mu.Unlock()
 		wakeup.Notify(s.hurry)

@@ -84,9 +84,9 @@ func at(minute int) time.Time {
 }
 
 // snapshotOf returns an iterator over rows.
-func picture(rows ...Row) iter.Seq[Row] { return slices.Values(rows) }
+func snapshotOf(rows ...Row) iter.Seq[Row] { return slices.Values(rows) }
 
-func TestSet_RowsComeBack(t *testing.T) {
+func TestSet_RoundTrip(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	want := []Row{
@@ -95,7 +95,7 @@ func TestSet_RowsComeBack(t *testing.T) {
 		{File: "etc/rules/new.xml", State: Pending, Since: at(2)},
 		{File: "etc/shared/old", State: ToBeDeleted, Digest: digest("o"), Since: at(3)},
 	}
-	s.Set("w1", picture(want...))
+	s.Set("w1", snapshotOf(want...))
 	mustFlush(t, s)
 	for i := range want {
 		want[i].Node = "w1"
@@ -135,7 +135,7 @@ func TestSet_SinceIsWhenTheStateBegan(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/restart=%t", tt.name, restart), func(t *testing.T) {
 				path := newPath(t)
 				s := mustOpen(t, path)
-				s.Set("w1", picture(first))
+				s.Set("w1", snapshotOf(first))
 				mustFlush(t, s)
 				if restart {
 					mustClose(t, s)
@@ -144,7 +144,7 @@ func TestSet_SinceIsWhenTheStateBegan(t *testing.T) {
 				second := first
 				second.Since = at(5)
 				tt.change(&second)
-				s.Set("w1", picture(second))
+				s.Set("w1", snapshotOf(second))
 				mustFlush(t, s)
 				if rows := mustQuery(t, path, Filter{}); !rows[0].Since.Equal(tt.want) {
 					t.Errorf("since %v, want %v", rows[0].Since, tt.want)
@@ -154,11 +154,11 @@ func TestSet_SinceIsWhenTheStateBegan(t *testing.T) {
 	}
 }
 
-func TestSet_SinceLeftOutIsNow(t *testing.T) {
+func TestSet_ZeroSinceIsNow(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	before := time.Now().Truncate(time.Millisecond)
-	s.Set("w1", picture(Row{File: "f", State: Pending}))
+	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
 	mustFlush(t, s)
 	if since := mustQuery(t, path, Filter{})[0].Since; since.Before(before) || since.After(time.Now()) {
 		t.Error(since)
@@ -184,7 +184,7 @@ func TestSet_MergeProperty(t *testing.T) {
 			rows := rapid.SliceOfNDistinct(row, 0, 20, func(r Row) string { return r.File }).Draw(rt, node)
 			slices.SortFunc(rows, func(a, b Row) int { return strings.Compare(a.File, b.File) })
 			keep := mustQuery(t, path, Filter{Node: other})
-			s.Set(node, picture(rows...))
+			s.Set(node, snapshotOf(rows...))
 			mustFlush(t, s)
 			for i := range rows {
 				rows[i].Node = node
@@ -202,7 +202,7 @@ func TestSet_MergeProperty(t *testing.T) {
 	})
 }
 
-func TestSet_UnchangedPictureWritesNothing(t *testing.T) {
+func TestSet_UnchangedSnapshotWritesNothing(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	rows := tree(5000, Synchronized, "a")
@@ -226,7 +226,7 @@ func TestSet_UnchangedPictureWritesNothing(t *testing.T) {
 	}
 }
 
-func TestSet_NewestPictureOfANodeWins(t *testing.T) {
+func TestSet_NewestSnapshotWins(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	entered, proceed := make(chan struct{}), make(chan struct{})
@@ -259,7 +259,7 @@ func TestSet_NewestPictureOfANodeWins(t *testing.T) {
 	}
 }
 
-func TestSet_UnusablePictureIsRefused(t *testing.T) {
+func TestSet_InvalidSnapshotIsRefused(t *testing.T) {
 	good := Row{File: "good", State: Pending, Since: at(0)}
 	tests := map[string][]Row{
 		"not sorted":    {{File: "b", State: Pending}, {File: "a", State: Pending}},
@@ -273,11 +273,11 @@ func TestSet_UnusablePictureIsRefused(t *testing.T) {
 			path := newPath(t)
 			log, buf := logged()
 			s := mustOpenLogged(t, path, log)
-			s.Set("w1", picture(good))
+			s.Set("w1", snapshotOf(good))
 			mustFlush(t, s)
-			s.Set("w1", picture(rows...))
-			s.Set("w2", picture(good))
-			if err := s.Flush(t.Context()); !errors.Is(err, ErrPicture) {
+			s.Set("w1", snapshotOf(rows...))
+			s.Set("w2", snapshotOf(good))
+			if err := s.Flush(t.Context()); !errors.Is(err, ErrSnapshot) {
 				t.Errorf("error is %v", err)
 			}
 			for _, node := range []string{"w1", "w2"} {
@@ -306,11 +306,11 @@ func TestSet_LongReasonIsCut(t *testing.T) {
 	long := Row{File: "f", State: Failed, Reason: "x" + strings.Repeat("ü", 4000) + "\xff", Since: at(0)}
 	for i := range 2 { // the second Set must match the truncated reason
 		long.Since = at(i)
-		s.Set("w1", picture(long, Row{File: fmt.Sprint("g", i), State: Pending}))
+		s.Set("w1", snapshotOf(long, Row{File: fmt.Sprint("g", i), State: Pending}))
 		mustFlush(t, s)
 	}
 	got := mustQuery(t, path, Filter{FilePrefix: "f"})[0]
-	if len(got.Reason) > reasonBytes || len(got.Reason) < reasonBytes-3 || !utf8.ValidString(got.Reason) {
+	if len(got.Reason) > maxReasonBytes || len(got.Reason) < maxReasonBytes-3 || !utf8.ValidString(got.Reason) {
 		t.Errorf("reason of %d bytes", len(got.Reason))
 	}
 	if !got.Since.Equal(at(0)) {
@@ -321,7 +321,7 @@ func TestSet_LongReasonIsCut(t *testing.T) {
 func TestForget(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
-	rows := picture(Row{File: "f", State: Pending})
+	rows := snapshotOf(Row{File: "f", State: Pending})
 	for _, node := range []string{"w1", "w2", "w3"} {
 		s.Set(node, rows)
 		s.SetNode(NodeState{Node: node, Role: "worker"})
@@ -372,7 +372,7 @@ func TestFlush_EndsWithItsContextAndWithTheStore(t *testing.T) {
 func TestRun_ClosesWhenItsContextEnds(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
-	s.Set("w1", picture(Row{File: "f", State: Pending}))
+	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.Run(ctx); err != nil {

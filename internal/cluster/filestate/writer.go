@@ -12,20 +12,20 @@ import (
 // write is the main loop of the writer goroutine.
 func (s *Store) write(ctx context.Context) {
 	defer close(s.ended)
-	trouble := false // the last attempt failed
+	failing := false // the last attempt failed
 	for {
-		hurried, more := s.waitForWork(ctx, trouble)
+		hurried, more := s.waitForWork(ctx, failing)
 		if !more {
 			break
 		}
 		err := s.attempt(ctx, hurried)
 		switch {
-		case err != nil && !trouble && ctx.Err() == nil:
+		case err != nil && !failing && ctx.Err() == nil:
 			s.log.Error("File states cannot be written; trying again.", slog.String("file", s.path), slog.Any("error", err))
-		case err == nil && trouble:
+		case err == nil && failing:
 			s.log.Info("File states are written again.", slog.String("file", s.path))
 		}
-		trouble = err != nil
+		failing = err != nil
 	}
 	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeGrace)
 	defer cancel()
@@ -37,9 +37,9 @@ func (s *Store) write(ctx context.Context) {
 
 // waitForWork blocks until there is something to write. hurried is true if Flush is
 // waiting, so that no snapshot may be delayed. more is false if the store is closing.
-func (s *Store) waitForWork(ctx context.Context, trouble bool) (hurried, more bool) {
-	pause := gather
-	if trouble {
+func (s *Store) waitForWork(ctx context.Context, failing bool) (hurried, more bool) {
+	pause := batchDelay
+	if failing {
 		pause = retryAfter
 	} else {
 		due, stop := s.heldDue()
@@ -90,7 +90,7 @@ func (s *Store) disconnectAll() {
 		if k.state.Connected {
 			n := k.state
 			n.Connected = false
-			s.order(n.Node, func(o *order) {
+			s.submit(n.Node, func(o *update) {
 				if o.node == nil && !o.forget {
 					o.node = &n
 				}
@@ -113,8 +113,8 @@ func (s *Store) disconnectAll() {
 // may resolve.
 func (s *Store) attempt(ctx context.Context, all bool) error {
 	s.mu.Lock()
-	batch, upTo, refused := s.waiting, s.asked, s.refused
-	s.waiting, s.refused = make(map[string]*order), 0
+	batch, upTo, refused := s.waiting, s.submitted, s.dropped
+	s.waiting, s.dropped = make(map[string]*update), 0
 	s.mu.Unlock()
 	if refused > 0 {
 		s.log.Warn("Too many nodes: file states dropped.", slog.Int("limit", s.limit), slog.Int("dropped", refused))
@@ -137,18 +137,18 @@ func (s *Store) attempt(ctx context.Context, all bool) error {
 		}
 	}
 	if !held {
-		s.tried = upTo
+		s.attempted = upTo
 	}
 	s.lastErr = errors.Join(bad, err)
 	s.turn.Notify()
 	return err
 }
 
-func (o *order) empty() bool { return !o.forget && o.node == nil && o.rows == nil }
+func (o *update) empty() bool { return !o.forget && o.node == nil && o.rows == nil }
 
 // putBackLocked queues an unwritten update again. Parts that were submitted in the
 // meantime take precedence.
-func (s *Store) putBackLocked(node string, old *order) {
+func (s *Store) putBackLocked(node string, old *update) {
 	newer := s.waiting[node]
 	if newer == nil {
 		s.waiting[node] = old
@@ -171,7 +171,7 @@ func (s *Store) putBackLocked(node string, old *order) {
 
 // writeBatch writes updates and clears the parts that it has handled. bad reports
 // invalid snapshots, which are not retried. err is the failure that stopped the batch.
-func (s *Store) writeBatch(ctx context.Context, batch map[string]*order, all bool) (bad, err error) {
+func (s *Store) writeBatch(ctx context.Context, batch map[string]*update, all bool) (bad, err error) {
 	if err := s.rewriteNodes(ctx); err != nil {
 		return nil, err
 	}
@@ -193,12 +193,12 @@ func (s *Store) writeBatch(ctx context.Context, batch map[string]*order, all boo
 			continue
 		}
 		o.held = false
-		err := s.mergePicture(ctx, name, o.rows, young)
-		if errors.Is(err, errHeld) {
+		err := s.mergeSnapshot(ctx, name, o.rows, young)
+		if errors.Is(err, errDeferred) {
 			o.held = true
 			continue
 		}
-		if errors.Is(err, ErrPicture) {
+		if errors.Is(err, ErrSnapshot) {
 			s.log.Error("File states dropped.", slog.String("node", name), slog.Any("error", err))
 			bad = errors.Join(bad, err)
 		} else if err != nil {

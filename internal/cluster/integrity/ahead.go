@@ -18,21 +18,21 @@ type Ahead struct {
 }
 
 // aheadTracker remembers the master's version of the Ahead file.
-type ahead struct {
+type aheadTracker struct {
 	Ahead
-	given atomic.Pointer[manifest.Digest] // digest of the master's latest version
+	masterDigest atomic.Pointer[manifest.Digest] // digest of the master's latest version
 
 	// Cache for forComparison: result is the manifest source with digest substituted.
-	of     *manifest.Manifest
-	as     manifest.Digest
-	behind *manifest.Manifest
+	source *manifest.Manifest
+	digest manifest.Digest
+	result *manifest.Manifest
 }
 
 // forComparison returns the manifest to compare with the master's. While the file is
 // ahead, the manifest lists the digest of the master's version. Otherwise each
 // enrolment would make the worker fetch the whole file, possibly without the new key.
-func (a *ahead) compared(own *manifest.Manifest) *manifest.Manifest {
-	given := a.given.Load()
+func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest {
+	given := a.masterDigest.Load()
 	if a.Is == nil || given == nil {
 		return own
 	}
@@ -40,7 +40,7 @@ func (a *ahead) compared(own *manifest.Manifest) *manifest.Manifest {
 	if !found || entry.Digest == *given || !a.Is() {
 		return own
 	}
-	if a.of != own || a.as != *given {
+	if a.source != own || a.digest != *given {
 		entries := slices.Clone(own.Entries())
 		for i := range entries {
 			if entries[i].Path == a.Path {
@@ -51,25 +51,25 @@ func (a *ahead) compared(own *manifest.Manifest) *manifest.Manifest {
 		if err != nil {
 			return own
 		}
-		a.of, a.as, a.behind = own, *given, m
+		a.source, a.digest, a.result = own, *given, m
 	}
-	return a.behind
+	return a.result
 }
 
 // inStep records that m equals the master's manifest.
-func (a *ahead) inStep(m *manifest.Manifest) {
+func (a *aheadTracker) inStep(m *manifest.Manifest) {
 	if a.Is == nil {
 		return
 	}
 	if entry, found := m.Lookup(a.Path); found {
-		a.given.Store(&entry.Digest)
+		a.masterDigest.Store(&entry.Digest)
 	} else {
-		a.given.Store(nil)
+		a.masterDigest.Store(nil)
 	}
 }
 
 // applied records the master's version of the file after a package was applied.
-func (a *ahead) applied(diff manifest.Difference, problems []filetree.Problem) {
+func (a *aheadTracker) applied(diff manifest.Difference, problems []filetree.Problem) {
 	is := func(e manifest.Entry) bool { return e.Path == a.Path }
 	if a.Is == nil || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return p.Path == a.Path }) {
 		return
@@ -77,10 +77,10 @@ func (a *ahead) applied(diff manifest.Difference, problems []filetree.Problem) {
 	for _, list := range [][]manifest.Entry{diff.Missing, diff.Shared} {
 		if i := slices.IndexFunc(list, is); i >= 0 {
 			digest := list[i].Digest
-			a.given.Store(&digest)
+			a.masterDigest.Store(&digest)
 		}
 	}
 	if slices.ContainsFunc(diff.Extra, is) {
-		a.given.Store(nil)
+		a.masterDigest.Store(nil)
 	}
 }

@@ -27,7 +27,7 @@ func isReceiveTimeout(err error) bool { return fault.Has(err, fault.ReceiveTimeo
 
 // apply stages a package and moves its files into place. progress is true if the
 // package had changes and all of them succeeded.
-func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Upload, early *earlyStage) (progress bool, err error) {
+func (c *workerSession) apply(ctx context.Context, log *slog.Logger, u *session.Upload, early *earlyStage) (progress bool, err error) {
 	defer u.Close()
 	defer early.discard() // it may still be reading u
 	c.w.apply.Lock()
@@ -52,14 +52,14 @@ func (c *comparing) apply(ctx context.Context, log *slog.Logger, u *session.Uplo
 			return false, err
 		}
 	}
-	c.w.line.synced()
+	c.w.state.synced()
 	recordRound(c.w.cfg.Metrics, "applied", time.Since(began))
 	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))
 	return progress, nil
 }
 
 // stage unpacks a package into a new directory beside path.
-func (c *comparing) stage(ctx context.Context, path string, content io.Reader) (*filetree.Stage, manifest.Difference, error) {
+func (c *workerSession) stage(ctx context.Context, path string, content io.Reader) (*filetree.Stage, manifest.Difference, error) {
 	stage, err := c.w.tree.NewStage(path + "dir")
 	if err != nil {
 		return nil, manifest.Difference{}, fmt.Errorf("stage package: %w", err)
@@ -72,7 +72,7 @@ func (c *comparing) stage(ctx context.Context, path string, content io.Reader) (
 }
 
 // unpack puts the package's files into the stage and returns its metadata.
-func (c *comparing) unpack(ctx context.Context, stage *filetree.Stage, content io.Reader) (manifest.Difference, error) {
+func (c *workerSession) unpack(ctx context.Context, stage *filetree.Stage, content io.Reader) (manifest.Difference, error) {
 	var diff *manifest.Difference
 	err := bundle.Read(ctx, content, c.w.cfg.Package, func(path string, content io.Reader) error {
 		if path != bundle.MetadataName {
@@ -104,7 +104,7 @@ func (e *memberError) Unwrap() error { return e.err }
 // withoutFileName removes the file name from a disk error that occurred while
 // unpacking. The next round may fail at another file, and the log should treat that as
 // the same error.
-func general(err error) error {
+func withoutFileName(err error) error {
 	var member *memberError
 	var errno syscall.Errno
 	if errors.As(err, &member) && errors.As(err, &errno) {
@@ -124,10 +124,10 @@ func put(stage *filetree.Stage, path string, content io.Reader) error {
 	return &memberError{path, err}
 }
 
-func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) (whole bool, err error) {
+func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) (whole bool, err error) {
 	log.Debug("Worker does not meet integrity checks. Actions required.")
 	log.Debug("Updating local files: Start.")
-	diff, taken := c.weigh(log, stage, diff)
+	diff, taken := c.acceptMismatches(log, stage, diff)
 	if err := c.rescue(ctx, log, stage, diff); err != nil {
 		return false, err
 	}
@@ -140,7 +140,7 @@ func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.
 	}
 	log.Debug("Updating local files: End.")
 	c.w.ahead.applied(diff, applied.Problems)
-	c.show(diff, applied.Problems)
+	c.recordFiles(diff, applied.Problems)
 	if len(applied.Problems) == 0 {
 		c.caughtUp.Store(true)
 		c.w.rescued = manifest.Digest{}
@@ -150,16 +150,16 @@ func (c *comparing) move(ctx context.Context, log *slog.Logger, stage *filetree.
 		}
 		return taken == 0, nil
 	}
-	if c.passing(log, applied.Problems) {
+	if c.onlyMismatches(log, applied.Problems) {
 		return false, nil
 	}
-	c.complain(ctx, log, applied.Problems)
+	c.reportProblems(ctx, log, applied.Problems)
 	return false, nil
 }
 
 // reportProblems logs the files that could not be applied and reports them to the
 // master.
-func (c *comparing) complain(ctx context.Context, log *slog.Logger, problems []filetree.Problem) {
+func (c *workerSession) reportProblems(ctx context.Context, log *slog.Logger, problems []filetree.Problem) {
 	count := map[string]int{}
 	for _, p := range problems {
 		count[p.Class]++
@@ -169,34 +169,34 @@ func (c *comparing) complain(ctx context.Context, log *slog.Logger, problems []f
 	c.w.failed.Fail(log, slog.LevelError, fmt.Sprintf("{'%s': [\"Error processing %s file '%s': %s\"]} %s",
 		first.Class, first.Class, logging.Quote(first.Path), logging.Quote(first.Err.Error()), text))
 	c.w.cfg.Health.Raise(condApply, status.Warning, text, "see 'testudo files --state failed'")
-	c.tell(ctx, log, problems)
+	c.sendFailures(ctx, log, problems)
 }
 
 // noneApplied records and reports that all files of a package failed with err.
-func (c *comparing) noneApplied(ctx context.Context, log *slog.Logger, diff manifest.Difference, err error) {
+func (c *workerSession) noneApplied(ctx context.Context, log *slog.Logger, diff manifest.Difference, err error) {
 	problems := make([]filetree.Problem, 0, diff.Len())
 	for _, e := range slices.Concat(diff.Missing, diff.Shared, diff.Extra) {
 		problems = append(problems, filetree.Problem{Path: e.Path, Err: err})
 	}
-	c.show(diff, problems)
-	c.tell(ctx, log, problems)
+	c.recordFiles(diff, problems)
+	c.sendFailures(ctx, log, problems)
 }
 
 // notStored records and reports the file at which unpacking a package failed.
-func (c *comparing) notStored(ctx context.Context, log *slog.Logger, m *memberError) {
+func (c *workerSession) notStored(ctx context.Context, log *slog.Logger, m *memberError) {
 	e := manifest.Entry{Path: m.path}
 	problems := []filetree.Problem{{Path: m.path, Err: m.err}}
-	c.show(manifest.Difference{Missing: []manifest.Entry{e}}, problems)
-	c.tell(ctx, log, problems)
+	c.recordFiles(manifest.Difference{Missing: []manifest.Entry{e}}, problems)
+	c.sendFailures(ctx, log, problems)
 }
 
 // sendFailures sends problems to a Testudo master. A Wazuh master doesn't know the
 // command.
-func (c *comparing) tell(ctx context.Context, log *slog.Logger, problems []filetree.Problem) {
+func (c *workerSession) sendFailures(ctx context.Context, log *slog.Logger, problems []filetree.Problem) {
 	if len(problems) == 0 || !c.s.PeerIsTestudo() {
 		return
 	}
-	report := make([]failure, 0, min(len(problems), mostFailures))
+	report := make([]failure, 0, min(len(problems), maxFailures))
 	for _, p := range problems[:cap(report)] {
 		report = append(report, failure{p.Path, p.Err.Error()})
 	}
@@ -210,7 +210,7 @@ func (c *comparing) tell(ctx context.Context, log *slog.Logger, problems []filet
 }
 
 // recordFiles records the worker's file states after a package.
-func (c *comparing) show(diff manifest.Difference, problems []filetree.Problem) {
+func (c *workerSession) recordFiles(diff manifest.Difference, problems []filetree.Problem) {
 	c.mu.Lock()
 	own := c.own
 	c.mu.Unlock()
@@ -218,7 +218,7 @@ func (c *comparing) show(diff manifest.Difference, problems []filetree.Problem) 
 		own = manifest.Empty()
 	}
 	node := c.w.cfg.Node
-	c.w.shown.Store(nil)
+	c.w.recorded.Store(nil)
 	c.w.cfg.States.Set(node, func(yield func(filestate.Row) bool) {
 		slices.Values(rowsAfter(node, own, diff, problems))(yield)
 	})

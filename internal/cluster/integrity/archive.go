@@ -28,7 +28,7 @@ const (
 
 // filesThatFit returns client.keys and the smallest other files up to a total of limit
 // bytes. It also returns the number of files left out.
-func fitting(m *manifest.Manifest, limit int64) (files []manifest.Entry, leftOut int) {
+func filesThatFit(m *manifest.Manifest, limit int64) (files []manifest.Entry, leftOut int) {
 	for _, e := range slices.SortedStableFunc(slices.Values(m.Entries()), func(a, b manifest.Entry) int { return cmp.Compare(a.Size, b.Size) }) {
 		if e.Path != keysFile {
 			limit -= e.Size

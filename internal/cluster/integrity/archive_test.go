@@ -6,9 +6,9 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-func TestFitting_KeepsKeysAndSmallFiles(t *testing.T) {
+func TestFilesThatFit_KeepsKeysAndSmallFiles(t *testing.T) {
 	m, _ := manifest.New([]manifest.Entry{{Path: "a", Size: 8}, {Path: "b", Size: 3}, {Path: keysFile, Size: 99}})
-	if files, leftOut := fitting(m, 10); leftOut != 1 || files[0].Path != "b" || files[1].Path != keysFile {
+	if files, leftOut := filesThatFit(m, 10); leftOut != 1 || files[0].Path != "b" || files[1].Path != keysFile {
 		t.Errorf("%v, %d left out", files, leftOut)
 	}
 }

@@ -28,7 +28,7 @@ func (s nodeStates) SetNode(n filestate.NodeState) {
 }
 
 // On a busy master, a worker's first check can end before the session's task starts.
-func TestMaster_ACheckThatOvertakesTheTaskCounts(t *testing.T) {
+func TestMaster_CheckBeforeSessionTask(t *testing.T) {
 	key, err := wire.NewKey(strings.Repeat("k", 32))
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestMaster_ACheckThatOvertakesTheTaskCounts(t *testing.T) {
 	s.Establish(session.Hello{Name: "w"}, session.NewMux(), log)
 	m := NewMaster(MasterConfig{Home: emptyHome(t), States: states, Log: log}, nil, nil)
 	m.local.current = &generation{number: 1, manifest: manifest.Empty()}
-	c := &checking{m: m, s: s}
+	c := &masterSession{m: m, s: s}
 
 	if _, err := c.digest(t.Context(), s, []byte(manifest.Empty().Sum().String())); err != nil {
 		t.Fatal(err)

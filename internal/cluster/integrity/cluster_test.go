@@ -40,13 +40,13 @@ func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 
 func TestCluster_WorkerGetsAllFiles(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n")
+		master := c.StartMaster()
+		master.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n")
 		for i := range 300 {
-			boss.Write(fmt.Sprintf("etc/shared/group%d/file%d.conf", i%7, i), strings.Repeat("x", i*10))
+			master.Write(fmt.Sprintf("etc/shared/group%d/file%d.conf", i%7, i), strings.Repeat("x", i*10))
 		}
-		boss.Write("etc/rules/with separator.xml", "a|@@//@@|b|//@@//|c|@@//@@|@@//@@|")
-		boss.Write("etc/shared/default/named.merged.conf", "a file whose name 4.7.5 nodes cannot synchronise")
+		master.Write("etc/rules/with separator.xml", "a|@@//@@|b|//@@//|c|@@//@@|@@//@@|")
+		master.Write("etc/shared/default/named.merged.conf", "a file whose name 4.7.5 nodes cannot synchronise")
 		for _, name := range []string{"1", "2", "3"} {
 			c.StartWorker(name)
 		}
@@ -57,18 +57,18 @@ func TestCluster_WorkerGetsAllFiles(t *testing.T) {
 
 func TestCluster_ChangesFollow(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
+		master := c.StartMaster()
 		for i := range 20 {
-			boss.Write(fmt.Sprintf("etc/lists/list%d", i), "one")
+			master.Write(fmt.Sprintf("etc/lists/list%d", i), "one")
 		}
-		boss.Write("etc/shared/web/agent.conf", "<agent_config/>")
+		master.Write("etc/shared/web/agent.conf", "<agent_config/>")
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
 
-		boss.Write("etc/lists/list3", "two")
-		boss.Write("etc/decoders/new.xml", "<decoder/>")
-		boss.Remove("etc/lists/list4")
-		boss.Remove("etc/shared/web")
+		master.Write("etc/lists/list3", "two")
+		master.Write("etc/decoders/new.xml", "<decoder/>")
+		master.Remove("etc/lists/list4")
+		master.Remove("etc/shared/web")
 		c.WaitEqual(inStep)
 		if got := worker.Read("etc/lists/list3"); got != "two" {
 			t.Errorf("list3 at the worker is %q", got)
@@ -94,19 +94,19 @@ func TestCluster_WorkersOwnChangesAreUndone(t *testing.T) {
 
 func TestCluster_EitherEndRestarts(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/rules/a.xml", "a")
-		boss.Write("etc/rules/b.xml", "b")
+		master := c.StartMaster()
+		master.Write("etc/rules/a.xml", "a")
+		master.Write("etc/rules/b.xml", "b")
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
 
 		worker.Stop()
-		boss.Write("etc/rules/a.xml", "while the worker was away")
+		master.Write("etc/rules/a.xml", "while the worker was away")
 		c.StartWorker("1")
 		c.WaitEqual(inStep)
 
-		boss.Stop()
-		boss.Write("etc/rules/b.xml", "while the master was away")
+		master.Stop()
+		master.Write("etc/rules/b.xml", "while the master was away")
 		c.StartMaster()
 		c.WaitEqual(time.Minute)
 		c.Verify(`Could not connect to master`)
@@ -115,9 +115,9 @@ func TestCluster_EitherEndRestarts(t *testing.T) {
 
 func TestCluster_ConnectionIsCutAtEachPlace(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
+		master := c.StartMaster()
 		for i := range 40 {
-			boss.Write(fmt.Sprintf("etc/shared/default/file%d", i), strings.Repeat(fmt.Sprint(i), 500))
+			master.Write(fmt.Sprintf("etc/shared/default/file%d", i), strings.Repeat(fmt.Sprint(i), 500))
 		}
 		// Each connection breaks a little later than the one before.
 		c.Faults.Script(func(n int) []faultnet.Fault {
@@ -134,14 +134,14 @@ func TestCluster_ConnectionIsCutAtEachPlace(t *testing.T) {
 
 func TestCluster_HalfOpenConnectionIsNoticed(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.StartMaster()
+		master.Write("etc/rules/a.xml", "a")
 		c.StartWorker("1")
 		c.WaitEqual(inStep)
 		for _, conn := range c.Faults.Conns() {
 			conn.Inject(faultnet.HalfOpen(faultnet.Direction(0), 0), faultnet.HalfOpen(faultnet.Direction(1), 0))
 		}
-		boss.Write("etc/rules/a.xml", "b")
+		master.Write("etc/rules/a.xml", "b")
 		c.WaitEqual(5 * time.Minute)
 		c.Verify(`.`)
 	})
@@ -151,9 +151,9 @@ func TestCluster_TooLargeForPlainWorkers(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Config.Intervals.Communication.MaxZipSize = 100_000
 		c.Config.Intervals.Communication.MinZipSize = 50_000
-		boss := c.StartMaster()
-		boss.Write("etc/lists/large", strings.Repeat("0123456789", 20_000))
-		boss.Write("etc/lists/small", "small")
+		master := c.StartMaster()
+		master.Write("etc/lists/large", strings.Repeat("0123456789", 20_000))
+		master.Write("etc/lists/small", "small")
 		worker := c.StartWorker("1")
 		if !c.Plain {
 			c.WaitEqual(inStep)
@@ -161,7 +161,7 @@ func TestCluster_TooLargeForPlainWorkers(t *testing.T) {
 			return
 		}
 		c.Wait(inStep, func() string {
-			row := boss.Store.File("1", "etc/lists/large")
+			row := master.Store.File("1", "etc/lists/large")
 			if row.State != filestate.Failed || !strings.Contains(row.Reason, "too large") {
 				return fmt.Sprintf("state of the large file is %q %q", row.State, row.Reason)
 			}
@@ -170,7 +170,7 @@ func TestCluster_TooLargeForPlainWorkers(t *testing.T) {
 			}
 			return ""
 		})
-		if n := boss.Log.Count("too large"); n != 1 {
+		if n := master.Log.Count("too large"); n != 1 {
 			t.Errorf("%d warnings, want one", n)
 		}
 	})
@@ -180,9 +180,9 @@ func TestCluster_ManyPackages(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Config.Intervals.Communication.MaxZipSize = 4_000
 		c.Config.Intervals.Communication.MinZipSize = 2_000
-		boss := c.StartMaster()
+		master := c.StartMaster()
 		for i := range 50 {
-			boss.Write(fmt.Sprintf("etc/lists/list%d", i), fmt.Sprint(i*i*i*i))
+			master.Write(fmt.Sprintf("etc/lists/list%d", i), fmt.Sprint(i*i*i*i))
 		}
 		c.StartWorker("1")
 		c.WaitEqual(10 * time.Minute)
@@ -192,45 +192,45 @@ func TestCluster_ManyPackages(t *testing.T) {
 
 func TestCluster_ShrinkIsHeldBack(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n")
+		master := c.StartMaster()
+		master.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n")
 		for i := range 20 {
-			boss.Write(fmt.Sprintf("etc/rules/%d.xml", i), "rule")
+			master.Write(fmt.Sprintf("etc/rules/%d.xml", i), "rule")
 		}
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
 
-		boss.Write("etc/client.keys", "")
-		c.Wait(inStep, held(boss, "client.keys has become empty"))
-		if h := boss.Store.Held(); h == nil || !strings.Contains(h.Detail, "client.keys") {
+		master.Write("etc/client.keys", "")
+		c.Wait(inStep, held(master, "client.keys has become empty"))
+		if h := master.Store.Held(); h == nil || !strings.Contains(h.Detail, "client.keys") {
 			t.Errorf("recorded as held back: %v", h)
 		}
-		boss.Write("etc/client.keys", "2 b any 0\n") // an agent enrols
-		c.Wait(inStep, held(boss, "most of its keys are still missing"))
-		boss.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n2 b any 0\n")
-		c.Wait(inStep, held(boss, ""))
-		if h := boss.Store.Held(); h != nil {
+		master.Write("etc/client.keys", "2 b any 0\n") // an agent enrols
+		c.Wait(inStep, held(master, "most of its keys are still missing"))
+		master.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n2 b any 0\n")
+		c.Wait(inStep, held(master, ""))
+		if h := master.Store.Held(); h != nil {
 			t.Errorf("still recorded as held back: %v", h)
 		}
 
 		// The accepted state survives a restart.
-		boss.Stop()
-		boss.Remove("etc/rules")
+		master.Stop()
+		master.Remove("etc/rules")
 		c.StartMaster()
-		c.Wait(inStep, held(boss, "20 of 20 files in etc/rules are gone"))
+		c.Wait(inStep, held(master, "20 of 20 files in etc/rules are gone"))
 		time.Sleep(time.Minute) // fake time
 		if got := worker.Read("etc/rules/7.xml"); got != "rule" {
 			t.Errorf("the worker lost a held back file: %s", got)
 		}
-		boss.Store.AcceptShrink()
+		master.Store.AcceptShrink()
 		c.WaitEqual(time.Minute)
 		c.Verify(`held back`, `Could not connect to master`)
 	})
 }
 
-func held(boss *clustertest.Node, want string) func() string {
+func held(master *clustertest.Node, want string) func() string {
 	return func() string {
-		for _, cond := range boss.Board.All() {
+		for _, cond := range master.Board.All() {
 			if cond.Name == "shrink-held" {
 				if want != "" && strings.Contains(cond.Detail, want) {
 					return ""
@@ -245,10 +245,10 @@ func held(boss *clustertest.Node, want string) func() string {
 	}
 }
 
-func TestCluster_NobodyIsComparedBeforeTheFirstScan(t *testing.T) {
+func TestCluster_NoCheckBeforeFirstScan(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.Node("1").Write("etc/rules/a.xml", "a")
 		c.StartWorker("1")
 		c.StartMaster()
@@ -260,27 +260,27 @@ func TestCluster_NobodyIsComparedBeforeTheFirstScan(t *testing.T) {
 	})
 }
 
-func TestCluster_WhatIsShownOfAnAbsentWorkerStaysTrue(t *testing.T) {
+func TestCluster_AbsentWorkerStatesStayCorrect(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
-		boss.Write("etc/rules/b.xml", "b")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
+		master.Write("etc/rules/b.xml", "b")
 		c.StartMaster()
 		worker := c.StartWorker("1")
 		c.Wait(inStep, func() string {
-			if boss.Store.NodeState("1").InStepSince.IsZero() {
+			if master.Store.NodeState("1").InStepSince.IsZero() {
 				return "not in step"
 			}
 			return ""
 		})
 		worker.Stop()
-		boss.Write("etc/rules/a.xml", "changed meanwhile")
+		master.Write("etc/rules/a.xml", "changed meanwhile")
 		c.Wait(inStep, func() string {
-			a, b := boss.Store.File("1", "etc/rules/a.xml"), boss.Store.File("1", "etc/rules/b.xml")
+			a, b := master.Store.File("1", "etc/rules/a.xml"), master.Store.File("1", "etc/rules/b.xml")
 			if a.State != filestate.Pending || b.State != filestate.Synchronized {
 				return fmt.Sprintf("shown as %q and %q", a.State, b.State)
 			}
-			if n := boss.Store.NodeState("1"); n.Connected || !n.InStepSince.IsZero() {
+			if n := master.Store.NodeState("1"); n.Connected || !n.InStepSince.IsZero() {
 				return "still shown as connected or in step"
 			}
 			return ""

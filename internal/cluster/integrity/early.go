@@ -30,7 +30,7 @@ var errOtherPackage = errors.New("another file than the one that was followed")
 
 // unpackEarly starts unpacking the peer's next upload. The caller must call discard on
 // the result.
-func (c *comparing) unpackEarly(ctx context.Context, d *session.Delivery) *earlyStage {
+func (c *workerSession) unpackEarly(ctx context.Context, d *session.Delivery) *earlyStage {
 	ctx, cancel := context.WithCancel(ctx)
 	e := &earlyStage{cancel: cancel, began: make(chan struct{}), done: make(chan struct{})}
 	go func() { // discard waits for this goroutine

@@ -26,7 +26,7 @@ func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 			metadata([]string{entry("etc/rules/first.xml", "etc/rules/", "first")}, nil, nil))(&good); err != nil {
 			t.Fatal(err)
 		}
-		worker, _ := after(t, c, func(ctx context.Context, s *session.Session) error {
+		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {
 			task, err := s.Request(ctx, "syn_m_c", nil)
 			sum := sha256.Sum256(good.Bytes())
 			for _, step := range [][2]string{
@@ -53,7 +53,7 @@ func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 }
 
 // While a package is arriving, its files are staged but none is installed.
-func TestEarly_StagedBeforeItIsWhole(t *testing.T) {
+func TestEarly_StagedWhileArriving(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		const path = "/queue/cluster/1/slow.zip"
 		var good bytes.Buffer
@@ -64,7 +64,7 @@ func TestEarly_StagedBeforeItIsWhole(t *testing.T) {
 		half := bytes.Index(good.Bytes(), []byte("files_metadata"))
 		sum := sha256.Sum256(good.Bytes())
 		worker := c.Node("1")
-		after(t, c, func(ctx context.Context, s *session.Session) error {
+		afterAttack(t, c, func(ctx context.Context, s *session.Session) error {
 			task, err := s.Request(ctx, "syn_m_c", nil)
 			ask := func(command, payload string) {
 				if err == nil {

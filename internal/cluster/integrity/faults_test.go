@@ -29,9 +29,9 @@ func incompressible(size int) string {
 
 func TestCluster_CorruptedConnections(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
+		master := c.Node(clustertest.MasterName)
 		for i := range 40 {
-			boss.Write(fmt.Sprintf("etc/shared/default/file%d", i), incompressible(500))
+			master.Write(fmt.Sprintf("etc/shared/default/file%d", i), incompressible(500))
 		}
 		// Each connection gets one corrupted byte, at a later offset each time.
 		c.Faults.Script(func(n int) []faultnet.Fault {
@@ -49,9 +49,9 @@ func TestCluster_CorruptedConnections(t *testing.T) {
 
 func TestCluster_SlowConnections(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/lists/large", incompressible(2<<20))
-		boss.Write("etc/lists/small", "small")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/lists/large", incompressible(2<<20))
+		master.Write("etc/lists/small", "small")
 		c.Faults.Script(func(int) []faultnet.Fault {
 			return []faultnet.Fault{faultnet.Delay(faultnet.Read, 0, 300*time.Millisecond), faultnet.Delay(faultnet.Write, 0, 300*time.Millisecond)}
 		})
@@ -64,25 +64,25 @@ func TestCluster_SlowConnections(t *testing.T) {
 
 func TestCluster_MasterIsReplacedByOneWithOtherFiles(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
+		master := c.Node(clustertest.MasterName)
 		for i := range 30 {
-			boss.Write(fmt.Sprintf("etc/rules/old%d.xml", i), "old")
+			master.Write(fmt.Sprintf("etc/rules/old%d.xml", i), "old")
 		}
-		boss.Write("etc/rules/both.xml", "old")
+		master.Write("etc/rules/both.xml", "old")
 		c.StartMaster()
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
-		boss.Stop()
-		if err := os.RemoveAll(boss.Home); err != nil {
+		master.Stop()
+		if err := os.RemoveAll(master.Home); err != nil {
 			t.Fatal(err)
 		}
 		for _, dir := range []string{"queue/cluster", "queue/db"} {
-			if err := os.MkdirAll(filepath.Join(boss.Home, dir), 0o770); err != nil {
+			if err := os.MkdirAll(filepath.Join(master.Home, dir), 0o770); err != nil {
 				t.Fatal(err)
 			}
 		}
-		boss.Write("etc/rules/both.xml", "new")
-		boss.Write("etc/shared/group/agent.conf", "new")
+		master.Write("etc/rules/both.xml", "new")
+		master.Write("etc/shared/group/agent.conf", "new")
 		c.StartMaster()
 		c.WaitEqual(time.Minute)
 		if got := worker.Read("etc/rules/both.xml"); got != "new" {
@@ -96,18 +96,18 @@ func TestCluster_MasterIsReplacedByOneWithOtherFiles(t *testing.T) {
 // once the first has stopped.
 func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "0")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "0")
 		c.StartMaster()
 		first, second := c.Node("1"), c.Node("2")
 		first.Alias, second.Alias = "twin", "twin"
 		c.StartWorker("1")
-		c.Wait(inStep, func() string { return need("0", first.Read("etc/rules/a.xml")) })
+		c.Wait(inStep, func() string { return mismatch("0", first.Read("etc/rules/a.xml")) })
 		c.StartWorker("2")
 		in, out := first, second
 		for round := range 4 {
 			want := fmt.Sprint(round + 1)
-			boss.Write("etc/rules/a.xml", want)
+			master.Write("etc/rules/a.xml", want)
 			time.Sleep(2 * time.Minute) // fake time
 			if got := in.Read("etc/rules/a.xml"); got != want {
 				t.Errorf("round %d: the one connected has %q", round, got)
@@ -116,7 +116,7 @@ func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 				t.Errorf("round %d: the other got the change", round)
 			}
 			in.Stop()
-			c.Wait(inStep, func() string { return need(want, out.Read("etc/rules/a.xml")) })
+			c.Wait(inStep, func() string { return mismatch(want, out.Read("etc/rules/a.xml")) })
 			c.StartWorker(in.Name)
 			in, out = out, in
 		}
@@ -135,10 +135,10 @@ func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 
 // A worker whose old connection is half-open on the master reconnects within seconds,
 // without waiting for the keep-alive timeout.
-func TestCluster_HangingSessionGivesUpItsPlace(t *testing.T) {
+func TestCluster_HalfOpenSessionIsReplaced(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.StartMaster()
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
@@ -146,10 +146,10 @@ func TestCluster_HangingSessionGivesUpItsPlace(t *testing.T) {
 			conn.Inject(faultnet.HalfOpen(faultnet.Read, 0))
 		}
 		worker.Stop()
-		boss.Write("etc/rules/a.xml", "b")
+		master.Write("etc/rules/a.xml", "b")
 		c.StartWorker("1")
 		c.WaitEqual(15 * time.Second)
-		if !boss.Log.Has(`its old connection does not answer`) {
+		if !master.Log.Has(`its old connection does not answer`) {
 			t.Error("the master does not say that it ended the old connection")
 		}
 		c.Verify(`already exists`)
@@ -158,13 +158,13 @@ func TestCluster_HangingSessionGivesUpItsPlace(t *testing.T) {
 
 // A worker that receives nothing for timeout_receiving_file cancels the package. The
 // master then lowers the size limit and later raises it again.
-func TestCluster_CalledOffPackageShrinksTheLimit(t *testing.T) {
+func TestCluster_CancelledPackageShrinksTheLimit(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		com := &c.Config.Intervals.Communication
 		com.TimeoutReceivingFile, com.MaxZipSize, com.MinZipSize = 15*time.Second, 1<<20, 128<<10
-		boss := c.Node(clustertest.MasterName)
+		master := c.Node(clustertest.MasterName)
 		for i := range 6 {
-			boss.Write(fmt.Sprintf("etc/lists/list%d", i), incompressible(150<<10))
+			master.Write(fmt.Sprintf("etc/lists/list%d", i), incompressible(150<<10))
 		}
 		c.StartMaster()
 		c.Faults.Script(func(int) []faultnet.Fault {
@@ -172,17 +172,17 @@ func TestCluster_CalledOffPackageShrinksTheLimit(t *testing.T) {
 		})
 		c.StartWorker("1")
 		c.WaitEqual(10 * time.Minute)
-		if !boss.Log.Has(`Sync size limit is now 0 MB`) {
+		if !master.Log.Has(`Sync size limit is now 0 MB`) {
 			t.Error("the limit has not shrunk")
 		}
 		for i := range 6 {
-			boss.Write(fmt.Sprintf("etc/lists/list%d", i), "small")
+			master.Write(fmt.Sprintf("etc/lists/list%d", i), "small")
 		}
 		for i := range 12 { // fast transfers
-			boss.Write("etc/lists/list0", fmt.Sprint(i))
+			master.Write("etc/lists/list0", fmt.Sprint(i))
 			c.WaitEqual(inStep)
 		}
-		if !boss.Log.Has(`Sync size limit is now 1 MB`) {
+		if !master.Log.Has(`Sync size limit is now 1 MB`) {
 			t.Error("the limit has not grown again")
 		}
 		c.Verify(`cancel`, `Timeout`, `Error sending zip file`, `Error synchronizing files`, `receiv`)
@@ -192,8 +192,8 @@ func TestCluster_CalledOffPackageShrinksTheLimit(t *testing.T) {
 // cancel_task aborts a running transfer, but only if it names that transfer.
 func TestCluster_CancelInTheMiddle(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/lists/large", incompressible(5<<20))
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/lists/large", incompressible(5<<20))
 		c.StartMaster()
 		c.Faults.Script(func(int) []faultnet.Fault {
 			return []faultnet.Fault{faultnet.Delay(faultnet.Read, 0, 10*time.Millisecond)}
@@ -207,19 +207,19 @@ func TestCluster_CancelInTheMiddle(t *testing.T) {
 		})
 		p, end := hostileWorker(t, c, "w", mux)
 		defer end()
-		c.Wait(time.Minute, func() string { return need("True", p.ask("syn_i_w_m_p", "")) })
+		c.Wait(time.Minute, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
 		p.check(text("files_metadata.json", "{}"))
 		<-begun
 		c.Wait(time.Minute, func() string { return p.received(1 << 20) })
 		p.ask("cancel_task", "another-task "+cancel)
 		c.Wait(time.Minute, func() string { return p.received(3 << 20) })
 		p.ask("cancel_task", "the-task "+cancel)
-		c.Wait(5*time.Second, func() string { return need("True", p.ask("syn_i_w_m_p", "")) })
+		c.Wait(5*time.Second, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
 		if p.received(5<<20) == "" {
 			t.Error("the whole file came all the same")
 		}
 		for _, line := range []string{`no task_id was received`, `was canceled due to`, `cancelled by the receiver`} {
-			if !boss.Log.Has(line) {
+			if !master.Log.Has(line) {
 				t.Errorf("the log does not say %q", line)
 			}
 		}
@@ -246,8 +246,8 @@ func (p *peer) received(atLeast int64) string {
 // still answers its next check.
 func TestCluster_RefusedSync(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.StartMaster()
 		asked := make(chan struct{}, 10)
 		mux := session.NewMux()
@@ -258,18 +258,18 @@ func TestCluster_RefusedSync(t *testing.T) {
 		p, end := hostileWorker(t, c, "w", mux)
 		defer end()
 		for range 3 {
-			c.Wait(time.Minute, func() string { return need("True", p.ask("syn_i_w_m_p", "")) })
+			c.Wait(time.Minute, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
 			p.check(text("files_metadata.json", "{}"))
 			<-asked
 		}
 		c.Wait(time.Minute, func() string {
-			row := boss.Store.File("w", "etc/rules/a.xml")
+			row := master.Store.File("w", "etc/rules/a.xml")
 			if row.State != filestate.Failed || !strings.Contains(row.Reason, "not today") {
 				return fmt.Sprintf("the file is %q: %s", row.State, row.Reason)
 			}
 			return ""
 		})
-		if n := boss.Log.Count(`Error sending zip file`); n != 1 {
+		if n := master.Log.Count(`Error sending zip file`); n != 1 {
 			t.Errorf("%d lines about the same refusal", n)
 		}
 	})
@@ -278,15 +278,15 @@ func TestCluster_RefusedSync(t *testing.T) {
 // The master learns at once which files a worker could not apply, and why.
 func TestCluster_FailuresAreReportedToTheMaster(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss, worker := c.Node(clustertest.MasterName), c.Node("1")
-		boss.Write("etc/rules/a.xml", "a")
-		boss.Write("etc/rules/b.xml", "b")
+		master, worker := c.Node(clustertest.MasterName), c.Node("1")
+		master.Write("etc/rules/a.xml", "a")
+		master.Write("etc/rules/b.xml", "b")
 		worker.Write("etc/rules/a.xml/in the way.tmp", "no business of the cluster")
 		c.StartMaster()
 		c.StartWorker("1")
-		c.Wait(inStep, func() string { return need("b", worker.Read("etc/rules/b.xml")) })
-		for _, n := range []*clustertest.Node{boss, worker} {
-			if n == boss && c.Plain {
+		c.Wait(inStep, func() string { return mismatch("b", worker.Read("etc/rules/b.xml")) })
+		for _, n := range []*clustertest.Node{master, worker} {
+			if n == master && c.Plain {
 				continue
 			}
 			c.Wait(time.Second, func() string {
@@ -300,7 +300,7 @@ func TestCluster_FailuresAreReportedToTheMaster(t *testing.T) {
 		worker.Remove("etc/rules/a.xml")
 		c.WaitEqual(inStep)
 		c.Wait(inStep, func() string {
-			if row := boss.Store.File("1", "etc/rules/a.xml"); row.State != filestate.Synchronized {
+			if row := master.Store.File("1", "etc/rules/a.xml"); row.State != filestate.Synchronized {
 				return fmt.Sprintf("the healed file is %q: %s", row.State, row.Reason)
 			}
 			return ""
@@ -313,9 +313,9 @@ func TestCluster_FailuresAreReportedToTheMaster(t *testing.T) {
 func TestCluster_RealRuleset(t *testing.T) {
 	source := recording.Path(t, "data/ruleset")
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
+		master := c.Node(clustertest.MasterName)
 		for _, dir := range []string{"rules", "decoders", "lists"} {
-			to := filepath.Join(boss.Home, "etc", dir)
+			to := filepath.Join(master.Home, "etc", dir)
 			if err := os.RemoveAll(to); err != nil {
 				t.Fatal(err)
 			}
@@ -330,7 +330,7 @@ func TestCluster_RealRuleset(t *testing.T) {
 		c.WaitEqual(time.Minute)
 		c.Verify()
 		for _, name := range []string{"1", "2"} {
-			sameFiles(t, boss, c.Node(name))
+			sameFiles(t, master, c.Node(name))
 		}
 	})
 }

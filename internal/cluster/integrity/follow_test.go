@@ -35,7 +35,7 @@ func TestFollow(t *testing.T) {
 	tests := []struct {
 		name        string
 		every, span time.Duration
-		least, most int
+		low, high   int
 	}{
 		{"files copied at once", time.Millisecond, 200 * time.Millisecond, 1, 1},
 		{"changes with rests", time.Second, 10 * time.Second, 9, 10},
@@ -46,9 +46,11 @@ func TestFollow(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
 				wake, ended := make(chan struct{}, 1), make(chan error, 1)
-				go func() { ended <- follow(ctx, restlessTree{every: test.every, span: test.span}, new(rest), wake) }()
-				told := 0
-				for end := time.After(30 * time.Second); ; told++ {
+				go func() {
+					ended <- follow(ctx, restlessTree{every: test.every, span: test.span}, new(scanThrottle), wake)
+				}()
+				notified := 0
+				for end := time.After(30 * time.Second); ; notified++ {
 					select {
 					case <-wake:
 						continue
@@ -56,8 +58,8 @@ func TestFollow(t *testing.T) {
 					}
 					break
 				}
-				if told < test.least || told > test.most {
-					t.Errorf("told %d times, want %d to %d", told, test.least, test.most)
+				if notified < test.low || notified > test.high {
+					t.Errorf("notified %d times, want %d to %d", notified, test.low, test.high)
 				}
 				cancel()
 				if err := <-ended; err != nil {

@@ -160,7 +160,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	lostFiles := 0
 	for path, why := range g.guard.accept(state, lost) {
 		held[path] = "held back: " + why
-		if counts(path) {
+		if isUserFile(path) {
 			lostFiles++
 		}
 	}

@@ -47,43 +47,43 @@ func settles(t *testing.T, n *clustertest.Node, want map[string]string) {
 func TestGate_BrokenFile(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Checker = wordChecker{}
-		boss, worker := c.StartMaster(), c.StartWorker("1")
-		boss.Write(ruleA, "good\r")
+		master, worker := c.StartMaster(), c.StartWorker("1")
+		master.Write(ruleA, "good\r")
 		settles(t, worker, map[string]string{ruleA: "good"})
 
-		boss.Store.AcceptShrink() // a decision made in advance must not release these files
-		boss.Write(ruleA, "broken")
-		boss.Write(ruleB, "broken")
-		boss.Write(someList, "travels")
+		master.Store.AcceptShrink() // a decision made in advance must not release these files
+		master.Write(ruleA, "broken")
+		master.Write(ruleB, "broken")
+		master.Write(someList, "travels")
 		whileHeld := map[string]string{ruleA: "good", ruleB: "", someList: "travels"}
 		settles(t, worker, whileHeld)
-		lines, row := boss.Log.Count(`held back: etc/rules/a.xml, line 1: the word`), boss.Store.File("1", ruleA)
-		if lines != 1 || row.State != filestate.Failed || !strings.Contains(fmt.Sprint(boss.Board.All()), ruleB+", line 1") {
-			t.Errorf("%d log lines, row %+v, conditions %v", lines, row, boss.Board.All())
+		lines, row := master.Log.Count(`held back: etc/rules/a.xml, line 1: the word`), master.Store.File("1", ruleA)
+		if lines != 1 || row.State != filestate.Failed || !strings.Contains(fmt.Sprint(master.Board.All()), ruleB+", line 1") {
+			t.Errorf("%d log lines, row %+v, conditions %v", lines, row, master.Board.All())
 		}
 
-		boss.Stop()
+		master.Stop()
 		c.StartMaster()
 		fresh := c.StartWorker("2")
 		if settles(t, fresh, whileHeld); !fresh.Worker.Ready() {
 			t.Error("the new worker isn't ready")
 		}
-		boss.Remove("queue/db/testudo-released")
+		master.Remove("queue/db/testudo-released")
 		settles(t, worker, whileHeld)
 
-		boss.Write(ruleA, "repaired")
-		boss.Remove(someList)
+		master.Write(ruleA, "repaired")
+		master.Remove(someList)
 		settles(t, worker, map[string]string{ruleA: "repaired", someList: "travels"})
-		boss.Store.AcceptShrink()
+		master.Store.AcceptShrink()
 		settles(t, worker, map[string]string{ruleB: "", someList: ""})
-		boss.Store.AcceptShrink()
+		master.Store.AcceptShrink()
 		settles(t, worker, map[string]string{ruleB: "broken"})
 		if c.Plain && (worker.Log.Count(`sent a broken file: etc/rules/b.xml, line 1`) != 1 || len(worker.Board.All()) != 1) {
 			t.Errorf("the worker of a 4.7.5 master says %v", worker.Board.All())
 		}
-		boss.Write(ruleB, "repaired")
+		master.Write(ruleB, "repaired")
 		settles(t, worker, map[string]string{ruleB: "repaired"})
-		if left := append(boss.Board.All(), worker.Board.All()...); len(left) > 0 {
+		if left := append(master.Board.All(), worker.Board.All()...); len(left) > 0 {
 			t.Errorf("conditions: %v", left)
 		}
 		c.Verify(`held back`, `broken file`, `(?i)connect|session closed`)
@@ -93,36 +93,36 @@ func TestGate_BrokenFile(t *testing.T) {
 func TestGate_LossOfOneDirectory(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Checker = wordChecker{}
-		boss, worker := c.StartMaster(), c.StartWorker("1")
+		master, worker := c.StartMaster(), c.StartWorker("1")
 		files := map[string]string{ruleA: "a", someList: "l", keys: "many keys"}
 		for path, content := range files {
-			boss.Write(path, content)
+			master.Write(path, content)
 		}
 		settles(t, worker, files)
 
-		boss.Stop()
-		home, err := os.OpenRoot(boss.Home)
+		master.Stop()
+		home, err := os.OpenRoot(master.Home)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer home.Close()
 		removal.Announce(home, someList)
-		boss.Remove(someList)
-		boss.Remove(ruleA)
-		boss.Write(ruleB, "new")
-		boss.Write(keys, "")
+		master.Remove(someList)
+		master.Remove(ruleA)
+		master.Write(ruleB, "new")
+		master.Write(keys, "")
 		c.StartMaster()
 		files[someList], files[ruleB] = "", "new"
 		settles(t, worker, files)
 
-		boss.Stop()
-		boss.Write(keys, "one")
+		master.Stop()
+		master.Write(keys, "one")
 		c.StartMaster()
 		settles(t, c.StartWorker("2"), files)
 		if notes := removal.Notes(home); len(notes) > 0 {
 			t.Errorf("notes are left: %v", notes)
 		}
-		boss.Store.AcceptShrink()
+		master.Store.AcceptShrink()
 		c.WaitEqual(inStep)
 		c.Verify(`held back`, `(?i)connect|session closed`)
 	})
@@ -130,22 +130,22 @@ func TestGate_LossOfOneDirectory(t *testing.T) {
 
 func TestGate_OnlyFileOfADirectory(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss, worker := c.StartMaster(), c.StartWorker("1")
-		boss.Write(ruleA, "a")
+		master, worker := c.StartMaster(), c.StartWorker("1")
+		master.Write(ruleA, "a")
 		settles(t, worker, map[string]string{ruleA: "a"})
-		boss.Write(ruleB, "renamed and edited")
-		boss.Remove(ruleA)
+		master.Write(ruleB, "renamed and edited")
+		master.Remove(ruleA)
 		settles(t, worker, map[string]string{ruleA: ""})
 
-		boss.Remove(ruleB)
-		if settles(t, worker, nil); boss.Board.Worst() != status.Warning {
-			t.Errorf("conditions: %v", boss.Board.All())
+		master.Remove(ruleB)
+		if settles(t, worker, nil); master.Board.Worst() != status.Warning {
+			t.Errorf("conditions: %v", master.Board.All())
 		}
-		boss.Write(ruleA, "later")
+		master.Write(ruleA, "later")
 		settles(t, worker, map[string]string{ruleA: "later", ruleB: "renamed and edited"})
 
-		boss.Stop() // simulate a period as a worker
-		home, err := os.OpenRoot(boss.Home)
+		master.Stop() // simulate a period as a worker
+		home, err := os.OpenRoot(master.Home)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ import (
 
 // afterAttack runs a hostile master that performs an attack and then sends a valid
 // package. It checks that the worker still applies that package.
-func after(t *testing.T, c *clustertest.Cluster, evil attack) (*clustertest.Node, *hostileMaster) {
+func afterAttack(t *testing.T, c *clustertest.Cluster, evil attack) (*clustertest.Node, *hostileMaster) {
 	t.Helper()
 	good := sends(text("etc/rules/good.xml", "good"),
 		metadata([]string{entry("etc/rules/good.xml", "etc/rules/", "good")}, nil, nil))
@@ -37,7 +37,7 @@ func after(t *testing.T, c *clustertest.Cluster, evil attack) (*clustertest.Node
 func TestHostile_Row13_BombFromTheMaster(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Package.MemberBytes, c.Package.TotalBytes = 4<<20, 8<<20
-		worker, _ := after(t, c, sends(zeros("etc/lists/bomb", bombBytes()),
+		worker, _ := afterAttack(t, c, sends(zeros("etc/lists/bomb", bombBytes()),
 			metadata([]string{entry("etc/lists/bomb", "etc/lists/", "")}, nil, nil)))
 		if !worker.Log.Has(`ERROR .*Error synchronizing files: .*etc/lists/bomb`) {
 			t.Error("nothing is said of the bomb")
@@ -55,24 +55,24 @@ func TestHostile_Row13_ManySmallBombsFromTheMaster(t *testing.T) {
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
 			members = append(members, zeros("etc/lists/"+name, 3<<20))
 		}
-		worker, _ := after(t, c, sends(append(members, metadata(nil, nil, nil))...))
+		worker, _ := afterAttack(t, c, sends(append(members, metadata(nil, nil, nil))...))
 		if !worker.Log.Has(`ERROR .*Error synchronizing files: .*etc/lists/c`) {
 			t.Error("the total is not limited")
 		}
 	})
 }
 
-func TestHostile_Row14_MemberNamesThatLeadOut(t *testing.T) {
+func TestHostile_Row14_MemberNamesThatEscape(t *testing.T) {
 	for _, name := range []string{
 		"/tmp/testudo-was-here", "../outside/planted", "etc/rules/../../../outside/planted", "etc//rules/x", "./etc/rules/x",
 		"etc/rules/..", "", "queue/cluster/1/../../../../outside/victim", "etc/rules/a\x00b", "files_metadata.json/../../outside/x",
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-				_, unharmed := outside(t, c)
-				after(t, c, sends(text(name, "planted"),
+				_, checkOutside := outside(t, c)
+				afterAttack(t, c, sends(text(name, "planted"),
 					metadata([]string{entry(name, "etc/rules/", "planted")}, nil, nil)))
-				unharmed()
+				checkOutside()
 				if _, err := os.Stat("/tmp/testudo-was-here"); err == nil {
 					t.Error("an absolute path was written")
 				}
@@ -83,7 +83,7 @@ func TestHostile_Row14_MemberNamesThatLeadOut(t *testing.T) {
 
 // The master's metadata can't make a worker write or remove anything but synchronised
 // files.
-func TestHostile_Row15_MetadataThatLeadOut(t *testing.T) {
+func TestHostile_Row15_MetadataThatEscape(t *testing.T) {
 	cases := map[string]struct{ path, key string }{
 		"outside the home":          {"../outside/victim", "etc/rules/"},
 		"absolute":                  {"/etc/hostname", "etc/rules/"},
@@ -113,7 +113,7 @@ func TestHostile_Row15_MetadataThatLeadOut(t *testing.T) {
 }
 
 func hostileRow15(t *testing.T, c *clustertest.Cluster, path, key, class string) {
-	dir, unharmed := outside(t, c)
+	dir, checkOutside := outside(t, c)
 	worker := c.Node("1")
 	own := []string{"etc/internal.conf", "etc/shared/default/ar.conf", "etc/rules/x.tmp", "etc/ossec.conf", "etc/deep/client.keys", "var/multigroups/other"}
 	for _, p := range own {
@@ -125,9 +125,9 @@ func hostileRow15(t *testing.T, c *clustertest.Cluster, path, key, class string)
 		}
 	}
 	list := map[string][]string{class: {entry(path, key, "planted")}}
-	_, h := after(t, c, sends(text("etc/rules/beside.xml", "beside"), text(strings.TrimLeft(path, "/."), "planted"),
+	_, h := afterAttack(t, c, sends(text("etc/rules/beside.xml", "beside"), text(strings.TrimLeft(path, "/."), "planted"),
 		metadata(append(list["missing"], entry("etc/rules/beside.xml", "etc/rules/", "beside")), list["extra"], list["shared"])))
-	unharmed()
+	checkOutside()
 	for _, p := range own {
 		if got := worker.Read(p); got != "own" {
 			t.Errorf("%s is %q now", p, got)
@@ -141,12 +141,12 @@ func hostileRow15(t *testing.T, c *clustertest.Cluster, path, key, class string)
 // A file with Wazuh's "merged" flag is treated as an ordinary file and is not split.
 func TestHostile_Row16_MergedIsAnOrdinaryFile(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		_, unharmed := outside(t, c)
+		_, checkOutside := outside(t, c)
 		const content = "7 ../../outside/planted 2023-01-01 00:00:00\nplanted"
 		e := strings.Replace(entry("etc/shared/x.merged", "etc/shared/", content), `"merged": false`,
 			`"merged": true, "merge_type": "agent-groups", "merge_name": "/etc/passwd"`, 1)
-		worker, _ := after(t, c, sends(text("etc/shared/x.merged", content), metadata([]string{e}, nil, nil)))
-		unharmed()
+		worker, _ := afterAttack(t, c, sends(text("etc/shared/x.merged", content), metadata([]string{e}, nil, nil)))
+		checkOutside()
 		if got := worker.Read("etc/shared/x.merged"); got != content {
 			t.Errorf("the file is %q", got)
 		}
@@ -155,9 +155,9 @@ func TestHostile_Row16_MergedIsAnOrdinaryFile(t *testing.T) {
 
 // Announcing many packages without sending them doesn't pile up goroutines on the
 // worker, and it still applies the next valid package.
-func TestHostile_Row25_PackagesAnnouncedWithoutEnd(t *testing.T) {
+func TestHostile_Row25_PackagesAnnouncedEndlessly(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		worker, _ := after(t, c, func(ctx context.Context, s *session.Session) error {
+		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {
 			before := runtime.NumGoroutine()
 			for range 500 {
 				if _, err := s.Request(ctx, "syn_m_c", nil); err != nil {
@@ -182,9 +182,9 @@ func TestHostile_Row25_PackagesAnnouncedWithoutEnd(t *testing.T) {
 }
 
 // The worker doesn't log confirmations that it didn't ask for.
-func TestHostile_Row25_VerdictsWithoutEnd(t *testing.T) {
+func TestHostile_Row25_EndlessConfirmations(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		worker, _ := after(t, c, func(ctx context.Context, s *session.Session) error {
+		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {
 			for range 500 {
 				if _, err := s.Request(ctx, "syn_m_c_ok", nil); err != nil {
 					return err
@@ -203,7 +203,7 @@ func TestHostile_Row25_VerdictsWithoutEnd(t *testing.T) {
 // the package are still applied.
 func TestHostile_Row15_OneBadEntryAmongGoodOnes(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		worker, _ := after(t, c, sends(text("etc/rules/one.xml", "1"), text("etc/elsewhere/two.xml", "2"), text("etc/lists/three", "3"),
+		worker, _ := afterAttack(t, c, sends(text("etc/rules/one.xml", "1"), text("etc/elsewhere/two.xml", "2"), text("etc/lists/three", "3"),
 			metadata([]string{
 				entry("etc/rules/one.xml", "etc/rules/", "1"), entry("etc/elsewhere/two.xml", "etc/elsewhere/", "2"),
 				entry("etc/lists/three", "etc/lists/", "3"),

@@ -106,12 +106,12 @@ func bombBytes() int64 {
 
 // zeros returns a member of zero bytes, which compresses extremely well.
 func zeros(path string, bytes int64) member {
-	return member{path, io.LimitReader(nothing{}, bytes)}
+	return member{path, io.LimitReader(zeroReader{}, bytes)}
 }
 
-type nothing struct{}
+type zeroReader struct{}
 
-func (nothing) Read(p []byte) (int, error) {
+func (zeroReader) Read(p []byte) (int, error) {
 	clear(p)
 	return len(p), nil
 }

@@ -22,10 +22,10 @@ import (
 // verifies that the master still answers a valid check.
 func attacked(t *testing.T, assault func(t *testing.T, c *clustertest.Cluster, p *peer)) *clustertest.Node {
 	t.Helper()
-	var boss *clustertest.Node
+	var master *clustertest.Node
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss = c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master = c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.StartMaster()
 		inStep := make(chan struct{}, 1)
 		mux := session.NewMux()
@@ -35,29 +35,29 @@ func attacked(t *testing.T, assault func(t *testing.T, c *clustertest.Cluster, p
 		})
 		p, end := hostileWorker(t, c, "evil", mux)
 		defer end()
-		c.Wait(time.Minute, func() string { return need("True", p.ask("syn_i_w_m_p", "")) })
+		c.Wait(time.Minute, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
 		c.Wait(time.Minute, func() string {
-			if boss.Master.Files() != 1 {
+			if master.Master.Files() != 1 {
 				return "the master has not seen its file"
 			}
 			return ""
 		})
 		assault(t, c, p)
-		c.Wait(5*time.Minute, func() string { return need("True", p.ask("syn_i_w_m_p", "")) })
-		p.check(own("etc/rules/a.xml", "etc/rules/", "a"))
+		c.Wait(5*time.Minute, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
+		p.check(workerMetadata("etc/rules/a.xml", "etc/rules/", "a"))
 		select {
 		case <-inStep:
 		case <-time.After(time.Minute):
-			t.Error("a good check is not answered any more; the log:\n" + strings.Join(boss.Log.All(), "\n"))
+			t.Error("a good check is not answered any more; the log:\n" + strings.Join(master.Log.All(), "\n"))
 		}
-		if got := boss.Read("etc/rules/a.xml"); got != "a" {
+		if got := master.Read("etc/rules/a.xml"); got != "a" {
 			t.Errorf("the master's file is %q", got)
 		}
 	})
-	return boss
+	return master
 }
 
-func need(want, got string) string {
+func mismatch(want, got string) string {
 	if got != want {
 		return fmt.Sprintf("the answer is %q", got)
 	}
@@ -73,23 +73,23 @@ func (p *peer) check(members ...member) {
 }
 
 // workerMetadata returns a worker's files_metadata.json with one entry.
-func own(path, key, content string) member {
+func workerMetadata(path, key, content string) member {
 	return text("files_metadata.json", "{"+entry(path, key, content)+"}")
 }
 
 func TestHostile_Row13_BombFromAWorker(t *testing.T) {
-	boss := attacked(t, func(_ *testing.T, _ *clustertest.Cluster, p *peer) {
+	master := attacked(t, func(_ *testing.T, _ *clustertest.Cluster, p *peer) {
 		p.check(zeros("files_metadata.json", bombBytes()))
-		p.check(member{"files_metadata.json", io.MultiReader(strings.NewReader("{"), io.LimitReader(spaces{}, bombBytes()))})
+		p.check(member{"files_metadata.json", io.MultiReader(strings.NewReader("{"), io.LimitReader(spaceReader{}, bombBytes()))})
 	})
-	if !boss.Log.Has(`ERROR .*Error in synchronization process: .*files_metadata.json`) {
+	if !master.Log.Has(`ERROR .*Error in synchronization process: .*files_metadata.json`) {
 		t.Error("nothing is said of the bomb")
 	}
 }
 
-type spaces struct{}
+type spaceReader struct{}
 
-func (spaces) Read(p []byte) (int, error) {
+func (spaceReader) Read(p []byte) (int, error) {
 	for i := range p {
 		p[i] = ' '
 	}
@@ -98,11 +98,11 @@ func (spaces) Read(p []byte) (int, error) {
 
 func TestHostile_Row14_MembersFromAWorker(t *testing.T) {
 	attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
-		_, unharmed := outside(t, c)
+		_, checkOutside := outside(t, c)
 		for _, name := range []string{"../outside/victim", "/tmp/testudo-was-here", "etc/rules/a.xml", "etc/rules/planted.xml"} {
-			p.check(text(name, "planted"), own("etc/rules/a.xml", "etc/rules/", "a"))
+			p.check(text(name, "planted"), workerMetadata("etc/rules/a.xml", "etc/rules/", "a"))
 		}
-		unharmed()
+		checkOutside()
 		if got := c.Node(clustertest.MasterName).Read("etc/rules/planted.xml"); got == "planted" {
 			t.Error("a worker planted a file")
 		}
@@ -113,19 +113,19 @@ func TestHostile_Row14_MembersFromAWorker(t *testing.T) {
 // refused.
 func TestHostile_Row15_MetadataFromAWorker(t *testing.T) {
 	attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
-		_, unharmed := outside(t, c)
+		_, checkOutside := outside(t, c)
 		for _, e := range []member{
-			own("../outside/victim", "etc/rules/", "x"), own("/etc/passwd", "etc/", "x"), own("etc/ossec.conf", "etc/", "x"),
-			own("etc/rules/a.xml", "etc/decoders/", "x"), text("files_metadata.json", "[]"), text("files_metadata.json", `{"a": 1}`),
+			workerMetadata("../outside/victim", "etc/rules/", "x"), workerMetadata("/etc/passwd", "etc/", "x"), workerMetadata("etc/ossec.conf", "etc/", "x"),
+			workerMetadata("etc/rules/a.xml", "etc/decoders/", "x"), text("files_metadata.json", "[]"), text("files_metadata.json", `{"a": 1}`),
 			text("files_metadata.json", strings.Repeat(`{"a":`, 100_000)), text("files_metadata.json", ""), text("x", ""),
 		} {
 			p.check(e)
 		}
-		unharmed()
+		checkOutside()
 	})
 }
 
-func TestHostile_Row25_ChecksAnnouncedWithoutEnd(t *testing.T) {
+func TestHostile_Row25_ChecksAnnouncedEndlessly(t *testing.T) {
 	attacked(t, func(t *testing.T, _ *clustertest.Cluster, p *peer) {
 		before := runtime.NumGoroutine()
 		for range 500 {
@@ -176,13 +176,13 @@ func TestHostile_Row30_SeparatorInsideCompressedData(t *testing.T) {
 		"etc/lists/plain":  "plain",
 	}
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
+		master := c.Node(clustertest.MasterName)
 		for path, content := range files {
-			boss.Write(path, content)
+			master.Write(path, content)
 		}
 		c.StartMaster()
 		c.Wait(time.Minute, func() string {
-			if n := boss.Master.Files(); n != len(files) {
+			if n := master.Master.Files(); n != len(files) {
 				return fmt.Sprintf("the master knows %d files", n)
 			}
 			return ""
@@ -196,7 +196,7 @@ func TestHostile_Row30_SeparatorInsideCompressedData(t *testing.T) {
 				return
 			}
 			defer u.Close()
-			got <- naive(t, u.Reader())
+			got <- splitPackage(t, u.Reader())
 		})
 		p, end := hostileWorker(t, c, "old", mux)
 		defer end()
@@ -211,7 +211,7 @@ func TestHostile_Row30_SeparatorInsideCompressedData(t *testing.T) {
 }
 
 // splitPackage reads a package by splitting it at its separators.
-func naive(t *testing.T, r io.Reader) map[string]string {
+func splitPackage(t *testing.T, r io.Reader) map[string]string {
 	t.Helper()
 	all, err := io.ReadAll(r)
 	if err != nil {
@@ -237,11 +237,11 @@ func naive(t *testing.T, r io.Reader) map[string]string {
 // An unknown cluster_item_key fails only that check. The master releases the lock and
 // logs the reason.
 func TestHostile_Row31_UnknownItemKey(t *testing.T) {
-	boss := attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
-		p.check(own("etc/rules/a.xml", "etc/unknown/", "a"))
-		c.Wait(time.Second, func() string { return need("True", p.ask("syn_i_w_m_p", "")) })
+	master := attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
+		p.check(workerMetadata("etc/rules/a.xml", "etc/unknown/", "a"))
+		c.Wait(time.Second, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
 	})
-	if !boss.Log.Has(`ERROR .*Error in synchronization process: .*unknown cluster_item_key`) {
+	if !master.Log.Has(`ERROR .*Error in synchronization process: .*unknown cluster_item_key`) {
 		t.Error("the log does not say why")
 	}
 }

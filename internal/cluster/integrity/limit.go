@@ -5,19 +5,19 @@ import "time"
 // sizeLimit is the package size limit for one worker (docs/integrity.md §5.4). It
 // shrinks when the worker cancels a transfer and grows after fast transfers.
 type sizeLimit struct {
-	now, min, max int64
-	tolerance     float64
-	patience      time.Duration // how long the worker waits for a package
+	current, min, max int64
+	tolerance         float64
+	timeout           time.Duration // how long the worker waits for a package
 }
 
 // after adjusts the limit after a transfer and reports whether it changed.
 func (l *sizeLimit) after(sent int64, took time.Duration, cancelled bool) bool {
-	old := l.now
+	old := l.current
 	switch {
 	case cancelled:
-		l.now = max(l.min, int64(float64(sent)*(1-l.tolerance)))
-	case l.now < l.max && took < time.Duration(float64(l.patience)*(1-l.tolerance)):
-		l.now = min(l.max, int64(float64(l.now)/(1-l.tolerance)))
+		l.current = max(l.min, int64(float64(sent)*(1-l.tolerance)))
+	case l.current < l.max && took < time.Duration(float64(l.timeout)*(1-l.tolerance)):
+		l.current = min(l.max, int64(float64(l.current)/(1-l.tolerance)))
 	}
-	return l.now != old
+	return l.current != old
 }

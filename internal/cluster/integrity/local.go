@@ -44,35 +44,35 @@ func (g *generation) spare(d manifest.Difference) manifest.Difference {
 
 // localTree tracks the master's own files. It scans them at the start, periodically,
 // and when the watch reports a change.
-type local struct {
+type localTree struct {
 	cfg  MasterConfig
 	tree Tree
 	gate *gate
 	log  *slog.Logger
 
 	started    time.Time
-	away       away
+	absent     absentWorkers
 	unreadable logging.Recurring
 	failed     logging.Recurring
 	last       lastScan // set only if nothing was withheld; used only by run
-	rest       rest
+	throttle   scanThrottle
 
 	mu      sync.Mutex
 	current *generation
 	waiting map[chan<- struct{}]struct{} // notified of each new generation
 }
 
-func (l *local) run(ctx context.Context) error {
+func (l *localTree) run(ctx context.Context) error {
 	wake := make(chan struct{}, 1)
 	g, ctx := errgroup.WithContext(ctx)
 	if l.cfg.Watch {
-		g.Go(func() error { return follow(ctx, l.tree, &l.rest, wake) })
+		g.Go(func() error { return follow(ctx, l.tree, &l.throttle, wake) })
 	}
 	g.Go(func() error { return l.loop(ctx, wake) })
 	return g.Wait()
 }
 
-func (l *local) loop(ctx context.Context, wake <-chan struct{}) error {
+func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 	period := time.NewTicker(l.cfg.Recalculate)
 	defer period.Stop()
 	announced := slog.LevelInfo
@@ -91,13 +91,13 @@ func (l *local) loop(ctx context.Context, wake <-chan struct{}) error {
 
 // recalculate scans the files and publishes a new generation if they have changed. If
 // the scan fails, the current generation stays.
-func (l *local) recalculate(ctx context.Context, level slog.Level) {
+func (l *localTree) recalculate(ctx context.Context, level slog.Level) {
 	l.log.Log(ctx, level, "Starting.")
 	began := time.Now()
 	finished := func(scan *filetree.Scan) {
 		l.log.Log(ctx, level, fmt.Sprintf("Finished in %.3fs. Calculated metadata of %d files.", time.Since(began).Seconds(), scan.Manifest.Len()))
 	}
-	if l.last.holds(l.tree, 0) {
+	if l.last.isCurrent(l.tree, 0) {
 		finished(l.last.scan)
 		return
 	}
@@ -112,7 +112,7 @@ func (l *local) recalculate(ctx context.Context, level slog.Level) {
 	l.failed.Recovered(l.log, "Local file integrity is calculated again.")
 	l.report(scan)
 	l.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
-	l.rest.after(scan.HashedBytes)
+	l.throttle.after(scan.HashedBytes)
 	l.last = lastScan{}
 	next := l.gate.pass(ctx, scan)
 	if next == nil {
@@ -126,7 +126,7 @@ func (l *local) recalculate(ctx context.Context, level slog.Level) {
 }
 
 // report logs the unreadable files of a scan and updates their health condition.
-func (l *local) report(scan *filetree.Scan) {
+func (l *localTree) report(scan *filetree.Scan) {
 	problems := slices.Concat(scan.Directories, scan.Unreadable)
 	if len(problems) == 0 {
 		l.unreadable.Recovered(l.log, "All files are readable again.")
@@ -142,7 +142,7 @@ func (l *local) report(scan *filetree.Scan) {
 	l.cfg.Health.Raise(condUnreadable, status.Warning, text, "make the file readable for the node's user, or take it out of the synchronised directories")
 }
 
-func (l *local) accept(next *generation, noticed time.Time) {
+func (l *localTree) accept(next *generation, noticed time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	next.number, next.at = 1, noticed
@@ -159,7 +159,7 @@ func (l *local) accept(next *generation, noticed time.Time) {
 		LastCheck: noticed, LastSync: noticed, InStepSince: noticed, Files: next.manifest.Len(), ManifestSum: next.manifest.Sum(),
 	})
 	l.cfg.Metrics.Set(manifestFiles, float64(next.manifest.Len()))
-	l.away.show(next)
+	l.absent.refresh(next)
 	for wake := range l.waiting {
 		wakeup.Notify(wake)
 	}
@@ -180,14 +180,14 @@ func reasons(scan *filetree.Scan) map[string]string {
 }
 
 // latest returns the current generation, or nil before the first scan.
-func (l *local) now() *generation {
+func (l *localTree) latest() *generation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current
 }
 
 // subscribe notifies wake of each new generation until cancel is called.
-func (l *local) subscribe(wake chan<- struct{}) (cancel func()) {
+func (l *localTree) subscribe(wake chan<- struct{}) (cancel func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.waiting[wake] = struct{}{}
@@ -200,14 +200,14 @@ func (l *local) subscribe(wake chan<- struct{}) (cancel func()) {
 
 // releasedTree is the master's tree as workers see it, with copies in place of held
 // files.
-type published struct {
+type releasedTree struct {
 	Tree
-	local *local
+	local *localTree
 }
 
 // OpenFile implements Tree.
-func (p published) OpenFile(path string) (io.ReadCloser, error) {
-	if p.local.now().standIns[path] == nil {
+func (p releasedTree) OpenFile(path string) (io.ReadCloser, error) {
+	if p.local.latest().standIns[path] == nil {
 		return p.Tree.OpenFile(path)
 	}
 	content, ok := p.local.gate.copies.read(path)

@@ -64,7 +64,7 @@ func (t tally) isAccident(ratio float64) bool {
 // isUserFile reports whether a file counts towards losses. Generated files don't,
 // because they come and go, and hidden files don't, because "rm *" leaves them.
 // client.keys has its own check.
-func counts(file string) bool {
+func isUserFile(file string) bool {
 	return file != keysFile && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
 }
 
@@ -81,7 +81,7 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 	}
 	byDir := map[string]tally{}
 	for _, old := range before.Entries() {
-		if !counts(old.Path) {
+		if !isUserFile(old.Path) {
 			continue
 		}
 		gone, emptied := 0, 0
@@ -141,7 +141,7 @@ func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 func isReplacement(before, now *manifest.Manifest, dir string) bool {
 	filled := func(m *manifest.Manifest) (n int) {
 		for _, e := range m.Entries() {
-			if strings.HasPrefix(e.Path, dir) && counts(e.Path) && e.Digest != emptyDigest {
+			if strings.HasPrefix(e.Path, dir) && isUserFile(e.Path) && e.Digest != emptyDigest {
 				n++
 			}
 		}

@@ -56,27 +56,27 @@ type MasterConfig struct {
 // Master is the master's end of the exchange.
 type Master struct {
 	cfg   MasterConfig
-	local *local
+	local *localTree
 	pack  packer
 
 	mu      sync.Mutex
-	workers map[string]*checking // connected workers by name
+	workers map[string]*masterSession // connected workers by name
 }
 
 // NewMaster returns a Master for the tree. All workers share the compressed files in
 // spool.
 func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 	log := cfg.Log.With(logging.Task(taskLocal))
-	l := &local{cfg: cfg, tree: tree, log: log, started: time.Now(), away: away{states: cfg.States}, waiting: make(map[chan<- struct{}]struct{})}
+	l := &localTree{cfg: cfg, tree: tree, log: log, started: time.Now(), absent: absentWorkers{states: cfg.States}, waiting: make(map[chan<- struct{}]struct{})}
 	l.gate = newGate(&l.cfg, tree, log)
-	return &Master{cfg: cfg, local: l, pack: packer{tree: published{tree, l}, spool: spool}, workers: make(map[string]*checking)}
+	return &Master{cfg: cfg, local: l, pack: packer{tree: releasedTree{tree, l}, spool: spool}, workers: make(map[string]*masterSession)}
 }
 
 // Run scans the master's files periodically and on changes until ctx ends.
 func (m *Master) Run(ctx context.Context) error { return m.local.run(ctx) }
 
 // Ready reports whether the first scan has finished. No worker is compared before that.
-func (m *Master) Ready() bool { return m.local.now() != nil }
+func (m *Master) Ready() bool { return m.local.latest() != nil }
 
 // Released returns the last version of a file that the master released to its workers.
 // It knows only files that the Checker selects.
@@ -86,14 +86,14 @@ func (m *Master) Released(path string) (content []byte, ok bool) {
 
 // Files returns the number of files in the current generation.
 func (m *Master) Files() int {
-	if g := m.local.now(); g != nil {
+	if g := m.local.latest(); g != nil {
 		return g.manifest.Len()
 	}
 	return 0
 }
 
 // masterSession is the master's state for one connected worker.
-type checking struct {
+type masterSession struct {
 	m        *Master
 	s        *session.Session
 	limit    sizeLimit
@@ -104,25 +104,25 @@ type checking struct {
 	leftOut  logging.Recurring // files that are too large or unreadable
 	unsteady atomic.Int32      // consecutive packages that left files out
 
-	mu     sync.Mutex
-	status Status
-	faults status.Tracker     // failures since the worker was last in step
-	behind time.Time          // since when the worker is known to be behind
-	busy   time.Time          // start of the running check; zero if there is none
-	has    *manifest.Manifest // the manifest that the worker is in step with; nil if it is behind
-	node   filestate.NodeState
-	shown  picture           // the snapshot in States while the worker is in step
-	failed map[string]string // path to reason, for files that the worker refused or could not apply
-	open   *openSync         // the worker's difference while it is behind
+	mu         sync.Mutex
+	status     Status
+	faults     status.Tracker     // failures since the worker was last in step
+	behind     time.Time          // since when the worker is known to be behind
+	busy       time.Time          // start of the running check; zero if there is none
+	inStepWith *manifest.Manifest // the manifest that the worker is in step with; nil if it is behind
+	node       filestate.NodeState
+	recorded   snapshotID        // the snapshot in States while the worker is in step
+	failed     map[string]string // path to reason, for files that the worker refused or could not apply
+	pending    *pendingSync      // the worker's difference while it is behind
 }
 
 // snapshotID identifies a snapshot given to States, by generation and States.Epoch.
-type picture struct{ generation, epoch uint64 }
+type snapshotID struct{ generation, epoch uint64 }
 
 // Offer implements cluster.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &checking{m: m, s: s, changed: make(chan struct{}, 1)}
-	c.limit = sizeLimit{now: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, patience: m.cfg.ReceiveTimeout}
+	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1)}
+	c.limit = sizeLimit{current: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, timeout: m.cfg.ReceiveTimeout}
 	mux.Handle(cmdPermission, c.permission)
 	mux.HandleDelivery(cmdCheck, c.check)
 	mux.Handle(cmdDigest, c.digest)
@@ -132,15 +132,15 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // run registers the worker and, if it supports pushes, notifies it of each new
 // generation.
-func (c *checking) run(ctx context.Context) {
-	defer c.m.enter(c)()
+func (c *masterSession) run(ctx context.Context) {
+	defer c.m.register(c)()
 	defer c.left()
 	c.arrival.Do(c.arrived)
 	defer c.m.local.subscribe(c.changed)()
 	for {
 		select {
 		case <-c.changed:
-			if g := c.m.local.now(); c.s.PeerHas(session.FeaturePush) && g != nil {
+			if g := c.m.local.latest(); c.s.PeerHas(session.FeaturePush) && g != nil {
 				if _, err := c.s.Request(ctx, cmdChanged, nil); err != nil {
 					c.s.Log().Debug("change not announced", "error", err)
 				}
@@ -153,7 +153,7 @@ func (c *checking) run(ctx context.Context) {
 
 // permission tells a worker whether it may start a check. It may if the master has
 // scanned its files and no other check of this worker is running.
-func (c *checking) permission(context.Context, *session.Session, []byte) (session.Reply, error) {
+func (c *masterSession) permission(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.freeLocked() || !c.m.Ready() {
@@ -164,7 +164,7 @@ func (c *checking) permission(context.Context, *session.Session, []byte) (sessio
 
 // freeLocked reports whether no check is running. Every check releases its lock when it
 // ends; MaxLocked is an additional safeguard, as in Wazuh.
-func (c *checking) freeLocked() bool {
+func (c *masterSession) freeLocked() bool {
 	if c.busy.IsZero() {
 		return true
 	}
@@ -178,7 +178,7 @@ func (c *checking) freeLocked() bool {
 
 // lock marks a check as running. The returned function clears the mark, unless a later
 // check has set it since.
-func (c *checking) lock() (release func()) {
+func (c *masterSession) lock() (release func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	taken := time.Now()
@@ -194,7 +194,7 @@ func (c *checking) lock() (release func()) {
 
 // check receives a worker's metadata, compares it with the master's and sends the
 // difference.
-func (c *checking) check(ctx context.Context, d *session.Delivery) {
+func (c *masterSession) check(ctx context.Context, d *session.Delivery) {
 	c.arrival.Do(c.arrived)
 	defer c.lock()()
 	log := c.s.Log().With(logging.Task(taskCheck))
@@ -206,7 +206,7 @@ func (c *checking) check(ctx context.Context, d *session.Delivery) {
 		return
 	}
 	defer upload.Close()
-	g := c.m.local.now()
+	g := c.m.local.latest()
 	if g == nil {
 		log.Debug("The tree has not been read yet.")
 		return
@@ -235,13 +235,13 @@ func (c *checking) check(ctx context.Context, d *session.Delivery) {
 	}
 }
 
-func (c *checking) checkFailed(ctx context.Context, log *slog.Logger, err error) {
+func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err error) {
 	if ctx.Err() != nil || errors.Is(err, session.ErrSuperseded) {
 		log.Debug("Check ended", "reason", err)
 		return
 	}
 	recordRound(c.m.cfg.Metrics, "failed", 0)
-	if g := c.m.local.now(); g != nil && !c.had(g) {
+	if g := c.m.local.latest(); g != nil && !c.wasInStep(g) {
 		c.differs(g)
 	}
 	c.faults.Record(err)
@@ -250,7 +250,7 @@ func (c *checking) checkFailed(ctx context.Context, log *slog.Logger, err error)
 
 // compare reads a worker's metadata and returns its difference from a generation, and
 // the number of the worker's files.
-func (c *checking) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
+func (c *masterSession) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
 	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
 	if err != nil {
 		return manifest.Difference{}, 0, err
@@ -276,14 +276,14 @@ func isOddlyNamed(items manifest.Items, e manifest.Entry) bool {
 
 // digest compares a Testudo worker's manifest digest with the master's. The reply is
 // "in step", "differs" or "busy".
-func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (c *masterSession) digest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	c.arrival.Do(c.arrived)
 	sum, err := manifest.ParseDigest(string(payload))
 	if err != nil {
 		return session.Reply{}, fmt.Errorf("digest: %w", err)
 	}
 	began := time.Now()
-	g := c.m.local.now()
+	g := c.m.local.latest()
 	c.mu.Lock()
 	free := c.freeLocked()
 	c.mu.Unlock()
@@ -293,7 +293,7 @@ func (c *checking) digest(_ context.Context, _ *session.Session, payload []byte)
 	case g.manifest.Sum() != sum:
 		// A worker that keeps files which the master withholds has another digest, but
 		// may still be in step.
-		if len(g.withheld) == 0 || !c.had(g) {
+		if len(g.withheld) == 0 || !c.wasInStep(g) {
 			c.differs(g)
 		}
 		return session.OK(answerDiffers), nil
@@ -314,33 +314,33 @@ const (
 )
 
 // sync sends a worker its missing and changed files and the list of files to delete.
-func (c *checking) sync(ctx context.Context, g *generation, diff manifest.Difference) {
+func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.Difference) {
 	log := c.s.Log().With(logging.Task(taskSync))
 	log.Info("Starting.")
 	began := time.Now()
 	log.Info(fmt.Sprintf("Files to create in worker: %d | Files to update in worker: %d | Files to delete in worker: %d",
 		len(diff.Missing), len(diff.Shared), len(diff.Extra)))
 	large := c.s.PeerHas(session.FeatureLarge)
-	p, err := c.m.pack.pack(ctx, diff, c.limit.now, large)
+	p, err := c.m.pack.pack(ctx, diff, c.limit.current, large)
 	if err != nil {
 		c.syncFailed(ctx, log, err)
 		return
 	}
 	defer p.release()
-	known := len(p.left)
+	known := len(p.leftOut)
 	c.syncing(diff)
-	c.outOfStep(g, diff, maps.Clone(p.left))
+	c.outOfStep(g, diff, maps.Clone(p.leftOut))
 	log.Debug(fmt.Sprintf("Compressing files and 'files_metadata.json' of %d files.", diff.Len()-known))
 	sent, err := c.send(ctx, p)
-	if len(p.left) > known {
-		c.showLeft(p.left)
+	if len(p.leftOut) > known {
+		c.recordLeftOut(p.leftOut)
 	}
-	if err == nil || len(p.left) > 0 {
+	if err == nil || len(p.leftOut) > 0 {
 		c.warn(log, p)
 	}
 	var cancelled *session.CancelledError
 	if c.limit.after(sent.Bytes, sent.Took, errors.As(err, &cancelled)) {
-		log.Debug(fmt.Sprintf("Sync size limit is now %d MB.", c.limit.now>>20))
+		log.Debug(fmt.Sprintf("Sync size limit is now %d MB.", c.limit.current>>20))
 	}
 	if err != nil {
 		c.refused(err, p)
@@ -351,7 +351,7 @@ func (c *checking) sync(ctx context.Context, g *generation, diff manifest.Differ
 	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))
 }
 
-func (c *checking) syncFailed(ctx context.Context, log *slog.Logger, err error) {
+func (c *masterSession) syncFailed(ctx context.Context, log *slog.Logger, err error) {
 	err = refusal(err)
 	if ctx.Err() == nil {
 		c.faults.Record(err)
@@ -374,20 +374,20 @@ func refusal(err error) error {
 const maxUnsteady = 10
 
 // warn logs the files that a package left out, once rather than in every round.
-func (c *checking) warn(log *slog.Logger, p *parcel) {
-	if len(p.left) == 0 {
+func (c *masterSession) warn(log *slog.Logger, p *outgoing) {
+	if len(p.leftOut) == 0 {
 		c.unsteady.Store(0)
 		c.leftOut.Recovered(log, "No file is left out any more.")
 		return
 	}
-	paths := slices.Collect(maps.Keys(p.left))
+	paths := slices.Collect(maps.Keys(p.leftOut))
 	if c.unsteady.Add(1) <= maxUnsteady {
-		paths = slices.DeleteFunc(paths, func(path string) bool { return p.left[path] == reasonChanged })
+		paths = slices.DeleteFunc(paths, func(path string) bool { return p.leftOut[path] == reasonChanged })
 	}
 	if len(paths) == 0 {
 		return
 	}
 	first := slices.Min(paths)
-	c.leftOut.Fail(log, slog.LevelWarn, fmt.Sprintf("{'%s': ['%s']}", logging.Quote(first), logging.Quote(p.left[first])),
-		slog.Int("left_out", len(p.left)))
+	c.leftOut.Fail(log, slog.LevelWarn, fmt.Sprintf("{'%s': ['%s']}", logging.Quote(first), logging.Quote(p.leftOut[first])),
+		slog.Int("left_out", len(p.leftOut)))
 }

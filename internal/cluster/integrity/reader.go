@@ -24,7 +24,7 @@ func NewReader(tree Tree) *Reader { return &Reader{tree: tree} }
 func (r *Reader) Manifest(ctx context.Context) (*manifest.Manifest, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.last.holds(r.tree, 0) {
+	if !r.last.isCurrent(r.tree, 0) {
 		began := time.Now()
 		scan, err := r.tree.Scan(ctx)
 		if err != nil {

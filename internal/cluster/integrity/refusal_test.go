@@ -28,7 +28,7 @@ func TestRefusal(t *testing.T) {
 	}
 }
 
-func TestGeneral(t *testing.T) {
+func TestWithoutFileName(t *testing.T) {
 	unpacking := func(path string, err error) error {
 		return fmt.Errorf("unpack package: member %q: %w", path, &memberError{path, err})
 	}
@@ -43,7 +43,7 @@ func TestGeneral(t *testing.T) {
 		{unpacking("etc/rules/a", large), `unpack package: member "etc/rules/a": ` + large.Error()},
 		{syscall.EROFS, syscall.EROFS.Error()},
 	} {
-		if got := general(c.err).Error(); got != c.want {
+		if got := withoutFileName(c.err).Error(); got != c.want {
 			t.Errorf("%v is told as %s, want %s", c.err, got, c.want)
 		}
 	}

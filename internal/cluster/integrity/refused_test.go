@@ -11,18 +11,18 @@ import (
 )
 
 // If a worker can't store packages, both sides log that once instead of in every round.
-func TestCluster_PackagesThatCannotBeStoredAreToldOnce(t *testing.T) {
+func TestCluster_PackagesThatCannotBeStoredAreLoggedOnce(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
+		master := c.StartMaster()
 		worker := c.StartWorker("1")
 		time.Sleep(inStep) // fake time
 		worker.Remove("queue/cluster/1")
 		worker.Write("queue/cluster/1", "in the way")
 		for i := range 6 { // each package starts with a different file
-			boss.Write(fmt.Sprintf("etc/lists/%d", 9-i), incompressible(300_000))
+			master.Write(fmt.Sprintf("etc/lists/%d", 9-i), incompressible(300_000))
 			time.Sleep(10 * time.Second) // fake time
 		}
-		for node, line := range map[*clustertest.Node]string{boss: `Error sending zip file`, worker: `Unhandled error processing`} {
+		for node, line := range map[*clustertest.Node]string{master: `Error sending zip file`, worker: `Unhandled error processing`} {
 			if n := node.Log.Count(line); n != 1 {
 				t.Errorf("%s: %d lines %q: %q", node.Name, n, line, node.Log.Errors())
 			}
@@ -40,28 +40,28 @@ func TestCluster_PackagesThatCannotBeStoredAreToldOnce(t *testing.T) {
 // metadata.
 func TestMaster_WorkerThatCannotBeCheckedIsBehind(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.StartMaster()
+		master.Write("etc/rules/a.xml", "a")
 		c.StartWorker("1")
 		c.WaitEqual(inStep)
 		time.Sleep(inStep) // fake time
-		boss.Remove("queue/cluster/1")
-		boss.Write("queue/cluster/1", "in the way")
-		boss.Write("etc/rules/a.xml", "b")
+		master.Remove("queue/cluster/1")
+		master.Write("queue/cluster/1", "in the way")
+		master.Write("etc/rules/a.xml", "b")
 		time.Sleep(inStep)
-		if trouble, _ := boss.Master.Status("1"); !trouble.Problem.Exists() || !trouble.InStepSince.IsZero() {
-			t.Errorf("trouble: %+v", trouble)
+		if st, _ := master.Master.Status("1"); !st.Problem.Exists() || !st.InStepSince.IsZero() {
+			t.Errorf("status: %+v", st)
 		}
-		if n := boss.Store.NodeState("1"); !n.Connected || !n.InStepSince.IsZero() {
+		if n := master.Store.NodeState("1"); !n.Connected || !n.InStepSince.IsZero() {
 			t.Errorf("shown as %+v", n)
 		}
-		boss.Remove("queue/cluster/1")
-		if err := os.Mkdir(filepath.Join(boss.Home, "queue/cluster/1"), 0o770); err != nil {
+		master.Remove("queue/cluster/1")
+		if err := os.Mkdir(filepath.Join(master.Home, "queue/cluster/1"), 0o770); err != nil {
 			t.Fatal(err)
 		}
 		c.WaitEqual(time.Minute)
 		time.Sleep(inStep)
-		if n := boss.Store.NodeState("1"); n.InStepSince.IsZero() {
+		if n := master.Store.NodeState("1"); n.InStepSince.IsZero() {
 			t.Error("in step again, and not shown so")
 		}
 		c.Verify(`.`)

@@ -31,7 +31,7 @@ type damage struct {
 // nowhere else. That applies to a large loss, and to the first package of a connection,
 // because the master may be new or restored from a backup. After an error the package
 // must not be applied. The caller must hold w.apply.
-func (c *comparing) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
+func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
 	c.mu.Lock()
 	w, own := c.w, c.own
 	c.mu.Unlock()
@@ -50,7 +50,7 @@ func (c *comparing) rescue(ctx context.Context, log *slog.Logger, stage *filetre
 	if alarming {
 		series = seriesLost
 	}
-	files, tooLarge := fitting(d.files, maxArchived)
+	files, tooLarge := filesThatFit(d.files, maxArchived)
 	name, err := saveArchive(w.cfg.Home, w.tree, series, files)
 	switch {
 	case err != nil && alarming:
@@ -114,7 +114,7 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 			if d.keys, d.most = lost, lost > all/2; lost > 0 {
 				doomed[e.Path] = &old
 			}
-		case counts(e.Path):
+		case isUserFile(e.Path):
 			doomed[e.Path], shrinks = &old, shrinks || deleted || e.Digest == emptyDigest
 			if deleted {
 				d.deleted++

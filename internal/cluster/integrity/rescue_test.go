@@ -39,20 +39,20 @@ func archives(t *testing.T, n *clustertest.Node, series string) (all []map[strin
 func TestRescue(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Rescue = true
-		boss, worker := c.StartMaster(), c.StartWorker("1")
+		master, worker := c.StartMaster(), c.StartWorker("1")
 		replaceMaster := func(files map[string]string) {
-			boss.Stop()
-			boss.Remove("queue/db/testudo-accepted.json")
+			master.Stop()
+			master.Remove("queue/db/testudo-accepted.json")
 			for path, content := range files {
-				if boss.Write(path, content); content == "" {
-					boss.Remove(path)
+				if master.Write(path, content); content == "" {
+					master.Remove(path)
 				}
 			}
 			c.StartMaster()
 		}
 		full := map[string]string{keys: twoKeys, ruleA: "a", ruleB: "b"}
 		for path, content := range full {
-			boss.Write(path, content)
+			master.Write(path, content)
 		}
 		settles(t, worker, full)
 
@@ -67,12 +67,12 @@ func TestRescue(t *testing.T) {
 		var newer map[string]string
 		for i := range 6 { // a master from a backup lacks the newest key
 			newer = map[string]string{keys: fmt.Sprintln(twoKeys+"003 cc any", i)}
-			boss.Write(keys, newer[keys])
+			master.Write(keys, newer[keys])
 			settles(t, worker, newer)
 			replaceMaster(map[string]string{keys: twoKeys})
 			settles(t, worker, map[string]string{keys: twoKeys})
 		}
-		boss.Write(ruleA, "edited")
+		master.Write(ruleA, "edited")
 		settles(t, worker, map[string]string{ruleA: "edited"})
 		if got := archives(t, worker, "files-replaced-"); len(got) != 5 || !maps.Equal(got[4], newer) {
 			t.Errorf("replaced: %v", got)

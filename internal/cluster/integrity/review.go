@@ -15,18 +15,18 @@ var condBrokenReceived = brokenCondition{"broken-file-received", "the master has
 // review is the Checker's result for a worker's files. It is needed because a Wazuh
 // 4.7.5 master doesn't hold back broken files.
 type review struct {
-	of     *manifest.Manifest
-	good   map[string]manifest.Digest
-	broken map[string]string // path to reason
+	manifest *manifest.Manifest
+	good     map[string]manifest.Digest
+	broken   map[string]string // path to reason
 }
 
 // reviewFiles validates the worker's changed files and reports the broken ones.
 func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
 	own, err := w.read(ctx, log)
-	if err != nil || own == w.review.of {
+	if err != nil || own == w.review.manifest {
 		return
 	}
-	next := review{of: own, good: map[string]manifest.Digest{}, broken: map[string]string{}}
+	next := review{manifest: own, good: map[string]manifest.Digest{}, broken: map[string]string{}}
 	selected := w.cfg.Checker.Select()
 	var changes []*Change
 	for _, e := range own.Entries() {

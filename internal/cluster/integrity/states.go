@@ -18,8 +18,8 @@ import (
 )
 
 // arrived records that the worker has connected.
-func (c *checking) arrived() {
-	c.m.local.away.returned(c.s.Name())
+func (c *masterSession) arrived() {
+	c.m.local.absent.returned(c.s.Name())
 	w := c.s.Worker()
 	address := c.s.RemoteAddr().String()
 	if host, _, err := net.SplitHostPort(address); err == nil {
@@ -30,14 +30,14 @@ func (c *checking) arrived() {
 	})
 }
 
-func (c *checking) left() {
+func (c *masterSession) left() {
 	c.updateNode(func(n *filestate.NodeState) {
 		n.Connected, n.InStepSince = false, time.Time{}
-		c.m.local.away.left(*n, c.has)
+		c.m.local.absent.left(*n, c.inStepWith)
 	})
 }
 
-func (c *checking) updateNode(change func(*filestate.NodeState)) {
+func (c *masterSession) updateNode(change func(*filestate.NodeState)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.node)
@@ -45,21 +45,21 @@ func (c *checking) updateNode(change func(*filestate.NodeState)) {
 }
 
 // inStep records that the worker has all files of a generation.
-func (c *checking) inStep(g *generation) {
+func (c *masterSession) inStep(g *generation) {
 	now := time.Now()
 	c.unsent.Recovered(c.s.Log(), "Packages reach the worker again.")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.has = g.manifest
-	c.failed, c.open, c.behind = nil, nil, time.Time{}
+	c.inStepWith = g.manifest
+	c.failed, c.pending, c.behind = nil, nil, time.Time{}
 	c.faults.Clear()
 	n := &c.node
 	n.LastCheck, n.Files, n.ManifestSum = now, g.manifest.Len(), g.manifest.Sum()
-	if shows := (picture{g.number, c.m.cfg.States.Epoch()}); c.shown != shows {
-		c.shown = shows
+	if shows := (snapshotID{g.number, c.m.cfg.States.Epoch()}); c.recorded != shows {
+		c.recorded = shows
 		n.InStepSince = now
 		n.Lag = now.Sub(latest(g.at, n.ConnectedSince))
-		c.m.cfg.States.Set(n.Node, pictureOf(n.Node, g, manifest.Difference{}, nil))
+		c.m.cfg.States.Set(n.Node, snapshotOf(n.Node, g, manifest.Difference{}, nil))
 	}
 	c.m.cfg.States.SetNode(*n)
 	member.RecordLag(c.m.cfg.Metrics, n.Node, true, n.Lag)
@@ -67,7 +67,7 @@ func (c *checking) inStep(g *generation) {
 
 // differs records that the worker is behind a generation, before its difference is
 // known.
-func (c *checking) differs(g *generation) {
+func (c *masterSession) differs(g *generation) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -79,15 +79,15 @@ func (c *checking) differs(g *generation) {
 }
 
 // wasInStep reports whether the worker's last check found it in step with g.
-func (c *checking) had(g *generation) bool {
+func (c *masterSession) wasInStep(g *generation) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.shown.generation == g.number
+	return c.recorded.generation == g.number
 }
 
 // markBehindLocked records that the worker is behind and its snapshot is outdated.
-func (c *checking) markBehindLocked(now time.Time) {
-	c.shown = picture{}
+func (c *masterSession) markBehindLocked(now time.Time) {
+	c.recorded = snapshotID{}
 	if c.behind.IsZero() {
 		c.behind = now
 	}
@@ -95,14 +95,14 @@ func (c *checking) markBehindLocked(now time.Time) {
 
 // outOfStep records the worker's difference, and the reasons for files that can't be
 // sent.
-func (c *checking) outOfStep(g *generation, d manifest.Difference, left map[string]string) {
+func (c *masterSession) outOfStep(g *generation, d manifest.Difference, left map[string]string) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.has = nil
+	c.inStepWith = nil
 	c.markBehindLocked(now)
-	c.open = &openSync{g, d, left}
-	c.showOpenLocked()
+	c.pending = &pendingSync{g, d, left}
+	c.recordPendingLocked()
 	n := &c.node
 	n.LastCheck, n.InStepSince = now, time.Time{}
 	n.Files, n.ManifestSum = g.manifest.Len()-len(d.Missing)-len(d.Shared), manifest.Digest{}
@@ -111,39 +111,39 @@ func (c *checking) outOfStep(g *generation, d manifest.Difference, left map[stri
 }
 
 // pendingSync is a difference that the worker has yet to apply.
-type openSync struct {
+type pendingSync struct {
 	generation *generation
 	difference manifest.Difference
-	left       map[string]string // files that can't be sent: path to reason
+	leftOut    map[string]string // files that can't be sent: path to reason
 }
 
 // recordPendingLocked submits the file states of a worker that is behind.
-func (c *checking) showOpenLocked() {
-	if c.open == nil {
+func (c *masterSession) recordPendingLocked() {
+	if c.pending == nil {
 		return
 	}
 	why := maps.Clone(c.failed)
 	if why == nil {
-		why = make(map[string]string, len(c.open.left))
+		why = make(map[string]string, len(c.pending.leftOut))
 	}
-	maps.Copy(why, c.open.left)
-	c.m.cfg.States.Set(c.node.Node, pictureOf(c.node.Node, c.open.generation, c.open.difference, why))
+	maps.Copy(why, c.pending.leftOut)
+	c.m.cfg.States.Set(c.node.Node, snapshotOf(c.node.Node, c.pending.generation, c.pending.difference, why))
 }
 
 // recordLeftOut records the files that turned out to be unsendable, with the reasons.
-func (c *checking) showLeft(left map[string]string) {
+func (c *masterSession) recordLeftOut(left map[string]string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.open != nil {
-		c.open.left = left
-		c.showOpenLocked()
+	if c.pending != nil {
+		c.pending.leftOut = left
+		c.recordPendingLocked()
 	}
 }
 
 // refused marks all files of a package as failed if the worker refused it, for example
 // because its disk is full. It ignores cancelled and interrupted transfers, which are
 // retried soon.
-func (c *checking) refused(err error, p *parcel) {
+func (c *masterSession) refused(err error, p *outgoing) {
 	var cancelled *session.CancelledError
 	var remote *session.RemoteError
 	if errors.As(err, &cancelled) || !errors.As(err, &remote) {
@@ -159,7 +159,7 @@ func (c *checking) refused(err error, p *parcel) {
 			c.failed[e.Path] = why
 		}
 	}
-	c.showOpenLocked()
+	c.recordPendingLocked()
 }
 
 func latest(a, b time.Time) time.Time {
@@ -176,16 +176,16 @@ type failure struct {
 }
 
 // maxFailures limits the items in a report.
-const mostFailures = 1000
+const maxFailures = 1000
 
 // report handles a Testudo worker's report of files that it could not apply.
-func (c *checking) report(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (c *masterSession) report(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	var list []failure
 	if err := json.Unmarshal(payload, &list); err != nil {
 		return session.Reply{}, fmt.Errorf("report of failures: %w", err)
 	}
-	if len(list) > mostFailures {
-		return session.Reply{}, fmt.Errorf("report of %d failures, at most %d", len(list), mostFailures)
+	if len(list) > maxFailures {
+		return session.Reply{}, fmt.Errorf("report of %d failures, at most %d", len(list), maxFailures)
 	}
 	failed := make(map[string]string, len(list))
 	for _, f := range list {
@@ -196,12 +196,12 @@ func (c *checking) report(_ context.Context, _ *session.Session, payload []byte)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.failed = failed
-	c.showOpenLocked()
+	c.recordPendingLocked()
 	return session.OK("Thanks"), nil
 }
 
 // send transfers a package to the worker.
-func (c *checking) send(ctx context.Context, p *parcel) (session.Sent, error) {
+func (c *masterSession) send(ctx context.Context, p *outgoing) (session.Sent, error) {
 	sent, err := c.s.SendPackage(ctx, cmdSync, func(w io.Writer) error { return p.writeTo(ctx, w, c.m.cfg.Level) })
 	c.m.cfg.Metrics.Add(bundleBytesTotal, sent.Bytes)
 	return sent, err

@@ -39,20 +39,20 @@ func (m *Master) Status(worker string) (Status, bool) {
 	defer c.mu.Unlock()
 	s := c.status
 	s.Ready, s.InStepSince, s.BehindSince, s.Busy = ready, c.node.InStepSince, c.behind, c.busy
-	s.Compared, s.Problem = c.open != nil, c.faults.Problem()
+	s.Compared, s.Problem = c.pending != nil, c.faults.Problem()
 	s.Free = c.busy.IsZero() || time.Since(c.busy) > m.cfg.MaxLocked
 	return s, true
 }
 
 // worker returns the session of a connected worker, or nil.
-func (m *Master) worker(name string) *checking {
+func (m *Master) worker(name string) *masterSession {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.workers[name]
 }
 
 // register adds a worker's session to m.workers until the returned function is called.
-func (m *Master) enter(c *checking) (leave func()) {
+func (m *Master) register(c *masterSession) (leave func()) {
 	name := c.s.Name()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,14 +67,14 @@ func (m *Master) enter(c *checking) (leave func()) {
 }
 
 // checked records that a check has ended.
-func (c *checking) checked(began time.Time) {
+func (c *masterSession) checked(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.status.CheckStarted, c.status.CheckEnded = began, time.Now()
 }
 
 // syncing records the numbers of files in a synchronisation that is starting.
-func (c *checking) syncing(d manifest.Difference) {
+func (c *masterSession) syncing(d manifest.Difference) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := &c.status
@@ -82,7 +82,7 @@ func (c *checking) syncing(d manifest.Difference) {
 }
 
 // synced records that a package has been sent.
-func (c *checking) synced(began time.Time) {
+func (c *masterSession) synced(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.status.SyncStarted, c.status.SyncEnded = began, time.Now()
@@ -91,7 +91,7 @@ func (c *checking) synced(began time.Time) {
 }
 
 // maxLeftOut limits the files that Master.LeftOut returns.
-const mostLeft = 10
+const maxLeftOut = 10
 
 // LeftOut is a file that can't be synchronised to a worker, with the reason.
 type LeftOut struct{ Path, Reason string }
@@ -105,13 +105,13 @@ func (m *Master) LeftOut(worker string) (files []LeftOut, total int) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.open == nil {
+	if c.pending == nil {
 		return nil, 0
 	}
-	reasons := make(map[string]string, len(c.failed)+len(c.open.left))
+	reasons := make(map[string]string, len(c.failed)+len(c.pending.leftOut))
 	maps.Copy(reasons, c.failed)
-	maps.Copy(reasons, c.open.left)
-	for _, path := range slices.Sorted(maps.Keys(reasons))[:min(len(reasons), mostLeft)] {
+	maps.Copy(reasons, c.pending.leftOut)
+	for _, path := range slices.Sorted(maps.Keys(reasons))[:min(len(reasons), maxLeftOut)] {
 		files = append(files, LeftOut{path, reasons[path]})
 	}
 	return files, len(reasons)

@@ -11,11 +11,11 @@ import (
 
 func TestMaster_Status(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
-		boss.Write("etc/rules/b.xml", "b")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
+		master.Write("etc/rules/b.xml", "b")
 		c.StartMaster()
-		if _, known := boss.Master.Status("1"); known {
+		if _, known := master.Master.Status("1"); known {
 			t.Error("a worker that was never here has a status")
 		}
 		began := time.Now()
@@ -24,7 +24,7 @@ func TestMaster_Status(t *testing.T) {
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
 
-		s, known := boss.Master.Status("1")
+		s, known := master.Master.Status("1")
 		if !known || !s.Free || !s.Synced || s.Missing != 1 || s.Shared != 1 || s.Extra != 1 {
 			t.Errorf("after the first synchronisation: %+v, %v", s, known)
 		}
@@ -34,18 +34,18 @@ func TestMaster_Status(t *testing.T) {
 			}
 		}
 		time.Sleep(inStep)
-		later, _ := boss.Master.Status("1")
+		later, _ := master.Master.Status("1")
 		if !later.CheckEnded.After(s.CheckEnded) || later.SyncEnded != s.SyncEnded || later.Missing != 1 {
 			t.Errorf("checks without a difference: %+v", later)
 		}
 		worker.Stop()
 		time.Sleep(time.Second)
-		if _, known := boss.Master.Status("1"); known {
+		if _, known := master.Master.Status("1"); known {
 			t.Error("a worker that has gone has a status")
 		}
 		c.StartWorker("1")
 		time.Sleep(inStep)
-		if s, known := boss.Master.Status("1"); !known || s.Synced || !s.SyncStarted.IsZero() || s.CheckEnded.IsZero() {
+		if s, known := master.Master.Status("1"); !known || s.Synced || !s.SyncStarted.IsZero() || s.CheckEnded.IsZero() {
 			t.Errorf("a new session in step: %+v, %v", s, known)
 		}
 		c.Verify()
@@ -54,11 +54,11 @@ func TestMaster_Status(t *testing.T) {
 
 func TestReader_ReadsWhatChanged(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/rules/a.xml", "a")
-		reader := integrity.NewReader(boss.Tree)
+		master := c.StartMaster()
+		master.Write("etc/rules/a.xml", "a")
+		reader := integrity.NewReader(master.Tree)
 		for _, content := range []string{"one", "two", "three"} {
-			boss.Write("etc/rules/a.xml", content)
+			master.Write("etc/rules/a.xml", content)
 			m, err := reader.Manifest(t.Context())
 			if err != nil {
 				t.Fatal(err)
@@ -73,34 +73,34 @@ func TestReader_ReadsWhatChanged(t *testing.T) {
 // A worker that refuses a file stays behind, and Status shows that.
 func TestMaster_StatusWhileBehind(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.StartMaster()
 		leftOut := func() int {
-			_, total := boss.Master.LeftOut("1")
+			_, total := master.Master.LeftOut("1")
 			return total
 		}
-		if _, known := boss.Master.Status("1"); known {
-			t.Error("trouble of a worker that was never here")
+		if _, known := master.Master.Status("1"); known {
+			t.Error("an unknown worker has a status")
 		}
 		c.Package.MemberBytes = 1000
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
-		trouble, known := boss.Master.Status("1")
-		if !known || !trouble.Ready || trouble.InStepSince.IsZero() || !trouble.BehindSince.IsZero() || trouble.Problem.Exists() || leftOut() > 0 {
-			t.Errorf("in step: %+v, %v", trouble, known)
+		st, known := master.Master.Status("1")
+		if !known || !st.Ready || st.InStepSince.IsZero() || !st.BehindSince.IsZero() || st.Problem.Exists() || leftOut() > 0 {
+			t.Errorf("in step: %+v, %v", st, known)
 		}
-		boss.Write("etc/rules/big.xml", incompressible(2000))
+		master.Write("etc/rules/big.xml", incompressible(2000))
 		changed := time.Now()
 		time.Sleep(time.Minute)
-		trouble, _ = boss.Master.Status("1")
-		if !trouble.InStepSince.IsZero() || trouble.BehindSince.Before(changed) || trouble.BehindSince.After(changed.Add(inStep)) {
-			t.Errorf("behind: %+v", trouble)
+		st, _ = master.Master.Status("1")
+		if !st.InStepSince.IsZero() || st.BehindSince.Before(changed) || st.BehindSince.After(changed.Add(inStep)) {
+			t.Errorf("behind: %+v", st)
 		}
-		boss.Remove("etc/rules/big.xml")
+		master.Remove("etc/rules/big.xml")
 		time.Sleep(inStep) // the trees are already equal, but the master needs a check to notice
-		if trouble, _ := boss.Master.Status("1"); !trouble.BehindSince.IsZero() || trouble.Problem.Exists() || leftOut() > 0 {
-			t.Errorf("in step again: %+v", trouble)
+		if st, _ := master.Master.Status("1"); !st.BehindSince.IsZero() || st.Problem.Exists() || leftOut() > 0 {
+			t.Errorf("in step again: %+v", st)
 		}
 		worker.Stop()
 		c.Verify(`.`)
@@ -110,18 +110,18 @@ func TestMaster_StatusWhileBehind(t *testing.T) {
 // LeftOut names at most ten files but counts all.
 func TestMaster_LeftOutIsBounded(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.Config.Intervals.Communication.MaxZipSize = 10 << 10
 		c.Config.Intervals.Communication.MinZipSize = 10 << 10
 		c.Plain = true // a Testudo worker would get the large files anyway
 		for i := range 15 {
-			boss.Write("etc/lists/big"+strings.Repeat("x", i), incompressible(11<<10))
+			master.Write("etc/lists/big"+strings.Repeat("x", i), incompressible(11<<10))
 		}
 		c.StartMaster()
 		c.StartWorker("1")
 		time.Sleep(time.Minute)
-		left, total := boss.Master.LeftOut("1")
+		left, total := master.Master.LeftOut("1")
 		if len(left) != 10 || total != 15 || left[0].Path != "etc/lists/big" || !strings.Contains(left[0].Reason, "too large") {
 			t.Errorf("%+v of %d", left, total)
 		}

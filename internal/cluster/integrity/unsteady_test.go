@@ -7,10 +7,10 @@ import (
 )
 
 func TestWarn_OnlyOfFilesThatKeepChanging(t *testing.T) {
-	var c checking
+	var c masterSession
 	lines := peertest.NewLines()
 	for round := range maxUnsteady + 1 {
-		c.warn(lines.Logger(), &parcel{left: map[string]string{"etc/client.keys": reasonChanged}})
+		c.warn(lines.Logger(), &outgoing{leftOut: map[string]string{"etc/client.keys": reasonChanged}})
 		if warned := lines.Count("level=WARN") > 0; warned != (round == maxUnsteady) {
 			t.Fatalf("round %d: %q", round, lines)
 		}

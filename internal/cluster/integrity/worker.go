@@ -51,18 +51,18 @@ type Worker struct {
 	tree Tree
 	wake chan struct{}
 
-	apply  sync.Mutex // held while a package is applied
-	rest   rest
-	known  lastScan // used only by workerSession.run
-	review review   // used only by workerSession.run
-	ahead  ahead
-	ready  atomic.Bool
-	shown  atomic.Pointer[manifest.Manifest] // the manifest last recorded in States
-	epoch  atomic.Uint64                     // States.Epoch at that time
-	line   line
-	failed logging.Recurring
-	unread logging.Recurring
-	doubts logging.Recurring
+	apply      sync.Mutex // held while a package is applied
+	throttle   scanThrottle
+	lastScan   lastScan // used only by workerSession.run
+	review     review   // used only by workerSession.run
+	ahead      aheadTracker
+	ready      atomic.Bool
+	recorded   atomic.Pointer[manifest.Manifest] // the manifest last recorded in States
+	epoch      atomic.Uint64                     // States.Epoch at that time
+	state      ownState
+	failed     logging.Recurring
+	unread     logging.Recurring
+	mismatches logging.Recurring
 
 	rescued     manifest.Digest        // sum of the files archived for a package that isn't applied yet; guarded by apply
 	lossArchive atomic.Pointer[string] // the archive named in condLost
@@ -70,7 +70,7 @@ type Worker struct {
 
 // NewWorker returns a Worker for the tree.
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
-	return &Worker{cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: ahead{Ahead: cfg.Ahead}, line: line{states: cfg.States}}
+	return &Worker{cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States}}
 }
 
 // Run watches the worker's own files until ctx ends, so that local changes are reverted
@@ -80,7 +80,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
-	return follow(ctx, w.tree, &w.rest, w.wake)
+	return follow(ctx, w.tree, &w.throttle, w.wake)
 }
 
 // Ready reports whether the worker has been in step with its master at least once since
@@ -88,26 +88,26 @@ func (w *Worker) Run(ctx context.Context) error {
 func (w *Worker) Ready() bool { return w.ready.Load() }
 
 // workerSession is the worker's state for one connection to a master.
-type comparing struct {
+type workerSession struct {
 	w *Worker
 	s *session.Session
 
-	doubted       map[string]bool // files of the last package that didn't match their digests; guarded by w.apply
+	mismatched    map[string]bool // files of the last package that didn't match their digests; guarded by w.apply
 	wipePostponed bool            // see postponeWipe; guarded by w.apply
 	caughtUp      atomic.Bool     // the worker was in step with this master, or has applied a package
 
-	mu       sync.Mutex
-	applying int                // packages announced or being applied
-	asked    time.Time          // start of the latest check that sent metadata
-	waiting  bool               // the master has not confirmed that check yet
-	own      *manifest.Manifest // the manifest sent in that check
-	encoded  []byte             // cached package with the metadata
-	of       *manifest.Manifest // the manifest in encoded
+	mu         sync.Mutex
+	applying   int                // packages announced or being applied
+	asked      time.Time          // start of the latest check that sent metadata
+	waiting    bool               // the master has not confirmed that check yet
+	own        *manifest.Manifest // the manifest sent in that check
+	encoded    []byte             // cached package with the metadata
+	encodedFor *manifest.Manifest // the manifest in encoded
 }
 
 // Offer implements cluster.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &comparing{w: w, s: s}
+	c := &workerSession{w: w, s: s}
 	mux.Handle(cmdInStep, c.inStep)
 	mux.HandleDelivery(cmdSync, c.receive)
 	mux.Handle(cmdChanged, func(context.Context, *session.Session, []byte) (session.Reply, error) {
@@ -119,13 +119,13 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // run starts a check immediately, after each interval, and whenever either side has
 // changed.
-func (c *comparing) run(ctx context.Context) {
+func (c *workerSession) run(ctx context.Context) {
 	defer c.connected()()
-	turn := time.NewTimer(0)
-	defer turn.Stop()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
 	for {
 		select {
-		case <-turn.C:
+		case <-timer.C:
 		case <-c.w.wake:
 		case <-ctx.Done():
 			return
@@ -134,7 +134,7 @@ func (c *comparing) run(ctx context.Context) {
 		if busy := c.check(ctx); busy {
 			next = min(next, busyPause)
 		}
-		turn.Reset(next)
+		timer.Reset(next)
 	}
 }
 
@@ -142,7 +142,7 @@ func (c *comparing) run(ctx context.Context) {
 // previous check.
 const busyPause = 100 * time.Millisecond
 
-func (c *comparing) busy() bool {
+func (c *workerSession) busy() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.applying > 0
@@ -150,7 +150,7 @@ func (c *comparing) busy() bool {
 
 // check compares the worker's files with the master's once. It reports whether the
 // master was busy.
-func (c *comparing) check(ctx context.Context) (busy bool) {
+func (c *workerSession) check(ctx context.Context) (busy bool) {
 	if c.busy() {
 		return false // receive triggers another check after a successful package
 	}
@@ -166,7 +166,7 @@ func (c *comparing) check(ctx context.Context) (busy bool) {
 	began := time.Now()
 	own, err := c.w.read(ctx, log)
 	if err == nil {
-		own = c.w.ahead.compared(own)
+		own = c.w.ahead.forComparison(own)
 	}
 	answer := answerDiffers
 	if err == nil && quick {
@@ -175,7 +175,7 @@ func (c *comparing) check(ctx context.Context) (busy bool) {
 	switch {
 	case ctx.Err() != nil:
 	case err == nil && answer == answerInStep:
-		c.stepped(log, own, began)
+		c.recordInStep(log, own, began)
 	case err == nil && answer == answerBusy:
 		log.Debug("Master didn't grant permission to start a new synchronization: busy")
 		return true
@@ -188,7 +188,7 @@ func (c *comparing) check(ctx context.Context) (busy bool) {
 	return false
 }
 
-func (c *comparing) permitted(ctx context.Context, log *slog.Logger) bool {
+func (c *workerSession) permitted(ctx context.Context, log *slog.Logger) bool {
 	answer, err := c.s.Request(ctx, cmdPermission, nil)
 	switch {
 	case ctx.Err() != nil:
@@ -206,17 +206,17 @@ func (c *comparing) permitted(ctx context.Context, log *slog.Logger) bool {
 // read returns the worker's manifest. It reuses the last scan if that is recent and the
 // watch has seen no change.
 func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest, error) {
-	if w.known.holds(w.tree, w.cfg.Rescan) {
-		return w.known.scan.Manifest, nil
+	if w.lastScan.isCurrent(w.tree, w.cfg.Rescan) {
+		return w.lastScan.scan.Manifest, nil
 	}
 	at := time.Now()
 	scan, err := w.tree.Scan(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read own files: %w", err)
 	}
-	w.known = lastScan{scan, at}
+	w.lastScan = lastScan{scan, at}
 	w.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
-	w.rest.after(scan.HashedBytes)
+	w.throttle.after(scan.HashedBytes)
 	w.cfg.Metrics.Set(manifestFiles, float64(scan.Manifest.Len()))
 	problems := slices.Concat(scan.Directories, scan.Unreadable)
 	if len(problems) == 0 {
@@ -230,17 +230,17 @@ func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest
 
 // compareDigest asks a Testudo master whether the manifests are equal, by sending only
 // a digest.
-func (c *comparing) compareDigest(ctx context.Context, own *manifest.Manifest) (string, error) {
+func (c *workerSession) compareDigest(ctx context.Context, own *manifest.Manifest) (string, error) {
 	answer, err := c.s.Request(ctx, cmdDigest, []byte(own.Sum().String()))
 	return string(answer), err
 }
 
 // sendMetadata sends the worker's manifest. The master answers with a separate request.
-func (c *comparing) sendMetadata(ctx context.Context, own *manifest.Manifest, began time.Time) error {
+func (c *workerSession) sendMetadata(ctx context.Context, own *manifest.Manifest, began time.Time) error {
 	c.mu.Lock()
 	c.asked, c.own, c.waiting = began, own, true
 	encoded := c.encoded
-	if c.of != own {
+	if c.encodedFor != own {
 		encoded = nil
 	}
 	c.mu.Unlock()
@@ -251,7 +251,7 @@ func (c *comparing) sendMetadata(ctx context.Context, own *manifest.Manifest, be
 		}
 		encoded = buf.Bytes()
 		c.mu.Lock()
-		c.encoded, c.of = encoded, own
+		c.encoded, c.encodedFor = encoded, own
 		c.mu.Unlock()
 	}
 	_, err := c.s.SendPackage(ctx, cmdCheck, func(w io.Writer) error {
@@ -262,23 +262,23 @@ func (c *comparing) sendMetadata(ctx context.Context, own *manifest.Manifest, be
 }
 
 // inStep handles the master's confirmation that nothing differs.
-func (c *comparing) inStep(context.Context, *session.Session, []byte) (session.Reply, error) {
+func (c *workerSession) inStep(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	own, began := c.own, c.asked
 	waiting := c.waiting
 	c.waiting = false
 	c.mu.Unlock()
 	if waiting {
-		c.stepped(c.s.Log().With(logging.Task(taskCheck)), own, began)
+		c.recordInStep(c.s.Log().With(logging.Task(taskCheck)), own, began)
 	}
 	return session.OK("Thanks"), nil
 }
 
-func (c *comparing) stepped(log *slog.Logger, own *manifest.Manifest, began time.Time) {
+func (c *workerSession) recordInStep(log *slog.Logger, own *manifest.Manifest, began time.Time) {
 	w := c.w
 	log.Info(fmt.Sprintf("Finished in %.3fs. Sync not required.", time.Since(began).Seconds()))
 	w.failed.Recovered(log, "Integrity is synchronized again.")
-	w.doubts.Recovered(log, "The master knows the digests of its files again.")
+	w.mismatches.Recovered(log, "The master knows the digests of its files again.")
 	w.cfg.Health.Clear(condApply)
 	recordRound(w.cfg.Metrics, "in_step", time.Since(began))
 	w.ready.Store(true)
@@ -286,17 +286,17 @@ func (c *comparing) stepped(log *slog.Logger, own *manifest.Manifest, began time
 	w.forgetLoss()
 	w.ahead.inStep(own)
 	epoch := w.cfg.States.Epoch()
-	if w.shown.Swap(own) != own || w.epoch.Swap(epoch) != epoch {
+	if w.recorded.Swap(own) != own || w.epoch.Swap(epoch) != epoch {
 		w.cfg.States.Set(w.cfg.Node, ownRows(w.cfg.Node, &generation{manifest: own}))
 	}
-	w.line.inStep(own)
+	w.state.inStep(own)
 }
 
 // receive stages and applies one package from the master. After a success it triggers
 // the next check at once; after a failure that check waits for the interval.
-func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
+func (c *workerSession) receive(ctx context.Context, d *session.Delivery) {
 	c.addApplying(1)
-	c.w.line.differs()
+	c.w.state.differs()
 	progress := false
 	defer func() {
 		c.addApplying(-1)
@@ -321,7 +321,7 @@ func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
 	var member *memberError
 	if errors.As(err, &member) {
 		c.notStored(ctx, log, member)
-		err = general(err)
+		err = withoutFileName(err)
 	}
 	recordRound(c.w.cfg.Metrics, "failed", time.Since(began))
 	c.w.failed.Fail(log, slog.LevelError, "Error synchronizing files: "+logging.Quote(err.Error()))
@@ -331,7 +331,7 @@ func (c *comparing) receive(ctx context.Context, d *session.Delivery) {
 	}
 }
 
-func (c *comparing) addApplying(n int) {
+func (c *workerSession) addApplying(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.applying += n

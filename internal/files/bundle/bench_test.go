@@ -11,10 +11,10 @@ import (
 )
 
 // benchFiles returns n distinct files of size bytes, and their digests.
-func benchFiles(n, size int, loud bool) (files [][]byte, digests []manifest.Digest) {
+func benchFiles(n, size int, random bool) (files [][]byte, digests []manifest.Digest) {
 	for i := range n {
 		b := prose(size + 100)[i%100 : i%100+size]
-		if loud {
+		if random {
 			b = noise(size)
 		}
 		b = append([]byte(fmt.Sprintf("%8d", i)), b[8:]...)
@@ -27,7 +27,7 @@ func benchFiles(n, size int, loud bool) (files [][]byte, digests []manifest.Dige
 var benchCases = []struct {
 	name    string
 	n, size int
-	loud    bool
+	random  bool
 }{
 	{"1000x2KiB", 1000, 2 << 10, false},
 	{"10MiB", 1, 10 << 20, false},
@@ -37,7 +37,7 @@ var benchCases = []struct {
 func BenchmarkPack(b *testing.B) {
 	for _, c := range benchCases {
 		b.Run(c.name, func(b *testing.B) {
-			files, _ := benchFiles(c.n, c.size, c.loud)
+			files, _ := benchFiles(c.n, c.size, c.random)
 			b.SetBytes(int64(c.n * c.size))
 			b.ReportAllocs()
 			for b.Loop() {
@@ -58,7 +58,7 @@ func BenchmarkPack(b *testing.B) {
 func BenchmarkUnpack(b *testing.B) {
 	for _, c := range benchCases {
 		b.Run(c.name, func(b *testing.B) {
-			files, _ := benchFiles(c.n, c.size, c.loud)
+			files, _ := benchFiles(c.n, c.size, c.random)
 			var pack bytes.Buffer
 			w := NewWriter(&pack, 1)
 			for i, f := range files {
@@ -80,7 +80,7 @@ func BenchmarkUnpack(b *testing.B) {
 // BenchmarkSpool compresses files into an empty spool and verifies their digests.
 func BenchmarkSpool(b *testing.B) {
 	for _, c := range benchCases {
-		files, digests := benchFiles(c.n, c.size, c.loud)
+		files, digests := benchFiles(c.n, c.size, c.random)
 		b.Run(c.name, func(b *testing.B) {
 			root, err := os.OpenRoot(b.TempDir())
 			if err != nil {
@@ -112,7 +112,7 @@ func BenchmarkSpool(b *testing.B) {
 // BenchmarkSpoolToPackage writes packages from files that are already in the spool.
 func BenchmarkSpoolToPackage(b *testing.B) {
 	for _, c := range benchCases {
-		files, digests := benchFiles(c.n, c.size, c.loud)
+		files, digests := benchFiles(c.n, c.size, c.random)
 		b.Run(c.name, func(b *testing.B) {
 			s, _ := openSpool(b, 1<<30)
 			b.SetBytes(int64(c.n * c.size))

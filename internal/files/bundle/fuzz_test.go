@@ -59,9 +59,9 @@ func FuzzPack(f *testing.F) {
 	f.Add(joined(noise(40), fileSeparator, noise(500)), uint8(0), uint8(0), false)
 	f.Add(prose(500), uint8(9), uint8(200), false)
 	leads := map[bool][]byte{true: noise(segment), false: prose(segment)}
-	f.Fuzz(func(t *testing.T, content []byte, level, before uint8, loud bool) {
+	f.Fuzz(func(t *testing.T, content []byte, level, before uint8, random bool) {
 		end := []int{0, maxStored, segment}[before%3]
-		lead := leads[loud][:max(0, end-int(before/3))]
+		lead := leads[random][:max(0, end-int(before/3))]
 		whole := joined(lead, content, content)
 		checkPacked(t, pack(t, int(level%10), bytes.NewReader(whole)), whole)
 	})

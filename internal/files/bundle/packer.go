@@ -49,14 +49,14 @@ type packer struct {
 	deflate *flate.Writer // nil at level 0
 	stale   bool          // deflate has missed earlier bytes and must be reset
 
-	w     io.Writer
-	sum   hash.Hash32
-	also  io.Writer // gets a copy of the uncompressed bytes; may be nil
-	seg   []byte    // uncompressed bytes of the current segment
-	out   bytes.Buffer
-	tail  []byte // the last bytes written, one fewer than a separator has
-	skip  int    // segments left to store without trying to compress
-	tries int    // consecutive attempts that didn't shrink their segment
+	w      io.Writer
+	sum    hash.Hash32
+	tee    io.Writer // gets a copy of the uncompressed bytes; may be nil
+	seg    []byte    // uncompressed bytes of the current segment
+	out    bytes.Buffer
+	tail   []byte // the last bytes written, one fewer than a separator has
+	skip   int    // segments left to store without trying to compress
+	misses int    // consecutive attempts that didn't shrink their segment
 
 	packed int64
 }
@@ -82,9 +82,9 @@ func newPacker(level int) *packer {
 
 // start begins a new stream to w. If tee is not nil, it gets the uncompressed bytes.
 func (p *packer) start(w, also io.Writer) {
-	p.w, p.also, p.stale = w, also, true
+	p.w, p.tee, p.stale = w, also, true
 	p.seg, p.tail = p.seg[:0], p.tail[:0]
-	p.skip, p.tries = 0, 0
+	p.skip, p.misses = 0, 0
 	p.packed = 0
 	p.sum.Reset()
 	p.out.Reset()
@@ -145,15 +145,15 @@ func (p *packer) readFrom(ctx context.Context, r io.Reader) error {
 // finish writes the end of the stream and drops the references to the writers.
 func (p *packer) finish() error {
 	err := p.flush(true)
-	p.w, p.also = nil, nil
+	p.w, p.tee = nil, nil
 	return err
 }
 
 // flush writes the current segment. If last is true, it also ends the stream.
 func (p *packer) flush(last bool) error {
 	_, _ = p.sum.Write(p.seg)
-	if p.also != nil {
-		if _, err := p.also.Write(p.seg); err != nil {
+	if p.tee != nil {
+		if _, err := p.tee.Write(p.seg); err != nil {
 			return err
 		}
 	}
@@ -195,8 +195,8 @@ func (p *packer) encode(last bool) error {
 	if err := end(); err != nil {
 		return err
 	}
-	p.learn(p.out.Len() - before)
-	if p.separated() {
+	p.updateSkip(p.out.Len() - before)
+	if p.hasSeparator() {
 		p.store(before, last)
 	}
 	return nil
@@ -204,18 +204,18 @@ func (p *packer) encode(last bool) error {
 
 // updateSkip sets how many segments to store without trying, given this segment's
 // compressed size. The number doubles with each incompressible segment.
-func (p *packer) learn(size int) {
+func (p *packer) updateSkip(size int) {
 	if size < len(p.seg)-len(p.seg)/32 {
-		p.tries = 0
+		p.misses = 0
 		return
 	}
-	p.skip = min(1<<p.tries, maxSkip)
-	p.tries = min(p.tries+1, 16)
+	p.skip = min(1<<p.misses, maxSkip)
+	p.misses = min(p.misses+1, 16)
 }
 
 // hasSeparator reports whether the file separator occurs in out, or spans the written
 // bytes and out.
-func (p *packer) separated() bool {
+func (p *packer) hasSeparator() bool {
 	out := p.out.Bytes()
 	if bytes.Contains(out, []byte(fileSeparator)) {
 		return true

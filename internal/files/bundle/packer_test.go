@@ -198,12 +198,12 @@ func TestPacker_SearchesAcrossBorders(t *testing.T) {
 		p.out.Reset()
 		p.tail = append(p.tail, fileSeparator[:min(cut, separatorSize-1)]...)
 		p.out.WriteString(fileSeparator[len(p.tail):] + "behind")
-		if !p.separated() {
+		if !p.hasSeparator() {
 			t.Errorf("cut after %d bytes: not found", cut)
 		}
 		p.out.Reset()
 		p.out.WriteString(fileSeparator[len(p.tail)+1:] + "behind")
-		if cut > 0 && p.separated() {
+		if cut > 0 && p.hasSeparator() {
 			t.Errorf("cut after %d bytes: found without its middle", cut)
 		}
 	}

@@ -134,7 +134,7 @@ func (p *parser) member(path string, each func(string, io.Reader) error) error {
 		err = c.err // each has ignored or replaced the read error
 	}
 	if c.err == nil {
-		c.err = errKept
+		c.err = errStale
 	}
 	return err
 }
@@ -172,7 +172,7 @@ func (p *parser) next() (bool, error) {
 }
 
 // errStale is returned when a member's content is read after the callback has returned.
-var errKept = errors.New("content read after its turn")
+var errStale = errors.New("content read after its turn")
 
 // content reads a member's uncompressed content and enforces the limits.
 type content struct {

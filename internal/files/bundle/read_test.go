@@ -261,7 +261,7 @@ type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 
-func TestRead_ErrorsOfOthers(t *testing.T) {
+func TestRead_PassesErrorsOn(t *testing.T) {
 	two := member("a", "1") + fileSeparator + member("b", "2")
 	mine := errors.New("mine")
 	count := 0
@@ -336,7 +336,7 @@ func TestWriter_Refuses(t *testing.T) {
 	}
 }
 
-func TestWriter_ErrorsStay(t *testing.T) {
+func TestWriter_ErrorsAreSticky(t *testing.T) {
 	w := NewWriter(io.Discard, 1)
 	if err := w.Add("a", iotest.ErrReader(io.ErrClosedPipe)); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("%v", err)

@@ -81,7 +81,7 @@ type flight struct {
 }
 
 // packState is the reusable state for compressing and hashing a file.
-type worker struct {
+type packState struct {
 	packer *packer
 	hash   *manifest.Hasher
 }
@@ -98,7 +98,7 @@ func OpenSpool(root confine.Dir, dir string, maxBytes int64, level int) (*Spool,
 		entries: make(map[manifest.Digest]*entry),
 		flights: make(map[manifest.Digest]*flight),
 	}
-	s.packers.New = func() any { return &worker{newPacker(level), manifest.NewHasher()} }
+	s.packers.New = func() any { return &packState{newPacker(level), manifest.NewHasher()} }
 	s.buffers.New = func() any { return new([copyBuffer]byte) }
 	if err := root.MkdirAll(dir, spoolDirMode); err != nil {
 		return nil, fmt.Errorf("making the spool: %w", err)
@@ -240,7 +240,7 @@ func (s *Spool) pack(ctx context.Context, g *generation, d manifest.Digest, open
 	}
 	defer func() { err = errors.Join(err, content.Close()) }()
 
-	w := s.packers.Get().(*worker)
+	w := s.packers.Get().(*packState)
 	defer s.packers.Put(w)
 	w.hash.Reset()
 	to := &appender{spool: s, gen: g}

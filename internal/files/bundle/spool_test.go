@@ -99,7 +99,7 @@ func TestSpool_CompressesOnce(t *testing.T) {
 	}
 }
 
-func TestSpool_OneFlightForAll(t *testing.T) {
+func TestSpool_ConcurrentGetsCompressOnce(t *testing.T) {
 	s, _ := openSpool(t, 1<<30)
 	content := prose(1000)
 	synctest.Test(t, func(t *testing.T) {
@@ -128,7 +128,7 @@ func TestSpool_OneFlightForAll(t *testing.T) {
 }
 
 // Compressing one file doesn't block another.
-func TestSpool_OthersGoOnMeanwhile(t *testing.T) {
+func TestSpool_CompressesInParallel(t *testing.T) {
 	s, _ := openSpool(t, 1<<30)
 	slow, quick := noise(5*segment), noise(6*segment)
 	r, w := io.Pipe()
@@ -171,7 +171,7 @@ func TestSpool_NoticesChanges(t *testing.T) {
 	p.Release()
 }
 
-func TestSpool_ErrorsOfOpening(t *testing.T) {
+func TestSpool_OpenErrors(t *testing.T) {
 	s, _ := openSpool(t, 1<<30)
 	_, err := s.Get(t.Context(), manifest.Digest{}, func() (io.ReadCloser, error) { return nil, fs.ErrPermission })
 	if !errors.Is(err, fs.ErrPermission) {

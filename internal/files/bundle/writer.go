@@ -10,7 +10,7 @@ import (
 
 // writeBuffer is the size of a Writer's buffer, which combines small members into one
 // write.
-const writeAhead = 64 << 10
+const writeBuffer = 64 << 10
 
 // ErrWriterClosed is returned when a member is added to a closed Writer.
 var ErrWriterClosed = errors.New("package is closed")
@@ -29,7 +29,7 @@ type Writer struct {
 // NewWriter returns a Writer that writes to w and compresses at a level from 0 (stored)
 // to 9.
 func NewWriter(w io.Writer, level int) *Writer {
-	return &Writer{w: bufio.NewWriterSize(w, writeAhead), level: level, paths: make(map[string]struct{})}
+	return &Writer{w: bufio.NewWriterSize(w, writeBuffer), level: level, paths: make(map[string]struct{})}
 }
 
 // Add compresses content and writes it as a member.

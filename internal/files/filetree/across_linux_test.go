@@ -39,7 +39,7 @@ func TestApply_AcrossFileSystems(t *testing.T) {
 	wantNoTemporary(t, p.worker)
 }
 
-func TestApply_AcrossFileSystemsBrokenOff(t *testing.T) {
+func TestApply_AcrossFileSystemsCancelled(t *testing.T) {
 	h := newHome(t).write("etc/rules/a", "old")
 	other, err := os.MkdirTemp("/dev/shm", "filetree")
 	if err != nil {

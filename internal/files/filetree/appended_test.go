@@ -47,7 +47,7 @@ func TestScan_FileThatIsAppendedToWhileRead(t *testing.T) {
 
 // A file that grows by being rewritten must not be mistaken for one that is appended
 // to.
-func TestScan_FileThatIsWrittenAnewWhileRead(t *testing.T) {
+func TestScan_FileRewrittenWhileRead(t *testing.T) {
 	h := newHome(t).write("etc/client.keys", "one\n")
 	tree := h.open(func(o *Options) { o.Workers = 1 })
 	known := scan(t, tree).Manifest

@@ -46,12 +46,12 @@ type Applied struct {
 // the item has RemoveEmpty, Apply also removes emptied directories, up to but excluding
 // the item's top directory. A directory with only excluded files counts as empty.
 func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, error) {
-	a := &application{
+	a := &applier{
 		Tree: s.tree, stage: s, ctx: ctx, extra: d.Extra, handled: make([]bool, len(d.Extra)),
 		itemDirs: map[string]*os.Root{}, emptied: map[string]manifest.Item{},
 	}
 	defer a.close()
-	defer s.tree.hear() // Watch reports these changes only later
+	defer s.tree.markChanged() // Watch reports these changes only later
 	if err := a.run(d); err != nil {
 		return a.done, fmt.Errorf("applying a difference: %w", err)
 	}
@@ -59,7 +59,7 @@ func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, erro
 }
 
 // applier holds the state of one call of Apply.
-type application struct {
+type applier struct {
 	*Tree
 	stage *Stage
 	ctx   context.Context
@@ -76,7 +76,7 @@ type application struct {
 }
 
 // placement is a staged file and its destination.
-type placing struct {
+type placement struct {
 	entry  *manifest.Entry
 	class  string
 	item   manifest.Item
@@ -87,7 +87,7 @@ type placing struct {
 	stamp     stamp
 }
 
-func (a *application) run(d manifest.Difference) error {
+func (a *applier) run(d manifest.Difference) error {
 	missing := a.verify(ClassMissing, d.Missing)
 	shared := a.verify(ClassShared, d.Shared)
 	a.verifyExtra()
@@ -113,21 +113,21 @@ func (a *application) run(d manifest.Difference) error {
 }
 
 // stopped returns the error of ctx, or nil once a file has been placed or removed.
-func (a *application) stopped() error {
+func (a *applier) stopped() error {
 	if a.done.Created+a.done.Updated+a.done.Removed > 0 {
 		return nil
 	}
 	return a.ctx.Err()
 }
 
-func (a *application) problem(class, path string, err error) {
+func (a *applier) problem(class, path string, err error) {
 	a.done.Problems = append(a.done.Problems, Problem{Path: path, Class: class, Err: err})
 }
 
 // verify returns the entries that are allowed and staged with the right digest. It
 // records a problem for each other entry.
-func (a *application) verify(class string, entries []manifest.Entry) []placing {
-	list := make([]placing, 0, len(entries))
+func (a *applier) verify(class string, entries []manifest.Entry) []placement {
+	list := make([]placement, 0, len(entries))
 	for i := range entries {
 		e := &entries[i]
 		if err := a.opts.Items.Check(*e); err != nil {
@@ -145,7 +145,7 @@ func (a *application) verify(class string, entries []manifest.Entry) []placing {
 			a.problem(class, e.Path, manifest.ErrDuplicatePath)
 		default:
 			m.claimed = true
-			list = append(list, placing{entry: e, class: class, item: item, member: m, stamp: m.stamp})
+			list = append(list, placement{entry: e, class: class, item: item, member: m, stamp: m.stamp})
 		}
 	}
 	return list
@@ -153,7 +153,7 @@ func (a *application) verify(class string, entries []manifest.Entry) []placing {
 
 // verifyExtra refuses extra entries that are outside the synchronised directories or
 // are also to be written.
-func (a *application) verifyExtra() {
+func (a *applier) verifyExtra() {
 	for i := range a.extra {
 		e := &a.extra[i]
 		err := a.opts.Items.Check(*e)
@@ -169,7 +169,7 @@ func (a *application) verifyExtra() {
 
 // syncStage makes the staged files durable, so that a rename can't reach the disk
 // before the file's content.
-func (a *application) syncStage(missing, shared []placing) error {
+func (a *applier) syncStage(missing, shared []placement) error {
 	count := len(missing) + len(shared)
 	if count == 0 {
 		return nil
@@ -190,12 +190,12 @@ func (a *application) syncStage(missing, shared []placing) error {
 }
 
 // place moves staged files to their destinations. An error ends the whole Apply.
-func (a *application) place(list []placing) error {
-	var across []placing
+func (a *applier) place(list []placement) error {
+	var across []placement
 	for _, p := range list {
 		err := a.install(p)
 		switch {
-		case isKind(err, unix.EXDEV):
+		case isErrno(err, unix.EXDEV):
 			across = append(across, p)
 		case err != nil:
 			a.problem(p.class, p.entry.Path, err)
@@ -205,9 +205,9 @@ func (a *application) place(list []placing) error {
 }
 
 // install renames a durable file to its destination.
-func (a *application) install(p placing) error {
+func (a *applier) install(p placement) error {
 	err := a.rename(p)
-	if isKind(err, unix.EISDIR, unix.ENOTEMPTY, unix.EEXIST) {
+	if isErrno(err, unix.EISDIR, unix.ENOTEMPTY, unix.EEXIST) {
 		if err = a.clearDirectory(p.item, p.entry.Path); err == nil {
 			err = a.rename(p)
 		}
@@ -235,7 +235,7 @@ func (a *application) install(p placing) error {
 
 // rename moves the staged file or its copy to the destination, and leaves that directory
 // open as a.parent. os.Root can't rename from one root into another.
-func (a *application) rename(p placing) error {
+func (a *applier) rename(p placement) error {
 	parent, err := a.openParent(p.item, p.entry.Path, true)
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (a *application) rename(p placing) error {
 	return unix.Renameat(from.fd(), name, parent.fd(), lastName(p.entry.Path))
 }
 
-func (a *application) close() {
+func (a *applier) close() {
 	a.closeParent()
 	for _, dir := range a.itemDirs {
 		if dir != nil {

@@ -97,7 +97,7 @@ func TestApply_CreatesUpdatesAndRemoves(t *testing.T) {
 	}
 }
 
-func TestApply_ModesWhateverTheMask(t *testing.T) {
+func TestApply_ModesIgnoreUmask(t *testing.T) {
 	old := syscall.Umask(0o077)
 	defer syscall.Umask(old)
 	p := newPair(t)
@@ -170,7 +170,7 @@ func TestApply_InTheWay(t *testing.T) {
 	}
 }
 
-func TestApply_WhatIsNotSynchronisedStays(t *testing.T) {
+func TestApply_KeepsUnsynchronisedFiles(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/rules/x", "1", "etc/shared/ar.conf/file", "2", "etc/rules/fine", "3")
 	p.worker.write("etc/rules/x/a", "4", "etc/rules/x/editing.swp", "5", "etc/shared/ar.conf", "6")
@@ -290,7 +290,7 @@ func TestApply_Links(t *testing.T) {
 	}
 }
 
-func TestScan_MissingDiskIsNoEmptyDirectory(t *testing.T) {
+func TestScan_UnmountedDiskIsUnreadable(t *testing.T) {
 	h := newHome(t).remove("etc/rules")
 	h.link(t.TempDir()+"/unmounted", "etc/rules")
 	scan, err := h.open().Scan(t.Context())

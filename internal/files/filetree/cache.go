@@ -23,11 +23,11 @@ import (
 //
 // A reboot may renumber devices. No record matches then, and every file is hashed once.
 const (
-	cacheMagic   = "testudo-digests\x01"
-	cacheHeader  = len(cacheMagic) + 8
-	cacheRecord  = 5*8 + manifest.DigestSize
-	cacheRecords = 1_000_000
-	cacheMode    = 0o600
+	cacheMagic      = "testudo-digests\x01"
+	cacheHeaderSize = len(cacheMagic) + 8
+	cacheRecordSize = 5*8 + manifest.DigestSize
+	maxCacheRecords = 1_000_000
+	cacheMode       = 0o600
 )
 
 var errCache = errors.New("not a digest cache, or a damaged one")
@@ -100,7 +100,7 @@ func (t *Tree) replaceCache() error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(writeCache(f, t.settledFiles()), t.own(f), f.Close())
+	err = errors.Join(writeCache(f, t.settledFiles()), t.chown(f), f.Close())
 	if err == nil {
 		err = dir.Rename(temporary, name)
 	}
@@ -114,7 +114,7 @@ func (t *Tree) settledFiles() []*file {
 	var files []*file
 	for i := range t.roots {
 		t.roots[i].dir.eachFile(func(f *file) {
-			if f.entry != nil && f.settled && len(files) < cacheRecords {
+			if f.entry != nil && f.settled && len(files) < maxCacheRecords {
 				files = append(files, f)
 			}
 		})
@@ -130,7 +130,7 @@ func writeCache(w io.Writer, files []*file) error {
 	if _, err := all.Write(head); err != nil {
 		return err
 	}
-	record := make([]byte, 0, cacheRecord)
+	record := make([]byte, 0, cacheRecordSize)
 	for _, f := range files {
 		record = appendRecord(record[:0], f.stamp, f.entry.Digest)
 		if _, err := all.Write(record); err != nil {
@@ -155,16 +155,16 @@ func readCache(r io.Reader) (map[stamp]manifest.Digest, error) {
 	hasher := manifest.NewHasher()
 	in := bufio.NewReaderSize(r, 64<<10)
 	all := io.TeeReader(in, hasher)
-	var head [cacheHeader]byte
+	var head [cacheHeaderSize]byte
 	if _, err := io.ReadFull(all, head[:]); err != nil {
 		return nil, fmt.Errorf("%w: %w", errCache, err)
 	}
 	count := binary.LittleEndian.Uint64(head[len(cacheMagic):])
-	if string(head[:len(cacheMagic)]) != cacheMagic || count > cacheRecords {
+	if string(head[:len(cacheMagic)]) != cacheMagic || count > maxCacheRecords {
 		return nil, errCache
 	}
 	known := map[stamp]manifest.Digest{} // not preallocated: count is not verified yet
-	var record [cacheRecord]byte
+	var record [cacheRecordSize]byte
 	for range count {
 		if _, err := io.ReadFull(all, record[:]); err != nil {
 			return nil, fmt.Errorf("%w: %w", errCache, err)

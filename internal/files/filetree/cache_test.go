@@ -48,7 +48,7 @@ func TestCache_DoesNotTrustRecentChanges(t *testing.T) {
 	}
 }
 
-func TestCache_DamagedIsIgnoredAndWrittenAnew(t *testing.T) {
+func TestCache_DamagedIsIgnoredAndRewritten(t *testing.T) {
 	damage := map[string]func([]byte) []byte{
 		"empty":         func([]byte) []byte { return nil },
 		"cut":           func(b []byte) []byte { return b[:len(b)-1] },
@@ -82,7 +82,7 @@ func TestCache_DamagedIsIgnoredAndWrittenAnew(t *testing.T) {
 	}
 }
 
-func TestCache_ThatCannotBeWrittenIsToldOnce(t *testing.T) {
+func TestCache_WriteFailureIsLoggedOnce(t *testing.T) {
 	h := newHome(t).write("etc/rules/a", "1").remove("queue/db")
 	var log bytes.Buffer
 	tree := h.open(func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
@@ -119,7 +119,7 @@ func FuzzReadCache(f *testing.F) {
 	f.Add([]byte(cacheMagic), uint64(0), int64(-1))
 	f.Fuzz(func(t *testing.T, data []byte, ino uint64, size int64) {
 		known, err := readCache(bytes.NewReader(data))
-		if err == nil && len(data) < cacheHeader+len(known)*cacheRecord+manifest.DigestSize {
+		if err == nil && len(data) < cacheHeaderSize+len(known)*cacheRecordSize+manifest.DigestSize {
 			t.Errorf("%d records in %d bytes", len(known), len(data))
 		}
 		s := stamp{dev: 1, ino: ino, size: size, mtime: -size, ctime: size / 2}

@@ -22,7 +22,7 @@ func (t *Tree) makeDir(parent confine.Dir, name string) error {
 	}
 	dir, err := parent.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err == nil {
-		err = errors.Join(dir.Chmod(dirMode), t.own(dir), dir.Close())
+		err = errors.Join(dir.Chmod(dirMode), t.chown(dir), dir.Close())
 	}
 	if err != nil {
 		return errors.Join(err, parent.Remove(name))
@@ -42,7 +42,7 @@ func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write fun
 	if err := write(f); err != nil {
 		return stamp{}, err
 	}
-	if err := errors.Join(withoutPath(f.Chmod(mode.Perm())), t.own(f)); err != nil {
+	if err := errors.Join(withoutPath(f.Chmod(mode.Perm())), t.chown(f)); err != nil {
 		return stamp{}, err
 	}
 	var st unix.Stat_t
@@ -51,7 +51,7 @@ func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write fun
 }
 
 // chown gives an open file or directory to the owner from Options.
-func (t *Tree) own(f *os.File) error {
+func (t *Tree) chown(f *os.File) error {
 	if t.opts.UID <= 0 && t.opts.GID <= 0 {
 		return nil
 	}

@@ -22,7 +22,7 @@ type directory struct {
 	files  []file
 	dirs   []*directory
 	// badNames lists entries whose names the protocol can't carry.
-	unnameable []Problem
+	badNames []Problem
 }
 
 // file is a directory entry whose name qualifies it for synchronisation.
@@ -93,7 +93,7 @@ func (w *walker) walkRoot(d *directory) error {
 		}
 	}
 	if err != nil {
-		w.noDirectory(d, err)
+		w.dropDirectory(d, err)
 		return nil
 	}
 	return w.walk(fd, d, 0)
@@ -101,7 +101,7 @@ func (w *walker) walkRoot(d *directory) error {
 
 // dropDirectory empties a directory that can't be read and records the problem. A
 // missing directory is not a problem.
-func (w *walker) noDirectory(d *directory, err error) {
+func (w *walker) dropDirectory(d *directory, err error) {
 	w.dirty = d.clear() || w.dirty
 	d.absent = errors.Is(err, unix.ENOENT)
 	if !d.absent {
@@ -112,28 +112,28 @@ func (w *walker) noDirectory(d *directory, err error) {
 // walk scans an open directory and its subdirectories, and closes fd. It returns an
 // error only if the context has ended.
 func (w *walker) walk(fd int, d *directory, depth int) error {
-	handle := newHandle(fd)
+	handle := newSharedFD(fd)
 	defer handle.release()
 	if depth > maxDepth {
-		w.noDirectory(d, ErrTooDeep)
+		w.dropDirectory(d, ErrTooDeep)
 		return nil
 	}
 	if err := w.pool.ctx.Err(); err != nil {
 		return err
 	}
-	if err := w.files(handle, d); err != nil {
-		w.noDirectory(d, err)
+	if err := w.checkFiles(handle, d); err != nil {
+		w.dropDirectory(d, err)
 		return nil
 	}
-	w.out.Unreadable = append(w.out.Unreadable, d.unnameable...)
+	w.out.Unreadable = append(w.out.Unreadable, d.badNames...)
 	for _, sub := range d.dirs {
 		subFD, err := openat(fd, sub.name(), openDirFlags, 0)
 		if err != nil {
 			// The subdirectory was deleted or replaced, so the next scan lists d again.
-			if isKind(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP) {
+			if isErrno(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP) {
 				d.stamp, err = stamp{}, unix.ENOENT
 			}
-			w.noDirectory(sub, err)
+			w.dropDirectory(sub, err)
 			continue
 		}
 		if err := w.walk(subFD, sub, depth+1); err != nil {
@@ -145,7 +145,7 @@ func (w *walker) walk(fd int, d *directory, depth int) error {
 
 // checkFiles checks each file of the directory. It lists the directory again if the
 // names may have changed.
-func (w *walker) files(dir *handle, d *directory) error {
+func (w *walker) checkFiles(dir *sharedFD, d *directory) error {
 	now := time.Now()
 	if err := unix.Fstat(dir.fd, &w.stat); err != nil {
 		return err
@@ -171,21 +171,21 @@ func (w *walker) files(dir *handle, d *directory) error {
 			w.unreadable(d, f, err)
 			continue
 		}
-		w.look(dir, d, f)
+		w.checkFile(dir, d, f)
 	}
 	return nil
 }
 
 // list reads the names in the directory and checks each file. complete is false if
 // lstat failed for an entry.
-func (w *walker) list(dir *handle, d *directory) (complete bool, err error) {
+func (w *walker) list(dir *sharedFD, d *directory) (complete bool, err error) {
 	names, err := readNames(dir.fd, w.names)
 	if err != nil {
 		return false, err
 	}
 	old := newKnownNames(d)
 	complete = true
-	d.files, d.dirs, d.unnameable = make([]file, 0, len(names)), nil, nil
+	d.files, d.dirs, d.badNames = make([]file, 0, len(names)), nil, nil
 	for _, name := range names {
 		accepted := w.opts.Items.Accepts(w.item, name)
 		if !accepted && !w.item.Recursive {
@@ -204,13 +204,13 @@ func (w *walker) list(dir *handle, d *directory) (complete bool, err error) {
 			continue
 		case w.stat.Mode&unix.S_IFMT == unix.S_IFLNK && manifest.IsEditorLock(name):
 			continue
-		case w.cannotTravel(d, name):
+		case w.refuseName(d, name):
 			continue
 		case isDir:
 			d.dirs = append(d.dirs, old.directory(d, name))
 		case !w.nested || w.ownsFile(d, name):
 			d.files = append(d.files, old.file(name))
-			w.look(dir, d, &d.files[len(d.files)-1])
+			w.checkFile(dir, d, &d.files[len(d.files)-1])
 		}
 	}
 	w.dirty = old.lost() || w.dirty
@@ -218,10 +218,10 @@ func (w *walker) list(dir *handle, d *directory) (complete bool, err error) {
 }
 
 // refuseName reports whether the protocol can't carry a name, and records the problem.
-func (w *walker) cannotTravel(d *directory, name string) bool {
+func (w *walker) refuseName(d *directory, name string) bool {
 	err := manifest.CheckPath(d.path + "/" + name)
 	if err != nil {
-		d.unnameable = append(d.unnameable, Problem{Path: printable(d.path + "/" + name), Err: err})
+		d.badNames = append(d.badNames, Problem{Path: printable(d.path + "/" + name), Err: err})
 	}
 	return err != nil
 }
@@ -235,7 +235,7 @@ func (w *walker) ownsFile(d *directory, name string) bool {
 // checkFile keeps the file's entry if its stamp is unchanged. Otherwise it takes the
 // digest from the cache or queues the file for hashing. w.stat must hold the file's
 // lstat.
-func (w *walker) look(dir *handle, d *directory, f *file) {
+func (w *walker) checkFile(dir *sharedFD, d *directory, f *file) {
 	link := w.stat.Mode&unix.S_IFMT == unix.S_IFLNK
 	f.link = link
 	if link {
@@ -258,7 +258,7 @@ func (w *walker) look(dir *handle, d *directory, f *file) {
 		return
 	}
 	if digest, ok := w.recall(s); ok {
-		w.take(d, f, hashed{stamp: s, settled: true, digest: digest}, w.item.Key)
+		w.setEntry(d, f, hashResult{stamp: s, settled: true, digest: digest}, w.item.Key)
 		return
 	}
 	w.pool.add(dir, job{dir: d, file: f, link: link, key: w.item.Key})

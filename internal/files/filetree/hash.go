@@ -15,29 +15,29 @@ import (
 )
 
 // hashAttempts is how many times a scan reads a file that keeps changing.
-const attempts = 3
+const hashAttempts = 3
 
 // sharedFD is a reference-counted directory descriptor, shared by the walk and the hash
 // jobs. The last release closes it.
-type handle struct {
+type sharedFD struct {
 	fd   int
 	refs atomic.Int32
 }
 
-func newHandle(fd int) *handle {
-	h := &handle{fd: fd}
+func newSharedFD(fd int) *sharedFD {
+	h := &sharedFD{fd: fd}
 	h.refs.Store(1)
 	return h
 }
 
-func (h *handle) release() {
+func (h *sharedFD) release() {
 	if h.refs.Add(-1) == 0 {
 		unix.Close(h.fd)
 	}
 }
 
 // hashResult is the digest of a file and the stamp that the file had when it was read.
-type hashed struct {
+type hashResult struct {
 	stamp   stamp
 	settled bool
 	digest  manifest.Digest
@@ -50,7 +50,7 @@ type job struct {
 	link bool
 	key  string
 
-	result hashed
+	result hashResult
 	reads  int
 	bytes  int64
 	err    error
@@ -74,7 +74,7 @@ func newHashPool(ctx context.Context, t *Tree) *hashPool {
 }
 
 // add starts hashing a file in dir. It blocks while all workers are busy.
-func (p *hashPool) add(dir *handle, j job) {
+func (p *hashPool) add(dir *sharedFD, j job) {
 	dir.refs.Add(1)
 	p.jobs = append(p.jobs, &j)
 	p.group.Go(func() error {
@@ -99,9 +99,9 @@ func (t *Tree) hash(ctx context.Context, dirfd int, j *job) error {
 		return err
 	}
 	defer unix.Close(fd)
-	s := t.newReading()
-	defer t.endReading(s)
-	for range attempts {
+	s := t.getHashBuffer()
+	defer t.putHashBuffer(s)
+	for range hashAttempts {
 		same, err := s.read(ctx, t, fd, j)
 		if same || err != nil {
 			return err
@@ -114,19 +114,19 @@ func (t *Tree) hash(ctx context.Context, dirfd int, j *job) error {
 }
 
 // hashBuffer is a reusable hasher and read buffer.
-type reading struct {
+type hashBuffer struct {
 	hasher *manifest.Hasher
 	block  []byte
 }
 
-func (t *Tree) newReading() *reading { return t.readings.Get().(*reading) }
+func (t *Tree) getHashBuffer() *hashBuffer { return t.hashBuffers.Get().(*hashBuffer) }
 
-func (t *Tree) endReading(r *reading) { t.readings.Put(r) }
+func (t *Tree) putHashBuffer(r *hashBuffer) { t.hashBuffers.Put(r) }
 
 // read hashes an open file and reports whether the file stayed unchanged. A file that
 // is only being appended to counts as unchanged, with its size at the start of the
 // read. Otherwise client.keys could never be hashed while many agents enrol.
-func (r *reading) read(ctx context.Context, t *Tree, fd int, j *job) (same bool, err error) {
+func (r *hashBuffer) read(ctx context.Context, t *Tree, fd int, j *job) (same bool, err error) {
 	now := time.Now()
 	var st unix.Stat_t
 	if err := unix.Fstat(fd, &st); err != nil {
@@ -138,7 +138,7 @@ func (r *reading) read(ctx context.Context, t *Tree, fd int, j *job) (same bool,
 	before := stampOf(&st)
 	r.hasher.Reset()
 	j.reads++
-	appended, known := false, j.file.beginning(before.size)
+	appended, known := false, j.file.prefixEntry(before.size)
 	// Stop at the initial size. The next scan reads any appended bytes.
 	for left := before.size; left > 0; {
 		if err := ctx.Err(); err != nil {
@@ -174,13 +174,13 @@ func (r *reading) read(ctx context.Context, t *Tree, fd int, j *job) (same bool,
 		return false, nil
 	}
 	settled := after == before && t.windows.settled(before, now, fd)
-	j.result = hashed{stamp: before, settled: settled, digest: r.hasher.Digest()}
+	j.result = hashResult{stamp: before, settled: settled, digest: r.hasher.Digest()}
 	return true, nil
 }
 
 // prefixEntry returns the file's previous entry if that version could be a prefix of a
 // file of this size, else nil.
-func (f *file) beginning(size int64) *manifest.Entry {
+func (f *file) prefixEntry(size int64) *manifest.Entry {
 	if e := f.entry; e != nil && e.Size > 0 && e.Size < size {
 		return e
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Identity reveals a rewrite that keeps the file's size and restores its mtime.
-func TestIdentity_TimesPutBack(t *testing.T) {
+func TestIdentity_RestoredMtime(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	write := func(text string) (inode uint64, changed int64) {
 		t.Helper()

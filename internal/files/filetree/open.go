@@ -34,18 +34,18 @@ func (t *Tree) OpenFile(path string) (io.ReadCloser, error) {
 		unix.Close(fd)
 		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
-	return &content{fd: fd, left: st.Size, path: path}, nil
+	return &fileReader{fd: fd, left: st.Size, path: path}, nil
 }
 
 // fileReader reads from a descriptor. An os.File needs three more system calls, which
 // matters for 10,000 small files (BenchmarkOpenFile10k).
-type content struct {
+type fileReader struct {
 	fd   int // -1 when closed
 	left int64
 	path string
 }
 
-func (c *content) Read(p []byte) (int, error) {
+func (c *fileReader) Read(p []byte) (int, error) {
 	if c.left <= 0 {
 		return 0, io.EOF
 	}
@@ -66,7 +66,7 @@ func (c *content) Read(p []byte) (int, error) {
 	}
 }
 
-func (c *content) Close() error {
+func (c *fileReader) Close() error {
 	if c.fd < 0 {
 		return fs.ErrClosed
 	}

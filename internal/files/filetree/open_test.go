@@ -65,7 +65,7 @@ func TestOpenFile(t *testing.T) {
 	}
 }
 
-func TestOpen_HomeMustBeThere(t *testing.T) {
+func TestOpen_HomeMustExist(t *testing.T) {
 	if _, err := Open(t.TempDir()+"/absent", Options{}); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}

@@ -20,7 +20,7 @@ import (
 
 // removeExtra removes the extra file with index i, unless it is already handled. A
 // missing file is not a problem.
-func (a *application) removeExtra(i int) {
+func (a *applier) removeExtra(i int) {
 	if a.handled[i] {
 		return
 	}
@@ -37,7 +37,7 @@ func (a *application) removeExtra(i int) {
 	switch {
 	case err == nil:
 		a.done.Removed++
-	case errors.Is(err, fs.ErrNotExist), isKind(err, syscall.ENOTDIR, syscall.EISDIR):
+	case errors.Is(err, fs.ErrNotExist), isErrno(err, syscall.ENOTDIR, syscall.EISDIR):
 		// The file doesn't exist.
 	default:
 		a.problem(ClassExtra, e.Path, err)
@@ -46,7 +46,7 @@ func (a *application) removeExtra(i int) {
 
 // extraIndex returns the index of a path in a.extra, and whether that file is still to
 // be removed.
-func (a *application) extraIndex(path string) (int, bool) {
+func (a *applier) extraIndex(path string) (int, bool) {
 	if a.extraAt == nil {
 		a.extraAt = make(map[string]int, len(a.extra))
 		for i := range a.extra {
@@ -67,7 +67,7 @@ func unlink(dir *os.Root, name string) error {
 }
 
 // prune removes emptied directories, deepest first, and any parents that become empty.
-func (a *application) prune() {
+func (a *applier) prune() {
 	a.closeParent()
 	dirs := slices.SortedFunc(maps.Keys(a.emptied), func(x, y string) int {
 		return cmp.Or(strings.Count(y, "/")-strings.Count(x, "/"), strings.Compare(x, y))
@@ -83,7 +83,7 @@ func (a *application) prune() {
 
 // removeEmpty removes a directory that is empty or contains only excluded files. It
 // reports whether it did.
-func (a *application) removeEmpty(item manifest.Item, dir string) bool {
+func (a *applier) removeEmpty(item manifest.Item, dir string) bool {
 	parent, err := a.openParent(item, dir, false)
 	if err != nil {
 		return false
@@ -91,8 +91,8 @@ func (a *application) removeEmpty(item manifest.Item, dir string) bool {
 	if !a.onlyExcluded(parent.Root, lastName(dir)) {
 		return false
 	}
-	err = a.hollow(parent.Root, lastName(dir), true, 0)
-	if err != nil && !errors.Is(err, ErrInTheWay) && !isKind(err, syscall.ENOTEMPTY, syscall.EEXIST, syscall.ENOENT, syscall.ENOTDIR) {
+	err = a.removeDisposable(parent.Root, lastName(dir), true, 0)
+	if err != nil && !errors.Is(err, ErrInTheWay) && !isErrno(err, syscall.ENOTEMPTY, syscall.EEXIST, syscall.ENOENT, syscall.ENOTDIR) {
 		a.log.Warn("An emptied directory stays.", "directory", dir, "error", err)
 	}
 	return err == nil
@@ -100,14 +100,14 @@ func (a *application) removeEmpty(item manifest.Item, dir string) bool {
 
 // holdsItem reports whether dir is the top directory of an item, or one of its
 // ancestors.
-func (a *application) holdsItem(dir string) bool {
+func (a *applier) holdsItem(dir string) bool {
 	return slices.ContainsFunc(a.opts.Items.List, func(item manifest.Item) bool {
 		return strings.HasPrefix(item.Dir()+"/", dir+"/")
 	})
 }
 
 // onlyExcluded reports whether a directory contains nothing but excluded files.
-func (a *application) onlyExcluded(parent *os.Root, name string) bool {
+func (a *applier) onlyExcluded(parent *os.Root, name string) bool {
 	dir, err := openSubdir(parent, name)
 	if err != nil {
 		return false
@@ -128,7 +128,7 @@ func (a *application) onlyExcluded(parent *os.Root, name string) bool {
 // removeDisposable removes a directory tree that contains only directories, excluded
 // files, links and special files. It returns ErrInTheWay at any other file. If remove
 // is false, it only checks.
-func (a *application) hollow(parent *os.Root, name string, remove bool, depth int) error {
+func (a *applier) removeDisposable(parent *os.Root, name string, remove bool, depth int) error {
 	if depth > maxDepth {
 		return ErrTooDeep
 	}
@@ -144,7 +144,7 @@ func (a *application) hollow(parent *os.Root, name string, remove bool, depth in
 	for _, e := range entries {
 		switch {
 		case e.IsDir():
-			err = a.hollow(dir, e.Name(), remove, depth+1)
+			err = a.removeDisposable(dir, e.Name(), remove, depth+1)
 		case e.Type().IsRegular() && !slices.Contains(a.opts.Items.ExcludedFiles, e.Name()):
 			err = fmt.Errorf("%w: %q", ErrInTheWay, e.Name())
 		case remove:

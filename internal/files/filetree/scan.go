@@ -14,8 +14,8 @@ import (
 // A scan saves the cache once saveDigests digests are unsaved, or saveEvery after the
 // last save.
 const (
-	saveEvery  = time.Minute
-	saveDigest = 1000
+	saveEvery   = time.Minute
+	saveDigests = 1000
 )
 
 // Scan is the result of scanning the synchronised directories.
@@ -72,7 +72,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	if err = ctx.Err(); err != nil {
 		return nil, fmt.Errorf("scanning the synchronised directories: %w", err)
 	}
-	w.settle()
+	w.collectHashes()
 	if t.dirty {
 		if err := t.rebuild(); err != nil {
 			return nil, err
@@ -91,7 +91,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 }
 
 // collectHashes stores the results of the hash jobs.
-func (w *walker) settle() {
+func (w *walker) collectHashes() {
 	for _, j := range w.pool.jobs {
 		if j.reads > 0 {
 			w.out.Hashed++
@@ -100,7 +100,7 @@ func (w *walker) settle() {
 		switch {
 		case j.err == nil:
 			w.unsaved++
-			w.take(j.dir, j.file, j.result, j.key)
+			w.setEntry(j.dir, j.file, j.result, j.key)
 		case errors.Is(j.err, ErrChanging) && j.file.entry != nil:
 			// Keep the previous entry. The next scan reads the file again.
 			j.file.settled = false
@@ -112,7 +112,7 @@ func (w *walker) settle() {
 }
 
 // setEntry updates the stamp of a file and, if it differs, the manifest entry.
-func (t *Tree) take(d *directory, f *file, h hashed, key string) {
+func (t *Tree) setEntry(d *directory, f *file, h hashResult, key string) {
 	f.stamp, f.settled = h.stamp, h.settled
 	mod := h.stamp.modTime()
 	if e := f.entry; e != nil && e.Digest == h.digest && e.ModTime == mod && e.Size == h.stamp.size {
@@ -153,7 +153,7 @@ func (t *Tree) rebuild() error {
 
 // maybeSave writes the cache file if many digests are unsaved or the last save is old.
 func (t *Tree) maybeSave() {
-	if t.unsaved > 0 && (t.unsaved >= saveDigest || time.Since(t.saved) >= saveEvery) {
+	if t.unsaved > 0 && (t.unsaved >= saveDigests || time.Since(t.saved) >= saveEvery) {
 		t.saveCache()
 	}
 }

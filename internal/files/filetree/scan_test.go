@@ -20,7 +20,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-func TestScan_TakesWhatIsSynchronised(t *testing.T) {
+func TestScan_ListsOnlySynchronisedFiles(t *testing.T) {
 	h := newHome(t).write(
 		"etc/client.keys", "001 a any k", "etc/ossec.conf", "x", "etc/other", "x", "etc/sub/client.keys", "x",
 		"etc/rules/local_rules.xml", "<group/>\n", "etc/rules/deep/er/a.xml", "a", "etc/rules/.hidden", "h",
@@ -184,7 +184,7 @@ func TestScan_SpecialFilesAreReportedAndNotOpened(t *testing.T) {
 	}
 }
 
-func TestScan_NamesThatCannotTravel(t *testing.T) {
+func TestScan_InvalidNames(t *testing.T) {
 	h := newHome(t).write("etc/rules/good", "1", "etc/rules/new\nline", "2", "etc/rules/\xff\xfe", "3", "etc/rules/d\x1b/file", "4")
 	tree := h.open()
 	for range 2 {
@@ -273,7 +273,7 @@ func TestScan_EndsWithItsContext(t *testing.T) {
 	wantFiles(t, scan(t, tree).Manifest, "etc/rules/a", "etc/shared/g/b")
 }
 
-func TestScan_AfterOneThatWasBrokenOff(t *testing.T) {
+func TestScan_AfterCancelledScan(t *testing.T) {
 	for _, after := range []int{1, 2, 3, 5, 8} {
 		t.Run(fmt.Sprint(after), func(t *testing.T) {
 			h := newHome(t).write("etc/rules/a", "1", "etc/rules/b", "2", "etc/shared/g/c", "3")

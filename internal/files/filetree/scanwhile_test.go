@@ -26,10 +26,10 @@ func TestScan_RecentChangesAreReadAgain(t *testing.T) {
 	}
 }
 
-func TestWindows(t *testing.T) {
+func TestRacyWindows(t *testing.T) {
 	now := time.Unix(1700000000, 0)
 	at := func(d time.Duration) stamp { return stamp{dev: 1, ctime: now.Add(-d).UnixNano()} }
-	w := windows{byDev: map[uint64]time.Duration{1: fineWindow, 2: coarseWindow}}
+	w := racyWindows{byDev: map[uint64]time.Duration{1: fineWindow, 2: coarseWindow}}
 	for _, c := range []struct {
 		name string
 		s    stamp
@@ -50,8 +50,8 @@ func TestWindows(t *testing.T) {
 	}
 }
 
-func TestWindows_RememberFewFileSystems(t *testing.T) {
-	var w windows
+func TestRacyWindows_Bounded(t *testing.T) {
+	var w racyWindows
 	for dev := range uint64(1000) {
 		w.of(dev, -1)
 	}

@@ -126,8 +126,8 @@ func (s *Stage) write(m *member, item manifest.Item, r io.Reader) (n int64, err 
 
 // copy writes r to f and stores its digest in m.
 func (s *Stage) copy(m *member, f *os.File, r io.Reader) (n int64, err error) {
-	block := s.tree.newReading()
-	defer s.tree.endReading(block)
+	block := s.tree.getHashBuffer()
+	defer s.tree.putHashBuffer(block)
 	block.hasher.Reset()
 	for {
 		filled, err := fill(r, block.block)

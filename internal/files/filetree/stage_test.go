@@ -38,7 +38,7 @@ func TestStage_Put(t *testing.T) {
 			t.Errorf("%s: %d %v", name, n, err)
 		}
 	}
-	if _, err := stage.Put("etc/rules/a", neverEnding{}); !errors.Is(err, io.ErrNoProgress) {
+	if _, err := stage.Put("etc/rules/a", emptyReader{}); !errors.Is(err, io.ErrNoProgress) {
 		t.Errorf("a reader that gives nothing: %v", err)
 	}
 	for _, content := range []string{"first", "second", strings.Repeat("z", 2*blockSize)} {
@@ -61,9 +61,9 @@ func TestStage_Put(t *testing.T) {
 	}
 }
 
-type neverEnding struct{}
+type emptyReader struct{}
 
-func (neverEnding) Read([]byte) (int, error) { return 0, nil }
+func (emptyReader) Read([]byte) (int, error) { return 0, nil }
 
 func TestCleanTemporary(t *testing.T) {
 	h := newHome(t).write(

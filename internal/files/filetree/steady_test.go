@@ -59,15 +59,15 @@ func becomesSteady(t *testing.T, tree *Tree) bool {
 			t.Fatal(err)
 		}
 		settled := true
-		var look func(d *directory)
-		look = func(d *directory) {
+		var visit func(d *directory)
+		visit = func(d *directory) {
 			settled = settled && (d.absent || d.stamp != stamp{})
 			for _, sub := range d.dirs {
-				look(sub)
+				visit(sub)
 			}
 		}
 		for _, root := range tree.roots {
-			look(root.dir)
+			visit(root.dir)
 			root.dir.eachFile(func(f *file) { settled = settled && (f.settled || f.entry == nil) })
 		}
 		if settled {

@@ -45,7 +45,7 @@ func (s stamp) modTime() float64 {
 // write may leave the file's times unchanged. The kernel's clock ticks every 4 to 10
 // ms, network file systems use another machine's clock, and old file systems store
 // whole seconds. The next scan reads a file again if it was hashed within this period.
-type windows struct {
+type racyWindows struct {
 	mu    sync.Mutex
 	byDev map[uint64]time.Duration
 }
@@ -57,7 +57,7 @@ const (
 
 // settled reports whether any change after now would alter the stamp. The caller must
 // take now before the stamp. fd is any descriptor on the file's file system.
-func (w *windows) settled(s stamp, now time.Time, fd int) bool {
+func (w *racyWindows) settled(s stamp, now time.Time, fd int) bool {
 	window := w.of(s.dev, fd)
 	if s.ctime%int64(time.Second) == 0 {
 		window = coarseWindow
@@ -66,9 +66,9 @@ func (w *windows) settled(s stamp, now time.Time, fd int) bool {
 }
 
 // coarse reports whether a file system's times may be imprecise or cached.
-func (w *windows) coarse(dev uint64, fd int) bool { return w.of(dev, fd) == coarseWindow }
+func (w *racyWindows) coarse(dev uint64, fd int) bool { return w.of(dev, fd) == coarseWindow }
 
-func (w *windows) of(dev uint64, fd int) time.Duration {
+func (w *racyWindows) of(dev uint64, fd int) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	window, ok := w.byDev[dev]
@@ -154,7 +154,7 @@ func descend(dir int, rel string) (int, error) {
 func lastName(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
 // isErrno reports whether err wraps one of the error numbers.
-func isKind(err error, kinds ...unix.Errno) bool {
+func isErrno(err error, kinds ...unix.Errno) bool {
 	var errno unix.Errno
 	return errors.As(err, &errno) && slices.Contains(kinds, errno)
 }

@@ -8,12 +8,12 @@ import (
 
 // beneathOpener opens files with openat2. missing is set if the kernel is older than
 // 5.6 or a sandbox forbids the call.
-type noBeneath struct{ missing atomic.Bool }
+type beneathOpener struct{ missing atomic.Bool }
 
 // openBeneath opens a path below a directory in one system call and follows no links.
 // If ok is false, the caller must open the path element by element, which takes twice
 // as long in BenchmarkOpenFile10k.
-func (n *noBeneath) openBeneath(dirfd int, path string, flags int) (fd int, ok bool) {
+func (n *beneathOpener) openBeneath(dirfd int, path string, flags int) (fd int, ok bool) {
 	if n.missing.Load() {
 		return -1, false
 	}

@@ -84,14 +84,14 @@ func (p Problem) String() string { return fmt.Sprintf("%q: %v", p.Path, p.Err) }
 // Tree gives access to the synchronised directories of one home. It is safe for
 // concurrent use.
 type Tree struct {
-	home     string
-	opts     Options
-	log      *slog.Logger
-	root     confine.Dir
-	dir      *os.File  // the home
-	readings sync.Pool // of *hashBuffer
-	windows  windows
-	noBeneath
+	home        string
+	opts        Options
+	log         *slog.Logger
+	root        confine.Dir
+	dir         *os.File  // the home
+	hashBuffers sync.Pool // of *hashBuffer
+	windows     racyWindows
+	beneathOpener
 
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot
@@ -107,9 +107,9 @@ type Tree struct {
 	// completes.
 	known map[stamp]manifest.Digest
 
-	watched atomic.Bool // all directories are being watched
-	warned  atomic.Bool // a failed watch has been logged
-	heard   steady.Time // time of the last known change
+	watched    atomic.Bool // all directories are being watched
+	warned     atomic.Bool // a failed watch has been logged
+	lastChange steady.Time // time of the last known change
 
 	applying atomic.Int32 // calls of Apply that are replacing files
 }
@@ -148,7 +148,7 @@ func Open(home string, o Options) (*Tree, error) {
 	if t.log == nil {
 		t.log = slog.New(slog.DiscardHandler)
 	}
-	t.readings.New = func() any { return &reading{hasher: manifest.NewHasher(), block: make([]byte, blockSize)} }
+	t.hashBuffers.New = func() any { return &hashBuffer{hasher: manifest.NewHasher(), block: make([]byte, blockSize)} }
 	for _, item := range o.Items.List {
 		r := itemRoot{item: item, dir: &directory{path: item.Dir()}}
 		for _, other := range o.Items.List {

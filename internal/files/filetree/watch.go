@@ -16,7 +16,7 @@ import (
 
 // debounce is how long Watch collects events before it notifies, because one change
 // causes several events.
-const gather = 20 * time.Millisecond
+const debounce = 20 * time.Millisecond
 
 // retryLinks is the interval between checks of dangling links.
 const retryLinks = time.Second
@@ -51,11 +51,11 @@ func (t *Tree) warnOnce(msg string, args ...any) {
 // seen since the given time. The result is only a hint: the latest events may still be
 // queued, and changes to the targets of links cause no events.
 func (t *Tree) Quiet(since time.Time) bool {
-	return t.watched.Load() && t.heard.Load().Before(since)
+	return t.watched.Load() && t.lastChange.Load().Before(since)
 }
 
 // markChanged records the current time as that of the last change.
-func (t *Tree) hear() { t.heard.Store(time.Now()) }
+func (t *Tree) markChanged() { t.lastChange.Store(time.Now()) }
 
 // watch holds the state of one call of Watch. Only one goroutine uses it.
 type watch struct {
@@ -66,8 +66,8 @@ type watch struct {
 	dangling []string            // links to items' directories whose targets are missing
 	moved    bool                // a watched directory was renamed or replaced
 
-	failed    map[string]struct{} // directories that can't be watched, at most maxFailed
-	uncounted bool                // more than maxFailed directories have failed
+	failed         map[string]struct{} // directories that can't be watched, at most maxFailed
+	failedOverflow bool                // more than maxFailed directories have failed
 }
 
 func (t *Tree) newWatch() (*watch, error) {
@@ -85,10 +85,10 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 	defer retry.Stop()
 	waiting := false
 	start := func() {
-		w.hear()
+		w.markChanged()
 		if !waiting {
 			waiting = true
-			timer.Reset(gather)
+			timer.Reset(debounce)
 		}
 	}
 	for {
@@ -134,12 +134,12 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		// The content is unchanged, but the file may have become readable or
 		// unreadable. That can wait for the next periodic scan.
 		if _, err := w.opts.Items.Match(rel); err == nil || w.inside(rel) {
-			w.hear()
+			w.markChanged()
 		}
 		return w.readableNow(rel)
 	}
 	if event.Has(fsnotify.Remove) || event.Has(fsnotify.Rename) {
-		w.succeed(rel) // a removed directory needs no watch
+		w.clearFailure(rel) // a removed directory needs no watch
 		_, watched := w.dirs[rel]
 		delete(w.dirs, rel)
 		w.moved = w.moved || watched && (event.Has(fsnotify.Rename) || w.leadsToRoot(rel))

@@ -18,7 +18,7 @@ import (
 
 // watching starts Watch. notified waits for a notification and reports whether one
 // came. quiet waits until notifications stop and reports whether there were none.
-func watching(h home, tree *Tree) (told, quiet func() bool) {
+func watching(h home, tree *Tree) (notified, quiet func() bool) {
 	h.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	changed := make(chan struct{}, 1)
@@ -30,7 +30,7 @@ func watching(h home, tree *Tree) (told, quiet func() bool) {
 			h.t.Error(err)
 		}
 	})
-	told = func() bool {
+	notified = func() bool {
 		select {
 		case <-changed:
 			return true
@@ -42,7 +42,7 @@ func watching(h home, tree *Tree) (told, quiet func() bool) {
 		for silent := true; ; silent = false {
 			select {
 			case <-changed:
-			case <-time.After(4 * gather):
+			case <-time.After(4 * debounce):
 				return silent
 			}
 		}
@@ -53,21 +53,21 @@ func watching(h home, tree *Tree) (told, quiet func() bool) {
 		select {
 		case <-changed:
 			h.remove("etc/rules/ready")
-			if !told() {
+			if !notified() {
 				h.t.Fatal("the removal was not told")
 			}
 			quiet()
-			return told, quiet
-		case <-time.After(gather):
+			return notified, quiet
+		case <-time.After(debounce):
 		}
 	}
 	h.t.Fatal("not watching")
 	return nil, nil
 }
 
-func TestWatch_TellsChanges(t *testing.T) {
+func TestWatch_ReportsChanges(t *testing.T) {
 	h := newHome(t).write("etc/shared/g/a", "1", "etc/rules/dir/b", "2", "etc/client.keys", "3", "etc/rules/dir2/c/d", "4")
-	told, quiet := watching(h, h.open())
+	notified, quiet := watching(h, h.open())
 	disk := t.TempDir()
 	for _, step := range []struct {
 		name   string
@@ -113,7 +113,7 @@ func TestWatch_TellsChanges(t *testing.T) {
 		{"a file in it", func() { h.write("etc/decoders/x", "8") }},
 	} {
 		step.change()
-		if !told() {
+		if !notified() {
 			t.Errorf("%s: not told", step.name)
 		}
 		quiet()
@@ -123,7 +123,7 @@ func TestWatch_TellsChanges(t *testing.T) {
 func TestWatch_IsSilentAboutOtherFiles(t *testing.T) {
 	h := newHome(t).write("etc/rules/a", "1")
 	tree := h.open()
-	told, quiet := watching(h, tree)
+	notified, quiet := watching(h, tree)
 	began := time.Now()
 	h.write("etc/ossec.conf", "x", "etc/rules/a.swp", "x", "etc/shared/ar.conf", "x", "queue/x", "x", "etc/other/x", "x")
 	h.remove("etc/rules/a.swp")
@@ -135,22 +135,22 @@ func TestWatch_IsSilentAboutOtherFiles(t *testing.T) {
 		t.Error("a file may not be readable any more, and the last scan still counts")
 	}
 	h.write("etc/rules/a", "2")
-	if !told() {
+	if !notified() {
 		t.Error("not told of one that is")
 	}
 }
 
 func TestWatch_DirectoriesThatComeLater(t *testing.T) {
 	h := newHome(t).remove("etc/lists").remove("var")
-	told, quiet := watching(h, h.open())
+	notified, quiet := watching(h, h.open())
 	for _, path := range []string{"etc/lists/a", "var/multigroups/g/merged.mg"} {
 		h.must(os.MkdirAll(h.path(path[:strings.LastIndexByte(path, '/')]), 0o770))
-		if !told() {
+		if !notified() {
 			t.Fatalf("directory of %s: not told", path)
 		}
 		quiet()
 		h.write(path, "1")
-		if !told() {
+		if !notified() {
 			t.Fatalf("%s: not told", path)
 		}
 		quiet()
@@ -224,12 +224,12 @@ func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	unprivileged(h)
 	var log buffer
 	tree := h.open(func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
-	told, quiet := watching(h, tree)
+	notified, quiet := watching(h, tree)
 	if tree.Quiet(time.Now().Add(time.Hour)) {
 		t.Error("quiet, but a directory is not watched")
 	}
 	h.must(os.Chmod(h.path("etc/rules/dir"), 0o770))
-	if !told() {
+	if !notified() {
 		t.Error("not told that a directory can be read")
 	}
 	quiet()
@@ -237,7 +237,7 @@ func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 		t.Error("not quiet, but everything is watched")
 	}
 	h.write("etc/rules/dir/below/a", "2")
-	if !told() {
+	if !notified() {
 		t.Error("a file in it: not told")
 	}
 	for _, line := range []string{"etc/rules/dir ", "watched again"} {
@@ -247,7 +247,7 @@ func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	}
 }
 
-func TestWatch_LostEventsAreTold(t *testing.T) {
+func TestWatch_NotifiesAfterLostEvents(t *testing.T) {
 	h := newHome(t)
 	w := newWatchOf(t, h)
 	changed := make(chan struct{}, 1)
@@ -272,7 +272,7 @@ func newWatchOf(t *testing.T, h home) *watch {
 	return w
 }
 
-func TestWatch_QuietUntilSomethingIsHeard(t *testing.T) {
+func TestWatch_QuietUntilChange(t *testing.T) {
 	home := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(home, "etc/rules"), 0o770); err != nil {
 		t.Fatal(err)
@@ -321,7 +321,7 @@ func TestWatch_QuietUntilSomethingIsHeard(t *testing.T) {
 
 // Quiet is false right after Apply, before Watch reports the change. Otherwise a worker
 // that checks again at once would reuse an outdated scan.
-func TestApply_IsHeardOfAtOnce(t *testing.T) {
+func TestApply_EndsQuietAtOnce(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/rules/a.xml", "a")
 	p.to.watched.Store(true) // simulates a watch whose events are delayed
@@ -339,7 +339,7 @@ func TestApply_IsHeardOfAtOnce(t *testing.T) {
 // error while it holds the lock that adding a directory needs.
 func TestWatch_SurvivesRenamedAndDeletedDirectories(t *testing.T) {
 	h := newHome(t)
-	told, quiet := watching(h, h.open())
+	notified, quiet := watching(h, h.open())
 	for range 5 {
 		for i := range 40 {
 			h.write("etc/shared/"+strconv.Itoa(i)+"/a", "1")
@@ -354,7 +354,7 @@ func TestWatch_SurvivesRenamedAndDeletedDirectories(t *testing.T) {
 	}
 	quiet()
 	h.write("etc/shared/0/a", "2")
-	if !told() {
+	if !notified() {
 		t.Error("the watch is stuck")
 	}
 }

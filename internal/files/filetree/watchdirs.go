@@ -40,16 +40,16 @@ func (w *watch) linkMended() bool {
 func (w *watch) addRoots() {
 	failed := !w.complete()
 	clear(w.failed)
-	w.uncounted, w.dangling = false, nil
+	w.failedOverflow, w.dangling = false, nil
 	for _, item := range w.opts.Items.List {
 		if w.addPath(item.Dir()) && item.Recursive {
 			w.addBelow(item.Dir())
 		}
 	}
 	if w.complete() {
-		w.rely(failed)
+		w.markComplete(failed)
 	} else {
-		w.hear()
+		w.markChanged()
 	}
 }
 
@@ -73,8 +73,8 @@ func (w *watch) addPath(rel string) bool {
 
 // markComplete records that all directories are watched. It counts as a change, because
 // earlier events may have been missed.
-func (w *watch) rely(again bool) {
-	w.hear()
+func (w *watch) markComplete(again bool) {
+	w.markChanged()
 	w.watched.Store(true)
 	if again && w.warned.Swap(false) {
 		w.log.Info("All synchronised directories are watched again.")
@@ -109,7 +109,7 @@ func (w *watch) add(rel string) bool {
 		w.fail(rel, err)
 		return false
 	}
-	w.succeed(rel)
+	w.clearFailure(rel)
 	if err == nil {
 		w.dirs[rel] = struct{}{}
 	}
@@ -129,31 +129,31 @@ func (w *watch) readableNow(rel string) bool {
 }
 
 // maxFailed limits the number of unwatchable directories that are remembered.
-const mostFailed = 256
+const maxFailed = 256
 
 // complete reports whether every directory is watched.
-func (w *watch) complete() bool { return len(w.failed) == 0 && !w.uncounted }
+func (w *watch) complete() bool { return len(w.failed) == 0 && !w.failedOverflow }
 
 // fail records that a directory can't be watched. Only the first failure is logged: the
 // usual cause is the inotify limit, which makes all further directories fail too.
 func (w *watch) fail(rel string, err error) {
 	w.warnOnce("A synchronised directory is not watched, its changes are found by the periodic scan.", "directory", rel, "error", err)
-	if len(w.failed) < mostFailed {
+	if len(w.failed) < maxFailed {
 		w.failed[rel] = struct{}{}
 	} else {
-		w.uncounted = true
+		w.failedOverflow = true
 	}
 	w.watched.Store(false)
 }
 
 // clearFailure records that a directory is now watched or has been removed. If it was
 // the last failed one, the watch is complete again.
-func (w *watch) succeed(rel string) {
+func (w *watch) clearFailure(rel string) {
 	if _, failed := w.failed[rel]; !failed {
 		return
 	}
 	delete(w.failed, rel)
 	if w.complete() {
-		w.rely(true)
+		w.markComplete(true)
 	}
 }

@@ -50,7 +50,7 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 	}
 	file, temporary, err := create(root, name)
 	if err != nil {
-		return 0, fmt.Errorf("write file %s: %w", name, nameless(err, temporary))
+		return 0, fmt.Errorf("write file %s: %w", name, withoutTempName(err, temporary))
 	}
 	n, err := fill(file, r, old, o)
 	if err == nil {
@@ -60,7 +60,7 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 		if removeErr := root.Remove(temporary); removeErr != nil {
 			err = errors.Join(err, removeErr)
 		}
-		return 0, fmt.Errorf("write file %s: %w", name, nameless(err, temporary))
+		return 0, fmt.Errorf("write file %s: %w", name, withoutTempName(err, temporary))
 	}
 	if o.Sync {
 		if err := syncDirectory(root, path.Dir(name)); err != nil {
@@ -72,7 +72,7 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 
 // withoutTempName removes the temporary file's name from an error. That name is random,
 // so it would keep the log from recognising a repeated failure.
-func nameless(err error, temporary string) error {
+func withoutTempName(err error, temporary string) error {
 	base := path.Base(temporary)
 	if p, ok := errors.AsType[*fs.PathError](err); ok && path.Base(p.Path) == base {
 		return p.Err

@@ -29,7 +29,7 @@ func openRoot(t *testing.T) (*os.Root, string) {
 }
 
 // wantFiles checks that dir contains exactly these files with these contents.
-func holds(t *testing.T, dir string, files map[string]string) {
+func wantFiles(t *testing.T, dir string, files map[string]string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -60,7 +60,7 @@ func TestWrite_NewAndReplaced(t *testing.T) {
 			if err := Write(root, "f", []byte(text), o); err != nil {
 				t.Fatal(err)
 			}
-			holds(t, dir, map[string]string{"f": text})
+			wantFiles(t, dir, map[string]string{"f": text})
 		}
 	}
 	if info, _ := os.Stat(filepath.Join(dir, "f")); info.Mode() != 0o640 {
@@ -153,7 +153,7 @@ func TestWriteFrom_FailureLeavesNoTrace(t *testing.T) {
 			if err := os.Remove(filepath.Join(dir, "d")); err != nil {
 				t.Error(err) // fails if a temporary file is left in d
 			}
-			holds(t, dir, map[string]string{"f": "before"})
+			wantFiles(t, dir, map[string]string{"f": "before"})
 		})
 	}
 }
@@ -171,16 +171,16 @@ func TestWrite_FailuresAreAlike(t *testing.T) {
 		"write":  &fs.PathError{Op: "write", Path: "/home/d/.f.ABCDEFGHIJKL.tmp~", Err: syscall.ENOSPC},
 		"rename": &os.LinkError{Op: "renameat", Old: "d/.f.ABCDEFGHIJKL.tmp~", New: "d/f", Err: syscall.ENOSPC},
 	} {
-		if got := nameless(err, "d/.f.ABCDEFGHIJKL.tmp~"); got != syscall.ENOSPC { //nolint:errorlint // the error must not be wrapped
+		if got := withoutTempName(err, "d/.f.ABCDEFGHIJKL.tmp~"); got != syscall.ENOSPC { //nolint:errorlint // the error must not be wrapped
 			t.Errorf("%s: %v", doing, got)
 		}
 	}
-	if err := error(&fs.PathError{Op: "read", Path: "source", Err: syscall.EIO}); nameless(err, "f.tmp~") != err { //nolint:errorlint // the error must be returned unwrapped
+	if err := error(&fs.PathError{Op: "read", Path: "source", Err: syscall.EIO}); withoutTempName(err, "f.tmp~") != err { //nolint:errorlint // the error must be returned unwrapped
 		t.Error("the name of what is read is lost")
 	}
 }
 
-func TestWrite_LinksLeadNowhereElse(t *testing.T) {
+func TestWrite_LinksCannotEscape(t *testing.T) {
 	root, dir := openRoot(t)
 	outside := t.TempDir()
 	if err := os.WriteFile(filepath.Join(outside, "f"), []byte("theirs"), 0o600); err != nil {
@@ -197,7 +197,7 @@ func TestWrite_LinksLeadNowhereElse(t *testing.T) {
 	if err := Write(root, "file", []byte("ours"), keep); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, outside, map[string]string{"f": "theirs"})
+	wantFiles(t, outside, map[string]string{"f": "theirs"})
 	if info, _ := os.Lstat(filepath.Join(dir, "file")); !info.Mode().IsRegular() {
 		t.Error("the link was not replaced")
 	}
@@ -209,7 +209,7 @@ func TestWrite_LongestName(t *testing.T) {
 	if err := Write(root, name, []byte("x"), keep); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, map[string]string{name: "x"})
+	wantFiles(t, dir, map[string]string{name: "x"})
 }
 
 // A reader sees the old content or the new one, never a mixture.
@@ -236,7 +236,7 @@ func TestWrite_ReadersSeeWholeFiles(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	holds(t, dir, map[string]string{"f": string(must(os.ReadFile(filepath.Join(dir, "f"))))})
+	wantFiles(t, dir, map[string]string{"f": string(must(os.ReadFile(filepath.Join(dir, "f"))))})
 }
 
 func must(data []byte, err error) []byte {

@@ -26,12 +26,12 @@ func chown(file *os.File, old fs.FileInfo, o Options) error {
 		}
 	}
 	if o.UID < 0 || o.GID < 0 {
-		uid, gid := unless(o.UID < 0, before.Uid, now.Uid), unless(o.GID < 0, before.Gid, now.Gid)
+		uid, gid := chownArg(o.UID < 0, before.Uid, now.Uid), chownArg(o.GID < 0, before.Gid, now.Gid)
 		if uid >= 0 || gid >= 0 {
 			_ = file.Chown(uid, gid)
 		}
 	}
-	uid, gid := unless(o.UID >= 0, uint32(max(o.UID, 0)), now.Uid), unless(o.GID >= 0, uint32(max(o.GID, 0)), now.Gid)
+	uid, gid := chownArg(o.UID >= 0, uint32(max(o.UID, 0)), now.Uid), chownArg(o.GID >= 0, uint32(max(o.GID, 0)), now.Gid)
 	if uid < 0 && gid < 0 {
 		return nil
 	}
@@ -40,7 +40,7 @@ func chown(file *os.File, old fs.FileInfo, o Options) error {
 
 // chownArg returns wanted if it is asked for and differs from now. Otherwise it returns
 // -1, which Chown ignores.
-func unless(asked bool, wanted, now uint32) int {
+func chownArg(asked bool, wanted, now uint32) int {
 	if !asked || wanted == now {
 		return -1
 	}

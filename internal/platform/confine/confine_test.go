@@ -54,7 +54,7 @@ func TestDir_FollowsLinksOfTwoLevels(t *testing.T) {
 	}
 }
 
-func TestDir_RefusesOtherWaysOut(t *testing.T) {
+func TestDir_RefusesOtherEscapes(t *testing.T) {
 	for _, test := range []struct{ links, name string }{
 		{"a/b/c", "a/b/c/file"},
 		{"a a/b a/b/c", "a/b/c/file"},
@@ -69,7 +69,7 @@ func TestDir_RefusesOtherWaysOut(t *testing.T) {
 	}
 }
 
-func TestDir_MissingTargetIsNoAbsentFile(t *testing.T) {
+func TestDir_DanglingLinkIsNotErrNotExist(t *testing.T) {
 	d := moved(t)
 	must(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), d.Name()+"/a/link"))
 	if _, err := d.Stat("a/link/file"); err == nil || errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "mount its disk") {

@@ -9,14 +9,14 @@ import (
 )
 
 // ownState holds the worker's own NodeState and submits each change to States.
-type line struct {
+type ownState struct {
 	states States
 
 	mu   sync.Mutex
 	node filestate.NodeState
 }
 
-func (l *line) update(change func(*filestate.NodeState)) {
+func (l *ownState) update(change func(*filestate.NodeState)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.node)
@@ -25,8 +25,8 @@ func (l *line) update(change func(*filestate.NodeState)) {
 
 // connected records the start of a session with a master. The returned function records
 // its end, after which the worker no longer counts as in step.
-func (c *comparing) connected() (left func()) {
-	l := &c.w.line
+func (c *workerSession) connected() (left func()) {
+	l := &c.w.state
 	l.update(func(n *filestate.NodeState) {
 		n.Node, n.Role, n.Version, n.Address = c.w.cfg.Node, "worker", c.s.Worker().Version, c.s.LocalAddr()
 		n.Connected, n.ConnectedSince = true, c.s.Opened()
@@ -37,7 +37,7 @@ func (c *comparing) connected() (left func()) {
 }
 
 // inStep records that the worker's files equal the master's.
-func (l *line) inStep(own *manifest.Manifest) {
+func (l *ownState) inStep(own *manifest.Manifest) {
 	now := time.Now()
 	l.update(func(n *filestate.NodeState) {
 		n.LastCheck, n.Files, n.ManifestSum = now, own.Len(), own.Sum()
@@ -48,11 +48,11 @@ func (l *line) inStep(own *manifest.Manifest) {
 }
 
 // differs records that the master has found a difference.
-func (l *line) differs() {
+func (l *ownState) differs() {
 	l.update(func(n *filestate.NodeState) { n.LastCheck, n.InStepSince = time.Now(), time.Time{} })
 }
 
 // synced records that a package has been processed.
-func (l *line) synced() {
+func (l *ownState) synced() {
 	l.update(func(n *filestate.NodeState) { n.LastSync = time.Now() })
 }

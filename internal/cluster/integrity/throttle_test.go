@@ -32,7 +32,7 @@ func (g *growing) Scan(context.Context) (*filetree.Scan, error) {
 func (*growing) Quiet(time.Time) bool { return false }
 
 func (*growing) Watch(ctx context.Context, changed chan<- struct{}) error {
-	return restlessTree{every: 2 * settle, span: time.Hour}.Watch(ctx, changed)
+	return restlessTree{every: 2 * settleDelay, span: time.Hour}.Watch(ctx, changed)
 }
 
 type noStates struct{}
@@ -43,7 +43,7 @@ func (noStates) Epoch() uint64                       { return 0 }
 
 // Small changes trigger a scan at once. A large file that keeps changing is scanned
 // less often, but at least once a second.
-func TestLocal_RestsBetweenLargeChanges(t *testing.T) {
+func TestLocalTree_ThrottlesLargeChanges(t *testing.T) {
 	for name, c := range map[string]struct {
 		size  int64
 		scans int // expected in ten seconds

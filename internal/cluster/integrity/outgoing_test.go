@@ -54,7 +54,7 @@ func newPacker(t *testing.T) (*packer, folder) {
 
 // written writes a package and returns the paths of its members and the paths in its
 // metadata.
-func written(t *testing.T, p *parcel) (members, announced []string) {
+func written(t *testing.T, p *outgoing) (members, announced []string) {
 	t.Helper()
 	var buf bytes.Buffer
 	if err := p.writeTo(t.Context(), &buf, 1); err != nil {
@@ -79,7 +79,7 @@ func written(t *testing.T, p *parcel) (members, announced []string) {
 
 // A file that turns out to be unsendable during the transfer is also left out of the
 // metadata.
-func TestParcel_LeavesOutWhatItCannotSend(t *testing.T) {
+func TestOutgoing_LeavesOutUnsendableFiles(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference
 	for i := range 3 * batchFiles {
@@ -96,22 +96,22 @@ func TestParcel_LeavesOutWhatItCannotSend(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.release()
-	if len(p.left) != 1 || len(p.ready) != 1 {
-		t.Errorf("before it is announced: left out %v, %d large files ready", p.left, len(p.ready))
+	if len(p.leftOut) != 1 || len(p.ready) != 1 {
+		t.Errorf("before it is announced: left out %v, %d large files ready", p.leftOut, len(p.ready))
 	}
 	members, announced := written(t, p)
 	if !slices.Equal(members, announced) || len(members) != 3*batchFiles-3+2 || members[0] != "large" {
 		t.Errorf("%d members, %d announced, first %q", len(members), len(announced), members[:1])
 	}
 	for path, reason := range map[string]string{"file-070": reasonChanged, "file-150": reasonChanged, "file-003": "too large: 1073741824 bytes, the package limit is 67108864"} {
-		if p.left[path] != reason || slices.Contains(members, path) {
-			t.Errorf("%s: %q", path, p.left[path])
+		if p.leftOut[path] != reason || slices.Contains(members, path) {
+			t.Errorf("%s: %q", path, p.leftOut[path])
 		}
 	}
 }
 
 // A file that was appended to after the scan is sent with its scanned content.
-func TestParcel_FileThatHasGrown(t *testing.T) {
+func TestOutgoing_FileThatHasGrown(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference
 	for _, size := range []int{1, 1000, largeFile + 1} {
@@ -124,12 +124,12 @@ func TestParcel_FileThatHasGrown(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.release()
-	if members, announced := written(t, p); len(members) != 3 || !slices.Equal(members, announced) || len(p.left) > 0 {
-		t.Errorf("%d members, %d announced, left out %v", len(members), len(announced), p.left)
+	if members, announced := written(t, p); len(members) != 3 || !slices.Equal(members, announced) || len(p.leftOut) > 0 {
+		t.Errorf("%d members, %d announced, left out %v", len(members), len(announced), p.leftOut)
 	}
 }
 
-func TestParcel_EndsAtTheLimit(t *testing.T) {
+func TestOutgoing_EndsAtTheLimit(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference
 	for i := range 2 * batchFiles {
@@ -141,13 +141,13 @@ func TestParcel_EndsAtTheLimit(t *testing.T) {
 	}
 	defer p.release()
 	members, announced := written(t, p)
-	if !slices.Equal(members, announced) || len(members) == 0 || len(members) > 1000/24 || len(p.left) > 0 || !p.cut {
-		t.Errorf("%d members, %d announced, left out %v", len(members), len(announced), p.left)
+	if !slices.Equal(members, announced) || len(members) == 0 || len(members) > 1000/24 || len(p.leftOut) > 0 || !p.full {
+		t.Errorf("%d members, %d announced, left out %v", len(members), len(announced), p.leftOut)
 	}
 }
 
 // An aborted transfer returns its error and leaves no goroutine running.
-func TestParcel_BreaksOff(t *testing.T) {
+func TestOutgoing_Aborted(t *testing.T) {
 	pack, f := newPacker(t)
 	var d manifest.Difference
 	for i := range 4 * batchFiles {

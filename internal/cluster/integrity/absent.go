@@ -8,51 +8,51 @@ import (
 )
 
 // maxAbsent limits the number of disconnected workers that are remembered.
-const mostAway = 256
+const maxAbsent = 256
 
 // absentWorkers remembers the manifests of disconnected workers, so that their file
 // states stay correct when the master's files change.
-type away struct {
+type absentWorkers struct {
 	states States
 
-	mu   sync.Mutex
-	had  map[string]*manifest.Manifest
-	node map[string]filestate.NodeState
+	mu        sync.Mutex
+	manifests map[string]*manifest.Manifest
+	nodes     map[string]filestate.NodeState
 }
 
 // left records a worker that has disconnected. m is the manifest that it was in step
 // with, or nil if it was behind.
-func (a *away) left(n filestate.NodeState, m *manifest.Manifest) {
+func (a *absentWorkers) left(n filestate.NodeState, m *manifest.Manifest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if m == nil || len(a.had) >= mostAway {
+	if m == nil || len(a.manifests) >= maxAbsent {
 		return
 	}
-	if a.had == nil {
-		a.had, a.node = make(map[string]*manifest.Manifest), make(map[string]filestate.NodeState)
+	if a.manifests == nil {
+		a.manifests, a.nodes = make(map[string]*manifest.Manifest), make(map[string]filestate.NodeState)
 	}
-	a.had[n.Node], a.node[n.Node] = m, n
+	a.manifests[n.Node], a.nodes[n.Node] = m, n
 }
 
-func (a *away) returned(name string) {
+func (a *absentWorkers) returned(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	delete(a.had, name)
-	delete(a.node, name)
+	delete(a.manifests, name)
+	delete(a.nodes, name)
 }
 
 // Forget stops updating the file states of an absent worker.
-func (m *Master) Forget(worker string) { m.local.away.returned(worker) }
+func (m *Master) Forget(worker string) { m.local.absent.returned(worker) }
 
 // refresh updates the file states of all absent workers for a new generation.
-func (a *away) show(g *generation) {
+func (a *absentWorkers) refresh(g *generation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for name, m := range a.had {
+	for name, m := range a.manifests {
 		d := manifest.Compare(g.manifest, m)
-		n := a.node[name]
+		n := a.nodes[name]
 		n.Files = g.manifest.Len() - len(d.Missing) - len(d.Shared)
-		a.states.Set(name, pictureOf(name, g, d, nil))
+		a.states.Set(name, snapshotOf(name, g, d, nil))
 		a.states.SetNode(n)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // The master announces the digest of a partial file but sends the complete one. The
 // worker accepts it the second time and doesn't rewrite it the third time.
-func TestDoubt_AFileThatIsNotWhatWasAnnounced(t *testing.T) {
+func TestMismatch_AcceptedTheSecondTime(t *testing.T) {
 	const file = "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker := c.Node("1")
@@ -52,7 +52,7 @@ func TestDoubt_AFileThatIsNotWhatWasAnnounced(t *testing.T) {
 
 // A Wazuh 4.7.5 master that hasn't hashed its files yet lists all files of a worker as
 // extra. The worker deletes them only when the master repeats that.
-func TestDoubt_AMasterThatListsNoFiles(t *testing.T) {
+func TestWorker_PostponesWipe(t *testing.T) {
 	const keys, rules = "etc/client.keys", "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker := c.Node("1")

@@ -12,10 +12,10 @@ import (
 
 // A worker's own state stays correct while a file can't be installed and while the
 // master is down.
-func TestWorker_ItsOwnLineStaysTrue(t *testing.T) {
+func TestWorker_OwnStateStaysCorrect(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.Node(clustertest.MasterName)
-		boss.Write("etc/rules/a.xml", "a")
+		master := c.Node(clustertest.MasterName)
+		master.Write("etc/rules/a.xml", "a")
 		c.StartMaster()
 		worker := c.StartWorker("1")
 		shown := func(connected, inStep bool) {
@@ -33,7 +33,7 @@ func TestWorker_ItsOwnLineStaysTrue(t *testing.T) {
 			t.Errorf("in step: %+v", n)
 		}
 
-		boss.Write("etc/rules/dir", "a file where the worker has a directory")
+		master.Write("etc/rules/dir", "a file where the worker has a directory")
 		worker.Write("etc/rules/dir/kept~", "never synchronised")
 		shown(true, false)
 		c.Wait(time.Minute, func() string {
@@ -45,7 +45,7 @@ func TestWorker_ItsOwnLineStaysTrue(t *testing.T) {
 		worker.Remove("etc/rules/dir")
 		shown(true, true)
 
-		boss.Stop()
+		master.Stop()
 		shown(false, false)
 		if again := worker.Store.NodeState("1"); again.Role != "worker" || again.Files == 0 {
 			t.Errorf("without a master: %+v", again)
@@ -60,23 +60,23 @@ func TestWorker_ItsOwnLineStaysTrue(t *testing.T) {
 // A package that didn't reach the worker doesn't update LastSync.
 func TestMaster_LastSyncIsOneThatSucceeded(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
-		boss := c.StartMaster()
-		boss.Write("etc/lists/large", incompressible(200_000))
+		master := c.StartMaster()
+		master.Write("etc/lists/large", incompressible(200_000))
 		c.Faults.Script(func(int) []faultnet.Fault { return []faultnet.Fault{faultnet.Reset(faultnet.Read, 50_000)} })
 		c.StartWorker("1")
 		c.Wait(time.Minute, func() string { // each new session resets LastCheck
-			if boss.Store.NodeState("1").LastCheck.IsZero() {
+			if master.Store.NodeState("1").LastCheck.IsZero() {
 				return "not checked yet"
 			}
 			return ""
 		})
 		time.Sleep(inStep) // fake time
-		if n := boss.Store.NodeState("1"); !n.LastSync.IsZero() {
+		if n := master.Store.NodeState("1"); !n.LastSync.IsZero() {
 			t.Errorf("with packages that are cut off: %+v", n)
 		}
 		c.Faults.Script(nil)
 		c.WaitEqual(time.Minute)
-		if boss.Store.NodeState("1").LastSync.IsZero() {
+		if master.Store.NodeState("1").LastSync.IsZero() {
 			t.Error("the package that arrived does not count")
 		}
 	})

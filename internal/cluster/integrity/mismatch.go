@@ -20,14 +20,14 @@ import (
 // has a mismatch for it too. It returns the difference without the mismatched files
 // that the worker already has, and the number of accepted files. The caller must hold
 // w.apply.
-func (c *comparing) weigh(log *slog.Logger, stage *filetree.Stage, d manifest.Difference) (manifest.Difference, int) {
+func (c *workerSession) acceptMismatches(log *slog.Logger, stage *filetree.Stage, d manifest.Difference) (manifest.Difference, int) {
 	if c.s.PeerIsTestudo() {
 		return d, 0 // a Testudo master verifies digests while packing
 	}
 	c.mu.Lock()
 	own := c.own
 	c.mu.Unlock()
-	before, now, taken := c.doubted, make(map[string]bool), 0
+	before, now, taken := c.mismatched, make(map[string]bool), 0
 	weigh := func(entries []manifest.Entry) []manifest.Entry {
 		kept := make([]manifest.Entry, 0, len(entries))
 		for _, e := range entries {
@@ -39,24 +39,24 @@ func (c *comparing) weigh(log *slog.Logger, stage *filetree.Stage, d manifest.Di
 			now[e.Path] = true
 			if before[e.Path] {
 				if taken++; taken == 1 {
-					c.w.doubts.Fail(log, slog.LevelWarn, "The master sends files each round, for what it holds to be their digest is not. Saving them there once more helps.",
+					c.w.mismatches.Fail(log, slog.LevelWarn, "The master sends files each round, for what it holds to be their digest is not. Saving them there once more helps.",
 						slog.String("first", e.Path))
 				}
 				e.Digest = digest
 			}
-			if !holds(own, e) {
+			if !hasContent(own, e) {
 				kept = append(kept, e)
 			}
 		}
 		return kept
 	}
 	d.Missing, d.Shared = weigh(d.Missing), weigh(d.Shared)
-	c.doubted = now
+	c.mismatched = now
 	return d, taken
 }
 
 // hasContent reports whether m lists the entry's path with the same digest.
-func holds(m *manifest.Manifest, e manifest.Entry) bool {
+func hasContent(m *manifest.Manifest, e manifest.Entry) bool {
 	if m == nil {
 		return false
 	}
@@ -66,7 +66,7 @@ func holds(m *manifest.Manifest, e manifest.Entry) bool {
 
 // onlyMismatches reports whether all problems are digest mismatches of a Wazuh master,
 // which acceptMismatches resolves in the next round. If so, it logs them.
-func (c *comparing) passing(log *slog.Logger, problems []filetree.Problem) bool {
+func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Problem) bool {
 	if c.s.PeerIsTestudo() || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return !errors.Is(p.Err, filetree.ErrDigest) }) {
 		return false
 	}
@@ -80,7 +80,7 @@ func (c *comparing) passing(log *slog.Logger, problems []filetree.Problem) bool 
 // it has hashed its files; obeying would leave the worker without keys and local rules
 // for a round. That master permits the next check only after hashing, so only one
 // package per connection is ignored.
-func (c *comparing) postponeWipe(log *slog.Logger, diff manifest.Difference) bool {
+func (c *workerSession) postponeWipe(log *slog.Logger, diff manifest.Difference) bool {
 	c.mu.Lock()
 	own := c.own
 	c.mu.Unlock()

@@ -8,32 +8,32 @@ import (
 )
 
 // nodeTable is the writer's in-memory copy of the nodes in the database, by name.
-type register map[string]*known
+type nodeTable map[string]*nodeRecord
 
-type known struct {
-	state   NodeState // as stored
-	touched time.Time // when it was last written
-	picture summary   // summary of the last snapshot; valid if merged
-	merged  bool      // the rows in the database equal that snapshot
+type nodeRecord struct {
+	state    NodeState // as stored
+	touched  time.Time // when it was last written
+	snapshot summary   // summary of the last snapshot; valid if merged
+	merged   bool      // the rows in the database equal that snapshot
 }
 
 // readNodeTable loads the nodes that an earlier process stored, and marks them all as
 // disconnected.
-func readRegister(ctx context.Context, db *sqlitedb.DB) (register, error) {
-	r := make(register)
+func readNodeTable(ctx context.Context, db *sqlitedb.DB) (nodeTable, error) {
+	r := make(nodeTable)
 	err := db.Write(ctx, func(c *sqlitedb.Conn) error {
 		if err := sqlitedb.Exec(c, `UPDATE node_state SET connected = 0 WHERE connected <> 0`); err != nil {
 			return err
 		}
 		return readNodes(c, func(n NodeState, touched time.Time) {
-			r[n.Node] = &known{state: n, touched: touched}
+			r[n.Node] = &nodeRecord{state: n, touched: touched}
 		})
 	})
 	return r, err
 }
 
 // oldestAbsent returns the disconnected node that was written longest ago.
-func (r register) oldestAbsent() (node string, ok bool) {
+func (r nodeTable) oldestAbsent() (node string, ok bool) {
 	var oldest time.Time
 	for name, k := range r {
 		if k.state.Connected {
@@ -47,7 +47,7 @@ func (r register) oldestAbsent() (node string, ok bool) {
 }
 
 // master returns the name of the running master, or "" in a worker's database.
-func (r register) master() string {
+func (r nodeTable) master() string {
 	for name, k := range r {
 		if k.state.Role == "master" && k.state.Connected {
 			return name
@@ -59,9 +59,9 @@ func (r register) master() string {
 // inheritFrom returns the master's name if a node's new rows can be compacted, else "".
 // A worker needs a row for each of the master's files. It also waits until no file is
 // pending, so that most files of a batch have the same time.
-func (r register) inheritFrom(node string, sum summary) string {
+func (r nodeTable) inheritFrom(node string, sum summary) string {
 	master := r.master()
-	if k := r[master]; node == master || k != nil && k.merged && k.picture.names == sum.names && sum.counts[Pending] == 0 {
+	if k := r[master]; node == master || k != nil && k.merged && k.snapshot.names == sum.names && sum.counts[Pending] == 0 {
 		return master
 	}
 	return ""

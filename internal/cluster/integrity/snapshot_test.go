@@ -13,14 +13,14 @@ import (
 
 // A file that keeps changing is both in the manifest and withheld. A snapshot must list
 // it only once.
-func TestPictures_ChangingFileStandsOnce(t *testing.T) {
+func TestSnapshot_ListsChangingFileOnce(t *testing.T) {
 	m, err := manifest.New([]manifest.Entry{{Path: "etc/rules/a"}, {Path: "etc/rules/b"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	g := &generation{number: 1, manifest: m, withheld: map[string]string{"etc/rules/a": "changing", "etc/rules/aa": "denied"}}
 	for name, picture := range map[string]iter.Seq[filestate.Row]{
-		"own": ownRows("n", g), "a worker's": pictureOf("n", g, manifest.Difference{}, nil),
+		"own": ownRows("n", g), "a worker's": snapshotOf("n", g, manifest.Difference{}, nil),
 	} {
 		rows := slices.Collect(picture)
 		if len(rows) != 3 {
@@ -34,7 +34,7 @@ func TestPictures_ChangingFileStandsOnce(t *testing.T) {
 	}
 }
 
-func TestPictures_OfADifference(t *testing.T) {
+func TestSnapshot_OfADifference(t *testing.T) {
 	entry := func(path string, content byte) manifest.Entry {
 		return manifest.Entry{Path: path, Digest: manifest.Digest{content}}
 	}
@@ -47,7 +47,7 @@ func TestPictures_OfADifference(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := &generation{number: 1, manifest: ours, withheld: map[string]string{"e": "denied"}}
-	picture := pictureOf("w", g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
+	picture := snapshotOf("w", g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
 	want := []filestate.Row{
 		{Node: "w", File: "a", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
 		{Node: "w", File: "b", State: filestate.Synchronized, Digest: manifest.Digest{1}},

@@ -10,11 +10,11 @@ import (
 // placeAcross places files whose stage is on another file system. It copies them beside
 // their destinations, syncs each file system once, and renames them. An error ends the
 // whole Apply and leaves no temporary file.
-func (a *application) placeAcross(list []placing) error {
+func (a *applier) placeAcross(list []placement) error {
 	if len(list) == 0 {
 		return nil
 	}
-	var ready []placing
+	var ready []placement
 	devices := map[uint64]*os.File{}
 	defer func() {
 		for _, f := range devices {
@@ -49,7 +49,7 @@ func (a *application) placeAcross(list []placing) error {
 
 // copyBeside moves a staged file to a temporary name beside its destination and updates
 // p. It adds one open directory for each file system to devices, for the sync.
-func (a *application) copyBeside(p *placing, devices map[uint64]*os.File) error {
+func (a *applier) copyBeside(p *placement, devices map[uint64]*os.File) error {
 	parent, err := a.openParent(p.item, p.entry.Path, true)
 	if err != nil {
 		return err
@@ -82,7 +82,7 @@ func (a *application) copyBeside(p *placing, devices map[uint64]*os.File) error 
 }
 
 // removeCopy removes the temporary file of p, if there is one.
-func (a *application) removeCopy(p placing) error {
+func (a *applier) removeCopy(p placement) error {
 	if p.temporary == "" {
 		return nil
 	}

@@ -40,34 +40,34 @@ type packer struct {
 
 // outgoing is a package to be sent. It holds the files of a difference, in order, up to
 // the size limit.
-type parcel struct {
+type outgoing struct {
 	*packer
 	difference manifest.Difference // including files that are left out
 	limit      int64
 	large      bool                      // the receiver accepts a file above the limit if it is alone in its package
-	left       map[string]string         // files left out: path to reason
+	leftOut    map[string]string         // files left out: path to reason
 	ready      map[string]*bundle.Packed // compressed large files that are not written yet
 
 	// progress of writeTo
-	room    int64
-	files   int
-	shared  int  // entries of difference.Shared that have been handled
-	missing int  // entries of difference.Missing that have been handled
-	cut     bool // the limit was reached; the next package has the rest
+	remaining int64
+	files     int
+	shared    int  // entries of difference.Shared that have been handled
+	missing   int  // entries of difference.Missing that have been handled
+	full      bool // the limit was reached; the next package has the rest
 }
 
 // pack prepares a package of at most limit bytes. The caller must release it.
-func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, large bool) (*parcel, error) {
-	out := &parcel{
-		packer: p, difference: d, limit: limit, room: limit, large: large,
-		left: make(map[string]string), ready: make(map[string]*bundle.Packed),
+func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, large bool) (*outgoing, error) {
+	out := &outgoing{
+		packer: p, difference: d, limit: limit, remaining: limit, large: large,
+		leftOut: make(map[string]string), ready: make(map[string]*bundle.Packed),
 	}
 	total := int64(0)
 	for _, entries := range [][]manifest.Entry{d.Shared, d.Missing} {
 		for i := range entries {
 			e := &entries[i]
-			if why := out.keepsOut(e); why != "" {
-				out.left[e.Path] = why
+			if why := out.exclusion(e); why != "" {
+				out.leftOut[e.Path] = why
 			} else if e.Size > largeFile && total <= limit {
 				packed, err := p.get(ctx, e)
 				if ctx.Err() != nil {
@@ -75,7 +75,7 @@ func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, l
 					return nil, ctx.Err()
 				}
 				if err != nil {
-					out.left[e.Path] = reasonOf(err)
+					out.leftOut[e.Path] = reasonOf(err)
 					continue
 				}
 				out.ready[e.Path] = packed
@@ -88,7 +88,7 @@ func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, l
 
 // exclusion returns the reason why a file's size or name excludes it from the package,
 // or "".
-func (p *parcel) keepsOut(e *manifest.Entry) string {
+func (p *outgoing) exclusion(e *manifest.Entry) string {
 	switch {
 	case e.Size > p.limit && !p.large:
 		return fmt.Sprintf(reasonTooLarge, e.Size, p.limit)
@@ -98,7 +98,7 @@ func (p *parcel) keepsOut(e *manifest.Entry) string {
 	return ""
 }
 
-func (p *parcel) release() {
+func (p *outgoing) release() {
 	for _, packed := range p.ready {
 		packed.Release()
 	}
@@ -106,7 +106,7 @@ func (p *parcel) release() {
 }
 
 // writeTo writes the package: first the files, then the metadata of the files written.
-func (p *parcel) writeTo(ctx context.Context, w io.Writer, level int) error {
+func (p *outgoing) writeTo(ctx context.Context, w io.Writer, level int) error {
 	bw := bundle.NewWriter(w, level)
 	if err := p.writeFiles(ctx, bw, p.difference.Shared, &p.shared); err != nil {
 		return err
@@ -118,11 +118,11 @@ func (p *parcel) writeTo(ctx context.Context, w io.Writer, level int) error {
 }
 
 // sent returns the difference for the metadata, without the files that were left out.
-func (p *parcel) sent() manifest.Difference {
-	took := func(entries []manifest.Entry, turns int) []manifest.Entry {
-		isLeft := func(e manifest.Entry) bool { _, out := p.left[e.Path]; return out }
-		entries = entries[:turns]
-		if len(p.left) > 0 && slices.ContainsFunc(entries, isLeft) {
+func (p *outgoing) sent() manifest.Difference {
+	took := func(entries []manifest.Entry, handled int) []manifest.Entry {
+		isLeft := func(e manifest.Entry) bool { _, out := p.leftOut[e.Path]; return out }
+		entries = entries[:handled]
+		if len(p.leftOut) > 0 && slices.ContainsFunc(entries, isLeft) {
 			entries = slices.DeleteFunc(slices.Clone(entries), isLeft)
 		}
 		return entries
@@ -134,14 +134,14 @@ func (p *parcel) sent() manifest.Difference {
 
 // batch is a group of files that are compressed together. reasons explains each file
 // that could not be compressed.
-type compressed struct {
+type batch struct {
 	entries []manifest.Entry
 	packed  []*bundle.Packed
 	reasons []string
 	err     error
 }
 
-func (c *compressed) release() {
+func (c *batch) release() {
 	for _, p := range c.packed {
 		if p != nil {
 			p.Release()
@@ -152,17 +152,17 @@ func (c *compressed) release() {
 // writeFiles writes files until the limit is reached. It compresses the next batch
 // while it writes the current one. handled counts the files that were written or left
 // out.
-func (p *parcel) writeFiles(ctx context.Context, bw *bundle.Writer, entries []manifest.Entry, turns *int) error {
+func (p *outgoing) writeFiles(ctx context.Context, bw *bundle.Writer, entries []manifest.Entry, handled *int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	ahead := p.compress(ctx, &entries)
 	defer func() {
 		cancel()
 		(<-ahead).release()
 	}()
-	for !p.cut {
+	for !p.full {
 		batch := <-ahead
 		ahead = p.compress(ctx, &entries)
-		if err := p.write(bw, batch, turns); err != nil || len(batch.entries) == 0 {
+		if err := p.write(bw, batch, handled); err != nil || len(batch.entries) == 0 {
 			return err
 		}
 	}
@@ -170,38 +170,38 @@ func (p *parcel) writeFiles(ctx context.Context, bw *bundle.Writer, entries []ma
 }
 
 // write writes a batch and releases its files.
-func (p *parcel) write(bw *bundle.Writer, b *compressed, turns *int) error {
+func (p *outgoing) write(bw *bundle.Writer, b *batch, handled *int) error {
 	defer b.release()
 	if b.err != nil {
 		return b.err
 	}
 	for i, e := range b.entries {
 		if b.reasons[i] != "" {
-			p.left[e.Path] = b.reasons[i]
+			p.leftOut[e.Path] = b.reasons[i]
 		}
 		if packed := b.packed[i]; packed != nil {
 			size := bundle.MemberSize(e.Path, packed.Size())
 			alone := p.large && p.files == 0
-			if size > p.room && !alone {
-				p.cut = true
+			if size > p.remaining && !alone {
+				p.full = true
 				return nil
 			}
 			if err := bw.AddPacked(e.Path, packed); err != nil {
 				return err
 			}
-			p.room -= size
+			p.remaining -= size
 			p.files++
 		}
-		*turns++
+		*handled++
 	}
 	return nil
 }
 
 // compress removes the next batch from entries and compresses it in the background. The
 // caller must receive and release the result, which is empty if no entries were left.
-func (p *parcel) compress(ctx context.Context, entries *[]manifest.Entry) <-chan *compressed {
+func (p *outgoing) compress(ctx context.Context, entries *[]manifest.Entry) <-chan *batch {
 	b := p.nextBatch(entries)
-	done := make(chan *compressed, 1)
+	done := make(chan *batch, 1)
 	go func() {
 		b.err = p.compressAll(ctx, b)
 		done <- b
@@ -209,7 +209,7 @@ func (p *parcel) compress(ctx context.Context, entries *[]manifest.Entry) <-chan
 	return done
 }
 
-func (p *parcel) nextBatch(entries *[]manifest.Entry) *compressed {
+func (p *outgoing) nextBatch(entries *[]manifest.Entry) *batch {
 	n, size := 0, int64(0)
 	for n < min(batchFiles, len(*entries)) && size < batchBytes {
 		if e := &(*entries)[n]; p.ready[e.Path] == nil {
@@ -217,10 +217,10 @@ func (p *parcel) nextBatch(entries *[]manifest.Entry) *compressed {
 		}
 		n++
 	}
-	b := &compressed{entries: (*entries)[:n], packed: make([]*bundle.Packed, n), reasons: make([]string, n)}
+	b := &batch{entries: (*entries)[:n], packed: make([]*bundle.Packed, n), reasons: make([]string, n)}
 	*entries = (*entries)[n:]
 	for i, e := range b.entries {
-		b.reasons[i] = p.left[e.Path]
+		b.reasons[i] = p.leftOut[e.Path]
 		b.packed[i] = p.ready[e.Path]
 		delete(p.ready, e.Path)
 	}
@@ -228,7 +228,7 @@ func (p *parcel) nextBatch(entries *[]manifest.Entry) *compressed {
 }
 
 // compressAll compresses the files of a batch in parallel.
-func (p *packer) compressAll(ctx context.Context, b *compressed) error {
+func (p *packer) compressAll(ctx context.Context, b *batch) error {
 	var next atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
 	for range min(runtime.GOMAXPROCS(0), len(b.entries)) {
@@ -259,12 +259,12 @@ func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, er
 		if err != nil || e.Size == manifest.SizeUnknown {
 			return f, err
 		}
-		return beginning{io.LimitReader(f, e.Size), f}, nil
+		return limitedFile{io.LimitReader(f, e.Size), f}, nil
 	})
 }
 
 // limitedFile reads the first part of a file and closes the whole.
-type beginning struct {
+type limitedFile struct {
 	io.Reader
 	io.Closer
 }

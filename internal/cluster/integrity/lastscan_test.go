@@ -9,14 +9,14 @@ import (
 )
 
 // changedAt is a Tree that implements only Quiet.
-type heard struct {
+type changedAt struct {
 	Tree
 	at time.Time
 }
 
-func (h heard) Quiet(since time.Time) bool { return h.at.Before(since) }
+func (h changedAt) Quiet(since time.Time) bool { return h.at.Before(since) }
 
-func TestLastScan_HoldsWhileTheWatchIsQuiet(t *testing.T) {
+func TestLastScan_CurrentWhileTheWatchIsQuiet(t *testing.T) {
 	for name, c := range map[string]struct {
 		steady  bool
 		changed bool
@@ -33,20 +33,20 @@ func TestLastScan_HoldsWhileTheWatchIsQuiet(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				tree := heard{at: time.Now()}
+				tree := changedAt{at: time.Now()}
 				time.Sleep(time.Second)
 				last := lastScan{&filetree.Scan{Steady: c.steady}, time.Now()}
 				time.Sleep(c.after)
 				if c.changed {
 					tree.at = time.Now()
 				}
-				if got := last.holds(tree, c.age); got != c.want {
+				if got := last.isCurrent(tree, c.age); got != c.want {
 					t.Errorf("%v, want %v", got, c.want)
 				}
 			})
 		})
 	}
-	if (lastScan{}).holds(heard{}, time.Hour) {
+	if (lastScan{}).isCurrent(changedAt{}, time.Hour) {
 		t.Error("no scan at all holds")
 	}
 }

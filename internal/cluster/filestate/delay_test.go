@@ -9,14 +9,14 @@ import (
 )
 
 // openDelaying opens a store that delays snapshots of three or more rows.
-func held(t *testing.T, path string, back time.Duration) *Store {
+func openDelaying(t *testing.T, path string, back time.Duration) *Store {
 	t.Helper()
 	s := mustOpen(t, path)
 	s.pageRows, s.holdBack = 3, back // no race: the writer reads these only after the first Set
 	return s
 }
 
-func many(state State) []Row {
+func fourRows(state State) []Row {
 	var rows []Row
 	for i := range 4 {
 		rows = append(rows, Row{File: fmt.Sprint("file ", i), State: state})
@@ -25,7 +25,7 @@ func many(state State) []Row {
 }
 
 // afterAttempt calls do and waits for the writer's next attempt.
-func afterTurn(s *Store, do func()) {
+func afterAttempt(s *Store, do func()) {
 	s.mu.Lock()
 	turn := s.turn.Next()
 	s.mu.Unlock()
@@ -34,14 +34,14 @@ func afterTurn(s *Store, do func()) {
 }
 
 // A large snapshot is delayed. Node states and small snapshots are written at once.
-func TestSet_LargePictureIsHeldBack(t *testing.T) {
+func TestSet_LargeSnapshotIsDelayed(t *testing.T) {
 	path := newPath(t)
-	s := held(t, path, time.Hour)
-	afterTurn(s, func() {
+	s := openDelaying(t, path, time.Hour)
+	afterAttempt(s, func() {
 		s.mu.Lock() // submit all updates for the same attempt
-		s.waiting["w1"] = &order{rows: picture(many(Pending)...), since: time.Now(), node: &NodeState{Node: "w1", Connected: true}}
-		s.waiting["w2"] = &order{rows: picture(many(Pending)[:2]...), since: time.Now()}
-		s.asked += 2
+		s.waiting["w1"] = &update{rows: snapshotOf(fourRows(Pending)...), since: time.Now(), node: &NodeState{Node: "w1", Connected: true}}
+		s.waiting["w2"] = &update{rows: snapshotOf(fourRows(Pending)[:2]...), since: time.Now()}
+		s.submitted += 2
 		s.mu.Unlock()
 		wakeup.Notify(s.kick)
 	})
@@ -54,7 +54,7 @@ func TestSet_LargePictureIsHeldBack(t *testing.T) {
 	if n := s.Waiting(); n != 1 {
 		t.Errorf("%d nodes wait, want 1", n)
 	}
-	s.Set("w1", picture(many(Synchronized)...))
+	s.Set("w1", snapshotOf(fourRows(Synchronized)...))
 	mustFlush(t, s) // Flush also writes delayed snapshots
 	for _, r := range mustQuery(t, path, Filter{Node: "w1"}) {
 		if r.State != Synchronized {
@@ -66,10 +66,10 @@ func TestSet_LargePictureIsHeldBack(t *testing.T) {
 	}
 }
 
-func TestSet_HeldPictureIsWrittenInTime(t *testing.T) {
+func TestSet_DelayedSnapshotIsWrittenInTime(t *testing.T) {
 	path := newPath(t)
-	s := held(t, path, 300*time.Millisecond)
-	s.Set("w1", picture(many(Pending)...))
+	s := openDelaying(t, path, 300*time.Millisecond)
+	s.Set("w1", snapshotOf(fourRows(Pending)...))
 	for {
 		s.mu.Lock()
 		turn := s.turn.Next()
@@ -82,20 +82,20 @@ func TestSet_HeldPictureIsWrittenInTime(t *testing.T) {
 }
 
 // A small snapshot that replaces a delayed one is written at once.
-func TestSet_SmallAfterHeld(t *testing.T) {
+func TestSet_SmallAfterDelayed(t *testing.T) {
 	path := newPath(t)
-	s := held(t, path, time.Hour)
-	afterTurn(s, func() { s.Set("w1", picture(many(Pending)...)) })
-	afterTurn(s, func() { s.Set("w1", picture(many(Synchronized)[:1]...)) })
+	s := openDelaying(t, path, time.Hour)
+	afterAttempt(s, func() { s.Set("w1", snapshotOf(fourRows(Pending)...)) })
+	afterAttempt(s, func() { s.Set("w1", snapshotOf(fourRows(Synchronized)[:1]...)) })
 	if n := len(mustQuery(t, path, Filter{Node: "w1"})); n != 1 {
 		t.Errorf("%d rows, want 1", n)
 	}
 }
 
-func TestClose_WritesHeldPictures(t *testing.T) {
+func TestClose_WritesDelayedSnapshots(t *testing.T) {
 	path := newPath(t)
-	s := held(t, path, time.Hour)
-	afterTurn(s, func() { s.Set("w1", picture(many(Pending)...)) })
+	s := openDelaying(t, path, time.Hour)
+	afterAttempt(s, func() { s.Set("w1", snapshotOf(fourRows(Pending)...)) })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

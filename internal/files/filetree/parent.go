@@ -59,7 +59,7 @@ func openSubdir(parent *os.Root, name string) (*os.Root, error) {
 }
 
 // itemDir returns the open top directory of an item. With create, it makes a missing one.
-func (a *application) itemDir(item manifest.Item, create bool) (*os.Root, error) {
+func (a *applier) itemDir(item manifest.Item, create bool) (*os.Root, error) {
 	if dir := a.itemDirs[item.Key]; dir != nil {
 		return dir, nil
 	}
@@ -79,7 +79,7 @@ func (a *application) itemDir(item manifest.Item, create bool) (*os.Root, error)
 }
 
 // makeItemDir creates a directory of the home and its missing parents.
-func (a *application) makeItemDir(dir string) error {
+func (a *applier) makeItemDir(dir string) error {
 	err := a.makeDir(a.root, dir)
 	if errors.Is(err, fs.ErrNotExist) && path.Dir(dir) != "." {
 		if err = a.makeItemDir(path.Dir(dir)); err == nil {
@@ -95,7 +95,7 @@ func (a *application) makeItemDir(dir string) error {
 // openParent returns the directory that contains file. With create, it makes missing
 // directories and removes obstacles as Apply describes. The directory stays open until
 // the next call or closeParent.
-func (a *application) openParent(item manifest.Item, file string, create bool) (*dirHandle, error) {
+func (a *applier) openParent(item manifest.Item, file string, create bool) (*dirHandle, error) {
 	parent := path.Dir(file)
 	if a.parent != nil && a.parentPath == parent {
 		return a.parent, nil
@@ -121,7 +121,7 @@ func (a *application) openParent(item manifest.Item, file string, create bool) (
 	return a.parent, err
 }
 
-func (a *application) closeParent() {
+func (a *applier) closeParent() {
 	if a.parent != nil {
 		a.parent.Close()
 	}
@@ -129,7 +129,7 @@ func (a *application) closeParent() {
 }
 
 // openChild opens the directory dir (relative to the home), which is an entry of parent.
-func (a *application) openChild(parent *os.Root, dir string, create bool) (*os.Root, error) {
+func (a *applier) openChild(parent *os.Root, dir string, create bool) (*os.Root, error) {
 	name := lastName(dir)
 	child, err := openSubdir(parent, name)
 	if err == nil || !create {
@@ -149,7 +149,7 @@ func (a *application) openChild(parent *os.Root, dir string, create bool) (*os.R
 
 // clearFile removes the non-directory that occupies the path of a needed directory. A
 // regular file is removed only if it is extra.
-func (a *application) clearFile(parent *os.Root, file string) error {
+func (a *applier) clearFile(parent *os.Root, file string) error {
 	info, err := parent.Lstat(lastName(file))
 	if err != nil {
 		return withoutPath(err)
@@ -170,7 +170,7 @@ func (a *application) clearFile(parent *os.Root, file string) error {
 
 // clearDirectory removes the directory that occupies the path of a file, starting with
 // the extra files in it. It keeps the directory if other files remain.
-func (a *application) clearDirectory(item manifest.Item, dir string) error {
+func (a *applier) clearDirectory(item manifest.Item, dir string) error {
 	if a.holdsItem(dir) {
 		return fmt.Errorf("%w: directory %q", ErrInTheWay, dir)
 	}
@@ -183,8 +183,8 @@ func (a *application) clearDirectory(item manifest.Item, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := a.hollow(parent.Root, lastName(dir), false, 0); err != nil {
+	if err := a.removeDisposable(parent.Root, lastName(dir), false, 0); err != nil {
 		return fmt.Errorf("directory %q: %w", dir, err)
 	}
-	return a.hollow(parent.Root, lastName(dir), true, 0)
+	return a.removeDisposable(parent.Root, lastName(dir), true, 0)
 }

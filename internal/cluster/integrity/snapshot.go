@@ -16,12 +16,12 @@ import (
 
 // snapshotOf returns the states of a worker's files. A file that differs is pending, or
 // failed if why has a reason for it. The arguments must not change afterwards.
-func pictureOf(node string, g *generation, d manifest.Difference, why map[string]string) iter.Seq[filestate.Row] {
+func snapshotOf(node string, g *generation, d manifest.Difference, why map[string]string) iter.Seq[filestate.Row] {
 	return func(yield func(filestate.Row) bool) {
 		missing, shared := d.Missing, d.Shared
 		at := func(e manifest.Entry) filestate.Row {
 			row := filestate.Row{Node: node, File: e.Path, State: filestate.Synchronized, Digest: e.Digest}
-			if next(&missing, e.Path) || next(&shared, e.Path) {
+			if popIfFirst(&missing, e.Path) || popIfFirst(&shared, e.Path) {
 				row.State = filestate.Pending
 				if reason, failed := why[e.Path]; failed {
 					row.State, row.Reason = filestate.Failed, reason
@@ -39,12 +39,12 @@ func pictureOf(node string, g *generation, d manifest.Difference, why map[string
 // ownRows returns the states of the node's own files: synchronized, or failed if they
 // are withheld.
 func ownRows(node string, g *generation) iter.Seq[filestate.Row] {
-	return pictureOf(node, g, manifest.Difference{}, nil)
+	return snapshotOf(node, g, manifest.Difference{}, nil)
 }
 
 // popIfFirst removes the first entry of a list if it has this path, and reports whether
 // it did.
-func next(list *[]manifest.Entry, path string) bool {
+func popIfFirst(list *[]manifest.Entry, path string) bool {
 	found := len(*list) > 0 && (*list)[0].Path == path
 	if found {
 		*list = (*list)[1:]
