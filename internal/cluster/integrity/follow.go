@@ -1,0 +1,87 @@
+package integrity
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/files/filetree"
+	"testudo/internal/platform/steady"
+	"testudo/internal/platform/wakeup"
+)
+
+// settleDelay is how long the files must stay unchanged before a scan, so that copying
+// many files counts as one change.
+const settleDelay = 50 * time.Millisecond
+
+// maxSettleDelay limits the wait for a scan when the files keep changing, as when many
+// agents enrol.
+const maxSettleDelay = 2 * time.Second
+
+// maxScanAge is how long a scan stays valid if the watch covers all its files and
+// reports no change. It limits the delay for changes that cause no event, such as
+// writes to a mapped file or a mount over a directory.
+const maxScanAge = time.Minute
+
+// lastScan is the most recent scan of a tree.
+type lastScan struct {
+	scan *filetree.Scan
+	at   time.Time // when the scan started
+}
+
+// isCurrent reports whether the scan can be reused. The watch must have seen no change,
+// and the scan must be younger than age or, if it is Steady, than maxScanAge.
+func (l lastScan) isCurrent(tree Tree, age time.Duration) bool {
+	if l.scan == nil {
+		return false
+	}
+	if l.scan.Steady {
+		age = max(age, maxScanAge)
+	}
+	return time.Since(l.at) < age && tree.Quiet(l.at)
+}
+
+// scanThrottle delays scans after large changes. Without it, a large client.keys would
+// be hashed and sent to every node continuously while many agents enrol.
+type scanThrottle struct{ until steady.Time }
+
+const (
+	// throttleBytes is the number of changed bytes per second that scans triggered by
+	// the watch may read.
+	throttleBytes = 16 << 20
+	// maxThrottle is the longest delay.
+	maxThrottle = time.Second
+)
+
+// after starts a delay in proportion to the bytes that a scan has just read.
+func (r *scanThrottle) after(bytes int64) {
+	d := min(time.Duration(float64(bytes)/throttleBytes*float64(time.Second)), maxThrottle)
+	r.until.Store(time.Now().Add(d))
+}
+
+// remaining returns the rest of the delay.
+func (r *scanThrottle) remaining() time.Duration { return max(time.Until(r.until.Load()), 0) }
+
+// follow watches the tree and sends to wake once changes have settled. It returns when
+// ctx ends.
+func follow(ctx context.Context, tree Tree, throttle *scanThrottle, wake chan<- struct{}) error {
+	changed := make(chan struct{}, 1)
+	done := make(chan error, 1)
+	go func() { done <- tree.Watch(ctx, changed) }()
+	quiet := time.NewTimer(time.Hour)
+	quiet.Stop()
+	var first time.Time // time of the oldest change not yet sent to wake
+	for {
+		select {
+		case <-changed:
+			if first.IsZero() {
+				first = time.Now()
+			}
+			quiet.Reset(max(0, throttle.remaining(), min(settleDelay, maxSettleDelay-time.Since(first))))
+		case <-quiet.C:
+			first = time.Time{}
+			wakeup.Notify(wake)
+		case err := <-done:
+			return err
+		}
+	}
+}
