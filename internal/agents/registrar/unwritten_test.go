@@ -5,14 +5,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"sync"
-	"syscall"
 	"testing"
 
 	"testudo/internal/agents/keystore"
+	"testudo/internal/testkit/filelimit"
 )
 
 // joins is the change of an agent that enrols with groups; without any it goes.
@@ -49,46 +48,28 @@ func (j *journal) holds(t *testing.T, want string) {
 	}
 }
 
-// withFilesOf runs f while no file can be longer than so many bytes.
-func withFilesOf(t *testing.T, size int64, f func()) {
-	t.Helper()
-	signal.Ignore(syscall.SIGXFSZ)
-	defer signal.Reset(syscall.SIGXFSZ)
-	var before syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &before); err != nil {
-		t.Fatal(err)
-	}
-	limit := before
-	limit.Cur = uint64(size)
-	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit); err != nil {
-		t.Fatal(err)
-	}
-	f()
-	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &before); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // A disk takes half a list: what stands before it can be read, and as soon as there
 // is room all that waits stands there.
 func TestJournal_HalfAList(t *testing.T) {
-	j, path := journalIn(t)
-	var waiting []change
-	add := func(c change) {
-		j.add([]change{c}, func() { waiting = append(waiting, c) }, func() []change { return waiting })
-	}
-	add(joins("001", "web"))
-	info, err := os.Stat(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	withFilesOf(t, info.Size()+5, func() { add(joins("002", "web", "default")) })
-	if !j.behind {
-		t.Error("the failure went unseen")
-	}
-	j.holds(t, "[{001 [web]}]")
-	add(joins("003", "default"))
-	j.holds(t, "[{001 [web]} {002 [web default]} {003 [default]}]")
+	filelimit.Run(t, func(limit filelimit.Limit) {
+		j, path := journalIn(t)
+		var waiting []change
+		add := func(c change) {
+			j.add([]change{c}, func() { waiting = append(waiting, c) }, func() []change { return waiting })
+		}
+		add(joins("001", "web"))
+		info, err := os.Stat(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		limit(info.Size()+5, func() { add(joins("002", "web", "default")) })
+		if !j.behind {
+			t.Error("the failure went unseen")
+		}
+		j.holds(t, "[{001 [web]}]")
+		add(joins("003", "default"))
+		j.holds(t, "[{001 [web]} {002 [web default]} {003 [default]}]")
+	})
 }
 
 // Behind a damaged list nothing can be read: the next one takes its place.

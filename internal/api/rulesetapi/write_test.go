@@ -4,11 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,6 +14,7 @@ import (
 
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/filelimit"
 )
 
 // step is a request of a story and what it leads to: the path as affected item,
@@ -202,29 +201,21 @@ func TestUpload_AfterCrash(t *testing.T) {
 // A writing that the disk refuses half-way leaves the old file, and nothing
 // beside it.
 func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
-	w := newWorld(t)
-	signal.Ignore(syscall.SIGXFSZ)
-	defer signal.Reset(syscall.SIGXFSZ)
-	var before syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &before); err != nil {
-		t.Fatal(err)
-	}
-	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 1 << 20, Max: before.Max}); err != nil {
-		t.Skip("the size of files cannot be limited here:", err)
-	}
-	args := m{"filename": "local_rules.xml", "content": "<aa><!--" + strings.Repeat("x", 2<<20) + "--></aa>", "overwrite": true}
-	w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", fault.ConfigWrite}})
-	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &before); err != nil {
-		t.Fatal(err)
-	}
-	if text, _ := w.read("etc/rules/local_rules.xml"); !strings.Contains(text, "100001") {
-		t.Errorf("the old file is gone: %q", text)
-	}
-	entries, err := os.ReadDir(filepath.Join(w.dir, "etc/rules"))
-	if err != nil || len(entries) != 2 {
-		t.Errorf("left in the folder: %v, %v", entries, err)
-	}
-	w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", 0}})
+	filelimit.Run(t, func(limit filelimit.Limit) {
+		w := newWorld(t)
+		args := m{"filename": "local_rules.xml", "content": "<aa><!--" + strings.Repeat("x", 2<<20) + "--></aa>", "overwrite": true}
+		limit(1<<20, func() {
+			w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", fault.ConfigWrite}})
+		})
+		if text, _ := w.read("etc/rules/local_rules.xml"); !strings.Contains(text, "100001") {
+			t.Errorf("the old file is gone: %q", text)
+		}
+		entries, err := os.ReadDir(filepath.Join(w.dir, "etc/rules"))
+		if err != nil || len(entries) != 2 {
+			t.Errorf("left in the folder: %v, %v", entries, err)
+		}
+		w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", 0}})
+	})
 }
 
 // Many ask while files come, change and go: each answer is one of a ruleset that
