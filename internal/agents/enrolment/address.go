@@ -11,28 +11,28 @@ import (
 	"strings"
 )
 
-// AnyAddress is the address of agents that may come from everywhere.
+// AnyAddress is the address of an agent that may connect from anywhere.
 const AnyAddress = "any"
 
-// ErrAddress is returned when a text is no address of an agent.
+// ErrAddress is returned for a text that isn't a valid agent address.
 var ErrAddress = errors.New("an agent's address is \"any\", an address, or a network with prefix length or netmask")
 
-// Address is where an agent may come from, in the forms that it has
-// (docs/enrolment.md §7). All are AnyAddress for "any".
+// Address is the address or network that an agent may connect from, in its three
+// textual forms (docs/enrolment.md §7). For "any", all three are AnyAddress.
 type Address struct {
-	Asked  string // as replies show it: IPv6 expanded, IPv4 as it was written
-	Stored string // as client.keys has it
-	Bare   string // without prefix length, as the database has it; what duplicates are found by
+	Asked  string // for replies: IPv6 expanded, IPv4 as the agent wrote it
+	Stored string // for client.keys
+	Bare   string // without prefix length: for the database and for finding duplicates
 }
 
-// ParseAddress reads an address as asked for or stored. A '!' in front is
-// dropped. The error is ErrAddress.
+// ParseAddress parses an address from a request or from client.keys. It drops a leading
+// '!'. The error is ErrAddress.
 func ParseAddress(text string) (Address, error) {
 	text = strings.TrimPrefix(text, "!")
 	if text == AnyAddress {
 		return Address{AnyAddress, AnyAddress, AnyAddress}, nil
 	}
-	// Mapped means four numbers in dots behind these very signs.
+	// An address counts as IPv4-mapped only if it is "::ffff:" plus a dotted quad.
 	if v4 := text[min(len(text), len("::ffff:")):]; strings.EqualFold(text[:len(text)-len(v4)], "::ffff:") && strings.Contains(v4, ".") {
 		text = v4
 	}
@@ -43,7 +43,7 @@ func ParseAddress(text string) (Address, error) {
 		return Address{}, ErrAddress
 	case ip.Is4():
 		return address4(text, ip, mask, isNet)
-	case strings.ContainsAny(bare, ".%"), isNet && bare == "::": // no such network in the original; 0::/64 is one
+	case strings.ContainsAny(bare, ".%"), isNet && bare == "::": // Wazuh rejects ::/64 but accepts 0::/64
 		return Address{}, ErrAddress
 	default:
 		return address6(ip, mask, isNet)
@@ -62,7 +62,7 @@ func address4(text string, ip netip.Addr, mask string, isNet bool) (Address, err
 			return Address{}, ErrAddress
 		}
 		if length, ok = maskLength(netmask.As4()); !ok {
-			return a, nil // the original forgets masks with gaps
+			return a, nil // Wazuh drops a mask that isn't contiguous
 		}
 	}
 	if length < ip.BitLen() {
@@ -71,7 +71,7 @@ func address4(text string, ip netip.Addr, mask string, isNet bool) (Address, err
 	return a, nil
 }
 
-// prefixLength reads one or two digits without leading zero.
+// prefixLength parses one or two digits without a leading zero.
 func prefixLength(text string) (length int, ok bool) {
 	if text == "" || len(text) > 2 || len(text) == 2 && text[0] == '0' {
 		return 0, false
@@ -80,7 +80,8 @@ func prefixLength(text string) (length int, ok bool) {
 	return int(n), err == nil
 }
 
-// maskLength is how many ones a mask begins with; ok is false when more follow.
+// maskLength returns the number of leading ones in mask. ok is false if the mask isn't
+// contiguous.
 func maskLength(mask [4]byte) (length int, ok bool) {
 	m := binary.BigEndian.Uint32(mask[:])
 	length = bits.LeadingZeros32(^m)
@@ -98,7 +99,7 @@ func address6(ip netip.Addr, mask string, isNet bool) (Address, error) {
 		return Address{}, ErrAddress
 	}
 	if length == 0 {
-		return a, nil // the original forgets this one
+		return a, nil // Wazuh drops a prefix length of 0
 	}
 	a.Asked += "/" + strconv.Itoa(int(length))
 	if int(length) < ip.BitLen() {
@@ -107,7 +108,7 @@ func address6(ip netip.Addr, mask string, isNet bool) (Address, error) {
 	return a, nil
 }
 
-// expanded is all eight groups with four upper-case digits each.
+// expanded formats ip as eight groups of four upper-case hexadecimal digits.
 func expanded(ip netip.Addr) string {
 	b := ip.As16()
 	var groups []string
@@ -117,7 +118,7 @@ func expanded(ip netip.Addr) string {
 	return strings.Join(groups, ":")
 }
 
-// PeerAddress is the text of the address that a connection comes from.
+// PeerAddress formats the remote address of a connection as an agent address.
 func PeerAddress(peer netip.Addr) string {
 	if peer = peer.Unmap().WithZone(""); peer.Is6() {
 		return expanded(peer)

@@ -7,18 +7,18 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// TextRemoved is the data of the answer to a removal.
+// TextRemoved is the data of the answer to a successful removal.
 const TextRemoved = "Agent deleted successfully."
 
-// ErrAnswer is returned when an answer of the local socket makes no sense.
+// ErrAnswer is returned for a malformed answer from the local socket.
 var ErrAnswer = errors.New("the answer of the enrolment service is not understood")
 
-// Answer is what the local socket answers: a refusal, an agent, or a text.
+// Answer is a reply of the local socket. It holds a refusal, an agent or a text.
 type Answer struct {
-	Refusal *Refusal // nil when it was done
-	ID      string   // "" when the data is Text
+	Refusal *Refusal // nil on success
+	ID      string   // "" if the answer holds Text instead of an agent
 	Name    string
-	IP      string // Address.Asked
+	IP      string // in the form of Address.Asked
 	Key     agent.Secret
 	Text    string
 }
@@ -40,10 +40,10 @@ type agentJSON struct {
 	Key  string `json:"key"`
 }
 
-// JSON is the answer as it is sent. It holds the key in the clear.
+// JSON encodes the answer for the socket. The result contains the key in clear text.
 func (a Answer) JSON() []byte {
 	switch r := a.Refusal; {
-	case r != nil && r.Code == 0: // it was not meant for the socket
+	case r != nil && r.Code == 0: // refusals made for the port have no code
 		return compact(refusedJSON{CodeInternal, r.Text})
 	case r != nil:
 		return compact(refusedJSON{r.Code, r.Text})
@@ -53,9 +53,10 @@ func (a Answer) JSON() []byte {
 	return compact(doneJSON{Data: agentJSON{a.ID, a.Name, a.IP, a.Key.Reveal()}})
 }
 
-// ParseAnswer reads an answer of any node. Refusal has the text of the answer,
-// whatever the number. The error is ErrAnswer: there is no error member, or no data
-// with a text, or with id and key.
+// ParseAnswer parses an answer from a Testudo or Wazuh node. A Refusal keeps the text
+// that was sent, not the standard text of its code. ParseAnswer returns ErrAnswer if
+// "error" is missing, or if "data" is neither a string nor an object with a valid id
+// and key.
 func ParseAnswer(data []byte) (Answer, error) {
 	o, ok := readObject(data)
 	if !ok {
@@ -69,7 +70,7 @@ func ParseAnswer(data []byte) (Answer, error) {
 		message, _ := o.get("message")
 		said, ok := text(message)
 		if !ok {
-			said = "(undefined)" // as the original's workers say
+			said = "(undefined)" // the text that Wazuh's workers use
 		}
 		return Answer{Refusal: &Refusal{Code: int(number), Text: said}}, nil
 	}
@@ -96,8 +97,8 @@ func readAgent(value json.RawMessage) (Answer, error) {
 	return a, nil
 }
 
-// ParseAdded reads the answer to an addition, for a worker: the error is the
-// *Refusal that the agent is told.
+// ParseAdded parses the master's answer to an "add" message. The error is the *Refusal
+// that the worker sends to the agent.
 func ParseAdded(data []byte) (Answer, error) {
 	a, err := ParseAnswer(data)
 	switch {

@@ -12,7 +12,7 @@ import (
 
 func sprint(v any) string { return fmt.Sprintf("%v %+v %#v", v, v, v) }
 
-// TestAnswer_JSON has every number of docs/enrolment.md §9.
+// TestAnswer_JSON covers every error code in docs/enrolment.md §9.
 func TestAnswer_JSON(t *testing.T) {
 	texts := map[int]string{
 		9001: "Internal error", 9002: "Parsing JSON input", 9003: "No such function", 9004: "No such argument", 9005: "No such name",
@@ -50,7 +50,7 @@ func TestAnswer_JSON(t *testing.T) {
 	}
 }
 
-// TestParseAdded has what a worker makes of its master's answer.
+// TestParseAdded checks how a worker interprets its master's answers.
 func TestParseAdded(t *testing.T) {
 	const wrong = "Invalid message format"
 	for text, want := range map[string]string{

@@ -6,17 +6,17 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Force says when an agent makes room for a newcomer that wants its id, name or
-// address (docs/enrolment.md §6). Times count in whole seconds.
+// Force holds the rules for replacing an existing agent when a new agent wants its id,
+// name or address (docs/enrolment.md §6). Durations count in whole seconds.
 type Force struct {
 	Enabled             bool
-	KeyMismatch         bool // an agent keeps its place while the newcomer has its very key
+	KeyMismatch         bool // replace only if the new agent doesn't have the existing key
 	DisconnectedEnabled bool
-	Disconnected        time.Duration // how long an agent must have been away
-	AfterRegistration   time.Duration // how old an agent must be; 0 for any age
+	Disconnected        time.Duration // how long the agent must have been disconnected
+	AfterRegistration   time.Duration // minimum time since its registration; 0 for none
 }
 
-// DefaultForce is the rules of a node that was told nothing.
+// DefaultForce returns the rules that apply when none are configured.
 func DefaultForce() Force {
 	return Force{
 		Enabled: true, KeyMismatch: true,
@@ -24,18 +24,18 @@ func DefaultForce() Force {
 	}
 }
 
-// Existing is what is known of the agent in the way.
+// Existing describes the registered agent that a new agent conflicts with.
 type Existing struct {
-	Known          bool // it has a row in the database
+	Known          bool // the agent has a row in the database
 	Status         agent.Status
-	DisconnectedAt int64 // Unix seconds; 0 while it is not disconnected
+	DisconnectedAt int64 // Unix seconds; 0 unless the agent is disconnected
 	AddedAt        int64 // Unix seconds
 	KeyHash        string
 }
 
-// Decide tells whether the agent in the way goes, at the time now (Unix
-// seconds). newcomerHash is "" when none was sent. why names the rule that keeps
-// it, for the log.
+// Decide reports whether e may be replaced at the time now (Unix seconds). newcomerHash
+// is the key hash that the new agent sent, or "". If e must stay, why names the rule,
+// for the log.
 func (f Force) Decide(e Existing, newcomerHash string, now int64) (replace bool, why string) {
 	switch {
 	case !f.Enabled:

@@ -18,7 +18,7 @@ func TestForce_Decide(t *testing.T) {
 		force Force
 		agent Existing
 		hash  string
-		keeps string // the rule, "" when it goes
+		keeps string // part of the expected reason; "" if the agent is replaced
 	}{
 		{"old and away", DefaultForce(), old, "", ""},
 		{"with another key", DefaultForce(), old, "other", ""},

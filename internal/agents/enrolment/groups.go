@@ -13,9 +13,9 @@ const (
 	groupSplitter = ","
 )
 
-// CheckGroups reads a list of groups as a request line has it and drops repeated
-// names. The error is a *Refusal (docs/enrolment.md §3, §4). How many names there
-// are is not looked at: see SplitGroups.
+// CheckGroups validates the group list of a request line and returns its names without
+// duplicates. The error is a *Refusal (docs/enrolment.md §3, §4). It doesn't limit the
+// number of names: see SplitGroups.
 func CheckGroups(text string) ([]string, error) {
 	if reason := groupsFault(text); reason != "" {
 		return nil, refusal("Invalid group name: ", reason)
@@ -23,8 +23,8 @@ func CheckGroups(text string) ([]string, error) {
 	return SplitGroups(text), nil
 }
 
-// groupsFault is what is wrong with a list, "" for nothing. The order of the
-// checks is the original's.
+// groupListProblem returns the reason why a group list is invalid, or "" if it is
+// valid. The checks run in the same order as in Wazuh.
 func groupsFault(text string) string {
 	about := func(name, tail string) string { return name[:min(len(name), maxShownGroup)] + "... " + tail }
 	isList := strings.Contains(text, groupSplitter)
@@ -63,12 +63,12 @@ func notIn(letters string) func(rune) bool {
 	return func(r rune) bool { return !strings.ContainsRune(letters, r) }
 }
 
-// SplitGroups reads a list without a check of the names, as the local socket
-// does, and drops repeated ones: the first 127 names are compared with each
-// other and with the text behind them, which is not taken apart for that
-// (docs/enrolment.md §3). Empty names do not count. The result may be longer
-// than agent.MaxGroups, or hold a name again, from the 128th on; it is nil
-// when there is none.
+// SplitGroups splits a group list without validating the names, as the local socket
+// does. It drops empty names and returns nil if none is left.
+//
+// It removes duplicates as Wazuh does (docs/enrolment.md §3): the first 127 names are
+// compared one by one, and the rest of the text counts as a single name. The result may
+// therefore be longer than agent.MaxGroups, and may repeat names from the 128th on.
 func SplitGroups(text string) []string {
 	var kept []string
 	for _, piece := range strings.SplitN(text, groupSplitter, agent.MaxGroups) {

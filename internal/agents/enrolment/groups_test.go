@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// TestCheckGroups_Refused has every tail of docs/enrolment.md §4, and the order
-// in which they are found.
+// TestCheckGroups_Refused covers every group error in docs/enrolment.md §4, and the
+// order of the checks.
 func TestCheckGroups_Refused(t *testing.T) {
 	long := strings.Repeat("g", 256)
 	shown := long[:255] + "... "
@@ -62,7 +62,7 @@ func TestCheckGroups(t *testing.T) {
 	}
 }
 
-// TestSplitGroups_ManyNames: only the first 127 names are told apart.
+// Duplicates are removed among the first 127 names only.
 func TestSplitGroups_ManyNames(t *testing.T) {
 	names := make([]string, 200)
 	for i := range names {
@@ -71,7 +71,7 @@ func TestSplitGroups_ManyNames(t *testing.T) {
 	if got := SplitGroups(agent.GroupsText(names)); !slices.Equal(got, names) {
 		t.Error(len(got), "of 200")
 	}
-	same := strings.Repeat("a,", 199) + "a" // 127 pieces and a rest of 73 names
+	same := strings.Repeat("a,", 199) + "a" // 127 single names, then 73 that count as one
 	if got := SplitGroups(same); len(got) != 1+73 {
 		t.Error(len(got))
 	}

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// maxInterval is the longest time that a time.Duration holds in whole seconds.
+// maxInterval is the largest time.Duration that is a whole number of seconds.
 const maxInterval = time.Duration(math.MaxInt64 / int64(time.Second) * int64(time.Second))
 
-// ParseInterval reads a time such as "1h" (docs/enrolment.md §14): a number,
-// decimal, octal after 0 or hexadecimal after 0x, and s, m, h or d; seconds
-// without a letter. What follows the letter does not count.
+// ParseInterval parses a duration such as "1h" (docs/enrolment.md §14). The number is
+// decimal, octal (prefix 0) or hexadecimal (prefix 0x). The unit is s, m, h or d, and
+// defaults to seconds. Text after the unit is ignored.
 func ParseInterval(text string) (time.Duration, error) {
 	number := strings.TrimPrefix(strings.TrimLeft(text, " \t\n\v\f\r"), "+")
 	size, base := 0, 10
@@ -43,7 +43,7 @@ func ParseInterval(text string) (time.Duration, error) {
 	return time.Duration(n) * unit, nil
 }
 
-// units is read only.
+// units maps unit letters to durations. It is never modified.
 var units = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour}
 
 func digit(c byte, base int) bool {

@@ -9,10 +9,10 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// keyBytes is how much chance is in a key; it is written as hexadecimal digits.
+// keyBytes is the number of random bytes in a key.
 const keyBytes = 32
 
-// NewKey makes a key: 64 lower-case hexadecimal digits.
+// NewKey returns a random key of 64 lower-case hexadecimal digits.
 func NewKey() (agent.Secret, error) {
 	var b [keyBytes]byte
 	if _, err := rand.Read(b[:]); err != nil {
@@ -21,8 +21,9 @@ func NewKey() (agent.Secret, error) {
 	return agent.NewSecret(hex.EncodeToString(b[:])), nil
 }
 
-// KeyHash is how an agent tells which key it has: 40 lower-case hexadecimal
-// digits (docs/enrolment.md §3). id is the text in client.keys.
+// KeyHash returns the hash with which an agent identifies its current key: 40
+// lower-case hexadecimal digits (docs/enrolment.md §3). id must be spelt as in
+// client.keys.
 func KeyHash(id, name string, key agent.Secret) string {
 	sum := sha1.Sum([]byte(id + name + key.Reveal())) //nolint:gosec // as above
 	return hex.EncodeToString(sum[:])

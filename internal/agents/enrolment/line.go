@@ -9,16 +9,16 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// LineOptions is what a node wants of request lines.
+// LineOptions holds the node's settings that affect how request lines are parsed.
 type LineOptions struct {
 	WantPassword bool
 	Password     agent.Secret
-	UseSourceIP  bool   // without an address in the line it is the peer's, not "any"
-	Version      string // of the manager, such as "4.7.5"
+	UseSourceIP  bool   // default to the peer's address instead of "any"
+	Version      string // the manager's version, such as "4.7.5"
 	AllowHigher  bool   // agents may be newer than the manager
 }
 
-// ParseLine reads what an agent sent and checks it in the order of
+// ParseLine parses an agent's request and validates it in the order given in
 // docs/enrolment.md §5. The error is a *Refusal.
 func ParseLine(line []byte, peer netip.Addr, o LineOptions) (Request, error) {
 	text, _, _ := bytes.Cut(line, []byte{0})
@@ -46,7 +46,7 @@ func ParseLine(line []byte, peer netip.Addr, o LineOptions) (Request, error) {
 	return r, nil
 }
 
-// lineReader has what of a line is not read yet.
+// lineReader holds the unread part of a request line.
 type lineReader struct{ rest string }
 
 func (l *lineReader) skip(text string) bool {
@@ -55,8 +55,9 @@ func (l *lineReader) skip(text string) bool {
 	return ok
 }
 
-// password reads the password. An agent sends the first line of its file as it is, so
-// a byte-order mark and a CR may come along.
+// password consumes the password and reports whether it equals want. An agent sends the
+// first line of its password file verbatim, so a byte-order mark and a CR are allowed
+// around it.
 func (l *lineReader) password(want agent.Secret) bool {
 	return (l.skip("OSSEC PASS: \ufeff") || l.skip("OSSEC PASS: ")) && l.skip(want.Reveal()) && (l.skip(" ") || l.skip("\r "))
 }
@@ -73,8 +74,9 @@ func (l *lineReader) name() (string, error) {
 	return name, CheckName(name)
 }
 
-// part reads one of the parts that may be there. Its value ends before the first
-// of the characters ends and after size bytes; there must be the closing quote.
+// part consumes an optional quoted field such as V:'4.7.5'. The value ends before the
+// first character in ends, or after size bytes. If no closing quote follows, part
+// returns a refusal that calls the field word.
 func (l *lineReader) part(prefix, word string, size int, ends string) (value string, some bool, err error) {
 	if !strings.HasPrefix(l.rest, prefix) {
 		return "", false, nil
@@ -87,7 +89,7 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 		}
 		value = value[:min(len(value), size)]
 	} else {
-		value = "" // and the quote is looked for one further, as if there were one
+		value = "" // like Wazuh, skip one byte as if it were the opening quote
 	}
 	end := len(prefix) + 1 + len(value)
 	if end >= len(l.rest) || l.rest[end] != '\'' {
@@ -130,15 +132,15 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 	return a.Asked, nil
 }
 
-// Newer reports whether version a is above b, going by the first two numbers: agents
-// newer than that aren't served by default.
+// Newer reports whether version a is higher than b, comparing major and minor numbers
+// only. By default a manager refuses agents that are newer than itself.
 func Newer(a, b string) bool {
 	majorA, minorA := versionNumbers(a)
 	majorB, minorB := versionNumbers(b)
 	return majorA > majorB || majorA == majorB && minorA > minorB
 }
 
-// maxVersionShown is how much of a version counts, in bytes.
+// maxVersionCompared is how many bytes of a version string Newer examines.
 const maxVersionShown = 9
 
 func versionNumbers(text string) (major, minor int) {
@@ -156,7 +158,7 @@ func versionNumbers(text string) (major, minor int) {
 	return major, minor
 }
 
-// leadingNumber is the number that a text begins with; 0 without one.
+// leadingNumber returns the integer at the start of text, or 0 if there is none.
 func leadingNumber(text string) int {
 	text = strings.TrimLeft(text, " \t\n\v\f\r")
 	size := 0

@@ -15,10 +15,10 @@ import (
 
 var peer = netip.MustParseAddr("192.0.2.9")
 
-// manager is a node as it is without settings of its own.
+// manager holds the options of a node with default settings.
 var manager = LineOptions{Version: "4.7.5"}
 
-// textOf is the text of a refusal; "" when there is none.
+// textOf returns the text of the refusal in err, or "" if err is nil.
 func textOf(t testing.TB, err error) string {
 	t.Helper()
 	if err == nil {
@@ -91,8 +91,8 @@ func TestParseLine_AddressOfThePeer(t *testing.T) {
 	}
 }
 
-// TestParseLine_Refused goes through the texts of docs/enrolment.md §4 that a
-// line can bring about.
+// TestParseLine_Refused covers the refusals in docs/enrolment.md §4 that a request line
+// alone can cause.
 func TestParseLine_Refused(t *testing.T) {
 	long := strings.Repeat("x", 256)
 	secret := LineOptions{WantPassword: true, Password: agent.NewSecret("secret"), Version: "4.7.5"}
@@ -154,7 +154,8 @@ func TestParseLine_Refused(t *testing.T) {
 	}
 }
 
-// TestParseLine_Order makes a line with everything wrong right, one by one.
+// TestParseLine_Order starts with a line in which every field is wrong and corrects one
+// field at a time.
 func TestParseLine_Order(t *testing.T) {
 	o := LineOptions{WantPassword: true, Password: agent.NewSecret("pw"), Version: "4.7.5"}
 	for _, tc := range []struct{ line, want string }{
@@ -200,7 +201,7 @@ func TestRefusal_IsSafeInALog(t *testing.T) {
 	}
 }
 
-// TestLine_IsReadBack: what an agent sends is what a node reads.
+// ParseLine returns the request that Request.Line encoded.
 func TestLine_IsReadBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := Request{
@@ -279,7 +280,7 @@ func FuzzParseLine(f *testing.F) {
 		}
 		again, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password, Version: "4.7.5"})
 		if bytes.Count(line, []byte(",")) >= agent.MaxGroups-1 {
-			again.Groups = r.Groups // the names that are told apart are others now
+			again.Groups = r.Groups // a second pass may remove more duplicates: see SplitGroups
 		}
 		if err != nil || !cmp.Equal(r, again) {
 			t.Fatalf("%+v is read back as %+v, %v", r, again, err)

@@ -7,7 +7,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Functions of the local socket (docs/enrolment.md §9). FunctionConfirm is ours.
+// Functions of the local socket (docs/enrolment.md §9). FunctionConfirm is a Testudo
+// extension.
 const (
 	FunctionAdd     = "add"
 	FunctionRemove  = "remove"
@@ -18,28 +19,28 @@ const (
 // MaxMessage is the longest message of the local socket, in bytes.
 const MaxMessage = 65536
 
-// Message is one thing that is asked of the local socket, or of the master
-// through the cluster.
+// Message is a request to the local socket. Workers send the same requests to their
+// master through the cluster.
 type Message struct {
 	Function  string
 	Arguments Arguments
 }
 
-// Arguments is what a message says. A field that is not there is "" or nil;
-// ParseMessage lets no empty Name, ID or Key through.
+// Arguments holds the arguments of a Message. Absent fields have their zero value;
+// ParseMessage rejects a Name, ID or Key that is present but empty.
 type Arguments struct {
 	Name    string
-	IP      string // as it came: see ParseAddress
-	ID      string // text, compared as such
+	IP      string // not validated: see ParseAddress
+	ID      string // compared as a string, so "7" isn't "007"
 	Key     agent.Secret
 	KeyHash string
 	Groups  []string // see SplitGroups
-	Force   *Force   // nil: the settings of the node count
+	Force   *Force   // nil to use the node's settings
 	Purge   bool
-	Held    bool // ours: the sender will confirm that the agent has its key
+	Held    bool // extension: the sender will confirm delivery of the key
 }
 
-// messageJSON and what it holds have their members in the original's order.
+// messageJSON and its nested types list their members in the same order as Wazuh.
 type messageJSON struct {
 	Arguments argumentsJSON `json:"arguments"`
 	Function  string        `json:"function"`
@@ -67,8 +68,8 @@ type forceJSON struct {
 	AfterRegistration int64 `json:"after_registration_time"`
 }
 
-// JSON is the message as a worker sends it: compact, without members that are
-// not known. It holds the key in the clear.
+// JSON encodes the message as a worker sends it: compact and without empty members. The
+// result contains the key in clear text.
 func (m Message) JSON() []byte {
 	a := m.Arguments
 	j := messageJSON{Function: m.Function, Arguments: argumentsJSON{
@@ -83,8 +84,8 @@ func (m Message) JSON() []byte {
 	return compact(j)
 }
 
-// Envelope is the message within what the cluster takes to the daemon that is
-// named (docs/enrolment.md §10).
+// Envelope wraps the message in the object that tells the master's cluster service to
+// deliver it to authd (docs/enrolment.md §10).
 func (m Message) Envelope() []byte {
 	var b strings.Builder
 	b.WriteString(`{"daemon_name":"authd","message":`)
@@ -93,14 +94,14 @@ func (m Message) Envelope() []byte {
 	return []byte(b.String())
 }
 
-// Addition is the message with which a worker passes a request on.
+// Addition returns the "add" message with which a worker forwards r to its master.
 func (r Request) Addition() Message {
 	return Message{Function: FunctionAdd, Arguments: Arguments{
 		Name: r.Name, IP: r.Address, Groups: r.Groups, KeyHash: r.KeyHash,
 	}}
 }
 
-// maxSeconds bounds times that come as numbers, as the original does.
+// maxSeconds limits durations that are sent as JSON numbers to 32 bits, as in Wazuh.
 const maxSeconds = int64(1<<31 - 1)
 
 func inSeconds(n int64) time.Duration {

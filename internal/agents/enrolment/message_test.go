@@ -54,8 +54,8 @@ func TestParseMessage(t *testing.T) {
 	}
 }
 
-// TestParseMessage_Refused goes through the numbers of docs/enrolment.md §9 that
-// a message can bring about by itself, in the order of the checks.
+// TestParseMessage_Refused covers the error codes in docs/enrolment.md §9 that a
+// message alone can cause, in the order of the checks.
 func TestParseMessage_Refused(t *testing.T) {
 	add := func(arguments string) string { return `{"function":"add","arguments":{` + arguments + `}}` }
 	force := func(rules string) string { return add(`"name":"a","ip":"any","force":` + rules) }
@@ -99,7 +99,7 @@ func TestParseMessage_Refused(t *testing.T) {
 		{force(`{"enabled":true,"key_mismatch":true,"disconnected_time":{"enabled":true,"value":"1w"},"after_registration_time":0}`), CodeJSON},
 		{force(`{"enabled":true,"key_mismatch":true,"disconnected_time":{"enabled":true,"value":0}}`), CodeJSON},
 		{force(`{"key_mismatch":true,"disconnected_time":{"enabled":true,"value":0},"after_registration_time":0}`), CodeJSON},
-		// Ours: what would spoil client.keys.
+		// Checks that Wazuh lacks: values that would corrupt client.keys.
 		{add(`"name":"","ip":"any"`), CodeNoName},
 		{add(`"name":7,"ip":"any"`), CodeNoName},
 		{add(`"name":"a b","ip":"any","id":"x"`), CodeNoName},
@@ -174,7 +174,8 @@ func TestMessage_ShowsNoKey(t *testing.T) {
 	}
 }
 
-// A worker may send far more than the socket takes: none of it is taken apart.
+// A message from a worker can be far larger than MaxMessage. It is refused without
+// being parsed.
 func TestParseMessage_TooLong(t *testing.T) {
 	text := []byte(`{"function":"get","arguments":{"id":"7"}` + strings.Repeat(`,"a":1`, MaxMessage) + `}`)
 	if n := testing.AllocsPerRun(1, func() {

@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// readForce reads the rules that come with a message (docs/enrolment.md §9). All
-// members must be there. What is not true and no number other than 0 counts as
-// false.
+// readForce parses the replacement rules in a message (docs/enrolment.md §9). All
+// members are required. A flag is set if its value is true or a non-zero number.
 func readForce(raw json.RawMessage) (f Force, ok bool) {
 	o, _ := readObject(raw)
 	if f.Enabled, ok = o.flag("enabled"); !ok {
@@ -41,8 +40,8 @@ func (o object) time(name string) (time.Duration, bool) {
 	return ParseTime(raw)
 }
 
-// ParseTime reads a time of the replacement rules in JSON: a number of seconds,
-// or a text for ParseInterval.
+// ParseTime parses a JSON duration in the replacement rules: either a number of seconds
+// or a string that ParseInterval accepts.
 func ParseTime(raw json.RawMessage) (d time.Duration, ok bool) {
 	if n, ok := wholeNumber(raw); ok {
 		return inSeconds(n), true
@@ -55,7 +54,7 @@ func ParseTime(raw json.RawMessage) (d time.Duration, ok bool) {
 	return d, err == nil
 }
 
-// wholeNumber is a JSON number without what follows the point, within 32 bits.
+// wholeNumber parses a JSON number, drops its fraction and clamps it to 32 bits.
 func wholeNumber(raw json.RawMessage) (n int64, ok bool) {
 	number, err := strconv.ParseFloat(string(raw), 64)
 	if len(raw) == 0 || err != nil && !math.IsInf(number, 0) || raw[0] != '-' && !digit(raw[0], 10) {

@@ -9,11 +9,10 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// ParseMessage reads a message of the local socket. Text behind the JSON value
-// does not count. The error is a *Refusal with the number that the check which
-// came first gives (docs/enrolment.md §9); so are values that would spoil
-// client.keys. Whether the address is one is not looked at: other checks come
-// before that.
+// ParseMessage parses a message of the local socket and ignores text after the JSON
+// value. The error is a *Refusal with the code of the first check that fails
+// (docs/enrolment.md §9). Values that would corrupt client.keys are refused too. The
+// address isn't validated here, because other checks must come first.
 func ParseMessage(data []byte) (Message, error) {
 	if len(data) > MaxMessage {
 		return Message{}, Refused(CodeJSON)
@@ -37,7 +36,7 @@ func ParseMessage(data []byte) (Message, error) {
 	if !ok {
 		return Message{}, Refused(CodeNoArguments)
 	}
-	arguments, _ := readObject(raw) // what is no object has no members
+	arguments, _ := readObject(raw) // any other JSON value counts as an empty object
 	var refused *Refusal
 	if m.Function == FunctionAdd {
 		refused = m.Arguments.readAddition(arguments)
@@ -50,7 +49,7 @@ func ParseMessage(data []byte) (Message, error) {
 	return m, nil
 }
 
-// readID reads what remove, get and confirm need.
+// readID reads the arguments of "remove", "get" and "confirm".
 func (a *Arguments) readID(o object) *Refusal {
 	id, _ := o.get("id")
 	if a.ID, _ = text(id); a.ID == "" {
@@ -63,7 +62,7 @@ func (a *Arguments) readID(o object) *Refusal {
 	return nil
 }
 
-// readAddition reads what add needs.
+// readAddition reads the arguments of "add".
 func (a *Arguments) readAddition(o object) *Refusal {
 	name, ok := o.get("name")
 	if !ok {
@@ -96,7 +95,8 @@ func (a *Arguments) readAddition(o object) *Refusal {
 	return a.readOwn(o)
 }
 
-// readOwn reads what the original takes unseen into client.keys.
+// readKeyFields reads and validates the values that end up in client.keys: name, id and
+// key. Wazuh stores them unchecked.
 func (a *Arguments) readOwn(o object) *Refusal {
 	if !storable(a.Name) || agent.CheckName(a.Name) != nil {
 		return Refused(CodeNoName)
@@ -116,15 +116,15 @@ func (a *Arguments) readOwn(o object) *Refusal {
 	return nil
 }
 
-// storable tells whether a text can stand in a line of client.keys: 1 to 128
-// bytes without blank or control characters.
+// storable reports whether text is a valid field for client.keys: 1 to 128 bytes
+// without white space or control characters.
 func storable(text string) bool {
 	return text != "" && len(text) <= maxName &&
 		strings.IndexFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) < 0
 }
 
-// object is the members of a JSON object in their order. The original takes the
-// first of a name, whatever the case of its letters.
+// object holds the members of a JSON object in order. As in Wazuh, lookups ignore case
+// and return the first match.
 type object []struct {
 	name  string
 	value json.RawMessage
@@ -139,7 +139,7 @@ func (o object) get(name string) (json.RawMessage, bool) {
 	return nil, false
 }
 
-// readObject reads the object that data begins with.
+// readObject parses the JSON object at the start of data.
 func readObject(data []byte) (o object, ok bool) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	if start, err := d.Token(); err != nil || start != json.Delim('{') {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recordings reads files of the recordings of real nodes, line by line.
+// recordings calls line for each line of the recordings that match pattern.
 func recordings(t *testing.T, pattern string, line func([]byte)) {
 	t.Helper()
 	for _, name := range recording.Glob(t, "golden/"+pattern) {
@@ -20,8 +20,8 @@ func recordings(t *testing.T, pattern string, line func([]byte)) {
 	}
 }
 
-// TestParseLine_AsRecorded reads what the real enrolment program sent, and
-// writes it again.
+// TestParseLine_AsRecorded parses the requests of Wazuh's enrolment client and checks
+// that they encode to the same bytes.
 func TestParseLine_AsRecorded(t *testing.T) {
 	n := 0
 	recordings(t, "enrol/*.jsonl", func(line []byte) {
@@ -41,7 +41,7 @@ func TestParseLine_AsRecorded(t *testing.T) {
 			t.Errorf("%q: %v", recorded.Request, err)
 			return
 		}
-		switch { // what the final address does not tell
+		switch { // parsing resolves the address, so restore the form that was sent
 		case strings.Contains(recorded.Request, "IP:'src'"):
 			r.Address = AddressOfPeer
 		case !strings.Contains(recorded.Request, "IP:"):
@@ -60,8 +60,8 @@ func TestParseLine_AsRecorded(t *testing.T) {
 	}
 }
 
-// TestMessage_AsRecorded reads what a real worker asked its master for through
-// the cluster, and the answer, and writes both again.
+// TestMessage_AsRecorded parses a Wazuh worker's messages and its master's answers, and
+// checks that they encode to the same bytes.
 func TestMessage_AsRecorded(t *testing.T) {
 	asked, answered := 0, 0
 	recordings(t, "local/w1-*.jsonl", func(line []byte) {
@@ -82,7 +82,8 @@ func TestMessage_AsRecorded(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s: %v", frame.Payload, err)
 			}
-			// A worker's enrolment daemon writes it like this; other programs do not.
+			// Only "add" messages come from the worker's authd, whose formatting we
+			// match.
 			if got := string(m.Envelope()); m.Function == FunctionAdd && got != frame.Payload {
 				t.Errorf("%s is written %s", frame.Payload, got)
 			}

@@ -8,25 +8,26 @@ import (
 )
 
 const (
-	// ErrorPrefix is what a reply that refuses begins with.
+	// ErrorPrefix starts every reply that refuses an agent.
 	ErrorPrefix = "ERROR: "
 
-	// TextUnable is the second write after each refusal (docs/enrolment.md §4).
+	// TextUnable is sent in a separate write after each refusal (docs/enrolment.md §4).
 	TextUnable = "ERROR: Unable to add agent"
 
-	// TextInvalidPassword refuses a wrong password, or none.
+	// TextInvalidPassword is the refusal for a wrong or missing password.
 	TextInvalidPassword = "Invalid password"
-	// TextInvalidRequest refuses what has no OSSEC A:'NAME' where it should be.
+	// TextInvalidRequest is the refusal for a line without OSSEC A:'NAME' in its place.
 	TextInvalidRequest = "Invalid request for new agent"
 
-	// maxReply is the longest reply to an agent, in bytes; what is longer is cut.
+	// maxReply is the longest reply to an agent, in bytes. Longer replies are
+	// truncated.
 	maxReply = 2047
 
 	// maxShownGroup is how many bytes of a group's name a refusal shows.
 	maxShownGroup = 255
 )
 
-// Numbers of refusals on the local socket (docs/enrolment.md §9).
+// Error codes of the local socket (docs/enrolment.md §9).
 const (
 	CodeInternal    = 9001
 	CodeJSON        = 9002
@@ -40,12 +41,12 @@ const (
 	CodeNoID        = 9010
 	CodeUnknownID   = 9011
 	CodeIDUsed      = 9012
-	CodeTooMany     = 9013 // not given any more
+	CodeTooMany     = 9013 // no longer returned
 	CodeGroups      = 9014
 	CodeWorker      = 9015
 )
 
-// codeTexts is read only.
+// codeTexts maps error codes to Wazuh's messages. It is never modified.
 var codeTexts = map[int]string{
 	CodeInternal:    "Internal error",
 	CodeJSON:        "Parsing JSON input",
@@ -64,13 +65,13 @@ var codeTexts = map[int]string{
 	CodeWorker:      "Cannot execute this request on a worker node",
 }
 
-// Refusal is why there is no key for somebody, in the words in which it is told.
+// Refusal is the error that a client receives when its request is refused.
 type Refusal struct {
-	Text string // without ErrorPrefix. It quotes the request: it may hold any byte
-	Code int    // on the local socket, 9001 and above; 0 at the port
+	Text string // without ErrorPrefix; may quote arbitrary bytes of the request
+	Code int    // 9001 or above on the local socket; 0 on the enrolment port
 }
 
-// Error tells the refusal, safe for a log.
+// Error returns the refusal with its text quoted, so that it is safe to log.
 func (r *Refusal) Error() string {
 	if r.Code != 0 {
 		return fmt.Sprintf("enrolment refused: %d %q", r.Code, r.Text)
@@ -78,46 +79,46 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("enrolment refused: %q", r.Text)
 }
 
-// Line is the first of the two writes to an agent that is refused; the other is
+// Line returns the first of the two writes to a refused agent. The second is
 // TextUnable.
 func (r *Refusal) Line() []byte {
 	text := ErrorPrefix + r.Text
 	return []byte(text[:min(len(text), maxReply)])
 }
 
-// Refused is the refusal with one of the numbers above.
+// Refused returns the refusal for one of the Code constants.
 func Refused(code int) *Refusal { return &Refusal{Text: codeTexts[code], Code: code} }
 
-// The refusals below are those of the port that are not found in the request
-// line itself (docs/enrolment.md §4).
+// The functions below build the refusals that the enrolment port sends after the
+// request line has been parsed (docs/enrolment.md §4).
 
-// InvalidName is for a name that breaks the rule, or is the node's own.
+// InvalidName refuses a name that is malformed or equals the node's host name.
 func InvalidName(name string) *Refusal { return refusal("Invalid agent name: ", name) }
 
-// DuplicateAddress is for an address whose agent stays.
+// DuplicateAddress refuses the address of an agent that can't be replaced.
 func DuplicateAddress(address string) *Refusal { return refusal("Duplicate IP: ", address) }
 
-// DuplicateName is for a name whose agent stays.
+// DuplicateName refuses the name of an agent that can't be replaced.
 func DuplicateName(name string) *Refusal { return refusal("Duplicate agent name: ", name) }
 
-// TooManyGroups is for more than agent.MaxGroups groups.
+// TooManyGroups refuses a list of more than agent.MaxGroups groups.
 func TooManyGroups() *Refusal {
 	return refusal("Maximum multigroup reached: Limit is ", fmt.Sprint(agent.MaxGroups))
 }
 
-// UnknownGroup is for a group that has no directory.
+// UnknownGroup refuses a group that has no directory.
 func UnknownGroup(name string) *Refusal { return refusal("Invalid group: ", name) }
 
-// InternalError is for a key that could not be stored.
+// InternalError returns the refusal for a key that couldn't be stored.
 func InternalError(name string) *Refusal {
 	return refusal("Internal manager error adding agent: ", name)
 }
 
-// NoMaster is what a worker says that does not reach its master. The spelling is
-// the original's.
+// NoMaster returns the refusal of a worker that can't reach its master. The misspelling
+// is Wazuh's.
 func NoMaster() *Refusal { return refusal("Cannot comunicate with master") }
 
-// NotUnderstood is what a worker says when its master's answer makes no sense.
+// NotUnderstood returns the refusal of a worker that can't parse its master's answer.
 func NotUnderstood() *Refusal { return refusal("Invalid message format") }
 
 func refusal(text ...string) *Refusal { return &Refusal{Text: strings.Join(text, "")} }

@@ -8,22 +8,22 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// AcceptedPrefix is what a reply with a key begins with.
+// AcceptedPrefix starts every reply that carries a key.
 const AcceptedPrefix = "OSSEC K:'"
 
-// ErrAccepted is returned when a reply with a key is not as it must be.
+// ErrAccepted is returned for a malformed reply with a key.
 var ErrAccepted = errors.New("the manager's reply holds no valid id, name, address and key")
 
 const maxIDDigits = 8
 
-// Accepted is the reply to an agent that gets a key (docs/enrolment.md §4),
-// without newline. address is Address.Asked.
+// Accepted returns the reply that gives an agent its key (docs/enrolment.md §4),
+// without a newline. address has the form of Address.Asked.
 func Accepted(id, name, address string, key agent.Secret) []byte {
 	return fmt.Appendf(nil, "%s%s %s %s %s'", AcceptedPrefix, id, name, address, key.Reveal())
 }
 
-// ParseAccepted reads a reply with a key as agents do (docs/enrolment.md §12).
-// What stands behind the closing quote does not count. The error is ErrAccepted.
+// ParseAccepted parses a reply with a key as agents do (docs/enrolment.md §12). It
+// ignores text after the closing quote. The error is ErrAccepted.
 func ParseAccepted(text []byte) (agent.Key, error) {
 	rest, ok := strings.CutPrefix(string(text), AcceptedPrefix)
 	if !ok {
@@ -44,7 +44,7 @@ func ParseAccepted(text []byte) (agent.Key, error) {
 	return agent.Key{ID: id, Text: parts[0], Name: parts[1], Address: parts[2], Secret: agent.NewSecret(parts[3])}, nil
 }
 
-// validID tells whether text is 1 to 8 digits.
+// validID reports whether text consists of 1 to 8 digits.
 func validID(text string) bool {
 	if text == "" || len(text) > maxIDDigits {
 		return false

@@ -44,8 +44,8 @@ func TestParseAccepted_Refused(t *testing.T) {
 	}
 }
 
-// TestRefusals has the texts of docs/enrolment.md §4 that no line brings about
-// by itself, as they are written to agents.
+// TestRefusals checks the exact text of the refusals in docs/enrolment.md §4 that don't
+// come from parsing the request line.
 func TestRefusals(t *testing.T) {
 	for want, r := range map[string]*Refusal{
 		"ERROR: Invalid agent name: host":                    InvalidName("host"),

@@ -9,31 +9,31 @@ import (
 )
 
 const (
-	// MaxLine is how much of a request is read, in bytes (docs/enrolment.md §3).
+	// MaxLine is the most bytes of a request that a node reads (docs/enrolment.md §3).
 	MaxLine = 65536 + 4096
 
 	minName    = 2
 	maxName    = 128
 	maxVersion = 2048
-	maxGroups  = 65536 // of the whole list, in bytes
+	maxGroups  = 65536 // bytes in the whole group list
 	maxAddress = 46
 	hashSize   = 40
 )
 
-// Request is one enrolment, as asked for.
+// Request is an agent's request for a key.
 type Request struct {
 	Name    string
 	Version string   // as sent; "" when absent
-	Groups  []string // nil when none is asked for
-	Address string   // of a parsed line: final, as the reply shows it. To be sent: "" for none, AddressOfPeer, or an address
-	KeyHash string   // KeyHash of the key that the agent has; "" when it has none
+	Groups  []string // nil if no groups are requested
+	Address string   // parsed: as in Address.Asked; to send: "", AddressOfPeer or an address
+	KeyHash string   // KeyHash of the agent's current key; "" if it has none
 }
 
-// AddressOfPeer asks for the address that the connection comes from.
+// AddressOfPeer asks the node to register the connection's remote address.
 const AddressOfPeer = "src"
 
-// Line is what an agent sends (docs/enrolment.md §3), with its newline. An
-// empty password is none. Values are taken as they are: see Check.
+// Line encodes the request as an agent sends it (docs/enrolment.md §3), including the
+// newline. An empty password is omitted. Line doesn't validate the values: see Check.
 func (r Request) Line(password agent.Secret) []byte {
 	var b strings.Builder
 	if p := password.Reveal(); p != "" {
@@ -53,7 +53,8 @@ func (r Request) Line(password agent.Secret) []byte {
 	return []byte(b.String())
 }
 
-// Check returns what a node would not take of a request to be sent.
+// Check validates a request before it is sent. It returns an error for a value that a
+// node would refuse.
 func (r Request) Check() error {
 	if err := CheckName(r.Name); err != nil {
 		return err
@@ -86,7 +87,8 @@ func CheckName(name string) error {
 	return nil
 }
 
-// plainWord is the rule for names, and for keys as agents take them.
+// plainWord reports whether text is 2 to 128 letters, digits, '-', '_' and '.'. Names
+// must follow this rule, and agents apply it to the key they receive.
 func plainWord(text string) bool {
 	if len(text) < minName || len(text) > maxName {
 		return false

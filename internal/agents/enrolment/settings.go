@@ -6,21 +6,20 @@ import (
 	"strings"
 )
 
-// Settings is everything that a node's section <auth> says
-// (docs/enrolment.md §14).
+// Settings holds the <auth> section of a node's configuration (docs/enrolment.md §14).
 type Settings struct {
 	Port             int
 	Disabled         bool
-	RemoteEnrollment bool // serve the port; else the local socket only
+	RemoteEnrollment bool // serve the enrolment port as well as the local socket
 	IPv6             bool
-	UseSourceIP      bool // without an address in the request: that of the peer, not "any"
-	Purge            bool // of a removed agent no line stays
+	UseSourceIP      bool // default to the peer's address instead of "any"
+	Purge            bool // delete a removed agent's line from client.keys
 	UsePassword      bool
 
 	VerifyHost    bool
-	AutoNegotiate bool // versions of TLS before 1.2 as well
+	AutoNegotiate bool // also accept TLS versions before 1.2
 	Ciphers       string
-	AgentCA       string // path; "" when no certificate is asked for
+	AgentCA       string // path; "" if agents need no certificate
 	Certificate   string // path
 	Key           string // path
 
@@ -29,7 +28,8 @@ type Settings struct {
 	AllowHigherVersions bool
 }
 
-// KeyRequest is the block <key_request>, which is told but not served.
+// KeyRequest holds the <key_request> block. Testudo reports these settings but doesn't
+// implement key requests.
 type KeyRequest struct {
 	Enabled   bool
 	ExecPath  string
@@ -39,13 +39,13 @@ type KeyRequest struct {
 	QueueSize int
 }
 
-// DefaultCiphers is the list of ciphers of a node that was told nothing.
+// DefaultCiphers is the cipher list that applies when none is configured.
 const DefaultCiphers = "HIGH:!ADH:!EXP:!MD5:!RC4:!3DES:!CAMELLIA:@STRENGTH"
 
-// DefaultPort is where nodes listen for agents that want a key.
+// DefaultPort is the TCP port on which nodes accept enrolment requests.
 const DefaultPort = 1515
 
-// DefaultSettings is what an empty section <auth> means.
+// DefaultSettings returns the settings of an empty <auth> section.
 func DefaultSettings() Settings {
 	return Settings{
 		Port: DefaultPort, RemoteEnrollment: true,
@@ -56,7 +56,7 @@ func DefaultSettings() Settings {
 	}
 }
 
-// yesNo is how the original writes a bool.
+// yesNo is a bool that is encoded as "yes" or "no", as in Wazuh.
 type yesNo bool
 
 func (y yesNo) MarshalText() ([]byte, error) {
@@ -66,7 +66,7 @@ func (y yesNo) MarshalText() ([]byte, error) {
 	return []byte("no"), nil
 }
 
-// The structs below fix the order of the members.
+// settingsJSON and its nested types list their members in the same order as Wazuh.
 type settingsJSON struct {
 	Auth authJSON `json:"auth"`
 }
@@ -111,7 +111,7 @@ type forceShown struct {
 	AfterRegistration int64 `json:"after_registration_time,omitempty"`
 }
 
-// JSON is the settings as administrators ask for them, on one line.
+// JSON encodes the settings on one line, as "getconfig auth" returns them.
 func (s Settings) JSON() []byte {
 	a := authJSON{
 		Port: s.Port, Disabled: yesNo(s.Disabled), RemoteEnrollment: yesNo(s.RemoteEnrollment),
@@ -131,8 +131,8 @@ func (s Settings) JSON() []byte {
 	return compact(settingsJSON{a})
 }
 
-// Answer is the answer to a message of the local socket that is no JSON: the
-// settings, for "getconfig auth".
+// Answer returns the reply to a plain-text command on the local socket. The only valid
+// command is "getconfig auth".
 func (s Settings) Answer(command string) []byte {
 	command, _, _ = strings.Cut(command, "\x00")
 	word, section, some := strings.Cut(command, " ")
@@ -147,8 +147,8 @@ func (s Settings) Answer(command string) []byte {
 	return append([]byte("ok "), s.JSON()...)
 }
 
-// compact encodes without what JSON in web pages needs. What is given to it here
-// can be encoded.
+// compact encodes v as one line of JSON without HTML escaping. It panics if v can't be
+// encoded, which none of this package's types can cause.
 func compact(v any) []byte {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

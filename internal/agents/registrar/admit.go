@@ -12,22 +12,24 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// wanted is a registration as it is asked for, at the port or on the socket.
+// candidate is a request to register an agent, from the enrolment port or the local
+// socket.
 type wanted struct {
 	name       string
 	address    enrolment.Address
-	badAddress bool // it is none; told where its turn comes
+	badAddress bool // the address is invalid; examine reports this in Wazuh's order of checks
 	id         string
-	key        agent.Secret // the zero value: a new one
+	key        agent.Secret // the zero value asks for a new key
 	groups     []string
-	hash       string // of the key that the newcomer has
+	hash       string // hash of the agent's current key, if any
 	force      enrolment.Force
-	held       bool // somebody will tell whether the key has arrived
-	port       bool // it comes from the port of this node, which logs refusals
+	held       bool // the caller will report whether the key was delivered
+	port       bool // the request came from this node's port, which logs refusals itself
 	from       string
 }
 
-// locks are the names under which others that want the same wait.
+// locks returns the names of the locks that serialise requests for the same name,
+// address or id.
 func (w *wanted) locks() []string {
 	names := []string{lockOfName(w.name)}
 	if w.comparable() {
@@ -39,7 +41,7 @@ func (w *wanted) locks() []string {
 	return names
 }
 
-// locksOf are the names under which those wait who want the place of an entry.
+// locksOf returns the names of the locks that a request must hold to replace e.
 func locksOf(e keystore.Entry) []string {
 	return []string{lockOfName(e.Name), lockOfAddress(keystore.Bare(e.Address)), lockOfID(e.ID)}
 }
@@ -48,15 +50,18 @@ func lockOfName(name string) string       { return "name " + name }
 func lockOfAddress(address string) string { return "address " + address }
 func lockOfID(id string) string           { return "id " + id }
 
-// comparable tells whether another agent may have the address already: networks
-// are not compared (docs/enrolment.md §5).
+// checksAddress reports whether the address must be checked for duplicates, which
+// applies to every valid address but "any". An address with a prefix length never
+// matches another (docs/enrolment.md §5).
 func (w *wanted) comparable() bool { return !w.badAddress && w.address.Asked != enrolment.AnyAddress }
 
-// conflictsMost is how often a registration is decided anew because the keys have
-// changed meanwhile.
+// maxConflicts limits how often a registration is decided again because the keys
+// changed concurrently.
 const conflictsMost = 16
 
-// admit decides and does. Whoever is told of the entry has to tell the agent.
+// admit registers a candidate, or returns the reason why not. It adds the key, removes
+// the agents that it replaces and updates the database. The caller must deliver the key
+// to the agent.
 func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) {
 	start := time.Now()
 	entry, replaced, denied := m.place(ctx, w)
@@ -70,9 +75,9 @@ func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) 
 		now, there := m.cfg.Keys.ByID(old.ID)
 		switch {
 		case old.ID == entry.ID:
-			m.rows.do(ctx, deletion(old)) // before the newcomer's row
+			m.rows.do(ctx, deletion(old)) // the old row must go before the new one is inserted
 		case there && !now.Secret.Equal(old.Secret):
-			m.rows.giveBack(1) // id and row are another's by now
+			m.rows.giveBack(1) // another agent has taken over the id and its row
 		default:
 			m.held.end(old.ID)
 			changes = append(changes, deletion(old))
@@ -85,8 +90,9 @@ func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) 
 	return entry, nil
 }
 
-// place finds a place for the newcomer among the keys. Places in the queue of the
-// database are reserved when there is no denial: one, and one for each replaced.
+// place adds the candidate's key and returns the entries that it replaced. On success
+// it has reserved slots in the database queue: one for the new entry and one for each
+// replaced entry.
 func (m *Master) place(ctx context.Context, w wanted) (entry keystore.Entry, replaced []keystore.Entry, d *denial) {
 	if d := m.checkGroups(w.groups); d != nil {
 		return entry, nil, d
@@ -110,8 +116,8 @@ func (m *Master) place(ctx context.Context, w wanted) (entry keystore.Entry, rep
 	}
 }
 
-// settled waits until the registration is not held any more, or has been so for
-// as long as its agent may be waiting for the key.
+// waitSettled waits until the hold ends or is settleTime old. It returns an error only
+// if ctx is cancelled.
 func (h *held) settled(ctx context.Context) error {
 	ctx, cancel := context.WithDeadline(ctx, h.since.Add(settleTime))
 	defer cancel()
@@ -126,8 +132,9 @@ func (h *held) settled(ctx context.Context) error {
 	}
 }
 
-// placeLocked looks and adds until nothing has changed between the two. wait is a
-// held registration that is to be waited for, without the locks.
+// placeLocked checks for conflicts and adds the key, and starts over if the keys
+// changed in between. If wait isn't nil, the caller must release its locks, wait for
+// that hold and try again.
 func (m *Master) placeLocked(ctx context.Context, w wanted, patient bool) (entry keystore.Entry, replaced []keystore.Entry, wait *held, d *denial) {
 	var conflict *keystore.ConflictError
 	for range conflictsMost {
@@ -142,9 +149,9 @@ func (m *Master) placeLocked(ctx context.Context, w wanted, patient bool) (entry
 	return entry, nil, nil, inTheWay(w, conflict)
 }
 
-// examine makes the checks that concern other agents, in their order
-// (docs/enrolment.md §5, §9), and gives those that have to go. Whoever gets a
-// registration to wait for says when he has.
+// examine checks the candidate against existing agents in Wazuh's order
+// (docs/enrolment.md §5, §9) and returns the agents to replace. If wait isn't nil, the
+// caller must wait for that hold and then call removeWaiter.
 func (m *Master) examine(ctx context.Context, w wanted, patient bool) (replace []keystore.Entry, wait *held, d *denial) {
 	look := func(old keystore.Entry, there bool, deny func(wanted) *denial) {
 		if !there || wait != nil || d != nil || contains(replace, old) {
@@ -189,28 +196,28 @@ func contains(list []keystore.Entry, e keystore.Entry) bool {
 	return false
 }
 
-// verdict is what becomes of an agent in the way.
+// verdict is the decision about an existing agent that conflicts with a candidate.
 type verdict struct {
 	replace bool
-	wait    *held // it is too early to say
+	wait    *held // undecided until this hold settles
 	why     string
 }
 
-// judge applies the rules to an agent in the way. One of which it is not known
-// that it has its key, and that has never connected, goes whatever they say: it
-// may be this very newcomer, whose answer was lost.
+// judge applies the replacement rules to an agent that conflicts with the candidate. A
+// held agent that has never connected is replaced regardless of the rules: the
+// candidate may be the same agent, retrying after a lost reply.
 func (m *Master) judge(ctx context.Context, old keystore.Entry, w wanted, patient bool) verdict {
 	hash := enrolment.KeyHash(old.ID, old.Name, old.Secret)
 	h := m.held.of(old)
 	if h != nil && w.hash == hash {
-		m.held.end(old.ID) // whoever asks has this key
+		m.held.end(old.ID) // the candidate has this key, so it was delivered
 		h = nil
 	}
 	if h != nil && time.Since(h.since) < settleTime {
 		if patient && m.held.mayWait(h) {
 			return verdict{wait: h}
 		}
-		h = nil // as if its agent had the key, which is likely
+		h = nil // can't wait: assume that the key was delivered, which is likely
 	}
 	existing, err := m.state(ctx, old)
 	if h != nil {
@@ -239,8 +246,8 @@ func (m *Master) state(ctx context.Context, e keystore.Entry) (enrolment.Existin
 	return m.cfg.Agents.State(ctx, number(e))
 }
 
-// add adds the newcomer. conflict is that the keys have changed since they were
-// looked at.
+// add stores the candidate's key. conflict is set if the keys have changed since
+// examine read them.
 func (m *Master) add(ctx context.Context, w wanted, replace []keystore.Entry) (entry keystore.Entry, d *denial, conflict *keystore.ConflictError) {
 	places := 1 + len(replace)
 	if !m.rows.reserve(places) {
@@ -272,7 +279,8 @@ func (m *Master) add(ctx context.Context, w wanted, replace []keystore.Entry) (e
 	return entry, nil, nil
 }
 
-// checkGroups finds a group without directory (docs/enrolment.md §5).
+// checkGroups denies a list that is too long or names a group without a directory
+// (docs/enrolment.md §5).
 func (m *Master) checkGroups(groups []string) *denial {
 	if len(groups) > agent.MaxGroups {
 		return tooManyGroups()

@@ -13,18 +13,18 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Answer answers a message of the local socket (docs/enrolment.md §9). It may hold
-// a key.
+// Answer returns the reply to a message on the local socket (docs/enrolment.md §9). The
+// reply may contain a key.
 func (m *Master) Answer(ctx context.Context, message []byte) []byte {
 	return m.answer(ctx, message, "local socket")
 }
 
-// AnswerWorker answers a message that a worker has sent (docs/enrolment.md §10).
+// AnswerWorker returns the reply to a message from a worker (docs/enrolment.md §10).
 func (m *Master) AnswerWorker(ctx context.Context, worker string, message []byte) []byte {
 	return m.answer(ctx, message, "worker "+worker)
 }
 
-// answer answers a message; from is who asks, for the log.
+// answer returns the reply to a message. from names the sender in the log.
 func (m *Master) answer(ctx context.Context, message []byte, from string) []byte {
 	if len(message) == 0 || message[0] != '{' {
 		return m.cfg.Settings.Answer(string(message))
@@ -99,7 +99,8 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 	return refused(enrolment.CodeInternal)
 }
 
-// remove removes an agent, if only is nil or it still has this very key.
+// remove removes an agent. If only isn't nil, the agent must still have that entry's
+// key; otherwise remove returns keystore.ErrUnknown.
 func (m *Master) remove(ctx context.Context, id string, purge bool, only *keystore.Entry) (entry keystore.Entry, err error) {
 	defer func() { m.cfg.Metrics.Inc(keyRemovalsTotal, resultOf(err)) }()
 	release, err := m.locks.take(ctx, lockOfID(id))
@@ -137,18 +138,18 @@ func resultOf(err error) string {
 	return "error"
 }
 
-// lose takes back an entry whose agent has not got the answer.
+// revoke removes an entry whose key couldn't be delivered.
 func (m *Master) lose(ctx context.Context, entry keystore.Entry) {
 	_, err := m.remove(ctx, entry.ID, true, &entry)
 	if err != nil && !errors.Is(err, keystore.ErrUnknown) {
-		// It stays held, so that it may be replaced at least.
+		// The entry stays held, so the agent can still replace it by enrolling again.
 		m.log.Warn("An agent did not get its key, which could not be taken back.", slog.String("agent", entry.ID),
 			slog.String("name", entry.Name), slog.Any("err", err))
 	}
 }
 
-// confirm takes note that agents have their keys (docs/extensions.md); ids are
-// joined by commas.
+// confirm ends the holds of agents that have received their keys (docs/extensions.md).
+// ids is a comma-separated list.
 func (m *Master) confirm(ids string) enrolment.Answer {
 	answer := enrolment.Answer{Text: textConfirmed}
 	for id := range strings.SplitSeq(ids, ",") {
@@ -161,8 +162,7 @@ func (m *Master) confirm(ids string) enrolment.Answer {
 	return answer
 }
 
-// keep keeps the place of an agent that is about to get its key: it is held from
-// now on, as if it had just been added.
+// answerRenew restarts the hold of an agent whose key a worker is about to deliver.
 func (m *Master) keep(ctx context.Context, id string) enrolment.Answer {
 	entry, there := m.cfg.Keys.ByID(id)
 	if !there {
@@ -177,8 +177,9 @@ func (m *Master) keep(ctx context.Context, id string) enrolment.Answer {
 	return enrolment.Answer{Text: textConfirmed}
 }
 
-// holdAnew holds an entry as if it had just been added, unless it has gone. Whoever
-// is being given its place just now gets it first. The error is that of ctx.
+// renewHold restarts the hold of entry and reports whether the entry still exists. It
+// first waits for any registration that is replacing the entry. It returns an error
+// only if ctx ends.
 func (m *Master) holdAnew(ctx context.Context, entry keystore.Entry) (bool, error) {
 	release, err := m.locks.take(ctx, locksOf(entry)...)
 	if err != nil {
@@ -188,7 +189,7 @@ func (m *Master) holdAnew(ctx context.Context, entry keystore.Entry) (bool, erro
 	return m.hold(entry), nil
 }
 
-// hold begins to hold an entry, unless it has gone meanwhile.
+// hold starts to hold entry. It returns false if the entry no longer exists.
 func (m *Master) hold(entry keystore.Entry) bool {
 	m.held.hold(entry, time.Now())
 	now, there := m.cfg.Keys.ByID(entry.ID)
@@ -201,7 +202,7 @@ func (m *Master) hold(entry keystore.Entry) bool {
 
 const textConfirmed = "Agents confirmed."
 
-// insertion is the change for an entry that has come.
+// insertion returns the change that inserts the row of a new entry.
 func (m *Master) insertion(e keystore.Entry, w wanted) change {
 	sync := "synced"
 	if m.cfg.InCluster {
@@ -213,8 +214,10 @@ func (m *Master) insertion(e keystore.Entry, w wanted) change {
 	}}
 }
 
-// keysWritten raises a condition after a failed write of the keys, until the next good one.
-// An unreadable file has other conditions, which end with its repair.
+// reportKeyWrite raises a health condition when a write of client.keys fails, and
+// clears it after the next successful write. It ignores transient errors. It also
+// ignores an unreadable file, which has its own conditions that end when the file is
+// repaired.
 func (m *Master) keysWritten(err error) {
 	const name = "keys-not-written"
 	_, passing := errors.AsType[*keystore.ConflictError](err)

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/agents/keystore"
 )
 
-// BenchmarkRegister is registrations at a master whose keys reach the disk, with
-// a database that takes no time.
+// BenchmarkRegister measures registrations on a master that syncs its keys to disk. The
+// agent database is an in-memory fake.
 func BenchmarkRegister(b *testing.B) {
 	for _, present := range []int{0, 100_000} {
 		for _, callers := range []int{1, 64} {

@@ -16,11 +16,11 @@ import (
 	"testudo/internal/agents/keystore"
 )
 
-// history is what those who asked were told.
+// history records the answers that the clients received.
 type history struct {
 	mu      sync.Mutex
-	given   map[string]keystore.Entry // by id: whoever was told of it
-	removed map[string]bool           // ids whose removal was answered
+	given   map[string]keystore.Entry // keys that were handed out, by id
+	removed map[string]bool           // ids whose removal was acknowledged
 	twice   []string
 }
 
@@ -33,12 +33,12 @@ func (h *history) gave(e keystore.Entry) {
 	h.given[e.ID] = e
 }
 
-// Thousands enrol at once, at the master, at workers and through the socket, with
-// names and addresses of which there are few; others are removed meanwhile.
+// Many clients enrol and remove agents concurrently through the master, a worker and
+// the socket. They draw names and addresses from a small pool, to cause conflicts.
 func TestConcurrent(t *testing.T) {
 	for name, tt := range map[string]struct {
 		force   enrolment.Force
-		comings bool // of the database, and goings
+		comings bool // the database fails every other second
 	}{
 		"nobody is replaced": {enrolment.Force{}, false},
 		"everybody is":       {replaceAll(), false},
@@ -72,7 +72,7 @@ func TestConcurrent(t *testing.T) {
 	}
 }
 
-// comeAndGo has the database be away half of the time.
+// flapDatabase makes the database fail every other second until over is closed.
 func (w *world) comeAndGo(over chan struct{}) {
 	for away := errAway; ; {
 		w.db.set(away)
@@ -88,7 +88,7 @@ func (w *world) comeAndGo(over chan struct{}) {
 	}
 }
 
-// client does one thing after the other.
+// client performs n random operations in sequence.
 func (w *world) client(t *testing.T, h *history, worker *Worker, r *rand.Rand, n int) {
 	for range n {
 		time.Sleep(time.Duration(r.IntN(3)) * time.Second / 4)
@@ -135,8 +135,8 @@ func (w *world) removes(h *history, id string) {
 	}
 }
 
-// check compares what is with what was told. Without replacement an answered key
-// is there until its removal.
+// check compares the keys and the database with the history. If kept is true,
+// replacement is off, so every key that was handed out must exist until it is removed.
 func (w *world) check(t *testing.T, h *history, kept bool) {
 	live := w.liveKeys(t)
 	if len(h.twice) > 0 {
@@ -177,8 +177,8 @@ func (w *world) check(t *testing.T, h *history, kept bool) {
 	}
 }
 
-// FuzzAnswer looks that no message makes a line that cannot be read, or an answer
-// that is none.
+// FuzzAnswer checks that every reply to a JSON message is valid JSON and that
+// client.keys stays parseable.
 func FuzzAnswer(f *testing.F) {
 	f.Add([]byte(`{"function":"add","arguments":{"name":"a","ip":"any","id":"7","key":"k","groups":"default"}}`))
 	f.Add([]byte(`{"function":"add","arguments":{"name":"a\u0085b","ip":"!10.0.0.1/24","held":true}}`))

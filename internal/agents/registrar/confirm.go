@@ -12,20 +12,21 @@ import (
 )
 
 const (
-	// confirmMost is how many confirmations wait; beyond, the oldest are forgotten,
-	// which costs the agents concerned nothing.
+	// maxConfirms limits the queued confirmations. Beyond it the oldest are dropped;
+	// their agents keep their keys.
 	confirmMost = 10_000
-	// confirmBatch is how many ids travel together.
+	// confirmBatch is the most ids in one message.
 	confirmBatch = 1000
-	// confirmGather is how long ids are gathered: a small part of settleTime.
+	// confirmDelay is how long ids are collected before they are sent. It must be much
+	// shorter than settleTime.
 	confirmGather = 100 * time.Millisecond
-	// confirmTime bounds one question, confirmPause parts it from the next when it
-	// failed.
+	// confirmTimeout limits one request. confirmPause is the delay before a retry.
 	confirmTime  = 10 * time.Second
 	confirmPause = 2 * time.Second
 )
 
-// confirms tells a Testudo master which agents have their keys (docs/extensions.md).
+// confirmer tells a Testudo master which agents have received their keys
+// (docs/extensions.md).
 type confirms struct {
 	ask  func(context.Context, enrolment.Message) ([]byte, error)
 	wake chan struct{}
@@ -38,7 +39,7 @@ func newConfirms(ask func(context.Context, enrolment.Message) ([]byte, error)) *
 	return &confirms{ask: ask, wake: make(chan struct{}, 1)}
 }
 
-// later confirms an agent some time.
+// enqueue queues the confirmation for one agent.
 func (c *confirms) later(id string) {
 	c.mu.Lock()
 	c.waiting = append(c.waiting, id)
@@ -53,8 +54,8 @@ func (c *confirms) boundLocked() {
 	}
 }
 
-// keep asks whether an agent has its place still, and to keep it until it has its
-// key, too. An error is that the key may not be handed over.
+// renew asks the master to restart an agent's hold. If it returns an error, the key
+// must not be delivered: the agent may have been replaced.
 func (c *confirms) keep(ctx context.Context, id string) error {
 	m := confirmation(id)
 	m.Arguments.Held = true
@@ -76,7 +77,7 @@ func confirmation(ids ...string) enrolment.Message {
 	return enrolment.Message{Function: enrolment.FunctionConfirm, Arguments: enrolment.Arguments{ID: strings.Join(ids, ",")}}
 }
 
-// run sends what waits until ctx ends.
+// run sends queued confirmations until ctx ends.
 func (c *confirms) run(ctx context.Context) {
 	for {
 		select {

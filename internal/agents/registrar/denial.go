@@ -9,19 +9,19 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// denial is why there is no key: in the words of the port, by the number of the
-// socket, for the log and for the figures.
+// denial describes a refused registration for each of its audiences: the enrolment
+// port, the local socket, the metrics and the log.
 type denial struct {
 	port    *enrolment.Refusal
 	code    int
-	outcome string // a few words, for the figures
-	kept    string // id of the agent in the way
-	why     string // what the agent is not told
+	outcome string // metric label
+	kept    string // id of the conflicting agent
+	why     string // reason for the log; not sent to the agent
 }
 
 var errQueueFull = errors.New("too many changes wait for the agent database")
 
-// The denials (docs/enrolment.md §4, §9).
+// The functions below build the denials (docs/enrolment.md §4, §9).
 
 func tooManyGroups() *denial {
 	return &denial{port: enrolment.TooManyGroups(), code: enrolment.CodeGroups, outcome: "groups"}
@@ -34,12 +34,14 @@ func unknownGroup(name string) *denial {
 	}
 }
 
-// idTaken cannot be asked for at the port; its text is for the log.
+// idTaken denies an id that is in use. Only the local socket can cause it, so the port
+// text appears only in the log.
 func idTaken(wanted) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeIDUsed), code: enrolment.CodeIDUsed, outcome: "id"}
 }
 
-// noAddress cannot be asked for at the port; its text is for the log.
+// noAddress denies an invalid address. Only the local socket can cause it, so the port
+// text appears only in the log.
 func noAddress(wanted) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeNoAddress), code: enrolment.CodeNoAddress, outcome: "address invalid"}
 }
@@ -67,7 +69,8 @@ func internal(w wanted, err error) *denial {
 	return &denial{port: enrolment.InternalError(w.name), code: enrolment.CodeInternal, outcome: "error", why: err.Error()}
 }
 
-// inTheWay is for what the keys themselves find to be taken, again and again.
+// conflictDenial returns the denial for a conflict that the key store still reports
+// after maxConflicts attempts.
 func inTheWay(w wanted, c *keystore.ConflictError) *denial {
 	d := nameTaken(w)
 	switch {
@@ -80,11 +83,10 @@ func inTheWay(w wanted, c *keystore.ConflictError) *denial {
 	return d
 }
 
-// tellDenied logs a denial, or what the port does not know of it, without letting
-// those who ask fill the log.
+// logDenial logs a denial, with a rate limit so that clients can't flood the log.
 func (m *Master) tellDenied(w wanted, d *denial) {
 	if w.port && d.why == "" {
-		return // the port logs the text
+		return // the port logs the refusal, and there is nothing to add
 	}
 	attrs := []slog.Attr{slog.String("from", w.from)}
 	if d.kept != "" {
@@ -97,7 +99,7 @@ func (m *Master) tellDenied(w wanted, d *denial) {
 	m.refusals.Log(m.log, slog.LevelWarn, line, attrs...)
 }
 
-// tellNew logs a new agent and those that went for it.
+// logNewAgent logs a new agent and the agents that it replaced.
 func (m *Master) tellNew(w wanted, e keystore.Entry, replaced []keystore.Entry) {
 	for _, old := range replaced {
 		m.log.Info("Agent removed for a new one.", slog.String("agent", old.ID), slog.String("name", old.Name), slog.String("by", e.ID))

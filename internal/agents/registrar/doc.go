@@ -1,4 +1,9 @@
-// Package registrar decides which agent may have a key (docs/enrolment.md §5, §6).
-// A Master decides by its keys and its agent database; a Worker asks its master.
-// Both answer the local socket, of which the server is here (docs/enrolment.md §9).
+// Package registrar decides which agents get a key (docs/enrolment.md §5, §6). A Master
+// decides from its keys and its agent database; a Worker asks its master. The package
+// also has the server and a client of the local enrolment socket
+// (docs/enrolment.md §9).
+//
+// A registration is "held" from the moment its key is stored until delivery to the
+// agent is confirmed. If the reply is lost, the agent may enrol again and replace its
+// held registration, even where the replacement rules would forbid that.
 package registrar

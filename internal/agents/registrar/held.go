@@ -9,34 +9,33 @@ import (
 )
 
 const (
-	// heldMost is how many registrations are held; the oldest make room.
+	// maxHolds limits the number of held registrations. The oldest are evicted first.
 	heldMost = 100_000
-	// heldTime is how long one is held.
+	// holdTime is how long a registration stays held without a confirmation.
 	heldTime = time.Hour
-	// waitersOfOne and waitersMost bound who waits for what becomes of a held
-	// registration: one agent comes again once, and whoever waits is in the way of
-	// others.
+	// maxWaitersPerHold and maxWaiters limit the requests that wait for a hold to
+	// settle. An agent retries one request at a time, and each waiting request ties up
+	// capacity that other agents need.
 	waitersOfOne = 2
 	waitersMost  = 128
 )
 
-// held is a registration of which it is not known whether its key has reached the
-// agent.
+// hold is a registration whose key isn't yet known to have reached the agent.
 type held struct {
 	entry keystore.Entry
 	since time.Time
-	over  chan struct{} // closed when it is not held any more
+	over  chan struct{} // closed when the hold ends
 
-	waiters int // for what becomes of it; guarded by holding.mu
+	waiters int // requests waiting for this hold to settle; guarded by holdSet.mu
 }
 
-// holding is the registrations that are held, by id.
+// holdSet is the set of held registrations, indexed by agent id.
 type holding struct {
 	limit int
 	now   func() time.Time
 
 	mu    sync.Mutex
-	order list.List // of *held, the oldest first
+	order list.List // of *hold, oldest first
 	byID  map[string]*list.Element
 
 	waiters int
@@ -46,7 +45,7 @@ func newHolding(limit int) *holding {
 	return &holding{limit: limit, now: time.Now, byID: make(map[string]*list.Element)}
 }
 
-// hold begins to hold a registration.
+// add starts a hold for entry, replacing any earlier hold of the same id.
 func (h *holding) hold(entry keystore.Entry, since time.Time) {
 	one := &held{entry: entry, since: since, over: make(chan struct{})}
 	h.mu.Lock()
@@ -59,7 +58,7 @@ func (h *holding) hold(entry keystore.Entry, since time.Time) {
 	h.byID[entry.ID] = h.order.PushBack(one)
 }
 
-// of is the held registration of an entry, nil when there is none.
+// find returns the hold of entry, or nil if it isn't held.
 func (h *holding) of(entry keystore.Entry) *held {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -72,15 +71,15 @@ func (h *holding) of(entry keystore.Entry) *held {
 	return nil
 }
 
-// end says that an entry is not held any more: its key has arrived, or it is gone.
+// end ends the hold of an agent whose key was delivered or removed.
 func (h *holding) end(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(h.byID[id])
 }
 
-// mayWait counts somebody who waits for what becomes of a registration, unless
-// there are enough.
+// addWaiter registers a request that will wait for a hold to settle. It returns false
+// if too many requests are waiting already.
 func (h *holding) mayWait(one *held) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -92,7 +91,7 @@ func (h *holding) mayWait(one *held) bool {
 	return true
 }
 
-// waited ends what mayWait has begun.
+// removeWaiter undoes a successful addWaiter.
 func (h *holding) waited(one *held) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -107,7 +106,7 @@ func (h *holding) len() int {
 	return h.order.Len()
 }
 
-// left is what is held, the oldest first.
+// snapshot returns the current holds, oldest first.
 func (h *holding) left() (list []leftHeld) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -16,19 +16,19 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// bubble runs a test in a world whose time goes by itself.
+// bubble runs test with a new fixture in a synctest bubble, where time is simulated.
 func bubble(t *testing.T, test func(t *testing.T, w *world), tweaks ...tweak) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { test(t, newWorld(t, tweaks...)) })
 }
 
-// pass lets time go by, and then everybody do what is due.
+// advance moves the simulated clock by d and waits until all goroutines are blocked.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// running starts a worker's task; stop ends it.
+// startWorker runs w in the background and returns a function that stops it.
 func running(w *Worker) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -39,7 +39,7 @@ func running(w *Worker) (stop func()) {
 	}
 }
 
-// heldBy has a worker ask for a key that is then lost with the worker.
+// addUnconfirmed registers an agent as a worker would, but never confirms delivery.
 func (w *world) heldBy(t testing.TB, line string) enrolment.Answer {
 	t.Helper()
 	m := request(t, line).Addition()
@@ -51,8 +51,8 @@ func (w *world) heldBy(t testing.TB, line string) enrolment.Answer {
 	return answer
 }
 
-// A worker is killed between the master's answer and the agent's. The agent comes
-// again, at once and anywhere, and gets a key although replacing is forbidden.
+// A worker dies before it delivers the master's answer. The agent enrols again and gets
+// a key, although replacement is disabled.
 func TestHeld_RetrySucceeds(t *testing.T) {
 	for name, wait := range map[string]time.Duration{"at once": 0, "later": time.Minute, "just in time": heldTime - time.Minute} {
 		t.Run(name, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestHeld_RetrySucceeds(t *testing.T) {
 				if live := w.liveKeys(t); len(live) != 1 || w.db.len() != 1 || e.ID == lost.ID {
 					t.Error(live, w.db.rows)
 				}
-				w.refused(t, line("web-01")) // whose key arrived
+				w.refused(t, line("web-01")) // this key was delivered, so the name is taken
 			}, keeping)
 		})
 	}
@@ -81,8 +81,8 @@ func TestHeld_NotForEver(t *testing.T) {
 	}, keeping)
 }
 
-// Somebody else wants the name while the key is on its way: it is waited for what
-// becomes of that.
+// A request for the name of a held agent waits until that hold is confirmed or the
+// agent is removed.
 func TestHeld_WaitedFor(t *testing.T) {
 	tests := map[string]struct {
 		happens func(w *world, id string)
@@ -110,8 +110,8 @@ func TestHeld_WaitedFor(t *testing.T) {
 	}
 }
 
-// A held agent that has connected has its key, whatever was lost of the
-// confirmation; so has one that shows that it knows the key.
+// A held agent isn't replaced if it has connected or if the request proves that the key
+// arrived, even though the confirmation was lost.
 func TestHeld_ButTheAgentIsThere(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.heldBy(t, line("web-01"))
@@ -126,11 +126,12 @@ func TestHeld_ButTheAgentIsThere(t *testing.T) {
 		w.heldBy(t, line("web-03"))
 		pass(settleTime)
 		w.db.set(errAway)
-		w.refused(t, line("web-03")) // it may have connected
+		w.refused(t, line("web-03")) // the agent may have connected
 	}, keeping)
 }
 
-// While the database is away an agent whose row waits cannot have connected.
+// While the database is down, a held agent whose row is still queued can't have
+// connected, so it may be replaced.
 func TestHeld_WithoutDatabase(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.set(errAway)
@@ -144,7 +145,7 @@ func TestHeld_WithoutDatabase(t *testing.T) {
 	}, keeping)
 }
 
-// So it is while the row is being tried again.
+// A held agent may also be replaced while the insertion of its row is being retried.
 func TestHeld_WhileTheRowIsTriedAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.set(errAway)
@@ -162,7 +163,7 @@ func TestHeld_WhileTheRowIsTriedAgain(t *testing.T) {
 	}, keeping)
 }
 
-// The write to the agent fails: nothing of it stays, and it may come again.
+// If the key can't be delivered, the agent is removed completely and may enrol again.
 func TestRegistration_Lost(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		reg, err := w.Register(t.Context(), request(t, line("web-01")), "")
@@ -175,7 +176,7 @@ func TestRegistration_Lost(t *testing.T) {
 			t.Error(w.liveKeys(t), w.db.rows)
 		}
 		e := w.enrols(t, line("web-01"))
-		reg.Lost(t.Context()) // told already
+		reg.Lost(t.Context()) // only the first call has an effect
 		w.lose(t.Context(), keystore.Entry{ID: e.ID, Name: e.Name, Secret: agent.NewSecret("another")})
 		if w.keys.Len() != 1 {
 			t.Error("another's entry went")
@@ -183,7 +184,7 @@ func TestRegistration_Lost(t *testing.T) {
 	}, keeping)
 }
 
-// Nobody knows whether the agent has read its answer.
+// If delivery is neither confirmed nor reported as failed, the agent may enrol again.
 func TestRegistration_NeitherDeliveredNorLost(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		if _, err := w.Register(t.Context(), request(t, line("web-01")), ""); err != nil {
@@ -193,8 +194,8 @@ func TestRegistration_NeitherDeliveredNorLost(t *testing.T) {
 	}, keeping)
 }
 
-// Few wait for one registration, and not too many in all; the others are answered
-// as if the key had arrived.
+// The number of waiting requests is limited per hold and in total. Further requests are
+// answered at once, as if the held key had been delivered.
 func TestHeld_WaitersAreBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		names := waitersMost/waitersOfOne + 10
@@ -237,7 +238,7 @@ func TestHolding_IsBounded(t *testing.T) {
 	}
 }
 
-// A home whose etc/shared is away has no groups.
+// Without etc/shared, every group is unknown.
 func TestRegister_NoShared(t *testing.T) {
 	w := newWorld(t)
 	if err := os.RemoveAll(filepath.Join(w.dir, "etc/shared")); err != nil {

@@ -13,33 +13,33 @@ import (
 )
 
 const (
-	// heldPath is where a master that stops takes down what it holds.
+	// heldPath is the file in which a master saves its holds when it stops.
 	heldPath = "queue/db/testudo-held"
 	heldMode = 0o640
 
-	// doubtTime is how far before the last write of a process that did not end as it
-	// should an entry may have been made whose agent has no answer.
+	// crashWindow is the period before a crashed process's last write of client.keys in
+	// which new entries may not have been delivered.
 	doubtTime = time.Minute
-	// clockTime is how much later than that write an entry may say it was made:
-	// times of files and of entries are not told by the same clock. What is later
-	// still was added since, by somebody who has the answer.
+	// clockSlack is how much later than that write an entry's timestamp may be, since
+	// file times and entry times come from different clocks. Later entries were added
+	// after the crash by another program, which has their keys.
 	clockTime = 2 * time.Second
 )
 
-// leftHeld is one registration in the list that heldPath has.
+// savedHold is one element of the JSON list in heldPath.
 type leftHeld struct {
 	ID    string    `json:"id"`
 	Since time.Time `json:"since"`
 }
 
-// loadHeld holds again what the process before has left, for the rest of its hour.
-// The list stays until the next end: this process may have none as it should be.
+// loadHolds restores the holds that the previous process saved, for the rest of their
+// holdTime. It leaves the file in place in case this process crashes.
 func (m *Master) loadHeld() {
 	left, err := readHeld(m.cfg.Home)
 	if err != nil {
 		m.log.Warn("It is not known whose keys had not arrived at the last stop; these agents may be refused.", slog.Any("err", err))
 	}
-	settled := time.Now().Add(-settleTime) // nobody hands over these keys any more
+	settled := time.Now().Add(-settleTime) // no delivery of these keys is in progress any more
 	for _, one := range left {
 		if e, there := m.cfg.Keys.ByID(one.ID); there {
 			m.held.hold(e, earlier(one.Since, settled))
@@ -54,8 +54,8 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// holdDoubtful holds what was enrolled just before a process ended that did not
-// end as it should.
+// holdAfterCrash holds the entries that were added just before the previous process
+// crashed. It does nothing after a clean shutdown.
 func (m *Master) holdDoubtful() {
 	modified, unclean := m.cfg.Keys.Unclean()
 	if !unclean {
@@ -70,7 +70,7 @@ func (m *Master) holdDoubtful() {
 	})
 }
 
-// readHeld reads what was left; a file that is not there is an empty list.
+// readHolds reads heldPath. A missing file counts as an empty list.
 func readHeld(home confine.Dir) (left []leftHeld, err error) {
 	data, err := home.ReadFile(heldPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -82,7 +82,7 @@ func readHeld(home confine.Dir) (left []leftHeld, err error) {
 	return left, json.Unmarshal(data, &left)
 }
 
-// saveHeld takes down what is held. It comes when nobody asks any more.
+// saveHolds writes the current holds to heldPath. It runs after the last request.
 func (m *Master) saveHeld() {
 	left := m.held.left()
 	if len(left) == 0 {

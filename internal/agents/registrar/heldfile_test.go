@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// A master that is stopped and started again holds what it held.
+// Holds survive a restart of the master.
 func TestMaster_HoldsAfterRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.heldBy(t, line("web-01"))
@@ -43,8 +43,8 @@ func TestMaster_HoldsAfterRestart(t *testing.T) {
 	}, keeping)
 }
 
-// What the database was not told when the node stopped, it is told by the next
-// one: the groups of agents, too, which stand nowhere else.
+// Rows that were still queued at shutdown are inserted after the next start, with their
+// groups, which only the journal records.
 func TestMaster_LeavesWhatIsUnwritten(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.set(errAway)
@@ -77,7 +77,8 @@ func TestMaster_LeavesWhatIsUnwritten(t *testing.T) {
 	})
 }
 
-// killed ends a world and leaves what it has taken down as a kill would.
+// kill stops the master and restores the journal to its state before the shutdown, as
+// if the process had been killed.
 func (w *world) killed(t *testing.T) {
 	t.Helper()
 	left, err := os.ReadFile(filepath.Join(w.dir, unwrittenPath))
@@ -90,8 +91,8 @@ func (w *world) killed(t *testing.T) {
 	}
 }
 
-// The groups of agents are not lost either when the master is killed while the
-// database is away, and once more before it is back; the last word counts.
+// Requested groups survive if the master is killed twice while the database is down.
+// The last journal entry for an agent wins.
 func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.set(errAway)
@@ -122,7 +123,7 @@ func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 	})
 }
 
-// Keys that cannot be written are a condition of the node until they can.
+// A failed write of client.keys raises a health condition until a write succeeds.
 func TestMaster_KeysCannotBeWritten(t *testing.T) {
 	w := newWorld(t)
 	broken := &brokenKeys{Store: w.keys, err: errors.New("no space left on device")}
@@ -146,7 +147,7 @@ func TestMaster_KeysCannotBeWritten(t *testing.T) {
 	}
 }
 
-// Somebody has given the highest id there is: that is no trouble of the disk.
+// When the ids are exhausted, the health condition doesn't blame the disk.
 func TestMaster_NoIDIsLeft(t *testing.T) {
 	w := newWorld(t)
 	w.says(t, `{"function":"add","arguments":{"name":"last","ip":"any","id":"99999999"}}`)
@@ -169,7 +170,8 @@ func (b *brokenKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Ent
 	return b.Store.Add(ctx, a)
 }
 
-// Keys that change all the time are looked at so often, and not for ever.
+// If the key store reports a conflict on every attempt, the master eventually refuses
+// the request.
 func TestMaster_KeysGoOnChanging(t *testing.T) {
 	w := newWorld(t)
 	broken := &brokenKeys{Store: w.keys, err: &keystore.ConflictError{Err: keystore.ErrDuplicateAddress, Present: keystore.Entry{ID: "007"}}}
@@ -190,7 +192,7 @@ func TestMaster_KeysGoOnChanging(t *testing.T) {
 	}
 }
 
-// After a process that was killed, those it enrolled last may come again.
+// After a crash, only the agents that were added just before it are held.
 func TestMaster_AfterUncleanStart(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		entries := []keystore.Entry{
@@ -208,8 +210,8 @@ func TestMaster_AfterUncleanStart(t *testing.T) {
 	})
 }
 
-// After an end as it should be, what was held is held, and nothing else, until its
-// hour is over: also when the next one is killed before it writes anything.
+// After a clean shutdown, exactly the saved holds are restored until they expire, even
+// if a later process is killed before it saves its own.
 func TestMaster_LeavesWhatIsHeld(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		lost := w.heldBy(t, line("web-01"))

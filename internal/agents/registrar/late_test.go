@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// The database hangs while an agent registers at this node: until the port has
-// handed over the key, another one that wants the name does not get the place.
+// The database hangs during a registration. A second request for the same name must not
+// replace the agent before its key is delivered.
 func TestRegister_LateAnswer(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.gate = make(chan struct{})
@@ -27,7 +27,7 @@ func TestRegister_LateAnswer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * time.Second) // the port hands over the key
+		time.Sleep(2 * time.Second) // the port is delivering the key
 		if e, there := w.keys.ByID(reg.Entry.ID); !there || !e.Same(reg.Entry) {
 			t.Error("the key that the agent gets is gone")
 		}
@@ -35,7 +35,8 @@ func TestRegister_LateAnswer(t *testing.T) {
 	}, keeping)
 }
 
-// Somebody removes the agent before that: it is not told of a key that is none.
+// The agent is removed while its registration waits for the database. It gets a new key
+// instead of the removed one.
 func TestRegister_TooLate(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.gate = make(chan struct{})
@@ -53,7 +54,7 @@ func TestRegister_TooLate(t *testing.T) {
 	}, keeping)
 }
 
-// gated keys let additions through when the gate is open.
+// gatedKeys blocks additions that replace an agent until gate is closed.
 type gatedKeys struct {
 	Keys
 	gate chan struct{}
@@ -66,8 +67,8 @@ func (g *gatedKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Entr
 	return g.Keys.Add(ctx, a)
 }
 
-// A worker asks for a place to be kept that is being given to another at this very
-// moment: it hears how that ends.
+// A worker renews the hold of an agent that is just being replaced. The renewal waits
+// for the replacement and then fails.
 func TestKeep_WhileAnotherGetsThePlace(t *testing.T) {
 	for _, other := range []string{line("web-01"), line("web-02", "IP:'10.0.0.7'")} {
 		bubble(t, func(t *testing.T, w *world) {
@@ -92,8 +93,8 @@ func TestKeep_WhileAnotherGetsThePlace(t *testing.T) {
 	}
 }
 
-// swapping keys see, before an agent is replaced, somebody else remove it and give
-// its id to another.
+// idStealingKeys simulates a race: just before an agent is replaced, it removes that
+// agent and gives its id to another.
 type swapping struct {
 	Keys
 	w *world
@@ -116,7 +117,7 @@ func (s *swapping) Add(ctx context.Context, a keystore.Addition) (keystore.Entry
 	return s.Keys.Add(ctx, a)
 }
 
-// Whoever has got the id of an agent that was to be replaced keeps the row.
+// If another agent takes over the id of a replaced agent, its row isn't deleted.
 func TestRegister_IDGivenToAnotherMeanwhile(t *testing.T) {
 	w := newWorld(t, force(replaceAll()))
 	old := w.enrols(t, line("web-01"))

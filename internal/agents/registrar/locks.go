@@ -6,22 +6,22 @@ import (
 	"sync"
 )
 
-// locks are locks with names, of which there are as many as are asked for at the
-// time.
+// namedLocks is a set of mutexes identified by name. A mutex exists only while it is
+// held or waited for.
 type locks struct {
 	mu    sync.Mutex
 	named map[string]*lock
 }
 
 type lock struct {
-	token chan struct{} // holds one while nobody has the lock
-	users int           // that have it or wait; guarded by locks.mu
+	token chan struct{} // contains a token while the lock is free
+	users int           // holders and waiters; guarded by namedLocks.mu
 }
 
-// take waits for all of the names at once. The error is that of ctx; without one
-// release gives them back.
+// acquire locks all names and returns a function that unlocks them. If ctx ends first,
+// it returns the cause and holds no lock.
 func (l *locks) take(ctx context.Context, names ...string) (release func(), err error) {
-	slices.Sort(names) // everybody in the same order
+	slices.Sort(names) // a fixed order prevents deadlocks
 	names = slices.Compact(names)
 	taken := make([]*lock, 0, len(names))
 	release = func() {

@@ -14,13 +14,13 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// settleTime is how long it may take from a decision until the agent has its key
-// and that is known here. Whoever wants the place of a held registration waits as
-// long; no key that is older than lateTime is handed over before it is made sure
-// that it is there and held anew.
+// settleTime is the time allowed for delivering a key and confirming the delivery. A
+// request that conflicts with a held registration waits until the hold is this old. To
+// stay within it, a key older than maxAnswerAge is delivered only after its hold has
+// been renewed.
 const settleTime = 5 * time.Second
 
-// Keys are the keys of this master; keystore.Store is what they are.
+// Keys is the master's key store. *keystore.Store implements it.
 type Keys interface {
 	Add(ctx context.Context, a keystore.Addition) (keystore.Entry, error)
 	Remove(ctx context.Context, id string, purge bool) (keystore.Entry, error)
@@ -32,21 +32,21 @@ type Keys interface {
 	Unclean() (modified time.Time, unclean bool)
 }
 
-// MasterConfig is what a Master needs. Zero values are replaced by those named.
+// MasterConfig configures a Master.
 type MasterConfig struct {
 	Keys      Keys
 	Agents    Agents
-	Home      confine.Dir        // has etc/shared
-	HostName  string             // which no agent may have as its name
-	Settings  enrolment.Settings // of which Force and Purge count here
+	Home      confine.Dir        // the installation directory, which contains etc/shared
+	HostName  string             // no agent may use this name
+	Settings  enrolment.Settings // for the replacement rules and "getconfig auth"
 	InCluster bool               // the cluster section is enabled
-	Waiting   int                // changes of the database that wait while it is away; 10,000
+	Waiting   int                // most changes queued for the database; default 10,000
 	Log       *slog.Logger
 	Metrics   *status.Registry
 	Health    *status.Board
 }
 
-// Master decides who may have a key. It is safe for use by many goroutines.
+// Master decides which agents get a key. It is safe for concurrent use.
 type Master struct {
 	cfg      MasterConfig
 	log      *slog.Logger
@@ -54,11 +54,11 @@ type Master struct {
 	held     *holding
 	rows     *rows
 	refusals logging.Refusals
-	failing  logging.Recurring // keys cannot be written
-	silent   logging.Recurring // the database does not say how an agent is
+	failing  logging.Recurring // client.keys can't be written
+	silent   logging.Recurring // an agent's state can't be read from the database
 }
 
-// NewMaster makes a Master. Its Run must be under way while it is used.
+// NewMaster returns a Master. Run must be running while it is in use.
 func NewMaster(cfg MasterConfig) *Master {
 	cfg.Waiting = cmp.Or(cfg.Waiting, 10_000)
 	if cfg.Log == nil {
@@ -74,8 +74,9 @@ func NewMaster(cfg MasterConfig) *Master {
 	return m
 }
 
-// Run writes to the database what could not be written at once, and counts, until
-// ctx ends. Nobody may ask after that: what is held then is left for the next one.
+// Run retries failed database changes and updates the gauges until ctx ends. It then
+// saves the pending changes and the holds for the next start, so no requests may be
+// made after that.
 func (m *Master) Run(ctx context.Context) error {
 	var counting sync.WaitGroup
 	defer counting.Wait()
@@ -90,7 +91,7 @@ func (m *Master) Run(ctx context.Context) error {
 	return nil
 }
 
-// countEvery is how often the gauges are brought up to date besides.
+// gaugeInterval is the time between periodic updates of the gauges.
 const countEvery = 10 * time.Second
 
 func (m *Master) count() {
@@ -98,8 +99,9 @@ func (m *Master) count() {
 	m.cfg.Metrics.Set(registrationsHeld, float64(m.held.len()))
 }
 
-// Register gives an agent a key if it may have one (docs/enrolment.md §5). from
-// tells the log who asks. The error is a *enrolment.Refusal, but for one of ctx.
+// Register gives an agent a key if the rules allow it (docs/enrolment.md §5). from
+// names the client in the log. A refused request returns a *enrolment.Refusal; other
+// errors mean that ctx has ended or that r.Address is invalid.
 func (m *Master) Register(ctx context.Context, r enrolment.Request, from string) (*Registration, error) {
 	address, err := enrolment.ParseAddress(r.Address)
 	if err != nil {
@@ -121,7 +123,7 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 				return nil, err
 			}
 			if !kept {
-				continue // another has got the place: that counts now
+				continue // the entry was replaced or removed meanwhile, so decide again
 			}
 		}
 		return &Registration{

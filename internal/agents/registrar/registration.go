@@ -8,23 +8,23 @@ import (
 	"testudo/internal/agents/keystore"
 )
 
-// Registration is an agent that has a key, and is to be told. Whoever tells it
-// calls Delivered or Lost, once; a later call of either does nothing.
+// Registration is a new key that has yet to be delivered to its agent. The caller
+// reports the outcome with Delivered or Lost; only the first call has an effect.
 type Registration struct {
 	Entry   keystore.Entry
-	Address string // as the reply shows it: with its prefix length as asked for
+	Address string // for the reply, with the prefix length as requested
 
 	once      sync.Once
 	delivered func()
 	lost      func(context.Context)
 }
 
-// Answer is the reply to the agent (docs/enrolment.md §4). It holds the key.
+// Answer returns the reply to the agent (docs/enrolment.md §4). It contains the key.
 func (r *Registration) Answer() []byte {
 	return enrolment.Accepted(r.Entry.ID, r.Entry.Name, r.Address, r.Entry.Secret)
 }
 
-// Delivered says that the agent has its key.
+// Delivered records that the agent has received its key.
 func (r *Registration) Delivered() {
 	r.once.Do(func() {
 		if r.delivered != nil {
@@ -33,8 +33,8 @@ func (r *Registration) Delivered() {
 	})
 }
 
-// Lost says that the agent does not have its key: nothing of the agent stays,
-// unless ctx ends before that is done.
+// Lost records that the key didn't reach the agent, and removes the agent again. The
+// agent may remain registered if ctx ends first.
 func (r *Registration) Lost(ctx context.Context) {
 	r.once.Do(func() {
 		if r.lost != nil {

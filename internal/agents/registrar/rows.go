@@ -17,31 +17,32 @@ import (
 )
 
 const (
-	// databaseTime is how long one question to the database may take: less than
-	// settleTime, so that an agent whose row takes long still has its place then.
+	// databaseTimeout limits one database call. It is shorter than settleTime, so that
+	// a slow insert doesn't let another agent replace the new one.
 	databaseTime = 4 * time.Second
-	// rowsPause and rowsPauseMost bound the time between attempts of what waits.
+	// minRetryPause and maxRetryPause bound the backoff between retries.
 	rowsPause     = time.Second
 	rowsPauseMost = 10 * time.Second
-	// rowsParallel is how many of what waits are tried at a time; the database
-	// commits together what comes together.
+	// retryBatch is how many queued changes are tried concurrently. The database
+	// commits concurrent changes in one transaction.
 	rowsParallel = 64
 
 	queueName     = "enrolment database"
 	conditionRows = "enrolment-database"
 )
 
-// change is one thing to be done in the database.
+// change is the insertion or deletion of one agent in the database.
 type change struct {
 	entry     keystore.Entry
-	insert    *NewAgent // else the agent is deleted
+	insert    *NewAgent // nil for a deletion
 	postponed bool
 }
 
-// deletion is the change for an entry that has gone.
+// deletion returns the change that deletes the row of a removed entry.
 func deletion(e keystore.Entry) change { return change{entry: e} }
 
-// number is an entry's id, which client.keys does not hold unless it is one.
+// numericID returns the id of e as a number, or -1 if it is invalid. Entries from
+// client.keys always have a valid id.
 func number(e keystore.Entry) agent.ID {
 	id, err := agent.ParseID(e.ID)
 	if err != nil {
@@ -50,23 +51,23 @@ func number(e keystore.Entry) agent.ID {
 	return id
 }
 
-// rows makes the database follow the keys. While the database is away its changes
-// wait in a bounded queue.
+// rowWriter applies key changes to the agent database. While the database is
+// unavailable, the changes wait in a bounded queue.
 type rows struct {
 	agents  Agents
 	keys    Keys
-	limit   int // changes that wait or are under way, at most
+	limit   int // most changes that are queued or in progress
 	log     *slog.Logger
 	metrics *status.Registry
 	health  *status.Board
 	failing logging.Recurring
 	wake    chan struct{}
-	turns   locks // by id: of an agent's changes one is made at a time
+	turns   locks // by agent id: serialises the changes of each agent
 	journal journal
 
 	mu       sync.Mutex
-	reserved int      // places for changes that will come, or are tried again just now
-	retrying []change // the latter
+	reserved int      // slots reserved for upcoming changes and for retrying
+	retrying []change // the batch that is being retried
 	waiting  []change
 }
 
@@ -78,8 +79,7 @@ func newRows(cfg MasterConfig) *rows {
 	}
 }
 
-// reserve keeps places for changes that will be done; false is that there are
-// not as many.
+// reserve reserves n queue slots. It returns false if there aren't enough.
 func (r *rows) reserve(n int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,15 +90,16 @@ func (r *rows) reserve(n int) bool {
 	return true
 }
 
-// giveBack ends the reservation of places that are not needed.
+// unreserve releases n reserved slots.
 func (r *rows) giveBack(n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.reserved -= n
 }
 
-// do makes changes for which places are reserved, at once if the database is
-// there, else later. No two are about the same id.
+// apply writes changes to the database, and queues them if that fails or if earlier
+// changes are still queued. Each change needs a reserved slot, and all must be for
+// different ids.
 func (r *rows) do(ctx context.Context, changes ...change) {
 	if r.away() {
 		r.postpone(changes)
@@ -109,14 +110,14 @@ func (r *rows) do(ctx context.Context, changes ...change) {
 	r.postpone(failed)
 }
 
-// away tells whether earlier changes wait.
+// hasBacklog reports whether any changes are queued or being retried.
 func (r *rows) away() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.waiting)+len(r.retrying) > 0
 }
 
-// uninserted tells whether the entry's row waits to be inserted.
+// insertPending reports whether the insertion of e's row is queued or being retried.
 func (r *rows) uninserted(e keystore.Entry) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +125,8 @@ func (r *rows) uninserted(e keystore.Entry) bool {
 	return slices.ContainsFunc(r.waiting, its) || slices.ContainsFunc(r.retrying, its)
 }
 
-// postpone turns reserved places into changes that wait.
+// postpone moves changes into their reserved queue slots and records them in the
+// journal.
 func (r *rows) postpone(changes []change) {
 	if len(changes) == 0 {
 		return
@@ -135,7 +137,7 @@ func (r *rows) postpone(changes []change) {
 	wakeup.Notify(r.wake)
 }
 
-// enqueue has changes wait and tells how many do then.
+// enqueue appends changes to the queue and returns its new length.
 func (r *rows) enqueue(changes []change) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,8 +149,7 @@ func (r *rows) enqueue(changes []change) int {
 	return len(r.waiting)
 }
 
-// try makes changes side by side and gives those that are to be tried again, in
-// their order.
+// try applies changes concurrently and returns, in order, the ones that need a retry.
 func (r *rows) try(ctx context.Context, changes []change) (failed []change) {
 	outcome := make([]error, len(changes))
 	var all sync.WaitGroup
@@ -187,7 +188,7 @@ func (r *rows) one(ctx context.Context, c change) error {
 	defer done()
 	if c.insert != nil {
 		if now, there := r.keys.ByID(c.entry.ID); !there || !now.Secret.Equal(c.entry.Secret) {
-			return nil // removed meanwhile
+			return nil // the agent has been removed meanwhile
 		}
 		return r.agents.Insert(ctx, *c.insert)
 	}
@@ -196,13 +197,13 @@ func (r *rows) one(ctx context.Context, c change) error {
 	}
 	name := c.entry.Name
 	if _, used := r.keys.ByName(name); used && c.postponed {
-		name = "" // what is there under the name may be the newcomer's by now
+		name = "" // queue/diff/NAME may belong to a new agent by now
 	}
 	return r.agents.Delete(ctx, number(c.entry), name)
 }
 
-// shared tells whether the row of an entry that has gone is that of another as
-// well: "7" and "007" are two entries with one row (docs/enrolment.md §7).
+// sharesRow reports whether another entry uses the same row as the removed entry e. The
+// ids "7" and "007" are two entries with one row (docs/enrolment.md §7).
 func (r *rows) shared(e keystore.Entry) bool {
 	for digits := 1; digits <= maxIDDigits; digits++ {
 		id := fmt.Sprintf("%0*d", digits, number(e))
@@ -213,10 +214,11 @@ func (r *rows) shared(e keystore.Entry) bool {
 	return false
 }
 
-// maxIDDigits is how many digits the id of an entry has at most.
+// maxIDDigits is the most digits that an entry's id can have.
 const maxIDDigits = 8
 
-// report tells once that the database is away.
+// report logs that the database is unavailable, without repeating itself, and raises a
+// health condition.
 func (r *rows) report(err error) {
 	r.failing.Fail(r.log, slog.LevelError, "The agent database does not take the changes of enrolment. They wait; keys are given out all the same.",
 		slog.Any("err", err))
@@ -225,7 +227,7 @@ func (r *rows) report(err error) {
 		"Look at the agent database (queue/db/wdb): whether it runs, and whether its disk is full. Nothing is lost while this node runs.")
 }
 
-// run tries again what waits until ctx ends.
+// run retries queued changes, with backoff, until ctx ends.
 func (r *rows) run(ctx context.Context) {
 	for pause := rowsPause; ; {
 		select {
@@ -246,8 +248,8 @@ func (r *rows) run(ctx context.Context) {
 	}
 }
 
-// pass tries everything that waits, as long as something succeeds, and tells
-// whether something did.
+// flush retries queued changes until the queue is empty or a whole batch fails. It
+// reports whether any change succeeded.
 func (r *rows) pass(ctx context.Context) (progress bool) {
 	for ctx.Err() == nil {
 		batch := r.take()
@@ -269,8 +271,8 @@ func (r *rows) pass(ctx context.Context) (progress bool) {
 	return progress
 }
 
-// take takes the first changes that wait, at most one of each agent: the order
-// of these counts. Their places stay reserved.
+// take removes the next batch from the queue; its slots stay reserved. A batch has at
+// most one change per agent, because an agent's changes must stay in order.
 func (r *rows) take() (batch []change) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -290,8 +292,9 @@ func (r *rows) take() (batch []change) {
 	return batch
 }
 
-// putBack has changes wait again, behind the others but before those of the same
-// agents, so that one that cannot be made is not in the way of all.
+// putBack releases the slots of a batch and requeues its failed changes. They go behind
+// the changes of other agents, so that one failing change can't block the queue, but
+// before later changes of the same agents.
 func (r *rows) putBack(failed []change, taken int) {
 	r.mu.Lock()
 	r.reserved -= taken
@@ -314,14 +317,14 @@ func (r *rows) putBack(failed []change, taken int) {
 	r.metrics.Set(status.QueueDepth, float64(n), queueName)
 }
 
-// left is what waits still or is tried again just now, in the order that counts.
+// pending returns the changes that are being retried or queued, in order.
 func (r *rows) left() []change {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Concat(r.retrying, r.waiting)
 }
 
-// sleep waits; false is that ctx ended.
+// sleep waits for d. It returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// The database goes away and comes back: keys are given out all the while, their
-// rows follow, in the order of what happened to each agent.
+// Keys are issued while the database is down. When it is back, the queued changes are
+// applied in order for each agent.
 func TestRows_DatabaseAwayAndBack(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.enrols(t, line("before"))
@@ -25,7 +25,7 @@ func TestRows_DatabaseAwayAndBack(t *testing.T) {
 			w.enrols(t, line("web-"+strconv.Itoa(i), "G:'web'"))
 		}
 		w.says(t, `{"function":"remove","arguments":{"id":"001"}}`)
-		w.says(t, `{"function":"remove","arguments":{"id":"002"}}`) // its row was never there
+		w.says(t, `{"function":"remove","arguments":{"id":"002"}}`) // this row was never inserted
 		if took := time.Since(start); took > time.Second {
 			t.Error("agents waited for the database for", took)
 		}
@@ -58,8 +58,8 @@ func TestRows_DatabaseAwayAndBack(t *testing.T) {
 	})
 }
 
-// A database that hangs holds an agent up for a bounded time, and only those that
-// come before it is known.
+// A hanging database delays the first registration by databaseTimeout, and later ones
+// not at all.
 func TestRows_DatabaseHangs(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.gate = make(chan struct{})
@@ -81,8 +81,7 @@ func TestRows_DatabaseHangs(t *testing.T) {
 	})
 }
 
-// What the database refuses is told and not tried again; what cannot be done is
-// in nobody's way.
+// A change that the database refuses is logged and not retried.
 func TestRows_Refused(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.rows[1] = NewAgent{ID: 1, Name: "another"}
@@ -93,7 +92,7 @@ func TestRows_Refused(t *testing.T) {
 	})
 }
 
-// An agent is removed while its row is being inserted: no row stays.
+// Removing an agent while its row is being inserted leaves no row.
 func TestRows_RemovedWhileInserted(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.gate = make(chan struct{})
@@ -110,7 +109,8 @@ func TestRows_RemovedWhileInserted(t *testing.T) {
 	})
 }
 
-// Two entries whose ids are one number share a row, which stays with the second.
+// Entries whose ids are the same number share a row, which is deleted with the last of
+// them.
 func TestRows_Shared(t *testing.T) {
 	w := newWorld(t)
 	w.enrols(t, line("web-01"))
@@ -162,7 +162,7 @@ func (f *failing) Insert(ctx context.Context, a NewAgent) error {
 	return f.database.Insert(ctx, a)
 }
 
-// The queue is bounded, and what it holds is written when the node goes on.
+// A full queue refuses registrations until the database is back.
 func TestRows_Bounded(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.db.set(errAway)
@@ -182,21 +182,21 @@ func TestRows_Bounded(t *testing.T) {
 	}, room(10))
 }
 
-// places is how many places of the queue are taken.
+// slotsUsed returns the number of queue slots that are occupied or reserved.
 func (r *rows) places() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.waiting) + r.reserved
 }
 
-// retries tells whether something that waited is under way.
+// isRetrying reports whether a batch is being retried.
 func (r *rows) retries() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.retrying) > 0
 }
 
-// What is removed late does not take with it what a newcomer of that name has.
+// A postponed deletion spares the files of a new agent with the same name.
 func TestRows_LateDeletionSparesTheNewcomer(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.enrols(t, line("web-01"))

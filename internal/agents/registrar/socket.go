@@ -11,20 +11,20 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// SocketPath is the local socket, below the home (docs/enrolment.md §9).
+// SocketPath is the path of the local socket, relative to the home
+// (docs/enrolment.md §9).
 const SocketPath = "queue/sockets/auth"
 
-// socketMode lets the group of the home in.
+// socketMode gives the socket's owner and group access.
 const socketMode = 0o660
 
-// SocketConfig is what the local socket's server needs. Zero values are replaced
-// by those named.
+// SocketConfig configures the server of the local socket.
 type SocketConfig struct {
-	Path        string // of the socket
-	UID, GID    int    // its owner; below 0 as the process has it
+	Path        string // where to create the socket
+	UID, GID    int    // the socket's owner; negative to keep the process's
 	Answer      func(ctx context.Context, message []byte) []byte
-	ReadTime    time.Duration // for a client to say what it wants; 1 s
-	Connections int           // open at a time; 1024
+	ReadTime    time.Duration // time for a client to send its request; default 1 s
+	Connections int           // most open connections; default 1024
 	Log         *slog.Logger
 }
 
@@ -35,7 +35,7 @@ type Socket struct {
 	*unixsock.Server
 }
 
-// Listen makes the socket. It is an error if somebody answers there.
+// Listen creates the socket. It fails if another process is serving that path.
 func Listen(cfg SocketConfig) (*Socket, error) {
 	cfg.ReadTime = cmp.Or(cfg.ReadTime, time.Second)
 	if cfg.Log == nil {
@@ -58,11 +58,10 @@ func Listen(cfg SocketConfig) (*Socket, error) {
 // Named returns the listening socket.
 func (s *Socket) Named() unixsock.Named { return s.ln }
 
-// Close ends a socket that is not served.
+// Close closes a socket on which Serve was never called.
 func (s *Socket) Close() error { return s.ln.Close() }
 
-// Serve answers one request of each connection until ctx ends, and removes the
-// socket.
+// Serve answers one request per connection until ctx ends, and then removes the socket.
 func (s *Socket) Serve(ctx context.Context) error {
 	return s.Server.Serve(ctx, s.ln, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
 		conn.Hangup()

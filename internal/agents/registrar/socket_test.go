@@ -17,7 +17,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// socket is a served local socket; its path.
+// serveSocket serves a local socket until the test ends, and returns it with its path.
 func socket(t testing.TB, cfg SocketConfig) (*Socket, string) {
 	t.Helper()
 	cfg.Path, cfg.UID, cfg.GID = filepath.Join(shortdir.New(t), "auth"), -1, -1
@@ -77,7 +77,8 @@ func TestSocket(t *testing.T) {
 	}
 }
 
-// Many ask at once, and those who say nothing are in nobody's way and closed.
+// Concurrent clients are all answered. A silent client doesn't block them and is
+// disconnected.
 func TestSocket_ManyAtOnce(t *testing.T) {
 	w := newWorld(t)
 	s, path := socket(t, SocketConfig{Answer: w.Answer, ReadTime: 50 * time.Millisecond, Connections: 128})

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// ask is what sendsync does: it hands a worker's question to the master's daemon.
+// ask stands in for package sendsync: it passes a worker's request to the master.
 func (w *world) ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
 	var q struct {
 		Daemon  string          `json:"daemon_name"`
@@ -29,7 +29,7 @@ func (w *world) ask(ctx context.Context, _ string, question []byte) ([]byte, err
 	return w.AnswerWorker(ctx, "w1", q.Message), nil
 }
 
-// worker is one that asks this master.
+// worker returns a Worker that uses this master.
 func (w *world) worker(testudo bool) *Worker {
 	return NewWorker(WorkerConfig{
 		Ask: w.ask, MasterHolds: func() bool { return testudo }, Settings: enrolment.DefaultSettings(),
@@ -44,8 +44,8 @@ func manyGroups(n int) string {
 	return strings.Join(names, ",")
 }
 
-// What agents are told, at the master and at a worker (docs/enrolment.md §4). The
-// checks of the line itself are ParseLine's.
+// TestRefusals_AtThePort checks the refusals that agents get from a master and from a
+// worker (docs/enrolment.md §4). Malformed lines are covered by ParseLine's tests.
 func TestRefusals_AtThePort(t *testing.T) {
 	plain := func(t *testing.T, w *world) {
 		w.enrols(t, line("web-01", "IP:'10.0.0.7'"))
@@ -55,7 +55,7 @@ func TestRefusals_AtThePort(t *testing.T) {
 	}
 	tests := []struct {
 		name, line     string
-		master, worker string // "" for a key
+		master, worker string // expected refusal; "" for success
 	}{
 		{name: "new", line: line("new")},
 		{name: "groups", line: line("new", "G:'default,web'")},
@@ -111,7 +111,7 @@ func TestRefusals_AtThePort(t *testing.T) {
 	}
 }
 
-// The queue of the database is full, or the keys cannot be written.
+// Requests are refused if the database queue is full or the keys can't be written.
 func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 	w := newWorld(t, room(1))
 	w.db.set(errAway)
@@ -169,7 +169,8 @@ func TestRegister_Addresses(t *testing.T) {
 	}
 }
 
-// What the local socket answers (docs/enrolment.md §9), one message after the other.
+// TestAnswer sends a sequence of messages to the local socket and checks each reply
+// (docs/enrolment.md §9).
 func TestAnswer(t *testing.T) {
 	w := newWorld(t)
 	const (
@@ -239,7 +240,7 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
-// removedLines is the lines of client.keys of agents that are gone.
+// removedLines returns the lines of client.keys that mark removed agents.
 func (w *world) removedLines(t testing.TB) (lines string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(w.dir, "etc/client.keys"))
@@ -254,7 +255,8 @@ func (w *world) removedLines(t testing.TB) (lines string) {
 	return lines
 }
 
-// With purge in the settings nothing stays of an agent, whoever removes it.
+// If the settings enable purge, a removal leaves no line in client.keys, even if the
+// message doesn't ask for that.
 func TestRemove_Purges(t *testing.T) {
 	w := newWorld(t, purging)
 	w.enrols(t, line("one"))
@@ -267,7 +269,7 @@ func TestRemove_Purges(t *testing.T) {
 	}
 }
 
-// A worker's socket answers nothing but what the worker can know.
+// A worker's socket answers "getconfig" and refuses all JSON requests.
 func TestWorker_Answer(t *testing.T) {
 	w := newWorld(t).worker(true)
 	for message, want := range map[string]string{
@@ -282,8 +284,8 @@ func TestWorker_Answer(t *testing.T) {
 	}
 }
 
-// The rules decide by what the database knows; those of a message come before
-// those of the settings (docs/enrolment.md §6).
+// The replacement rules use the agent's state in the database. Rules in a message
+// override those in the settings (docs/enrolment.md §6).
 func TestForce(t *testing.T) {
 	const old = 2 * time.Hour
 	gone := enrolment.Existing{Status: agent.Disconnected, DisconnectedAt: ago(old), AddedAt: ago(old)}
@@ -293,7 +295,7 @@ func TestForce(t *testing.T) {
 		name     string
 		settings enrolment.Force
 		is       enrolment.Existing
-		extra    string // of the message
+		extra    string // additional arguments of the message
 		replaced bool
 		logged   string
 	}{
@@ -372,7 +374,7 @@ func TestForce_ByWhatIsKnown(t *testing.T) {
 	})
 }
 
-// What the database is told of a new agent.
+// TestRegister_Row checks the row that is inserted for a new agent.
 func TestRegister_Row(t *testing.T) {
 	for sync, tweaks := range map[string][]tweak{"synced": nil, "syncreq": {inCluster}} {
 		w := newWorld(t, tweaks...)

@@ -16,30 +16,30 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// unwrittenPath is where a master takes down which agents the database was not
-// told the groups of. All else comes from client.keys.
+// journalPath is the file in which a master records the groups of agents whose rows are
+// still queued. The rest of a row can be rebuilt from client.keys.
 const unwrittenPath = "queue/db/testudo-unwritten"
 
-// unwritten is an agent in a list of unwrittenPath; one without groups takes back
-// what an earlier list says of it.
+// journalEntry records the groups of one agent. An entry without groups cancels earlier
+// entries for the same id.
 type unwritten struct {
 	ID     string   `json:"id"`
 	Groups []string `json:"groups"`
 }
 
-// journal is unwrittenPath: lists, each on its line, which a process that is
-// killed leaves behind.
+// journal maintains journalPath, so that requested groups survive if the process is
+// killed. Each line of the file is a JSON list of journalEntry.
 type journal struct {
 	home confine.Dir
 	log  *slog.Logger
 
-	mu      sync.Mutex // taken before rows.mu
-	used    bool       // there may be a file
-	behind  bool       // it is not what waits: something could not be written
+	mu      sync.Mutex // acquired before rowWriter.mu
+	used    bool       // the file may exist
+	behind  bool       // the file doesn't match the queue and must be rewritten
 	failing logging.Recurring
 }
 
-// groupsOf gives the groups that changes give agents.
+// groupsOf returns one journal entry for each change.
 func groupsOf(changes []change) (list []unwritten) {
 	for _, c := range changes {
 		one := unwritten{ID: c.entry.ID}
@@ -51,8 +51,9 @@ func groupsOf(changes []change) (list []unwritten) {
 	return list
 }
 
-// add has changes begin to wait, and takes them down before keep can be asked for
-// what is left of them; all is everything that waits. It does not wait for the disk.
+// add calls begin, which queues changes, and appends them to the file. Both happen
+// under one lock, so compact can't run in between. If the file is stale, add rewrites
+// it from all, which returns every pending change. It doesn't sync the file.
 func (j *journal) add(changes []change, begin func(), all func() []change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -69,7 +70,7 @@ func (j *journal) add(changes []change, begin func(), all func() []change) {
 	j.noteLocked(err)
 }
 
-// append adds a list to the file, or leaves that as it was.
+// append appends data to the file. On failure it restores the file's previous length.
 func (j *journal) append(data []byte) error {
 	f, err := j.home.OpenFile(unwrittenPath, os.O_WRONLY|os.O_APPEND|os.O_CREATE, heldMode)
 	if err != nil {
@@ -80,7 +81,7 @@ func (j *journal) append(data []byte) error {
 		return errors.Join(err, f.Close())
 	}
 	if _, err = f.Write(data); err != nil {
-		// Nobody can read what comes behind half a list.
+		// A partial line would make all later lines unreadable.
 		err = errors.Join(err, f.Truncate(before.Size()))
 	}
 	return errors.Join(err, f.Close())
@@ -96,7 +97,8 @@ func (j *journal) noteLocked(err error) {
 	j.failing.Recovered(j.log, "The groups that agents enrol with are taken down again.")
 }
 
-// keep has only what still waits stand there.
+// compact rewrites the file with only the changes that waiting returns, or removes it
+// if none of them has groups.
 func (j *journal) keep(waiting func() []change, sync bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -125,7 +127,8 @@ func (j *journal) keepLocked(waiting []change, sync bool) {
 	j.noteLocked(err)
 }
 
-// groupsLeft gives each agent's groups after all changes, where it has any.
+// finalGroups returns the groups that each agent has after all changes. It omits agents
+// without groups.
 func groupsLeft(changes []change) (list []unwritten) {
 	all := groupsOf(changes)
 	last := make(map[string]int, len(all))
@@ -140,8 +143,8 @@ func groupsLeft(changes []change) (list []unwritten) {
 	return list
 }
 
-// read reads the lists: what the last one says of an agent counts. A file that is
-// not there is empty; of one that is damaged there is what comes before.
+// read returns the last entry for each agent. A missing file counts as empty. For a
+// damaged file it returns the entries before the damage, and an error.
 func (j *journal) read() (list []unwritten, err error) {
 	f, err := j.home.Open(unwrittenPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -174,7 +177,7 @@ func (j *journal) read() (list []unwritten, err error) {
 	return list, nil
 }
 
-// loadUnwritten has wait again what waited when the process before ended.
+// loadJournal requeues the insertions that the previous process left in the journal.
 func (m *Master) loadUnwritten() {
 	list, err := m.rows.journal.read()
 	if err != nil {
@@ -188,7 +191,7 @@ func (m *Master) loadUnwritten() {
 		}
 		w := wanted{groups: one.Groups}
 		if w.address, err = enrolment.ParseAddress(e.Address); err != nil {
-			w.address.Bare = e.Address // as somebody else has written it
+			w.address.Bare = e.Address // another program wrote this address; use it verbatim
 		}
 		changes = append(changes, m.insertion(e, w))
 	}
@@ -196,7 +199,7 @@ func (m *Master) loadUnwritten() {
 	m.rows.journal.keep(m.rows.left, false)
 }
 
-// saveUnwritten makes durable what the database has not been told, and says so.
+// saveJournal syncs the journal to disk and logs a warning if changes are pending.
 func (m *Master) saveUnwritten() {
 	if waiting := m.rows.left(); len(waiting) > 0 {
 		m.log.Warn("Changes of enrolment have not reached the agent database. They follow after the next start.", slog.Int("changes", len(waiting)))

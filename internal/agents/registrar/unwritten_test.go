@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/filelimit"
 )
 
-// joins is the change of an agent that enrols with groups; without any it goes.
+// changeFor returns the insertion of an agent with the given groups, or its deletion if
+// there are none.
 func joins(id string, groups ...string) change {
 	c := change{entry: keystore.Entry{ID: id}}
 	if len(groups) > 0 {
@@ -23,7 +24,7 @@ func joins(id string, groups ...string) change {
 	return c
 }
 
-// journalIn is a journal in a home of its own.
+// newTestJournal returns a journal in a temporary home, and the path of its file.
 func journalIn(t *testing.T) (*journal, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -38,7 +39,7 @@ func journalIn(t *testing.T) (*journal, string) {
 	return &journal{home: root, log: slog.New(slog.DiscardHandler)}, filepath.Join(dir, unwrittenPath)
 }
 
-// holds makes sure what the next start would read.
+// wantEntries checks the entries that the next start would read from the file.
 func (j *journal) holds(t *testing.T, want string) {
 	t.Helper()
 	next := &journal{home: j.home}
@@ -48,8 +49,8 @@ func (j *journal) holds(t *testing.T, want string) {
 	}
 }
 
-// A disk takes half a list: what stands before it can be read, and as soon as there
-// is room all that waits stands there.
+// A partial write leaves the earlier lines readable. The next successful write restores
+// all pending entries.
 func TestJournal_HalfAList(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
 		j, path := journalIn(t)
@@ -72,7 +73,7 @@ func TestJournal_HalfAList(t *testing.T) {
 	})
 }
 
-// Behind a damaged list nothing can be read: the next one takes its place.
+// Lines after a damaged one can't be read, so the next write replaces the file.
 func TestJournal_Damaged(t *testing.T) {
 	j, path := journalIn(t)
 	if err := os.WriteFile(path, []byte(`[{"id":"001","groups":["web"]}]`+"\n[{"), 0o600); err != nil {
@@ -86,7 +87,7 @@ func TestJournal_Damaged(t *testing.T) {
 	j.holds(t, "[{001 [web]} {002 [web]}]")
 }
 
-// The last word on an agent counts also where it is that there are no groups.
+// The last entry for an agent wins, even if it has no groups.
 func TestJournal_KeepsTheLastWord(t *testing.T) {
 	j, path := journalIn(t)
 	changes := []change{joins("001", "web"), joins("002", "web"), joins("001"), joins("003"), joins("002", "default")}
@@ -101,7 +102,8 @@ func TestJournal_KeepsTheLastWord(t *testing.T) {
 	}
 }
 
-// What is made in the database before it is taken down does not stay in the journal.
+// A change that reaches the database before it is journalled doesn't stay in the
+// journal.
 func TestRows_DoneBeforeTakenDown(t *testing.T) {
 	j, _ := journalIn(t)
 	r := newRows(MasterConfig{Home: j.home, Log: j.log, Waiting: 1})
@@ -117,7 +119,7 @@ func TestRows_DoneBeforeTakenDown(t *testing.T) {
 		}
 		runtime.Gosched()
 	}
-	// What pass does when the database takes everything.
+	// Simulate a flush in which every change succeeds.
 	r.putBack(nil, len(r.take()))
 	r.journal.keepLocked(r.left(), false)
 	r.journal.mu.Unlock()

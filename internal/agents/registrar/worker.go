@@ -14,34 +14,34 @@ import (
 )
 
 const (
-	// askClient is the name under which the master's answers come back.
+	// askClient is the client name to which the master addresses its answers.
 	askClient = "enrolment"
 
-	// lateTime is the age at which the master's answer is not handed over without
-	// asking again: at settleTime another agent may get the place, and until then
-	// the port has to see that the key arrives, and the master to hear of it.
+	// maxAnswerAge is the age beyond which a key is delivered only after its hold has
+	// been renewed. Another agent may replace the entry after settleTime, so the
+	// difference must suffice to deliver the key and confirm it to the master.
 	lateTime = 2 * time.Second
 )
 
-// WorkerConfig is what a Worker needs. Zero values are replaced by those named.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	// Ask sends a question to the master's daemon and waits for its answer
+	// Ask sends a request to the master's enrolment service and waits for the answer
 	// (docs/local.md §7).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 	// MasterHolds reports whether the connected master supports held registrations
 	// (docs/extensions.md). Nil means that it doesn't.
 	MasterHolds func() bool
-	// Learn makes this node know a key before it comes with client.keys; may be nil.
+	// Learn installs a new key on this node before client.keys is synchronised. It may
+	// be nil.
 	Learn    func(keystore.Entry) error
-	Settings enrolment.Settings // what "getconfig auth" tells
-	Attempts int                // to ask the master; 10
-	Pause    time.Duration      // between two; 1 s
+	Settings enrolment.Settings // returned by "getconfig auth"
+	Attempts int                // most attempts to reach the master; default 10
+	Pause    time.Duration      // delay between attempts; default 1 s
 	Log      *slog.Logger
 	Metrics  *status.Registry
 }
 
-// Worker has its master decide who may have a key. It is safe for use by many
-// goroutines.
+// Worker forwards enrolment requests to its master. It is safe for concurrent use.
 type Worker struct {
 	cfg       WorkerConfig
 	log       *slog.Logger
@@ -50,7 +50,7 @@ type Worker struct {
 	confirms  *confirms
 }
 
-// NewWorker makes a Worker. Its Run must be under way while it is used.
+// NewWorker returns a Worker. Run must be running while it is in use.
 func NewWorker(cfg WorkerConfig) *Worker {
 	cfg.Attempts, cfg.Pause = cmp.Or(cfg.Attempts, 10), cmp.Or(cfg.Pause, time.Second)
 	if cfg.Log == nil {
@@ -64,14 +64,14 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	return w
 }
 
-// Run tells the master which agents have got their keys until ctx ends.
+// Run confirms delivered keys to the master until ctx ends.
 func (w *Worker) Run(ctx context.Context) error {
 	w.confirms.run(ctx)
 	return nil
 }
 
-// Answer answers a message of the local socket: a worker does not decide
-// (docs/enrolment.md §9).
+// Answer returns the reply to a message on the local socket. A worker refuses all JSON
+// requests (docs/enrolment.md §9).
 func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 	if len(message) == 0 || message[0] != '{' {
 		return w.cfg.Settings.Answer(string(message))
@@ -79,8 +79,8 @@ func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 	return refused(enrolment.CodeWorker).JSON()
 }
 
-// Register has the master give an agent a key (docs/enrolment.md §10). from tells
-// the log who asks. The error is a *enrolment.Refusal.
+// Register asks the master for a key for an agent (docs/enrolment.md §10). from names
+// the client in the log. The error is a *enrolment.Refusal.
 func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string) (*Registration, error) {
 	start := time.Now()
 	reg, err := w.register(ctx, r)
@@ -100,7 +100,7 @@ func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string)
 	return reg, nil
 }
 
-// errNoMaster is that no attempt reached the master and brought an answer.
+// errNoMaster means that no attempt got an answer from the master.
 var errNoMaster = errors.New("the master does not answer")
 
 func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registration, error) {
@@ -120,8 +120,7 @@ func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registrati
 	return nil, errNoMaster
 }
 
-// attempt asks once. An error that is no *enrolment.Refusal says that it may be
-// asked again.
+// attempt asks the master once. Any error but a *enrolment.Refusal may be retried.
 func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registration, error) {
 	message := r.Addition()
 	message.Arguments.Held = w.cfg.MasterHolds()
@@ -134,7 +133,7 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	if err != nil {
 		return nil, err
 	}
-	// Name and address need not be in the answer (docs/enrolment.md §10).
+	// The answer may omit the name and the address (docs/enrolment.md §10).
 	entry := keystore.Entry{ID: answer.ID, Name: r.Name, Address: r.Address, Secret: answer.Key, Added: time.Now()}
 	if address, err := enrolment.ParseAddress(r.Address); err == nil {
 		entry.Address = address.Stored
@@ -157,8 +156,9 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	}, nil
 }
 
-// inTime makes sure that the key of an agent, which was asked for at the time
-// asked, may be handed over now. The error is as of attempt.
+// renewIfLate makes sure that a key requested at the time asked may still be delivered.
+// While the master's last answer is older than maxAnswerAge, it renews the hold. Errors
+// have the same meaning as in attempt.
 func (w *Worker) inTime(ctx context.Context, id string, asked time.Time) error {
 	for range w.cfg.Attempts {
 		if time.Since(asked) <= lateTime {
@@ -169,7 +169,7 @@ func (w *Worker) inTime(ctx context.Context, id string, asked time.Time) error {
 			return err
 		}
 	}
-	return enrolment.NoMaster() // who asks again now makes it no better
+	return enrolment.NoMaster() // a refusal, because retrying with so slow a master wouldn't help
 }
 
 func (w *Worker) ask(ctx context.Context, m enrolment.Message) ([]byte, error) {
@@ -178,7 +178,8 @@ func (w *Worker) ask(ctx context.Context, m enrolment.Message) ([]byte, error) {
 
 var errNoFeature = errors.New("the master knows no held registrations, or is away")
 
-// askTestudo asks what a 4.7.5 master must not be asked.
+// askTestudo sends a message that only a Testudo master understands. With any other
+// master it returns errNoFeature.
 func (w *Worker) askTestudo(ctx context.Context, m enrolment.Message) ([]byte, error) {
 	if !w.cfg.MasterHolds() {
 		return nil, errNoFeature
@@ -186,7 +187,7 @@ func (w *Worker) askTestudo(ctx context.Context, m enrolment.Message) ([]byte, e
 	return w.ask(ctx, m)
 }
 
-// learn makes this node know the key. Without that it knows it with the next
+// learn installs the key on this node. If that fails, the key arrives with the next
 // integrity check.
 func (w *Worker) learn(e keystore.Entry) {
 	if w.cfg.Learn == nil {
@@ -200,7 +201,7 @@ func (w *Worker) learn(e keystore.Entry) {
 	w.unlearned.Recovered(w.log, "This node knows new keys at once again.")
 }
 
-// lose has the master take back a key whose agent has not got the answer.
+// revoke asks the master to remove an agent whose key couldn't be delivered.
 func (w *Worker) lose(ctx context.Context, e keystore.Entry) {
 	m := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: e.ID, Purge: true}}
 	var last error
@@ -220,7 +221,7 @@ func (w *Worker) lose(ctx context.Context, e keystore.Entry) {
 		case answer.Refusal != nil && answer.Refusal.Code != enrolment.CodeUnknownID:
 			last = answer.Refusal
 		default:
-			return // the port has logged it
+			return // the port has already logged the failed delivery
 		}
 		break
 	}

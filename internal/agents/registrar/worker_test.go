@@ -13,8 +13,8 @@ import (
 	"testudo/internal/agents/keystore"
 )
 
-// A cut between worker and master after the master has decided: the worker's own
-// second attempt gets the key.
+// The connection breaks after the master has added the agent. The worker's retry gets a
+// key.
 func TestWorker_CutAfterTheDecision(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		cut := true
@@ -39,8 +39,8 @@ func TestWorker_CutAfterTheDecision(t *testing.T) {
 	}, keeping)
 }
 
-// An answer that is older than lateTime is asked about before the agent has it; when
-// somebody else has got the place meanwhile, the agent does not.
+// The worker renews the hold before it delivers an answer older than maxAnswerAge. If
+// the agent was replaced meanwhile, it is refused.
 func TestWorker_LateAnswer(t *testing.T) {
 	for name, stolen := range map[string]bool{"still ours": false, "another's": true} {
 		t.Run(name, func(t *testing.T) {
@@ -83,7 +83,7 @@ func TestWorker_LateAnswer(t *testing.T) {
 	}
 }
 
-// A master that never answers in time does not keep an agent's connection for ever.
+// If the master always answers too late, the worker eventually refuses the agent.
 func TestWorker_AlwaysLate(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		asked := 0
@@ -102,17 +102,17 @@ func TestWorker_AlwaysLate(t *testing.T) {
 		if refusal, is := errors.AsType[*enrolment.Refusal](err); !is || refusal.Text != enrolment.NoMaster().Text || asked != 6 {
 			t.Error(err, asked)
 		}
-		w.enrols(t, line("web-01")) // when it comes again
+		w.enrols(t, line("web-01")) // the agent's retry succeeds
 	}, keeping)
 }
 
-// Deliveries are confirmed together, and again after a failure; a 4.7.5 master
-// hears of none.
+// Confirmations are batched and retried after a failure. None is sent to a Wazuh 4.7.5
+// master.
 func TestWorker_Confirms(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		testudo, away := true, false
 		var confirmed []string
-		var mu sync.Mutex // of these
+		var mu sync.Mutex // guards the variables above
 		worker := NewWorker(WorkerConfig{
 			Ask: func(ctx context.Context, client string, question []byte) ([]byte, error) {
 				mu.Lock()
@@ -171,7 +171,7 @@ func TestWorker_Confirms(t *testing.T) {
 	}, keeping)
 }
 
-// A worker that cannot deliver has the master take the key back.
+// A worker that can't deliver a key asks the master to remove it.
 func TestWorker_Lost(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		var last string
@@ -201,13 +201,13 @@ func TestWorker_Lost(t *testing.T) {
 	}, keeping)
 }
 
-// The worker's node knows the key before its agent does.
+// A worker installs a new key locally before it delivers the key.
 func TestWorker_Learns(t *testing.T) {
 	w := newWorld(t)
 	var learnt []keystore.Entry
 	worker := NewWorker(WorkerConfig{Ask: w.ask, Learn: func(e keystore.Entry) error {
 		learnt = append(learnt, e)
-		return errors.New("disk full") // which is no reason not to give out the key
+		return errors.New("disk full") // must not fail the registration
 	}})
 	reg, err := worker.Register(t.Context(), request(t, line("web-01", "IP:'10.0.0.0/255.0.0.0'")), "")
 	if err != nil {

@@ -23,15 +23,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// database is an agent database in memory that can be away.
+// fakeDatabase is an in-memory agent database that can simulate an outage.
 type database struct {
 	mu      sync.Mutex
 	rows    map[agent.ID]NewAgent
 	states  map[agent.ID]enrolment.Existing
 	deleted []string // "ID NAME"
-	away    error    // what everything answers
+	away    error    // if set, every call fails with it
 	inserts int
-	gate    chan struct{} // when set, insertions wait for it
+	gate    chan struct{} // if set, insertions block until it is closed
 }
 
 var errAway = errors.New("nobody answers")
@@ -92,14 +92,14 @@ func (d *database) set(away error) {
 	d.away = away
 }
 
-// gone is what set was last told.
+// currentError returns the error last passed to setError.
 func (d *database) gone() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.away
 }
 
-// is says how an agent is.
+// setState sets the state that State returns for an agent.
 func (d *database) is(id agent.ID, e enrolment.Existing) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -120,7 +120,7 @@ func (d *database) len() int {
 	return len(d.rows)
 }
 
-// world is a master with a home.
+// fixture is a running master with a temporary home and a fake database.
 type world struct {
 	*Master
 	dir    string
@@ -129,10 +129,10 @@ type world struct {
 	db     *database
 	log    *locked
 	health *status.Board
-	stop   func() // ends its tasks and its keys
+	stop   func() // stops the master and closes the key store
 }
 
-// tweak is what a test wants otherwise.
+// option changes the configuration of a fixture's master.
 type tweak func(*MasterConfig)
 
 func purging(c *MasterConfig)       { c.Settings.Purge = true }
@@ -141,7 +141,7 @@ func inCluster(c *MasterConfig)     { c.InCluster = true }
 func room(n int) tweak              { return func(c *MasterConfig) { c.Waiting = n } }
 func force(f enrolment.Force) tweak { return func(c *MasterConfig) { c.Settings.Force = f } }
 
-// replaceAll is rules under which everybody makes room at once.
+// replaceAll returns rules that allow any agent to be replaced at once.
 func replaceAll() enrolment.Force { return enrolment.Force{Enabled: true, KeyMismatch: true} }
 
 const hostName = "manager-host"
@@ -157,7 +157,7 @@ func newWorld(t testing.TB, tweaks ...tweak) *world {
 	return openWorld(t, dir, newDatabase(), tweaks...)
 }
 
-// openWorld starts a master over a home that is there.
+// openFixture starts a master in an existing home.
 func openWorld(t testing.TB, dir string, db *database, tweaks ...tweak) *world {
 	t.Helper()
 	root, err := os.OpenRoot(dir)
@@ -191,7 +191,7 @@ func openWorld(t testing.TB, dir string, db *database, tweaks ...tweak) *world {
 	return w
 }
 
-// locked is a log that many write to.
+// logBuffer collects log output from concurrent goroutines.
 type locked struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -211,7 +211,7 @@ func (l *locked) Write(p []byte) (int, error) {
 
 var peer = netip.MustParseAddr("192.0.2.7")
 
-// request parses what an agent sends.
+// request parses an agent's request line.
 func request(t testing.TB, line string) enrolment.Request {
 	t.Helper()
 	r, err := enrolment.ParseLine([]byte(line), peer, enrolment.LineOptions{Version: "4.7.5"})
@@ -221,7 +221,7 @@ func request(t testing.TB, line string) enrolment.Request {
 	return r
 }
 
-// enrols has an agent enrol and get its answer.
+// enrol registers an agent and confirms delivery of its key. A refusal fails the test.
 func (w *world) enrols(t testing.TB, line string) keystore.Entry {
 	t.Helper()
 	reg, err := w.Register(t.Context(), request(t, line), "192.0.2.7")
@@ -232,7 +232,7 @@ func (w *world) enrols(t testing.TB, line string) keystore.Entry {
 	return reg.Entry
 }
 
-// refused has an agent enrol and gives the text of the refusal.
+// refused sends a request that must be refused, and returns the refusal's text.
 func (w *world) refused(t testing.TB, line string) string {
 	t.Helper()
 	reg, err := w.Register(t.Context(), request(t, line), "192.0.2.7")
@@ -243,7 +243,7 @@ func (w *world) refused(t testing.TB, line string) string {
 	return refusal.Text
 }
 
-// says asks the local socket.
+// send passes a message to the local socket's handler and returns the reply.
 func (w *world) says(t testing.TB, message string) string {
 	t.Helper()
 	return string(w.Answer(t.Context(), []byte(message)))
@@ -253,10 +253,10 @@ func line(name string, parts ...string) string {
 	return "OSSEC A:'" + name + "' V:'v4.7.5'" + strings.Join(append([]string{""}, parts...), " ") + "\n"
 }
 
-// ago is a time in the past, as the database has it.
+// ago returns the Unix time d before now.
 func ago(d time.Duration) int64 { return time.Now().Add(-d).Unix() }
 
-// liveKeys is the live lines of client.keys.
+// liveKeys returns the entries of client.keys by id, without removed agents.
 func (w *world) liveKeys(t testing.TB) map[string]keystore.Entry {
 	t.Helper()
 	all := map[string]keystore.Entry{}
