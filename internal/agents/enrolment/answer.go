@@ -28,7 +28,7 @@ type refusedJSON struct {
 	Message string `json:"message"`
 }
 
-type doneJSON struct {
+type successJSON struct {
 	Error int `json:"error"`
 	Data  any `json:"data"`
 }
@@ -48,9 +48,9 @@ func (a Answer) JSON() []byte {
 	case r != nil:
 		return compact(refusedJSON{r.Code, r.Text})
 	case a.ID == "":
-		return compact(doneJSON{Data: a.Text})
+		return compact(successJSON{Data: a.Text})
 	}
-	return compact(doneJSON{Data: agentJSON{a.ID, a.Name, a.IP, a.Key.Reveal()}})
+	return compact(successJSON{Data: agentJSON{a.ID, a.Name, a.IP, a.Key.Reveal()}})
 }
 
 // ParseAnswer parses an answer from a Testudo or Wazuh node. A Refusal keeps the text

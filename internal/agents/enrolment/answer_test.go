@@ -75,7 +75,7 @@ func TestParseAdded(t *testing.T) {
 		`{"error":0,"data":{"id":7,"key":"k3y"}}`:           wrong,
 	} {
 		a, err := ParseAdded([]byte(text))
-		if got := textOf(t, err); got != want {
+		if got := refusalText(t, err); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 		if err == nil && (a.ID != "007" || a.Key.Reveal() != "k3y") {

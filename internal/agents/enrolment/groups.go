@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	maxGroupName  = 255
-	groupLetters  = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:;_-=+!@()"
-	groupSplitter = ","
+	maxGroupName   = 255
+	groupChars     = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:;_-=+!@()"
+	groupSeparator = ","
 )
 
 // CheckGroups validates the group list of a request line and returns its names without
 // duplicates. The error is a *Refusal (docs/enrolment.md §3, §4). It doesn't limit the
 // number of names: see SplitGroups.
 func CheckGroups(text string) ([]string, error) {
-	if reason := groupsFault(text); reason != "" {
+	if reason := groupListProblem(text); reason != "" {
 		return nil, refusal("Invalid group name: ", reason)
 	}
 	return SplitGroups(text), nil
@@ -25,9 +25,9 @@ func CheckGroups(text string) ([]string, error) {
 
 // groupListProblem returns the reason why a group list is invalid, or "" if it is
 // valid. The checks run in the same order as in Wazuh.
-func groupsFault(text string) string {
+func groupListProblem(text string) string {
 	about := func(name, tail string) string { return name[:min(len(name), maxShownGroup)] + "... " + tail }
-	isList := strings.Contains(text, groupSplitter)
+	isList := strings.Contains(text, groupSeparator)
 	switch {
 	case text == "":
 		return "Empty Group"
@@ -36,10 +36,10 @@ func groupsFault(text string) string {
 	case isList && len(text) > maxGroups-1:
 		return about(text, "multigroup is too large")
 	}
-	letters := groupLetters
+	letters := groupChars
 	if isList {
-		letters += groupSplitter
-		for name := range strings.SplitSeq(text, groupSplitter) {
+		letters += groupSeparator
+		for name := range strings.SplitSeq(text, groupSeparator) {
 			switch {
 			case strings.Contains(name, " "):
 				return about(text, "white spaces are not allowed")
@@ -51,9 +51,9 @@ func groupsFault(text string) string {
 	switch {
 	case strings.Contains(text, ",,"):
 		return about(text, "consecutive ',' are not allowed")
-	case text != groupSplitter && strings.Trim(text, groupSplitter) != text:
+	case text != groupSeparator && strings.Trim(text, groupSeparator) != text:
 		return about(text, "cannot start or end with ','")
-	case text == groupSplitter, strings.IndexFunc(text, notIn(letters)) >= 0:
+	case text == groupSeparator, strings.IndexFunc(text, notIn(letters)) >= 0:
 		return about(text, `characters '\/:*?"<>|,' are prohibited`)
 	}
 	return ""
@@ -71,13 +71,13 @@ func notIn(letters string) func(rune) bool {
 // therefore be longer than agent.MaxGroups, and may repeat names from the 128th on.
 func SplitGroups(text string) []string {
 	var kept []string
-	for _, piece := range strings.SplitN(text, groupSplitter, agent.MaxGroups) {
+	for _, piece := range strings.SplitN(text, groupSeparator, agent.MaxGroups) {
 		if !slices.Contains(kept, piece) {
 			kept = append(kept, piece)
 		}
 	}
 	var names []string
-	for name := range strings.SplitSeq(strings.Join(kept, groupSplitter), groupSplitter) {
+	for name := range strings.SplitSeq(strings.Join(kept, groupSeparator), groupSeparator) {
 		if name != "" {
 			names = append(names, name)
 		}

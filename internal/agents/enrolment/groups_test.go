@@ -42,7 +42,7 @@ func TestCheckGroups_Refused(t *testing.T) {
 	}
 	for _, tc := range tests {
 		names, err := CheckGroups(tc.list)
-		if text := textOf(t, err); text != "Invalid group name: "+tc.want || names != nil {
+		if text := refusalText(t, err); text != "Invalid group name: "+tc.want || names != nil {
 			t.Errorf("%.60q: %.300q, want %.300q", tc.list, text, tc.want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestSplitGroups_ManyNames(t *testing.T) {
 	}
 }
 
-func TestSplitGroups_EmptyNamesDoNotCount(t *testing.T) {
+func TestSplitGroups_DropsEmptyNames(t *testing.T) {
 	for list, want := range map[string][]string{"": nil, ",": nil, "a,,b,": {"a", "b"}, "a b": {"a b"}} {
 		if got := SplitGroups(list); !slices.Equal(got, want) || (got == nil) != (want == nil) {
 			t.Errorf("%q: %q", list, got)
@@ -100,7 +100,7 @@ func FuzzCheckGroups(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, list string) {
 		names, err := CheckGroups(list)
-		if textOf(t, err); err != nil {
+		if refusalText(t, err); err != nil {
 			return
 		}
 		if len(names) == 0 {

@@ -18,12 +18,12 @@ func ParseInterval(text string) (time.Duration, error) {
 	number := strings.TrimPrefix(strings.TrimLeft(text, " \t\n\v\f\r"), "+")
 	size, base := 0, 10
 	switch {
-	case len(number) > 2 && number[0] == '0' && number[1]|0x20 == 'x' && digit(number[2], 16):
+	case len(number) > 2 && number[0] == '0' && number[1]|0x20 == 'x' && isDigit(number[2], 16):
 		number, base = number[2:], 16
 	case number != "" && number[0] == '0':
 		base = 8
 	}
-	for size < len(number) && digit(number[size], base) {
+	for size < len(number) && isDigit(number[size], base) {
 		size++
 	}
 	if size == 0 {
@@ -46,7 +46,7 @@ func ParseInterval(text string) (time.Duration, error) {
 // units maps unit letters to durations. It is never modified.
 var units = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour}
 
-func digit(c byte, base int) bool {
+func isDigit(c byte, base int) bool {
 	switch {
 	case c >= '0' && c <= '9':
 		return int(c-'0') < base

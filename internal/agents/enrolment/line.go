@@ -141,10 +141,10 @@ func Newer(a, b string) bool {
 }
 
 // maxVersionCompared is how many bytes of a version string Newer examines.
-const maxVersionShown = 9
+const maxVersionCompared = 9
 
 func versionNumbers(text string) (major, minor int) {
-	text = text[:min(len(text), maxVersionShown)]
+	text = text[:min(len(text), maxVersionCompared)]
 	if _, behind, ok := strings.Cut(text, "v"); ok {
 		text = behind
 	}
@@ -162,7 +162,7 @@ func versionNumbers(text string) (major, minor int) {
 func leadingNumber(text string) int {
 	text = strings.TrimLeft(text, " \t\n\v\f\r")
 	size := 0
-	for size < len(text) && (digit(text[size], 10) || size == 0 && (text[0] == '-' || text[0] == '+')) {
+	for size < len(text) && (isDigit(text[size], 10) || size == 0 && (text[0] == '-' || text[0] == '+')) {
 		size++
 	}
 	n, err := strconv.Atoi(text[:size])

@@ -18,8 +18,8 @@ var peer = netip.MustParseAddr("192.0.2.9")
 // manager holds the options of a node with default settings.
 var manager = LineOptions{Version: "4.7.5"}
 
-// textOf returns the text of the refusal in err, or "" if err is nil.
-func textOf(t testing.TB, err error) string {
+// refusalText returns the text of the refusal in err, or "" if err is nil.
+func refusalText(t testing.TB, err error) string {
 	t.Helper()
 	if err == nil {
 		return ""
@@ -145,7 +145,7 @@ func TestParseLine_Refused(t *testing.T) {
 	}
 	for _, tc := range tests {
 		got, err := ParseLine([]byte(tc.line), peer, tc.options)
-		if text := textOf(t, err); text != tc.want {
+		if text := refusalText(t, err); text != tc.want {
 			t.Errorf("%.80q: %q, want %q", tc.line, text, tc.want)
 		}
 		if err != nil && !cmp.Equal(got, Request{}) {
@@ -168,7 +168,7 @@ func TestParseLine_Order(t *testing.T) {
 		{"OSSEC PASS: pw OSSEC A:'ab' V:'v4.7.5' G:'a' IP:'any' K:''", ""},
 	} {
 		_, err := ParseLine([]byte(tc.line), peer, o)
-		if got := textOf(t, err); got != tc.want {
+		if got := refusalText(t, err); got != tc.want {
 			t.Errorf("%q: %q, want %q", tc.line, got, tc.want)
 		}
 	}
@@ -186,7 +186,7 @@ func TestNewer(t *testing.T) {
 	}
 }
 
-func TestRefusal_IsCutAsTheOriginalCutsIt(t *testing.T) {
+func TestRefusal_IsTruncated(t *testing.T) {
 	_, err := ParseLine([]byte("OSSEC A:'"+strings.Repeat("?", 60000)+"'"), peer, manager)
 	var r *Refusal
 	if !errors.As(err, &r) || len(r.Line()) != 2047 {
@@ -202,7 +202,7 @@ func TestRefusal_IsSafeInALog(t *testing.T) {
 }
 
 // ParseLine returns the request that Request.Line encoded.
-func TestLine_IsReadBack(t *testing.T) {
+func TestLine_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := Request{
 			Name:    rapid.StringMatching(`[A-Za-z0-9_.-]{2,128}`).Filter(func(s string) bool { return s != ".." }).Draw(t, "name"),
@@ -269,7 +269,7 @@ func FuzzParseLine(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line []byte, password bool) {
 		o := LineOptions{WantPassword: password, Password: agent.NewSecret("secret"), Version: "4.7.5"}
 		r, err := ParseLine(line, peer, o)
-		if text := textOf(t, err); err != nil {
+		if text := refusalText(t, err); err != nil {
 			if strings.Contains(text, "secret") && !strings.Contains(string(line), "secret") {
 				t.Fatal("the password shows")
 			}

@@ -104,6 +104,6 @@ func (r Request) Addition() Message {
 // maxSeconds limits durations that are sent as JSON numbers to 32 bits, as in Wazuh.
 const maxSeconds = int64(1<<31 - 1)
 
-func inSeconds(n int64) time.Duration {
+func clampedSeconds(n int64) time.Duration {
 	return time.Duration(max(min(n, maxSeconds), -maxSeconds-1)) * time.Second
 }

@@ -202,7 +202,7 @@ func FuzzParseMessage(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := ParseMessage(data)
 		if err != nil {
-			textOf(t, err)
+			refusalText(t, err)
 			return
 		}
 		again, err := ParseMessage(m.JSON())

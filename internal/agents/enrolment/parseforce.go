@@ -22,10 +22,10 @@ func readForce(raw json.RawMessage) (f Force, ok bool) {
 	if f.DisconnectedEnabled, ok = disconnected.flag("enabled"); !ok {
 		return Force{}, false
 	}
-	if f.Disconnected, ok = disconnected.time("value"); !ok {
+	if f.Disconnected, ok = disconnected.duration("value"); !ok {
 		return Force{}, false
 	}
-	f.AfterRegistration, ok = o.time("after_registration_time")
+	f.AfterRegistration, ok = o.duration("after_registration_time")
 	return f, ok
 }
 
@@ -35,7 +35,7 @@ func (o object) flag(name string) (yes, ok bool) {
 	return isTrue(raw) || n != 0, ok
 }
 
-func (o object) time(name string) (time.Duration, bool) {
+func (o object) duration(name string) (time.Duration, bool) {
 	raw, _ := o.get(name)
 	return ParseTime(raw)
 }
@@ -44,7 +44,7 @@ func (o object) time(name string) (time.Duration, bool) {
 // or a string that ParseInterval accepts.
 func ParseTime(raw json.RawMessage) (d time.Duration, ok bool) {
 	if n, ok := wholeNumber(raw); ok {
-		return inSeconds(n), true
+		return clampedSeconds(n), true
 	}
 	interval, ok := text(raw)
 	if !ok {
@@ -57,7 +57,7 @@ func ParseTime(raw json.RawMessage) (d time.Duration, ok bool) {
 // wholeNumber parses a JSON number, drops its fraction and clamps it to 32 bits.
 func wholeNumber(raw json.RawMessage) (n int64, ok bool) {
 	number, err := strconv.ParseFloat(string(raw), 64)
-	if len(raw) == 0 || err != nil && !math.IsInf(number, 0) || raw[0] != '-' && !digit(raw[0], 10) {
+	if len(raw) == 0 || err != nil && !math.IsInf(number, 0) || raw[0] != '-' && !isDigit(raw[0], 10) {
 		return 0, false
 	}
 	return int64(max(min(number, float64(maxSeconds)), -float64(maxSeconds)-1)), true

@@ -92,12 +92,12 @@ func (a *Arguments) readAddition(o object) *Refusal {
 	a.KeyHash, _ = text(hash)
 	held, _ := o.get("held")
 	a.Held = isTrue(held)
-	return a.readOwn(o)
+	return a.readKeyFields(o)
 }
 
 // readKeyFields reads and validates the values that end up in client.keys: name, id and
 // key. Wazuh stores them unchecked.
-func (a *Arguments) readOwn(o object) *Refusal {
+func (a *Arguments) readKeyFields(o object) *Refusal {
 	if !storable(a.Name) || agent.CheckName(a.Name) != nil {
 		return Refused(CodeNoName)
 	}

@@ -50,7 +50,7 @@ func validID(text string) bool {
 		return false
 	}
 	for i := range len(text) {
-		if !digit(text[i], 10) {
+		if !isDigit(text[i], 10) {
 			return false
 		}
 	}

@@ -10,17 +10,17 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-const someKey = "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff"
+const testKey = "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff"
 
 func TestAccepted(t *testing.T) {
-	const want = "OSSEC K:'007 web-01 any " + someKey + "'"
-	got := Accepted("007", "web-01", "any", agent.NewSecret(someKey))
+	const want = "OSSEC K:'007 web-01 any " + testKey + "'"
+	got := Accepted("007", "web-01", "any", agent.NewSecret(testKey))
 	if string(got) != want {
 		t.Error(string(got))
 	}
 	for _, text := range []string{want, want + "\n\n", want + " more'"} {
 		key, err := ParseAccepted([]byte(text))
-		same := agent.Key{ID: 7, Text: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret(someKey)}
+		same := agent.Key{ID: 7, Text: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret(testKey)}
 		if d := cmp.Diff(same, key, cmp.AllowUnexported(agent.Secret{})); d != "" || err != nil {
 			t.Error(err, d)
 		}
@@ -29,16 +29,16 @@ func TestAccepted(t *testing.T) {
 
 func TestParseAccepted_Refused(t *testing.T) {
 	for _, text := range []string{
-		"", "OSSEC K:'", "OSSEC K:''", "OSSEC K: 007 web-01 any k3y", "OSSEC K:'007 web-01 any " + someKey, "OSSEC A:'007 web-01 any " + someKey + "'",
-		" OSSEC K:'007 web-01 any " + someKey + "'", "OSSEC K:'007 web-01 any'", "OSSEC K:'007 web-01 any " + someKey + " '",
-		"OSSEC K:'007 web-01  any " + someKey + "'", "OSSEC K:'123456789 web-01 any " + someKey + "'", "OSSEC K:'x web-01 any " + someKey + "'",
-		"OSSEC K:' web-01 any " + someKey + "'", "OSSEC K:'007 w any " + someKey + "'", "OSSEC K:'007 web/01 any " + someKey + "'",
-		"OSSEC K:'007 web-01 host " + someKey + "'", "OSSEC K:'007 web-01 any k'", "OSSEC K:'007 web-01 any k\n" + someKey + "'",
+		"", "OSSEC K:'", "OSSEC K:''", "OSSEC K: 007 web-01 any k3y", "OSSEC K:'007 web-01 any " + testKey, "OSSEC A:'007 web-01 any " + testKey + "'",
+		" OSSEC K:'007 web-01 any " + testKey + "'", "OSSEC K:'007 web-01 any'", "OSSEC K:'007 web-01 any " + testKey + " '",
+		"OSSEC K:'007 web-01  any " + testKey + "'", "OSSEC K:'123456789 web-01 any " + testKey + "'", "OSSEC K:'x web-01 any " + testKey + "'",
+		"OSSEC K:' web-01 any " + testKey + "'", "OSSEC K:'007 w any " + testKey + "'", "OSSEC K:'007 web/01 any " + testKey + "'",
+		"OSSEC K:'007 web-01 host " + testKey + "'", "OSSEC K:'007 web-01 any k'", "OSSEC K:'007 web-01 any k\n" + testKey + "'",
 		"OSSEC K:'007 web-01 any " + strings.Repeat("k", 129) + "'",
 	} {
 		if key, err := ParseAccepted([]byte(text)); err == nil {
 			t.Errorf("%q is %+v", text, key)
-		} else if strings.Contains(err.Error(), someKey) {
+		} else if strings.Contains(err.Error(), testKey) {
 			t.Error("the key shows:", err)
 		}
 	}
@@ -65,7 +65,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func FuzzParseAccepted(f *testing.F) {
-	f.Add([]byte("OSSEC K:'007 web-01 any " + someKey + "'"))
+	f.Add([]byte("OSSEC K:'007 web-01 any " + testKey + "'"))
 	f.Add([]byte("OSSEC K:'00000001 a-b 10.0.0.0/255.0.0.0 kk'\n\n"))
 	f.Add([]byte("OSSEC K:'7 ab 2001:0DB8:0000:0000:0000:0000:0000:0001/64 k.k' and more"))
 	f.Add([]byte("OSSEC K:'7 ab any k k'"))

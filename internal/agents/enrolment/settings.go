@@ -72,21 +72,21 @@ type settingsJSON struct {
 }
 
 type authJSON struct {
-	Port             int            `json:"port"`
-	Disabled         yesNo          `json:"disabled"`
-	RemoteEnrollment yesNo          `json:"remote_enrollment"`
-	IPv6             yesNo          `json:"ipv6"`
-	UseSourceIP      yesNo          `json:"use_source_ip"`
-	Purge            yesNo          `json:"purge"`
-	UsePassword      yesNo          `json:"use_password"`
-	VerifyHost       yesNo          `json:"ssl_verify_host"`
-	AutoNegotiate    yesNo          `json:"ssl_auto_negotiate"`
-	Ciphers          string         `json:"ciphers,omitempty"`
-	AgentCA          string         `json:"ssl_agent_ca,omitempty"`
-	Certificate      string         `json:"ssl_manager_cert,omitempty"`
-	Key              string         `json:"ssl_manager_key,omitempty"`
-	KeyRequest       keyRequestJSON `json:"key_request"`
-	Force            forceShown     `json:"force"`
+	Port             int               `json:"port"`
+	Disabled         yesNo             `json:"disabled"`
+	RemoteEnrollment yesNo             `json:"remote_enrollment"`
+	IPv6             yesNo             `json:"ipv6"`
+	UseSourceIP      yesNo             `json:"use_source_ip"`
+	Purge            yesNo             `json:"purge"`
+	UsePassword      yesNo             `json:"use_password"`
+	VerifyHost       yesNo             `json:"ssl_verify_host"`
+	AutoNegotiate    yesNo             `json:"ssl_auto_negotiate"`
+	Ciphers          string            `json:"ciphers,omitempty"`
+	AgentCA          string            `json:"ssl_agent_ca,omitempty"`
+	Certificate      string            `json:"ssl_manager_cert,omitempty"`
+	Key              string            `json:"ssl_manager_key,omitempty"`
+	KeyRequest       keyRequestJSON    `json:"key_request"`
+	Force            forceSettingsJSON `json:"force"`
 	Agents           struct {
 		AllowHigherVersions yesNo `json:"allow_higher_versions"`
 	} `json:"agents"`
@@ -101,7 +101,7 @@ type keyRequestJSON struct {
 	QueueSize int    `json:"queue_size,omitempty"`
 }
 
-type forceShown struct {
+type forceSettingsJSON struct {
 	Enabled      yesNo `json:"enabled"`
 	KeyMismatch  yesNo `json:"key_mismatch"`
 	Disconnected struct {

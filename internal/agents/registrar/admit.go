@@ -14,7 +14,7 @@ import (
 
 // candidate is a request to register an agent, from the enrolment port or the local
 // socket.
-type wanted struct {
+type candidate struct {
 	name       string
 	address    enrolment.Address
 	badAddress bool // the address is invalid; examine reports this in Wazuh's order of checks
@@ -24,15 +24,15 @@ type wanted struct {
 	hash       string // hash of the agent's current key, if any
 	force      enrolment.Force
 	held       bool // the caller will report whether the key was delivered
-	port       bool // the request came from this node's port, which logs refusals itself
+	fromPort   bool // the request came from this node's port, which logs refusals itself
 	from       string
 }
 
 // locks returns the names of the locks that serialise requests for the same name,
 // address or id.
-func (w *wanted) locks() []string {
+func (w *candidate) locks() []string {
 	names := []string{lockOfName(w.name)}
-	if w.comparable() {
+	if w.checksAddress() {
 		names = append(names, lockOfAddress(w.address.Asked))
 	}
 	if w.id != "" {
@@ -53,21 +53,23 @@ func lockOfID(id string) string           { return "id " + id }
 // checksAddress reports whether the address must be checked for duplicates, which
 // applies to every valid address but "any". An address with a prefix length never
 // matches another (docs/enrolment.md §5).
-func (w *wanted) comparable() bool { return !w.badAddress && w.address.Asked != enrolment.AnyAddress }
+func (w *candidate) checksAddress() bool {
+	return !w.badAddress && w.address.Asked != enrolment.AnyAddress
+}
 
 // maxConflicts limits how often a registration is decided again because the keys
 // changed concurrently.
-const conflictsMost = 16
+const maxConflicts = 16
 
 // admit registers a candidate, or returns the reason why not. It adds the key, removes
 // the agents that it replaces and updates the database. The caller must deliver the key
 // to the agent.
-func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) {
+func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denial) {
 	start := time.Now()
 	entry, replaced, denied := m.place(ctx, w)
 	if denied != nil {
 		recordRegistration(m.cfg.Metrics, denied.outcome, start)
-		m.tellDenied(w, denied)
+		m.logDenial(w, denied)
 		return entry, denied
 	}
 	changes := make([]change, 0, 1+len(replaced))
@@ -75,54 +77,54 @@ func (m *Master) admit(ctx context.Context, w wanted) (keystore.Entry, *denial) 
 		now, there := m.cfg.Keys.ByID(old.ID)
 		switch {
 		case old.ID == entry.ID:
-			m.rows.do(ctx, deletion(old)) // the old row must go before the new one is inserted
+			m.rows.apply(ctx, deletion(old)) // the old row must go before the new one is inserted
 		case there && !now.Secret.Equal(old.Secret):
-			m.rows.giveBack(1) // another agent has taken over the id and its row
+			m.rows.unreserve(1) // another agent has taken over the id and its row
 		default:
-			m.held.end(old.ID)
+			m.holds.end(old.ID)
 			changes = append(changes, deletion(old))
 		}
 	}
-	m.rows.do(ctx, append(changes, m.insertion(entry, w))...)
+	m.rows.apply(ctx, append(changes, m.insertion(entry, w))...)
 	recordRegistration(m.cfg.Metrics, "ok", start)
-	m.count()
-	m.tellNew(w, entry, replaced)
+	m.updateGauges()
+	m.logNewAgent(w, entry, replaced)
 	return entry, nil
 }
 
 // place adds the candidate's key and returns the entries that it replaced. On success
 // it has reserved slots in the database queue: one for the new entry and one for each
 // replaced entry.
-func (m *Master) place(ctx context.Context, w wanted) (entry keystore.Entry, replaced []keystore.Entry, d *denial) {
+func (m *Master) place(ctx context.Context, w candidate) (entry keystore.Entry, replaced []keystore.Entry, d *denial) {
 	if d := m.checkGroups(w.groups); d != nil {
 		return entry, nil, d
 	}
 	patience := time.Now().Add(2 * settleTime)
 	for {
-		release, err := m.locks.take(ctx, w.locks()...)
+		release, err := m.locks.acquire(ctx, w.locks()...)
 		if err != nil {
-			return entry, nil, internal(w, err)
+			return entry, nil, internalError(w, err)
 		}
 		entry, replaced, wait, d := m.placeLocked(ctx, w, time.Now().Before(patience))
 		release()
 		if wait == nil {
 			return entry, replaced, d
 		}
-		err = wait.settled(ctx)
-		m.held.waited(wait)
+		err = wait.waitSettled(ctx)
+		m.holds.removeWaiter(wait)
 		if err != nil {
-			return entry, nil, internal(w, err)
+			return entry, nil, internalError(w, err)
 		}
 	}
 }
 
 // waitSettled waits until the hold ends or is settleTime old. It returns an error only
 // if ctx is cancelled.
-func (h *held) settled(ctx context.Context) error {
+func (h *hold) waitSettled(ctx context.Context) error {
 	ctx, cancel := context.WithDeadline(ctx, h.since.Add(settleTime))
 	defer cancel()
 	select {
-	case <-h.over:
+	case <-h.ended:
 		return nil
 	case <-ctx.Done():
 		if err := context.Cause(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -135,9 +137,9 @@ func (h *held) settled(ctx context.Context) error {
 // placeLocked checks for conflicts and adds the key, and starts over if the keys
 // changed in between. If wait isn't nil, the caller must release its locks, wait for
 // that hold and try again.
-func (m *Master) placeLocked(ctx context.Context, w wanted, patient bool) (entry keystore.Entry, replaced []keystore.Entry, wait *held, d *denial) {
+func (m *Master) placeLocked(ctx context.Context, w candidate, patient bool) (entry keystore.Entry, replaced []keystore.Entry, wait *hold, d *denial) {
 	var conflict *keystore.ConflictError
-	for range conflictsMost {
+	for range maxConflicts {
 		replace, wait, d := m.examine(ctx, w, patient)
 		if wait != nil || d != nil {
 			return entry, nil, wait, d
@@ -146,14 +148,14 @@ func (m *Master) placeLocked(ctx context.Context, w wanted, patient bool) (entry
 			return entry, replace, nil, d
 		}
 	}
-	return entry, nil, nil, inTheWay(w, conflict)
+	return entry, nil, nil, conflictDenial(w, conflict)
 }
 
 // examine checks the candidate against existing agents in Wazuh's order
 // (docs/enrolment.md §5, §9) and returns the agents to replace. If wait isn't nil, the
 // caller must wait for that hold and then call removeWaiter.
-func (m *Master) examine(ctx context.Context, w wanted, patient bool) (replace []keystore.Entry, wait *held, d *denial) {
-	look := func(old keystore.Entry, there bool, deny func(wanted) *denial) {
+func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replace []keystore.Entry, wait *hold, d *denial) {
+	look := func(old keystore.Entry, there bool, deny func(candidate) *denial) {
 		if !there || wait != nil || d != nil || contains(replace, old) {
 			return
 		}
@@ -165,7 +167,7 @@ func (m *Master) examine(ctx context.Context, w wanted, patient bool) (replace [
 			replace = append(replace, old)
 		default:
 			d = deny(w)
-			d.kept, d.why = old.ID, v.why
+			d.conflictID, d.why = old.ID, v.why
 		}
 	}
 	if w.id != "" {
@@ -175,7 +177,7 @@ func (m *Master) examine(ctx context.Context, w wanted, patient bool) (replace [
 	if d == nil && w.badAddress {
 		d = noAddress(w)
 	}
-	if w.comparable() {
+	if w.checksAddress() {
 		old, there := m.cfg.Keys.ByBareAddress(w.address.Asked)
 		look(old, there, addressTaken)
 	}
@@ -199,22 +201,22 @@ func contains(list []keystore.Entry, e keystore.Entry) bool {
 // verdict is the decision about an existing agent that conflicts with a candidate.
 type verdict struct {
 	replace bool
-	wait    *held // undecided until this hold settles
+	wait    *hold // undecided until this hold settles
 	why     string
 }
 
 // judge applies the replacement rules to an agent that conflicts with the candidate. A
 // held agent that has never connected is replaced regardless of the rules: the
 // candidate may be the same agent, retrying after a lost reply.
-func (m *Master) judge(ctx context.Context, old keystore.Entry, w wanted, patient bool) verdict {
+func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, patient bool) verdict {
 	hash := enrolment.KeyHash(old.ID, old.Name, old.Secret)
-	h := m.held.of(old)
+	h := m.holds.find(old)
 	if h != nil && w.hash == hash {
-		m.held.end(old.ID) // the candidate has this key, so it was delivered
+		m.holds.end(old.ID) // the candidate has this key, so it was delivered
 		h = nil
 	}
 	if h != nil && time.Since(h.since) < settleTime {
-		if patient && m.held.mayWait(h) {
+		if patient && m.holds.addWaiter(h) {
 			return verdict{wait: h}
 		}
 		h = nil // can't wait: assume that the key was delivered, which is likely
@@ -222,17 +224,17 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w wanted, patien
 	existing, err := m.state(ctx, old)
 	if h != nil {
 		switch {
-		case err != nil && m.rows.uninserted(old), err == nil && !connected(existing):
+		case err != nil && m.rows.insertPending(old), err == nil && !connected(existing):
 			return verdict{replace: true}
 		case err == nil:
-			m.held.end(old.ID)
+			m.holds.end(old.ID)
 		}
 	}
 	if err != nil {
-		m.silent.Fail(m.log, slog.LevelError, "The agent database does not say how an agent is, which therefore stays.", slog.Any("err", err))
+		m.stateFailures.Fail(m.log, slog.LevelError, "The agent database does not say how an agent is, which therefore stays.", slog.Any("err", err))
 		return verdict{why: "the database does not say how it is"}
 	}
-	m.silent.Recovered(m.log, "The agent database says again how agents are.")
+	m.stateFailures.Recovered(m.log, "The agent database says again how agents are.")
 	existing.KeyHash = hash
 	replace, why := w.force.Decide(existing, w.hash, time.Now().Unix())
 	return verdict{replace: replace, why: why}
@@ -241,23 +243,23 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w wanted, patien
 func connected(e enrolment.Existing) bool { return e.Known && e.Status != agent.NeverConnected }
 
 func (m *Master) state(ctx context.Context, e keystore.Entry) (enrolment.Existing, error) {
-	ctx, cancel := context.WithTimeout(ctx, databaseTime)
+	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
 	defer cancel()
-	return m.cfg.Agents.State(ctx, number(e))
+	return m.cfg.Agents.State(ctx, numericID(e))
 }
 
 // add stores the candidate's key. conflict is set if the keys have changed since
 // examine read them.
-func (m *Master) add(ctx context.Context, w wanted, replace []keystore.Entry) (entry keystore.Entry, d *denial, conflict *keystore.ConflictError) {
+func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry) (entry keystore.Entry, d *denial, conflict *keystore.ConflictError) {
 	places := 1 + len(replace)
 	if !m.rows.reserve(places) {
-		return entry, internal(w, errQueueFull), nil
+		return entry, internalError(w, errQueueFull), nil
 	}
 	secret := w.key
 	if secret.Missing() {
 		var err error
 		if secret, err = enrolment.NewKey(); err != nil {
-			m.rows.giveBack(places)
+			m.rows.unreserve(places)
 			return entry, noKey(w, err), nil
 		}
 	}
@@ -265,13 +267,13 @@ func (m *Master) add(ctx context.Context, w wanted, replace []keystore.Entry) (e
 		Entry: keystore.Entry{ID: w.id, Name: w.name, Address: w.address.Stored, Secret: secret},
 		Asked: w.address.Asked, Replace: replace,
 	})
-	m.keysWritten(err)
+	m.reportKeyWrite(err)
 	if err != nil {
-		m.rows.giveBack(places)
+		m.rows.unreserve(places)
 		if c, is := errors.AsType[*keystore.ConflictError](err); is {
 			return entry, nil, c
 		}
-		return entry, internal(w, err), nil
+		return entry, internalError(w, err), nil
 	}
 	if w.held {
 		m.hold(entry)

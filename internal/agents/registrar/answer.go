@@ -29,10 +29,10 @@ func (m *Master) answer(ctx context.Context, message []byte, from string) []byte
 	if len(message) == 0 || message[0] != '{' {
 		return m.cfg.Settings.Answer(string(message))
 	}
-	return m.do(ctx, message, from).JSON()
+	return m.dispatch(ctx, message, from).JSON()
 }
 
-func (m *Master) do(ctx context.Context, data []byte, from string) enrolment.Answer {
+func (m *Master) dispatch(ctx context.Context, data []byte, from string) enrolment.Answer {
 	message, err := enrolment.ParseMessage(data)
 	if err != nil {
 		refusal, is := errors.AsType[*enrolment.Refusal](err)
@@ -54,7 +54,7 @@ func (m *Master) do(ctx context.Context, data []byte, from string) enrolment.Ans
 		return answerOf(entry, entry.Address)
 	case enrolment.FunctionConfirm:
 		if message.Arguments.Held {
-			return m.keep(ctx, id)
+			return m.answerRenew(ctx, id)
 		}
 		return m.confirm(id)
 	}
@@ -68,7 +68,7 @@ func answerOf(e keystore.Entry, address string) enrolment.Answer {
 }
 
 func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from string) enrolment.Answer {
-	w := wanted{
+	w := candidate{
 		name: a.Name, id: a.ID, key: a.Key, groups: a.Groups, hash: a.KeyHash,
 		force: m.cfg.Settings.Force, held: a.Held, from: from,
 	}
@@ -103,7 +103,7 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 // key; otherwise remove returns keystore.ErrUnknown.
 func (m *Master) remove(ctx context.Context, id string, purge bool, only *keystore.Entry) (entry keystore.Entry, err error) {
 	defer func() { m.cfg.Metrics.Inc(keyRemovalsTotal, resultOf(err)) }()
-	release, err := m.locks.take(ctx, lockOfID(id))
+	release, err := m.locks.acquire(ctx, lockOfID(id))
 	if err != nil {
 		return entry, err
 	}
@@ -116,15 +116,15 @@ func (m *Master) remove(ctx context.Context, id string, purge bool, only *keysto
 	}
 	entry, err = m.cfg.Keys.Remove(ctx, id, purge)
 	if !errors.Is(err, keystore.ErrUnknown) {
-		m.keysWritten(err)
+		m.reportKeyWrite(err)
 	}
 	if err != nil {
-		m.rows.giveBack(1)
+		m.rows.unreserve(1)
 		return entry, err
 	}
-	m.held.end(id)
-	m.rows.do(ctx, deletion(entry))
-	m.count()
+	m.holds.end(id)
+	m.rows.apply(ctx, deletion(entry))
+	m.updateGauges()
 	return entry, nil
 }
 
@@ -139,7 +139,7 @@ func resultOf(err error) string {
 }
 
 // revoke removes an entry whose key couldn't be delivered.
-func (m *Master) lose(ctx context.Context, entry keystore.Entry) {
+func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 	_, err := m.remove(ctx, entry.ID, true, &entry)
 	if err != nil && !errors.Is(err, keystore.ErrUnknown) {
 		// The entry stays held, so the agent can still replace it by enrolling again.
@@ -153,22 +153,22 @@ func (m *Master) lose(ctx context.Context, entry keystore.Entry) {
 func (m *Master) confirm(ids string) enrolment.Answer {
 	answer := enrolment.Answer{Text: textConfirmed}
 	for id := range strings.SplitSeq(ids, ",") {
-		m.held.end(id)
+		m.holds.end(id)
 		if _, there := m.cfg.Keys.ByID(id); !there {
 			answer = refused(enrolment.CodeUnknownID)
 		}
 	}
-	m.count()
+	m.updateGauges()
 	return answer
 }
 
 // answerRenew restarts the hold of an agent whose key a worker is about to deliver.
-func (m *Master) keep(ctx context.Context, id string) enrolment.Answer {
+func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 	entry, there := m.cfg.Keys.ByID(id)
 	if !there {
 		return refused(enrolment.CodeUnknownID)
 	}
-	switch kept, err := m.holdAnew(ctx, entry); {
+	switch kept, err := m.renewHold(ctx, entry); {
 	case err != nil:
 		return refused(enrolment.CodeInternal)
 	case !kept:
@@ -180,8 +180,8 @@ func (m *Master) keep(ctx context.Context, id string) enrolment.Answer {
 // renewHold restarts the hold of entry and reports whether the entry still exists. It
 // first waits for any registration that is replacing the entry. It returns an error
 // only if ctx ends.
-func (m *Master) holdAnew(ctx context.Context, entry keystore.Entry) (bool, error) {
-	release, err := m.locks.take(ctx, locksOf(entry)...)
+func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, error) {
+	release, err := m.locks.acquire(ctx, locksOf(entry)...)
 	if err != nil {
 		return false, err
 	}
@@ -191,10 +191,10 @@ func (m *Master) holdAnew(ctx context.Context, entry keystore.Entry) (bool, erro
 
 // hold starts to hold entry. It returns false if the entry no longer exists.
 func (m *Master) hold(entry keystore.Entry) bool {
-	m.held.hold(entry, time.Now())
+	m.holds.add(entry, time.Now())
 	now, there := m.cfg.Keys.ByID(entry.ID)
 	if !there || !now.Secret.Equal(entry.Secret) {
-		m.held.end(entry.ID)
+		m.holds.end(entry.ID)
 		return false
 	}
 	return true
@@ -203,13 +203,13 @@ func (m *Master) hold(entry keystore.Entry) bool {
 const textConfirmed = "Agents confirmed."
 
 // insertion returns the change that inserts the row of a new entry.
-func (m *Master) insertion(e keystore.Entry, w wanted) change {
+func (m *Master) insertion(e keystore.Entry, w candidate) change {
 	sync := "synced"
 	if m.cfg.InCluster {
 		sync = "syncreq"
 	}
 	return change{entry: e, insert: &NewAgent{
-		ID: number(e), Name: e.Name, RegisterIP: w.address.Bare, Key: e.Secret,
+		ID: numericID(e), Name: e.Name, RegisterIP: w.address.Bare, Key: e.Secret,
 		Groups: w.groups, GroupSync: sync, Added: e.Added.Unix(),
 	}}
 }
@@ -218,7 +218,7 @@ func (m *Master) insertion(e keystore.Entry, w wanted) change {
 // clears it after the next successful write. It ignores transient errors. It also
 // ignores an unreadable file, which has its own conditions that end when the file is
 // repaired.
-func (m *Master) keysWritten(err error) {
+func (m *Master) reportKeyWrite(err error) {
 	const name = "keys-not-written"
 	_, passing := errors.AsType[*keystore.ConflictError](err)
 	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable} {
@@ -227,9 +227,9 @@ func (m *Master) keysWritten(err error) {
 	switch {
 	case err == nil:
 		m.cfg.Health.Clear(name)
-		m.failing.Recovered(m.log, "Keys are written again.")
+		m.keyFailures.Recovered(m.log, "Keys are written again.")
 	case !passing:
-		m.failing.Fail(m.log, slog.LevelError, "Keys cannot be written, agents do not enrol.", slog.Any("err", err))
+		m.keyFailures.Fail(m.log, slog.LevelError, "Keys cannot be written, agents do not enrol.", slog.Any("err", err))
 		remedy := "Look at the disk and the rights of etc/client.keys: agents cannot enrol."
 		if errors.Is(err, keystore.ErrNoID) {
 			remedy = "An agent has been given an id so high that none follows, and agents cannot enrol. Remove it with purge, stop the node, and remove queue/db/testudo-keys."

@@ -18,17 +18,17 @@ import (
 
 // history records the answers that the clients received.
 type history struct {
-	mu      sync.Mutex
-	given   map[string]keystore.Entry // keys that were handed out, by id
-	removed map[string]bool           // ids whose removal was acknowledged
-	twice   []string
+	mu           sync.Mutex
+	given        map[string]keystore.Entry // keys that were handed out, by id
+	removed      map[string]bool           // ids whose removal was acknowledged
+	duplicateIDs []string
 }
 
-func (h *history) gave(e keystore.Entry) {
+func (h *history) recordKey(e keystore.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, before := h.given[e.ID]; before {
-		h.twice = append(h.twice, e.ID)
+		h.duplicateIDs = append(h.duplicateIDs, e.ID)
 	}
 	h.given[e.ID] = e
 }
@@ -46,10 +46,10 @@ func TestConcurrent(t *testing.T) {
 		"everybody is, the database comes and goes":       {replaceAll(), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, w *world) {
+			bubble(t, func(t *testing.T, w *fixture) {
 				h := &history{given: map[string]keystore.Entry{}, removed: map[string]bool{}}
 				worker := w.worker(true)
-				defer running(worker)()
+				defer startWorker(worker)()
 				var clients, weather sync.WaitGroup
 				each := 30
 				if testing.Short() {
@@ -60,36 +60,36 @@ func TestConcurrent(t *testing.T) {
 				}
 				over := make(chan struct{})
 				if tt.comings {
-					weather.Go(func() { w.comeAndGo(over) })
+					weather.Go(func() { w.flapDatabase(over) })
 				}
 				clients.Wait()
 				close(over)
 				weather.Wait()
-				pass(time.Minute)
+				advance(time.Minute)
 				w.check(t, h, !tt.force.Enabled)
-			}, force(tt.force))
+			}, withForce(tt.force))
 		})
 	}
 }
 
 // flapDatabase makes the database fail every other second until over is closed.
-func (w *world) comeAndGo(over chan struct{}) {
-	for away := errAway; ; {
-		w.db.set(away)
+func (w *fixture) flapDatabase(over chan struct{}) {
+	for away := errDown; ; {
+		w.db.setError(away)
 		select {
 		case <-over:
-			w.db.set(nil)
+			w.db.setError(nil)
 			return
 		case <-time.After(time.Second):
 		}
-		if away = nil; w.db.gone() == nil {
-			away = errAway
+		if away = nil; w.db.currentError() == nil {
+			away = errDown
 		}
 	}
 }
 
 // client performs n random operations in sequence.
-func (w *world) client(t *testing.T, h *history, worker *Worker, r *rand.Rand, n int) {
+func (w *fixture) client(t *testing.T, h *history, worker *Worker, r *rand.Rand, n int) {
 	for range n {
 		time.Sleep(time.Duration(r.IntN(3)) * time.Second / 4)
 		name := fmt.Sprintf("web-%d", r.IntN(150))
@@ -99,13 +99,13 @@ func (w *world) client(t *testing.T, h *history, worker *Worker, r *rand.Rand, n
 		}
 		switch r.IntN(8) {
 		case 0:
-			w.removes(h, fmt.Sprintf("%03d", 1+r.IntN(400)))
+			w.removeAgent(h, fmt.Sprintf("%03d", 1+r.IntN(400)))
 		case 1:
 			message := enrolment.Message{Function: "add", Arguments: enrolment.Arguments{Name: name, IP: address}}
 			if a, err := enrolment.ParseAnswer(w.Answer(context.Background(), message.JSON())); err != nil {
 				t.Error(err)
 			} else if a.Refusal == nil {
-				h.gave(keystore.Entry{ID: a.ID, Name: a.Name, Address: a.IP, Secret: a.Key})
+				h.recordKey(keystore.Entry{ID: a.ID, Name: a.Name, Address: a.IP, Secret: a.Key})
 			}
 		default:
 			register := w.Register
@@ -120,13 +120,13 @@ func (w *world) client(t *testing.T, h *history, worker *Worker, r *rand.Rand, n
 				reg.Lost(context.Background())
 				continue
 			}
-			h.gave(reg.Entry)
+			h.recordKey(reg.Entry)
 			reg.Delivered()
 		}
 	}
 }
 
-func (w *world) removes(h *history, id string) {
+func (w *fixture) removeAgent(h *history, id string) {
 	answer := w.Answer(context.Background(), []byte(`{"function":"remove","arguments":{"id":"`+id+`"}}`))
 	if strings.Contains(string(answer), `"error":0`) {
 		h.mu.Lock()
@@ -137,10 +137,10 @@ func (w *world) removes(h *history, id string) {
 
 // check compares the keys and the database with the history. If kept is true,
 // replacement is off, so every key that was handed out must exist until it is removed.
-func (w *world) check(t *testing.T, h *history, kept bool) {
+func (w *fixture) check(t *testing.T, h *history, kept bool) {
 	live := w.liveKeys(t)
-	if len(h.twice) > 0 {
-		t.Error("ids given twice:", h.twice)
+	if len(h.duplicateIDs) > 0 {
+		t.Error("ids given twice:", h.duplicateIDs)
 	}
 	names, addresses := map[string]string{}, map[string]string{}
 	for id, e := range live {
@@ -156,7 +156,7 @@ func (w *world) check(t *testing.T, h *history, kept bool) {
 			t.Errorf("%s and %s have the address %s", before, id, e.Address)
 		}
 		addresses[e.Address] = id
-		if row, there := w.db.row(number(e)); !there || row.Name != e.Name || !row.Key.Equal(e.Secret) {
+		if row, there := w.db.row(numericID(e)); !there || row.Name != e.Name || !row.Key.Equal(e.Secret) {
 			t.Errorf("agent %s has the row %v", id, row)
 		}
 		if h.removed[id] {
@@ -168,9 +168,9 @@ func (w *world) check(t *testing.T, h *history, kept bool) {
 			t.Errorf("agent %s has been given a key that is gone", id)
 		}
 	}
-	if w.db.len() != len(live) || len(w.locks.named) != 0 || w.rows.reserved != 0 || w.held.len() > 0 && kept {
+	if w.db.len() != len(live) || len(w.locks.named) != 0 || w.rows.reserved != 0 || w.holds.len() > 0 && kept {
 		t.Errorf("%d rows of %d agents, %d locks, %d reserved, %d held", w.db.len(), len(live),
-			len(w.locks.named), w.rows.reserved, w.held.len())
+			len(w.locks.named), w.rows.reserved, w.holds.len())
 	}
 	if len(h.given) < 100 {
 		t.Errorf("only %d keys were given out", len(h.given))
@@ -185,7 +185,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Add([]byte(`{"function":"remove","arguments":{"id":"007"}}`))
 	f.Add([]byte(`{"function":"confirm","arguments":{"id":",,"}}`))
 	f.Add([]byte(`getconfig auth`))
-	w := newWorld(f)
+	w := newFixture(f)
 	f.Fuzz(func(t *testing.T, message []byte) {
 		answer := w.Answer(t.Context(), message)
 		if len(message) > 0 && message[0] == '{' && !json.Valid(answer) {

@@ -14,20 +14,20 @@ import (
 const (
 	// maxConfirms limits the queued confirmations. Beyond it the oldest are dropped;
 	// their agents keep their keys.
-	confirmMost = 10_000
+	maxConfirms = 10_000
 	// confirmBatch is the most ids in one message.
 	confirmBatch = 1000
 	// confirmDelay is how long ids are collected before they are sent. It must be much
 	// shorter than settleTime.
-	confirmGather = 100 * time.Millisecond
+	confirmDelay = 100 * time.Millisecond
 	// confirmTimeout limits one request. confirmPause is the delay before a retry.
-	confirmTime  = 10 * time.Second
-	confirmPause = 2 * time.Second
+	confirmTimeout = 10 * time.Second
+	confirmPause   = 2 * time.Second
 )
 
 // confirmer tells a Testudo master which agents have received their keys
 // (docs/extensions.md).
-type confirms struct {
+type confirmer struct {
 	ask  func(context.Context, enrolment.Message) ([]byte, error)
 	wake chan struct{}
 
@@ -35,28 +35,28 @@ type confirms struct {
 	waiting []string
 }
 
-func newConfirms(ask func(context.Context, enrolment.Message) ([]byte, error)) *confirms {
-	return &confirms{ask: ask, wake: make(chan struct{}, 1)}
+func newConfirmer(ask func(context.Context, enrolment.Message) ([]byte, error)) *confirmer {
+	return &confirmer{ask: ask, wake: make(chan struct{}, 1)}
 }
 
 // enqueue queues the confirmation for one agent.
-func (c *confirms) later(id string) {
+func (c *confirmer) enqueue(id string) {
 	c.mu.Lock()
 	c.waiting = append(c.waiting, id)
-	c.boundLocked()
+	c.trimLocked()
 	c.mu.Unlock()
 	wakeup.Notify(c.wake)
 }
 
-func (c *confirms) boundLocked() {
-	if over := len(c.waiting) - confirmMost; over > 0 {
+func (c *confirmer) trimLocked() {
+	if over := len(c.waiting) - maxConfirms; over > 0 {
 		c.waiting = append(c.waiting[:0:0], c.waiting[over:]...)
 	}
 }
 
 // renew asks the master to restart an agent's hold. If it returns an error, the key
 // must not be delivered: the agent may have been replaced.
-func (c *confirms) keep(ctx context.Context, id string) error {
+func (c *confirmer) renew(ctx context.Context, id string) error {
 	m := confirmation(id)
 	m.Arguments.Held = true
 	data, err := c.ask(ctx, m)
@@ -78,14 +78,14 @@ func confirmation(ids ...string) enrolment.Message {
 }
 
 // run sends queued confirmations until ctx ends.
-func (c *confirms) run(ctx context.Context) {
+func (c *confirmer) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-c.wake:
 		}
-		if !sleep(ctx, confirmGather) {
+		if !sleep(ctx, confirmDelay) {
 			return
 		}
 		for ids := c.take(); len(ids) > 0; ids = c.take() {
@@ -100,14 +100,14 @@ func (c *confirms) run(ctx context.Context) {
 	}
 }
 
-func (c *confirms) send(ctx context.Context, ids []string) bool {
-	ctx, cancel := context.WithTimeout(ctx, confirmTime)
+func (c *confirmer) send(ctx context.Context, ids []string) bool {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	_, err := c.ask(ctx, confirmation(ids...))
 	return err == nil
 }
 
-func (c *confirms) take() []string {
+func (c *confirmer) take() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := min(len(c.waiting), confirmBatch)
@@ -116,9 +116,9 @@ func (c *confirms) take() []string {
 	return ids
 }
 
-func (c *confirms) putBack(ids []string) {
+func (c *confirmer) putBack(ids []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.waiting = append(ids, c.waiting...)
-	c.boundLocked()
+	c.trimLocked()
 }

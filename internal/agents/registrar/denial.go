@@ -12,11 +12,11 @@ import (
 // denial describes a refused registration for each of its audiences: the enrolment
 // port, the local socket, the metrics and the log.
 type denial struct {
-	port    *enrolment.Refusal
-	code    int
-	outcome string // metric label
-	kept    string // id of the conflicting agent
-	why     string // reason for the log; not sent to the agent
+	port       *enrolment.Refusal
+	code       int
+	outcome    string // metric label
+	conflictID string // id of the conflicting agent
+	why        string // reason for the log; not sent to the agent
 }
 
 var errQueueFull = errors.New("too many changes wait for the agent database")
@@ -36,42 +36,42 @@ func unknownGroup(name string) *denial {
 
 // idTaken denies an id that is in use. Only the local socket can cause it, so the port
 // text appears only in the log.
-func idTaken(wanted) *denial {
+func idTaken(candidate) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeIDUsed), code: enrolment.CodeIDUsed, outcome: "id"}
 }
 
 // noAddress denies an invalid address. Only the local socket can cause it, so the port
 // text appears only in the log.
-func noAddress(wanted) *denial {
+func noAddress(candidate) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeNoAddress), code: enrolment.CodeNoAddress, outcome: "address invalid"}
 }
 
-func addressTaken(w wanted) *denial {
+func addressTaken(w candidate) *denial {
 	return &denial{port: enrolment.DuplicateAddress(w.address.Asked), code: enrolment.CodeAddressUsed, outcome: "address"}
 }
 
-func ownName(w wanted) *denial {
+func ownName(w candidate) *denial {
 	return &denial{
 		port: enrolment.InvalidName(w.name), code: enrolment.CodeNameUsed, outcome: "own name",
 		why: "it is the name of this host",
 	}
 }
 
-func nameTaken(w wanted) *denial {
+func nameTaken(w candidate) *denial {
 	return &denial{port: enrolment.DuplicateName(w.name), code: enrolment.CodeNameUsed, outcome: "name"}
 }
 
-func noKey(w wanted, err error) *denial {
+func noKey(w candidate, err error) *denial {
 	return &denial{port: enrolment.InternalError(w.name), code: enrolment.CodeKey, outcome: "error", why: err.Error()}
 }
 
-func internal(w wanted, err error) *denial {
+func internalError(w candidate, err error) *denial {
 	return &denial{port: enrolment.InternalError(w.name), code: enrolment.CodeInternal, outcome: "error", why: err.Error()}
 }
 
 // conflictDenial returns the denial for a conflict that the key store still reports
 // after maxConflicts attempts.
-func inTheWay(w wanted, c *keystore.ConflictError) *denial {
+func conflictDenial(w candidate, c *keystore.ConflictError) *denial {
 	d := nameTaken(w)
 	switch {
 	case errors.Is(c, keystore.ErrDuplicateID):
@@ -79,18 +79,18 @@ func inTheWay(w wanted, c *keystore.ConflictError) *denial {
 	case errors.Is(c, keystore.ErrDuplicateAddress):
 		d = addressTaken(w)
 	}
-	d.kept, d.why = c.Present.ID, "the keys go on changing"
+	d.conflictID, d.why = c.Present.ID, "the keys go on changing"
 	return d
 }
 
 // logDenial logs a denial, with a rate limit so that clients can't flood the log.
-func (m *Master) tellDenied(w wanted, d *denial) {
-	if w.port && d.why == "" {
+func (m *Master) logDenial(w candidate, d *denial) {
+	if w.fromPort && d.why == "" {
 		return // the port logs the refusal, and there is nothing to add
 	}
 	attrs := []slog.Attr{slog.String("from", w.from)}
-	if d.kept != "" {
-		attrs = append(attrs, slog.String("agent", d.kept))
+	if d.conflictID != "" {
+		attrs = append(attrs, slog.String("agent", d.conflictID))
 	}
 	if d.why != "" {
 		attrs = append(attrs, slog.String("reason", d.why))
@@ -100,7 +100,7 @@ func (m *Master) tellDenied(w wanted, d *denial) {
 }
 
 // logNewAgent logs a new agent and the agents that it replaced.
-func (m *Master) tellNew(w wanted, e keystore.Entry, replaced []keystore.Entry) {
+func (m *Master) logNewAgent(w candidate, e keystore.Entry, replaced []keystore.Entry) {
 	for _, old := range replaced {
 		m.log.Info("Agent removed for a new one.", slog.String("agent", old.ID), slog.String("name", old.Name), slog.String("by", e.ID))
 	}

@@ -14,7 +14,7 @@ import (
 // The database hangs during a registration. A second request for the same name must not
 // replace the agent before its key is delivered.
 func TestRegister_LateAnswer(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.gate = make(chan struct{})
 		defer close(w.db.gate)
 		var other sync.WaitGroup
@@ -32,26 +32,26 @@ func TestRegister_LateAnswer(t *testing.T) {
 			t.Error("the key that the agent gets is gone")
 		}
 		reg.Delivered()
-	}, keeping)
+	}, noReplacing)
 }
 
 // The agent is removed while its registration waits for the database. It gets a new key
 // instead of the removed one.
 func TestRegister_TooLate(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.gate = make(chan struct{})
 		defer close(w.db.gate)
 		var remove sync.WaitGroup
 		defer remove.Wait()
 		remove.Go(func() {
 			time.Sleep(time.Second)
-			w.says(t, `{"function":"remove","arguments":{"id":"001","purge":true}}`)
+			w.send(t, `{"function":"remove","arguments":{"id":"001","purge":true}}`)
 		})
-		e := w.enrols(t, line("web-01"))
+		e := w.enrol(t, line("web-01"))
 		if now, there := w.keys.ByID(e.ID); e.ID != "002" || !there || !now.Same(e) {
 			t.Error(e)
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // gatedKeys blocks additions that replace an agent until gate is closed.
@@ -69,15 +69,15 @@ func (g *gatedKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Entr
 
 // A worker renews the hold of an agent that is just being replaced. The renewal waits
 // for the replacement and then fails.
-func TestKeep_WhileAnotherGetsThePlace(t *testing.T) {
+func TestRenew_DuringReplacement(t *testing.T) {
 	for _, other := range []string{line("web-01"), line("web-02", "IP:'10.0.0.7'")} {
-		bubble(t, func(t *testing.T, w *world) {
+		bubble(t, func(t *testing.T, w *fixture) {
 			gate := make(chan struct{})
 			w.cfg.Keys = &gatedKeys{w.cfg.Keys, gate}
-			held := w.heldBy(t, line("web-01", "IP:'10.0.0.7'"))
-			pass(settleTime)
+			held := w.addUnconfirmed(t, line("web-01", "IP:'10.0.0.7'"))
+			advance(settleTime)
 			var tasks sync.WaitGroup
-			tasks.Go(func() { w.enrols(t, other) })
+			tasks.Go(func() { w.enrol(t, other) })
 			synctest.Wait()
 			var answer []byte
 			tasks.Go(func() {
@@ -89,18 +89,18 @@ func TestKeep_WhileAnotherGetsThePlace(t *testing.T) {
 			if got := string(answer); got != `{"error":9011,"message":"Agent ID not found"}` {
 				t.Errorf("for %q: %s", other, got)
 			}
-		}, keeping)
+		}, noReplacing)
 	}
 }
 
 // idStealingKeys simulates a race: just before an agent is replaced, it removes that
 // agent and gives its id to another.
-type swapping struct {
+type idStealingKeys struct {
 	Keys
-	w *world
+	w *fixture
 }
 
-func (s *swapping) Add(ctx context.Context, a keystore.Addition) (keystore.Entry, error) {
+func (s *idStealingKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Entry, error) {
 	if len(a.Replace) > 0 {
 		old := a.Replace[0]
 		if _, err := s.Remove(ctx, old.ID, true); err != nil {
@@ -111,7 +111,7 @@ func (s *swapping) Add(ctx context.Context, a keystore.Addition) (keystore.Entry
 			return e, err
 		}
 		s.w.db.mu.Lock()
-		s.w.db.rows[number(e)] = NewAgent{ID: number(e), Name: e.Name}
+		s.w.db.rows[numericID(e)] = NewAgent{ID: numericID(e), Name: e.Name}
 		s.w.db.mu.Unlock()
 	}
 	return s.Keys.Add(ctx, a)
@@ -119,14 +119,14 @@ func (s *swapping) Add(ctx context.Context, a keystore.Addition) (keystore.Entry
 
 // If another agent takes over the id of a replaced agent, its row isn't deleted.
 func TestRegister_IDGivenToAnotherMeanwhile(t *testing.T) {
-	w := newWorld(t, force(replaceAll()))
-	old := w.enrols(t, line("web-01"))
-	w.cfg.Keys = &swapping{w.cfg.Keys, w}
-	w.enrols(t, line("web-01"))
-	if row, there := w.db.row(number(old)); !there || row.Name != "other" {
+	w := newFixture(t, withForce(replaceAll()))
+	old := w.enrol(t, line("web-01"))
+	w.cfg.Keys = &idStealingKeys{w.cfg.Keys, w}
+	w.enrol(t, line("web-01"))
+	if row, there := w.db.row(numericID(old)); !there || row.Name != "other" {
 		t.Error(row, there)
 	}
-	if got := w.rows.places(); got != 0 {
+	if got := w.rows.slotsUsed(); got != 0 {
 		t.Errorf("%d places are taken", got)
 	}
 }

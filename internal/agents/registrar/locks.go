@@ -8,7 +8,7 @@ import (
 
 // namedLocks is a set of mutexes identified by name. A mutex exists only while it is
 // held or waited for.
-type locks struct {
+type namedLocks struct {
 	mu    sync.Mutex
 	named map[string]*lock
 }
@@ -20,7 +20,7 @@ type lock struct {
 
 // acquire locks all names and returns a function that unlocks them. If ctx ends first,
 // it returns the cause and holds no lock.
-func (l *locks) take(ctx context.Context, names ...string) (release func(), err error) {
+func (l *namedLocks) acquire(ctx context.Context, names ...string) (release func(), err error) {
 	slices.Sort(names) // a fixed order prevents deadlocks
 	names = slices.Compact(names)
 	taken := make([]*lock, 0, len(names))
@@ -44,7 +44,7 @@ func (l *locks) take(ctx context.Context, names ...string) (release func(), err 
 	return release, nil
 }
 
-func (l *locks) enter(name string) *lock {
+func (l *namedLocks) enter(name string) *lock {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	one := l.named[name]
@@ -60,7 +60,7 @@ func (l *locks) enter(name string) *lock {
 	return one
 }
 
-func (l *locks) leave(name string, one *lock) {
+func (l *namedLocks) leave(name string, one *lock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if one.users--; one.users == 0 {

@@ -40,7 +40,7 @@ type MasterConfig struct {
 	HostName  string             // no agent may use this name
 	Settings  enrolment.Settings // for the replacement rules and "getconfig auth"
 	InCluster bool               // the cluster section is enabled
-	Waiting   int                // most changes queued for the database; default 10,000
+	MaxQueued int                // most changes queued for the database; default 10,000
 	Log       *slog.Logger
 	Metrics   *status.Registry
 	Health    *status.Board
@@ -48,29 +48,29 @@ type MasterConfig struct {
 
 // Master decides which agents get a key. It is safe for concurrent use.
 type Master struct {
-	cfg      MasterConfig
-	log      *slog.Logger
-	locks    locks
-	held     *holding
-	rows     *rows
-	refusals logging.Refusals
-	failing  logging.Recurring // client.keys can't be written
-	silent   logging.Recurring // an agent's state can't be read from the database
+	cfg           MasterConfig
+	log           *slog.Logger
+	locks         namedLocks
+	holds         *holdSet
+	rows          *rowWriter
+	refusals      logging.Refusals
+	keyFailures   logging.Recurring // client.keys can't be written
+	stateFailures logging.Recurring // an agent's state can't be read from the database
 }
 
 // NewMaster returns a Master. Run must be running while it is in use.
 func NewMaster(cfg MasterConfig) *Master {
-	cfg.Waiting = cmp.Or(cfg.Waiting, 10_000)
+	cfg.MaxQueued = cmp.Or(cfg.MaxQueued, 10_000)
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	cfg.Log = cfg.Log.With(logging.Task("Enrolment"))
-	m := &Master{cfg: cfg, log: cfg.Log, held: newHolding(heldMost)}
-	m.rows = newRows(cfg)
-	m.loadUnwritten()
-	m.loadHeld()
-	m.holdDoubtful()
-	m.count()
+	m := &Master{cfg: cfg, log: cfg.Log, holds: newHoldSet(maxHolds)}
+	m.rows = newRowWriter(cfg)
+	m.loadJournal()
+	m.loadHolds()
+	m.holdAfterCrash()
+	m.updateGauges()
 	return m
 }
 
@@ -81,22 +81,22 @@ func (m *Master) Run(ctx context.Context) error {
 	var counting sync.WaitGroup
 	defer counting.Wait()
 	counting.Go(func() {
-		for sleep(ctx, countEvery) {
-			m.count()
+		for sleep(ctx, gaugeInterval) {
+			m.updateGauges()
 		}
 	})
 	m.rows.run(ctx)
-	m.saveUnwritten()
-	m.saveHeld()
+	m.saveJournal()
+	m.saveHolds()
 	return nil
 }
 
 // gaugeInterval is the time between periodic updates of the gauges.
-const countEvery = 10 * time.Second
+const gaugeInterval = 10 * time.Second
 
-func (m *Master) count() {
+func (m *Master) updateGauges() {
 	m.cfg.Metrics.Set(keyCount, float64(m.cfg.Keys.Len()))
-	m.cfg.Metrics.Set(registrationsHeld, float64(m.held.len()))
+	m.cfg.Metrics.Set(registrationsHeld, float64(m.holds.len()))
 }
 
 // Register gives an agent a key if the rules allow it (docs/enrolment.md §5). from
@@ -107,9 +107,9 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 	if err != nil {
 		return nil, err
 	}
-	w := wanted{
+	w := candidate{
 		name: r.Name, address: address, groups: r.Groups, hash: r.KeyHash,
-		force: m.cfg.Settings.Force, held: true, port: true, from: from,
+		force: m.cfg.Settings.Force, held: true, fromPort: true, from: from,
 	}
 	for {
 		asked := time.Now()
@@ -117,8 +117,8 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 		if denied != nil {
 			return nil, denied.port
 		}
-		if time.Since(asked) > lateTime {
-			kept, err := m.holdAnew(ctx, entry)
+		if time.Since(asked) > maxAnswerAge {
+			kept, err := m.renewHold(ctx, entry)
 			if err != nil {
 				return nil, err
 			}
@@ -128,8 +128,8 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 		}
 		return &Registration{
 			Entry: entry, Address: address.Asked,
-			delivered: func() { m.held.end(entry.ID) },
-			lost:      func(ctx context.Context) { m.lose(ctx, entry) },
+			delivered: func() { m.holds.end(entry.ID) },
+			lost:      func(ctx context.Context) { m.revoke(ctx, entry) },
 		}, nil
 	}
 }

@@ -19,13 +19,13 @@ import (
 const (
 	// databaseTimeout limits one database call. It is shorter than settleTime, so that
 	// a slow insert doesn't let another agent replace the new one.
-	databaseTime = 4 * time.Second
+	databaseTimeout = 4 * time.Second
 	// minRetryPause and maxRetryPause bound the backoff between retries.
-	rowsPause     = time.Second
-	rowsPauseMost = 10 * time.Second
+	minRetryPause = time.Second
+	maxRetryPause = 10 * time.Second
 	// retryBatch is how many queued changes are tried concurrently. The database
 	// commits concurrent changes in one transaction.
-	rowsParallel = 64
+	retryBatch = 64
 
 	queueName     = "enrolment database"
 	conditionRows = "enrolment-database"
@@ -43,7 +43,7 @@ func deletion(e keystore.Entry) change { return change{entry: e} }
 
 // numericID returns the id of e as a number, or -1 if it is invalid. Entries from
 // client.keys always have a valid id.
-func number(e keystore.Entry) agent.ID {
+func numericID(e keystore.Entry) agent.ID {
 	id, err := agent.ParseID(e.ID)
 	if err != nil {
 		return -1
@@ -53,17 +53,17 @@ func number(e keystore.Entry) agent.ID {
 
 // rowWriter applies key changes to the agent database. While the database is
 // unavailable, the changes wait in a bounded queue.
-type rows struct {
-	agents  Agents
-	keys    Keys
-	limit   int // most changes that are queued or in progress
-	log     *slog.Logger
-	metrics *status.Registry
-	health  *status.Board
-	failing logging.Recurring
-	wake    chan struct{}
-	turns   locks // by agent id: serialises the changes of each agent
-	journal journal
+type rowWriter struct {
+	agents     Agents
+	keys       Keys
+	limit      int // most changes that are queued or in progress
+	log        *slog.Logger
+	metrics    *status.Registry
+	health     *status.Board
+	failing    logging.Recurring
+	wake       chan struct{}
+	agentLocks namedLocks // by agent id: serialises the changes of each agent
+	journal    journal
 
 	mu       sync.Mutex
 	reserved int      // slots reserved for upcoming changes and for retrying
@@ -71,16 +71,16 @@ type rows struct {
 	waiting  []change
 }
 
-func newRows(cfg MasterConfig) *rows {
-	return &rows{
-		agents: cfg.Agents, keys: cfg.Keys, limit: cfg.Waiting, log: cfg.Log, metrics: cfg.Metrics,
+func newRowWriter(cfg MasterConfig) *rowWriter {
+	return &rowWriter{
+		agents: cfg.Agents, keys: cfg.Keys, limit: cfg.MaxQueued, log: cfg.Log, metrics: cfg.Metrics,
 		health: cfg.Health, wake: make(chan struct{}, 1),
 		journal: journal{home: cfg.Home, log: cfg.Log},
 	}
 }
 
 // reserve reserves n queue slots. It returns false if there aren't enough.
-func (r *rows) reserve(n int) bool {
+func (r *rowWriter) reserve(n int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.waiting)+r.reserved+n > r.limit {
@@ -91,7 +91,7 @@ func (r *rows) reserve(n int) bool {
 }
 
 // unreserve releases n reserved slots.
-func (r *rows) giveBack(n int) {
+func (r *rowWriter) unreserve(n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.reserved -= n
@@ -100,25 +100,25 @@ func (r *rows) giveBack(n int) {
 // apply writes changes to the database, and queues them if that fails or if earlier
 // changes are still queued. Each change needs a reserved slot, and all must be for
 // different ids.
-func (r *rows) do(ctx context.Context, changes ...change) {
-	if r.away() {
+func (r *rowWriter) apply(ctx context.Context, changes ...change) {
+	if r.hasBacklog() {
 		r.postpone(changes)
 		return
 	}
 	failed := r.try(context.WithoutCancel(ctx), changes)
-	r.giveBack(len(changes) - len(failed))
+	r.unreserve(len(changes) - len(failed))
 	r.postpone(failed)
 }
 
 // hasBacklog reports whether any changes are queued or being retried.
-func (r *rows) away() bool {
+func (r *rowWriter) hasBacklog() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.waiting)+len(r.retrying) > 0
 }
 
 // insertPending reports whether the insertion of e's row is queued or being retried.
-func (r *rows) uninserted(e keystore.Entry) bool {
+func (r *rowWriter) insertPending(e keystore.Entry) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	its := func(c change) bool { return c.insert != nil && c.entry.ID == e.ID && c.entry.Secret.Equal(e.Secret) }
@@ -127,18 +127,18 @@ func (r *rows) uninserted(e keystore.Entry) bool {
 
 // postpone moves changes into their reserved queue slots and records them in the
 // journal.
-func (r *rows) postpone(changes []change) {
+func (r *rowWriter) postpone(changes []change) {
 	if len(changes) == 0 {
 		return
 	}
 	var n int
-	r.journal.add(changes, func() { n = r.enqueue(changes) }, r.left)
+	r.journal.add(changes, func() { n = r.enqueue(changes) }, r.pending)
 	r.metrics.Set(status.QueueDepth, float64(n), queueName)
 	wakeup.Notify(r.wake)
 }
 
 // enqueue appends changes to the queue and returns its new length.
-func (r *rows) enqueue(changes []change) int {
+func (r *rowWriter) enqueue(changes []change) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.reserved -= len(changes)
@@ -150,11 +150,11 @@ func (r *rows) enqueue(changes []change) int {
 }
 
 // try applies changes concurrently and returns, in order, the ones that need a retry.
-func (r *rows) try(ctx context.Context, changes []change) (failed []change) {
+func (r *rowWriter) try(ctx context.Context, changes []change) (failed []change) {
 	outcome := make([]error, len(changes))
 	var all sync.WaitGroup
 	for i, c := range changes {
-		all.Go(func() { outcome[i] = r.one(ctx, c) })
+		all.Go(func() { outcome[i] = r.applyOne(ctx, c) })
 	}
 	all.Wait()
 	for i, err := range outcome {
@@ -162,7 +162,7 @@ func (r *rows) try(ctx context.Context, changes []change) (failed []change) {
 		case err == nil:
 		case errors.Is(err, ErrRefused):
 			r.log.Error("The agent database refuses a change of enrolment.", slog.String("agent", changes[i].entry.ID),
-				slog.String("change", changes[i].what()), slog.Any("err", err))
+				slog.String("change", changes[i].kind()), slog.Any("err", err))
 		default:
 			failed = append(failed, changes[i])
 			r.report(err)
@@ -171,17 +171,17 @@ func (r *rows) try(ctx context.Context, changes []change) (failed []change) {
 	return failed
 }
 
-func (c change) what() string {
+func (c change) kind() string {
 	if c.insert != nil {
 		return "insert"
 	}
 	return "delete"
 }
 
-func (r *rows) one(ctx context.Context, c change) error {
-	ctx, cancel := context.WithTimeout(ctx, databaseTime)
+func (r *rowWriter) applyOne(ctx context.Context, c change) error {
+	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
 	defer cancel()
-	done, err := r.turns.take(ctx, c.entry.ID)
+	done, err := r.agentLocks.acquire(ctx, c.entry.ID)
 	if err != nil {
 		return err
 	}
@@ -192,21 +192,21 @@ func (r *rows) one(ctx context.Context, c change) error {
 		}
 		return r.agents.Insert(ctx, *c.insert)
 	}
-	if r.shared(c.entry) {
+	if r.sharesRow(c.entry) {
 		return nil
 	}
 	name := c.entry.Name
 	if _, used := r.keys.ByName(name); used && c.postponed {
 		name = "" // queue/diff/NAME may belong to a new agent by now
 	}
-	return r.agents.Delete(ctx, number(c.entry), name)
+	return r.agents.Delete(ctx, numericID(c.entry), name)
 }
 
 // sharesRow reports whether another entry uses the same row as the removed entry e. The
 // ids "7" and "007" are two entries with one row (docs/enrolment.md §7).
-func (r *rows) shared(e keystore.Entry) bool {
+func (r *rowWriter) sharesRow(e keystore.Entry) bool {
 	for digits := 1; digits <= maxIDDigits; digits++ {
-		id := fmt.Sprintf("%0*d", digits, number(e))
+		id := fmt.Sprintf("%0*d", digits, numericID(e))
 		if _, there := r.keys.ByID(id); there && id != e.ID {
 			return true
 		}
@@ -219,7 +219,7 @@ const maxIDDigits = 8
 
 // report logs that the database is unavailable, without repeating itself, and raises a
 // health condition.
-func (r *rows) report(err error) {
+func (r *rowWriter) report(err error) {
 	r.failing.Fail(r.log, slog.LevelError, "The agent database does not take the changes of enrolment. They wait; keys are given out all the same.",
 		slog.Any("err", err))
 	r.health.Raise(conditionRows, status.Warning,
@@ -228,29 +228,29 @@ func (r *rows) report(err error) {
 }
 
 // run retries queued changes, with backoff, until ctx ends.
-func (r *rows) run(ctx context.Context) {
-	for pause := rowsPause; ; {
+func (r *rowWriter) run(ctx context.Context) {
+	for pause := minRetryPause; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-r.wake:
 		}
-		for r.away() {
+		for r.hasBacklog() {
 			if !sleep(ctx, pause) {
 				break
 			}
-			pause = min(2*pause, rowsPauseMost)
-			if r.pass(ctx) {
-				pause = rowsPause
+			pause = min(2*pause, maxRetryPause)
+			if r.flush(ctx) {
+				pause = minRetryPause
 			}
 		}
-		pause = rowsPause
+		pause = minRetryPause
 	}
 }
 
 // flush retries queued changes until the queue is empty or a whole batch fails. It
 // reports whether any change succeeded.
-func (r *rows) pass(ctx context.Context) (progress bool) {
+func (r *rowWriter) flush(ctx context.Context) (progress bool) {
 	for ctx.Err() == nil {
 		batch := r.take()
 		if len(batch) == 0 {
@@ -261,7 +261,7 @@ func (r *rows) pass(ctx context.Context) (progress bool) {
 		failed := r.try(ctx, batch)
 		r.putBack(failed, len(batch))
 		if len(failed) < len(batch) {
-			r.journal.keep(r.left, false)
+			r.journal.compact(r.pending, false)
 		}
 		if len(failed) == len(batch) {
 			return progress
@@ -273,13 +273,13 @@ func (r *rows) pass(ctx context.Context) (progress bool) {
 
 // take removes the next batch from the queue; its slots stay reserved. A batch has at
 // most one change per agent, because an agent's changes must stay in order.
-func (r *rows) take() (batch []change) {
+func (r *rowWriter) take() (batch []change) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	seen := make(map[string]bool)
 	rest := make([]change, 0, len(r.waiting))
 	for _, c := range r.waiting {
-		if len(batch) < rowsParallel && !seen[c.entry.ID] {
+		if len(batch) < retryBatch && !seen[c.entry.ID] {
 			batch = append(batch, c)
 		} else {
 			rest = append(rest, c)
@@ -295,7 +295,7 @@ func (r *rows) take() (batch []change) {
 // putBack releases the slots of a batch and requeues its failed changes. They go behind
 // the changes of other agents, so that one failing change can't block the queue, but
 // before later changes of the same agents.
-func (r *rows) putBack(failed []change, taken int) {
+func (r *rowWriter) putBack(failed []change, taken int) {
 	r.mu.Lock()
 	r.reserved -= taken
 	r.retrying = nil
@@ -318,7 +318,7 @@ func (r *rows) putBack(failed []change, taken int) {
 }
 
 // pending returns the changes that are being retried or queued, in order.
-func (r *rows) left() []change {
+func (r *rowWriter) pending() []change {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Concat(r.retrying, r.waiting)

@@ -16,34 +16,34 @@ import (
 
 // Keys are issued while the database is down. When it is back, the queued changes are
 // applied in order for each agent.
-func TestRows_DatabaseAwayAndBack(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.enrols(t, line("before"))
-		w.db.set(errAway)
+func TestRows_DatabaseOutage(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.enrol(t, line("before"))
+		w.db.setError(errDown)
 		start := time.Now()
 		for i := range 200 {
-			w.enrols(t, line("web-"+strconv.Itoa(i), "G:'web'"))
+			w.enrol(t, line("web-"+strconv.Itoa(i), "G:'web'"))
 		}
-		w.says(t, `{"function":"remove","arguments":{"id":"001"}}`)
-		w.says(t, `{"function":"remove","arguments":{"id":"002"}}`) // this row was never inserted
+		w.send(t, `{"function":"remove","arguments":{"id":"001"}}`)
+		w.send(t, `{"function":"remove","arguments":{"id":"002"}}`) // this row was never inserted
 		if took := time.Since(start); took > time.Second {
 			t.Error("agents waited for the database for", took)
 		}
-		pass(time.Minute)
+		advance(time.Minute)
 		if n := strings.Count(w.log.String(), "does not take the changes"); n != 1 {
 			t.Errorf("%d lines in the log", n)
 		}
 		if all := w.health.All(); len(all) != 1 || all[0].Name != conditionRows {
 			t.Error(all)
 		}
-		w.db.set(nil)
-		pass(rowsPauseMost)
+		w.db.setError(nil)
+		advance(maxRetryPause)
 		live := w.liveKeys(t)
 		if len(live) != 199 || w.db.len() != len(live) {
 			t.Errorf("%d keys, %d rows", len(live), w.db.len())
 		}
 		for _, e := range live {
-			if row, there := w.db.row(number(e)); !there || !row.Key.Equal(e.Secret) || row.Groups[0] != "web" {
+			if row, there := w.db.row(numericID(e)); !there || !row.Key.Equal(e.Secret) || row.Groups[0] != "web" {
 				t.Errorf("%v: %v", e, row)
 			}
 		}
@@ -51,8 +51,8 @@ func TestRows_DatabaseAwayAndBack(t *testing.T) {
 			t.Error(all)
 		}
 		inserts := w.db.inserts
-		w.enrols(t, line("after"))
-		if w.db.inserts != inserts+1 || w.rows.away() {
+		w.enrol(t, line("after"))
+		if w.db.inserts != inserts+1 || w.rows.hasBacklog() {
 			t.Error("the row of the next agent waited")
 		}
 	})
@@ -61,20 +61,20 @@ func TestRows_DatabaseAwayAndBack(t *testing.T) {
 // A hanging database delays the first registration by databaseTimeout, and later ones
 // not at all.
 func TestRows_DatabaseHangs(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.gate = make(chan struct{})
 		start := time.Now()
-		w.enrols(t, line("first"))
-		if took := time.Since(start); took != databaseTime {
+		w.enrol(t, line("first"))
+		if took := time.Since(start); took != databaseTimeout {
 			t.Error(took)
 		}
 		start = time.Now()
-		w.enrols(t, line("second"))
+		w.enrol(t, line("second"))
 		if took := time.Since(start); took != 0 {
 			t.Error(took)
 		}
 		close(w.db.gate)
-		pass(time.Minute)
+		advance(time.Minute)
 		if w.db.len() != 2 {
 			t.Error(w.db.rows)
 		}
@@ -83,10 +83,10 @@ func TestRows_DatabaseHangs(t *testing.T) {
 
 // A change that the database refuses is logged and not retried.
 func TestRows_Refused(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.rows[1] = NewAgent{ID: 1, Name: "another"}
-		w.enrols(t, line("web-01"))
-		if !strings.Contains(w.log.String(), "refuses a change") || w.rows.away() {
+		w.enrol(t, line("web-01"))
+		if !strings.Contains(w.log.String(), "refuses a change") || w.rows.hasBacklog() {
 			t.Error(w.log)
 		}
 	})
@@ -94,12 +94,12 @@ func TestRows_Refused(t *testing.T) {
 
 // Removing an agent while its row is being inserted leaves no row.
 func TestRows_RemovedWhileInserted(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.gate = make(chan struct{})
 		var both sync.WaitGroup
-		both.Go(func() { w.enrols(t, line("web-01")) })
+		both.Go(func() { w.enrol(t, line("web-01")) })
 		synctest.Wait()
-		both.Go(func() { w.says(t, `{"function":"remove","arguments":{"id":"001"}}`) })
+		both.Go(func() { w.send(t, `{"function":"remove","arguments":{"id":"001"}}`) })
 		synctest.Wait()
 		close(w.db.gate)
 		both.Wait()
@@ -112,85 +112,85 @@ func TestRows_RemovedWhileInserted(t *testing.T) {
 // Entries whose ids are the same number share a row, which is deleted with the last of
 // them.
 func TestRows_Shared(t *testing.T) {
-	w := newWorld(t)
-	w.enrols(t, line("web-01"))
+	w := newFixture(t)
+	w.enrol(t, line("web-01"))
 	for _, id := range []string{"1", "00000001"} {
-		if got := w.says(t, `{"function":"add","arguments":{"name":"other-`+id+`","ip":"any","id":"`+id+`"}}`); !strings.Contains(got, `"error":0`) {
+		if got := w.send(t, `{"function":"add","arguments":{"name":"other-`+id+`","ip":"any","id":"`+id+`"}}`); !strings.Contains(got, `"error":0`) {
 			t.Error(got)
 		}
 	}
 	for i, id := range []string{"001", "00000001", "1"} {
-		w.says(t, `{"function":"remove","arguments":{"id":"`+id+`"}}`)
+		w.send(t, `{"function":"remove","arguments":{"id":"`+id+`"}}`)
 		if _, there := w.db.row(1); there != (i < 2) {
 			t.Errorf("after the removal of %s the row is there: %t", id, there)
 		}
 	}
 }
 
-func TestRows_OneThatFails(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.rows.agents = &failing{w.db, 2}
-		for i := range 3 * rowsParallel {
-			w.enrols(t, line("web-"+strconv.Itoa(i)))
+func TestRows_FailingChangeBlocksNoOthers(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.rows.agents = &failingDatabase{w.db, 2}
+		for i := range 3 * retryBatch {
+			w.enrol(t, line("web-"+strconv.Itoa(i)))
 		}
-		pass(time.Minute)
-		if w.db.len() != 3*rowsParallel-1 || !w.rows.away() {
+		advance(time.Minute)
+		if w.db.len() != 3*retryBatch-1 || !w.rows.hasBacklog() {
 			t.Error(w.db.len())
 		}
 		w.db.mu.Lock()
-		w.rows.agents.(*failing).id = 0
+		w.rows.agents.(*failingDatabase).id = 0
 		w.db.mu.Unlock()
-		pass(time.Minute)
-		if w.db.len() != 3*rowsParallel || w.rows.away() {
+		advance(time.Minute)
+		if w.db.len() != 3*retryBatch || w.rows.hasBacklog() {
 			t.Error(w.db.len())
 		}
 	})
 }
 
-type failing struct {
-	*database
+type failingDatabase struct {
+	*fakeDatabase
 	id agent.ID
 }
 
-func (f *failing) Insert(ctx context.Context, a NewAgent) error {
+func (f *failingDatabase) Insert(ctx context.Context, a NewAgent) error {
 	f.mu.Lock()
 	fails := a.ID == f.id
 	f.mu.Unlock()
 	if fails {
 		return errors.New("disk full")
 	}
-	return f.database.Insert(ctx, a)
+	return f.fakeDatabase.Insert(ctx, a)
 }
 
 // A full queue refuses registrations until the database is back.
 func TestRows_Bounded(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.db.set(errAway)
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.db.setError(errDown)
 		for i := range 10 {
-			w.enrols(t, line("web-"+strconv.Itoa(i)))
+			w.enrol(t, line("web-"+strconv.Itoa(i)))
 		}
 		w.refused(t, line("web-10"))
-		if n := w.rows.places(); w.keys.Len() != 10 || n != 10 {
+		if n := w.rows.slotsUsed(); w.keys.Len() != 10 || n != 10 {
 			t.Error(w.keys.Len(), n)
 		}
-		w.db.set(nil)
-		pass(time.Minute)
-		w.enrols(t, line("web-10"))
-		if n := w.rows.places(); w.db.len() != 11 || n != 0 {
+		w.db.setError(nil)
+		advance(time.Minute)
+		w.enrol(t, line("web-10"))
+		if n := w.rows.slotsUsed(); w.db.len() != 11 || n != 0 {
 			t.Error(w.db.len(), n)
 		}
-	}, room(10))
+	}, withQueueLimit(10))
 }
 
 // slotsUsed returns the number of queue slots that are occupied or reserved.
-func (r *rows) places() int {
+func (r *rowWriter) slotsUsed() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.waiting) + r.reserved
 }
 
 // isRetrying reports whether a batch is being retried.
-func (r *rows) retries() bool {
+func (r *rowWriter) isRetrying() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.retrying) > 0
@@ -198,13 +198,13 @@ func (r *rows) retries() bool {
 
 // A postponed deletion spares the files of a new agent with the same name.
 func TestRows_LateDeletionSparesTheNewcomer(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.enrols(t, line("web-01"))
-		w.db.set(errAway)
-		w.says(t, `{"function":"remove","arguments":{"id":"001"}}`)
-		w.enrols(t, line("web-01"))
-		w.db.set(nil)
-		pass(time.Minute)
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.enrol(t, line("web-01"))
+		w.db.setError(errDown)
+		w.send(t, `{"function":"remove","arguments":{"id":"001"}}`)
+		w.enrol(t, line("web-01"))
+		w.db.setError(nil)
+		advance(time.Minute)
 		if got := fmt.Sprint(w.db.deleted); got != "[001 ]" {
 			t.Error(got)
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 // serveSocket serves a local socket until the test ends, and returns it with its path.
-func socket(t testing.TB, cfg SocketConfig) (*Socket, string) {
+func serveSocket(t testing.TB, cfg SocketConfig) (*Socket, string) {
 	t.Helper()
 	cfg.Path, cfg.UID, cfg.GID = filepath.Join(shortdir.New(t), "auth"), -1, -1
 	s, err := Listen(cfg)
@@ -51,8 +51,8 @@ func dial(t testing.TB, path string) *unixsock.Client {
 }
 
 func TestSocket(t *testing.T) {
-	w := newWorld(t)
-	_, path := socket(t, SocketConfig{Answer: w.Answer, ReadTime: time.Minute})
+	w := newFixture(t)
+	_, path := serveSocket(t, SocketConfig{Answer: w.Answer, ReadTime: time.Minute})
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o660 {
 		t.Error(info.Mode(), err)
@@ -80,8 +80,8 @@ func TestSocket(t *testing.T) {
 // Concurrent clients are all answered. A silent client doesn't block them and is
 // disconnected.
 func TestSocket_ManyAtOnce(t *testing.T) {
-	w := newWorld(t)
-	s, path := socket(t, SocketConfig{Answer: w.Answer, ReadTime: 50 * time.Millisecond, Connections: 128})
+	w := newFixture(t)
+	s, path := serveSocket(t, SocketConfig{Answer: w.Answer, ReadTime: 50 * time.Millisecond, Connections: 128})
 	silent, err := net.Dial("unix", path)
 	if err != nil {
 		t.Fatal(err)

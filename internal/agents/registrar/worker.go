@@ -20,7 +20,7 @@ const (
 	// maxAnswerAge is the age beyond which a key is delivered only after its hold has
 	// been renewed. Another agent may replace the entry after settleTime, so the
 	// difference must suffice to deliver the key and confirm it to the master.
-	lateTime = 2 * time.Second
+	maxAnswerAge = 2 * time.Second
 )
 
 // WorkerConfig configures a Worker.
@@ -43,11 +43,11 @@ type WorkerConfig struct {
 
 // Worker forwards enrolment requests to its master. It is safe for concurrent use.
 type Worker struct {
-	cfg       WorkerConfig
-	log       *slog.Logger
-	away      logging.Recurring
-	unlearned logging.Recurring
-	confirms  *confirms
+	cfg            WorkerConfig
+	log            *slog.Logger
+	masterFailures logging.Recurring
+	learnFailures  logging.Recurring
+	confirms       *confirmer
 }
 
 // NewWorker returns a Worker. Run must be running while it is in use.
@@ -60,7 +60,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 		cfg.MasterHolds = func() bool { return false }
 	}
 	w := &Worker{cfg: cfg, log: cfg.Log.With(logging.Task("Enrolment"))}
-	w.confirms = newConfirms(w.askTestudo)
+	w.confirms = newConfirmer(w.askTestudo)
 	return w
 }
 
@@ -110,11 +110,11 @@ func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registrati
 		}
 		reg, err := w.attempt(ctx, r)
 		if reg != nil || errors.As(err, new(*enrolment.Refusal)) {
-			w.away.Recovered(w.log, "The master answers registrations again.")
+			w.masterFailures.Recovered(w.log, "The master answers registrations again.")
 			return reg, err
 		}
 		if ctx.Err() == nil {
-			w.away.Fail(w.log, slog.LevelError, "The master does not answer a registration.", slog.Any("err", err))
+			w.masterFailures.Fail(w.log, slog.LevelError, "The master does not answer a registration.", slog.Any("err", err))
 		}
 	}
 	return nil, errNoMaster
@@ -140,7 +140,7 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	}
 	held := message.Arguments.Held
 	if held {
-		if err := w.inTime(ctx, entry.ID, asked); err != nil {
+		if err := w.renewIfLate(ctx, entry.ID, asked); err != nil {
 			return nil, err
 		}
 	}
@@ -149,23 +149,23 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 		Entry: entry, Address: r.Address,
 		delivered: func() {
 			if held {
-				w.confirms.later(entry.ID)
+				w.confirms.enqueue(entry.ID)
 			}
 		},
-		lost: func(ctx context.Context) { w.lose(ctx, entry) },
+		lost: func(ctx context.Context) { w.revoke(ctx, entry) },
 	}, nil
 }
 
 // renewIfLate makes sure that a key requested at the time asked may still be delivered.
 // While the master's last answer is older than maxAnswerAge, it renews the hold. Errors
 // have the same meaning as in attempt.
-func (w *Worker) inTime(ctx context.Context, id string, asked time.Time) error {
+func (w *Worker) renewIfLate(ctx context.Context, id string, asked time.Time) error {
 	for range w.cfg.Attempts {
-		if time.Since(asked) <= lateTime {
+		if time.Since(asked) <= maxAnswerAge {
 			return nil
 		}
 		asked = time.Now()
-		if err := w.confirms.keep(ctx, id); err != nil {
+		if err := w.confirms.renew(ctx, id); err != nil {
 			return err
 		}
 	}
@@ -194,15 +194,15 @@ func (w *Worker) learn(e keystore.Entry) {
 		return
 	}
 	if err := w.cfg.Learn(e); err != nil {
-		w.unlearned.Fail(w.log, slog.LevelWarn, "This node knows a new key with the next integrity check only.",
+		w.learnFailures.Fail(w.log, slog.LevelWarn, "This node knows a new key with the next integrity check only.",
 			slog.String("agent", e.ID), slog.Any("err", err))
 		return
 	}
-	w.unlearned.Recovered(w.log, "This node knows new keys at once again.")
+	w.learnFailures.Recovered(w.log, "This node knows new keys at once again.")
 }
 
 // revoke asks the master to remove an agent whose key couldn't be delivered.
-func (w *Worker) lose(ctx context.Context, e keystore.Entry) {
+func (w *Worker) revoke(ctx context.Context, e keystore.Entry) {
 	m := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: e.ID, Purge: true}}
 	var last error
 	for attempt := range w.cfg.Attempts {

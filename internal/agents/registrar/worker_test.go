@@ -15,8 +15,8 @@ import (
 
 // The connection breaks after the master has added the agent. The worker's retry gets a
 // key.
-func TestWorker_CutAfterTheDecision(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+func TestWorker_AnswerLost(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		cut := true
 		worker := NewWorker(WorkerConfig{
 			Ask: func(ctx context.Context, client string, question []byte) ([]byte, error) {
@@ -36,7 +36,7 @@ func TestWorker_CutAfterTheDecision(t *testing.T) {
 		if live := w.liveKeys(t); len(live) != 1 || !live[reg.Entry.ID].Secret.Equal(reg.Entry.Secret) {
 			t.Error(live)
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // The worker renews the hold before it delivers an answer older than maxAnswerAge. If
@@ -44,7 +44,7 @@ func TestWorker_CutAfterTheDecision(t *testing.T) {
 func TestWorker_LateAnswer(t *testing.T) {
 	for name, stolen := range map[string]bool{"still ours": false, "another's": true} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, w *world) {
+			bubble(t, func(t *testing.T, w *fixture) {
 				slow := true
 				worker := NewWorker(WorkerConfig{
 					Ask: func(ctx context.Context, client string, question []byte) ([]byte, error) {
@@ -53,14 +53,14 @@ func TestWorker_LateAnswer(t *testing.T) {
 							slow = false
 							time.Sleep(settleTime)
 							if stolen {
-								w.enrols(t, line("web-01"))
+								w.enrol(t, line("web-01"))
 							}
 						}
 						return answer, err
 					},
 					MasterHolds: func() bool { return true }, Attempts: 2,
 				})
-				defer running(worker)()
+				defer startWorker(worker)()
 				reg, err := worker.Register(t.Context(), request(t, line("web-01")), "")
 				if stolen {
 					if refusal, is := errors.AsType[*enrolment.Refusal](err); !is || refusal.Text != "Duplicate name" {
@@ -78,14 +78,14 @@ func TestWorker_LateAnswer(t *testing.T) {
 				w.refused(t, line("web-01"))
 				end()
 				confirming.Wait()
-			}, keeping)
+			}, noReplacing)
 		})
 	}
 }
 
 // If the master always answers too late, the worker eventually refuses the agent.
 func TestWorker_AlwaysLate(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		asked := 0
 		worker := NewWorker(WorkerConfig{
 			Ask: func(ctx context.Context, client string, question []byte) ([]byte, error) {
@@ -93,7 +93,7 @@ func TestWorker_AlwaysLate(t *testing.T) {
 					return nil, errors.New("asked for ever")
 				}
 				answer, err := w.ask(ctx, client, question)
-				time.Sleep(lateTime + time.Second)
+				time.Sleep(maxAnswerAge + time.Second)
 				return answer, err
 			},
 			MasterHolds: func() bool { return true }, Attempts: 5,
@@ -102,14 +102,14 @@ func TestWorker_AlwaysLate(t *testing.T) {
 		if refusal, is := errors.AsType[*enrolment.Refusal](err); !is || refusal.Text != enrolment.NoMaster().Text || asked != 6 {
 			t.Error(err, asked)
 		}
-		w.enrols(t, line("web-01")) // the agent's retry succeeds
-	}, keeping)
+		w.enrol(t, line("web-01")) // the agent's retry succeeds
+	}, noReplacing)
 }
 
 // Confirmations are batched and retried after a failure. None is sent to a Wazuh 4.7.5
 // master.
 func TestWorker_Confirms(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		testudo, away := true, false
 		var confirmed []string
 		var mu sync.Mutex // guards the variables above
@@ -118,7 +118,7 @@ func TestWorker_Confirms(t *testing.T) {
 				mu.Lock()
 				defer mu.Unlock()
 				if away {
-					return nil, errAway
+					return nil, errDown
 				}
 				if strings.Contains(string(question), `"confirm"`) {
 					confirmed = append(confirmed, string(question))
@@ -136,7 +136,7 @@ func TestWorker_Confirms(t *testing.T) {
 			defer mu.Unlock()
 			*b = to
 		}
-		defer running(worker)()
+		defer startWorker(worker)()
 		register := func(name string) *Registration {
 			reg, err := worker.Register(t.Context(), request(t, line(name)), "")
 			if err != nil {
@@ -148,39 +148,39 @@ func TestWorker_Confirms(t *testing.T) {
 		a.Delivered()
 		b.Delivered()
 		a.Delivered()
-		pass(time.Second)
+		advance(time.Second)
 		const both = `{"daemon_name":"authd","message":{"arguments":{"id":"001,002"},"function":"confirm"}}`
-		if len(confirmed) != 1 || confirmed[0] != both || w.held.len() != 0 {
-			t.Error(confirmed, w.held.len())
+		if len(confirmed) != 1 || confirmed[0] != both || w.holds.len() != 0 {
+			t.Error(confirmed, w.holds.len())
 		}
 		c := register("web-03")
 		set(&away, true)
 		c.Delivered()
-		pass(time.Minute)
+		advance(time.Minute)
 		set(&away, false)
-		pass(confirmPause)
-		if len(confirmed) != 2 || w.held.len() != 0 {
-			t.Error(confirmed, w.held.len())
+		advance(confirmPause)
+		if len(confirmed) != 2 || w.holds.len() != 0 {
+			t.Error(confirmed, w.holds.len())
 		}
 		set(&testudo, false)
 		register("web-04").Delivered()
-		pass(time.Minute)
-		if len(confirmed) != 2 || w.held.len() != 0 {
-			t.Error(confirmed, w.held.len())
+		advance(time.Minute)
+		if len(confirmed) != 2 || w.holds.len() != 0 {
+			t.Error(confirmed, w.holds.len())
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // A worker that can't deliver a key asks the master to remove it.
 func TestWorker_Lost(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		var last string
 		failures := 0
 		worker := NewWorker(WorkerConfig{Ask: func(ctx context.Context, client string, question []byte) ([]byte, error) {
 			last = string(question)
 			if failures > 0 {
 				failures--
-				return nil, errAway
+				return nil, errDown
 			}
 			return w.ask(ctx, client, question)
 		}})
@@ -198,12 +198,12 @@ func TestWorker_Lost(t *testing.T) {
 			}
 			failures = 3
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // A worker installs a new key locally before it delivers the key.
 func TestWorker_Learns(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	var learnt []keystore.Entry
 	worker := NewWorker(WorkerConfig{Ask: w.ask, Learn: func(e keystore.Entry) error {
 		learnt = append(learnt, e)
@@ -221,17 +221,17 @@ func TestWorker_Learns(t *testing.T) {
 	}
 }
 
-func TestConfirms_AreBounded(t *testing.T) {
-	c := newConfirms(nil)
-	for i := range confirmMost + 10 {
-		c.later(strconv.Itoa(i))
+func TestConfirmer_IsBounded(t *testing.T) {
+	c := newConfirmer(nil)
+	for i := range maxConfirms + 10 {
+		c.enqueue(strconv.Itoa(i))
 	}
-	if len(c.waiting) != confirmMost || c.waiting[0] != "10" {
+	if len(c.waiting) != maxConfirms || c.waiting[0] != "10" {
 		t.Error(len(c.waiting), c.waiting[0])
 	}
 	c.putBack(c.take())
 	c.putBack([]string{"x"})
-	if len(c.waiting) != confirmMost {
+	if len(c.waiting) != maxConfirms {
 		t.Error(len(c.waiting))
 	}
 }

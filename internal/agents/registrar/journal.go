@@ -18,11 +18,11 @@ import (
 
 // journalPath is the file in which a master records the groups of agents whose rows are
 // still queued. The rest of a row can be rebuilt from client.keys.
-const unwrittenPath = "queue/db/testudo-unwritten"
+const journalPath = "queue/db/testudo-unwritten"
 
 // journalEntry records the groups of one agent. An entry without groups cancels earlier
 // entries for the same id.
-type unwritten struct {
+type journalEntry struct {
 	ID     string   `json:"id"`
 	Groups []string `json:"groups"`
 }
@@ -33,16 +33,16 @@ type journal struct {
 	home confine.Dir
 	log  *slog.Logger
 
-	mu      sync.Mutex // acquired before rowWriter.mu
-	used    bool       // the file may exist
-	behind  bool       // the file doesn't match the queue and must be rewritten
-	failing logging.Recurring
+	mu       sync.Mutex // acquired before rowWriter.mu
+	mayExist bool       // the file may exist
+	stale    bool       // the file doesn't match the queue and must be rewritten
+	failing  logging.Recurring
 }
 
 // groupsOf returns one journal entry for each change.
-func groupsOf(changes []change) (list []unwritten) {
+func groupsOf(changes []change) (list []journalEntry) {
 	for _, c := range changes {
-		one := unwritten{ID: c.entry.ID}
+		one := journalEntry{ID: c.entry.ID}
 		if c.insert != nil {
 			one.Groups = c.insert.Groups
 		}
@@ -58,21 +58,21 @@ func (j *journal) add(changes []change, begin func(), all func() []change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	begin()
-	j.used = true
-	if j.behind {
-		j.keepLocked(all(), false)
+	j.mayExist = true
+	if j.stale {
+		j.compactLocked(all(), false)
 		return
 	}
 	data, err := json.Marshal(groupsOf(changes))
 	if err == nil {
 		err = j.append(append(data, '\n'))
 	}
-	j.noteLocked(err)
+	j.recordResultLocked(err)
 }
 
 // append appends data to the file. On failure it restores the file's previous length.
 func (j *journal) append(data []byte) error {
-	f, err := j.home.OpenFile(unwrittenPath, os.O_WRONLY|os.O_APPEND|os.O_CREATE, heldMode)
+	f, err := j.home.OpenFile(journalPath, os.O_WRONLY|os.O_APPEND|os.O_CREATE, heldMode)
 	if err != nil {
 		return err
 	}
@@ -87,8 +87,8 @@ func (j *journal) append(data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-func (j *journal) noteLocked(err error) {
-	j.behind = err != nil
+func (j *journal) recordResultLocked(err error) {
+	j.stale = err != nil
 	if err != nil {
 		j.failing.Fail(j.log, slog.LevelWarn, "The groups that agents enrol with cannot be taken down. They are lost if this node is killed before the agent database is back.",
 			slog.Any("err", err))
@@ -99,37 +99,37 @@ func (j *journal) noteLocked(err error) {
 
 // compact rewrites the file with only the changes that waiting returns, or removes it
 // if none of them has groups.
-func (j *journal) keep(waiting func() []change, sync bool) {
+func (j *journal) compact(waiting func() []change, sync bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.used {
-		j.keepLocked(waiting(), sync)
+	if j.mayExist {
+		j.compactLocked(waiting(), sync)
 	}
 }
 
-func (j *journal) keepLocked(waiting []change, sync bool) {
-	list := groupsLeft(waiting)
+func (j *journal) compactLocked(waiting []change, sync bool) {
+	list := finalGroups(waiting)
 	if len(list) == 0 {
-		err := j.home.Remove(unwrittenPath)
+		err := j.home.Remove(journalPath)
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
-		j.used = err != nil
-		j.noteLocked(err)
+		j.mayExist = err != nil
+		j.recordResultLocked(err)
 		return
 	}
 	data, err := json.Marshal(list)
 	if err == nil {
-		err = atomicfile.Write(j.home, unwrittenPath, append(data, '\n'), atomicfile.Options{
+		err = atomicfile.Write(j.home, journalPath, append(data, '\n'), atomicfile.Options{
 			Mode: heldMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: sync,
 		})
 	}
-	j.noteLocked(err)
+	j.recordResultLocked(err)
 }
 
 // finalGroups returns the groups that each agent has after all changes. It omits agents
 // without groups.
-func groupsLeft(changes []change) (list []unwritten) {
+func finalGroups(changes []change) (list []journalEntry) {
 	all := groupsOf(changes)
 	last := make(map[string]int, len(all))
 	for i, one := range all {
@@ -145,19 +145,19 @@ func groupsLeft(changes []change) (list []unwritten) {
 
 // read returns the last entry for each agent. A missing file counts as empty. For a
 // damaged file it returns the entries before the damage, and an error.
-func (j *journal) read() (list []unwritten, err error) {
-	f, err := j.home.Open(unwrittenPath)
+func (j *journal) read() (list []journalEntry, err error) {
+	f, err := j.home.Open(journalPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	j.used = true
+	j.mayExist = true
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	places := map[string]int{}
 	for in := json.NewDecoder(f); err == nil; {
-		var some []unwritten
+		var some []journalEntry
 		if err = in.Decode(&some); err != nil {
 			break
 		}
@@ -171,14 +171,14 @@ func (j *journal) read() (list []unwritten, err error) {
 		}
 	}
 	if !errors.Is(err, io.EOF) {
-		j.behind = true
-		return list, fmt.Errorf("%s: %w", unwrittenPath, err)
+		j.stale = true
+		return list, fmt.Errorf("%s: %w", journalPath, err)
 	}
 	return list, nil
 }
 
 // loadJournal requeues the insertions that the previous process left in the journal.
-func (m *Master) loadUnwritten() {
+func (m *Master) loadJournal() {
 	list, err := m.rows.journal.read()
 	if err != nil {
 		m.log.Warn("Groups that agents have enrolled with are not known any more.", slog.Any("err", err))
@@ -189,20 +189,20 @@ func (m *Master) loadUnwritten() {
 		if len(one.Groups) == 0 || !there || !m.rows.reserve(1) {
 			continue
 		}
-		w := wanted{groups: one.Groups}
+		w := candidate{groups: one.Groups}
 		if w.address, err = enrolment.ParseAddress(e.Address); err != nil {
 			w.address.Bare = e.Address // another program wrote this address; use it verbatim
 		}
 		changes = append(changes, m.insertion(e, w))
 	}
 	m.rows.postpone(changes)
-	m.rows.journal.keep(m.rows.left, false)
+	m.rows.journal.compact(m.rows.pending, false)
 }
 
 // saveJournal syncs the journal to disk and logs a warning if changes are pending.
-func (m *Master) saveUnwritten() {
-	if waiting := m.rows.left(); len(waiting) > 0 {
+func (m *Master) saveJournal() {
+	if waiting := m.rows.pending(); len(waiting) > 0 {
 		m.log.Warn("Changes of enrolment have not reached the agent database. They follow after the next start.", slog.Int("changes", len(waiting)))
 	}
-	m.rows.journal.keep(m.rows.left, true)
+	m.rows.journal.compact(m.rows.pending, true)
 }

@@ -24,32 +24,32 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // fakeDatabase is an in-memory agent database that can simulate an outage.
-type database struct {
+type fakeDatabase struct {
 	mu      sync.Mutex
 	rows    map[agent.ID]NewAgent
 	states  map[agent.ID]enrolment.Existing
 	deleted []string // "ID NAME"
-	away    error    // if set, every call fails with it
+	err     error    // if set, every call fails with it
 	inserts int
 	gate    chan struct{} // if set, insertions block until it is closed
 }
 
-var errAway = errors.New("nobody answers")
+var errDown = errors.New("nobody answers")
 
-func newDatabase() *database {
-	return &database{rows: map[agent.ID]NewAgent{}, states: map[agent.ID]enrolment.Existing{}}
+func newFakeDatabase() *fakeDatabase {
+	return &fakeDatabase{rows: map[agent.ID]NewAgent{}, states: map[agent.ID]enrolment.Existing{}}
 }
 
-func (d *database) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
+func (d *fakeDatabase) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.away != nil {
-		return enrolment.Existing{}, d.away
+	if d.err != nil {
+		return enrolment.Existing{}, d.err
 	}
 	return d.states[id], nil
 }
 
-func (d *database) Insert(ctx context.Context, a NewAgent) error {
+func (d *fakeDatabase) Insert(ctx context.Context, a NewAgent) error {
 	d.mu.Lock()
 	gate := d.gate
 	d.mu.Unlock()
@@ -63,8 +63,8 @@ func (d *database) Insert(ctx context.Context, a NewAgent) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.inserts++
-	if d.away != nil {
-		return d.away
+	if d.err != nil {
+		return d.err
 	}
 	if _, taken := d.rows[a.ID]; taken {
 		return fmt.Errorf("insert agent %v: %w", a.ID, ErrRefused)
@@ -74,11 +74,11 @@ func (d *database) Insert(ctx context.Context, a NewAgent) error {
 	return nil
 }
 
-func (d *database) Delete(_ context.Context, id agent.ID, name string) error {
+func (d *fakeDatabase) Delete(_ context.Context, id agent.ID, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.away != nil {
-		return d.away
+	if d.err != nil {
+		return d.err
 	}
 	delete(d.rows, id)
 	delete(d.states, id)
@@ -86,67 +86,67 @@ func (d *database) Delete(_ context.Context, id agent.ID, name string) error {
 	return nil
 }
 
-func (d *database) set(away error) {
+func (d *fakeDatabase) setError(away error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.away = away
+	d.err = away
 }
 
 // currentError returns the error last passed to setError.
-func (d *database) gone() error {
+func (d *fakeDatabase) currentError() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.away
+	return d.err
 }
 
 // setState sets the state that State returns for an agent.
-func (d *database) is(id agent.ID, e enrolment.Existing) {
+func (d *fakeDatabase) setState(id agent.ID, e enrolment.Existing) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e.Known = true
 	d.states[id] = e
 }
 
-func (d *database) row(id agent.ID) (NewAgent, bool) {
+func (d *fakeDatabase) row(id agent.ID) (NewAgent, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	a, there := d.rows[id]
 	return a, there
 }
 
-func (d *database) len() int {
+func (d *fakeDatabase) len() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return len(d.rows)
 }
 
 // fixture is a running master with a temporary home and a fake database.
-type world struct {
+type fixture struct {
 	*Master
 	dir    string
 	root   *os.Root
 	keys   *keystore.Store
-	db     *database
-	log    *locked
+	db     *fakeDatabase
+	log    *logBuffer
 	health *status.Board
 	stop   func() // stops the master and closes the key store
 }
 
 // option changes the configuration of a fixture's master.
-type tweak func(*MasterConfig)
+type option func(*MasterConfig)
 
-func purging(c *MasterConfig)       { c.Settings.Purge = true }
-func keeping(c *MasterConfig)       { c.Settings.Force.Enabled = false }
-func inCluster(c *MasterConfig)     { c.InCluster = true }
-func room(n int) tweak              { return func(c *MasterConfig) { c.Waiting = n } }
-func force(f enrolment.Force) tweak { return func(c *MasterConfig) { c.Settings.Force = f } }
+func withPurge(c *MasterConfig)          { c.Settings.Purge = true }
+func noReplacing(c *MasterConfig)        { c.Settings.Force.Enabled = false }
+func inCluster(c *MasterConfig)          { c.InCluster = true }
+func withQueueLimit(n int) option        { return func(c *MasterConfig) { c.MaxQueued = n } }
+func withForce(f enrolment.Force) option { return func(c *MasterConfig) { c.Settings.Force = f } }
 
 // replaceAll returns rules that allow any agent to be replaced at once.
 func replaceAll() enrolment.Force { return enrolment.Force{Enabled: true, KeyMismatch: true} }
 
 const hostName = "manager-host"
 
-func newWorld(t testing.TB, tweaks ...tweak) *world {
+func newFixture(t testing.TB, tweaks ...option) *fixture {
 	t.Helper()
 	dir := t.TempDir()
 	for _, sub := range []string{"etc/shared/default", "etc/shared/web", "queue/db", "queue/sockets", "var/run"} {
@@ -154,17 +154,17 @@ func newWorld(t testing.TB, tweaks ...tweak) *world {
 			t.Fatal(err)
 		}
 	}
-	return openWorld(t, dir, newDatabase(), tweaks...)
+	return openFixture(t, dir, newFakeDatabase(), tweaks...)
 }
 
 // openFixture starts a master in an existing home.
-func openWorld(t testing.TB, dir string, db *database, tweaks ...tweak) *world {
+func openFixture(t testing.TB, dir string, db *fakeDatabase, tweaks ...option) *fixture {
 	t.Helper()
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{dir: dir, root: root, db: db, log: &locked{}, health: status.NewBoard()}
+	w := &fixture{dir: dir, root: root, db: db, log: &logBuffer{}, health: status.NewBoard()}
 	cfg := MasterConfig{
 		Agents: db, Home: root, HostName: hostName, Settings: enrolment.DefaultSettings(),
 		Log: slog.New(slog.NewTextHandler(w.log, nil)), Metrics: status.NewRegistry("testudo"), Health: w.health,
@@ -192,18 +192,18 @@ func openWorld(t testing.TB, dir string, db *database, tweaks ...tweak) *world {
 }
 
 // logBuffer collects log output from concurrent goroutines.
-type locked struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *locked) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
-func (l *locked) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
@@ -222,7 +222,7 @@ func request(t testing.TB, line string) enrolment.Request {
 }
 
 // enrol registers an agent and confirms delivery of its key. A refusal fails the test.
-func (w *world) enrols(t testing.TB, line string) keystore.Entry {
+func (w *fixture) enrol(t testing.TB, line string) keystore.Entry {
 	t.Helper()
 	reg, err := w.Register(t.Context(), request(t, line), "192.0.2.7")
 	if err != nil {
@@ -233,7 +233,7 @@ func (w *world) enrols(t testing.TB, line string) keystore.Entry {
 }
 
 // refused sends a request that must be refused, and returns the refusal's text.
-func (w *world) refused(t testing.TB, line string) string {
+func (w *fixture) refused(t testing.TB, line string) string {
 	t.Helper()
 	reg, err := w.Register(t.Context(), request(t, line), "192.0.2.7")
 	refusal, is := errors.AsType[*enrolment.Refusal](err)
@@ -244,7 +244,7 @@ func (w *world) refused(t testing.TB, line string) string {
 }
 
 // send passes a message to the local socket's handler and returns the reply.
-func (w *world) says(t testing.TB, message string) string {
+func (w *fixture) send(t testing.TB, message string) string {
 	t.Helper()
 	return string(w.Answer(t.Context(), []byte(message)))
 }
@@ -257,7 +257,7 @@ func line(name string, parts ...string) string {
 func ago(d time.Duration) int64 { return time.Now().Add(-d).Unix() }
 
 // liveKeys returns the entries of client.keys by id, without removed agents.
-func (w *world) liveKeys(t testing.TB) map[string]keystore.Entry {
+func (w *fixture) liveKeys(t testing.TB) map[string]keystore.Entry {
 	t.Helper()
 	all := map[string]keystore.Entry{}
 	w.keys.Each(func(e keystore.Entry) bool {

@@ -19,30 +19,30 @@ const (
 
 	// crashWindow is the period before a crashed process's last write of client.keys in
 	// which new entries may not have been delivered.
-	doubtTime = time.Minute
+	crashWindow = time.Minute
 	// clockSlack is how much later than that write an entry's timestamp may be, since
 	// file times and entry times come from different clocks. Later entries were added
 	// after the crash by another program, which has their keys.
-	clockTime = 2 * time.Second
+	clockSlack = 2 * time.Second
 )
 
 // savedHold is one element of the JSON list in heldPath.
-type leftHeld struct {
+type savedHold struct {
 	ID    string    `json:"id"`
 	Since time.Time `json:"since"`
 }
 
 // loadHolds restores the holds that the previous process saved, for the rest of their
 // holdTime. It leaves the file in place in case this process crashes.
-func (m *Master) loadHeld() {
-	left, err := readHeld(m.cfg.Home)
+func (m *Master) loadHolds() {
+	left, err := readHolds(m.cfg.Home)
 	if err != nil {
 		m.log.Warn("It is not known whose keys had not arrived at the last stop; these agents may be refused.", slog.Any("err", err))
 	}
 	settled := time.Now().Add(-settleTime) // no delivery of these keys is in progress any more
 	for _, one := range left {
 		if e, there := m.cfg.Keys.ByID(one.ID); there {
-			m.held.hold(e, earlier(one.Since, settled))
+			m.holds.add(e, earlier(one.Since, settled))
 		}
 	}
 }
@@ -56,22 +56,22 @@ func earlier(a, b time.Time) time.Time {
 
 // holdAfterCrash holds the entries that were added just before the previous process
 // crashed. It does nothing after a clean shutdown.
-func (m *Master) holdDoubtful() {
+func (m *Master) holdAfterCrash() {
 	modified, unclean := m.cfg.Keys.Unclean()
 	if !unclean {
 		return
 	}
 	settled := time.Now().Add(-settleTime)
 	m.cfg.Keys.Each(func(e keystore.Entry) bool {
-		if !e.Added.IsZero() && !e.Added.Before(modified.Add(-doubtTime)) && !e.Added.After(modified.Add(clockTime)) {
-			m.held.hold(e, settled)
+		if !e.Added.IsZero() && !e.Added.Before(modified.Add(-crashWindow)) && !e.Added.After(modified.Add(clockSlack)) {
+			m.holds.add(e, settled)
 		}
 		return true
 	})
 }
 
 // readHolds reads heldPath. A missing file counts as an empty list.
-func readHeld(home confine.Dir) (left []leftHeld, err error) {
+func readHolds(home confine.Dir) (left []savedHold, err error) {
 	data, err := home.ReadFile(heldPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -83,8 +83,8 @@ func readHeld(home confine.Dir) (left []leftHeld, err error) {
 }
 
 // saveHolds writes the current holds to heldPath. It runs after the last request.
-func (m *Master) saveHeld() {
-	left := m.held.left()
+func (m *Master) saveHolds() {
+	left := m.holds.snapshot()
 	if len(left) == 0 {
 		if err := m.cfg.Home.Remove(heldPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.log.Warn("What was held at an earlier stop stays noted.", slog.Any("err", err))

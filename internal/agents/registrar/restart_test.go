@@ -16,61 +16,61 @@ import (
 
 // Holds survive a restart of the master.
 func TestMaster_HoldsAfterRestart(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.heldBy(t, line("web-01"))
-		w.enrols(t, line("web-02"))
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.addUnconfirmed(t, line("web-01"))
+		w.enrol(t, line("web-02"))
 		w.stop()
-		w = openWorld(t, w.dir, w.db, keeping)
+		w = openFixture(t, w.dir, w.db, noReplacing)
 		w.refused(t, line("web-02"))
-		w.enrols(t, line("web-01"))
+		w.enrol(t, line("web-01"))
 		w.stop()
-		w = openWorld(t, w.dir, w.db, keeping)
+		w = openFixture(t, w.dir, w.db, noReplacing)
 		w.refused(t, line("web-01"))
 		if left, err := os.ReadFile(filepath.Join(w.dir, heldPath)); err == nil {
 			t.Errorf("left behind: %s", left)
 		}
 
-		w.heldBy(t, line("web-03"))
+		w.addUnconfirmed(t, line("web-03"))
 		w.stop()
 		if err := os.WriteFile(filepath.Join(w.dir, heldPath), []byte(`{"ids":`), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		w = openWorld(t, w.dir, w.db, keeping)
+		w = openFixture(t, w.dir, w.db, noReplacing)
 		w.refused(t, line("web-03"))
 		if !strings.Contains(w.log.String(), "not known whose keys") {
 			t.Error(w.log)
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // Rows that were still queued at shutdown are inserted after the next start, with their
 // groups, which only the journal records.
-func TestMaster_LeavesWhatIsUnwritten(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.db.set(errAway)
-		w.enrols(t, line("web-01", "G:'web,default'", "IP:'10.0.0.0/8'"))
-		w.enrols(t, line("gone", "G:'web'"))
-		w.enrols(t, line("without"))
-		w.says(t, `{"function":"remove","arguments":{"id":"002"}}`)
+func TestMaster_SavesPendingRows(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.db.setError(errDown)
+		w.enrol(t, line("web-01", "G:'web,default'", "IP:'10.0.0.0/8'"))
+		w.enrol(t, line("gone", "G:'web'"))
+		w.enrol(t, line("without"))
+		w.send(t, `{"function":"remove","arguments":{"id":"002"}}`)
 		w.stop()
-		w.db.set(nil)
-		w = openWorld(t, w.dir, w.db)
-		pass(time.Minute)
+		w.db.setError(nil)
+		w = openFixture(t, w.dir, w.db)
+		advance(time.Minute)
 		row, there := w.db.row(1)
 		if !there || row.RegisterIP != "10.0.0.0" || agent.GroupsText(row.Groups) != "web,default" || w.db.len() != 1 {
 			t.Error(row, there, w.db.rows)
 		}
 		w.stop()
-		w = openWorld(t, w.dir, newDatabase())
-		pass(time.Minute)
-		if w.db.len() != 0 || w.rows.away() {
+		w = openFixture(t, w.dir, newFakeDatabase())
+		advance(time.Minute)
+		if w.db.len() != 0 || w.rows.hasBacklog() {
 			t.Error("the list counted twice")
 		}
 		w.stop()
-		if err := os.WriteFile(filepath.Join(w.dir, unwrittenPath), []byte("[{"), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(w.dir, journalPath), []byte("[{"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		w = openWorld(t, w.dir, newDatabase())
+		w = openFixture(t, w.dir, newFakeDatabase())
 		if !strings.Contains(w.log.String(), "are not known any more") {
 			t.Error(w.log)
 		}
@@ -79,14 +79,14 @@ func TestMaster_LeavesWhatIsUnwritten(t *testing.T) {
 
 // kill stops the master and restores the journal to its state before the shutdown, as
 // if the process had been killed.
-func (w *world) killed(t *testing.T) {
+func (w *fixture) kill(t *testing.T) {
 	t.Helper()
-	left, err := os.ReadFile(filepath.Join(w.dir, unwrittenPath))
+	left, err := os.ReadFile(filepath.Join(w.dir, journalPath))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.stop()
-	if err := os.WriteFile(filepath.Join(w.dir, unwrittenPath), left, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(w.dir, journalPath), left, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -94,21 +94,21 @@ func (w *world) killed(t *testing.T) {
 // Requested groups survive if the master is killed twice while the database is down.
 // The last journal entry for an agent wins.
 func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.db.set(errAway)
-		w.enrols(t, line("web-01", "G:'web,default'"))
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.db.setError(errDown)
+		w.enrol(t, line("web-01", "G:'web,default'"))
 		for _, groups := range []string{`,"groups":"web"`, ""} {
-			w.says(t, `{"function":"add","arguments":{"name":"again","ip":"any","id":"002"`+groups+`}}`)
-			w.says(t, `{"function":"remove","arguments":{"id":"002"}}`)
+			w.send(t, `{"function":"add","arguments":{"name":"again","ip":"any","id":"002"`+groups+`}}`)
+			w.send(t, `{"function":"remove","arguments":{"id":"002"}}`)
 		}
-		w.says(t, `{"function":"add","arguments":{"name":"again","ip":"any","id":"002"}}`)
-		w.killed(t)
-		w = openWorld(t, w.dir, w.db)
-		w.enrols(t, line("web-03", "G:'web'"))
-		w.killed(t)
-		db := newDatabase()
-		w = openWorld(t, w.dir, db)
-		pass(time.Minute)
+		w.send(t, `{"function":"add","arguments":{"name":"again","ip":"any","id":"002"}}`)
+		w.kill(t)
+		w = openFixture(t, w.dir, w.db)
+		w.enrol(t, line("web-03", "G:'web'"))
+		w.kill(t)
+		db := newFakeDatabase()
+		w = openFixture(t, w.dir, db)
+		advance(time.Minute)
 		for id, want := range map[agent.ID]string{1: "web,default", 3: "web"} {
 			if row, _ := db.row(id); agent.GroupsText(row.Groups) != want {
 				t.Errorf("agent %s is in %v, want %s", id, row.Groups, want)
@@ -117,7 +117,7 @@ func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 		if row, there := db.row(2); there {
 			t.Errorf("the groups of one that was removed are %v", row.Groups)
 		}
-		if _, err := os.Stat(filepath.Join(w.dir, unwrittenPath)); !errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(filepath.Join(w.dir, journalPath)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the list stays when all is written: %v", err)
 		}
 	})
@@ -125,7 +125,7 @@ func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 
 // A failed write of client.keys raises a health condition until a write succeeds.
 func TestMaster_KeysCannotBeWritten(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	broken := &brokenKeys{Store: w.keys, err: errors.New("no space left on device")}
 	w.cfg.Keys = broken
 	if got := w.refused(t, line("web-01")); got != "Internal manager error adding agent: web-01" {
@@ -135,13 +135,13 @@ func TestMaster_KeysCannotBeWritten(t *testing.T) {
 	if len(all) != 1 || all[0].Severity != status.Critical || !strings.Contains(all[0].Detail, "no space left") {
 		t.Error(all)
 	}
-	if got := w.rows.places(); got != 0 {
+	if got := w.rows.slotsUsed(); got != 0 {
 		t.Errorf("%d places are taken", got)
 	}
 	broken.err = keystore.ErrBusy
 	w.refused(t, line("web-01"))
 	broken.err = nil
-	w.enrols(t, line("web-01"))
+	w.enrol(t, line("web-01"))
 	if all := w.health.All(); len(all) != 0 || !strings.Contains(w.log.String(), "Keys are written again.") {
 		t.Error(all, w.log)
 	}
@@ -149,8 +149,8 @@ func TestMaster_KeysCannotBeWritten(t *testing.T) {
 
 // When the ids are exhausted, the health condition doesn't blame the disk.
 func TestMaster_NoIDIsLeft(t *testing.T) {
-	w := newWorld(t)
-	w.says(t, `{"function":"add","arguments":{"name":"last","ip":"any","id":"99999999"}}`)
+	w := newFixture(t)
+	w.send(t, `{"function":"add","arguments":{"name":"last","ip":"any","id":"99999999"}}`)
 	w.refused(t, line("web-01"))
 	all := w.health.All()
 	if len(all) != 1 || !strings.Contains(all[0].Detail, "no ids are left") || strings.Contains(all[0].Remedy, "disk") {
@@ -172,8 +172,8 @@ func (b *brokenKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Ent
 
 // If the key store reports a conflict on every attempt, the master eventually refuses
 // the request.
-func TestMaster_KeysGoOnChanging(t *testing.T) {
-	w := newWorld(t)
+func TestMaster_EndlessConflicts(t *testing.T) {
+	w := newFixture(t)
 	broken := &brokenKeys{Store: w.keys, err: &keystore.ConflictError{Err: keystore.ErrDuplicateAddress, Present: keystore.Entry{ID: "007"}}}
 	w.cfg.Keys = broken
 	if got := w.refused(t, line("web-01", "IP:'10.0.0.7'")); got != "Duplicate IP: 10.0.0.7" {
@@ -184,26 +184,26 @@ func TestMaster_KeysGoOnChanging(t *testing.T) {
 		t.Error(got)
 	}
 	broken.err = &keystore.ConflictError{Err: keystore.ErrDuplicateID}
-	if got := w.says(t, `{"function":"add","arguments":{"name":"a","ip":"any","id":"007"}}`); got != `{"error":9012,"message":"Duplicate ID"}` {
+	if got := w.send(t, `{"function":"add","arguments":{"name":"a","ip":"any","id":"007"}}`); got != `{"error":9012,"message":"Duplicate ID"}` {
 		t.Error(got)
 	}
-	if got := w.rows.places(); got != 0 {
+	if got := w.rows.slotsUsed(); got != 0 {
 		t.Errorf("%d places are taken", got)
 	}
 }
 
 // After a crash, only the agents that were added just before it are held.
 func TestMaster_AfterUncleanStart(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		entries := []keystore.Entry{
-			{ID: "001", Name: "long-ago", Secret: agent.NewSecret("aaa"), Added: time.Now().Add(-2 * doubtTime)},
+			{ID: "001", Name: "long-ago", Secret: agent.NewSecret("aaa"), Added: time.Now().Add(-2 * crashWindow)},
 			{ID: "002", Name: "just-now", Secret: agent.NewSecret("bbb"), Added: time.Now().Add(-time.Second)},
-			{ID: "004", Name: "by hand since", Secret: agent.NewSecret("ddd"), Added: time.Now().Add(2 * clockTime)},
+			{ID: "004", Name: "by hand since", Secret: agent.NewSecret("ddd"), Added: time.Now().Add(2 * clockSlack)},
 			{ID: "003", Name: "unknown", Secret: agent.NewSecret("ccc")},
 		}
-		m := NewMaster(MasterConfig{Keys: unclean{w.keys, entries}, Agents: w.db, Home: w.root})
+		m := NewMaster(MasterConfig{Keys: crashedKeys{w.keys, entries}, Agents: w.db, Home: w.root})
 		for _, e := range entries {
-			if is, want := m.held.of(e) != nil, e.Name == "just-now"; is != want {
+			if is, want := m.holds.find(e) != nil, e.Name == "just-now"; is != want {
 				t.Errorf("%s is held: %t", e.Name, is)
 			}
 		}
@@ -212,44 +212,44 @@ func TestMaster_AfterUncleanStart(t *testing.T) {
 
 // After a clean shutdown, exactly the saved holds are restored until they expire, even
 // if a later process is killed before it saves its own.
-func TestMaster_LeavesWhatIsHeld(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		lost := w.heldBy(t, line("web-01"))
-		gone := w.heldBy(t, line("web-02"))
-		w.enrols(t, line("web-03"))
-		w.saveHeld()
+func TestMaster_SavesHolds(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		lost := w.addUnconfirmed(t, line("web-01"))
+		gone := w.addUnconfirmed(t, line("web-02"))
+		w.enrol(t, line("web-03"))
+		w.saveHolds()
 		if _, err := w.keys.Remove(t.Context(), gone.ID, true); err != nil {
 			t.Fatal(err)
 		}
 		for _, test := range []struct {
 			after time.Duration
 			want  string
-		}{{0, lost.ID}, {heldTime / 2, lost.ID}, {heldTime / 2, ""}} {
+		}{{0, lost.ID}, {holdTime / 2, lost.ID}, {holdTime / 2, ""}} {
 			time.Sleep(test.after)
 			m := NewMaster(MasterConfig{Keys: w.keys, Agents: w.db, Home: w.root})
 			var got string
-			for _, one := range m.held.left() {
+			for _, one := range m.holds.snapshot() {
 				got += one.ID
 			}
 			if got != test.want {
 				t.Errorf("held: %q, want %q", got, test.want)
 			}
 		}
-		w.saveHeld()
-		if left, err := readHeld(w.root); err != nil || len(left) > 0 {
+		w.saveHolds()
+		if left, err := readHolds(w.root); err != nil || len(left) > 0 {
 			t.Error(left, err)
 		}
 	})
 }
 
-type unclean struct {
+type crashedKeys struct {
 	*keystore.Store
 	entries []keystore.Entry
 }
 
-func (u unclean) Unclean() (time.Time, bool) { return time.Now(), true }
+func (u crashedKeys) Unclean() (time.Time, bool) { return time.Now(), true }
 
-func (u unclean) Each(f func(keystore.Entry) bool) {
+func (u crashedKeys) Each(f func(keystore.Entry) bool) {
 	for _, e := range u.entries {
 		f(e)
 	}

@@ -16,7 +16,7 @@ import (
 
 // changeFor returns the insertion of an agent with the given groups, or its deletion if
 // there are none.
-func joins(id string, groups ...string) change {
+func changeFor(id string, groups ...string) change {
 	c := change{entry: keystore.Entry{ID: id}}
 	if len(groups) > 0 {
 		c.insert = &NewAgent{Groups: groups}
@@ -25,10 +25,10 @@ func joins(id string, groups ...string) change {
 }
 
 // newTestJournal returns a journal in a temporary home, and the path of its file.
-func journalIn(t *testing.T) (*journal, string) {
+func newTestJournal(t *testing.T) (*journal, string) {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(unwrittenPath)), 0o750); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(journalPath)), 0o750); err != nil {
 		t.Fatal(err)
 	}
 	root, err := os.OpenRoot(dir)
@@ -36,11 +36,11 @@ func journalIn(t *testing.T) (*journal, string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { root.Close() })
-	return &journal{home: root, log: slog.New(slog.DiscardHandler)}, filepath.Join(dir, unwrittenPath)
+	return &journal{home: root, log: slog.New(slog.DiscardHandler)}, filepath.Join(dir, journalPath)
 }
 
 // wantEntries checks the entries that the next start would read from the file.
-func (j *journal) holds(t *testing.T, want string) {
+func (j *journal) wantEntries(t *testing.T, want string) {
 	t.Helper()
 	next := &journal{home: j.home}
 	list, err := next.read()
@@ -51,52 +51,52 @@ func (j *journal) holds(t *testing.T, want string) {
 
 // A partial write leaves the earlier lines readable. The next successful write restores
 // all pending entries.
-func TestJournal_HalfAList(t *testing.T) {
+func TestJournal_PartialWrite(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
-		j, path := journalIn(t)
+		j, path := newTestJournal(t)
 		var waiting []change
 		add := func(c change) {
 			j.add([]change{c}, func() { waiting = append(waiting, c) }, func() []change { return waiting })
 		}
-		add(joins("001", "web"))
+		add(changeFor("001", "web"))
 		info, err := os.Stat(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		limit(info.Size()+5, func() { add(joins("002", "web", "default")) })
-		if !j.behind {
+		limit(info.Size()+5, func() { add(changeFor("002", "web", "default")) })
+		if !j.stale {
 			t.Error("the failure went unseen")
 		}
-		j.holds(t, "[{001 [web]}]")
-		add(joins("003", "default"))
-		j.holds(t, "[{001 [web]} {002 [web default]} {003 [default]}]")
+		j.wantEntries(t, "[{001 [web]}]")
+		add(changeFor("003", "default"))
+		j.wantEntries(t, "[{001 [web]} {002 [web default]} {003 [default]}]")
 	})
 }
 
 // Lines after a damaged one can't be read, so the next write replaces the file.
 func TestJournal_Damaged(t *testing.T) {
-	j, path := journalIn(t)
+	j, path := newTestJournal(t)
 	if err := os.WriteFile(path, []byte(`[{"id":"001","groups":["web"]}]`+"\n[{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if list, err := j.read(); err == nil || len(list) != 1 {
 		t.Error(list, err)
 	}
-	changes := []change{joins("001", "web"), joins("002", "web")}
+	changes := []change{changeFor("001", "web"), changeFor("002", "web")}
 	j.add(changes[1:], func() {}, func() []change { return changes })
-	j.holds(t, "[{001 [web]} {002 [web]}]")
+	j.wantEntries(t, "[{001 [web]} {002 [web]}]")
 }
 
 // The last entry for an agent wins, even if it has no groups.
-func TestJournal_KeepsTheLastWord(t *testing.T) {
-	j, path := journalIn(t)
-	changes := []change{joins("001", "web"), joins("002", "web"), joins("001"), joins("003"), joins("002", "default")}
+func TestJournal_LastEntryWins(t *testing.T) {
+	j, path := newTestJournal(t)
+	changes := []change{changeFor("001", "web"), changeFor("002", "web"), changeFor("001"), changeFor("003"), changeFor("002", "default")}
 	all := func() []change { return changes }
 	j.add(changes, func() {}, all)
-	j.keep(all, false)
-	j.holds(t, "[{002 [default]}]")
+	j.compact(all, false)
+	j.wantEntries(t, "[{002 [default]}]")
 	changes = changes[2:3]
-	j.keep(all, false)
+	j.compact(all, false)
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("an empty journal is left: %v", err)
 	}
@@ -104,25 +104,25 @@ func TestJournal_KeepsTheLastWord(t *testing.T) {
 
 // A change that reaches the database before it is journalled doesn't stay in the
 // journal.
-func TestRows_DoneBeforeTakenDown(t *testing.T) {
-	j, _ := journalIn(t)
-	r := newRows(MasterConfig{Home: j.home, Log: j.log, Waiting: 1})
+func TestRows_AppliedBeforeJournalled(t *testing.T) {
+	j, _ := newTestJournal(t)
+	r := newRowWriter(MasterConfig{Home: j.home, Log: j.log, MaxQueued: 1})
 	if !r.reserve(1) {
 		t.Fatal("no place")
 	}
 	r.journal.mu.Lock()
 	var task sync.WaitGroup
-	task.Go(func() { r.postpone([]change{joins("001", "web")}) })
+	task.Go(func() { r.postpone([]change{changeFor("001", "web")}) })
 	for range 1000 {
-		if r.away() {
+		if r.hasBacklog() {
 			break
 		}
 		runtime.Gosched()
 	}
 	// Simulate a flush in which every change succeeds.
 	r.putBack(nil, len(r.take()))
-	r.journal.keepLocked(r.left(), false)
+	r.journal.compactLocked(r.pending(), false)
 	r.journal.mu.Unlock()
 	task.Wait()
-	r.journal.holds(t, fmt.Sprint(groupsLeft(r.left())))
+	r.journal.wantEntries(t, fmt.Sprint(finalGroups(r.pending())))
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // ask stands in for package sendsync: it passes a worker's request to the master.
-func (w *world) ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
+func (w *fixture) ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
 	var q struct {
 		Daemon  string          `json:"daemon_name"`
 		Message json.RawMessage `json:"message"`
@@ -30,7 +30,7 @@ func (w *world) ask(ctx context.Context, _ string, question []byte) ([]byte, err
 }
 
 // worker returns a Worker that uses this master.
-func (w *world) worker(testudo bool) *Worker {
+func (w *fixture) worker(testudo bool) *Worker {
 	return NewWorker(WorkerConfig{
 		Ask: w.ask, MasterHolds: func() bool { return testudo }, Settings: enrolment.DefaultSettings(),
 	})
@@ -47,11 +47,11 @@ func manyGroups(n int) string {
 // TestRefusals_AtThePort checks the refusals that agents get from a master and from a
 // worker (docs/enrolment.md §4). Malformed lines are covered by ParseLine's tests.
 func TestRefusals_AtThePort(t *testing.T) {
-	plain := func(t *testing.T, w *world) {
-		w.enrols(t, line("web-01", "IP:'10.0.0.7'"))
-		w.enrols(t, line("net", "IP:'10.1.0.0/16'"))
-		w.enrols(t, line("host", "IP:'10.0.0.8/32'"))
-		w.enrols(t, line("six", "IP:'2001:db8::1'"))
+	plain := func(t *testing.T, w *fixture) {
+		w.enrol(t, line("web-01", "IP:'10.0.0.7'"))
+		w.enrol(t, line("net", "IP:'10.1.0.0/16'"))
+		w.enrol(t, line("host", "IP:'10.0.0.8/32'"))
+		w.enrol(t, line("six", "IP:'2001:db8::1'"))
 	}
 	tests := []struct {
 		name, line     string
@@ -82,7 +82,7 @@ func TestRefusals_AtThePort(t *testing.T) {
 	for _, through := range []string{"master", "worker", "worker of 4.7.5"} {
 		for _, tt := range tests {
 			t.Run(through+"/"+tt.name, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				if err := os.WriteFile(filepath.Join(w.dir, "etc/shared/file"), nil, 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -113,16 +113,16 @@ func TestRefusals_AtThePort(t *testing.T) {
 
 // Requests are refused if the database queue is full or the keys can't be written.
 func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
-	w := newWorld(t, room(1))
-	w.db.set(errAway)
-	w.enrols(t, line("first"))
+	w := newFixture(t, withQueueLimit(1))
+	w.db.setError(errDown)
+	w.enrol(t, line("first"))
 	if got := w.refused(t, line("second")); got != "Internal manager error adding agent: second" {
 		t.Error(got)
 	}
-	if got := w.says(t, `{"function":"add","arguments":{"name":"second","ip":"any"}}`); got != `{"error":9001,"message":"Internal error"}` {
+	if got := w.send(t, `{"function":"add","arguments":{"name":"second","ip":"any"}}`); got != `{"error":9001,"message":"Internal error"}` {
 		t.Error(got)
 	}
-	if got := w.says(t, `{"function":"remove","arguments":{"id":"001"}}`); got != `{"error":9001,"message":"Internal error"}` {
+	if got := w.send(t, `{"function":"remove","arguments":{"id":"001"}}`); got != `{"error":9001,"message":"Internal error"}` {
 		t.Error(got)
 	}
 	_, err := w.worker(true).Register(t.Context(), request(t, line("second")), "192.0.2.7")
@@ -133,7 +133,7 @@ func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 		t.Errorf("%d keys", n)
 	}
 
-	w = newWorld(t)
+	w = newFixture(t)
 	if err := w.keys.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 
 // The reply and client.keys show addresses differently (docs/enrolment.md §4, §7).
 func TestRegister_Addresses(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.cfg.Settings.UseSourceIP = false
 	for _, tt := range []struct{ part, shown, stored, bare string }{
 		{"IP:'10.0.0.0/255.255.0.0'", "10.0.0.0/255.255.0.0", "10.0.0.0/16", "10.0.0.0"},
@@ -159,7 +159,7 @@ func TestRegister_Addresses(t *testing.T) {
 			t.Fatal(tt, err)
 		}
 		reg.Delivered()
-		row, _ := w.db.row(number(reg.Entry))
+		row, _ := w.db.row(numericID(reg.Entry))
 		if reg.Address != tt.shown || reg.Entry.Address != tt.stored || row.RegisterIP != tt.bare {
 			t.Errorf("%s: shown %s, stored %s, in the database %s", tt.part, reg.Address, reg.Entry.Address, row.RegisterIP)
 		}
@@ -172,7 +172,7 @@ func TestRegister_Addresses(t *testing.T) {
 // TestAnswer sends a sequence of messages to the local socket and checks each reply
 // (docs/enrolment.md §9).
 func TestAnswer(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	const (
 		key     = "ccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc"
 		lenient = `"force":{"enabled":true,"key_mismatch":true,"disconnected_time":{"enabled":true,"value":"1h"},"after_registration_time":0}`
@@ -228,7 +228,7 @@ func TestAnswer(t *testing.T) {
 		{"restart", "err Unrecognized command"}, //nolint:misspell // the original's
 		{"getconfig auth", "ok " + string(enrolment.DefaultSettings().JSON())},
 	} {
-		if got := w.says(t, tt.message); got != tt.want {
+		if got := w.send(t, tt.message); got != tt.want {
 			t.Errorf("%.100s: %s, want %s", tt.message, got, tt.want)
 		}
 	}
@@ -241,7 +241,7 @@ func TestAnswer(t *testing.T) {
 }
 
 // removedLines returns the lines of client.keys that mark removed agents.
-func (w *world) removedLines(t testing.TB) (lines string) {
+func (w *fixture) removedLines(t testing.TB) (lines string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(w.dir, "etc/client.keys"))
 	if err != nil {
@@ -258,9 +258,9 @@ func (w *world) removedLines(t testing.TB) (lines string) {
 // If the settings enable purge, a removal leaves no line in client.keys, even if the
 // message doesn't ask for that.
 func TestRemove_Purges(t *testing.T) {
-	w := newWorld(t, purging)
-	w.enrols(t, line("one"))
-	w.says(t, `{"function":"remove","arguments":{"id":"001"}}`)
+	w := newFixture(t, withPurge)
+	w.enrol(t, line("one"))
+	w.send(t, `{"function":"remove","arguments":{"id":"001"}}`)
 	if got := w.removedLines(t); got != "" {
 		t.Error(got)
 	}
@@ -271,7 +271,7 @@ func TestRemove_Purges(t *testing.T) {
 
 // A worker's socket answers "getconfig" and refuses all JSON requests.
 func TestWorker_Answer(t *testing.T) {
-	w := newWorld(t).worker(true)
+	w := newFixture(t).worker(true)
 	for message, want := range map[string]string{
 		`{`: `{"error":9015,"message":"Cannot execute this request on a worker node"}`,
 		`{"function":"get","arguments":{"id":"001"}}`: `{"error":9015,"message":"Cannot execute this request on a worker node"}`,
@@ -310,10 +310,10 @@ func TestForce(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newWorld(t, force(tt.settings))
-			w.enrols(t, line("web-01"))
-			w.db.is(1, tt.is)
-			answer := w.says(t, `{"function":"add","arguments":{"name":"web-01","ip":"any"`+tt.extra+`}}`)
+			w := newFixture(t, withForce(tt.settings))
+			w.enrol(t, line("web-01"))
+			w.db.setState(1, tt.is)
+			answer := w.send(t, `{"function":"add","arguments":{"name":"web-01","ip":"any"`+tt.extra+`}}`)
 			if replaced := strings.Contains(answer, `"error":0`); replaced != tt.replaced {
 				t.Fatal(answer)
 			}
@@ -328,44 +328,44 @@ func TestForce(t *testing.T) {
 	}
 }
 
-func TestForce_ByWhatIsKnown(t *testing.T) {
+func TestForce_SpecialCases(t *testing.T) {
 	t.Run("the newcomer has the key", func(t *testing.T) {
-		w := newWorld(t)
-		e := w.enrols(t, line("web-01"))
-		w.db.is(1, enrolment.Existing{Status: agent.Disconnected, DisconnectedAt: ago(2 * time.Hour), AddedAt: ago(2 * time.Hour)})
+		w := newFixture(t)
+		e := w.enrol(t, line("web-01"))
+		w.db.setState(1, enrolment.Existing{Status: agent.Disconnected, DisconnectedAt: ago(2 * time.Hour), AddedAt: ago(2 * time.Hour)})
 		hash := enrolment.KeyHash(e.ID, e.Name, e.Secret)
 		if got := w.refused(t, line("web-01", "K:'"+hash+"'")); got != "Duplicate agent name: web-01" {
 			t.Error(got)
 		}
-		w.enrols(t, line("web-01", "K:'"+strings.Repeat("0", 40)+"'"))
+		w.enrol(t, line("web-01", "K:'"+strings.Repeat("0", 40)+"'"))
 	})
 	t.Run("no row", func(t *testing.T) {
-		w := newWorld(t)
-		w.enrols(t, line("web-01"))
+		w := newFixture(t)
+		w.enrol(t, line("web-01"))
 		if err := w.db.Delete(t.Context(), 1, ""); err != nil {
 			t.Fatal(err)
 		}
 		w.refused(t, line("web-01"))
 	})
 	t.Run("the database is away", func(t *testing.T) {
-		w := newWorld(t)
-		w.enrols(t, line("web-01"))
-		w.db.set(errAway)
+		w := newFixture(t)
+		w.enrol(t, line("web-01"))
+		w.db.setError(errDown)
 		w.refused(t, line("web-01"))
 	})
 	t.Run("two agents make room for one", func(t *testing.T) {
-		w := newWorld(t, force(replaceAll()))
-		w.enrols(t, line("web-01"))
-		w.enrols(t, line("web-02", "IP:'10.0.0.7'"))
-		w.enrols(t, line("web-01", "IP:'10.0.0.7'"))
+		w := newFixture(t, withForce(replaceAll()))
+		w.enrol(t, line("web-01"))
+		w.enrol(t, line("web-02", "IP:'10.0.0.7'"))
+		w.enrol(t, line("web-01", "IP:'10.0.0.7'"))
 		if live := w.liveKeys(t); len(live) != 1 || w.db.len() != 1 || len(w.db.deleted) != 2 {
 			t.Error(live, w.db.rows, w.db.deleted)
 		}
 	})
 	t.Run("the id makes room", func(t *testing.T) {
-		w := newWorld(t, force(replaceAll()))
-		w.enrols(t, line("web-01"))
-		if got := w.says(t, `{"function":"add","arguments":{"name":"web-02","ip":"any","id":"001"}}`); !strings.Contains(got, `"error":0`) {
+		w := newFixture(t, withForce(replaceAll()))
+		w.enrol(t, line("web-01"))
+		if got := w.send(t, `{"function":"add","arguments":{"name":"web-02","ip":"any","id":"001"}}`); !strings.Contains(got, `"error":0`) {
 			t.Error(got)
 		}
 		if row, there := w.db.row(1); !there || row.Name != "web-02" {
@@ -376,9 +376,9 @@ func TestForce_ByWhatIsKnown(t *testing.T) {
 
 // TestRegister_Row checks the row that is inserted for a new agent.
 func TestRegister_Row(t *testing.T) {
-	for sync, tweaks := range map[string][]tweak{"synced": nil, "syncreq": {inCluster}} {
-		w := newWorld(t, tweaks...)
-		e := w.enrols(t, line("web-01", "G:'web,default,web'", "IP:'10.0.0.0/8'"))
+	for sync, tweaks := range map[string][]option{"synced": nil, "syncreq": {inCluster}} {
+		w := newFixture(t, tweaks...)
+		e := w.enrol(t, line("web-01", "G:'web,default,web'", "IP:'10.0.0.0/8'"))
 		row, _ := w.db.row(1)
 		if row.Name != "web-01" || row.RegisterIP != "10.0.0.0" || !row.Key.Equal(e.Secret) || row.GroupSync != sync ||
 			agent.GroupsText(row.Groups) != "web,default" || time.Since(time.Unix(row.Added, 0)) > time.Minute {

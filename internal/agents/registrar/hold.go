@@ -10,27 +10,27 @@ import (
 
 const (
 	// maxHolds limits the number of held registrations. The oldest are evicted first.
-	heldMost = 100_000
+	maxHolds = 100_000
 	// holdTime is how long a registration stays held without a confirmation.
-	heldTime = time.Hour
+	holdTime = time.Hour
 	// maxWaitersPerHold and maxWaiters limit the requests that wait for a hold to
 	// settle. An agent retries one request at a time, and each waiting request ties up
 	// capacity that other agents need.
-	waitersOfOne = 2
-	waitersMost  = 128
+	maxWaitersPerHold = 2
+	maxWaiters        = 128
 )
 
 // hold is a registration whose key isn't yet known to have reached the agent.
-type held struct {
+type hold struct {
 	entry keystore.Entry
 	since time.Time
-	over  chan struct{} // closed when the hold ends
+	ended chan struct{} // closed when the hold ends
 
 	waiters int // requests waiting for this hold to settle; guarded by holdSet.mu
 }
 
 // holdSet is the set of held registrations, indexed by agent id.
-type holding struct {
+type holdSet struct {
 	limit int
 	now   func() time.Time
 
@@ -41,13 +41,13 @@ type holding struct {
 	waiters int
 }
 
-func newHolding(limit int) *holding {
-	return &holding{limit: limit, now: time.Now, byID: make(map[string]*list.Element)}
+func newHoldSet(limit int) *holdSet {
+	return &holdSet{limit: limit, now: time.Now, byID: make(map[string]*list.Element)}
 }
 
 // add starts a hold for entry, replacing any earlier hold of the same id.
-func (h *holding) hold(entry keystore.Entry, since time.Time) {
-	one := &held{entry: entry, since: since, over: make(chan struct{})}
+func (h *holdSet) add(entry keystore.Entry, since time.Time) {
+	one := &hold{entry: entry, since: since, ended: make(chan struct{})}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(h.byID[entry.ID])
@@ -59,12 +59,12 @@ func (h *holding) hold(entry keystore.Entry, since time.Time) {
 }
 
 // find returns the hold of entry, or nil if it isn't held.
-func (h *holding) of(entry keystore.Entry) *held {
+func (h *holdSet) find(entry keystore.Entry) *hold {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.expireLocked()
 	if e := h.byID[entry.ID]; e != nil {
-		if one := e.Value.(*held); one.entry.Secret.Equal(entry.Secret) {
+		if one := e.Value.(*hold); one.entry.Secret.Equal(entry.Secret) {
 			return one
 		}
 	}
@@ -72,7 +72,7 @@ func (h *holding) of(entry keystore.Entry) *held {
 }
 
 // end ends the hold of an agent whose key was delivered or removed.
-func (h *holding) end(id string) {
+func (h *holdSet) end(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(h.byID[id])
@@ -80,10 +80,10 @@ func (h *holding) end(id string) {
 
 // addWaiter registers a request that will wait for a hold to settle. It returns false
 // if too many requests are waiting already.
-func (h *holding) mayWait(one *held) bool {
+func (h *holdSet) addWaiter(one *hold) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if one.waiters >= waitersOfOne || h.waiters >= waitersMost {
+	if one.waiters >= maxWaitersPerHold || h.waiters >= maxWaiters {
 		return false
 	}
 	one.waiters++
@@ -92,14 +92,14 @@ func (h *holding) mayWait(one *held) bool {
 }
 
 // removeWaiter undoes a successful addWaiter.
-func (h *holding) waited(one *held) {
+func (h *holdSet) removeWaiter(one *hold) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	one.waiters--
 	h.waiters--
 }
 
-func (h *holding) len() int {
+func (h *holdSet) len() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.expireLocked()
@@ -107,28 +107,28 @@ func (h *holding) len() int {
 }
 
 // snapshot returns the current holds, oldest first.
-func (h *holding) left() (list []leftHeld) {
+func (h *holdSet) snapshot() (list []savedHold) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.expireLocked()
 	for e := h.order.Front(); e != nil; e = e.Next() {
-		one := e.Value.(*held)
-		list = append(list, leftHeld{one.entry.ID, one.since})
+		one := e.Value.(*hold)
+		list = append(list, savedHold{one.entry.ID, one.since})
 	}
 	return list
 }
 
-func (h *holding) expireLocked() {
-	for e := h.order.Front(); e != nil && h.now().Sub(e.Value.(*held).since) >= heldTime; e = h.order.Front() {
+func (h *holdSet) expireLocked() {
+	for e := h.order.Front(); e != nil && h.now().Sub(e.Value.(*hold).since) >= holdTime; e = h.order.Front() {
 		h.endLocked(e)
 	}
 }
 
-func (h *holding) endLocked(e *list.Element) {
+func (h *holdSet) endLocked(e *list.Element) {
 	if e == nil {
 		return
 	}
-	one := h.order.Remove(e).(*held)
+	one := h.order.Remove(e).(*hold)
 	delete(h.byID, one.entry.ID)
-	close(one.over)
+	close(one.ended)
 }

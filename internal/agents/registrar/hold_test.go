@@ -17,19 +17,19 @@ import (
 )
 
 // bubble runs test with a new fixture in a synctest bubble, where time is simulated.
-func bubble(t *testing.T, test func(t *testing.T, w *world), tweaks ...tweak) {
+func bubble(t *testing.T, test func(t *testing.T, w *fixture), tweaks ...option) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(t, newWorld(t, tweaks...)) })
+	synctest.Test(t, func(t *testing.T) { test(t, newFixture(t, tweaks...)) })
 }
 
 // advance moves the simulated clock by d and waits until all goroutines are blocked.
-func pass(d time.Duration) {
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
 // startWorker runs w in the background and returns a function that stops it.
-func running(w *Worker) (stop func()) {
+func startWorker(w *Worker) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- w.Run(ctx) }()
@@ -40,7 +40,7 @@ func running(w *Worker) (stop func()) {
 }
 
 // addUnconfirmed registers an agent as a worker would, but never confirms delivery.
-func (w *world) heldBy(t testing.TB, line string) enrolment.Answer {
+func (w *fixture) addUnconfirmed(t testing.TB, line string) enrolment.Answer {
 	t.Helper()
 	m := request(t, line).Addition()
 	m.Arguments.Held = true
@@ -54,13 +54,13 @@ func (w *world) heldBy(t testing.TB, line string) enrolment.Answer {
 // A worker dies before it delivers the master's answer. The agent enrols again and gets
 // a key, although replacement is disabled.
 func TestHeld_RetrySucceeds(t *testing.T) {
-	for name, wait := range map[string]time.Duration{"at once": 0, "later": time.Minute, "just in time": heldTime - time.Minute} {
+	for name, wait := range map[string]time.Duration{"at once": 0, "later": time.Minute, "just in time": holdTime - time.Minute} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, w *world) {
-				lost := w.heldBy(t, line("web-01", "IP:'10.0.0.7'"))
-				pass(wait)
+			bubble(t, func(t *testing.T, w *fixture) {
+				lost := w.addUnconfirmed(t, line("web-01", "IP:'10.0.0.7'"))
+				advance(wait)
 				start := time.Now()
-				e := w.enrols(t, line("web-01", "IP:'10.0.0.7'"))
+				e := w.enrol(t, line("web-01", "IP:'10.0.0.7'"))
 				if took := time.Since(start); took != max(0, settleTime-wait) {
 					t.Error("took", took)
 				}
@@ -68,104 +68,104 @@ func TestHeld_RetrySucceeds(t *testing.T) {
 					t.Error(live, w.db.rows)
 				}
 				w.refused(t, line("web-01")) // this key was delivered, so the name is taken
-			}, keeping)
+			}, noReplacing)
 		})
 	}
 }
 
-func TestHeld_NotForEver(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.heldBy(t, line("web-01"))
-		pass(heldTime)
+func TestHeld_Expires(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.addUnconfirmed(t, line("web-01"))
+		advance(holdTime)
 		w.refused(t, line("web-01"))
-	}, keeping)
+	}, noReplacing)
 }
 
 // A request for the name of a held agent waits until that hold is confirmed or the
 // agent is removed.
 func TestHeld_WaitedFor(t *testing.T) {
 	tests := map[string]struct {
-		happens func(w *world, id string)
+		happens func(w *fixture, id string)
 		gets    bool
 	}{
-		"confirmed": {func(w *world, id string) {
+		"confirmed": {func(w *fixture, id string) {
 			w.Answer(context.Background(), []byte(`{"function":"confirm","arguments":{"id":"`+id+`"}}`))
 		}, false},
-		"taken back": {func(w *world, id string) {
+		"taken back": {func(w *fixture, id string) {
 			w.Answer(context.Background(), []byte(`{"function":"remove","arguments":{"id":"`+id+`","purge":true}}`))
 		}, true},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, w *world) {
-				id := w.heldBy(t, line("web-01")).ID
+			bubble(t, func(t *testing.T, w *fixture) {
+				id := w.addUnconfirmed(t, line("web-01")).ID
 				start := time.Now()
 				time.AfterFunc(time.Second, func() { tt.happens(w, id) })
 				_, err := w.Register(t.Context(), request(t, line("web-01")), "")
 				if got := err == nil; got != tt.gets || time.Since(start) != time.Second {
 					t.Error(err, time.Since(start))
 				}
-			}, keeping)
+			}, noReplacing)
 		})
 	}
 }
 
 // A held agent isn't replaced if it has connected or if the request proves that the key
 // arrived, even though the confirmation was lost.
-func TestHeld_ButTheAgentIsThere(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.heldBy(t, line("web-01"))
-		pass(settleTime)
-		w.db.is(1, enrolment.Existing{Status: agent.Active, AddedAt: time.Now().Unix()})
+func TestHeld_AgentHasItsKey(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.addUnconfirmed(t, line("web-01"))
+		advance(settleTime)
+		w.db.setState(1, enrolment.Existing{Status: agent.Active, AddedAt: time.Now().Unix()})
 		w.refused(t, line("web-01"))
 
-		a := w.heldBy(t, line("web-02"))
+		a := w.addUnconfirmed(t, line("web-02"))
 		w.refused(t, line("web-02", "K:'"+enrolment.KeyHash(a.ID, a.Name, a.Key)+"'"))
 		w.refused(t, line("web-02"))
 
-		w.heldBy(t, line("web-03"))
-		pass(settleTime)
-		w.db.set(errAway)
+		w.addUnconfirmed(t, line("web-03"))
+		advance(settleTime)
+		w.db.setError(errDown)
 		w.refused(t, line("web-03")) // the agent may have connected
-	}, keeping)
+	}, noReplacing)
 }
 
 // While the database is down, a held agent whose row is still queued can't have
 // connected, so it may be replaced.
 func TestHeld_WithoutDatabase(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.db.set(errAway)
-		w.heldBy(t, line("web-01"))
-		e := w.enrols(t, line("web-01"))
-		w.db.set(nil)
-		pass(time.Minute)
-		if row, there := w.db.row(number(e)); !there || w.db.len() != 1 {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.db.setError(errDown)
+		w.addUnconfirmed(t, line("web-01"))
+		e := w.enrol(t, line("web-01"))
+		w.db.setError(nil)
+		advance(time.Minute)
+		if row, there := w.db.row(numericID(e)); !there || w.db.len() != 1 {
 			t.Error(row, w.db.rows)
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // A held agent may also be replaced while the insertion of its row is being retried.
-func TestHeld_WhileTheRowIsTriedAgain(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		w.db.set(errAway)
-		w.heldBy(t, line("web-01"))
+func TestHeld_DuringRowRetry(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
+		w.db.setError(errDown)
+		w.addUnconfirmed(t, line("web-01"))
 		gate := make(chan struct{})
 		defer close(gate)
 		w.db.mu.Lock()
 		w.db.gate = gate
 		w.db.mu.Unlock()
-		pass(settleTime)
-		for !w.rows.retries() {
+		advance(settleTime)
+		for !w.rows.isRetrying() {
 			time.Sleep(time.Second)
 		}
-		w.enrols(t, line("web-01"))
-	}, keeping)
+		w.enrol(t, line("web-01"))
+	}, noReplacing)
 }
 
 // If the key can't be delivered, the agent is removed completely and may enrol again.
 func TestRegistration_Lost(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		reg, err := w.Register(t.Context(), request(t, line("web-01")), "")
 		if err != nil {
 			t.Fatal(err)
@@ -175,37 +175,37 @@ func TestRegistration_Lost(t *testing.T) {
 		if w.keys.Len() != 0 || w.db.len() != 0 || w.removedLines(t) != "" {
 			t.Error(w.liveKeys(t), w.db.rows)
 		}
-		e := w.enrols(t, line("web-01"))
+		e := w.enrol(t, line("web-01"))
 		reg.Lost(t.Context()) // only the first call has an effect
-		w.lose(t.Context(), keystore.Entry{ID: e.ID, Name: e.Name, Secret: agent.NewSecret("another")})
+		w.revoke(t.Context(), keystore.Entry{ID: e.ID, Name: e.Name, Secret: agent.NewSecret("another")})
 		if w.keys.Len() != 1 {
 			t.Error("another's entry went")
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
 // If delivery is neither confirmed nor reported as failed, the agent may enrol again.
 func TestRegistration_NeitherDeliveredNorLost(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		if _, err := w.Register(t.Context(), request(t, line("web-01")), ""); err != nil {
 			t.Fatal(err)
 		}
-		w.enrols(t, line("web-01"))
-	}, keeping)
+		w.enrol(t, line("web-01"))
+	}, noReplacing)
 }
 
 // The number of waiting requests is limited per hold and in total. Further requests are
 // answered at once, as if the held key had been delivered.
 func TestHeld_WaitersAreBounded(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
-		names := waitersMost/waitersOfOne + 10
+	bubble(t, func(t *testing.T, w *fixture) {
+		names := maxWaiters/maxWaitersPerHold + 10
 		for i := range names {
-			w.heldBy(t, line("web-"+strconv.Itoa(i)))
+			w.addUnconfirmed(t, line("web-"+strconv.Itoa(i)))
 		}
 		var all sync.WaitGroup
 		var answered, waited, succeeded atomic.Int32
 		for i := range names {
-			for range 2 * waitersOfOne {
+			for range 2 * maxWaitersPerHold {
 				all.Go(func() {
 					start := time.Now()
 					reg, err := w.Register(t.Context(), request(t, line("web-"+strconv.Itoa(i))), "")
@@ -219,28 +219,28 @@ func TestHeld_WaitersAreBounded(t *testing.T) {
 			}
 		}
 		all.Wait()
-		if answered.Load() != int32(2*waitersOfOne*names-waitersMost) || waited.Load() != waitersMost {
+		if answered.Load() != int32(2*maxWaitersPerHold*names-maxWaiters) || waited.Load() != maxWaiters {
 			t.Error(answered.Load(), "were answered at once,", waited.Load(), "waited")
 		}
-		if n := succeeded.Load(); n < waitersMost/waitersOfOne || w.held.waiters != 0 || w.keys.Len() != names {
-			t.Error(n, w.held.waiters, w.keys.Len())
+		if n := succeeded.Load(); n < maxWaiters/maxWaitersPerHold || w.holds.waiters != 0 || w.keys.Len() != names {
+			t.Error(n, w.holds.waiters, w.keys.Len())
 		}
-	}, keeping)
+	}, noReplacing)
 }
 
-func TestHolding_IsBounded(t *testing.T) {
-	h := newHolding(3)
+func TestHoldSet_IsBounded(t *testing.T) {
+	h := newHoldSet(3)
 	for i := range 10 {
-		h.hold(keystore.Entry{ID: strconv.Itoa(i)}, time.Now())
+		h.add(keystore.Entry{ID: strconv.Itoa(i)}, time.Now())
 	}
-	if h.len() != 3 || len(h.byID) != 3 || h.of(keystore.Entry{ID: "6"}) != nil || h.of(keystore.Entry{ID: "7"}) == nil {
+	if h.len() != 3 || len(h.byID) != 3 || h.find(keystore.Entry{ID: "6"}) != nil || h.find(keystore.Entry{ID: "7"}) == nil {
 		t.Error(h.byID)
 	}
 }
 
 // Without etc/shared, every group is unknown.
 func TestRegister_NoShared(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	if err := os.RemoveAll(filepath.Join(w.dir, "etc/shared")); err != nil {
 		t.Fatal(err)
 	}
