@@ -11,7 +11,7 @@ import (
 const TextRemoved = "Agent deleted successfully."
 
 // ErrAnswer is returned for a malformed answer from the local socket.
-var ErrAnswer = errors.New("the answer of the enrolment service is not understood")
+var ErrAnswer = errors.New("malformed answer from the enrolment service")
 
 // Answer is a reply of the local socket. It holds a refusal, an agent or a text.
 type Answer struct {

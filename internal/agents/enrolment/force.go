@@ -56,7 +56,7 @@ func (f Force) Decide(e Existing, newcomerHash string, now int64) (replace bool,
 	case age > 0 && now-e.AddedAt < age:
 		return false, "it was registered too recently (force/after_registration_time)"
 	case newcomerHash != "" && f.KeyMismatch && newcomerHash == e.KeyHash:
-		return false, "the newcomer has its working key (force/key_mismatch)"
+		return false, "the new agent already has its working key (force/key_mismatch)"
 	}
 	return true, ""
 }

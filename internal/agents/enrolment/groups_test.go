@@ -76,7 +76,7 @@ func TestSplitGroups_ManyNames(t *testing.T) {
 		t.Error(len(got))
 	}
 	if got := SplitGroups(strings.Repeat("a,", 127) + "a"); !slices.Equal(got, []string{"a"}) {
-		t.Error("the 128th is a piece like the others:", got)
+		t.Error("a duplicate in the 128th place wasn't removed:", got)
 	}
 	if got := SplitGroups(strings.Repeat("a,", 126) + "b,c"); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Error(got)

@@ -27,13 +27,13 @@ func ParseInterval(text string) (time.Duration, error) {
 		size++
 	}
 	if size == 0 {
-		return 0, fmt.Errorf("%q is no time", text)
+		return 0, fmt.Errorf("%q is not a duration", text)
 	}
 	unit := time.Second
 	if size < len(number) {
 		var known bool
 		if unit, known = units[number[size]]; !known {
-			return 0, fmt.Errorf("%q is no time: it ends in s, m, h or d", text)
+			return 0, fmt.Errorf("%q is not a duration: the unit must be s, m, h or d", text)
 		}
 	}
 	n, err := strconv.ParseInt(number[:size], base, 64)

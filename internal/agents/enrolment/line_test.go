@@ -46,14 +46,14 @@ func TestParseLine(t *testing.T) {
 			"every part", "OSSEC A:'web-01' V:'v4.7.5' G:'default,web' IP:'192.0.2.17' K:'" + hash + "'\n",
 			Request{Name: "web-01", Version: "v4.7.5", Groups: []string{"default", "web"}, Address: "192.0.2.17", KeyHash: hash},
 		},
-		{"parts out of order do not count", "OSSEC A:'ab' K:'x' V:'v9.9' G:'?'", Request{Name: "ab", Address: "any", KeyHash: "x"}},
-		{"nor what is no part", "OSSEC A:'ab'  V:'v9.9'", Request{Name: "ab", Address: "any"}},
-		{"nor what stands right behind the name", "OSSEC A:'ab'x V:'v9.9'", Request{Name: "ab", Address: "any"}},
-		{"nor what follows a NUL", "OSSEC A:'ab'\x00 V:'v9.9'", Request{Name: "ab", Address: "any"}},
+		{"fields out of order are ignored", "OSSEC A:'ab' K:'x' V:'v9.9' G:'?'", Request{Name: "ab", Address: "any", KeyHash: "x"}},
+		{"a malformed field is ignored", "OSSEC A:'ab'  V:'v9.9'", Request{Name: "ab", Address: "any"}},
+		{"text directly after the name is ignored", "OSSEC A:'ab'x V:'v9.9'", Request{Name: "ab", Address: "any"}},
+		{"text after a NUL is ignored", "OSSEC A:'ab'\x00 V:'v9.9'", Request{Name: "ab", Address: "any"}},
 		{"empty version", "OSSEC A:'ab' V:''", Request{Name: "ab", Address: "any"}},
-		{"a quote one further ends an empty value", "OSSEC A:'ab' V:x' K:'y'", Request{Name: "ab", Address: "any", KeyHash: "y"}},
+		{"any byte serves as the opening quote of an empty value", "OSSEC A:'ab' V:x' K:'y'", Request{Name: "ab", Address: "any", KeyHash: "y"}},
 		{"the peer's address", "OSSEC A:'ab' IP:'src'", Request{Name: "ab", Address: "192.0.2.9"}},
-		{"src is a beginning", "OSSEC A:'ab' IP:'src-ip'", Request{Name: "ab", Address: "192.0.2.9"}},
+		{"src is matched as a prefix", "OSSEC A:'ab' IP:'src-ip'", Request{Name: "ab", Address: "192.0.2.9"}},
 		{"any", "OSSEC A:'ab' IP:'any'", Request{Name: "ab", Address: "any"}},
 		{"netmask as it was written", "OSSEC A:'ab' IP:'!10.0.0.0/255.255.0.0'", Request{Name: "ab", Address: "10.0.0.0/255.255.0.0"}},
 		{"IPv6 expanded", "OSSEC A:'ab' IP:'2001:db8::1/64'", Request{Name: "ab", Address: "2001:0DB8:0000:0000:0000:0000:0000:0001/64"}},
@@ -149,7 +149,7 @@ func TestParseLine_Refused(t *testing.T) {
 			t.Errorf("%.80q: %q, want %q", tc.line, text, tc.want)
 		}
 		if err != nil && !cmp.Equal(got, Request{}) {
-			t.Errorf("%.80q: something remains: %v", tc.line, got)
+			t.Errorf("%.80q: the result isn't empty: %v", tc.line, got)
 		}
 	}
 }

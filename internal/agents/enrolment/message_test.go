@@ -21,7 +21,7 @@ func TestParseMessage(t *testing.T) {
 	}{
 		{"remove", `{"function":"remove","arguments":{"id":"007","purge":true}}`, Message{"remove", Arguments{ID: "007", Purge: true}}},
 		{"purge as the original's workers send it", `{"function":"remove","arguments":{"id":"007","purge":1}}`, Message{"remove", Arguments{ID: "007"}}},
-		{"an id that is none can still go", `{"function":"remove","arguments":{"id":"a b"}}`, Message{"remove", Arguments{ID: "a b"}}},
+		{"an invalid id can be removed", `{"function":"remove","arguments":{"id":"a b"}}`, Message{"remove", Arguments{ID: "a b"}}},
 		{"get", `{"function":"get","arguments":{"id":"7"}}`, Message{"get", Arguments{ID: "7"}}},
 		{"confirm", `{"function":"confirm","arguments":{"id":"7"}}`, Message{"confirm", Arguments{ID: "7"}}},
 		{"add", `{"arguments":{"name":"web-01","ip":"any"},"function":"add"}`, Message{"add", Arguments{Name: "web-01", IP: "any"}}},
@@ -32,12 +32,12 @@ func TestParseMessage(t *testing.T) {
 			Message{"add", Arguments{Name: "web-01", IP: "!10.0.0.1", ID: "0500", Key: agent.NewSecret("k3y"), Groups: []string{"b", "a"}, KeyHash: "h", Held: true, Force: &all}},
 		},
 		{
-			"flags that are no flags", `{"function":"add","arguments":{"name":"a","ip":"any","force":{"enabled":1,"key_mismatch":"yes","disconnected_time":{"enabled":null,"value":-1.5},"after_registration_time":1e300}}}`,
+			"flags that aren't booleans", `{"function":"add","arguments":{"name":"a","ip":"any","force":{"enabled":1,"key_mismatch":"yes","disconnected_time":{"enabled":null,"value":-1.5},"after_registration_time":1e300}}}`,
 			Message{"add", Arguments{Name: "a", IP: "any", Force: &Force{Enabled: true, Disconnected: -time.Second, AfterRegistration: (1<<31 - 1) * time.Second}}},
 		},
 		{"no groups", `{"function":"add","arguments":{"name":"a","ip":"any","groups":""}}`, Message{"add", Arguments{Name: "a", IP: "any"}}},
 		{"groups are not checked here", `{"function":"add","arguments":{"name":"a","ip":"any","groups":"a b,?"}}`, Message{"add", Arguments{Name: "a", IP: "any", Groups: []string{"a b", "?"}}}},
-		{"nor is the address", `{"function":"add","arguments":{"name":"a","ip":7}}`, Message{"add", Arguments{Name: "a"}}},
+		{"the address is not checked here", `{"function":"add","arguments":{"name":"a","ip":7}}`, Message{"add", Arguments{Name: "a"}}},
 		{"null is no id and no key", `{"function":"add","arguments":{"name":"a","ip":"any","id":null,"key":null,"key_hash":null}}`, Message{"add", Arguments{Name: "a", IP: "any"}}},
 		{"capitals", `{"FUNCTION":"get","Arguments":{"Id":"7"}}`, Message{"get", Arguments{ID: "7"}}},
 		{"the first one counts", `{"function":"get","function":"add","arguments":{"id":"7","id":"8"}}`, Message{"get", Arguments{ID: "7"}}},
@@ -126,7 +126,7 @@ func TestParseMessage_Refused(t *testing.T) {
 			t.Errorf("%.120q: %v, want %d", tc.text, err, tc.want)
 		}
 		if d := cmp.Diff(Message{}, m, showSecrets); d != "" {
-			t.Errorf("%.120q: something remains: %s", tc.text, d)
+			t.Errorf("%.120q: the result isn't empty: %s", tc.text, d)
 		}
 	}
 }

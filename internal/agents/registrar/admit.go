@@ -231,10 +231,10 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 		}
 	}
 	if err != nil {
-		m.stateFailures.Fail(m.log, slog.LevelError, "The agent database does not say how an agent is, which therefore stays.", slog.Any("err", err))
-		return verdict{why: "the database does not say how it is"}
+		m.stateFailures.Fail(m.log, slog.LevelError, "Can't read an agent's state from the agent database; the agent isn't replaced.", slog.Any("err", err))
+		return verdict{why: "its state can't be read from the database"}
 	}
-	m.stateFailures.Recovered(m.log, "The agent database says again how agents are.")
+	m.stateFailures.Recovered(m.log, "Agent states can be read from the agent database again.")
 	existing.KeyHash = hash
 	replace, why := w.force.Decide(existing, w.hash, time.Now().Unix())
 	return verdict{replace: replace, why: why}

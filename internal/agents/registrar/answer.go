@@ -95,7 +95,7 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 	case errors.Is(err, keystore.ErrUnknown):
 		return refused(enrolment.CodeUnknownID)
 	}
-	m.refusals.Log(m.log, slog.LevelError, "An agent could not be removed.", slog.String("agent", id), slog.Any("err", err))
+	m.refusals.Log(m.log, slog.LevelError, "Can't remove an agent.", slog.String("agent", id), slog.Any("err", err))
 	return refused(enrolment.CodeInternal)
 }
 
@@ -143,7 +143,7 @@ func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 	_, err := m.remove(ctx, entry.ID, true, &entry)
 	if err != nil && !errors.Is(err, keystore.ErrUnknown) {
 		// The entry stays held, so the agent can still replace it by enrolling again.
-		m.log.Warn("An agent did not get its key, which could not be taken back.", slog.String("agent", entry.ID),
+		m.log.Warn("Can't remove an agent whose key wasn't delivered.", slog.String("agent", entry.ID),
 			slog.String("name", entry.Name), slog.Any("err", err))
 	}
 }
@@ -227,13 +227,13 @@ func (m *Master) reportKeyWrite(err error) {
 	switch {
 	case err == nil:
 		m.cfg.Health.Clear(name)
-		m.keyFailures.Recovered(m.log, "Keys are written again.")
+		m.keyFailures.Recovered(m.log, "Writing client.keys works again.")
 	case !passing:
-		m.keyFailures.Fail(m.log, slog.LevelError, "Keys cannot be written, agents do not enrol.", slog.Any("err", err))
-		remedy := "Look at the disk and the rights of etc/client.keys: agents cannot enrol."
+		m.keyFailures.Fail(m.log, slog.LevelError, "Can't write client.keys; agents can't enrol.", slog.Any("err", err))
+		remedy := "Agents can't enrol. Check the free disk space and the permissions of etc/client.keys."
 		if errors.Is(err, keystore.ErrNoID) {
-			remedy = "An agent has been given an id so high that none follows, and agents cannot enrol. Remove it with purge, stop the node, and remove queue/db/testudo-keys."
+			remedy = "Agents can't enrol because an agent has the highest possible id. Remove that agent with purge, stop the node, and delete queue/db/testudo-keys."
 		}
-		m.cfg.Health.Raise(name, status.Critical, "A change of etc/client.keys could not be made: "+err.Error()+".", remedy)
+		m.cfg.Health.Raise(name, status.Critical, "Can't update etc/client.keys: "+err.Error()+".", remedy)
 	}
 }

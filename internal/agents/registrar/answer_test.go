@@ -353,7 +353,7 @@ func TestForce_SpecialCases(t *testing.T) {
 		w.db.setError(errDown)
 		w.refused(t, line("web-01"))
 	})
-	t.Run("two agents make room for one", func(t *testing.T) {
+	t.Run("one agent replaces two", func(t *testing.T) {
 		w := newFixture(t, withForce(replaceAll()))
 		w.enrol(t, line("web-01"))
 		w.enrol(t, line("web-02", "IP:'10.0.0.7'"))
@@ -362,7 +362,7 @@ func TestForce_SpecialCases(t *testing.T) {
 			t.Error(live, w.db.rows, w.db.deleted)
 		}
 	})
-	t.Run("the id makes room", func(t *testing.T) {
+	t.Run("replacement by id", func(t *testing.T) {
 		w := newFixture(t, withForce(replaceAll()))
 		w.enrol(t, line("web-01"))
 		if got := w.send(t, `{"function":"add","arguments":{"name":"web-02","ip":"any","id":"001"}}`); !strings.Contains(got, `"error":0`) {

@@ -40,10 +40,10 @@ func TestConcurrent(t *testing.T) {
 		force   enrolment.Force
 		comings bool // the database fails every other second
 	}{
-		"nobody is replaced": {enrolment.Force{}, false},
-		"everybody is":       {replaceAll(), false},
-		"nobody is replaced, the database comes and goes": {enrolment.Force{}, true},
-		"everybody is, the database comes and goes":       {replaceAll(), true},
+		"no replacement":                    {enrolment.Force{}, false},
+		"replacement":                       {replaceAll(), false},
+		"no replacement, flapping database": {enrolment.Force{}, true},
+		"replacement, flapping database":    {replaceAll(), true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *fixture) {
@@ -146,7 +146,7 @@ func (w *fixture) check(t *testing.T, h *history, kept bool) {
 	for id, e := range live {
 		told, known := h.given[id]
 		if !known || !told.Secret.Equal(e.Secret) || told.Name != e.Name {
-			t.Errorf("agent %s is nobody's", id)
+			t.Errorf("agent %s wasn't handed to any client", id)
 		}
 		if before, taken := names[e.Name]; taken {
 			t.Errorf("%s and %s have the name %s", before, id, e.Name)

@@ -68,7 +68,7 @@ func (c *confirmer) renew(ctx context.Context, id string) error {
 	case err != nil:
 		return err
 	case answer.Refusal != nil:
-		return errors.New("the answer came too late, the key is another's: " + answer.Refusal.Text)
+		return errors.New("the answer came too late and the agent has been replaced: " + answer.Refusal.Text)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ type denial struct {
 	why        string // reason for the log; not sent to the agent
 }
 
-var errQueueFull = errors.New("too many changes wait for the agent database")
+var errQueueFull = errors.New("too many changes are queued for the agent database")
 
 // The functions below build the denials (docs/enrolment.md §4, §9).
 
@@ -79,7 +79,7 @@ func conflictDenial(w candidate, c *keystore.ConflictError) *denial {
 	case errors.Is(c, keystore.ErrDuplicateAddress):
 		d = addressTaken(w)
 	}
-	d.conflictID, d.why = c.Present.ID, "the keys go on changing"
+	d.conflictID, d.why = c.Present.ID, "client.keys keeps changing"
 	return d
 }
 
@@ -102,7 +102,7 @@ func (m *Master) logDenial(w candidate, d *denial) {
 // logNewAgent logs a new agent and the agents that it replaced.
 func (m *Master) logNewAgent(w candidate, e keystore.Entry, replaced []keystore.Entry) {
 	for _, old := range replaced {
-		m.log.Info("Agent removed for a new one.", slog.String("agent", old.ID), slog.String("name", old.Name), slog.String("by", e.ID))
+		m.log.Info("Agent replaced by a new one.", slog.String("agent", old.ID), slog.String("name", old.Name), slog.String("by", e.ID))
 	}
 	attrs := []any{slog.String("agent", e.ID), slog.String("name", e.Name), slog.String("address", e.Address), slog.String("from", w.from)}
 	if len(w.groups) > 0 {

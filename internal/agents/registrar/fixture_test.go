@@ -34,7 +34,7 @@ type fakeDatabase struct {
 	gate    chan struct{} // if set, insertions block until it is closed
 }
 
-var errDown = errors.New("nobody answers")
+var errDown = errors.New("database is down")
 
 func newFakeDatabase() *fakeDatabase {
 	return &fakeDatabase{rows: map[agent.ID]NewAgent{}, states: map[agent.ID]enrolment.Existing{}}

@@ -179,7 +179,7 @@ func TestRegistration_Lost(t *testing.T) {
 		reg.Lost(t.Context()) // only the first call has an effect
 		w.revoke(t.Context(), keystore.Entry{ID: e.ID, Name: e.Name, Secret: agent.NewSecret("another")})
 		if w.keys.Len() != 1 {
-			t.Error("another's entry went")
+			t.Error("an entry with a different key was removed")
 		}
 	}, noReplacing)
 }

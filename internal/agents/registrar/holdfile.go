@@ -37,7 +37,7 @@ type savedHold struct {
 func (m *Master) loadHolds() {
 	left, err := readHolds(m.cfg.Home)
 	if err != nil {
-		m.log.Warn("It is not known whose keys had not arrived at the last stop; these agents may be refused.", slog.Any("err", err))
+		m.log.Warn("Can't read the list of unconfirmed registrations; their agents may be refused if they enrol again.", slog.Any("err", err))
 	}
 	settled := time.Now().Add(-settleTime) // no delivery of these keys is in progress any more
 	for _, one := range left {
@@ -87,7 +87,7 @@ func (m *Master) saveHolds() {
 	left := m.holds.snapshot()
 	if len(left) == 0 {
 		if err := m.cfg.Home.Remove(heldPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			m.log.Warn("What was held at an earlier stop stays noted.", slog.Any("err", err))
+			m.log.Warn("Can't delete the outdated list of unconfirmed registrations.", slog.Any("err", err))
 		}
 		return
 	}
@@ -98,6 +98,6 @@ func (m *Master) saveHolds() {
 		})
 	}
 	if err != nil {
-		m.log.Warn("It could not be taken down whose keys have not arrived; these agents may be refused after the next start.", slog.Any("err", err))
+		m.log.Warn("Can't save the list of unconfirmed registrations; their agents may be refused after the next start.", slog.Any("err", err))
 	}
 }

@@ -90,11 +90,11 @@ func (j *journal) append(data []byte) error {
 func (j *journal) recordResultLocked(err error) {
 	j.stale = err != nil
 	if err != nil {
-		j.failing.Fail(j.log, slog.LevelWarn, "The groups that agents enrol with cannot be taken down. They are lost if this node is killed before the agent database is back.",
+		j.failing.Fail(j.log, slog.LevelWarn, "Can't save the groups of new agents; they will be lost if this node is killed before the agent database is back.",
 			slog.Any("err", err))
 		return
 	}
-	j.failing.Recovered(j.log, "The groups that agents enrol with are taken down again.")
+	j.failing.Recovered(j.log, "Saving the groups of new agents works again.")
 }
 
 // compact rewrites the file with only the changes that waiting returns, or removes it
@@ -181,7 +181,7 @@ func (j *journal) read() (list []journalEntry, err error) {
 func (m *Master) loadJournal() {
 	list, err := m.rows.journal.read()
 	if err != nil {
-		m.log.Warn("Groups that agents have enrolled with are not known any more.", slog.Any("err", err))
+		m.log.Warn("Can't read the saved groups of new agents; some agents may have to be assigned to their groups again.", slog.Any("err", err))
 	}
 	var changes []change
 	for _, one := range list {
@@ -202,7 +202,7 @@ func (m *Master) loadJournal() {
 // saveJournal syncs the journal to disk and logs a warning if changes are pending.
 func (m *Master) saveJournal() {
 	if waiting := m.rows.pending(); len(waiting) > 0 {
-		m.log.Warn("Changes of enrolment have not reached the agent database. They follow after the next start.", slog.Int("changes", len(waiting)))
+		m.log.Warn("Some enrolment changes haven't reached the agent database; they will be applied after the next start.", slog.Int("changes", len(waiting)))
 	}
 	m.rows.journal.compact(m.rows.pending, true)
 }

@@ -65,7 +65,7 @@ func TestJournal_PartialWrite(t *testing.T) {
 		}
 		limit(info.Size()+5, func() { add(changeFor("002", "web", "default")) })
 		if !j.stale {
-			t.Error("the failure went unseen")
+			t.Error("the journal isn't marked stale")
 		}
 		j.wantEntries(t, "[{001 [web]}]")
 		add(changeFor("003", "default"))
@@ -108,7 +108,7 @@ func TestRows_AppliedBeforeJournalled(t *testing.T) {
 	j, _ := newTestJournal(t)
 	r := newRowWriter(MasterConfig{Home: j.home, Log: j.log, MaxQueued: 1})
 	if !r.reserve(1) {
-		t.Fatal("no place")
+		t.Fatal("no free queue slot")
 	}
 	r.journal.mu.Lock()
 	var task sync.WaitGroup

@@ -127,6 +127,6 @@ func TestRegister_IDGivenToAnotherMeanwhile(t *testing.T) {
 		t.Error(row, there)
 	}
 	if got := w.rows.slotsUsed(); got != 0 {
-		t.Errorf("%d places are taken", got)
+		t.Errorf("%d queue slots are still in use", got)
 	}
 }

@@ -37,7 +37,7 @@ func TestMaster_HoldsAfterRestart(t *testing.T) {
 		}
 		w = openFixture(t, w.dir, w.db, noReplacing)
 		w.refused(t, line("web-03"))
-		if !strings.Contains(w.log.String(), "not known whose keys") {
+		if !strings.Contains(w.log.String(), "read the list of unconfirmed registrations") {
 			t.Error(w.log)
 		}
 	}, noReplacing)
@@ -64,14 +64,14 @@ func TestMaster_SavesPendingRows(t *testing.T) {
 		w = openFixture(t, w.dir, newFakeDatabase())
 		advance(time.Minute)
 		if w.db.len() != 0 || w.rows.hasBacklog() {
-			t.Error("the list counted twice")
+			t.Error("the journal was replayed twice")
 		}
 		w.stop()
 		if err := os.WriteFile(filepath.Join(w.dir, journalPath), []byte("[{"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		w = openFixture(t, w.dir, newFakeDatabase())
-		if !strings.Contains(w.log.String(), "are not known any more") {
+		if !strings.Contains(w.log.String(), "read the saved groups") {
 			t.Error(w.log)
 		}
 	})
@@ -115,7 +115,7 @@ func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 			}
 		}
 		if row, there := db.row(2); there {
-			t.Errorf("the groups of one that was removed are %v", row.Groups)
+			t.Errorf("a removed agent has the groups %v", row.Groups)
 		}
 		if _, err := os.Stat(filepath.Join(w.dir, journalPath)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the list stays when all is written: %v", err)
@@ -136,13 +136,13 @@ func TestMaster_KeysCannotBeWritten(t *testing.T) {
 		t.Error(all)
 	}
 	if got := w.rows.slotsUsed(); got != 0 {
-		t.Errorf("%d places are taken", got)
+		t.Errorf("%d queue slots are still in use", got)
 	}
 	broken.err = keystore.ErrBusy
 	w.refused(t, line("web-01"))
 	broken.err = nil
 	w.enrol(t, line("web-01"))
-	if all := w.health.All(); len(all) != 0 || !strings.Contains(w.log.String(), "Keys are written again.") {
+	if all := w.health.All(); len(all) != 0 || !strings.Contains(w.log.String(), "Writing client.keys works again.") {
 		t.Error(all, w.log)
 	}
 }
@@ -188,7 +188,7 @@ func TestMaster_EndlessConflicts(t *testing.T) {
 		t.Error(got)
 	}
 	if got := w.rows.slotsUsed(); got != 0 {
-		t.Errorf("%d places are taken", got)
+		t.Errorf("%d queue slots are still in use", got)
 	}
 }
 

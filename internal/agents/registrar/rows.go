@@ -161,7 +161,7 @@ func (r *rowWriter) try(ctx context.Context, changes []change) (failed []change)
 		switch {
 		case err == nil:
 		case errors.Is(err, ErrRefused):
-			r.log.Error("The agent database refuses a change of enrolment.", slog.String("agent", changes[i].entry.ID),
+			r.log.Error("The agent database refused to add or remove an agent.", slog.String("agent", changes[i].entry.ID),
 				slog.String("change", changes[i].kind()), slog.Any("err", err))
 		default:
 			failed = append(failed, changes[i])
@@ -220,11 +220,11 @@ const maxIDDigits = 8
 // report logs that the database is unavailable, without repeating itself, and raises a
 // health condition.
 func (r *rowWriter) report(err error) {
-	r.failing.Fail(r.log, slog.LevelError, "The agent database does not take the changes of enrolment. They wait; keys are given out all the same.",
+	r.failing.Fail(r.log, slog.LevelError, "Can't write enrolment changes to the agent database; retrying. Agents still get their keys.",
 		slog.Any("err", err))
 	r.health.Raise(conditionRows, status.Warning,
-		"The agent database does not take new and removed agents, which wait to be written: "+err.Error()+".",
-		"Look at the agent database (queue/db/wdb): whether it runs, and whether its disk is full. Nothing is lost while this node runs.")
+		"New and removed agents are queued because the agent database can't be written: "+err.Error()+".",
+		"Check that the agent database (queue/db/wdb) is running and that its disk isn't full. Nothing is lost while this node runs.")
 }
 
 // run retries queued changes, with backoff, until ctx ends.
@@ -255,7 +255,7 @@ func (r *rowWriter) flush(ctx context.Context) (progress bool) {
 		batch := r.take()
 		if len(batch) == 0 {
 			r.health.Clear(conditionRows)
-			r.failing.Recovered(r.log, "The agent database takes the changes of enrolment again.")
+			r.failing.Recovered(r.log, "Writing enrolment changes to the agent database works again.")
 			return progress
 		}
 		failed := r.try(ctx, batch)

@@ -30,7 +30,7 @@ func TestRows_DatabaseOutage(t *testing.T) {
 			t.Error("agents waited for the database for", took)
 		}
 		advance(time.Minute)
-		if n := strings.Count(w.log.String(), "does not take the changes"); n != 1 {
+		if n := strings.Count(w.log.String(), "write enrolment changes"); n != 1 {
 			t.Errorf("%d lines in the log", n)
 		}
 		if all := w.health.All(); len(all) != 1 || all[0].Name != conditionRows {
@@ -47,7 +47,7 @@ func TestRows_DatabaseOutage(t *testing.T) {
 				t.Errorf("%v: %v", e, row)
 			}
 		}
-		if all := w.health.All(); len(all) != 0 || !strings.Contains(w.log.String(), "takes the changes of enrolment again") {
+		if all := w.health.All(); len(all) != 0 || !strings.Contains(w.log.String(), "to the agent database works again") {
 			t.Error(all)
 		}
 		inserts := w.db.inserts
@@ -86,7 +86,7 @@ func TestRows_Refused(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.rows[1] = NewAgent{ID: 1, Name: "another"}
 		w.enrol(t, line("web-01"))
-		if !strings.Contains(w.log.String(), "refuses a change") || w.rows.hasBacklog() {
+		if !strings.Contains(w.log.String(), "refused to add or remove") || w.rows.hasBacklog() {
 			t.Error(w.log)
 		}
 	})

@@ -176,7 +176,7 @@ func (w *Worker) ask(ctx context.Context, m enrolment.Message) ([]byte, error) {
 	return w.cfg.Ask(ctx, askClient, m.Envelope())
 }
 
-var errNoFeature = errors.New("the master knows no held registrations, or is away")
+var errNoFeature = errors.New("the master is unreachable or doesn't support held registrations")
 
 // askTestudo sends a message that only a Testudo master understands. With any other
 // master it returns errNoFeature.
@@ -194,11 +194,11 @@ func (w *Worker) learn(e keystore.Entry) {
 		return
 	}
 	if err := w.cfg.Learn(e); err != nil {
-		w.learnFailures.Fail(w.log, slog.LevelWarn, "This node knows a new key with the next integrity check only.",
+		w.learnFailures.Fail(w.log, slog.LevelWarn, "Can't add a new key to this worker's client.keys; it will arrive with the next integrity check.",
 			slog.String("agent", e.ID), slog.Any("err", err))
 		return
 	}
-	w.learnFailures.Recovered(w.log, "This node knows new keys at once again.")
+	w.learnFailures.Recovered(w.log, "Adding new keys to this worker's client.keys works again.")
 }
 
 // revoke asks the master to remove an agent whose key couldn't be delivered.
@@ -225,6 +225,6 @@ func (w *Worker) revoke(ctx context.Context, e keystore.Entry) {
 		}
 		break
 	}
-	w.log.Warn("An agent did not get its key, which could not be taken back.", slog.String("agent", e.ID),
+	w.log.Warn("Can't remove an agent whose key wasn't delivered.", slog.String("agent", e.ID),
 		slog.String("name", e.Name), slog.Any("err", last))
 }

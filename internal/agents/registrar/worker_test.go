@@ -42,7 +42,7 @@ func TestWorker_AnswerLost(t *testing.T) {
 // The worker renews the hold before it delivers an answer older than maxAnswerAge. If
 // the agent was replaced meanwhile, it is refused.
 func TestWorker_LateAnswer(t *testing.T) {
-	for name, stolen := range map[string]bool{"still ours": false, "another's": true} {
+	for name, stolen := range map[string]bool{"not replaced": false, "replaced": true} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *fixture) {
 				slow := true
