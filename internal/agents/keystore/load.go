@@ -86,9 +86,11 @@ func (s *Store) cleanTemporary() {
 // parse reads the text of the file, with the times of enrolment. It notes whether the
 // file is unreadable or needs cleaning.
 func (s *Store) parse(text string) *table {
-	clean := agent.CleanKeys(text)
-	t, bad := parseTable(clean)
-	s.unreadable, s.untidy = nil, clean != text
+	t, bad := parseTable(text)
+	s.unreadable, s.untidy = nil, t.untidy
+	if t.untidy { // the table must match the file as it will be rewritten
+		t, bad = parseTable(agent.CleanKeys(text))
+	}
 	if len(bad) > 0 {
 		_, err := agent.ReadKeys(strings.NewReader(text), agent.KeyLimits{}, func(agent.Key) {})
 		if errors.Is(err, agent.ErrKeysUnreadable) {

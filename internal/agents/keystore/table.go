@@ -112,7 +112,8 @@ type table struct {
 	lines                 []line
 	ids, names, addresses index
 	live                  int
-	highest               int // number of an id, removed ones included
+	highest               int  // number of an id, removed ones included
+	untidy                bool // agent.CleanKeys would change the parsed text
 }
 
 func newTable(size int) *table {
@@ -142,6 +143,7 @@ func (t *table) add(l line) {
 func parseTable(text string) (t *table, bad []int) {
 	t = newTable(strings.Count(text, "\n") + 1)
 	for l := range agent.KeyLines(text) {
+		t.untidy = t.untidy || l.Clean != strings.TrimSuffix(l.Raw, "\n")
 		if l.Clean == "" || l.Clean[0] == ' ' {
 			continue
 		}
