@@ -1,5 +1,5 @@
-// Package database asks the agent database, this node's own or the original's
-// daemon, for what alerts show beside the event.
+// Package database queries the agent database for the data that alerts add to an event.
+// The database is either this node's own or a wazuh-db daemon.
 package database
 
 import (
@@ -9,13 +9,14 @@ import (
 	"strings"
 )
 
-// Database answers requests in the language of wazuh-db.
+// Database answers requests in the wazuh-db protocol.
 type Database interface {
-	// Query returns the whole answer to a request, such as "ok [...]".
+	// Query returns the complete reply to a request, such as "ok [...]".
 	Query(ctx context.Context, request string) (answer string, err error)
 }
 
-// Rows asks for rows and decodes them. An answer "err TEXT" is an error.
+// Rows sends a request and decodes the JSON rows in the reply. It returns an error if
+// the reply is "err TEXT".
 func Rows[Row any](ctx context.Context, db Database, request string) (rows []Row, err error) {
 	answer, err := db.Query(ctx, request)
 	if err != nil {

@@ -10,40 +10,41 @@ import (
 
 // Limits of an accumulator.
 const (
-	accumulateFor       = 120 * time.Second // since the last event with the same id
+	accumulateFor       = 120 * time.Second // lifetime of an entry after the last event with its id
 	maxAccumulatedKey   = 255
 	maxAccumulatedValue = 80
 )
 
-// accumulated are the fields that events with the same id have in common.
+// accumulated lists the fields that are carried over between events with the same id.
 var accumulated = [...]event.Field{
 	event.DstUser, event.SrcUser, event.DstIP, event.SrcIP, event.DstPort, event.SrcPort, event.Data,
 }
 
-// Accumulator completes events of decoders with <accumulate> from earlier events
-// that have the same host name, decoder and id. It is for one goroutine at a time.
+// Accumulator implements <accumulate>: it fills in an event's missing fields from
+// earlier events with the same host name, decoder and id. It is not safe for concurrent
+// use.
 type Accumulator struct {
 	limit int
 	known map[string]*list.Element
-	order *list.List // of *common, the one used last in front
+	order *list.List // of *idEntry, most recently used first
 	key   []byte
 }
 
-// common is what is known of the events with one id.
+// idEntry holds the field values remembered for one id.
 type common struct {
 	key    string
 	last   time.Time
 	values [len(accumulated)]string
 }
 
-// NewAccumulator returns an accumulator that remembers at most limit ids. Beyond
-// that it forgets the one that has been unused for the longest time.
+// NewAccumulator returns an accumulator that remembers at most limit ids. When it is
+// full, it evicts the least recently used id.
 func NewAccumulator(limit int) *Accumulator {
 	return &Accumulator{limit: max(limit, 1), known: make(map[string]*list.Element), order: list.New()}
 }
 
-// Complete fills empty fields of the event and remembers those it has. It does
-// nothing for events whose decoder doesn't accumulate.
+// Complete fills in the event's empty fields and remembers the non-empty ones. It does
+// nothing if the event's decoder has no <accumulate>.
 func (a *Accumulator) Complete(e *event.Event) {
 	if e.Decoder == nil || !e.Decoder.Accumulate || !e.Static.Has(event.ID) {
 		return
@@ -67,7 +68,7 @@ func (a *Accumulator) Complete(e *event.Event) {
 	}
 }
 
-// find returns what is known under the current key.
+// find returns the entry for a.key, creating it if necessary.
 func (a *Accumulator) find() *common {
 	if element, ok := a.known[string(a.key)]; ok {
 		a.order.MoveToFront(element)
@@ -81,7 +82,7 @@ func (a *Accumulator) find() *common {
 	return c
 }
 
-// forget removes what is too old.
+// forget removes the entries that have expired.
 func (a *Accumulator) forget(now time.Time) {
 	for oldest := a.order.Back(); oldest != nil && now.Sub(oldest.Value.(*common).last) > accumulateFor; oldest = a.order.Back() {
 		a.remove(oldest)

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// samples are events of the kinds that most sites have most of.
+// samples holds one event of each of the most common kinds.
 var samples = map[string]string{
 	"sshd":   "Dec 18 21:00:00 web-01 sshd[2011]: Failed password for invalid user admin from 203.0.113.4 port 52144 ssh2",
 	"sudo":   "Dec 18 21:00:00 web-01 sudo:     mary : TTY=pts/1 ; PWD=/home/mary ; USER=root ; COMMAND=/usr/bin/apt update",
@@ -20,8 +20,8 @@ var samples = map[string]string{
 		`"newProcessName":"C:\\Windows\\System32\\svchost.exe","parentProcessName":"C:\\Windows\\System32\\services.exe","processId":"0x2a4"}}}`,
 }
 
-// BenchmarkDecode measures the shipped decoders: header is event.Parse, scan the
-// search for literals, which the rules use as well, and decode the rest.
+// BenchmarkDecode measures Wazuh's stock decoders in two phases: "scan" is the search
+// for literals, which the rules share, and "decode" is the rest.
 func BenchmarkDecode(b *testing.B) {
 	set := newBench(b, stock(b))
 	for name, text := range samples {
@@ -48,8 +48,8 @@ func BenchmarkLoad(b *testing.B) {
 	measure(b, func() { newBench(b, files) })
 }
 
-// measure runs f b.N times and also reports its processor time, which other work
-// on the machine disturbs less than the elapsed time.
+// measure runs f b.N times and also reports CPU time, which is less sensitive to other
+// load than wall time.
 func measure(b *testing.B, f func()) {
 	b.Helper()
 	b.ReportAllocs()

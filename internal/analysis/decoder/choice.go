@@ -6,15 +6,15 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// leading is the number of characters at the start of a log by which decoders are
-// chosen. That tells most forms of time stamps apart.
+// leading is the number of bytes at the start of a log that the decoder index examines.
+// Eight are enough to distinguish most timestamp formats.
 const leading = 8
 
-// choices finds the top-level decoders whose prematch can fit a log, by its first
-// characters and by its literals.
+// choices is an index of top-level decoders. It uses a log's first bytes and the
+// literals found in the log to rule out decoders whose prematch can't match.
 type choices []*choiceGroup
 
-// choiceGroup has up to 64 neighbouring decoders. Bit i stands for decoder i.
+// choiceGroup indexes up to 64 consecutive decoders. Bit i of each mask is decoder i.
 type choiceGroup struct {
 	decoders    []*node
 	byCharacter [leading][256]uint64
@@ -54,7 +54,8 @@ func (g *choiceGroup) add(n *node) {
 	}
 }
 
-// append appends the decoders to try for a log, in order: all, if found is nil.
+// append appends the decoders worth trying for a log, in file order. If found is nil,
+// it appends all decoders.
 func (c choices) append(dst []*node, log string, found *match.Set) []*node {
 	for _, g := range c {
 		if found == nil {

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/jsonobject"
 )
 
-// Numbers returns the number that the original gives each decoder name: its place
-// among all names in byte order, from 1.
+// Numbers returns the id that Wazuh assigns to each decoder name: the name's position
+// in the bytewise sorted list of all names, starting at 1.
 func (s *Set) Numbers() map[string]int {
 	names := slices.Concat(slices.Collect(maps.Keys(s.names)), builtIn)
 	slices.Sort(names)
@@ -21,7 +21,7 @@ func (s *Set) Numbers() map[string]int {
 	return numbers
 }
 
-// Config returns the decoders as the original's getconfig shows them, ready for
+// Config returns the decoders in the format of Wazuh's getconfig reply, ready for
 // encoding/json.
 func (s *Set) Config() []any {
 	numbers := s.Numbers()
@@ -36,7 +36,7 @@ func configs(nodes []*node, numbers map[string]int) []any {
 	return all
 }
 
-// config returns one decoder with its children.
+// config returns the getconfig object of one decoder, including its children.
 func (n *node) config(numbers map[string]int) *jsonobject.Object {
 	o := new(jsonobject.Object)
 	o.Add("id", numbers[n.info.Name])
@@ -103,7 +103,8 @@ var fieldNames = [event.FieldCount]string{
 	event.ExtraData: "extra_data", event.SystemName: "system_name",
 }
 
-// firstWatched returns the one field of an fts that the original shows.
+// firstWatched returns the name of one field in an <fts> element. Wazuh's getconfig
+// shows only this one.
 func firstWatched(f *event.FTS) string {
 	for _, field := range []event.Field{event.DstUser, event.SrcUser, event.SrcIP, event.DstIP, event.ID} {
 		if slices.Contains(f.Static, field) {

@@ -9,10 +9,11 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// maxText is the longest pattern or name in bytes, all elements of it together.
+// maxText is the maximum length in bytes of a pattern or name, after repeated elements
+// have been concatenated.
 const maxText = 1023
 
-// draft is a decoder being read.
+// draft collects the elements of one <decoder> while it is being parsed.
 type draft struct {
 	*file
 	name string
@@ -24,17 +25,17 @@ type draft struct {
 	order  []target
 	fts    *event.FTS
 	plugin plugin
-	from   offset // of the plugin
+	from   offset // the plugin's offset
 
 	pluginName string
 	kind       string
 	json       jsonOptions
 	ownName    bool
-	incomplete bool // a text was too long
-	collect    bool // accumulate
+	incomplete bool // a text exceeded maxText
+	collect    bool // the decoder has <accumulate>
 }
 
-// words is the text of elements that may be given several times.
+// joinedText is the concatenated text of an element that may be repeated.
 type words struct {
 	text    string
 	present bool
@@ -47,8 +48,8 @@ type expression struct {
 	from     offset
 }
 
-// add appends the text of one more element. If it gets too long, all of it is
-// dropped.
+// add appends the text of another element to w. If the result would exceed maxText, it
+// reports the problem and clears w.
 func (d *draft) add(w *words, text string) {
 	if len(w.text)+len(text) > maxText {
 		d.fault("(1104): Maximum string size reached for: %s.", text)
@@ -119,7 +120,7 @@ func (d *draft) expression(x *expression, name string, e *rulexml.Element) error
 	return nil
 }
 
-// offsetOf reads the offset attribute. Known is false for an unknown word.
+// offsetOf parses the offset attribute. It returns known == false for an invalid value.
 func offsetOf(e *rulexml.Element) (from offset, known bool) {
 	word, ok := e.Attr("offset")
 	switch {
@@ -135,8 +136,8 @@ func offsetOf(e *rulexml.Element) (from offset, known bool) {
 	return wholeLog, false
 }
 
-// language reads the type attribute of a pattern. Only program names can be in
-// the language of OS_Match.
+// language parses the type attribute of a pattern. Only <program_name> may use the
+// OS_Match syntax.
 func (d *draft) language(e *rulexml.Element, normal match.Language) match.Language {
 	word, ok := e.Attr("type")
 	if !ok {
@@ -164,7 +165,7 @@ func (d *draft) setPlugin(e *rulexml.Element) error {
 	return nil
 }
 
-// types are the values of the type element.
+// types lists the valid values of <type>.
 var types = map[string]bool{
 	"firewall": true, "ids": true, "web-log": true, "syslog": true, "squid": true,
 	"windows": true, "host-information": true, "ossec": true,
@@ -188,7 +189,7 @@ func (d *draft) setArrays(text string) {
 	d.checkOption(text, "json_array_structure", "csv", "array")
 }
 
-// checkOption warns of a value that is none of the two known ones.
+// checkOption adds a warning if text is neither of the element's two valid values.
 func (d *draft) checkOption(text, element, one, other string) {
 	switch {
 	case strings.EqualFold(text, one) || strings.EqualFold(text, other):
@@ -199,7 +200,7 @@ func (d *draft) checkOption(text, element, one, other string) {
 	}
 }
 
-// misconfigured is the original's last word on most mistakes in a decoder.
+// misconfigured returns the message that Wazuh logs last for most decoder errors.
 func (d *draft) misconfigured() string {
 	return fmt.Sprintf("(2107): Decoder configuration error: '%s'.", d.name)
 }

@@ -8,43 +8,44 @@ import (
 // Outcome is the result of a Step.
 type Outcome uint8
 
-// The outcomes. The last two are for top-level decoders that would fit.
+// Possible outcomes. The last two apply only to top-level decoders that would have
+// matched.
 const (
 	Matched    Outcome = iota
-	Failed             // the pattern doesn't fit, or the plugin found no field
-	TooLate            // not tried: an earlier decoder took the event
+	Failed             // the pattern didn't match, or the plugin found no field
+	TooLate            // not tried: an earlier decoder matched
 	HasProgram         // not tried: the event has a program name and the decoder has none
 )
 
-// Step is one element of a decoder, applied to an event.
+// Step records the result of applying one element of a decoder to an event.
 type Step struct {
-	Name, Parent string // as in the file; Parent is "" for a top-level decoder
+	Name, Parent string // as written in the file; Parent is "" for a top-level decoder
 	File         string
 	Line         int
 
 	Element string // "program_name", "prematch", "regex" or "plugin_decoder"
-	Pattern string // for a plugin its name
-	Input   string // the text that the element got
+	Pattern string // the pattern, or the plugin's name
+	Input   string // the text that the element was applied to
 	Outcome Outcome
-	Near    bool // the prematch failed although program_name fits
+	Near    bool // near miss: program_name matched but the prematch didn't
 }
 
 // recorder collects the steps of one event.
 type recorder struct {
-	top   *node  // the top-level decoder that took the event
-	below []Step // its reader, or its children
+	top   *node  // the top-level decoder that matched
+	below []Step // steps of its regex or plugin, or of its children
 }
 
-// Explain calls decode, which must give e to Decode once, and returns the steps
-// that the decoders took.
+// Explain calls decode and returns the steps that the decoders took. The decode
+// function must call w.Decode on e exactly once.
 func (w *Worker) Explain(e *event.Event, decode func()) []Step {
 	r := new(recorder)
 	w.recorder = r
 	decode()
 	w.recorder = nil
 
-	// Decode passes over most top-level decoders by an index, so their patterns
-	// are applied here to name the element that fails.
+	// Decode uses an index to skip most top-level decoders. Apply their patterns here
+	// to find out which element fails.
 	tops, others := w.decoders.unnamed, []*node(nil)
 	if e.HasProgram {
 		tops, others = w.decoders.named, w.decoders.unnamed
@@ -71,7 +72,7 @@ func (w *Worker) Explain(e *event.Event, decode func()) []Step {
 	return steps
 }
 
-// entry returns the step that decides whether a top-level decoder fits.
+// entry returns the step that decides whether a top-level decoder matches.
 func (n *node) entry(e *event.Event) Step {
 	apply := func(element string, p *match.Pattern, input string) Step {
 		return n.step(element, p.String(), input, p.Match(input))
@@ -82,7 +83,7 @@ func (n *node) entry(e *event.Event) Step {
 		}
 	}
 	s := apply("prematch", n.prematch.Pattern, e.Log)
-	s.Near = s.Outcome == Failed && n.program != nil && !n.program.Match("") // some fit every program
+	s.Near = s.Outcome == Failed && n.program != nil && !n.program.Match("") // a pattern that matches every program isn't a near miss
 	return s
 }
 
@@ -94,7 +95,7 @@ func (n *node) step(element, pattern, input string, matched bool) Step {
 	return s
 }
 
-// recordPrematch records the result of enter.
+// recordPrematch records whether a child's prematch matched.
 func (d *decoding) recordPrematch(child *node, matched bool) {
 	if child.prematch != nil {
 		d.recorder.below = append(d.recorder.below, child.step("prematch", child.prematch.String(), d.input(child.offset), matched))

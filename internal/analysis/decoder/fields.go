@@ -8,7 +8,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// staticFields are the names in <order> that have a slot of their own.
+// staticFields maps names in <order> to static fields. All other names are dynamic
+// fields.
 var staticFields = map[string]event.Field{
 	"srcip": event.SrcIP, "dstip": event.DstIP, "srcport": event.SrcPort, "dstport": event.DstPort,
 	"protocol": event.Protocol, "action": event.Action, "srcuser": event.SrcUser, "dstuser": event.DstUser,
@@ -16,13 +17,13 @@ var staticFields = map[string]event.Field{
 	"extra_data": event.ExtraData, "status": event.Status, "system_name": event.SystemName,
 }
 
-// ftsFields are the names in <fts> that don't stand for a dynamic field.
+// ftsFields maps names in <fts> to static fields.
 var ftsFields = map[string]event.Field{
 	"dstuser": event.DstUser, "user": event.DstUser, "srcuser": event.SrcUser, "srcip": event.SrcIP, "dstip": event.DstIP,
 	"id": event.ID, "data": event.Data, "extra_data": event.Data, "system_name": event.SystemName,
 }
 
-// setOrder reads the fields that the groups of the regex go to.
+// setOrder parses <order>, which names the field for each capture group of the regex.
 func (d *draft) setOrder(text string) error {
 	if strings.Count(text, ",") >= d.options.MaxFields {
 		return d.refuse("Order has too many fields.")
@@ -42,13 +43,13 @@ func (d *draft) setOrder(text string) error {
 	return nil
 }
 
-// setFTS reads the fields whose first occurrence is watched. Dynamic names must
-// be in an order that came before, with no static name in front of them.
+// setFTS parses <fts> ("first time seen"), the fields that <if_fts> rules watch for new
+// values. A dynamic field must appear in an earlier <order>, before any static field.
 func (d *draft) setFTS(text string) error {
 	fts := &event.FTS{}
 	if d.fts != nil {
 		fts = d.fts
-		fts.Dynamic = nil // a second element replaces them
+		fts.Dynamic = nil // a second <fts> replaces the dynamic fields
 	}
 	for item := range strings.SplitSeq(text, ",") {
 		name := firstWord(item)
@@ -72,7 +73,7 @@ func (d *draft) setFTS(text string) error {
 			if !slices.Contains(fts.Dynamic, dynamic) {
 				fts.Dynamic = append(fts.Dynamic, dynamic)
 			}
-		default: // ignored, as in the original
+		default: // ignored, as in Wazuh
 			continue
 		}
 		d.fts = fts
@@ -80,16 +81,16 @@ func (d *draft) setFTS(text string) error {
 	return nil
 }
 
-// wrongFTS refuses an item of <fts>. The original shows it up to the end of the
-// name.
+// wrongFTS rejects an item of <fts>. Like Wazuh, it quotes the item only up to the end
+// of its first word.
 func (d *draft) wrongFTS(item string) error {
 	blanks := len(item) - len(strings.TrimLeft(item, " "))
 	item = item[:blanks+len(firstWord(item))]
 	return d.refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
 }
 
-// leadingDynamic looks a name up among the dynamic fields that the order starts
-// with, in any letter case.
+// leadingDynamic looks up name, ignoring case, among the dynamic fields at the start of
+// <order>.
 func (d *draft) leadingDynamic(name string) (string, bool) {
 	for _, t := range d.order {
 		if t.dynamic == "" {
@@ -102,7 +103,7 @@ func (d *draft) leadingDynamic(name string) (string, bool) {
 	return "", false
 }
 
-// firstWord returns the text up to the first blank behind the leading ones.
+// firstWord returns the first space-separated word of text.
 func firstWord(text string) string {
 	word, _, _ := strings.Cut(strings.TrimLeft(text, " "), " ")
 	return word

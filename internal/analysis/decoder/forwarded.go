@@ -7,18 +7,19 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// forwardedType is the type of forwarded alerts. No rule is for it: the alert
-// has its rule already.
+// forwardedType is the decoder type of forwarded alerts. No rule has this category,
+// because a forwarded alert already names its rule.
 const forwardedType = "ossec-alert"
 
-// Limits of what a forwarded alert can set.
+// Maximum lengths in bytes of a forwarded alert's location and text.
 const (
 	maxForwardedLocation = 254
 	maxForwardedText     = 4094
 )
 
-// readAlert reads an alert that another manager sent as syslog. If its rule
-// exists here, the event becomes the one that raised the alert:
+// readAlert parses an alert that another manager forwarded over syslog. If the alert's
+// rule exists on this node, it rewrites the event to look like the event that raised
+// the alert. The format is:
 //
 //	Alert Level: 5; Rule: 5710 - Attempt to login; Location: (web) 10.1.1.1->/var/log/secure; srcip: 1.2.3.4; user: bob;  TEXT
 func (d *decoding) readAlert() {

@@ -19,21 +19,21 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// answer is what the original's test socket said to an event.
+// answer is a recorded reply of Wazuh's logtest socket to one event.
 type answer struct {
 	Session  string
-	T        float64 // seconds since the answer before
+	T        float64 // seconds since the previous answer
 	Event    string
 	Location string
 	Output   *decoded
 }
 
-// decoded are the parts of an alert that decoders make.
+// decoded holds the parts of an alert that come from the decoders.
 type decoded struct {
 	Decoder, Data map[string]any
 }
 
-// literals gives numbers to literals, as the loader of a ruleset does.
+// literals numbers literals the way the ruleset loader does.
 type literals struct {
 	texts   []string
 	numbers map[string]int
@@ -51,7 +51,7 @@ func (l *literals) number(text string) int {
 	return len(l.texts) - 1
 }
 
-// bench decodes events as an engine does.
+// harness decodes events the way the engine does.
 type bench struct {
 	*Worker
 	scanner     *match.Scanner
@@ -88,7 +88,7 @@ func (b *bench) decode(t testing.TB, text, location string, received time.Time) 
 	return &b.event
 }
 
-// shown returns what an alert shows of the decoder's work.
+// shown returns the decoder and the fields of e as they appear in an alert.
 func shown(t testing.TB, e *event.Event) (d decoded) {
 	t.Helper()
 	text, _ := alert.New(alert.Options{}).AppendJSON(nil, e, &event.Verdict{}, nil, alert.Trial)
@@ -98,7 +98,8 @@ func shown(t testing.TB, e *event.Event) (d decoded) {
 	return d
 }
 
-// replay decodes the events of a session and compares.
+// replay decodes the events of a recorded session and compares the results with the
+// recording.
 func (b *bench) replay(t *testing.T, answers []answer) {
 	t.Helper()
 	now := time.Unix(1_800_000_000, 0)
@@ -152,7 +153,7 @@ func TestRandomRulesets(t *testing.T) {
 	}
 }
 
-// stock returns the decoder files of the shipped ruleset.
+// stock returns the decoder files of Wazuh's stock ruleset.
 func stock(t testing.TB) map[string]string {
 	t.Helper()
 	files := make(map[string]string)
@@ -186,8 +187,8 @@ func TestStockRuleset(t *testing.T) {
 	}
 }
 
-// TestLiterals decodes the recorded events and parts of them with and without the
-// literals that the scanner found. It must make no difference.
+// TestLiterals checks that the scanner's literals don't change the result of decoding,
+// for recorded events and for prefixes of them.
 func TestLiterals(t *testing.T) {
 	b := newBench(t, stock(t))
 	all := newBench(t, stock(t))
@@ -228,7 +229,7 @@ func TestLoadErrors(t *testing.T) {
 			loader := NewLoader(Options{})
 			loaded := loader.Read(r.File, []byte(r.Text)) && loader.Set() != nil
 			var messages []string
-			refused := false // by test sessions only
+			refused := false // rejected by logtest sessions, although a node would start
 			for _, p := range loader.Problems() {
 				if p.OwnText {
 					continue

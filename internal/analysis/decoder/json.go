@@ -7,16 +7,17 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// jsonOptions say what becomes of values that are no plain text.
+// jsonOptions controls how the JSON plugin stores nulls and arrays.
 type jsonOptions struct {
 	dropNull bool // leave null out instead of storing "null"
-	csv      bool // join the plain values of an array with commas instead of storing its text
+	csv      bool // store an array as comma-separated scalars instead of as JSON text
 }
 
-// maxCSV is the longest joined array in bytes; longer ones are left out.
+// maxCSV is the maximum length in bytes of a comma-separated array. Longer arrays are
+// dropped.
 const maxCSV = 65534
 
-// jsonStatic are the top-level names that have a slot of their own.
+// jsonStatic maps top-level JSON keys to static fields.
 var jsonStatic = func() map[string]event.Field {
 	names := maps.Clone(staticFields)
 	delete(names, "user")
@@ -25,12 +26,11 @@ var jsonStatic = func() map[string]event.Field {
 	return names
 }()
 
-// readJSON takes the members of a JSON object as fields. Names of nested members
-// are joined with dots. Text behind the object is ignored; an object with a
-// mistake gives no fields.
+// readJSON stores the members of a JSON object as fields, joining nested keys with
+// dots. It ignores text after the object. Invalid JSON yields no fields at all.
 func (d *decoding) readJSON() {
 	input := d.event.Log
-	if own := &d.decoder.reader; own.plugin != nil { // the options are those of the event's decoder
+	if own := &d.decoder.reader; own.plugin != nil { // use the offset of the event's decoder
 		if own.offset == afterRegex {
 			return
 		}
@@ -50,7 +50,7 @@ type jsonReader struct {
 	*cjson.Parser
 }
 
-// value reads the value of a member. It returns false if the text is no JSON.
+// value reads the value of member m. It returns false on invalid JSON.
 func (r *jsonReader) value(m *member) bool {
 	switch r.Peek() {
 	case '{':
@@ -65,7 +65,7 @@ func (r *jsonReader) value(m *member) bool {
 	return kind != 0
 }
 
-// members reads an object, each member as a field of its own.
+// members reads an object and stores each member as a separate field.
 func (r *jsonReader) members(parent *member) bool {
 	guess := &parent.first
 	return r.List('}', func() bool {
@@ -78,7 +78,7 @@ func (r *jsonReader) members(parent *member) bool {
 	})
 }
 
-// array reads an array, which is one field.
+// array reads an array and stores it as a single field.
 func (r *jsonReader) array(m *member) bool {
 	start := len(r.Printed)
 	var ok bool
@@ -94,7 +94,8 @@ func (r *jsonReader) array(m *member) bool {
 	return ok
 }
 
-// joined reads an array and prints its plain values with commas between them.
+// joined reads an array and appends its scalar elements to r.Printed, separated by
+// commas.
 func (r *jsonReader) joined() bool {
 	start := len(r.Printed)
 	ok := r.List(']', func() bool {
@@ -117,7 +118,8 @@ func (r *jsonReader) joined() bool {
 	return ok
 }
 
-// field sets the field of a value. The outermost value has no name and is none.
+// field stores the value of member m in the event. The top-level value has no name and
+// isn't stored.
 func (r *jsonReader) field(m *member, value string) {
 	switch {
 	case m.isStatic:

@@ -11,25 +11,25 @@ import (
 // defaultMaxFields is the default of analysisd.decoder_order_size.
 const defaultMaxFields = 256
 
-// localFile is the one file that may be empty.
+// localFile is the only decoder file that may be empty.
 const localFile = "etc/decoders/local_decoder.xml"
 
-// Options are what a Loader needs to know beside the files.
+// Options configures a Loader.
 type Options struct {
 	MaxFields int // decoder_order_size; 0 means 256
 
-	// Literal returns the number under which a match.Scanner will report a literal.
-	// Without it, decoders can't use what the scanner found.
+	// Literal returns the number that a match.Scanner will report for a literal. If it
+	// is nil, decoders can't use the scanner's results to skip patterns.
 	Literal func(text string) int
 }
 
-// Loader builds a Set from decoder files. Children hang below decoders of
-// earlier files, so the order of the files matters.
+// Loader builds a Set from decoder files. A child's parent must already be loaded, so
+// the order of the files matters.
 type Loader struct {
 	options  Options
 	problems rulexml.Problems
 	set      *Set
-	regexes  map[regexKey]*pattern // equal patterns are compiled once
+	regexes  map[regexKey]*pattern // cache, so that identical patterns are compiled once
 }
 
 type regexKey struct {
@@ -49,10 +49,10 @@ func NewLoader(o Options) *Loader {
 	}
 }
 
-// Problems returns what was wrong with the files, in the order found.
+// Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
 
-// errRefused is why a file is refused. The problems have the texts.
+// errRefused signals that a file was rejected. The details are in Loader.problems.
 var errRefused = errors.New("refused")
 
 // file is a decoder file being read.
@@ -62,8 +62,8 @@ type file struct {
 	line int // of the element being read
 }
 
-// Read adds the decoders of a file. It returns false if the file is refused; the
-// loader is of no use then.
+// Read adds the decoders in a file. It returns false if the file is rejected, after
+// which the loader must not be used to build a Set.
 func (l *Loader) Read(name string, text []byte) bool {
 	f := &file{Loader: l, name: name}
 	roots, warnings, err := rulexml.Read(name, text)
@@ -96,8 +96,8 @@ func (l *Loader) Read(name string, text []byte) bool {
 	return true
 }
 
-// Set returns the decoders read. It returns nil if the original would not start
-// with them: it needs a decoder with program_name and one without.
+// Set returns the loaded decoders. Like Wazuh, it requires at least one decoder with
+// <program_name> and one without; otherwise it returns nil.
 func (l *Loader) Set() *Set {
 	s := l.set
 	if len(s.named) == 0 || len(s.unnamed) == 0 {
@@ -116,18 +116,19 @@ func (l *Loader) Set() *Set {
 	return s
 }
 
-// warn notes a problem that leaves a value out.
+// warn records a warning about a value that is ignored.
 func (f *file) warn(format string, args ...any) {
 	f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: fmt.Sprintf(format, args...), Warning: true})
 }
 
-// fault notes a mistake that the original calls an error but starts with.
+// fault records a problem that Wazuh logs as an error but that doesn't stop it from
+// starting.
 func (f *file) fault(format string, args ...any) {
 	f.warn(format, args...)
 	f.problems[len(f.problems)-1].Trial = true
 }
 
-// refuse notes why the file is refused, in the original's one or more messages.
+// refuse records Wazuh's messages for a rejected file and returns errRefused.
 func (f *file) refuse(texts ...string) error {
 	for _, text := range texts {
 		f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: text})
@@ -135,7 +136,7 @@ func (f *file) refuse(texts ...string) error {
 	return errRefused
 }
 
-// decoder reads one decoder and hangs it into the tree.
+// decoder parses one <decoder> and inserts it into the tree.
 func (f *file) decoder(e *rulexml.Element) error {
 	f.line = e.Line
 	if !e.Is("decoder") || !hasDecoderAttributes(e.Attrs) {
@@ -154,7 +155,7 @@ func (f *file) decoder(e *rulexml.Element) error {
 	}
 	f.line = e.Line
 	n, err := d.node()
-	if err != nil || d.incomplete { // the original uses what is left of an incomplete one
+	if err != nil || d.incomplete { // skip an incomplete decoder; Wazuh uses what is left of it
 		return err
 	}
 	return f.insert(n, d.parent.present)

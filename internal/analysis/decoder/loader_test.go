@@ -9,7 +9,7 @@ import (
 
 const both = `<decoder name="n"><prematch>^n</prematch></decoder><decoder name="p"><program_name>p</program_name></decoder>`
 
-// TestRead_Refused has the mistakes that the recordings lack.
+// TestRead_Refused covers errors that the recordings don't.
 func TestRead_Refused(t *testing.T) {
 	const bad = "; f.xml:1: (2107): Decoder configuration error: 'x'."
 	tests := []struct{ name, text, want string }{
@@ -89,7 +89,8 @@ func TestWorker_BoundedPrograms(t *testing.T) {
 	}
 }
 
-// Fields share the memory of a whole batch of events, so a worker must not keep them.
+// Capture groups point into a buffer that a whole batch of events shares, so a worker
+// must not retain them.
 func TestWorker_KeepsNoGroups(t *testing.T) {
 	l := NewLoader(Options{})
 	if !l.Read("f.xml", []byte(both+`<decoder name="d"><prematch>^a</prematch><regex>(\w+) (\w+)</regex><order>user,id</order></decoder>`)) {
@@ -103,7 +104,7 @@ func TestWorker_KeepsNoGroups(t *testing.T) {
 	}
 }
 
-// TestRead_Faults has mistakes that only test sessions refuse.
+// TestRead_Faults covers errors that only logtest sessions reject.
 func TestRead_Faults(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"unknown offset of a prematch", `<decoder name="x"><prematch offset="later">a</prematch></decoder>`, "f.xml:1: (7601): Invalid value for attribute 'offset' in 'prematch' option (decoder `x`). Default value will be used."},

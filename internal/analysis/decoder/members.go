@@ -7,27 +7,28 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// Limits of the cache of members.
+// Limits of the member cache.
 const (
 	maxPaths      = 4096
 	maxPathLength = 256
 )
 
-// member is a name in JSON logs, at its place among nested objects.
+// member is a key in JSON logs, identified by its path through the nested objects.
 type member struct {
-	path     string // the names from the outermost object on, joined with dots
-	key      string // the name with its quotes and colon
+	path     string // the keys from the top-level object down, joined with dots
+	key      string // the key as it appears in JSON, with quotes and colon
 	static   event.Field
 	isStatic bool
 
-	// Programs write their members in the same order each time. These came last time.
-	first *member // in the member's object
-	next  *member // behind the member
+	// Programs tend to write keys in the same order every time, so the keys seen last
+	// time predict the next ones.
+	first *member // first key of this member's object value
+	next  *member // key that followed this member
 }
 
 // paths is a cache of the members that a worker has seen.
 type paths struct {
-	root  member // the outermost value, which has no name
+	root  member // the top-level value, which has no name
 	known map[memberName]*member
 }
 
@@ -36,7 +37,7 @@ type memberName struct {
 	name   string
 }
 
-// start returns the root for the next log. It empties a full cache.
+// start returns the root member for the next log. It clears the cache if it is full.
 func (p *paths) start() *member {
 	if p.known == nil || len(p.known) >= maxPaths {
 		*p = paths{known: make(map[memberName]*member)}
@@ -44,8 +45,8 @@ func (p *paths) start() *member {
 	return &p.root
 }
 
-// read reads the name of a member of parent; it returns nil if there is none. It
-// tries guess first, and corrects a wrong guess.
+// read reads the next key of the object parent. It returns nil on a syntax error. It
+// tries *guess first and updates it if it was wrong.
 func (p *paths) read(from *cjson.Parser, parent *member, guess **member) *member {
 	if m := *guess; m != nil && from.Skip(m.key) {
 		return m
@@ -61,7 +62,7 @@ func (p *paths) read(from *cjson.Parser, parent *member, guess **member) *member
 			return m
 		}
 		m.key = `"` + name + `":`
-		p.known[memberName{parent, m.key[1 : 1+len(name)]}] = m // name shares the memory of the log
+		p.known[memberName{parent, m.key[1 : 1+len(name)]}] = m // slice m.key, because name points into the log
 	}
 	*guess = m
 	return m

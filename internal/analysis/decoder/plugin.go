@@ -6,10 +6,10 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// plugin extracts the fields of an event with code of its own.
+// plugin is a built-in decoder that extracts fields with Go code instead of a regex.
 type plugin func(d *decoding)
 
-// plugins are the values of plugin_decoder.
+// plugins maps the values of <plugin_decoder> to their implementations.
 var plugins = map[string]plugin{
 	"JSON_Decoder":       (*decoding).readJSON,
 	"PF_Decoder":         (*decoding).readPF,
@@ -18,7 +18,8 @@ var plugins = map[string]plugin{
 	"OSSECAlert_Decoder": (*decoding).readAlert,
 }
 
-// setType changes the category of the rules that see the event.
+// setType changes the event's decoder type, which selects the category of rules that
+// apply to it.
 func (d *decoding) setType(name string) {
 	if d.event.Decoder.Type != name {
 		info := *d.event.Decoder
@@ -29,8 +30,8 @@ func (d *decoding) setType(name string) {
 
 func (d *decoding) set(field event.Field, value string) { d.event.Static.Set(field, value) }
 
-// readPF reads a line of OpenBSD's packet filter and keeps the fields before the
-// first thing missing:
+// readPF parses a line from OpenBSD's packet filter. If the line is malformed, it keeps
+// the fields parsed up to that point. The format is:
 //
 //	rule 3/(match) pass out on xl0: 192.168.2.10.1514 > 192.168.2.190.1030:  udp 73
 func (d *decoding) readPF() {
@@ -87,8 +88,8 @@ func (d *decoding) setAddress(text string, ip, port event.Field) {
 	d.set(ip, text)
 }
 
-// readSymantec reads a line of Symantec Web Security. The first value of each
-// field counts.
+// readSymantec parses a line from Symantec Web Security. If a field repeats, its first
+// value wins. The format is:
 //
 //	20070717,73614,1=5,11=1.2.3.4,60=http://news.bbc.co.uk/,10=userX,2=27
 func (d *decoding) readSymantec() {
@@ -103,7 +104,7 @@ func (d *decoding) readSymantec() {
 			d.setFirst(event.SrcIP, value, 128)
 		case "60=":
 			d.setFirst(event.URL, value, 1024)
-		case "2=", "3=": // nine characters from the key on, whatever they are
+		case "2=", "3=": // the id is always the nine bytes that start at the key
 			d.setFirst(event.ID, rest, 9)
 			rest = rest[min(9, len(rest)):]
 		}

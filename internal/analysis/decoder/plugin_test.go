@@ -11,14 +11,15 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// withPlugin returns a bench with one decoder that has the plugin and takes every
-// event without a program name. More elements can follow.
+// withPlugin returns a harness whose decoder runs the plugin on every event without a
+// program name. The last argument adds XML elements to the decoder.
 func withPlugin(t testing.TB, plugin, more string) *bench {
 	return newBench(t, map[string]string{"a.xml": `<decoder name="p"><program_name>x</program_name></decoder>
 <decoder name="d"><prematch>^\.</prematch><plugin_decoder>` + plugin + `</plugin_decoder>` + more + `</decoder>`})
 }
 
-// fields writes the fields of an event as name=value.
+// fields formats the fields of an event: static ones as name=value, dynamic ones as
+// name:value.
 func fields(e *event.Event) string {
 	names := [...]string{"protocol", "action", "srcip", "srcport", "srcuser", "dstip", "dstport", "dstuser", "id", "status", "url", "data", "extra_data", "system_name"}
 	var parts []string
@@ -137,8 +138,9 @@ func TestJSON_Limits(t *testing.T) {
 	}
 }
 
-// FuzzJSON checks that objects of strings give the same as with the standard
-// library, where that one replaces nothing.
+// FuzzJSON checks that objects of strings decode to the same values as with
+// encoding/json. It skips input in which encoding/json would replace invalid
+// characters.
 func FuzzJSON(f *testing.F) {
 	f.Add(`{"a":{"b":"c\u00e9\n"},"f":true,"n":null,"i":[1.5,{"x":"y"}]}`)
 	f.Add(`{"a":1e300,"b":-0.0,"c":[[],{}]}`)
@@ -167,8 +169,8 @@ func FuzzJSON(f *testing.F) {
 	})
 }
 
-// FuzzRead checks that broken files are refused with a reason, and that accepted
-// ones can be used.
+// FuzzRead checks that every rejected file comes with a reason, and that accepted files
+// can decode events.
 func FuzzRead(f *testing.F) {
 	f.Add(`<decoder name="a"><program_name>x</program_name></decoder><decoder name="d"><prematch>^a</prematch></decoder>` +
 		`<decoder name="e"><parent>d</parent><regex offset="after_parent">(\w+)</regex><order>x,id</order><fts>x,name</fts></decoder>` +

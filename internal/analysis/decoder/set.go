@@ -1,9 +1,9 @@
-// Package decoder reads decoder files and finds, for each event, the decoder
-// that fits and the fields that it extracts.
+// Package decoder loads decoder files, finds the matching decoder for each event and
+// extracts the event's fields.
 //
-// A Loader reads the files of a ruleset into a Set, which never changes. Each
-// goroutine that decodes has a Worker of its own. An Accumulator completes events
-// from earlier ones with the same id.
+// A Loader reads the files of a ruleset into an immutable Set. Each goroutine decodes
+// with its own Worker. An Accumulator fills in missing fields from earlier events with
+// the same id.
 package decoder
 
 import (
@@ -13,16 +13,17 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// Set is the decoders of a ruleset. It is safe for concurrent use.
+// Set holds the decoders of a ruleset. It is safe for concurrent use.
 type Set struct {
 	named     []*node // top-level decoders for events with a program name
-	unnamed   []*node // and for those without
-	choices   choices // among the unnamed ones
+	unnamed   []*node // top-level decoders for events without one
+	choices   choices // index of unnamed
 	names     map[string]bool
 	maxFields int
 }
 
-// builtIn names the decoders that read the messages of the agent's modules.
+// builtIn lists the decoders for messages from the agent's modules. They aren't defined
+// in any file.
 var builtIn = []string{
 	"rootcheck", "syscheck_integrity_changed", "syscheck_new_entry", "syscheck_deleted",
 	"syscheck_registry_key_modified", "syscheck_registry_key_added", "syscheck_registry_key_deleted",
@@ -30,8 +31,8 @@ var builtIn = []string{
 	"hostinfo_new", "hostinfo_modified", "syscollector", "ciscat", "windows_eventchannel", "sca",
 }
 
-// Has returns whether rules can name this decoder: one of a file, also a child
-// that never shows its own name, or one that is built in.
+// Has reports whether rules may refer to a decoder by this name. That includes built-in
+// decoders, and children that appear in alerts under their parent's name.
 func (s *Set) Has(name string) bool { return s.names[name] || slices.Contains(builtIn, name) }
 
 // node is a decoder in the tree.
@@ -45,12 +46,12 @@ type node struct {
 
 	program  *match.Pattern // nil if the file has no program_name
 	prematch *pattern       // nil if there is none
-	offset   offset         // where the prematch starts: log or afterParent
-	reader   reader         // takes the fields from the log
+	offset   offset         // where the prematch starts: wholeLog or afterParent
+	reader   reader         // extracts the fields
 
 	json     jsonOptions
 	children []*node
-	chained  bool // the next child continues this one
+	chained  bool // the next sibling has the same name and continues this decoder
 }
 
 // reader extracts the fields of an event: a regex with an order, or a plugin.
@@ -64,29 +65,30 @@ type reader struct {
 
 func (r *reader) empty() bool { return r.regex == nil && r.plugin == nil }
 
-// offset says which part of the log a pattern or plugin gets.
+// offset selects the part of the log that a pattern or plugin is applied to.
 type offset uint8
 
 const (
 	wholeLog      offset = iota
-	afterParent          // behind the prematch of the parent
-	afterPrematch        // behind the decoder's own prematch
-	afterRegex           // behind the last regex that fitted
+	afterParent          // after the parent's prematch
+	afterPrematch        // after the decoder's own prematch
+	afterRegex           // after the last regex that matched
 )
 
-// target is the field that a group goes to.
+// target is the field that receives a capture group.
 type target struct {
 	static  event.Field
 	dynamic string // "" for a static field
 }
 
-// pattern is a pattern and what every text that fits it has.
+// pattern is a compiled pattern with the literals that a match requires.
 type pattern struct {
 	*match.Pattern
-	literals []int // numbers of literals; one of them is in the text. nil if not known
+	literals []int // literal numbers; a matching text contains at least one. nil if unknown
 }
 
-// possible returns whether the pattern can fit a text with these literals.
+// possible reports whether the pattern can match a text that contains the literals in
+// found.
 func (p *pattern) possible(found *match.Set) bool {
 	if found == nil || p.literals == nil {
 		return true
@@ -99,7 +101,8 @@ func (p *pattern) possible(found *match.Set) bool {
 	return false
 }
 
-// behind returns the text behind the match, ok false if the pattern doesn't fit.
+// textAfter returns the text after the match. It returns ok == false if the pattern
+// doesn't match.
 func (p *pattern) behind(text string) (rest string, ok bool) {
 	end, ok := p.End(text)
 	if !ok {

@@ -22,10 +22,10 @@ func mustCompile(text string) *match.Pattern {
 	return p
 }
 
-// nameChars are the characters of a protocol's name.
+// nameChars lists the characters allowed in a protocol name.
 const nameChars = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789()-.@_"
 
-// sonicActions are the actions of firewall messages by message number.
+// sonicActions maps SonicWall message numbers to firewall actions.
 var sonicActions = map[string]string{
 	"98": "pass", "597": "pass", "598": "pass",
 	"36": "drop", "37": "drop", "38": "drop", "173": "drop", "174": "drop",
@@ -77,8 +77,8 @@ func (d *decoding) readSonicWall() {
 	}
 }
 
-// cutMatch returns the groups of a match and the text from its last character
-// on. It fails if there are fewer groups than wanted.
+// cutMatch returns the capture groups of a match and the rest of the text, starting at
+// the match's last character. It fails if there are fewer groups than wanted.
 func cutMatch(p *match.Pattern, text string, wanted int) (rest string, groups []string, ok bool) {
 	end, groups, ok := p.Find(text, nil)
 	if !ok || len(groups) < wanted {

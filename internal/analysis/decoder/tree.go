@@ -10,14 +10,13 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// hasDecoderAttributes returns whether the attributes are a name and perhaps a
-// status.
+// hasDecoderAttributes reports whether attrs consists of a name and an optional status.
 func hasDecoderAttributes(attrs []rulexml.Attr) bool {
 	return (len(attrs) == 1 || len(attrs) == 2 && strings.EqualFold(attrs[1].Name, "status")) &&
 		strings.EqualFold(attrs[0].Name, "name")
 }
 
-// node checks the draft and compiles its patterns.
+// node validates the draft, compiles its patterns and returns the finished decoder.
 func (d *draft) node() (*node, error) {
 	if err := d.checkElements(); err != nil {
 		return nil, err
@@ -45,7 +44,7 @@ func (d *draft) node() (*node, error) {
 		n.reader.offset = d.from
 	}
 	if d.ownName || !d.parent.present {
-		n.info.Name = d.name // others get the name of their parent when all files are read
+		n.info.Name = d.name // other children get their parent's name in Loader.Set
 	}
 	var err error
 	if d.prematch.present {
@@ -82,7 +81,7 @@ func (d *draft) checkElements() error {
 func (d *draft) checkOffsets() error {
 	hasParent := d.parent.present
 	if d.regex.from == afterPrematch && !hasParent {
-		d.regex.from = afterParent // both are behind the only prematch
+		d.regex.from = afterParent // without a parent, both offsets mean the same prematch
 	} else if err := d.checkOffset(d.regex.from); err != nil {
 		return err
 	}
@@ -119,7 +118,7 @@ func (d *draft) wrongPattern(text string) error {
 	return d.refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", text), d.misconfigured())
 }
 
-// compile returns the pattern and the numbers of its literals.
+// compile compiles a pattern, or takes it from the cache, and numbers its literals.
 func (d *draft) compile(x expression) (*pattern, error) {
 	key := regexKey{x.language, x.text}
 	if p := d.regexes[key]; p != nil {
@@ -139,7 +138,7 @@ func (d *draft) compile(x expression) (*pattern, error) {
 	return p, nil
 }
 
-// insert hangs a decoder into the tree.
+// insert adds a decoder to the tree.
 func (f *file) insert(n *node, isChild bool) error {
 	if !isChild {
 		if n.program != nil {
@@ -168,11 +167,11 @@ func (f *file) insert(n *node, isChild bool) error {
 	return nil
 }
 
-// failed is the original's last message on a decoder that has no place.
+// cannotAdd is the last message that Wazuh logs for a decoder it can't add to the tree.
 const failed = "(2106): Error adding decoder plugin."
 
-// chain connects a decoder with the earlier children of the same name, which it
-// continues.
+// chain links n to its earlier siblings of the same name, so that their regexes run one
+// after another.
 func (f *file) chain(siblings []*node, n *node) error {
 	continues := false
 	for _, s := range siblings {

@@ -14,20 +14,20 @@ const (
 	maxProgramLength = 64
 )
 
-// Worker decodes events with a Set. It is for one goroutine at a time.
+// Worker decodes events with a Set. It is not safe for concurrent use.
 type Worker struct {
-	// HasRule returns whether a rule exists. The plugin for forwarded alerts asks
-	// it; without it, no rule is known.
+	// HasRule reports whether a rule exists. The plugin for forwarded alerts calls it.
+	// If it is nil, the plugin treats every rule as unknown.
 	HasRule func(id int) bool
 
 	decoders *Set
-	programs map[string][]*node // top-level decoders whose program_name fits
+	programs map[string][]*node // by program name: top-level decoders whose program_name matches
 	chosen   []*node
 	groups   []string
 	paths    paths
 	json     cjson.Parser
 	current  decoding
-	recorder *recorder // nil unless Explain runs
+	recorder *recorder // nil except during Explain
 }
 
 // Worker returns a new worker.
@@ -35,9 +35,9 @@ func (s *Set) Worker() *Worker {
 	return &Worker{decoders: s, programs: make(map[string][]*node)}
 }
 
-// Decode sets the decoder and the fields of an event that event.Parse returned.
-// Found has the literals of the log, under the numbers that Options.Literal gave;
-// nil makes Decode try every pattern.
+// Decode sets the decoder and the fields of a parsed event. The set found holds the
+// literals in the log, numbered by Options.Literal. If found is nil, Decode tries every
+// pattern.
 func (w *Worker) Decode(e *event.Event, found *match.Set) {
 	for _, top := range w.candidates(e, found) {
 		rest := e.Log
@@ -54,7 +54,7 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 		if w.recorder != nil {
 			w.recorder.top = top
 		}
-		d := &w.current // on the stack it would escape through the plugins
+		d := &w.current // a local variable would escape to the heap through the plugins
 		*d = decoding{Worker: w, event: e, found: found, decoder: top, behindTop: rest, behindPrematch: rest}
 		if len(top.children) == 0 {
 			d.read(top)
@@ -74,8 +74,8 @@ func (w *Worker) candidates(e *event.Event, found *match.Set) []*node {
 	return w.chosen
 }
 
-// forProgram returns the decoders to try for a program name, in order. The list
-// ends with the first decoder that needs nothing else.
+// forProgram returns the decoders to try for a program name, in order. The list ends at
+// the first decoder without a prematch, since that one always matches.
 func (w *Worker) forProgram(name string) []*node {
 	fitting, known := w.programs[name]
 	if known {
@@ -99,20 +99,20 @@ func (w *Worker) forProgram(name string) []*node {
 	return fitting
 }
 
-// decoding is one event on its way through the children of a decoder.
+// decoding is the state of one event while the children of its decoder are tried.
 type decoding struct {
 	*Worker
 	event   *event.Event
 	found   *match.Set
 	decoder *node // the event's decoder
 
-	behindTop      string // log behind the top-level decoder's prematch
-	behindPrematch string // behind the prematch of the child taken; else behindTop
-	behindRegex    string // behind the last regex that fitted
+	behindTop      string // the log after the top-level decoder's prematch
+	behindPrematch string // the log after the matching child's prematch, or afterTop
+	behindRegex    string // the log after the last regex that matched
 	hasRegex       bool
 }
 
-// descend takes the first child that fits and the children chained to it.
+// descend applies the first child that matches, and then the siblings chained to it.
 func (d *decoding) descend(children []*node) {
 	for i := 0; i < len(children); i++ {
 		child := children[i]
@@ -134,8 +134,8 @@ func (d *decoding) descend(children []*node) {
 	}
 }
 
-// enter returns whether a child fits. The event keeps the parent as its decoder
-// if the child has no prematch.
+// enter reports whether a child matches and, if so, makes it the event's decoder. A
+// child without a prematch always matches but leaves the parent as the decoder.
 func (d *decoding) enter(child *node) bool {
 	if child.prematch == nil {
 		return true
@@ -157,8 +157,8 @@ func (d *decoding) enter(child *node) bool {
 	return true
 }
 
-// read extracts the fields of one decoder, if it fits. It returns false if there
-// is nothing to extract with.
+// read applies a decoder's regex or plugin to extract fields. It returns false if the
+// decoder has neither.
 func (d *decoding) read(n *node) bool {
 	if d.recorder != nil && !n.reader.empty() {
 		d.readRecorded(n)
@@ -176,7 +176,7 @@ func (d *decoding) read(n *node) bool {
 	return true
 }
 
-// match stores the groups of a regex as fields and returns whether it fits.
+// match reports whether a regex matches and stores its capture groups as fields.
 func (d *decoding) match(r *reader) bool {
 	if !r.regex.possible(d.found) {
 		return false
@@ -195,11 +195,11 @@ func (d *decoding) match(r *reader) bool {
 			d.event.Static.Set(t.static, group)
 		}
 	}
-	clear(groups) // they share the memory of a whole batch of events
+	clear(groups) // don't pin the buffer that a whole batch of events shares
 	return true
 }
 
-// input returns the part of the log that an offset stands for.
+// input returns the part of the log that an offset selects.
 func (d *decoding) input(o offset) string {
 	switch {
 	case o == afterParent:
@@ -212,8 +212,7 @@ func (d *decoding) input(o offset) string {
 	return d.behindPrematch
 }
 
-// addDynamic adds a field without a slot of its own. Fields beyond
-// decoder_order_size are lost.
+// addDynamic adds a dynamic field. Fields beyond decoder_order_size are dropped.
 func (d *decoding) addDynamic(name, value string) {
 	if e := d.event; len(e.Dynamic) < d.decoders.maxFields {
 		e.Dynamic = append(e.Dynamic, event.Named{Name: name, Value: value})

@@ -1,12 +1,12 @@
-// Package event holds the types that the parts of the analysis share: an event
-// with its fields, the decoder that read it, the rule that fired, and the
-// verdict that alerts are written from.
+// Package event defines the types that all stages of the analysis share: an event with
+// its fields, the decoder that matched it, the rule that fired, and the verdict from
+// which alerts are written.
 package event
 
 import "time"
 
-// Event is one message on its way from the input socket to the alerts. Its
-// strings share the memory of Full, so keeping one of them keeps the whole text.
+// Event is one message being analysed. Its strings point into the same buffer as Full,
+// so retaining one of them retains the whole text.
 type Event struct {
 	Kind     byte      // first byte of the message: '1' for log lines
 	AgentID  string    // "000" for this node
@@ -17,32 +17,32 @@ type Event struct {
 	Log  string // the text after the syslog header: input of decoders and rules
 
 	Stamp    string // time stamp of the header, "" if none
-	Hostname string // agent's name; for local events the header's host, else this machine
+	Hostname string // agent's name; for local events the host in the header, or else this machine's name
 	Program  string // program name of the header, "" if none
 
-	// HasProgram is set if the header has a program name, also an empty one as in
-	// "Dec 29 10:00:01 fw : %ASA-6-302013".
+	// HasProgram is set if the header has a program name, even an empty one as in "Dec
+	// 29 10:00:01 fw : %ASA-6-302013".
 	HasProgram bool
 
-	hasHost bool // the header has a host name, perhaps an empty one
+	hasHost bool // the header has a host name, possibly empty
 
-	Decoder *Decoder // nil if none fits
+	Decoder *Decoder // nil if no decoder matched
 	Static  Fields
-	Dynamic []Named // decoded fields without a slot of their own, in order of arrival
+	Dynamic []Named // all other decoded fields, in the order they were decoded
 
 	ForwardedRule int // rule of an alert that another manager forwarded; 0 for all other events
 }
 
-// Named is a decoded field with a name of the decoder's choice.
+// Named is a dynamic field: a decoded field whose name the decoder chooses.
 type Named struct {
 	Name, Value string
 }
 
-// Field is a decoded field that has a slot in every event. The constants stand
-// in the order in which alerts show them.
+// Field identifies a static field: a decoded field with a fixed slot in every event.
+// The constants are in the order in which alerts show them.
 type Field uint8
 
-// Fields with a slot of their own.
+// The static fields.
 const (
 	Protocol Field = iota
 	Action
@@ -67,7 +67,7 @@ type Fields struct {
 	present uint16
 }
 
-// Set stores a field, also an empty one.
+// Set stores a field and marks it present, even if the value is empty.
 func (f *Fields) Set(field Field, value string) {
 	f.values[field] = value
 	f.present |= 1 << field
@@ -78,13 +78,13 @@ func (f *Fields) Get(field Field) (string, bool) {
 	return f.values[field], f.present&(1<<field) != 0
 }
 
-// Has returns whether a field is present.
+// Has reports whether a field is present.
 func (f *Fields) Has(field Field) bool { return f.present&(1<<field) != 0 }
 
-// IsEmpty returns whether no field is present.
+// IsEmpty reports whether no field is present.
 func (f *Fields) IsEmpty() bool { return f.present == 0 }
 
-// Reset prepares e for the next message and keeps the memory of its lists.
+// Reset clears e for the next message but keeps the capacity of e.Dynamic.
 func (e *Event) Reset() {
 	clear(e.Dynamic)
 	*e = Event{Dynamic: e.Dynamic[:0]}

@@ -11,7 +11,7 @@ func (e *Event) readHeader() {
 		return
 	}
 	shown := text
-	if text[1:3] == "ä" { // "Mär 29" is compared as if its letters had one byte each
+	if text[1:3] == "ä" { // skip a byte, so that German "Mär 29" lines up with the formats despite its two-byte ä
 		shown = text[1:]
 	}
 	for i := range stamps {
@@ -35,7 +35,7 @@ func (e *Event) readHeader() {
 	}
 }
 
-// readHost reads "HOST PROGRAM[PID]: " in front of the log.
+// readHost parses "HOST PROGRAM[PID]: " at the start of e.Log.
 func (e *Event) readHost() {
 	log := strings.TrimPrefix(e.Log, " ")
 	e.Log = log
@@ -51,8 +51,8 @@ func (e *Event) readHost() {
 	}
 }
 
-// readProgram reads "PROGRAM: ", "PROGRAM[PID]: " or "PROGRAM[PID] ". The blank
-// behind a colon may be missing.
+// readProgram parses "PROGRAM: ", "PROGRAM[PID]: " or "PROGRAM[PID] ". The space after
+// a colon is optional.
 func (e *Event) readProgram(log string) {
 	e.Log = log
 	n := wordLength(log)
@@ -78,9 +78,9 @@ func (e *Event) readProgram(log string) {
 	}
 }
 
-// readFacility reads "FACILITY:SEVERITY PROGRAM: " of AIX, which rest has from behind
-// the bar on. If something else than "PROGRAM: " or "PROGRAM[PID]: " follows, program
-// name and log are what the original makes of it.
+// readFacility parses the AIX header "X|FACILITY:SEVERITY PROGRAM: "; rest is the part
+// of log after the bar. If the severity isn't followed by "PROGRAM: " or "PROGRAM[PID]:
+// ", it splits program name and log the same odd way as Wazuh.
 func (e *Event) readFacility(log, rest string) {
 	facility := alphanumericLength(rest)
 	if facility == 0 || !isLower(rest[0]) || facility == len(rest) || rest[facility] != ':' {
@@ -110,8 +110,8 @@ func (e *Event) readFacility(log, rest string) {
 	e.Log = log[:len(log)-len(behind)]
 }
 
-// setProgram sets the program name and the log behind it, without the
-// "[ID 123 auth.info] " of Solaris.
+// setProgram sets the program name and the log, stripping the Solaris prefix "[ID 123
+// auth.info] ".
 func (e *Event) setProgram(name, log string) {
 	if strings.HasPrefix(log, "[ID ") {
 		if end := strings.IndexByte(log, ']'); end >= 0 {
@@ -122,9 +122,9 @@ func (e *Event) setProgram(name, log string) {
 	e.Log = log
 }
 
-// readASL reads the entries "[Sender X] [Message X] [Host X]" of the macOS log.
-// Only the first message counts, so that a message can't hold another one. Without
-// a message, the log ends with the first value that is read.
+// readASL parses the entries "[Sender X] [Message X] [Host X]" of the macOS system log.
+// Only the first Message is used, so a message can't inject another. If there is no
+// Message, the log is cut off after the first Sender or Host value.
 func (e *Event) readASL(text string) {
 	e.Log = text
 	hasMessage, cut := false, false

@@ -12,15 +12,14 @@ var (
 	ErrFormat = errors.New("message has no location")
 )
 
-// maxLocation is the longest location in bytes; the rest is cut off.
+// maxLocation is the maximum length of a location in bytes. Longer ones are truncated.
 const maxLocation = 8450
 
-// Parse fills e from a message in the form of the input socket,
-// "Q:LOCATION:TEXT", and reads the syslog header of the text. The text ends at
-// the first zero byte.
+// Parse fills e from a queue socket message, "Q:LOCATION:TEXT", and parses the syslog
+// header of the text. The text ends at the first zero byte.
 //
-// The strings of e share the memory of message. Host is the short name of this
-// machine, for local events without a host name.
+// The strings of e point into message. The host is this machine's short name, which is
+// used for local events without a host name.
 func (e *Event) Parse(message string, received time.Time, host string) error {
 	e.Reset()
 	if end := strings.IndexByte(message, 0); end >= 0 {
@@ -48,7 +47,7 @@ func (e *Event) Parse(message string, received time.Time, host string) error {
 	return nil
 }
 
-// setAgent takes over "ID] (NAME) IP->PLACE".
+// setAgent sets the agent's id, name and location from "ID] (NAME) IP->PLACE".
 func (e *Event) setAgent(source string) error {
 	id, location, ok := strings.Cut(source, "]")
 	if !ok {
@@ -78,9 +77,8 @@ func cutLocation(message string) (location, text string, ok bool) {
 	return "", "", false
 }
 
-// cutEscaped is cutLocation for a location with a bar at i. "|:" stands for a
-// colon, "||" for a bar; a bar before another character is dropped, and one at
-// the end of the location stays.
+// cutEscaped is the slow path of cutLocation, for a location whose first bar is at i. A
+// bar escapes the next character: "|:" is a colon and "||" is a bar.
 func cutEscaped(message string, i int) (location, text string, ok bool) {
 	var plain strings.Builder
 	plain.WriteString(message[:i])
@@ -98,7 +96,7 @@ func cutEscaped(message string, i int) (location, text string, ok bool) {
 	return "", "", false
 }
 
-// EscapeLocation returns a location in the form that messages have it.
+// EscapeLocation escapes the colons and bars in a location for use in a message.
 func EscapeLocation(location string) string {
 	if !strings.ContainsAny(location, "|:") {
 		return location

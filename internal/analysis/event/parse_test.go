@@ -114,8 +114,9 @@ func TestParse_Header(t *testing.T) {
 	}
 }
 
-// TestParse_Recorded compares with the original. Its ruleset shows the whole log
-// of events without a program name, and PROGRAM@HOST for the others.
+// TestParse_Recorded compares header parsing with a recording of Wazuh. The recorded
+// ruleset shows PROGRAM@HOST for events with a program name, and the whole log for the
+// others.
 func TestParse_Recorded(t *testing.T) {
 	var recorded struct {
 		Answers []struct {

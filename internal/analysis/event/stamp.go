@@ -2,25 +2,26 @@ package event
 
 import "strings"
 
-// stamp is a kind of time stamp and says where the log behind it starts.
+// stamp describes one timestamp format and the offset at which the log follows it.
 type stamp struct {
 	form   form
-	size   int // smallest length of the text
+	size   int // minimum length of the text
 	log    int
-	header bool // host and program name stand in front of the log
+	header bool // a host and a program name follow the timestamp
 	start  int  // the time stamp is text[start:end]
 	end    int  // 0 means log-1
 }
 
-// stamps holds the time stamps that the original knows, in the order it tries
-// them. Only the characters of the form are compared: "XXX 29 99:99:99" fits.
+// stamps lists the timestamp formats that Wazuh knows, in the order it tries them. Only
+// the fixed characters of a format are compared, so "XXX 29 99:99:99" matches the
+// first.
 var stamps = complete([]stamp{
 	{form: parseForm("??? ?? ??:??:?? "), size: 17, log: 16, header: true},                 // Dec 29 10:00:01 host
 	{form: parseForm("????-??-?? ??:??:??,"), size: 24, log: 24, header: true},             // 2015-04-16 21:51:02,805 host
 	{form: parseForm("????-??-??T??:??:?????:?? "), size: 33, log: 26, header: true},       // 2007-06-14T15:48:55-04:00 host
 	{form: parseForm("????-??-??T??:??:??.??????:"), size: 33, log: 30, header: true},      // 2022-12-19T15:02:53.288+00:00 host
 	{form: parseForm("????-??-??T??:??:??.?????????:"), size: 33, log: 33, header: true},   // 2009-05-22T09:36:46.214994-07:00 host
-	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // any other fraction, even where this cuts into the text
+	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // any other fraction, even if that cuts into the text
 	{form: parseForm("#??? ??? ?? ??:??:?? "), size: 21, log: 21, header: true},            // 2015 Dec 29 10:00:01 host
 	{form: parseForm("#???-??-?? ??:??:??.??????-???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756-0700 host
 	{form: parseForm("#???-??-?? ??:??:??.??????+???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756+0200 host
@@ -30,10 +31,10 @@ var stamps = complete([]stamp{
 	{form: parseForm("[??? ??? ?? ??:??:?? ????]"), size: 27, log: 27, start: 1, end: 25},  // apache: [Fri Feb 11 18:06:35 2004] [warn]
 })
 
-// shortestStamp is the smallest length of a text with a time stamp.
+// shortestStamp is the minimum length of a text with a timestamp.
 const shortestStamp = 17
 
-// Two forms are not followed by the log directly.
+// These two formats need extra parsing to find the log.
 var (
 	asl   = parseForm("[T??? ????.??.?? ??:") // [Time 2006.12.28 15:53:55 UTC] [Facility auth]
 	squid = parseForm("1###??????.??# ")      // 1140804070.368  11623
@@ -48,7 +49,7 @@ func complete(stamps []stamp) []stamp {
 	return stamps
 }
 
-// form is a text known by some of its characters.
+// form is a template that fixes the characters at some positions of a text.
 type form struct {
 	length int
 	marks  []mark
@@ -59,8 +60,8 @@ type mark struct {
 	char     byte // '#' for any digit
 }
 
-// parseForm reads a form: '?' is any character, '#' any digit, and another
-// character is itself.
+// parseForm parses a template: '?' matches any character, '#' any digit, and other
+// characters match themselves.
 func parseForm(text string) form {
 	f := form{length: len(text)}
 	for i := range len(text) {
@@ -71,7 +72,7 @@ func parseForm(text string) form {
 	return f
 }
 
-// fits returns whether the text starts with the form.
+// fits reports whether the start of text matches the template.
 func (f *form) fits(text string) bool {
 	if len(text) < f.length {
 		return false

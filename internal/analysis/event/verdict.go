@@ -1,32 +1,33 @@
 package event
 
-// Decoder is what rules and alerts need to know of the decoder that read an event.
+// Decoder holds the properties of a decoder that rules and alerts need.
 type Decoder struct {
-	Name       string // as alerts show it: a child has its parent's name unless it uses its own
+	Name       string // as shown in alerts: a child has its parent's name unless it sets use_own_name
 	Parent     string // "" for top-level decoders
-	Type       string // category of the rules that see the event: "syslog", "firewall", "web-log" ...
+	Type       string // selects the category of rules: "syslog", "firewall", "web-log" ...
 	FTSComment string
 	Accumulate bool
 	FTS        *FTS // nil without <fts>
 }
 
-// FTS names the fields whose first occurrence a decoder watches.
+// FTS lists a decoder's "first time seen" fields, which <if_fts> rules watch for new
+// values.
 type FTS struct {
 	Name, Location bool
 	Static         []Field
 	Dynamic        []string
 }
 
-// Rule is what alerts show of a rule.
+// Rule holds the properties of a rule that alerts need.
 type Rule struct {
 	ID          int
 	Level       int
-	Description string  // with $(field) still in it
-	Groups      string  // group text: "syslog,sshd,"
+	Description string  // before $(field) is substituted
+	Groups      string  // comma-separated, as in "syslog,sshd,"
 	CVE, Info   *string // texts of the <cve> and <info> elements; nil without them
 	Mitre       []Technique
 
-	Context   bool // has if_matched_...: alerts show Frequency
+	Context   bool // a frequency rule (it has if_matched_*); alerts show Frequency
 	Frequency int  // as in the file; 2 if not given
 	Timeframe int  // seconds
 
@@ -45,17 +46,17 @@ type Technique struct {
 	Tactic string // "" for entries made of <id>
 }
 
-// Verdict is what the rules say about an event.
+// Verdict is the result of applying the rules to an event.
 type Verdict struct {
-	Dropped bool // an incomplete firewall event: neither alert nor archive shows it
+	Dropped bool // an incomplete firewall event, which is neither alerted nor archived
 
 	Rule        *Rule  // nil if no rule fired
 	Description string // with the event's fields filled in
-	Fired       int    // how often the rule fired since the hour began, this time included; 0 for forwarded alerts
-	Ignored     bool   // test sessions only: the rule's ignore time runs, so no alert follows
-	IsParent    bool   // Rule is the parent of the one that fired, whose ignore time runs
+	Fired       int    // hits of the rule in the current hour, including this one; 0 for forwarded alerts
+	Ignored     bool   // test sessions only: the rule is within its ignore time, so there is no alert
+	IsParent    bool   // the matching rule is within its ignore time, so Rule is its parent
 
-	Earlier     []string // lines of previous_output: full texts of the earlier events that a context rule counted, or what check_diff found
-	HasPrevious bool     // check_diff found another text before this one
-	Previous    string   // that text
+	Earlier     []string // lines of previous_output: the logs that a frequency rule counted, or check_diff's previous log
+	HasPrevious bool     // check_diff found a different previous log
+	Previous    string   // that previous log
 }
