@@ -11,14 +11,14 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// logLine is a log line with its share of a usual day, in percent.
+// logLine is a generator of one kind of log line, with its share of the mix in percent.
 type logLine struct {
 	share int
 	make  func(r *rand.Rand, stamp string) string
 }
 
-// usualLines are the log lines of web servers that people administer over ssh
-// and that somebody attacks: 40 % raise alerts.
+// usualLines is the log mix of a web server that is administered over ssh and under
+// attack. 40 % of the lines raise alerts.
 var usualLines = []logLine{
 	{6, func(r *rand.Rand, stamp string) string {
 		return fmt.Sprintf("%s web sshd[%d]: Failed password for invalid user test%d from %s port %d ssh2", stamp, r.IntN(9999), r.IntN(999), foreign(r), 1024+r.IntN(60000))
@@ -63,7 +63,7 @@ func request(r *rand.Rand, status string) string {
 		foreign(r), r.IntN(9999), r.IntN(9), status, r.IntN(90000))
 }
 
-// usualDay returns messages of the input socket in the usual mix.
+// usualDay returns count queue socket messages drawn from usualLines.
 func usualDay(count int) []string {
 	r := rand.New(rand.NewPCG(1, 2))
 	var deck []logLine

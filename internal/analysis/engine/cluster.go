@@ -7,12 +7,12 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// shares returns whether the worker reports the events of a rule to a Correlator.
+// shares reports whether the worker sends the events that c counts to a Correlator.
 func (w *Worker) shares(c *rule.Counts) bool {
 	return w.engine.options.Share != nil && !w.forCluster && w.rules.frequencies[c.Rule.Index].overCluster
 }
 
-// share reports the event.
+// share sends the current event to the Correlator through Options.Share.
 func (w *Worker) share() {
 	k := &w.counter
 	k.sighting.Event = w.event
@@ -22,8 +22,8 @@ func (w *Worker) share() {
 }
 
 // Correlator counts the events of all nodes for the rules in ClusterGroup. Each node
-// also counts by itself, so a Correlator only adds the alerts that no single node has
-// enough events for. It is for one goroutine at a time.
+// also counts its own events, so a Correlator only adds the alerts that no single node
+// has enough events for. It is not safe for concurrent use.
 type Correlator struct{ worker *Worker }
 
 // Correlator returns a new correlator with an empty memory.
@@ -33,12 +33,12 @@ func (e *Engine) Correlator() *Correlator {
 	return &Correlator{w}
 }
 
-// Update makes the correlator use the ruleset that the engine was given last.
+// Update switches the correlator to the ruleset last passed to Engine.Use.
 func (c *Correlator) Update() { c.worker.Update() }
 
-// Count takes a record that a node gave to Options.Share. Skew is how far that node's
-// clock is behind ours. If the event completes a count, the verdict has a rule. Rules
-// that our ruleset lacks are skipped.
+// Count counts a record that a node passed to Options.Share. The skew is how far that
+// node's clock is behind ours. The verdict has a rule only if the event makes a
+// frequency rule fire. Rules that aren't in our ruleset are skipped.
 func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, event.Verdict, error) {
 	s, err := parseSighting(record)
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	e.Received = e.Received.Add(skew)
 	w.begin(e)
 	if fired := c.fire(s.Counts); fired != nil {
-		w.parent = nil // within an ignore time the node's own alert stands
+		w.parent = nil // during an ignore time, don't fall back to the parent: the node has alerted
 		if v := w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1)); v.Rule != nil {
 			return e, v, nil
 		}
@@ -59,15 +59,15 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	return e, event.Verdict{}, nil
 }
 
-// fire repeats a node's attempts with the events of all nodes. It returns the rule
-// that fires, nil if none.
+// fire retries the frequency rules that a node tried, this time with the events of all
+// nodes. It returns the rule that fires, or nil.
 func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 	w := c.worker
 	for _, a := range attempts {
 		n := w.rules.overCluster[a.Rule]
 		switch {
 		case n == nil:
-		case a.Complete: // the node has raised the alert
+		case a.Complete: // the node has already raised the alert
 			w.restart(n.rule.Counts, w.lookBack(n.rule.Counts))
 		case w.count(n.rule.Counts):
 			w.rules.scanner.Scan(w.event.Log, &w.found)
@@ -82,7 +82,7 @@ func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 	return nil
 }
 
-// findOverCluster notes the first place of each rule that counts over the cluster.
+// findOverCluster records the first tree node of each rule in ClusterGroup.
 func (r *rules) findOverCluster(nodes []*node) {
 	for _, n := range nodes {
 		if f := r.frequencies[n.rule.Index]; f != nil && f.overCluster && r.overCluster[f.ID] == nil {

@@ -18,8 +18,8 @@ func TestCorrelator(t *testing.T) {
 	const ask, global = "<group>cluster_frequency,</group>", "<global_frequency/>"
 	tests := []struct {
 		name, rules string
-		nodes       string // the node of each login, a second apart; each node has one agent
-		want        string // second:who:rule of each alert above rule 10
+		nodes       string // the node of each login, one per second; each node has one agent
+		want        string // second:node:rule of each alert other than rule 10
 	}{
 		{"spread over four nodes", counting("", ask+global), "abcdabcd", "3:master:11 7:master:11"},
 		{"at one node there is one alert", counting("", ask+global), "aaaaaaaa", "3:a:11 7:a:11"},
@@ -77,7 +77,7 @@ func correlate(t *testing.T, rules, nodes string) string {
 	return strings.Join(alerts, " ")
 }
 
-// After an outage the master gets the whole queue of one node, then that of the next.
+// After an outage the master receives one node's whole backlog before the next node's.
 func TestCorrelator_QueuesAfterAnOutage(t *testing.T) {
 	const rules = loginRule + `<rule id="11" level="10" frequency="4" timeframe="5"><if_matched_sid>10</if_matched_sid><same_srcip/>
 <group>cluster_frequency,</group><description>many</description></rule>`

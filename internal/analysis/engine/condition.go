@@ -4,8 +4,8 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// matches returns whether a rule matches, and how many of its Conditions held
-// before one failed.
+// matches reports whether a rule matches, and how many of its Conditions held before
+// one failed.
 func (w *Worker) matches(r *rule.Rule) (held int, matched bool) {
 	for i := range r.Conditions {
 		if !w.holds(r, &r.Conditions[i]) {
@@ -13,13 +13,13 @@ func (w *Worker) matches(r *rule.Rule) (held int, matched bool) {
 		}
 	}
 	if r.Counts != nil && !w.count(r.Counts) {
-		w.earlier = w.earlier[:0] // also those of a parent that counted
+		w.earlier = w.earlier[:0] // also discards the logs that a parent frequency rule collected
 		return len(r.Conditions), false
 	}
 	return len(r.Conditions), true
 }
 
-// holds returns whether one condition of a rule holds.
+// holds reports whether the current event meets one condition of a rule.
 func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 	e := w.event
 	switch c.Test {
@@ -53,8 +53,8 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 	return c.InList(text)
 }
 
-// fits returns whether a text fits the pattern of a condition. For most patterns
-// the literals found in the text give the answer.
+// fits reports whether text matches the condition's pattern. For most patterns the
+// literals already found in the text decide, and the pattern isn't run.
 func (w *Worker) fits(c *rule.Condition, text string) bool {
 	if c.Literals == nil || w.plain || !w.isScanned(c.Subject) {
 		return c.Pattern.Match(text)

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// TestConfig compares decoders and rules with the recorded answers of getconfig,
-// which have only the beginning of each list.
+// TestConfig compares decoders and rules with Wazuh's recorded getconfig replies. The
+// recordings hold only the start of each list.
 func TestConfig(t *testing.T) {
 	type request struct {
 		Name   string
@@ -36,8 +36,8 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// checkConfig compares each recorded object, and its children, with ours in the
-// same place.
+// checkConfig compares each recorded object, and its children, with our object at the
+// same index.
 func checkConfig(t *testing.T, got, want []any) {
 	t.Helper()
 	for i := range want {
@@ -63,8 +63,8 @@ func checkConfig(t *testing.T, got, want []any) {
 	}
 }
 
-// TestTrace_Recorded compares the steps of the rules with those that the recorded
-// test socket told.
+// TestTrace_Recorded compares Worker.Trace with the rules_debug lines recorded from
+// Wazuh's logtest socket.
 func TestTrace_Recorded(t *testing.T) {
 	type request struct {
 		Name, Request string

@@ -9,15 +9,15 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// maxEarlier is the number of earlier texts that a verdict shows.
+// maxEarlier is the maximum number of earlier logs in a verdict.
 const maxEarlier = 11
 
-// counter is the working memory of counting one event.
+// counter is scratch space for evaluating frequency rules on one event.
 type counter struct {
-	own, global []memory.Place // in the worker's memory; in the memory of all agents
+	own, global []memory.Place // where to store the event: in the worker's memory, and in the global one
 	values      []uint64
 	texts       []string
-	seen        int  // events that the last count found, the current one included; 0 if it lacks a field that must be the same
+	seen        int  // size of the last count, including this event; 0 if a same_* field is missing
 	locked      bool // the worker holds memories.globalMu
 
 	sighting  sighting
@@ -25,8 +25,8 @@ type counter struct {
 	record    []byte
 }
 
-// place returns the position of the event among the events that a rule counts. It
-// returns false if a field is missing that must be the same.
+// place returns the bucket in which a frequency rule counts the current event. It
+// returns false if the event lacks one of the rule's same_* fields.
 func (w *Worker) place(c *rule.Counts) (memory.Place, bool) {
 	seed := w.engine.memories.seed
 	p := memory.Place{Rule: &w.rules.frequencies[c.Rule.Index].Rule, Key: 1}
@@ -49,9 +49,9 @@ func (w *Worker) place(c *rule.Counts) (memory.Place, bool) {
 	return p, true
 }
 
-// differing appends the hashes of the fields that must differ.
+// differing appends the hashes of the rule's different_* fields.
 func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
-	if c.DifferentDynamic { // 1 without dynamic fields, so that two such events don't differ
+	if c.DifferentDynamic { // append 1 if the event has no dynamic fields, so two such events are equal
 		values = append(values, uint64(1-min(1, len(w.event.Dynamic))))
 	}
 	for _, s := range c.Different {
@@ -64,7 +64,8 @@ func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
 	return values
 }
 
-// count returns whether enough earlier events lie within the timeframe of a rule.
+// count reports whether a frequency rule has enough earlier events within its
+// timeframe.
 func (w *Worker) count(c *rule.Counts) bool {
 	k := &w.counter
 	newest := w.lookBack(c)
@@ -80,14 +81,14 @@ func (w *Worker) count(c *rule.Counts) bool {
 	if c.Regex {
 		shown = min(shown, c.Earlier)
 	}
-	if len(w.earlier) < shown { // the texts of a parent that counted stay
+	if len(w.earlier) < shown { // keep the logs that a parent frequency rule collected
 		w.earlier = append(w.earlier, k.texts[len(w.earlier):shown]...)
 	}
 	return true
 }
 
-// lookBack collects the texts of the earlier events that a rule counts. It returns the
-// newest of these events, nil if there is none.
+// lookBack collects the logs of the earlier events that a rule counts in
+// w.counter.texts. It returns the newest of these events, or nil.
 func (w *Worker) lookBack(c *rule.Counts) (newest *memory.Event) {
 	k := &w.counter
 	k.values, k.texts, k.seen = k.values[:0], k.texts[:0], 0
@@ -104,8 +105,8 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *memory.Event) {
 	return newest
 }
 
-// restart marks the event and the newest one counted, so that rules of the same or a
-// lower level count again from there.
+// restart marks the current event and the newest counted event with the rule's level.
+// Rules of the same or a lower level don't count back past such a mark.
 func (w *Worker) restart(c *rule.Counts, newest *memory.Event) {
 	w.mark = c.Rule.Level
 	if c.Earlier > 0 && newest != nil {
@@ -113,7 +114,7 @@ func (w *Worker) restart(c *rule.Counts, newest *memory.Event) {
 	}
 }
 
-// remember keeps the event for the rules that count events of r.
+// remember stores the current event for the frequency rules that count matches of r.
 func (w *Worker) remember(r *rule.Rule) {
 	k := &w.counter
 	k.own, k.global, k.values = k.own[:0], k.global[:0], k.values[:0]
@@ -147,9 +148,9 @@ func (w *Worker) remember(r *rule.Rule) {
 	}
 }
 
-// lockGlobal returns the memory of all agents, locked until endCounting. Were it free
-// between counting an event and remembering it, two workers could each miss the
-// other's event.
+// lockGlobal returns the memory shared by all workers and keeps it locked until
+// endCounting. If it were unlocked between counting an event and storing it, two
+// workers could each miss the other's event.
 func (w *Worker) lockGlobal() *memory.Memory {
 	if !w.counter.locked {
 		w.engine.memories.globalMu.Lock()
@@ -158,7 +159,8 @@ func (w *Worker) lockGlobal() *memory.Memory {
 	return w.engine.memories.global
 }
 
-// endCounting follows every event, also after a panic.
+// endCounting releases the global memory and shares the event if a cluster rule needs
+// it. It runs after every event, even after a panic.
 func (w *Worker) endCounting() {
 	if w.counter.locked {
 		w.counter.locked = false

@@ -19,7 +19,7 @@ import (
 // Limits of the logs that check_diff compares.
 const (
 	maxLastLog  = 65535
-	maxLastLogs = 10000 // hosts and rules together
+	maxLastLogs = 10000 // pairs of host and rule
 )
 
 var (
@@ -29,12 +29,12 @@ var (
 
 const diffDir = "queue/diff"
 
-// lastLogs keeps the last log of each host and rule with check_diff.
+// lastLogs stores the last log of each host for each rule with <check_diff>.
 type lastLogs struct {
 	mu     sync.Mutex
-	root   confine.Dir // the home; nil to keep the logs in memory
+	root   confine.Dir // the home directory; nil to keep the logs in memory
 	owner  owner
-	memory map[string]string // by directory
+	memory map[string]string // by directory name
 	count  int
 }
 
@@ -64,8 +64,8 @@ func (l *lastLogs) close() {
 	}
 }
 
-// replace stores the log of a host and rule. It returns the one before it, and
-// whether there was one.
+// replace stores the log for a host and rule. It returns the previous log and whether
+// there was one.
 func (l *lastLogs) replace(host string, id int, log string) (before string, found bool, err error) {
 	if len(log) > maxLastLog {
 		return "", false, errLongLog
@@ -113,8 +113,8 @@ func (l *lastLogs) write(name, log string) error {
 	return l.owner.take(l.root.Lchown, path.Dir(name), name, file)
 }
 
-// directory returns the name of a host's directory. The host name can come from
-// a log: what isn't a plain file name is escaped.
+// directory returns the directory name for a host. The host name may come from a log,
+// so characters that aren't safe in a file name are escaped.
 func directory(host string) string {
 	if name, ok := strings.CutPrefix(host, "("); ok {
 		host, _, _ = strings.Cut(name, ")")
@@ -126,8 +126,8 @@ func directory(host string) string {
 	return strings.ReplaceAll(url.PathEscape(host), "%20", " ")
 }
 
-// differs returns whether the event's log differs from the last one of its host
-// and rule, and stores it. The first log doesn't differ.
+// differs stores the event's log and reports whether it differs from the previous log
+// of the same host and rule. It returns false for the first log.
 func (w *Worker) differs(r *rule.Rule) bool {
 	before, found, err := w.engine.logs.replace(w.event.Hostname, r.ID, w.event.Log)
 	if err != nil {

@@ -1,8 +1,8 @@
 // Package engine decodes events and finds the rule that fires for each.
 //
-// An Engine holds what all events share: counters, ignore times, keys seen for
-// the first time. A Worker holds the memory of its agents. All events of one
-// agent go to the same Worker, in order.
+// An Engine holds the state that all events share: hit counters, ignore times and
+// first-time-seen keys. A Worker remembers the recent events of its agents for
+// frequency rules. All events of one agent must go to the same Worker, in order.
 package engine
 
 import (
@@ -19,15 +19,16 @@ type Options struct {
 	// queue/diff. Without it both stay in memory, and nothing touches the disk.
 	Home string
 
-	UID, GID int // owner of new files and directories below Home; -1 leaves ours
+	UID, GID int // owner of new files and directories below Home; -1 keeps the process's
 
-	// MemoryBytes bounds the events that each worker remembers for frequency rules.
-	// Rules with global_frequency have one more memory of this size. 0 means 16 MiB.
+	// MemoryBytes limits the memory that each worker uses to remember events for
+	// frequency rules. Rules with global_frequency share one more memory of this size.
+	// 0 means 16 MiB.
 	MemoryBytes int64
 
-	// Share gets a record for Correlator.Count of each event that rules in ClusterGroup
-	// need. Workers call it concurrently and reuse the record. With nil, these rules
-	// count like all others.
+	// Share receives a record of each event that rules in ClusterGroup need, to be
+	// passed to Correlator.Count. Workers call it concurrently and reuse the record's
+	// buffer. If it is nil, these rules count only this node's events.
 	Share func(record []byte)
 
 	FTSListSize   int // analysisd.fts_list_size; 0 means 32
@@ -37,14 +38,14 @@ type Options struct {
 	// srcip, dstip, srcport, dstport, protocol, as analysisd.log_fw=1 does.
 	DropFirewall bool
 
-	// TestSession treats the ignore attribute of rules as the original's test
-	// socket does: the rule is shown, with Verdict.Ignored set.
+	// TestSession handles a rule's ignore attribute as Wazuh's logtest does: the
+	// verdict still names the rule, with Verdict.Ignored set.
 	TestSession bool
 
-	Log *slog.Logger // nil for none
+	Log *slog.Logger // nil disables logging
 }
 
-// Engine is the state that all workers share. It outlives a change of the ruleset.
+// Engine is the state that all workers share. It survives a change of ruleset.
 type Engine struct {
 	options  Options
 	rules    atomic.Pointer[rules]
@@ -54,7 +55,8 @@ type Engine struct {
 	failures logging.Recurring
 }
 
-// New returns an engine for a ruleset. It reads the keys in fts-queue.
+// New returns an engine for a ruleset. It loads the first-time-seen keys from the
+// fts-queue file.
 func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -87,7 +89,7 @@ func (e *Engine) Close() error {
 	return e.seen.close()
 }
 
-// report logs a failure that may come again with every event.
+// report logs a failure that may recur with every event, without flooding the log.
 func (e *Engine) report(message string, err error) {
 	e.failures.Fail(e.options.Log, slog.LevelError, message, slog.Any("error", err))
 }

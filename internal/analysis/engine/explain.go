@@ -8,23 +8,24 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Explanation is the way of one event through decoders and rules.
+// Explanation records the decoders and rules that were tried on one event.
 type Explanation struct {
 	Decoders []decoder.Step
-	Category string  // of the roots that saw the event
+	Category string  // category of the root rules that applied to the event
 	Roots    []*Step // the roots that were tried, in order
 	Winner   *Step   // nil if no rule fired, and for forwarded alerts
 }
 
-// Step is a rule that was tried at one place of the tree.
+// Step records one attempt to match a rule at one node of the tree.
 type Step struct {
 	Node    *rule.Node
 	Parent  *Step // nil for a root
 	Matched bool
-	Held    int // conditions that held; the next one failed, or the count if there is no next one
-	Counted int // events that a frequency rule found, this one included; 0 if a same_ field is missing
+	Held    int // number of conditions that held; if all did, only the frequency can have failed
+	Counted int // events that a frequency rule counted, including this one; 0 if a same_* field is missing
 
-	// Children are the steps of the first Node.Children. The others weren't tried.
+	// Children holds the steps for a prefix of Node.Children. The remaining children
+	// weren't tried.
 	Children []*Step
 }
 
@@ -34,8 +35,8 @@ type recorder struct {
 	last *Step // the last rule that matched
 }
 
-// Explain is Process with a record of its steps. It tries the rules without the
-// indexes, which takes longer and gives the same verdict.
+// Explain is like Process but also records its steps. It tries the rules without the
+// indexes, which is slower but gives the same verdict.
 func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	r, plain := new(recorder), w.plain
 	w.recorder, w.plain = r, true
@@ -47,8 +48,9 @@ func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	return v, &r.Explanation
 }
 
-// record adds the result of matches. The walk is depth first and leaves out no
-// child, so the rule is the next child of the nearest step that has one left.
+// record adds a step with the result of Worker.matches. The walk is depth first and
+// skips no child, so r is the next untried child of the nearest ancestor that still has
+// one.
 func (w *Worker) record(r *rule.Rule, held int, matched bool) {
 	x := w.recorder
 	parent := x.last
@@ -75,8 +77,8 @@ func (w *Worker) record(r *rule.Rule, held int, matched bool) {
 	}
 }
 
-// Value returns a text of the last event as conditions see it, and whether it is
-// present.
+// Value returns a field of the last event as conditions see it, and whether the field
+// is present.
 func (w *Worker) Value(s rule.Subject) (string, bool) { return w.text(s) }
 
 // Unmet returns the conditions of a rule that the last event doesn't meet. It
@@ -90,5 +92,5 @@ func (w *Worker) Unmet(r *rule.Rule) (unmet []*rule.Condition) {
 	return unmet
 }
 
-// NodeDrops returns whether Options.DropFirewall would drop a decoded event.
+// NodeDrops reports whether Options.DropFirewall would drop a decoded event.
 func NodeDrops(e *event.Event) bool { return !isWholeFirewallEvent(e) }

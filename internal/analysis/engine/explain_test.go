@@ -10,7 +10,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// explainAll gives the same logs to two sessions, of which one explains them.
+// explainAll runs the logs through Process in one session and Explain in another, and
+// checks that the results agree.
 func explainAll(t *testing.T, rules *ruleset.Ruleset, logs []string) {
 	t.Helper()
 	silent, explaining := session(t, rules), session(t, rules)

@@ -7,33 +7,35 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// texts has the texts of an event that rules can ask for, by rule.Subject.
+// texts caches, for the current event, where its dynamic fields are and which literals
+// its fields contain.
 type texts struct {
-	round    uint32 // number of the event
+	round    uint32 // sequence number of the current event
 	dynamic  []found
 	literals []scanned
-	byHash   []int32 // by the hash of a name: 1 + its place in dynamic, 0 for none
+	byHash   []int32 // by hash of the field name: 1 + its index in dynamic, or 0
 }
 
-// nameBits is the length of the hash of a field's name.
+// nameBits is the number of bits in the hash of a field name.
 const nameBits = 12
 
-// found is a dynamic field that rules name.
+// fieldSlot locates a dynamic field that some rule refers to.
 type found struct {
-	round uint32 // last event that had the field
-	next  int32  // as in texts.byHash: another field with the same hash
-	at    int32  // in that event's Dynamic
+	round uint32 // sequence number of the last event that had the field
+	next  int32  // next slot with the same hash, encoded as in texts.byHash
+	at    int32  // index in that event's Dynamic
 }
 
-// scanned are the literals in a text other than the log.
+// scanned caches the literals found in one field other than the log.
 type scanned struct {
-	round    uint32 // event that the answer belongs to
+	round    uint32 // sequence number of the event that was scanned
 	ok       bool
 	literals match.Set
 }
 
-// reset begins with an event. Names are the dynamic fields that rules name, in lower
-// case. The event can have them in any; its first field of a name counts.
+// reset prepares t for a new event. The names are the dynamic fields that rules refer
+// to, in lower case. The event's names are compared ignoring case, and the first field
+// of each name wins.
 func (t *texts) reset(e *event.Event, names []string) {
 	if t.round++; t.round == 0 || t.literals == nil {
 		*t = newTexts(names)
@@ -64,12 +66,13 @@ func newTexts(names []string) texts {
 
 func nameHash(name string) uint64 { return fold.Hash(name) >> (64 - nameBits) }
 
-// lacks returns whether s is a dynamic field that the event doesn't have.
+// lacks reports whether s is a dynamic field that the event doesn't have.
 func (t *texts) lacks(s rule.Subject) bool {
 	return s >= rule.FirstDynamic && t.dynamic[s-rule.FirstDynamic].round != t.round
 }
 
-// literals returns the literals in a text of the event, nil if it is missing.
+// literals returns the literals in a field of the event, or nil if the field is
+// missing.
 func (w *Worker) literals(s rule.Subject) *match.Set {
 	if s == rule.Log {
 		return &w.found
@@ -88,12 +91,12 @@ func (w *Worker) literals(s rule.Subject) *match.Set {
 	return &l.literals
 }
 
-// isScanned returns whether the literals of a text are known already.
+// isScanned reports whether a field has already been scanned for literals.
 func (w *Worker) isScanned(s rule.Subject) bool {
 	return s == rule.Log || w.texts.literals[s].round == w.texts.round
 }
 
-// text returns a text of the event and whether it is present.
+// text returns a field of the event and whether it is present.
 func (w *Worker) text(s rule.Subject) (string, bool) {
 	e := w.event
 	if s < rule.Subject(event.FieldCount) {
@@ -128,8 +131,8 @@ func (w *Worker) user(first, second event.Field) (string, bool) {
 	return w.event.Static.Get(second)
 }
 
-// dynamic returns the first dynamic field of a name, which is in lower case. The
-// event can have it in any.
+// dynamic returns the event's first dynamic field with this name, ignoring case. The
+// name must be in lower case.
 func dynamic(e *event.Event, name string) (string, bool) {
 	for i := range e.Dynamic {
 		if f := &e.Dynamic[i]; fold.Equal(f.Name, name) {

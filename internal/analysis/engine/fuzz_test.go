@@ -6,8 +6,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// FuzzProcess compares the indexed search for rules with the plain walk over the
-// shipped ruleset.
+// FuzzProcess checks that Wazuh's stock ruleset gives the same verdict with and without
+// the indexes.
 func FuzzProcess(f *testing.F) {
 	for _, message := range usualDay(30) {
 		f.Add(message)

@@ -18,14 +18,14 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// answer is what the original's test socket said to a log line.
+// answer is a recorded reply of Wazuh's logtest socket to one log line.
 type answer struct {
 	Session, Location, Event string
 
 	T      float64 // seconds since the session began
 	Alert  *bool
 	Output *output
-	output // recordings of random rulesets have the members of output here
+	output // recordings of random rulesets put these fields at the top level
 }
 
 type output struct {
@@ -43,7 +43,7 @@ type shownRule struct {
 	Groups          []string
 }
 
-// session starts a fresh engine for a ruleset, as the test socket does.
+// session returns a worker of a fresh engine, like a logtest session.
 func session(t testing.TB, rules *ruleset.Ruleset) *Worker {
 	t.Helper()
 	e, err := New(rules, Options{TestSession: true})
@@ -81,7 +81,7 @@ func load(t testing.TB, files map[string]string, s ruleset.Settings) *ruleset.Ru
 
 var began = time.Date(2026, 12, 18, 21, 0, 0, 0, time.UTC)
 
-// process gives a recorded log line to the worker.
+// process parses a recorded log line and runs it through the worker.
 func process(t testing.TB, w *Worker, a answer) (*event.Event, event.Verdict) {
 	t.Helper()
 	e := new(event.Event)
@@ -115,7 +115,7 @@ func check(t *testing.T, w *Worker, a answer) {
 		if r.NoCounter {
 			got.Rule.FiredTimes = 0
 		}
-		if r.Context && a.Output != nil { // the other recordings leave the frequency out
+		if r.Context && a.Output != nil { // the other recordings omit the frequency
 			got.Rule.Frequency = r.Frequency
 		}
 	}
@@ -136,7 +136,8 @@ func text(t testing.TB, v any) string {
 	return string(data)
 }
 
-// shownGroups returns the groups that alerts show as such.
+// shownGroups returns the groups that alerts list under "groups", that is, without the
+// compliance groups.
 func shownGroups(text string) []string {
 	return slices.DeleteFunc(strings.Split(text, ","), func(group string) bool {
 		for _, prefix := range []string{"pci_dss_", "cis_", "gdpr_", "gpg13_", "hipaa_", "nist_800_53_", "tsc_"} {
@@ -148,7 +149,7 @@ func shownGroups(text string) []string {
 	})
 }
 
-// testSettings are the settings of the recordings with a ruleset of their own.
+// testSettings returns the settings for recordings that bring their own ruleset.
 func testSettings(lists ...string) ruleset.Settings {
 	s := ruleset.Settings{DecoderDirs: []ruleset.Dir{{Path: "etc/decoders"}}, RuleDirs: []ruleset.Dir{{Path: "etc/rules"}}}
 	for _, name := range lists {
@@ -157,7 +158,7 @@ func testSettings(lists ...string) ruleset.Settings {
 	return s
 }
 
-// custom is a recording with a small ruleset.
+// custom is a recording with its own small ruleset.
 type custom struct {
 	Name    string
 	Files   map[string]string
@@ -184,7 +185,7 @@ func TestProcess_CustomRulesets(t *testing.T) {
 			w := session(t, load(t, c.Files, testSettings(slices.Sorted(maps.Keys(c.Lists))...)))
 			for _, a := range c.Answers {
 				if a.Event == "K tm dstip=1.2.3.4" {
-					continue // the original compares an IPv4 address with part of an IPv6 one
+					continue // Wazuh compares an IPv4 address with part of an IPv6 one
 				}
 				check(t, w, a)
 			}
@@ -211,7 +212,7 @@ func TestProcess_RandomRulesets(t *testing.T) {
 	}
 }
 
-// shippedFiles returns the ruleset that ships with the original, as a home has it.
+// shippedFiles returns the files of Wazuh's stock ruleset by their paths in a home.
 func shippedFiles(t testing.TB) map[string]string {
 	t.Helper()
 	files := make(map[string]string)
@@ -246,8 +247,8 @@ func TestProcess_ShippedRuleset(t *testing.T) {
 	replay(t, rules, recording.Lines[answer](t, "golden/analysis/ruleset-stock.jsonl"))
 }
 
-// windowsFiles returns the shipped ruleset for Windows events that arrive as JSON
-// logs, as the recordings have them.
+// windowsFiles returns the stock ruleset, changed to accept Windows events as JSON
+// logs, which is how they were recorded.
 func windowsFiles(t testing.TB) map[string]string {
 	const file = "ruleset/rules/0575-win-base_rules.xml"
 	files := shippedFiles(t)
@@ -259,7 +260,7 @@ func TestProcess_ShippedWindowsRules(t *testing.T) {
 	replay(t, load(t, windowsFiles(t), shippedSettings), recording.Lines[answer](t, "golden/analysis/ruleset-win.jsonl"))
 }
 
-// replay gives the lines of each session to a fresh engine.
+// replay runs each recorded session through a fresh engine and checks the verdicts.
 func replay(t *testing.T, rules *ruleset.Ruleset, answers []answer) {
 	t.Helper()
 	for len(answers) > 0 {
@@ -279,8 +280,8 @@ func replay(t *testing.T, rules *ruleset.Ruleset, answers []answer) {
 	}
 }
 
-// TestProcess_IndexAgreesWithPlainWalk compares the indexed search for rules with
-// the plain walk over the whole tree.
+// TestProcess_IndexAgreesWithPlainWalk checks that verdicts are the same with and
+// without the indexes.
 func TestProcess_IndexAgreesWithPlainWalk(t *testing.T) {
 	rules := load(t, shippedFiles(t), shippedSettings)
 	indexed, plain := session(t, rules), session(t, rules)
@@ -305,7 +306,7 @@ func TestProcess_IndexAgreesWithPlainWalk(t *testing.T) {
 	}
 }
 
-// mutate returns the text with a piece of another event in it.
+// mutate splices a piece of another event into text.
 func mutate(r *rand.Rand, text string, answers []answer) string {
 	other := answers[r.IntN(len(answers))].Event
 	from, at := r.IntN(len(other)+1), r.IntN(len(text)+1)

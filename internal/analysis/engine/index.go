@@ -10,35 +10,35 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// minIndexed is the number of children from which on a node has an index.
+// minIndexed is the minimum number of children for which a node gets an index.
 const minIndexed = 6
 
-// node is a place of a rule in the tree.
+// node is one occurrence of a rule in the tree.
 type node struct {
 	rule     *rule.Rule
 	children []*node
 	index    *index // nil: all children are tried
 }
 
-// index finds the children of a node whose conditions an event can meet. It goes from
-// the keys of the event to the children, so other children cost one bit each.
+// index finds the children of a node that an event could match. It looks up the event's
+// keys, so a child that can't match costs only one bit in a bitmap.
 type index struct {
-	always   bitmap // children without keys
+	always   bitmap // children without keys, which are always tried
 	decoders map[string]positions
 	subjects []subjectIndex // in ascending order: dynamic fields come last
 }
 
-// subjectIndex finds the children whose keys are about one text of the event.
+// subjectIndex is the part of an index for the keys on one field of the event.
 type subjectIndex struct {
 	subject  rule.Subject
 	present  positions
 	values   map[string]positions // in lower case
 	literals map[int32]positions
 	networks map[netip.Prefix]positions
-	lengths  []int // of the networks' prefixes
+	lengths  []int // distinct prefix lengths in networks
 }
 
-// positions are children of one node.
+// positions is a list of indexes into a node's children.
 type positions []int32
 
 // bitmap is a set of children. Bit i of word k stands for child 64*k+i.
@@ -50,7 +50,7 @@ func (b bitmap) add(children ...int32) {
 	}
 }
 
-// newNodes returns the places of a tree with their indexes.
+// newNodes converts the nodes of a rule tree and builds their indexes.
 func newNodes(from []*rule.Node) []*node {
 	nodes := make([]*node, len(from))
 	for i, n := range from {
@@ -79,7 +79,7 @@ func newIndex(children []*rule.Node) *index {
 	return x
 }
 
-// subject returns the part of the index for a text. It adds a missing part.
+// subject returns the part of the index for a field, creating it if necessary.
 func (x *index) subject(s rule.Subject) *subjectIndex {
 	at, found := slices.BinarySearchFunc(x.subjects, s, func(a subjectIndex, b rule.Subject) int { return int(a.subject - b) })
 	if !found {
@@ -104,7 +104,7 @@ func (s *subjectIndex) add(k key, child int32) {
 	}
 }
 
-// addPosition adds a child to a map, which it makes if there is none.
+// addPosition appends a child to (*to)[k], allocating the map if it is nil.
 func addPosition[K comparable](to *map[K]positions, k K, child int32) {
 	if *to == nil {
 		*to = make(map[K]positions)
@@ -143,7 +143,7 @@ func (w *Worker) tryCandidates(n *node, candidates bitmap) *rule.Rule {
 	return nil
 }
 
-// find adds the children that have a key of the event.
+// find adds to candidates the children whose keys the event has.
 func (w *Worker) find(x *index, candidates bitmap) {
 	candidates.add(x.decoders[w.decoder()]...)
 	for i := range x.subjects {
@@ -163,7 +163,7 @@ func (w *Worker) find(x *index, candidates bitmap) {
 func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
 	candidates.add(s.present...)
 	if s.values != nil {
-		// $ in PCRE2 fits before a last line feed.
+		// In PCRE2, $ also matches before a trailing newline.
 		w.lower = fold.Append(w.lower[:0], strings.TrimSuffix(text, "\n"))
 		candidates.add(s.values[string(w.lower)]...)
 	}

@@ -14,9 +14,9 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// ownKinds are rules as people add them to the original's ruleset, each with a log
-// that it is about. All stand where the events of package eventmix pass, and many
-// share words with these events.
+// ownKinds holds templates of typical custom rules, each with a log that it matches.
+// The events of package eventmix reach all of these rules, and many share words with
+// them.
 var ownKinds = []struct{ conditions, log string }{
 	{`<match>WORD failed|cannot open WORD</match>`, syslog + "shop: Cannot open WORD"},
 	{`<program_name>^WORD</program_name><match>started</match>`, syslog + "WORDd[7]: started"},
@@ -43,11 +43,11 @@ var ownKinds = []struct{ conditions, log string }{
 const (
 	syslog   = "Dec 18 21:00:00 web-01 "
 	get      = ` - - [18/Dec/2026:21:00:00 +0000] "GET `
-	firstOwn = 700000 // id
+	firstOwn = 700000 // id of the first custom rule
 )
 
-// withOwnRules returns the original's ruleset with further rules, and for each of
-// them a message that meets its conditions.
+// withOwnRules returns Wazuh's stock ruleset plus count custom rules, and one matching
+// message for each custom rule.
 func withOwnRules(t testing.TB, count int) (files map[string]string, messages []string) {
 	r := rand.New(rand.NewPCG(5, 6))
 	syllables := strings.Fields("ad min ser ver log in da ta re port con fig ma il web app ex ter net sys back up us er pro xy de ploy ses sion")
@@ -68,7 +68,7 @@ func withOwnRules(t testing.TB, count int) (files map[string]string, messages []
 	return files, messages
 }
 
-// mixed returns messages of 100 agents.
+// mixed returns count messages from an eventmix, spread over 100 agents.
 func mixed(t testing.TB, mix string, count int) []string {
 	source, err := eventmix.New(mix, 1)
 	if err != nil {
@@ -116,8 +116,8 @@ func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
 	}
 }
 
-// BenchmarkOwnRules gives the same events to the original's ruleset without and with
-// 10,000 further rules, in turns. It reports the CPU time of an event in both.
+// BenchmarkOwnRules runs the same events through Wazuh's stock ruleset, alternately
+// with and without 10,000 custom rules. It reports the CPU time per event for both.
 func BenchmarkOwnRules(b *testing.B) {
 	files, aimed := withOwnRules(b, 10_000)
 	both := [2]*ruleset.Ruleset{load(b, shippedFiles(b), shippedSettings), load(b, files, shippedSettings)}
@@ -165,7 +165,7 @@ func compareRulesets(b *testing.B, both [2]*ruleset.Ruleset, messages []string) 
 	b.ReportMetric(100*own/events, "own%")
 }
 
-// cpuTime returns the nanoseconds that the process has run.
+// cpuTime returns the CPU time that the process has used, in nanoseconds.
 func cpuTime(t testing.TB) float64 {
 	var use syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {

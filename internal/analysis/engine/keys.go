@@ -9,7 +9,8 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// key is a property of events by which an index finds rules.
+// key is a property of an event, such as a field's value, under which an index files a
+// rule.
 type key struct {
 	kind    keyKind
 	literal int32        // for hasLiteral
@@ -29,13 +30,14 @@ const (
 	isPresent
 )
 
-// fewSiblings is the number of siblings that cost as much to try as to look at one
-// more field.
+// fewSiblings is the number of siblings that cost about as much to try as looking up
+// one more field.
 const fewSiblings = 4
 
-// chooseKeys returns for each sibling keys of which an event must have one to match
-// it, nil if there are none. It takes the condition that the fewest siblings share:
-// of a thousand rules for one decoder, each is found by its own field value.
+// chooseKeys returns, for each sibling, a set of keys of which a matching event must
+// have at least one, or nil if there is no such set. It picks the condition that the
+// fewest siblings share: a thousand rules for one decoder are each indexed by their own
+// field value, not by the decoder.
 func chooseKeys(siblings []*rule.Node) [][]key {
 	choices := make([][][]key, len(siblings))
 	users := make(map[key]int, len(siblings))
@@ -68,7 +70,8 @@ func chooseKeys(siblings []*rule.Node) [][]key {
 	return chosen
 }
 
-// possibleKeys returns the keys of each condition by which a rule can be found.
+// possibleKeys returns one set of keys for each condition that the rule could be
+// indexed by.
 func possibleKeys(r *rule.Rule) (choices [][]key) {
 	for i := range r.Conditions {
 		switch c := &r.Conditions[i]; c.Test {
@@ -77,13 +80,13 @@ func possibleKeys(r *rule.Rule) (choices [][]key) {
 		case rule.Fits, rule.Equals, rule.InNetworks, rule.InList:
 			choices = append(choices, keysOf(c))
 		case rule.Diff, rule.FirstSeen:
-			return choices // they remember the event even if a later condition fails
+			return choices // these tests change state, so a later condition must not cause the rule to be skipped
 		}
 	}
 	return choices
 }
 
-// keysOf returns the keys of a condition on a text of the event, at least one.
+// keysOf returns the keys of a condition on a field. It returns at least one.
 func keysOf(c *rule.Condition) (keys []key) {
 	switch values := exactValues(c); {
 	case c.Negate:
@@ -106,11 +109,11 @@ func keysOf(c *rule.Condition) (keys []key) {
 	return keys
 }
 
-// plain are the characters that stand for themselves in all pattern languages.
+// plain lists characters that are literal in all pattern languages.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/:, "
 
-// exactValues returns the only texts, in lower case, that a condition can hold
-// for. It returns nil if it doesn't know them.
+// exactValues returns, in lower case, the only values that can meet a condition. It
+// returns nil if they can't be listed.
 func exactValues(c *rule.Condition) []string {
 	if c.Subject == rule.Log || c.Negate {
 		return nil

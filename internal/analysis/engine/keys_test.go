@@ -9,8 +9,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// TestKeys_AgreeWithPlainWalk combines conditions and values at the edges of what keys
-// can express.
+// TestKeys_AgreeWithPlainWalk checks that the index gives the same verdicts as a plain
+// walk for edge cases of conditions and values.
 func TestKeys_AgreeWithPlainWalk(t *testing.T) {
 	conditions := []string{
 		`<srcip>10.0.0.0/8</srcip>`, `<srcip>10.0.0.1</srcip>`, `<srcip>10.0.0.1/255.0.0.255</srcip>`, `<srcip>any</srcip>`,

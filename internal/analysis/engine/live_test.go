@@ -12,8 +12,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// liveFiles returns the ruleset of the recorded daemon: the shipped one with local
-// rules.
+// liveFiles returns the ruleset that Wazuh ran with for the live recording: the stock
+// ruleset plus local rules.
 func liveFiles(t testing.TB) (map[string]string, ruleset.Settings) {
 	t.Helper()
 	files := shippedFiles(t)
@@ -30,8 +30,9 @@ func liveFiles(t testing.TB) (map[string]string, ruleset.Settings) {
 	return files, settings
 }
 
-// TestProcess_RunningDaemon replays the log lines that the original got as a
-// daemon, one at a time. Each line that reached the rules is in the archives.
+// TestProcess_RunningDaemon replays the log lines that were sent to a running
+// wazuh-analysisd and compares the verdicts with its archives, which list every line
+// that reached the rules.
 func TestProcess_RunningDaemon(t *testing.T) {
 	files, settings := liveFiles(t)
 	e, err := New(load(t, files, settings), Options{Home: t.TempDir(), UID: -1, GID: -1, DropFirewall: true})
@@ -47,7 +48,7 @@ func TestProcess_RunningDaemon(t *testing.T) {
 	w := e.Worker()
 	for _, m := range recording.Lines[message](t, "golden/analysis/live.jsonl") {
 		if m.Message == "" || strings.IndexByte("89pd3f5ue", m.Message[0]) >= 0 {
-			continue // for the decoders of the agent's modules
+			continue // messages from the agent's modules need built-in decoders
 		}
 		t.Run(m.Name, func(t *testing.T) {
 			parsed := new(event.Event)
@@ -59,7 +60,7 @@ func TestProcess_RunningDaemon(t *testing.T) {
 			}
 			v := w.Process(parsed)
 			if strings.HasSuffix(parsed.Location, "->ossec-keepalive") {
-				return // the archives leave these out
+				return // keep-alives aren't archived
 			}
 			if v.Dropped != (len(m.Archives) == 0) {
 				t.Fatalf("dropped: %t", v.Dropped)

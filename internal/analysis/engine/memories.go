@@ -12,19 +12,20 @@ import (
 )
 
 const (
-	// workerLateness is how far a worker may be behind the others without missing their
-	// events.
+	// workerLateness is how far a worker may lag behind the others without missing
+	// their events.
 	workerLateness = 10 * time.Second
-	// NodeLateness is the same for the nodes that report to a Correlator. After an outage
-	// of the master they send their queues one after the other.
+	// NodeLateness is how far a node may lag behind the others without its events being
+	// missed by a Correlator. It is long because, after a master outage, the nodes send
+	// their backlogs one after another.
 	NodeLateness = 10 * time.Minute
 )
 
-// memories are the memories of an engine's frequency rules: one for each worker, and
-// one for the rules with global_frequency.
+// memories holds the event memories of an engine's frequency rules: one per worker, and
+// a global one for rules with global_frequency.
 type memories struct {
-	seed  maphash.Seed // of all hashes in them
-	limit int64        // bytes of each
+	seed  maphash.Seed // for all hashes in the memories
+	limit int64        // size of each memory in bytes
 
 	globalMu sync.Mutex
 	global   *memory.Memory
@@ -58,17 +59,19 @@ func (e *Engine) MemoryUsage() []memory.Usage {
 	return usage
 }
 
-// ClusterGroup is the group by which a frequency rule asks to count the events of all
-// nodes. An element of its own would make 4.7.5 nodes refuse the file.
+// ClusterGroup is the rule group that makes a frequency rule count the events of all
+// nodes. It is a group rather than a new element because Wazuh 4.7.5 nodes would reject
+// a file with an unknown element.
 const ClusterGroup = "cluster_frequency"
 
-// frequency says how a rule counts.
+// frequency holds the counting parameters of a frequency rule.
 type frequency struct {
 	memory.Rule
 	overCluster bool // the rule is in ClusterGroup
 }
 
-// frequencies are indexed by rule.Rule.Index; nil for rules that don't count.
+// frequencies is indexed by rule.Rule.Index. Entries for other than frequency rules are
+// nil.
 type frequencies []*frequency
 
 func (m *memories) frequencies(t *rule.Tree) frequencies {
@@ -85,7 +88,7 @@ func (m *memories) frequencies(t *rule.Tree) frequencies {
 	return all
 }
 
-// update tells a memory the timeframes of a new ruleset.
+// update applies the timeframes of a new ruleset to a memory.
 func (all frequencies) update(m *memory.Memory) {
 	for _, f := range all {
 		if f != nil {

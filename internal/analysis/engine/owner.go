@@ -6,10 +6,10 @@ import (
 	"os"
 )
 
-// owner is who new files belong to; -1 leaves ours.
+// owner is the user and group of new files. An id of -1 is left unchanged.
 type owner struct{ uid, gid int }
 
-// take gives files to the owner with os.Lchown or the method of an os.Root.
+// chown changes the owner of files, using os.Lchown or os.Root.Lchown.
 func (o owner) take(chown func(name string, uid, gid int) error, names ...string) error {
 	if o.uid < 0 && o.gid < 0 {
 		return nil
@@ -22,7 +22,7 @@ func (o owner) take(chown func(name string, uid, gid int) error, names ...string
 	return nil
 }
 
-// makeDir makes a directory, and those above it, unless it is there.
+// makeDir creates a directory and its parents if the directory doesn't exist.
 func (o owner) makeDir(path string, mode os.FileMode) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

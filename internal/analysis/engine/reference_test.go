@@ -21,14 +21,15 @@ func (l login) say(t *testing.T, w *Worker) (rule int) {
 	return say(t, w, l.agent, l.second, fmt.Sprintf("login u%d from %d", l.user, l.address)).Rule.ID
 }
 
-// plainRule counts logins from one address.
+// plainRule describes a frequency rule that counts logins from one address.
 type plainRule struct {
 	id, level, frequency, timeframe int
 	global                          bool
 	users                           string // "same", "different" or ""
 }
 
-// reference is a plain engine that shares no code with ours and never forgets.
+// reference is a naive implementation of frequency rules. It shares no code with the
+// engine and never forgets an event.
 type reference struct {
 	rules  []plainRule      // highest level first
 	logins map[int][]*login // by address
@@ -79,8 +80,8 @@ func (p plainRule) count(l login, earlier []*login) (counted []*login) {
 	return counted
 }
 
-// compareWithReference gives logins to two workers and to the reference. It returns the
-// hits of each rule.
+// compareWithReference checks that two workers and the reference fire the same rules
+// for a series of logins. It returns the hits of each rule.
 func compareWithReference(t *testing.T, rules []plainRule, events int, next func(i int) login) map[int]int {
 	t.Helper()
 	plain := reference{rules, make(map[int][]*login)}
@@ -100,7 +101,8 @@ func compareWithReference(t *testing.T, rules []plainRule, events int, next func
 	return hits
 }
 
-// At 100,000 events a second, some 50,000 others lie between two events of an attack.
+// At 100,000 events a second, about 50,000 unrelated events arrive between two events
+// of an attack. The rules must still fire.
 func TestCount_BusyNodeFindsEveryCorrelation(t *testing.T) {
 	perSecond := 100_000
 	if testing.Short() {
@@ -141,7 +143,7 @@ func TestCount_RandomRulesAgreeWithReference(t *testing.T) {
 	}
 }
 
-// Workers that count together at the same moment miss none of each other's events.
+// Concurrent workers must not miss each other's events for a global_frequency rule.
 func TestCount_ConcurrentWorkers(t *testing.T) {
 	const workers, each, frequency = 4, 4000, 8
 	plain := reference{rules: []plainRule{{id: 11, level: 10, frequency: frequency, timeframe: 60, global: true}}}

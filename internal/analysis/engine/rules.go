@@ -10,14 +10,14 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// rules is a ruleset as workers use it. Only its tallies change.
+// rules is a ruleset prepared for workers. It is immutable except for its tallies.
 type rules struct {
 	decoders *decoder.Set
 	tree     *rule.Tree
 	roots    []*node
 	byID     map[int]*rule.Rule
 	scanner  *match.Scanner // for logs
-	fields   *match.Scanner // for other texts
+	fields   *match.Scanner // for all other fields
 	tallies  []*tally       // by rule.Rule.Index
 	removed  []removed
 
@@ -25,21 +25,21 @@ type rules struct {
 	overCluster map[int]*node // rules in ClusterGroup, by id
 }
 
-// tally is what the engine remembers of a rule. The next ruleset takes it over.
+// tally is the mutable state of one rule. It carries over to the next ruleset.
 type tally struct {
 	hits     atomic.Uint32 // since the last ResetHits
 	ignoring atomic.Int64  // when the ignore time began, 0 for never
 }
 
-// removed is a rule that an earlier ruleset had. Hits still shows it.
+// removed is a rule that only an earlier ruleset had. Hits still reports it.
 type removed struct {
 	rule  event.Rule
 	tally *tally
 }
 
-// Use changes the ruleset. Each worker goes on with the old one until its next
-// Update. Rules that both rulesets have, by their ids, keep their hits, their ignore
-// times and the events that they count. Use is for one goroutine at a time.
+// Use switches to a new ruleset. Each worker keeps the old one until its next Update.
+// Rules whose ids are in both rulesets keep their hits, their ignore times and their
+// counted events. Use must not be called concurrently.
 func (e *Engine) Use(r *ruleset.Ruleset) {
 	next, before := compile(r), e.rules.Load()
 	next.frequencies, next.overCluster = e.memories.frequencies(r.Rules), make(map[int]*node)
@@ -69,7 +69,8 @@ func compile(from *ruleset.Ruleset) *rules {
 	return r
 }
 
-// inherit takes over the tallies of the ruleset before, which workers may still use.
+// inherit takes over the tallies of the previous ruleset, which workers may still be
+// using.
 func (r *rules) inherit(before *rules) {
 	take := func(old *event.Rule, t *tally) (found bool) {
 		rule := r.byID[old.ID]
@@ -123,8 +124,8 @@ func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 	}
 }
 
-// ResetHits sets the hits of all rules to zero, as the statistics do each hour.
-// Verdict.Fired counts from there.
+// ResetHits sets the hits of all rules to zero, which also restarts Verdict.Fired. The
+// statistics call it every hour.
 func (e *Engine) ResetHits() {
 	rules := e.rules.Load()
 	for _, t := range rules.tallies {

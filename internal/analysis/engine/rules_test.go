@@ -11,13 +11,13 @@ import (
 // countsX is a rule that counts three events of rule 10.
 const countsX = `<rule id="11" level="5" frequency="3" timeframe="60"><if_matched_sid>10</if_matched_sid><description>c</description></rule>`
 
-// What rules remember stays when the ruleset changes between two events.
+// The state of a rule survives a change of ruleset between two events.
 func TestUse_Remembers(t *testing.T) {
 	const one = `<rule id="10" level="3"><match>x</match><description>x</description></rule>
 `
 	tests := []struct {
 		name, before, after string
-		logs                []string // the first half before the change
+		logs                []string // the ruleset changes after the first half
 		want                string
 	}{
 		{

@@ -17,28 +17,28 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Limits of the keys of events seen for the first time.
+// Limits of the first-time-seen (FTS) keys.
 const (
 	maxKey  = 256     // bytes of a key; the rest is cut off
 	maxSeen = 1 << 18 // keys in one file
 )
 
-// seen knows the keys of all events that an if_fts rule has looked at. Only their
-// hashes are in memory. When a file is full, it replaces the one before it, whose
-// keys are forgotten.
+// seen is the set of keys that <if_fts> rules have seen. It appends the keys to a file
+// and keeps only their hashes in memory. A full file is rotated, and the keys in the
+// previously rotated file are forgotten.
 type seen struct {
 	path    string // "" to keep the keys in memory only
 	owner   owner
-	recent  int // number of keys that a key of a decoder of type ids is compared with
-	minSize int // length from which on such keys are alike
-	limit   int // most keys in one file
+	recent  int // number of recent keys from decoders of type "ids" to compare with
+	minSize int // two such keys are alike if their common prefix is longer than this
+	limit   int // maximum number of keys in one file
 
 	mu    sync.Mutex
 	seed  maphash.Seed
 	file  *os.File
 	keys  map[uint64]bool // keys in the file
-	old   map[uint64]bool // keys in the file before it
-	alike []string        // the newest keys of decoders of type ids
+	old   map[uint64]bool // keys in the rotated file
+	alike []string        // the most recent keys from decoders of type "ids"
 }
 
 func newSeen(o Options) (*seen, error) {
@@ -100,8 +100,8 @@ func (s *seen) close() error {
 	return s.file.Close()
 }
 
-// add stores a key and returns whether it is new. Keys of decoders of type ids
-// that begin like three recent ones are cut to that beginning.
+// add stores a key and reports whether it is new. If ids is set (the decoder has type
+// "ids"), the key is first passed through shorten.
 func (s *seen) add(key string, ids bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +123,7 @@ func (s *seen) add(key string, ids bool) (bool, error) {
 		s.file.Close()
 		s.file = nil
 	}
-	if s.file == nil && s.path != "" { // it is deleted, or could not be opened before
+	if s.file == nil && s.path != "" { // the file was deleted, or an earlier open failed
 		err = errors.Join(err, s.open())
 	}
 	if s.file != nil {
@@ -138,8 +138,8 @@ func (s *seen) has(key string) bool {
 	return s.keys[hash] || s.old[hash]
 }
 
-// shorten cuts a key that has more than minSize first characters in common with
-// three recent ones.
+// shorten truncates key to minSize bytes if it shares a longer prefix with at least
+// three recent keys.
 func (s *seen) shorten(key string) string {
 	common := 0
 	for _, other := range slices.Backward(s.alike) {
@@ -157,7 +157,7 @@ func (s *seen) shorten(key string) string {
 	return key
 }
 
-// turnOver begins a new file and forgets the keys of the one before the last.
+// rotate starts a new file and forgets the keys in the previously rotated one.
 func (s *seen) turnOver() error {
 	s.old, s.keys = s.keys, make(map[uint64]bool)
 	if s.file == nil {
@@ -167,8 +167,8 @@ func (s *seen) turnOver() error {
 	return errors.Join(os.Rename(s.path, s.path+".1"), s.open())
 }
 
-// firstSeen returns whether the fields that the event's decoder watches have
-// these values for the first time.
+// firstSeen reports whether the event has a new combination of values in its decoder's
+// <fts> fields.
 func (w *Worker) firstSeen() bool {
 	d := w.event.Decoder
 	if d == nil || d.FTS == nil {
@@ -181,10 +181,10 @@ func (w *Worker) firstSeen() bool {
 	return isNew
 }
 
-// keyFields are the static fields of a key in their order.
+// keyFields lists the static fields of a key, in order.
 var keyFields = [...]event.Field{event.ID, event.DstUser, event.SrcUser, event.SrcIP, event.DstIP, event.Data, event.SystemName}
 
-// key returns the values of the fields that a decoder watches, joined by blanks.
+// key returns the values of the decoder's <fts> fields, joined by spaces.
 func (w *Worker) key(d *event.Decoder) string {
 	e := w.event
 	var key strings.Builder

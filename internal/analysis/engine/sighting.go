@@ -8,26 +8,28 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// sighting is a node's report of an event that rules count over the cluster. It
-// carries the decoded event and the node's findings, since the master lacks the state
-// that led to them: accumulated fields, first-seen keys, counts of other rules.
+// sighting is a node's report of an event that rules count across the cluster. It
+// carries the decoded event and the node's results, because the master lacks the state
+// to reproduce them: accumulated fields, first-time-seen keys and the counts of other
+// rules.
 type sighting struct {
 	Event   *event.Event
 	Counts  []attempt // in the order in which the node tried the rules
-	Rule    int       // the rule that fired, if a rule counts its events over the cluster
+	Rule    int       // the rule that fired, if a rule in ClusterGroup counts its matches
 	HasRule bool
 }
 
-// attempt is a rule whose conditions held, so that only its count could fail.
+// attempt is a frequency rule whose conditions all held, so that only its count
+// decides.
 type attempt struct {
 	Rule     int
-	Complete bool // the node has enough events by itself
+	Complete bool // the node had enough events on its own
 }
 
 // errSighting is returned for a record that isn't a sighting.
 var errSighting = errors.New("malformed sighting")
 
-// appendTo appends the record of a sighting (docs/extensions.md).
+// appendTo appends the encoded sighting (see docs/extensions.md).
 func (s *sighting) appendTo(record []byte) []byte {
 	w, e := recordWriter(record), s.Event
 	w.flag(s.HasRule)
@@ -122,7 +124,8 @@ func (r *recordReader) number() int {
 
 func (r *recordReader) flag() bool { return r.number() != 0 }
 
-// length reads a number of bytes or items, which the rest must have room for.
+// length reads a count of bytes or items. It fails if the count exceeds the remaining
+// bytes.
 func (r *recordReader) length() int {
 	n := r.number()
 	if n < 0 || n > len(r.rest) {

@@ -16,8 +16,8 @@ const testDecoders = `<decoder name="login"><prematch>^login </prematch><regex>^
 <decoder name="wall"><type>firewall</type><prematch>^wall </prematch><regex>^wall (\w+)</regex><order>action</order></decoder>
 <decoder name="none"><program_name>^never$</program_name></decoder>`
 
-// newEngine returns an engine with test decoders and these rules below the root
-// of syslog events. Without a home it is a test session.
+// newEngine returns an engine with the test decoders and the given rules under the
+// syslog root rule. If home is "", the engine is a test session.
 func newEngine(t *testing.T, home, rules string) *Engine {
 	t.Helper()
 	e, err := New(newRules(t, rules), Options{Home: home, UID: -1, GID: -1, TestSession: home == "", DropFirewall: true})
@@ -32,7 +32,8 @@ func newEngine(t *testing.T, home, rules string) *Engine {
 	return e
 }
 
-// say gives a log of an agent to the worker, so many seconds after the start.
+// send processes one log from an agent, received the given number of seconds after the
+// start.
 func say(t *testing.T, w *Worker, agent, second int, log string) event.Verdict {
 	t.Helper()
 	e := new(event.Event)
@@ -43,8 +44,8 @@ func say(t *testing.T, w *Worker, agent, second int, log string) event.Verdict {
 	return w.Process(e)
 }
 
-// fired returns the ids and counters of the rules that fired for logs of one
-// agent, a second apart.
+// fired processes logs from one agent, a second apart, and returns "ID/HITS" of the
+// rule that fired for each, or "-".
 func fired(t *testing.T, w *Worker, logs ...string) string {
 	t.Helper()
 	var all []string
@@ -167,7 +168,6 @@ func TestDropFirewall(t *testing.T) {
 	}
 }
 
-// TestCount_GlobalFrequency has agents on workers of their own.
 func TestRuleWithIDZero(t *testing.T) {
 	w := newEngine(t, "", `<rule id="0" level="3"><match>^zero</match><description>x</description></rule>
 <rule id="100" level="3"><match>^other</match><description>x</description></rule>`).Worker()
@@ -236,7 +236,8 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// A text that check_diff found is shown also if the rule doesn't fire.
+// The verdict includes the previous log that <check_diff> found, even if the rule
+// doesn't fire.
 func TestCheckDiff_OtherConditionFails(t *testing.T) {
 	w := newEngine(t, t.TempDir(), `<rule id="10" level="3"><check_diff /><if_fts /><description>d</description></rule>`).Worker()
 	say(t, w, 1, 0, "one")

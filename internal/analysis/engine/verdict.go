@@ -8,8 +8,8 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// verdict returns what there is to say without a rule: the text that check_diff found,
-// also if another condition of its rule failed.
+// verdict returns a verdict without a rule. It includes the previous log that
+// <check_diff> found, even if another condition of that rule failed.
 func (w *Worker) verdict() event.Verdict {
 	if w.previous == nil {
 		return event.Verdict{}
@@ -17,8 +17,8 @@ func (w *Worker) verdict() event.Verdict {
 	return event.Verdict{HasPrevious: true, Previous: *w.previous}
 }
 
-// conclude remembers an event for which a rule fired and returns the verdict.
-// Hits says how often the rule fired since the hour began.
+// conclude builds the verdict for a rule that fired and remembers the event for
+// frequency rules. The hits are how often the rule has fired in the current hour.
 func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	v := w.verdict()
 	v.Fired = int(hits)
@@ -44,8 +44,8 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	return v
 }
 
-// ignored returns whether the ignore time of a rule runs. It starts the time if
-// the rule fires.
+// ignored reports whether the rule is within its ignore time. If it isn't, the rule
+// fires and ignored starts a new ignore time.
 func (w *Worker) ignored(r *rule.Rule) bool {
 	began := &w.rules.tallies[r.Index].ignoring
 	since := began.Load()
@@ -53,14 +53,14 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 		return true
 	}
 	if since != 0 && w.engine.options.TestSession {
-		began.Store(0) // as in the original, only the next event starts the time again
+		began.Store(0) // as in Wazuh, the ignore time restarts only with the next event
 		return false
 	}
-	return !began.CompareAndSwap(since, w.now) // another worker's event was first
+	return !began.CompareAndSwap(since, w.now) // ignored if another worker won the race
 }
 
-// describe returns the description of a rule with the event's fields filled in,
-// or as it is written if the result would be too long.
+// describe returns the rule's description with the event's fields substituted. If the
+// result would be too long, it returns the description unchanged.
 func (w *Worker) describe(r *rule.Rule) string {
 	if len(r.Parts) == 0 || len(r.Parts) == 1 && r.Parts[0].Text != "" {
 		return r.Description

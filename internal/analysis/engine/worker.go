@@ -16,35 +16,35 @@ type Worker struct {
 	rules       *rules
 	decoders    *decoder.Worker
 	accumulator *decoder.Accumulator
-	memory      *memory.Memory // events of the worker's agents
-	forCluster  bool           // the worker is a Correlator's: its memory has the events of all agents
+	memory      *memory.Memory // recent events of the worker's agents
+	forCluster  bool           // the worker belongs to a Correlator, and memory holds the events of all agents
 
-	// Trace gets a line for each step of the rules, if set: "Trying rule: ID - TEXT",
-	// "*Rule ID matched", "*Trying child rules".
+	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
+	// - TEXT", "*Rule ID matched", "*Trying child rules".
 	Trace func(line string)
 
-	// State of the event in work.
+	// State of the current event.
 	event    *event.Event
-	now      int64     // arrival in seconds
+	now      int64     // arrival time in Unix seconds
 	found    match.Set // literals in the log
 	texts    texts
-	parent   *rule.Rule // of the rule that fired
-	mark     int        // level of the last rule that counted the event
+	parent   *rule.Rule // parent of the rule that fired
+	mark     int        // level of the last frequency rule that the event completed
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // text for Verdict.Previous
 	counter  counter
-	lower    []byte // a value in lower case
+	lower    []byte // buffer for a lower-cased value
 
-	candidates bitmap // children to try, for each level of the tree in work
+	candidates bitmap // stack of children to try, one bitmap per tree level being visited
 
 	plain    bool      // try all children, without the indexes
 	recorder *recorder // nil outside of Explain
 }
 
-// maxAccumulated is the number of ids for which a worker knows earlier fields.
+// maxAccumulated is the number of ids that a worker's accumulator remembers.
 const maxAccumulated = 4096
 
-// Worker returns a new worker. A worker is for one goroutine at a time.
+// Worker returns a new worker. A worker is not safe for concurrent use.
 func (e *Engine) Worker() *Worker { return e.newWorker(e.memories.add(workerLateness)) }
 
 func (e *Engine) newWorker(m *memory.Memory) *Worker {
@@ -53,8 +53,8 @@ func (e *Engine) newWorker(m *memory.Memory) *Worker {
 	return w
 }
 
-// Update makes the worker use the ruleset that the engine was given last. It costs
-// nothing while that is the same.
+// Update switches the worker to the ruleset last passed to Engine.Use. It is cheap if
+// the ruleset hasn't changed.
 func (w *Worker) Update() {
 	newest := w.engine.rules.Load()
 	if newest == w.rules {
@@ -65,9 +65,9 @@ func (w *Worker) Update() {
 	newest.frequencies.update(w.memory)
 }
 
-// Process decodes an event that event.Parse returned, completes it from earlier
-// events where the decoder accumulates, and applies the rules. It copies what it
-// remembers, so the memory behind the event's strings may be reused after it.
+// Process decodes a parsed event, fills in accumulated fields and applies the rules. It
+// copies any strings that it keeps, so the caller may reuse the event's buffer
+// afterwards.
 func (w *Worker) Process(e *event.Event) event.Verdict {
 	w.rules.scanner.Scan(e.Log, &w.found)
 	w.decoders.Decode(e, &w.found)
@@ -78,7 +78,7 @@ func (w *Worker) Process(e *event.Event) event.Verdict {
 	return w.evaluate(e)
 }
 
-// firewallFields are what an event of a firewall decoder needs.
+// firewallFields lists the fields that an event from a firewall decoder must have.
 var firewallFields = [...]event.Field{event.Action, event.SrcIP, event.DstIP, event.SrcPort, event.DstPort, event.Protocol}
 
 // isWholeFirewallEvent returns false for events of a firewall decoder that lack
@@ -101,20 +101,20 @@ func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 	return w.evaluate(e)
 }
 
-// begin resets the state of the event in work.
+// begin resets the per-event state.
 func (w *Worker) begin(e *event.Event) {
 	w.event, w.now = e, e.Received.Unix()
 	w.texts.reset(e, w.rules.tree.Subjects)
-	w.candidates = w.candidates[:0] // an event that broke off leaves some
+	w.candidates = w.candidates[:0] // an event that panicked may have left entries
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
 }
 
-// evaluate is Evaluate behind the search for literals.
+// evaluate is Evaluate for an event whose log has already been scanned for literals.
 func (w *Worker) evaluate(e *event.Event) event.Verdict {
 	w.begin(e)
 	defer w.endCounting()
 
-	if e.ForwardedRule != 0 { // a rule may have the id 0
+	if e.ForwardedRule != 0 { // check first, since a real rule may have id 0
 		if r := w.rules.byID[e.ForwardedRule]; r != nil {
 			return w.conclude(r, 0)
 		}
@@ -131,7 +131,8 @@ func (w *Worker) evaluate(e *event.Event) event.Verdict {
 	return w.verdict()
 }
 
-// category returns the type of the event's decoder: the roots that see the event.
+// category returns the type of the event's decoder, which selects the root rules to
+// try.
 func (w *Worker) category() string {
 	if d := w.event.Decoder; d != nil {
 		return d.Type
@@ -147,7 +148,7 @@ func (w *Worker) decoder() string {
 	return ""
 }
 
-// try returns the rule that fires at or below a place of the tree, nil if none.
+// try returns the rule that fires at or below a tree node, or nil.
 func (w *Worker) try(n *node) *rule.Rule {
 	r := n.rule
 	if w.Trace != nil {

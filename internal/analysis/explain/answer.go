@@ -18,7 +18,8 @@ type RuleAnswer struct {
 	Reasons []string `json:"reasons"`
 }
 
-// maxReasons bounds the reasons of one kind. A rule can stand below hundreds of parents.
+// maxReasons limits the reasons of each kind, since a rule can have hundreds of
+// parents.
 const maxReasons = 5
 
 func (t *trial) answer(id int, v *event.Verdict) *RuleAnswer {
@@ -38,7 +39,7 @@ func (t *trial) answer(id int, v *event.Verdict) *RuleAnswer {
 	return a
 }
 
-// warningsAbout returns the warnings from loading that name a rule.
+// warningsAbout returns the load warnings that mention a rule id.
 func (t *trial) warningsAbout(id int) (warnings []string) {
 	names := regexp.MustCompile(fmt.Sprintf(`(?i)\brule (ID )?'?%d\b`, id))
 	for _, p := range t.Problems {
@@ -49,19 +50,21 @@ func (t *trial) warningsAbout(id int) (warnings []string) {
 	return warnings
 }
 
-// obstacle is the rule at which the way from a root to the asked rule ended.
+// obstacle is the rule at which an event stopped on its path from a root to the rule in
+// question.
 type obstacle struct {
 	rule     *rule.Rule
-	distance int          // generations to the asked rule; 0 for that rule itself
+	distance int          // tree levels down to the rule in question; 0 for that rule itself
 	step     *engine.Step // nil if the rule wasn't tried
-	taker    *rule.Rule   // then the sibling that took the event; nil for a root of another category
+	taker    *rule.Rule   // if it wasn't tried, the sibling that matched first; nil for a root of another category
 }
 
-// whyNot returns the nearest obstacles of a rule, and its other unmet conditions.
+// whyNot returns why a rule didn't fire: its nearest obstacles, and any other
+// conditions that the event doesn't meet.
 func (t *trial) whyNot(r *rule.Rule) (reasons []string) {
 	obstacles := t.obstacles(r, t.Tree.Roots, t.Roots, true)
 	slices.SortStableFunc(obstacles, func(a, b obstacle) int { return a.distance - b.distance })
-	nearest := obstacles[0] // every rule of the tree has a place
+	nearest := obstacles[0] // never empty: every loaded rule is in the tree
 	tried := false
 	for _, o := range obstacles {
 		if nearest.distance == 0 && o.distance > 0 {
@@ -89,8 +92,8 @@ func (t *trial) whyNot(r *rule.Rule) (reasons []string) {
 	return reasons
 }
 
-// obstacles returns an obstacle for each way from siblings down to a rule. Steps
-// are the siblings that were tried.
+// obstacles returns one obstacle for each path from the siblings down to r. The steps
+// belong to the siblings that were tried.
 func (t *trial) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine.Step, roots bool) (found []obstacle) {
 	next := 0
 	for _, n := range siblings {
@@ -111,7 +114,8 @@ func (t *trial) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine.S
 	return found
 }
 
-// distance returns the fewest generations from a node down to a rule, or -1.
+// distance returns the smallest number of tree levels from n down to r, or -1 if r
+// isn't at or below n.
 func distance(n *rule.Node, r *rule.Rule) int {
 	if n.Rule == r {
 		return 0

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Condition is a condition and what the event has for it.
+// Condition describes a condition and the event's value for it.
 type Condition struct {
 	Test    string  `json:"test"` // an element such as "decoded_as", or the language of a rule's pattern
 	Field   string  `json:"field,omitempty"`
@@ -68,14 +68,14 @@ func (t *trial) failure(c *rule.Condition) (*Condition, string) {
 		return d, text + ", but is missing"
 	}
 	d.Value = new(clip(value))
-	if c.Subject == rule.Log { // it would fill every second line
+	if c.Subject == rule.Log { // don't repeat the whole log in every step
 		return d, text
 	}
 	return d, text + ", but is " + quote(*d.Value)
 }
 
-// fieldTest describes a condition on a text of the event. The demand completes
-// "FIELD must".
+// fieldTest describes a condition on a field. The demand completes the sentence "FIELD
+// must ...".
 func fieldTest(c *rule.Condition) (test, pattern, demand string) {
 	switch c.Test {
 	case rule.Fits:
@@ -119,7 +119,7 @@ func (t *trial) count(r *rule.Rule, counted int) (*Condition, string) {
 	return d, strings.Join(parts, ", ")
 }
 
-// maxValue is the number of bytes that a step shows of an event's text.
+// maxValue is the maximum number of bytes of a field that a step shows.
 const maxValue = 200
 
 func clip(text string) string {
@@ -133,9 +133,9 @@ func clip(text string) string {
 	return text[:end] + "..."
 }
 
-// unescape undoes what would make patterns hard to read in Go's quoted form.
+// unescape removes the escapes from strconv.Quote that make patterns hard to read.
 var unescape = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 
-// quote shows blanks at the ends of a text, invisible characters, and bytes that
-// aren't UTF-8.
+// quote quotes text so that leading and trailing spaces, control characters and invalid
+// UTF-8 are visible.
 func quote(text string) string { return unescape.Replace(strconv.Quote(text)) }

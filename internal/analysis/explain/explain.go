@@ -20,19 +20,19 @@ type Question struct {
 
 // Report explains the verdict on one event.
 type Report struct {
-	Alert       bool   `json:"alert"` // unlike the original's test socket, it heeds no_log and log_alert
+	Alert       bool   `json:"alert"` // honours no_log and log_alert, unlike Wazuh's logtest
 	AlertReason string `json:"alert_reason"`
 
-	Reason      string        `json:"reason,omitempty"` // why this rule fired, or none
+	Reason      string        `json:"reason,omitempty"` // why this rule fired, or why none did
 	Predecoding *Predecoding  `json:"predecoding,omitempty"`
 	Decoders    []DecoderStep `json:"decoders,omitempty"`
 	Rules       []RuleStep    `json:"rules,omitempty"`
-	Omitted     int           `json:"omitted,omitempty"` // steps beyond maxStepBytes
+	Omitted     int           `json:"omitted,omitempty"` // number of steps dropped because of maxStepBytes
 
 	Rule *RuleAnswer `json:"rule,omitempty"`
 }
 
-// Predecoding is what the header of a log says.
+// Predecoding holds the fields parsed from a log's syslog header.
 type Predecoding struct {
 	Timestamp string  `json:"timestamp,omitempty"`
 	Hostname  string  `json:"hostname"`
@@ -60,13 +60,13 @@ type Explainer struct {
 	DropFirewall bool // the node's option, which test sessions don't apply
 }
 
-// trial is one event while it is explained.
+// inquiry is the state of explaining one event.
 type trial struct {
 	*Explainer
 	*engine.Explanation
 	event  *event.Event
 	report Report
-	size   int // bytes of the report's steps
+	size   int // JSON size of the report's steps, in bytes
 }
 
 // Process analyses an event as the worker's Process does, and answers the question.
@@ -101,7 +101,7 @@ func (x *Explainer) find(id int) *rule.Rule {
 	return nil
 }
 
-// alert returns whether a node writes an alert of the rule that fired, and why.
+// alert reports whether a node would write an alert for the verdict, and why.
 func (t *trial) alert(v *event.Verdict) (alert bool, reason string) {
 	r := v.Rule
 	switch {
@@ -125,7 +125,7 @@ func (t *trial) alert(v *event.Verdict) (alert bool, reason string) {
 	return t.IsAlert(r), reason
 }
 
-// reason says why the verdict has its rule, or none.
+// reason explains why the verdict's rule fired, or why none did.
 func (t *trial) reason(v *event.Verdict) string {
 	s := t.Winner
 	switch {
@@ -146,7 +146,8 @@ func (t *trial) reason(v *event.Verdict) string {
 	return text
 }
 
-// tookFirst says that the first of two siblings took the event, and why it comes first.
+// tookFirst explains that first matched before its sibling second was tried, and why it
+// is tried first.
 func tookFirst(first, second *rule.Rule) string {
 	why := "overwrite or accuracy has left it in front"
 	switch {

@@ -31,12 +31,13 @@ func ruleXML(id, level int, attributes, elements string) string {
 	return fmt.Sprintf("<rule id=\"%d\" level=\"%d\" %s>%s<description>d</description></rule>\n", id, level, attributes, elements)
 }
 
-// child returns a rule below rule 10, which matches all logs of app.
+// child returns a child of rule 10, which matches every log from the program "app".
 func child(id, level int, elements string) string {
 	return ruleXML(id, level, "", "<if_sid>10</if_sid>"+elements)
 }
 
-// explainLast returns the report on the last log. The rules are in own.xml.
+// explainLast processes the logs and returns the report on the last one. The rules are
+// loaded as own.xml.
 func explainLast(t *testing.T, rules string, q Question, logs ...string) (report *Report) {
 	t.Helper()
 	group := func(rules string) []byte { return []byte(`<group name="g,">` + rules + "</group>") }
@@ -204,7 +205,7 @@ func TestStepLines_FoldsFailures(t *testing.T) {
 func TestReport_IsBounded(t *testing.T) {
 	var rules strings.Builder
 	for id := range 500 {
-		rules.WriteString(child(1000+id, 5, "<action>"+strings.Repeat("&", 2000)+"</action>")) // JSON has six bytes for each
+		rules.WriteString(child(1000+id, 5, "<action>"+strings.Repeat("&", 2000)+"</action>")) // JSON escapes each & as six bytes
 	}
 	r := explainLast(t, rules.String()+child(20, 4, ""), Question{Steps: true}, login)
 	text, err := json.Marshal(r)

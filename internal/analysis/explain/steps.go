@@ -17,23 +17,24 @@ const (
 	Skipped = "skipped" // not tried, although the event meets its conditions
 )
 
-// Step is what decoders and rules have in common in a Report.
+// Step holds the fields common to DecoderStep and RuleStep.
 type Step struct {
 	Place
 	Depth     int        `json:"depth"` // 0 for top-level decoders and root rules
 	Result    string     `json:"result"`
 	Reason    string     `json:"reason,omitempty"`
-	Near      bool       `json:"near,omitempty"` // failed, but met other conditions
+	Near      bool       `json:"near,omitempty"` // near miss: failed, but met other conditions
 	Condition *Condition `json:"condition,omitempty"`
 }
 
-// DecoderStep is one element of a decoder, applied to the event.
+// DecoderStep is the result of applying one element of a decoder to the event.
 type DecoderStep struct {
 	Name string `json:"name"`
 	Step
 }
 
-// RuleStep is a rule at one place of the tree. Its children follow it.
+// RuleStep is the result of trying a rule at one node of the tree. The steps of its
+// children follow it in the report.
 type RuleStep struct {
 	ID          int    `json:"id"`
 	Level       int    `json:"level"`
@@ -41,11 +42,12 @@ type RuleStep struct {
 	Step
 }
 
-// maxStepBytes bounds the JSON of a report's steps. The last tenth is kept for
+// maxStepBytes limits the JSON size of a report's steps. The last tenth is reserved for
 // steps that matched.
 const maxStepBytes = 10 << 20
 
-// hasRoom counts a step and returns whether the report can take it.
+// hasRoom reports whether a step fits in the report. It adds the step to the report's
+// size or to its count of omitted steps.
 func (t *trial) hasRoom(step any, result string) bool {
 	limit := maxStepBytes
 	if result == Failed || result == Skipped {
@@ -55,7 +57,7 @@ func (t *trial) hasRoom(step any, result string) bool {
 		t.report.Omitted++
 		return false
 	}
-	text, _ := json.Marshal(step) // steps have only texts and numbers
+	text, _ := json.Marshal(step) // can't fail: steps hold only strings and numbers
 	t.size += len(text)
 	return true
 }
@@ -92,7 +94,8 @@ func (t *trial) addDecoders() {
 	}
 }
 
-// addRules adds siblings, each followed by its children.
+// addRules adds the steps of sibling rules to the report, each followed by those of its
+// children.
 func (t *trial) addRules(steps []*engine.Step, depth int) {
 	for _, s := range steps {
 		t.addRule(s.Node.Rule, depth, t.step(s))
@@ -122,7 +125,8 @@ func (t *trial) step(s *engine.Step) (step Step) {
 	switch {
 	case s.Held < len(r.Conditions):
 		step.Condition, step.Reason = t.failure(&r.Conditions[s.Held])
-		// Hundreds of rules share a decoder, so decoded_as alone makes no near miss.
+		// Hundreds of rules share a decoder, so meeting only decoded_as isn't a near
+		// miss.
 		step.Near = s.Held > 1 || s.Held == 1 && r.Conditions[0].Test != rule.DecodedAs
 	case r.Counts != nil:
 		step.Condition, step.Reason = t.count(r, s.Counted)
@@ -141,7 +145,7 @@ func (t *trial) step(s *engine.Step) (step Step) {
 	return step
 }
 
-// leadsToWinner returns whether a rule is the one that fired or stands above it.
+// leadsToWinner reports whether r is the rule that fired or one of its ancestors.
 func (t *trial) leadsToWinner(r *rule.Rule) bool {
 	for at := t.Winner; at != nil; at = at.Parent {
 		if at.Node.Rule == r {

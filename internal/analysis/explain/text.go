@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// maxShown is the number of siblings shown that didn't match.
+// maxShown is the maximum number of non-matching siblings that are shown.
 const maxShown = 5
 
-// row is a step as people read it.
+// treeStep is a step in the tree that StepLines prints.
 type row struct {
 	Step
 	title    string
@@ -17,8 +17,8 @@ type row struct {
 	hasMatch bool // one of the children matched
 }
 
-// StepLines returns the steps as lines for people. Unless all is set, it shows the
-// matches and the likeliest failures, and only counts the others.
+// StepLines formats the steps as human-readable lines. Unless all is set, it shows the
+// matches and the most relevant failures, and only counts the rest.
 func (r *Report) StepLines(all bool) []string {
 	p := r.Predecoding
 	if p == nil {
@@ -54,7 +54,7 @@ func (r *Report) StepLines(all bool) []string {
 	return lines
 }
 
-// add hangs a row below the last row that is one level higher.
+// add inserts child under the most recently added step one level above it.
 func (r *row) add(child *row) {
 	for depth := 0; depth < child.Depth && len(r.children) > 0; depth++ {
 		r = r.children[len(r.children)-1]
@@ -65,7 +65,7 @@ func (r *row) add(child *row) {
 
 func (r *row) matched() bool { return r.Result == Matched || r.Result == Fired }
 
-// interest ranks a child that didn't match; 0 means not worth a line.
+// interest ranks a child that didn't match. A rank of 0 means it isn't shown.
 func (r *row) interest(child *row) (rank int) {
 	if child.Result == Skipped {
 		rank += 5
@@ -77,14 +77,15 @@ func (r *row) interest(child *row) (rank int) {
 	if own := !strings.HasPrefix(child.File, "ruleset/"); own && !forOtherProgram {
 		rank += 2
 	}
-	// The children of the rule that fired, or the few children of a dead end.
+	// Favour the children of the rule that fired, and of a rule whose few children all
+	// failed.
 	if r.Result == Fired || r.Result == Matched && len(r.children) <= maxShown && !r.hasMatch {
 		rank++
 	}
 	return rank
 }
 
-// likeliest returns the children that didn't match but deserve a line.
+// likeliest returns the non-matching children that are most worth showing.
 func (r *row) likeliest() []*row {
 	misses := slices.DeleteFunc(slices.Clone(r.children), func(c *row) bool { return c.matched() || r.interest(c) == 0 })
 	slices.SortStableFunc(misses, func(a, b *row) int { return r.interest(b) - r.interest(a) })
@@ -93,7 +94,7 @@ func (r *row) likeliest() []*row {
 
 func (r *row) appendChildren(lines []string, indent string, all bool) []string {
 	likeliest, folded := r.likeliest(), map[string]int{}
-	lastHeading := "" // the elements of one decoder share it
+	lastHeading := "" // the steps of one decoder share a heading
 	for _, c := range r.children {
 		if !all && !c.matched() && !slices.Contains(likeliest, c) {
 			folded[c.Result]++
@@ -115,7 +116,7 @@ func (r *row) appendChildren(lines []string, indent string, all bool) []string {
 	return lines
 }
 
-// Lines returns the answer as lines for people.
+// Lines formats the answer as human-readable lines.
 func (a *RuleAnswer) Lines() []string {
 	title := fmt.Sprintf("rule %d didn't fire", a.ID)
 	if a.Fired {

@@ -2,8 +2,8 @@ package memory
 
 import "slices"
 
-// maxAhead is how many seconds an event may lie in the future. Later ones are from
-// before the clock was set back, and would never expire.
+// maxAhead is how many seconds in the future an event's time may be. Events further
+// ahead predate a backward clock change and would otherwise never expire.
 const maxAhead = 3600
 
 func (m *Memory) hasExpired(w *window, time, now int64) bool {
@@ -24,8 +24,8 @@ func (m *Memory) sweep(now int64) {
 	}
 }
 
-// evict drops the least recently used chains of the rule that takes the most room, so
-// a flood of one rule's events doesn't blind the other rules.
+// evict drops the least recently used chains of the rule that uses the most memory, so
+// that a flood for one rule doesn't push out the events of other rules.
 func (m *Memory) evict() {
 	var largest *window
 	for _, w := range m.windows {
@@ -34,7 +34,7 @@ func (m *Memory) evict() {
 		}
 	}
 	m.evictedFrom.Store(int64(largest.rule))
-	for range 1 + len(largest.chains)/1000 { // so that the search above is rare
+	for range 1 + len(largest.chains)/1000 { // evict in batches, so that the search above is rare
 		c := largest.oldest()
 		for _, e := range c.entries {
 			if m.swept-e.Time <= largest.timeframe {
@@ -53,7 +53,7 @@ func (m *Memory) drop(w *window, c *chain) {
 	w.remove(c)
 }
 
-// release notes that a record has left a chain.
+// release accounts for a record's removal from one chain.
 func (m *Memory) release(w *window, r *record) {
 	w.bytes -= r.size()
 	if r.chains--; r.chains == 0 {
@@ -61,19 +61,19 @@ func (m *Memory) release(w *window, r *record) {
 	}
 }
 
-// prune removes the entries of a chain that no count can reach.
+// prune removes the entries of a chain that can no longer affect a count.
 func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
 	fields := len(c.valuesAt(0))
 	m.pruner.reset(fields)
 	c.markLate()
-	first := len(c.entries) // of the entries that stay; they gather at the end
+	first := len(c.entries) // index of the first kept entry; kept entries are moved to the end
 	for i, e := range slices.Backward(c.entries) {
 		values := c.valuesAt(i)
 		if m.hasExpired(w, e.Time, now) || m.pruner.accepted(values) >= r.Needed {
 			m.release(w, e.record)
 			continue
 		}
-		if !e.late { // a late event expires too early to replace others
+		if !e.late { // an out-of-order event expires too soon to stand in for older entries
 			m.pruner.add(values)
 		}
 		first--

@@ -1,12 +1,12 @@
-// Package memory keeps the events that frequency rules count.
+// Package memory stores the events that frequency rules count.
 //
-// Events that a rule can count together form a chain: they have the agent and the
-// compared fields in common. A chain holds only events that can still decide a count,
-// and goes when the rule's timeframe has passed. So other events, however many, don't
-// displace it until the memory is full.
+// Events that a rule can count together, because they share the agent and the same_*
+// fields, form a chain. A chain keeps only the events that can still affect a count,
+// and is dropped once the rule's timeframe has passed. Unrelated events never displace
+// a chain unless the memory is full.
 //
-// Rules and chains are known by hashes of ids and texts, never by pointers: the memory
-// outlives a change of the ruleset.
+// Rules and chains are identified by hashes of ids and strings, never by pointers, so
+// the memory survives a change of ruleset.
 package memory
 
 import (
@@ -15,31 +15,32 @@ import (
 	"time"
 )
 
-// Rule says how a frequency rule counts.
+// Rule holds the counting parameters of a frequency rule.
 type Rule struct {
-	Identity  uint64 // hash of the id and of the events and fields that the rule compares
+	Identity  uint64 // hash of the rule's id, the events it counts and the fields it compares
 	ID        int
 	Level     int
-	Needed    int   // earlier events that complete a count; at least 1
+	Needed    int   // earlier events needed for the rule to fire; at least 1
 	Timeframe int64 // seconds
 }
 
 // Event is an event that rules can count.
 type Event struct {
-	Time int64 // arrival in seconds
+	Time int64 // arrival time in Unix seconds
 	Text string
 
-	// Mark is the level of the last rule that completed a count here. Rules up to this
-	// level don't look past the event. All memories that hold the event share it.
+	// Mark is the level of the last rule that completed a count at this event. Rules of
+	// this or a lower level don't count back past the event. All memories that hold the
+	// event share one mark.
 	Mark *atomic.Int32
 }
 
-// Place is the position of an event among the events of one rule.
+// Place identifies the chain in which one rule counts an event.
 type Place struct {
 	Rule   *Rule
 	Key    uint64   // hash of the fields that must be the same
 	Values []uint64 // hashes of the fields that must differ, 0 for a missing field
-	Times  int      // how often the event counts; only Add reads it
+	Times  int      // how many times the event counts; used only by Add
 }
 
 // Memory holds chains of events within a limit of bytes. Only Usage is safe for
@@ -52,25 +53,26 @@ type Memory struct {
 	bytes    int64
 	pruner   pruner
 
-	published   atomic.Int64 // bytes, for Usage
+	published   atomic.Int64 // copy of bytes for Usage
 	evicted     atomic.Uint64
-	evictedFrom atomic.Int64 // id of a rule
+	evictedFrom atomic.Int64 // id of the last rule that lost events
 }
 
-// New returns a memory that takes at most limit bytes. It keeps events beyond their
-// timeframe for a processor or node that is behind the others by up to lateness.
+// New returns a memory that uses at most limit bytes. It keeps events for lateness
+// beyond their timeframe, for workers or nodes that lag behind the others.
 func New(limit int64, lateness time.Duration) *Memory {
 	return &Memory{limit: limit, lateness: int64(lateness.Seconds()), windows: make(map[uint64]*window)}
 }
 
-// Update makes the memory keep the events of a rule for its changed timeframe.
+// Update applies a rule's new timeframe to the events already stored for it.
 func (m *Memory) Update(r *Rule) {
 	if w := m.windows[r.Identity]; w != nil {
 		w.timeframe = r.Timeframe
 	}
 }
 
-// Add remembers an event in some chains. It keeps e.Text and copies the places.
+// Add stores an event in the chain of each place. It retains e.Text and copies the
+// places.
 func (m *Memory) Add(e Event, places []Place) {
 	if len(places) == 0 {
 		return
@@ -109,7 +111,7 @@ func (m *Memory) link(r *record, p *Place) {
 	w.touch(c)
 	if len(c.entries) == cap(c.entries) && len(c.entries) > p.Rule.Needed {
 		m.prune(w, c, p.Rule, r.Time)
-		c.entries = slices.Grow(c.entries, len(c.entries)/2) // so that pruning stays rare
+		c.entries = slices.Grow(c.entries, len(c.entries)/2) // leave spare capacity, so that pruning is rare
 	}
 	c.entries = append(c.entries, entry{record: r, times: int32(p.Times)})
 	c.values = append(c.values, p.Values...)
@@ -117,9 +119,9 @@ func (m *Memory) link(r *record, p *Place) {
 	m.bytes += c.size()
 }
 
-// Count looks for Rule.Needed earlier events of a place, newest first, and appends the
-// texts of the events found to texts. It stops at an event that is marked with the
-// rule's level or a higher one.
+// Count finds up to Rule.Needed earlier events in the chain of a place, newest first,
+// and appends their texts to texts. It also returns the newest event found. It stops at
+// an event marked with the rule's level or a higher one.
 func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, newest *Event) {
 	w := m.windows[p.Rule.Identity]
 	if w == nil {
@@ -132,7 +134,8 @@ func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, new
 	missing := p.Rule.Needed
 	for i := len(c.entries) - 1; i >= 0 && missing > 0; i-- {
 		e := c.entries[i]
-		// Events of several processors or nodes aren't in the order of their times.
+		// Skip rather than stop: events from several workers or nodes aren't in time
+		// order.
 		if distance(now, e.Time) > p.Rule.Timeframe || len(p.Values) > 0 && !differ(p.Values, c.valuesAt(i)) {
 			continue
 		}
@@ -152,7 +155,7 @@ func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, new
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }
 
-// differ returns whether no field is present and equal in two events.
+// differ reports whether two events have no field that is present in both and equal.
 func differ(a, b []uint64) bool {
 	for i := range a {
 		if a[i] == b[i] && a[i] != 0 {
@@ -162,11 +165,11 @@ func differ(a, b []uint64) bool {
 	return true
 }
 
-// Usage tells how full a memory is.
+// Usage describes how full a memory is.
 type Usage struct {
 	Bytes, Limit int64
-	Evicted      uint64 // events that a rule has lost because the memory was full
-	EvictedFrom  int    // id of the last such rule
+	Evicted      uint64 // events dropped within their timeframe because the memory was full
+	EvictedFrom  int    // id of the last rule that lost events
 }
 
 // Usage returns how full the memory is.

@@ -27,7 +27,7 @@ func count(m *Memory, now int64, p Place) string {
 	return strings.Join(texts, " ")
 }
 
-// A chain forgets no event that a list of all events would count, and stays short.
+// A chain gives the same counts as a list of all events, yet stays short.
 func TestMemory_CountsLikeAList(t *testing.T) {
 	for seed := range uint64(120) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -112,7 +112,8 @@ func TestMemory_LateEventsHideNothing(t *testing.T) {
 	}
 }
 
-// A flood costs the flooded rule its idle keys. Other rules and busy keys lose nothing.
+// A flood evicts only idle keys of the flooded rule. Other rules and busy keys lose
+// nothing.
 func TestMemory_Full(t *testing.T) {
 	m, quiet, flooded := New(1<<20, 0), newRule(1, 5, 60), newRule(2, 100, 60)
 	add(m, 0, "quiet", at(quiet, 0))

@@ -1,11 +1,12 @@
 package memory
 
-// pruner summarises the newer entries of a chain, to tell whether a count can get past
-// them to an older entry. Without fields that must differ, their number decides. With
-// such fields, a count skips the entries that share a value with its event.
+// pruner summarises the newer entries of a chain, to decide whether a count could ever
+// reach an older entry. If the rule has no different_* fields, the number of newer
+// entries decides. Otherwise a count skips entries that share a value with the current
+// event, so the distribution of values matters too.
 type pruner struct {
 	entries int
-	tuples  map[uint64]int // entries by the hash of all their values
+	tuples  map[uint64]int // number of entries by the hash of all their values
 	fields  []histogram
 }
 
@@ -13,7 +14,7 @@ type pruner struct {
 type histogram struct {
 	counts        map[uint64]int
 	mode          uint64 // most frequent value
-	first, second int    // count of the mode; highest count of another value
+	first, second int    // count of the mode, and highest count of any other value
 }
 
 func (p *pruner) reset(fields int) {
@@ -39,8 +40,8 @@ func (p *pruner) add(values []uint64) {
 	}
 }
 
-// accepted returns how many of the newer entries a count accepts at least, if it would
-// accept an entry with these values.
+// accepted returns a lower bound on the number of newer entries accepted by any count
+// that would accept an entry with these values.
 func (p *pruner) accepted(values []uint64) int {
 	accepted := p.entries
 	for i, value := range values {
@@ -64,7 +65,7 @@ func (h *histogram) add(value uint64) {
 	}
 }
 
-// highestExcept returns the highest count among the other values.
+// highestExcept returns the highest count of any value other than the given one.
 func (h *histogram) highestExcept(value uint64) int {
 	if value == h.mode {
 		return h.second

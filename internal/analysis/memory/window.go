@@ -5,26 +5,27 @@ import "maps"
 // Sizes on the heap, rounded up. TestMemory_CountsItsBytes compares them with the
 // runtime's figures.
 const (
-	recordBytes = 80  // with its mark
-	chainBytes  = 144 // with its slot in a map
+	recordBytes = 80  // including its mark
+	chainBytes  = 144 // including its map slot
 	entryBytes  = 16
 	valueBytes  = 8
 )
 
-// record is an event in one memory.
+// record is an event stored in one memory.
 type record struct {
 	Event
-	chains int // that hold it
+	chains int // number of chains that hold it
 }
 
-// size allows for the allocator, which rounds texts up by an eighth at most.
+// size returns the record's heap size, allowing for the allocator rounding the text up
+// by at most an eighth.
 func (r *record) size() int64 { return int64(recordBytes + len(r.Text) + len(r.Text)/8) }
 
 // entry is a record in one chain.
 type entry struct {
 	*record
 	times int32
-	late  bool // an entry before it has a later time, as of the last markLate
+	late  bool // an earlier entry has a later time; set by markLate
 }
 
 // chain holds the events that one rule can count together, oldest first. It is never
@@ -32,8 +33,8 @@ type entry struct {
 type chain struct {
 	key          uint64
 	entries      []entry
-	values       []uint64 // Place.Values of all entries, one after the other
-	older, newer *chain   // in the window's ring
+	values       []uint64 // Place.Values of all entries, concatenated
+	older, newer *chain   // neighbours in the window's LRU ring
 }
 
 // size returns the bytes of the chain without its records.
@@ -46,7 +47,8 @@ func (c *chain) valuesAt(i int) []uint64 {
 	return c.values[i*n : (i+1)*n]
 }
 
-// isSpent returns whether every count stops at the newest entry, as after an alert.
+// isSpent reports whether every count would stop at the newest entry, as happens after
+// an alert.
 func (c *chain) isSpent(r *Rule) bool {
 	return len(c.values) == 0 && int(c.entries[len(c.entries)-1].Mark.Load()) >= r.Level
 }
@@ -63,9 +65,9 @@ type window struct {
 	rule      int
 	timeframe int64
 	chains    map[uint64]*chain
-	peak      int   // most chains that the map has held
+	peak      int   // most chains that the map has ever held
 	ring      chain // sentinel: ring.newer is the least recently used chain
-	bytes     int64 // of all records, which other windows may hold too
+	bytes     int64 // total size of its records, which other windows may share
 }
 
 func newWindow(r *Rule) *window {
@@ -74,7 +76,7 @@ func newWindow(r *Rule) *window {
 	return w
 }
 
-// touch makes a chain the most recently used one. It adds a new chain.
+// touch makes c the most recently used chain, adding it to the window if it is new.
 func (w *window) touch(c *chain) {
 	if c.older == nil {
 		w.chains[c.key] = c
@@ -97,7 +99,7 @@ func (w *window) oldest() *chain {
 func (w *window) remove(c *chain) {
 	c.older.newer, c.newer.older = c.newer, c.older
 	delete(w.chains, c.key)
-	if len(w.chains) < w.peak/2 { // maps never shrink
+	if len(w.chains) < w.peak/2 { // copy the map, because Go maps never shrink
 		smaller := make(map[uint64]*chain, len(w.chains))
 		maps.Copy(smaller, w.chains)
 		w.chains, w.peak = smaller, len(smaller)
