@@ -1,6 +1,5 @@
-// Package fold compares texts without regard to the letter case of the 26 ASCII
-// letters. All other bytes stand for themselves. The texts to look for are given
-// in lower case.
+// Package fold compares and searches strings ignoring the case of ASCII letters. All
+// other bytes must match exactly. Search strings must be given in lower case.
 package fold
 
 import (
@@ -8,8 +7,7 @@ import (
 	"strings"
 )
 
-// Lower maps each ASCII capital to its small letter and all other bytes to
-// themselves.
+// Lower maps ASCII upper-case letters to lower case and all other bytes to themselves.
 var Lower = func() (table [256]byte) {
 	for c := range table {
 		table[c] = byte(c)
@@ -20,10 +18,10 @@ var Lower = func() (table [256]byte) {
 	return table
 }()
 
-// IsLetter reports whether c is a small ASCII letter.
+// IsLetter reports whether c is a lower-case ASCII letter.
 func IsLetter(c byte) bool { return 'a' <= c && c <= 'z' }
 
-// ToLower returns text with its ASCII capitals folded.
+// ToLower returns text with its ASCII letters in lower case.
 func ToLower(text string) string {
 	if strings.IndexFunc(text, func(r rune) bool { return 'A' <= r && r <= 'Z' }) < 0 {
 		return text
@@ -35,7 +33,7 @@ func ToLower(text string) string {
 	return string(folded)
 }
 
-// Append appends text with its ASCII capitals folded.
+// Append appends text to dst with its ASCII letters in lower case.
 func Append(dst []byte, text string) []byte {
 	for ; len(text) >= 8; text = text[8:] {
 		dst = binary.LittleEndian.AppendUint64(dst, lower8(load8(text)))
@@ -46,8 +44,8 @@ func Append(dst []byte, text string) []byte {
 	return dst
 }
 
-// Hash returns a number that is the same for a text in any letter case. It looks at
-// the length and at eight bytes of each end. Its high bits are the best.
+// Hash returns a case-insensitive hash of text, computed from its length and its first
+// and last eight bytes. The high bits are the best distributed.
 func Hash(text string) uint64 {
 	const odd, caseBits = 0x9E3779B97F4A7C15, 0x2020202020202020
 	var first, last uint64
@@ -62,17 +60,17 @@ func Hash(text string) uint64 {
 	return ((first|caseBits)*odd + (last | caseBits) + uint64(len(text))) * odd
 }
 
-// Equal reports whether text, folded, equals literal.
+// Equal reports whether text, in lower case, equals literal.
 func Equal(text, literal string) bool {
 	return len(text) == len(literal) && equal(text, literal)
 }
 
-// HasPrefix reports whether text, folded, starts with literal.
+// HasPrefix reports whether text, in lower case, starts with literal.
 func HasPrefix(text, literal string) bool {
 	return len(text) >= len(literal) && equal(text[:len(literal)], literal)
 }
 
-// HasSuffix reports whether text, folded, ends with literal.
+// HasSuffix reports whether text, in lower case, ends with literal.
 func HasSuffix(text, literal string) bool {
 	return len(text) >= len(literal) && equal(text[len(text)-len(literal):], literal)
 }
@@ -101,20 +99,20 @@ func equal(text, literal string) bool {
 	return true
 }
 
-// Load4 returns the first four bytes of text, the first one lowest.
+// Load4 returns the first four bytes of text as a little-endian number.
 func Load4(text string) uint32 {
 	text = text[:4]
 	return uint32(text[0]) | uint32(text[1])<<8 | uint32(text[2])<<16 | uint32(text[3])<<24
 }
 
-// load8 returns the first eight bytes of text.
+// load8 returns the first eight bytes of text as a little-endian number.
 func load8(text string) uint64 {
 	text = text[:8]
 	return uint64(text[0]) | uint64(text[1])<<8 | uint64(text[2])<<16 | uint64(text[3])<<24 |
 		uint64(text[4])<<32 | uint64(text[5])<<40 | uint64(text[6])<<48 | uint64(text[7])<<56
 }
 
-// lower8 folds the ASCII capitals among eight bytes.
+// lower8 converts the ASCII letters in eight packed bytes to lower case.
 func lower8(bytes uint64) uint64 {
 	const each = 0x0101010101010101
 	seven := bytes & (0x7F * each)

@@ -2,20 +2,20 @@ package fold
 
 import "strings"
 
-// Needle is a text to look for. It knows its rarest character, which the standard
-// library finds many bytes at a time.
+// Needle is a string prepared for case-insensitive search. The search looks for its
+// rarest byte with strings.IndexByte, which is fast, and then compares the rest.
 type Needle struct {
 	text    string
 	rarest  int  // index of the rarest character in text
-	small   byte // that character
-	capital byte // its capital; small if it has none
+	small   byte // that character in lower case
+	capital byte // that character in upper case, if it is a letter
 }
 
-// fromFrequent are the characters of log lines from the most frequent on. Others are
-// rarer.
+// fromFrequent lists the characters in log lines by descending frequency. Characters
+// that aren't listed are rarer still.
 const fromFrequent = " eatoinsr0123456789ldcpumhfg.:-/=ybwvk_,[]()\"';xjqz"
 
-// NewNeedle returns a needle for a text in lower case.
+// NewNeedle returns a needle for text, which must be in lower case.
 func NewNeedle(text string) Needle {
 	n := Needle{text: text}
 	if text == "" {
@@ -45,16 +45,16 @@ func (n *Needle) String() string { return n.text }
 // In reports whether text contains the needle.
 func (n *Needle) In(text string) bool { return n.Index(text) >= 0 }
 
-// Index returns the first position of the needle in text, -1 if it isn't there.
+// Index returns the index of the first occurrence of the needle in text, or -1.
 func (n *Needle) Index(text string) int {
 	if n.text == "" {
 		return 0
 	}
-	last := len(text) - len(n.text) // position where it can be
+	last := len(text) - len(n.text) // last index at which the needle could start
 	if last < 0 {
 		return -1
 	}
-	places := text[n.rarest : n.rarest+last+1] // where its rarest character can be
+	places := text[n.rarest : n.rarest+last+1] // the part of text where its rarest character could be
 	small, capital := strings.IndexByte(places, n.small), -1
 	if n.capital != n.small {
 		capital = strings.IndexByte(places, n.capital)
@@ -76,8 +76,7 @@ func (n *Needle) Index(text string) int {
 	return -1
 }
 
-// indexFrom returns the first position of c in text from a position on, -1 if
-// there is none.
+// indexFrom returns the index of the first c at or after text[from], or -1.
 func indexFrom(text string, from int, c byte) int {
 	if i := strings.IndexByte(text[from:], c); i >= 0 {
 		return from + i

@@ -1,12 +1,14 @@
 package fold
 
-// How often characters are in log lines. Letters come between the two groups.
+// Characters that are frequent or rare in log lines. Other printable characters fall in
+// between.
 const (
 	frequent = " etaoinsrldcpumhfg0123456789.:-/="
 	rare     = "%#@<>{}|+*&~^$!`\\\t\r\n\v\f"
 )
 
-// The logarithms of how many characters pass before one of each group comes again.
+// Approximate log2 of the distance between two occurrences of a character, for each
+// frequency class.
 const (
 	frequentBits = 4
 	usualBits    = 6
@@ -29,8 +31,8 @@ var bits = func() (table [256]uint8) {
 	return table
 }()
 
-// Rarity estimates how rare a text in lower case is in logs. Of two texts, the one
-// with the higher number is the better one to look for.
+// Rarity estimates how rare a lower-case text is in logs. A text with a higher value
+// makes a more selective search string.
 func Rarity(text string) int {
 	sum := 0
 	for _, c := range []byte(text) {
@@ -39,11 +41,11 @@ func Rarity(text string) int {
 	return sum
 }
 
-// minLiteral is the length from which on a text is worth looking for.
+// minLiteral is the minimum length of a text that is worth searching for.
 const minLiteral = 4
 
-// Literal returns what to look for where a text in lower case must be: the text
-// itself, only its rarest character if it is short, or "" if most logs have even that.
+// Literal returns the string to search for as a prefilter for a required lower-case
+// text: the text itself if it is long enough, else one rare character in it, else "".
 func Literal(text string) string {
 	if len(text) >= minLiteral {
 		return text

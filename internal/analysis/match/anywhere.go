@@ -2,8 +2,8 @@ package match
 
 import "testudo/internal/analysis/fold"
 
-// anywhere looks for a few literals in one pass: it looks up each pair of
-// characters of a text in a bitmap of the pairs that the literals start with.
+// anywhere searches for a few literals in one pass. It looks up each pair of adjacent
+// bytes in a bitmap of the literals' first two bytes.
 type anywhere struct {
 	pairs    [pairBits / 64]uint64
 	literals []string
@@ -12,11 +12,12 @@ type anywhere struct {
 
 const pairBits = 1 << 10
 
-// minAnywhere is the number of literals from which on one pass is faster than a
-// search for each.
+// minAnywhere is the minimum number of literals for which one pass is faster than
+// separate searches.
 const minAnywhere = 3
 
-// newAnywhere returns nil if the literals are too few, or one is too short.
+// newAnywhere returns nil if there are too few literals or one is shorter than two
+// bytes.
 func newAnywhere(literals []string) *anywhere {
 	if len(literals) < minAnywhere {
 		return nil
@@ -33,12 +34,12 @@ func newAnywhere(literals []string) *anywhere {
 	return a
 }
 
-// smallHash returns the same number for both cases of letters.
+// smallHash returns a case-insensitive hash of two bytes.
 func smallHash(a, b byte) uint32 {
 	return (uint32(a|0x20)*37 ^ uint32(b|0x20)) % pairBits
 }
 
-// in reports whether text contains one of the literals, ASCII letter case ignored.
+// in reports whether text contains one of the literals, ignoring ASCII case.
 func (a *anywhere) in(text string) bool {
 	for i := 1; i < len(text); i++ {
 		h := smallHash(text[i-1], text[i])

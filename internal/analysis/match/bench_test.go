@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// lines are log lines of the usual kinds, without their headers.
+// lines holds typical log lines, without their syslog headers.
 var lines = []string{
 	"Failed password for invalid user oracle512 from 198.51.101.37 port 41822 ssh2",
 	"Failed password for root from 203.0.113.5 port 50122 ssh2",
@@ -23,7 +23,8 @@ var lines = []string{
 	`203.0.113.2 - - [18/Dec/2026:21:04:56 +0000] "GET /cart/add?id=99 HTTP/1.1" 404 312 "https://shop.example/" "Mozilla/5.0 (X11; Linux x86_64; rv:120.0) Gecko/20100101 Firefox/120.0"`,
 }
 
-// logLiterals returns the literals of the shipped patterns that look at whole logs.
+// logLiterals returns the literals of the stock ruleset's patterns that apply to whole
+// logs.
 func logLiterals(t testing.TB) []string {
 	var all []string
 	for _, u := range shippedPatterns(t) {

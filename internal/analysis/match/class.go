@@ -27,7 +27,7 @@ const (
 	less
 )
 
-// classes are the classes by the letter after the backslash.
+// classes maps the character after a backslash to its class.
 var classes = map[byte]class{
 	'd': digit, 'D': notDigit,
 	'w': word, 'W': notWord,
@@ -64,7 +64,7 @@ var classBits = func() (table [256]class) {
 // accepts reports whether c belongs to the class.
 func (l class) accepts(c byte) bool { return classBits[c]&l != 0 }
 
-// onlyCharacter holds the classes that accept a single character.
+// onlyCharacter maps the classes that accept only one character to that character.
 var onlyCharacter = map[class]byte{
 	blank: ' ', tab: '\t', backslash: '\\', opening: '(', closing: ')', dollar: '$', bar: '|', less: '<',
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// measure runs f like b.Loop does and also reports its processor time, which other
-// work on the machine disturbs less than the elapsed time.
+// measure runs f in a b.Loop and also reports CPU time, which is less sensitive to
+// other load than wall time.
 func measure(b *testing.B, f func(i int)) {
 	b.Helper()
 	b.ReportAllocs()

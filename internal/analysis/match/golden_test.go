@@ -7,7 +7,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// answer is one recorded answer of the original functions.
+// answer is one recorded result of Wazuh's matching functions.
 type answer struct {
 	Pattern  string
 	Text     string
@@ -50,7 +50,7 @@ func checkAnswer(t *testing.T, line int, language Language, want answer) {
 		}
 	}
 	if want.Captures {
-		return // without capturing the answer can differ
+		return // the result can differ without capturing
 	}
 	if got := p.Match(want.Text); got != want.Match {
 		t.Errorf("line %d: Match(%q, %q) = %t", line, want.Pattern, want.Text, got)

@@ -6,11 +6,11 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// maxNeeds is the number of lists that Needs returns at most.
+// maxNeeds is the maximum number of lists that Needs returns.
 const maxNeeds = 4
 
-// Needs implements program. List n has the nth literal of each alternative, or its
-// last one.
+// Needs implements program. List n holds the nth literal of each alternative, or the
+// alternative's last literal if it has fewer.
 func (r *osRegex) Needs() [][]string {
 	needs, count := make([][]string, maxNeeds), 0
 	for i := range r.alternatives {
@@ -31,12 +31,12 @@ func (r *osRegex) Needs() [][]string {
 	return needs[:min(count, maxNeeds)]
 }
 
-// literal returns the rarest text that every match contains, "" if there is none.
+// literal returns the rarest string that every match contains, or "".
 func (a *alternative) literal() string { return a.texts()[0] }
 
-// texts returns texts that every match contains, the rarest first; at least "". It
-// relies on how the machine moves: an unquantified item takes exactly one character,
-// and only classes and the very last letter can be passed over.
+// texts returns strings that every match contains, rarest first. The result is never
+// empty but may hold just "". It relies on two properties of run: an unquantified item
+// consumes exactly one character, and only classes and the final letter can be skipped.
 func (a *alternative) texts() []string {
 	var texts []string
 	var run []byte
@@ -46,7 +46,7 @@ func (a *alternative) texts() []string {
 		case one:
 			run = append(run, c)
 		case a.items[i].kind == markItem && (i == 0 || a.items[i-1].kind != markItem):
-		// A lone mark takes no character.
+		// A single parenthesis consumes nothing, so the string continues.
 		case len(run) > 0:
 			texts, run = append(texts, string(run)), run[:0]
 		}
@@ -56,8 +56,8 @@ func (a *alternative) texts() []string {
 	return texts
 }
 
-// lastNeeded returns the index of the last letter that a match must contain, -1
-// if there is none. What follows a class at the very end can be passed over.
+// lastNeeded returns the index of the last letter that a match must contain, or -1. A
+// final item that follows a class can be skipped, so it doesn't count.
 func (a *alternative) lastNeeded() int {
 	last := len(a.items) - 1
 	if last > 0 && a.items[last-1].kind == classItem {
@@ -69,7 +69,8 @@ func (a *alternative) lastNeeded() int {
 	return last
 }
 
-// single returns the only character that item i accepts, if it takes exactly one.
+// single returns the character that item i matches, if it matches exactly one fixed
+// character.
 func (a *alternative) single(i int) (byte, bool) {
 	if i >= len(a.items) {
 		return 0, false

@@ -1,9 +1,9 @@
-// Package match has the pattern languages of decoders and rules: OS_Match,
-// OS_Regex and PCRE2, the older word search of if_group, address lists, and a
-// Scanner that looks for thousands of literals in one pass.
+// Package match implements the pattern languages of decoders and rules: OS_Match,
+// OS_Regex, PCRE2, the older word search used by if_group, and address lists. It also
+// has a Scanner that searches for thousands of literals in one pass.
 //
-// A Pattern answers exactly as the original engine does, oddities included.
-// Texts are bytes, not code points.
+// A Pattern gives exactly the same results as Wazuh, quirks included. It matches bytes,
+// not code points.
 package match
 
 import (
@@ -27,7 +27,7 @@ const (
 
 var languageNames = [...]string{OSMatch: "osmatch", OSRegex: "osregex", PCRE2: "pcre2"}
 
-// ParseLanguage returns the language of a type attribute, in any letter case.
+// ParseLanguage parses the value of a type attribute, ignoring case.
 func ParseLanguage(name string) (Language, bool) {
 	for l, known := range languageNames {
 		if strings.EqualFold(name, known) {
@@ -45,7 +45,7 @@ func (l Language) String() string {
 	return "unknown"
 }
 
-// maxPattern is the longest pattern in bytes.
+// maxPattern is the maximum length of a pattern in bytes.
 const maxPattern = 20480
 
 // ErrTooLong is returned by Compile for patterns of more than 20480 bytes.
@@ -59,7 +59,7 @@ type Pattern struct {
 	language Language
 }
 
-// program is what a pattern of one language compiles to.
+// program is a compiled pattern in one of the languages.
 type program interface {
 	Needs() [][]string
 	Match(text string) bool
@@ -67,8 +67,8 @@ type program interface {
 	Find(text string, groups []string) (end int, found []string, ok bool)
 }
 
-// Compile compiles a pattern. The error says what is wrong with the pattern
-// but doesn't repeat it.
+// Compile compiles a pattern. An error describes the problem but doesn't quote the
+// pattern.
 func Compile(language Language, pattern string) (*Pattern, error) {
 	if len(pattern) > maxPattern {
 		return nil, ErrTooLong
@@ -92,24 +92,23 @@ func Compile(language Language, pattern string) (*Pattern, error) {
 	return p, nil
 }
 
-// Match reports whether the pattern fits text. It never allocates.
+// Match reports whether the pattern matches text. It never allocates.
 func (p *Pattern) Match(text string) bool { return p.program.Match(text) }
 
-// End matches text without capturing and returns the index of the last character
-// taken.
+// End matches text without capturing and returns the index of the match's last
+// character.
 func (p *Pattern) End(text string) (end int, ok bool) { return p.program.End(text) }
 
-// Find matches text and returns the index of the last character taken, and
-// groups with the captured texts appended. For an empty match, end is the index
-// before its start, so it can be -1. OS_Match has neither groups nor an end: it
-// always returns the last character of text. If the pattern doesn't fit, Find
-// returns ok false and groups unchanged.
+// Find matches text. It returns the index of the match's last character, and groups
+// with the captured strings appended. For an empty match, end is the index before the
+// match, so it can be -1. OS_Match has no groups, and its end is always the last index
+// of text. If there is no match, ok is false and groups is returned unchanged.
 func (p *Pattern) Find(text string, groups []string) (end int, found []string, ok bool) {
 	return p.program.Find(text, groups)
 }
 
-// Literals returns lower-case texts of which every matching text contains at
-// least one, ASCII letter case ignored. It returns nil if nothing is known.
+// Literals returns lower-case strings of which every matching text contains at least
+// one, ignoring ASCII case. It returns nil if there is no such list.
 func (p *Pattern) Literals() []string {
 	if len(p.needs) == 0 {
 		return nil
@@ -117,7 +116,8 @@ func (p *Pattern) Literals() []string {
 	return p.needs[0]
 }
 
-// Needs returns all lists that Literals could return, the rarest first.
+// Needs returns every known list with the property described for Literals, the most
+// selective first.
 func (p *Pattern) Needs() [][]string { return p.needs }
 
 // Language returns the language that the pattern is written in.

@@ -9,19 +9,19 @@ import (
 	"strings"
 )
 
-// Networks is a list of addresses and networks, as several srcip or dstip
-// elements of a rule give it. It is safe for concurrent use after it is built.
+// Networks is the list of addresses and networks from a rule's srcip or dstip elements.
+// It is safe for concurrent use.
 type Networks struct {
 	ipv4 []network
 	ipv6 []netip.Prefix
 }
 
-// network is an IPv4 network. Its mask can have gaps.
+// network is an IPv4 network. Its mask need not be contiguous.
 type network struct{ address, mask uint32 }
 
-// ParseNetworks returns the list of these elements: ADDRESS, ADDRESS/BITS or, for
-// IPv4, ADDRESS/MASK; "any" stands for all addresses. As in the original, a leading !
-// is accepted and ignored, and so is a line feed at the end.
+// ParseNetworks parses elements of the form ADDRESS, ADDRESS/BITS or, for IPv4,
+// ADDRESS/MASK. The element "any" matches all addresses. As in Wazuh, a leading ! and a
+// trailing newline are ignored.
 func ParseNetworks(elements ...string) (*Networks, error) {
 	n := new(Networks)
 	for _, text := range elements {
@@ -32,7 +32,7 @@ func ParseNetworks(elements ...string) (*Networks, error) {
 	return n, nil
 }
 
-// add adds an element. It returns false if it is none.
+// add adds an element. It returns false if the element is invalid.
 func (n *Networks) add(text string) bool {
 	if text == "any" {
 		n.ipv4 = append(n.ipv4, network{})
@@ -61,8 +61,7 @@ func (n *Networks) add(text string) bool {
 	return err == nil
 }
 
-// WithoutMapping returns an IPv4 address or network without the "::ffff:" that can
-// stand before it.
+// WithoutMapping strips the prefix "::ffff:" from an IPv4-mapped address or network.
 func WithoutMapping(text string) string {
 	const mapped = "::ffff:"
 	if len(text) > len(mapped) && strings.EqualFold(text[:len(mapped)], mapped) && strings.Contains(text, ".") {
@@ -71,8 +70,8 @@ func WithoutMapping(text string) string {
 	return text
 }
 
-// parseMask reads the length of an IPv4 network or its mask. Without one it returns
-// ok false and the mask of a single address.
+// parseMask parses the prefix length or netmask of an IPv4 network. If text is neither,
+// it returns a /32 mask and false.
 func parseMask(text string) (mask uint32, ok bool) {
 	if ip, err := netip.ParseAddr(text); err == nil && ip.Is4() {
 		return number(ip), true
@@ -89,8 +88,8 @@ func number(ip netip.Addr) uint32 {
 	return binary.BigEndian.Uint32(bytes[:])
 }
 
-// Contains reports whether text is an address in one of the networks. IPv4 and
-// IPv6 are apart: an IPv4-mapped IPv6 address is in no IPv4 network.
+// Contains reports whether text is an address in one of the networks. An IPv4-mapped
+// IPv6 address doesn't match IPv4 networks.
 func (n *Networks) Contains(text string) bool {
 	ip, err := netip.ParseAddr(text)
 	if err != nil {
@@ -113,7 +112,7 @@ func (n *Networks) Contains(text string) bool {
 	return false
 }
 
-// Prefixes returns the networks, or nil if a mask has gaps.
+// Prefixes returns the networks, or nil if a mask isn't contiguous.
 func (n *Networks) Prefixes() []netip.Prefix {
 	var prefixes []netip.Prefix
 	for _, network := range n.ipv4 {

@@ -7,15 +7,17 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// osMatch is a compiled OS_Match pattern: alternatives, of which one must fit.
+// osMatch is a compiled OS_Match pattern: a list of alternatives, one of which must
+// match.
 type osMatch struct {
 	pieces   []piece
-	anywhere *anywhere // the pieces that can be anywhere in the text, if they are many
-	negate   bool      // a leading ! turns the answer round
+	anywhere *anywhere // the unanchored alternatives, if there are enough for a combined search
+	negate   bool      // a leading ! inverts the result
 	literals []string
 }
 
-// piece is one alternative of OS_Match: a lower-case text and where it must be.
+// piece is one alternative of an OS_Match pattern: a lower-case string with optional
+// anchors.
 type piece struct {
 	text       string
 	start, end bool

@@ -1,11 +1,11 @@
 package match
 
-// osRegex is a compiled OS_Regex pattern: alternatives, of which the first that
-// matches anywhere in the text counts.
+// osRegex is a compiled OS_Regex pattern. The first alternative that matches anywhere
+// in the text wins.
 type osRegex struct {
 	alternatives []alternative
 	hasGroups    bool
-	maxMarks     int // of one alternative
+	maxMarks     int // most parentheses in any one alternative
 }
 
 func compileOSRegex(pattern string) (*osRegex, error) {
@@ -43,7 +43,7 @@ func (r *osRegex) End(text string) (end int, ok bool) {
 	return 0, false
 }
 
-// fewMarks is for how many marks Find needs no memory from the heap.
+// fewMarks is the number of parentheses that Find can track without allocating.
 const fewMarks = 64
 
 // Find implements program.
@@ -75,11 +75,10 @@ func (r *osRegex) Find(text string, groups []string) (end int, found []string, o
 	return 0, groups, false
 }
 
-// appendGroups appends the captured texts. The first pair of marks that isn't
-// complete ends the list. A way back can leave a group whose end lies before its
-// beginning: then ok is false, as the original takes the text for one that doesn't
-// match. One character is its exception: there the original crashes, and the group
-// is empty here.
+// appendGroups appends the captured strings, stopping at the first group that lacks a
+// start or an end. Backtracking can leave a group that ends before it starts. Wazuh
+// treats that as no match, so ok is false. If the end is only one byte before the
+// start, Wazuh crashes; here the group is empty.
 func appendGroups(groups []string, text string, marks []int32) (found []string, ok bool) {
 	for i := 0; i+1 < len(marks); i += 2 {
 		from, to := marks[i], marks[i+1]

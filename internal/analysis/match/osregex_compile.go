@@ -2,45 +2,45 @@ package match
 
 import "testudo/internal/analysis/fold"
 
-// stepKind says what a step of an alternative does.
+// stepKind is the type of a step.
 type stepKind uint8
 
 const (
-	stepEnd    stepKind = iota // behind the last item
-	stepMark                   // a parenthesis; as a character, an opening one
-	stepLetter                 // a letter
+	stepEnd    stepKind = iota // past the last item
+	stepMark                   // a parenthesis; compares as '(' if it is matched against a character
+	stepLetter                 // a literal character
 	stepOne                    // a class without a quantifier
 	stepPlus                   // a class with +
 	stepStar                   // a class with *
 )
 
-// step is an item, prepared for running. Steps have the indices of their items;
-// those of quantifiers are never run.
+// step is the compiled form of an item. Steps have the same indexes as their items; the
+// steps of quantifiers are never executed.
 type step struct {
 	kind   stepKind
-	letter letter // what it accepts: a letter
-	class  class  // or the characters of a class
-	tail   bool   // nothing, or one item that is no class, stands behind a class
+	letter letter // the literal character that the step accepts
+	class  class  // or the class that it accepts
+	tail   bool   // the class is the last item, or is followed by just one item that isn't a class
 
-	mark int16 // number of the mark: of a stepMark, or the one behind the quantifier; -1 if there is none
+	mark int16 // number of this parenthesis, or of the one after the quantifier; -1 if none
 
-	// What follows a class with a quantifier.
-	open       bool   // nothing
-	nextClass  class  // a class, else 0
-	nextLetter letter // a letter, else noLetter
-	to         int16  // the step behind what took the next character
-	until      int16  // the only character that ends the repetition; -1 if there are others
+	// For a quantified class, the item that follows it.
+	open       bool   // there is none
+	nextClass  class  // its class, or 0
+	nextLetter letter // its character, or noLetter
+	to         int16  // the step to continue with once that item has matched a character
+	until      int16  // the only character that can end the repetition; -1 if there are several
 
-	// What happens when the text is used up at this step.
-	ends          [2]bool // the rest can be empty; second value: a repetition has begun
-	endsCapturing [2]bool // the same when capturing
-	endMark       int16   // the mark that is set then when capturing; -1 if there is none
+	// The result if the text ends at this step.
+	ends          [2]bool // whether the remaining items can match nothing; index 1 applies inside a repetition
+	endsCapturing [2]bool // the same, when capturing
+	endMark       int16   // the parenthesis to set at the end of the text; -1 if none
 }
 
-// letter is a letter that a character can be equal to in either case.
+// letter is a literal character, prepared for case-insensitive comparison.
 type letter struct {
-	value uint16 // in lower case; above 255 for none
-	bits  uint8  // what capitals lack
+	value uint16 // in lower case; above 255 to match nothing
+	bits  uint8  // the case bit for letters, otherwise 0
 }
 
 var noLetter = letter{value: 256}
@@ -54,7 +54,7 @@ func letterOf(c byte) letter {
 	return letter{uint16(c), 0}
 }
 
-// accepts reports whether the step can take c.
+// accepts reports whether the step matches c.
 func (s *step) accepts(c byte) bool { return classBits[c]&s.class != 0 || s.letter.is(c) }
 
 // compile prepares the steps and the literals that speed up a search.
@@ -103,8 +103,8 @@ func (a *alternative) compile() {
 	}
 }
 
-// setRepeat completes a class whose quantifier is at index at. The next mark has the
-// number mark.
+// setRepeat sets up the step of a class whose quantifier is item at. The next
+// parenthesis has the number mark.
 func (s *step) setRepeat(a *alternative, at int, mark int16) {
 	s.kind = stepPlus
 	if a.items[at].kind == starItem {
@@ -126,12 +126,12 @@ func (s *step) setRepeat(a *alternative, at int, mark int16) {
 	}
 	s.to = int16(next)
 	if next+1 == len(a.items) || !a.items[next+1].isQuantifier() {
-		s.to++ // used up
+		s.to++ // an unquantified item is done after one character
 	}
 	s.setUntil()
 }
 
-// setUntil finds out whether a single character ends the repetition.
+// setUntil sets s.until if only one character can end the repetition.
 func (s *step) setUntil() {
 	for c := range 256 {
 		if s.class.accepts(byte(c)) && !s.nextAccepts(byte(c)) {
@@ -145,10 +145,10 @@ func (s *step) setUntil() {
 	}
 }
 
-// nextAccepts reports whether the item behind a repetition can take c.
+// nextAccepts reports whether the item after a repetition matches c.
 func (s *step) nextAccepts(c byte) bool { return classBits[c]&s.nextClass != 0 || s.nextLetter.is(c) }
 
-// noItem is the kind of an item behind the last one.
+// noItem is the kind reported for an index past the last item.
 const noItem itemKind = 255
 
 func (a *alternative) kind(i int) itemKind {
@@ -158,7 +158,7 @@ func (a *alternative) kind(i int) itemKind {
 	return a.items[i].kind
 }
 
-// setEnds finds out whether the alternative matches when the text ends at item i.
+// setEnds precomputes whether the alternative matches if the text ends at item i.
 func (s *step) setEnds(a *alternative, i int) {
 	s.ends = [2]bool{a.canEnd(i, false), a.canEnd(i, true)}
 	for a.kind(i) == classItem && a.kind(i+1) == starItem {
@@ -175,8 +175,8 @@ func (s *step) setEnds(a *alternative, i int) {
 	}
 }
 
-// canEnd reports whether the items from i on can be empty. It asks several
-// questions in a row and never goes back, so it doesn't find all that could be.
+// canEnd reports whether the items from i on can match the empty string. Like Wazuh, it
+// tries a fixed series of checks without backing up, so it misses some cases.
 func (a *alternative) canEnd(i int, repeating bool) bool {
 	skip := func(kinds ...itemKind) bool {
 		for _, k := range kinds {

@@ -17,38 +17,38 @@ var (
 	errBackslash = errors.New("a backslash at the end escapes nothing")
 )
 
-// itemKind tells the items of an OS_Regex alternative apart.
+// itemKind is the type of an item.
 type itemKind uint8
 
 const (
-	letterItem itemKind = iota // accepts one character, letter case ignored
-	classItem                  // accepts one character of a class
-	plusItem                   // repeats the class before it, at least once
-	starItem                   // repeats the class before it
+	letterItem itemKind = iota // matches one literal character, ignoring case
+	classItem                  // matches one character of a class
+	plusItem                   // repeats the preceding class one or more times
+	starItem                   // repeats the preceding class zero or more times
 	markItem                   // an opening or closing parenthesis
 )
 
 // item is one element of an OS_Regex alternative.
 type item struct {
 	kind   itemKind
-	letter byte  // of a letterItem, in lower case; a markItem has '(' here
-	class  class // of a classItem
+	letter byte  // for a letterItem, in lower case; '(' for a markItem
+	class  class // for a classItem
 }
 
 func (i item) isQuantifier() bool { return i.kind == plusItem || i.kind == starItem }
 
-// alternative is one of the parts that bars separate.
+// alternative is one of the |-separated parts of a pattern.
 type alternative struct {
 	items      []item
-	start, end bool // bound by ^ and $
+	start, end bool // anchored by ^ and by $
 	marks      int  // number of markItems
 
 	steps  []step
-	prefix string      // the letters that it starts with, or the one character of its first class
-	needle fold.Needle // the prefix, or a text that every match has; "" if unknown
+	prefix string      // the leading literal characters, or the only character of a leading class
+	needle fold.Needle // the prefix, or else a string that every match contains; "" if unknown
 }
 
-// parseOSRegex cuts a pattern into its alternatives.
+// parseOSRegex parses a pattern into its alternatives.
 func parseOSRegex(pattern string) ([]alternative, error) {
 	var all []alternative
 	for more := true; more; {
@@ -107,7 +107,7 @@ func parseOSRegex(pattern string) ([]alternative, error) {
 	return all, nil
 }
 
-// escaped returns the item that a backslash and c stand for.
+// escaped returns the item for the escape sequence \c.
 func escaped(c byte) (item, error) {
 	if class, ok := classes[c]; ok {
 		return item{kind: classItem, class: class}, nil

@@ -6,52 +6,53 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// unset is a text position that is not known. It is below -1, which can be the end
-// of a match.
+// unset marks an unknown text position. It isn't -1 because that is a valid end of an
+// empty match.
 const unset = -2
 
-// maxBacks is the number of ways back that a search remembers.
+// maxBacktracks is the number of backtrack points that a search remembers.
 const maxBacks = 4
 
-// maxReread is the number of characters that a search reads again before it gives
-// up. Nested ways back could otherwise read a text of n characters n^4 times.
+// maxReread is the number of characters that a search may read again before it gives
+// up. Nested backtracking could otherwise take n^4 steps on a text of n characters.
 const maxReread = 2_000_000
 
-// back is a way back: a repetition that could have gone on behind position at.
+// backtrack is a backtrack point: the repetition at step could have continued after
+// position at.
 type back struct{ step, at int }
 
-// history is what a search remembers. Its size keeps it out of the registers, which
-// the search needs for more frequent things.
+// history is the backtracking state of a search. Being a large struct, it stays in
+// memory and leaves the registers to the variables of the inner loop.
 type history struct {
 	backs  [maxBacks]back
 	reread int // characters read again
 }
 
-// goBack returns the position at, from which the search goes on reading. ok is false if
-// it has read too much again.
+// goBack accounts for moving from position s back to at, and returns at. It returns ok
+// == false once the search exceeds maxReread.
 func (h *history) goBack(s, at int) (position int, ok bool) {
 	h.reread += s - at
 	return at, h.reread <= maxReread
 }
 
-// run searches text for the alternative and returns the index of the last
-// character taken. When capturing, it notes the positions of the parentheses in
-// marks; otherwise marks is nil.
+// run searches text for the alternative and returns the index of the match's last
+// character. When capturing, it stores the positions of the parentheses in marks;
+// otherwise marks is nil.
 //
-// This is no backtracking search. Repetition stops at the first character that the
-// next item accepts, and only a few ways back are remembered. The answers of the
-// original engine depend on this, so run moves exactly as it does. See
-// reference_test.go for the same machine without shortcuts.
+// This isn't a full backtracking search. A repetition stops at the first character that
+// the next item accepts, and only a few backtrack points are remembered. Wazuh's
+// results depend on these details, so run follows its algorithm exactly. See
+// reference_test.go for the same algorithm without optimisations.
 func (a *alternative) run(text string, capturing bool, marks []int32) (last int, ok bool) {
 	var h history
 	restart, repeating := unset, false // where the first item matched; whether a repetition has begun
-	p, s, backs := 0, 0, 0             // step; position in text; number of h.backs
+	p, s, backs := 0, 0, 0             // step index, text position, number of backtrack points
 	for ok = true; ok && s < len(text); {
 		if p == 0 && a.prefix != "" {
 			if restart = a.findPrefix(text, s); restart < 0 {
 				return 0, false
 			}
-			repeating = repeating && (restart == s || a.steps[0].kind == stepLetter) // a class refuses what is between
+			repeating = repeating && (restart == s || a.steps[0].kind == stepLetter) // a class resets repeating on the skipped characters
 			p, s = len(a.prefix), restart+len(a.prefix)
 			last = s - 1
 			continue
@@ -90,7 +91,7 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 			continue
 		case st.kind == stepEnd && !a.end:
 			return last, true
-		case st.class == 0: // a letter, or the end
+		case st.class == 0: // a letter or the end of the pattern didn't match
 		case repeating && last != unset && st.tail:
 			last, repeating = s, false
 			if !a.end {
@@ -100,7 +101,7 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 			if st.kind == stepStar {
 				last = s - 1
 			}
-			p, repeating = p+2, false // behind the quantifier, with the same character
+			p, repeating = p+2, false // skip the class and its quantifier, and retry this character
 			continue
 		default:
 			repeating = false
@@ -123,8 +124,8 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 	return last, ok && last != unset && a.finish(p, len(text), repeating, capturing, marks)
 }
 
-// findPrefix returns the next position from s on where the alternative can start,
-// below 0 if there is none.
+// findPrefix returns the first position at or after s where the alternative's prefix
+// occurs, or -1.
 func (a *alternative) findPrefix(text string, s int) int {
 	i := a.needle.Index(text[s:])
 	if i < 0 {
@@ -133,7 +134,7 @@ func (a *alternative) findPrefix(text string, s int) int {
 	return s + i
 }
 
-// possible returns false for many texts that don't match.
+// possible is a quick prefilter. It returns false only if text can't match.
 func (a *alternative) possible(text string) bool {
 	if a.start {
 		return fold.HasPrefix(text, a.prefix)
@@ -141,15 +142,16 @@ func (a *alternative) possible(text string) bool {
 	return a.prefix != "" || a.needle.In(text)
 }
 
-// setMark notes the position of a parenthesis, if there are marks and it has one.
+// setMark records the position of a parenthesis. It does nothing if marks is nil or
+// mark is -1.
 func setMark(marks []int32, mark int16, at int) {
 	if uint(mark) < uint(len(marks)) {
 		marks[mark] = int32(at)
 	}
 }
 
-// setFirst notes the position of the parenthesis behind a + that took its first
-// character at s.
+// setFirst records the position of the parenthesis after a + whose first character
+// matched at s.
 func (st *step) setFirst(marks []int32, s, length int) {
 	if s+1 == length {
 		s++
@@ -157,9 +159,9 @@ func (st *step) setFirst(marks []int32, s, length int) {
 	setMark(marks, st.mark, s)
 }
 
-// repeat takes characters of the class up to one that the next item accepts:
-// then next is set and end is its position. Otherwise end is the position behind
-// the last character of the class.
+// repeat consumes characters of the class. If it reaches one that the next item
+// accepts, it returns that position and next == true. Otherwise it returns the position
+// after the last character of the class.
 func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	if st.open {
 		for s < len(text) && st.class.accepts(text[s]) {
@@ -173,7 +175,7 @@ func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 		if i < 0 {
 			return len(text), false
 		}
-		s += i // the loop answers at once
+		s += i // the loop below returns in its first iteration
 	}
 	for ; s < len(text); s++ {
 		c := text[s]
@@ -189,8 +191,8 @@ func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	return s, false
 }
 
-// finish reports whether the alternative matches when a text of this length is
-// used up at step p.
+// finish reports whether the alternative matches when the text, of the given length,
+// ends at step p.
 func (a *alternative) finish(p, length int, repeating, capturing bool, marks []int32) bool {
 	st := &a.steps[p]
 	ends := &st.ends

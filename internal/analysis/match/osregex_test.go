@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// plainFind is osRegex.Find by the plain machine.
+// plainFind is osRegex.Find implemented with the reference machine.
 func plainFind(r *osRegex, text string, capturing bool) (end int, groups []string, ok bool) {
 	for i := range r.alternatives {
 		m := machine{alternative: &r.alternatives[i], text: text, capturing: capturing && r.hasGroups}
@@ -25,7 +25,7 @@ func plainFind(r *osRegex, text string, capturing bool) (end int, groups []strin
 	return 0, nil, false
 }
 
-// somePattern draws valid OS_Regex patterns.
+// somePattern generates valid OS_Regex patterns.
 func somePattern() *rapid.Generator[string] {
 	tokens := []string{"a", "b", "A", "1", " ", "-", "(", "+", "$", "ab", `\d`, `\D`, `\w`, `\W`, `\s`, `\S`, `\p`, `\.`, `\(`, `\|`}
 	return rapid.Custom(func(t *rapid.T) string {
@@ -50,7 +50,8 @@ func somePattern() *rapid.Generator[string] {
 	})
 }
 
-// checkAgainstMachine compares the answers of a pattern with those of the plain machine.
+// checkAgainstMachine compares the results of a pattern with those of the reference
+// machine.
 func checkAgainstMachine(t interface{ Errorf(string, ...any) }, pattern, text string) {
 	r, err := compileOSRegex(pattern)
 	if err != nil {
@@ -117,7 +118,7 @@ func TestFind_GroupThatEndsBeforeItBegins(t *testing.T) {
 	}
 }
 
-// Nested ways back would read the long text for minutes.
+// Without maxReread, nested backtracking would take minutes on the long text.
 func TestOSRegex_GivesUp(t *testing.T) {
 	const pattern = `\S+,\S+,(\S+),(\S+),(LOGIN),\d+,(\S+),`
 	p, err := Compile(OSRegex, pattern)

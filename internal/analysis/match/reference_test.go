@@ -2,8 +2,8 @@ package match
 
 import "testudo/internal/analysis/fold"
 
-// machine runs one alternative of an OS_Regex pattern over a text as
-// alternative.run does, but character by character and without anything prepared.
+// machine is the reference implementation of alternative.run. It matches one
+// alternative of an OS_Regex pattern character by character, without precomputed steps.
 type machine struct {
 	*alternative
 	text      string
@@ -13,13 +13,13 @@ type machine struct {
 	p         int  // position in items
 	last      int  // end of the match so far, or unset
 	repeating bool // a repetition has begun
-	restart   int  // where the first item plainMatched, or unset
+	restart   int  // where the first item matched, or unset
 	backs     [maxBacks]back
 	backCount int
 }
 
-// run reports whether the alternative matches. m.last is then the index of the
-// last character taken.
+// run reports whether the alternative matches. If so, m.last is the index of the
+// match's last character.
 func (m *machine) run() bool {
 	m.restart = unset
 	for s := 0; s < len(m.text); s++ {
@@ -39,12 +39,12 @@ func (m *machine) run() bool {
 type result uint8
 
 const (
-	goOn result = iota // with the character after the returned position
+	goOn result = iota // continue after the returned position
 	plainMatched
 	plainRefused
 )
 
-// step takes the character at s.
+// step processes the character at s.
 func (m *machine) step(s int) (int, result) {
 	c := fold.Lower[m.text[s]]
 	for {
@@ -101,7 +101,7 @@ func (m *machine) step(s int) (int, result) {
 	}
 }
 
-// accept takes the character c at s, which the class at p accepts.
+// accept consumes the character c at s, which the class at m.p accepts.
 func (m *machine) accept(s int, c byte) {
 	quantifier := m.kind(m.p + 1)
 	switch {
@@ -130,7 +130,7 @@ func (m *machine) accept(s int, c byte) {
 	if over {
 		next++
 	}
-	if next >= len(m.items) { // open end
+	if next >= len(m.items) { // the repetition is the last item
 		if over {
 			m.mark(next-1, s+1)
 		}
@@ -158,7 +158,7 @@ func (m *machine) accept(s int, c byte) {
 	m.last = s
 }
 
-// fail goes to the newest way back, or to a new start in the text.
+// fail resumes at the latest backtrack point, or else restarts at a later position.
 func (m *machine) fail(s int) (int, result) {
 	if m.backCount > 0 {
 		m.backCount--
@@ -178,8 +178,8 @@ func (m *machine) fail(s int) (int, result) {
 	return s, goOn
 }
 
-// finish reports whether the alternative matches when the text is used up: the
-// items from p on can be empty.
+// finish reports whether the alternative matches at the end of the text, that is,
+// whether the remaining items can match nothing.
 func (m *machine) finish() bool {
 	if m.capturing {
 		for m.kind(m.p) == classItem && m.kind(m.p+1) == starItem {
@@ -204,13 +204,13 @@ func (m *machine) canEnd() bool {
 	return m.skip(classItem) && m.skip(starItem) && m.atEnd()
 }
 
-// atEnd steps over a mark and reports whether no item is left.
+// atEnd skips a parenthesis and reports whether no item is left.
 func (m *machine) atEnd() bool {
 	m.skip(markItem)
 	return m.p >= len(m.items)
 }
 
-// skip steps over an item of this kind, if p is on one.
+// skip advances m.p if the current item is of this kind, and reports whether it was.
 func (m *machine) skip(kind itemKind) bool {
 	if m.kind(m.p) != kind {
 		return false
@@ -219,7 +219,7 @@ func (m *machine) skip(kind itemKind) bool {
 	return true
 }
 
-// none is the kind of an item behind the last one.
+// none is the kind reported for an index past the last item.
 const none itemKind = 255
 
 // kind returns the kind of item p.
@@ -230,12 +230,13 @@ func (m *machine) kind(p int) itemKind {
 	return m.items[p].kind
 }
 
-// endsAfter reports whether the items end after p, or after one more that is no class.
+// endsAfter reports whether item p is the last, or is followed by just one item that
+// isn't a class.
 func (m *machine) endsAfter(p int) bool {
 	return p+1 == len(m.items) || p+2 == len(m.items) && m.items[p+1].kind != classItem
 }
 
-// mark notes the text position of the mark at p.
+// mark records the text position of the parenthesis at item p.
 func (m *machine) mark(p, s int) {
 	if !m.capturing {
 		return
@@ -249,9 +250,8 @@ func (m *machine) mark(p, s int) {
 	m.set[n] = s
 }
 
-// groups returns the captured texts. The first pair of marks that is not
-// complete ends the list. ok is false if a group ends two characters or more
-// before it begins.
+// groups returns the captured strings, stopping at the first incomplete group. It
+// returns ok == false if a group ends two or more characters before it starts.
 func (m *machine) groups() (found []string, ok bool) {
 	for i := 0; i+1 < len(m.set); i += 2 {
 		from, to := m.set[i], m.set[i+1]

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// used is a pattern of the shipped ruleset.
+// stockPattern is a pattern from Wazuh's stock ruleset.
 type used struct {
 	element  string
 	language Language
@@ -21,8 +21,8 @@ var (
 	typed   = regexp.MustCompile(`type\s*=\s*"(\w+)"`)
 )
 
-// shippedPatterns returns the patterns of the decoders and rules that ship with
-// the original. It is no reader of such files: it finds what looks like a pattern.
+// shippedPatterns returns the patterns in Wazuh's stock decoders and rules. It doesn't
+// parse the XML properly; it extracts whatever looks like a pattern.
 func shippedPatterns(t testing.TB) (found []used) {
 	t.Helper()
 	for _, file := range recording.Glob(t, "data/ruleset/*/*.xml") {

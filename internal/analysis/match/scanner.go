@@ -8,21 +8,21 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// Scanner finds which of many literals occur in a text, in one pass and with
-// ASCII letter case ignored. It is safe for concurrent use.
+// Scanner finds which of many literals occur in a text, in one pass and ignoring ASCII
+// case. It is safe for concurrent use.
 //
-// Each literal is known by four neighbouring characters, its key. The scan hashes
-// the four characters up to each position of the text and looks the hash up in a
-// bitmap that fits into the first-level cache. Where the bit is set, it compares the
-// literals behind that hash. Literals shorter than a key are searched for one by one;
-// Pattern.Literals returns few of them.
+// Each literal is indexed by four consecutive bytes, its key. At each position, Scan
+// hashes the last four bytes and looks the hash up in a bitmap that fits in the L1
+// cache. If the bit is set, it compares the literals with that hash. Literals shorter
+// than a key are searched for one by one; Pattern.Literals rarely returns such
+// literals.
 type Scanner struct {
-	count   int // of literals
+	count   int // number of literals
 	short   []shortLiteral
 	filter  [filterSize]uint64 // a bit for each hash in use
-	rank    [filterSize]uint16 // number of bits before each word of filter
-	buckets []bucket           // of each hash in use, in ascending order
-	entries []entry            // by hash
+	rank    [filterSize]uint16 // number of set bits before each word of filter
+	buckets []bucket           // one for each hash in use, in ascending order
+	entries []entry            // sorted by hash
 }
 
 const (
@@ -31,30 +31,30 @@ const (
 	filterSize = 1 << hashBits / 64
 )
 
-// entry is a literal.
+// entry is a literal that is long enough to have a key.
 type entry struct {
 	text string // in lower case
 	id   int32
 	key  int32 // index of the key in text
 }
 
-// shortLiteral is a literal without a key.
+// shortLiteral is a literal that is too short to have a key.
 type shortLiteral struct {
 	fold.Needle
 	id int32
 }
 
-// bucket is the literals behind a hash.
+// bucket locates the entries that share a hash.
 type bucket struct {
-	key   uint32 // of all of them; 0 if they have different ones
-	first uint32 // entry; the next bucket has the end
+	key   uint32 // their common key; 0 if their keys differ
+	first uint32 // index of the first entry; the next bucket's first is the end
 }
 
-// NewScanner returns a Scanner for these literals, in any letter case. A literal
-// is known by its index in the slice; the same text may be there twice.
+// NewScanner returns a Scanner for the literals, which may be in any case. A literal's
+// number is its index in the slice. Duplicates are allowed.
 func NewScanner(literals []string) *Scanner {
 	s := &Scanner{count: len(literals)}
-	users := make(map[uint32]int) // literals that have this key
+	users := make(map[uint32]int) // number of times that each key occurs in the literals
 	for id, l := range literals {
 		l = fold.ToLower(l)
 		if len(l) < keySize {
@@ -76,12 +76,11 @@ func NewScanner(literals []string) *Scanner {
 	return s
 }
 
-// keyText returns the characters of the key.
+// keyText returns the four bytes of the key.
 func (e *entry) keyText() uint32 { return keyOf(e.text[e.key:]) }
 
-// chooseKey sets the key to the characters that the fewest literals have: those of
-// words that many literals have are frequent in logs as well. Among equals, the
-// rarest ones win.
+// chooseKey picks the four bytes that occur in the fewest literals, because words
+// common to many literals are also common in logs. Ties go to the rarest characters.
 func (e *entry) chooseKey(users map[uint32]int) {
 	rarity := func(i int32) int { return fold.Rarity(e.text[i : i+keySize]) }
 	for i := range int32(len(e.text) - keySize + 1) {
@@ -109,8 +108,9 @@ func (s *Scanner) fill() {
 	}
 }
 
-// caseBits are the bits that tell small letters from capitals. Keys have them set.
-// That maps a few other characters to one as well, which costs a comparison.
+// caseBits has the bit that distinguishes ASCII lower from upper case, once per byte.
+// Keys have these bits set. This also merges a few non-letters, which only costs an
+// extra comparison.
 const caseBits = 0x20202020
 
 // keyOf returns the first four characters of text as a key.
@@ -118,8 +118,8 @@ func keyOf(text string) uint32 { return fold.Load4(text) | caseBits }
 
 func hashOf(key uint32) uint32 { return key * 0x9E3779B1 >> (32 - hashBits) }
 
-// Scan replaces the content of found by the indices of the literals that occur
-// in text. It allocates only while found grows.
+// Scan sets found to the numbers of the literals that occur in text. It allocates only
+// if found has to grow.
 func (s *Scanner) Scan(text string, found *Set) {
 	found.reset(s.count)
 	for i := range s.short {
@@ -136,8 +136,8 @@ func (s *Scanner) Scan(text string, found *Set) {
 	}
 }
 
-// check compares the literals with this key with the text around it. The key
-// starts at index at, which is below 0 at the start of the text.
+// check compares the literals that have this key with the surrounding text. The key
+// starts at index at, which is negative for the first three bytes of the text.
 func (s *Scanner) check(text string, at int, key uint32, found *Set) {
 	h := hashOf(key)
 	below := s.filter[h/64] & (1<<(h%64) - 1)

@@ -28,7 +28,7 @@ func (s *Set) reset(n int) {
 	}
 }
 
-// add adds a new member, for which reset has made room.
+// add adds i, which must not be a member yet and must be below the n passed to reset.
 func (s *Set) add(i int32) {
 	s.words[i>>6] |= 1 << (i & 63)
 	s.members = append(s.members, i)

@@ -1,7 +1,8 @@
 package match
 
-// CanHave reports whether a text with c at an index can fit. It is for choosing
-// among many patterns: yes can be wrong, no is certain.
+// CanHave reports whether a matching text can have the byte c at the given index. It is
+// a prefilter for choosing among many patterns: true may be wrong, but false is
+// certain.
 func (p *Pattern) CanHave(at int, c byte) bool {
 	r, ok := p.program.(*osRegex)
 	if !ok {
@@ -15,7 +16,8 @@ func (p *Pattern) CanHave(at int, c byte) bool {
 	return false
 }
 
-// canHave follows the steps from the start for as long as each takes one character.
+// canHave implements CanHave by following the steps from the start while each consumes
+// exactly one character.
 func (a *alternative) canHave(at int, c byte) bool {
 	if !a.start {
 		return true

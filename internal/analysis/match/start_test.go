@@ -52,7 +52,7 @@ func TestCanHave_Recorded(t *testing.T) {
 	}
 }
 
-// checkCanHave checks CanHave for each character of a text that fits.
+// checkCanHave checks that CanHave accepts every character of a matching text.
 func checkCanHave(t interface{ Errorf(string, ...any) }, p *Pattern, text string) {
 	for at := range len(text) {
 		if !p.CanHave(at, text[at]) {

@@ -6,14 +6,14 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// Words is the older search that if_group and if_matched_group use: pieces cut
-// at each |, with ^ for the start of the text and otherwise anywhere in it. An
-// empty Words never fits.
+// Words is a pattern in the older syntax used by if_group and if_matched_group:
+// substrings separated by |, each optionally anchored with ^. An empty pattern never
+// matches.
 type Words struct {
 	pieces []piece
 }
 
-// CompileWords compiles a pattern of the older search. Every text is a valid one.
+// CompileWords compiles a Words pattern. Every string is a valid pattern.
 func CompileWords(pattern string) Words {
 	var w Words
 	if pattern == "" {
@@ -34,7 +34,7 @@ func CompileWords(pattern string) Words {
 	return w
 }
 
-// Match reports whether one of the pieces fits text, ASCII letter case ignored.
+// Match reports whether one of the substrings matches text, ignoring ASCII case.
 func (w Words) Match(text string) bool {
 	for i := range w.pieces {
 		if w.pieces[i].fits(text) {

@@ -10,10 +10,11 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// errUnicodeClass is the error for what sets of bytes can't hold.
+// errUnicodeClass is the error for a class with non-ASCII characters, which a set of
+// bytes can't represent.
 var errUnicodeClass = unsupported("with (*UTF), character classes can name ASCII characters only")
 
-// posix are the classes by the name between [: and :].
+// posix maps the names in [:name:] to their classes.
 var posix = map[string]set{
 	"alpha": ranges("AZaz"), "digit": digitSet, "alnum": ranges("09AZaz"), "word": wordSet,
 	"upper": ranges("AZ"), "lower": ranges("az"), "space": spaceSet, "blank": ranges("\t\t  "),
@@ -21,7 +22,7 @@ var posix = map[string]set{
 	"cntrl": ranges("\x00\x1f\x7f\x7f"), "ascii": ranges("\x00\x7f"), "xdigit": ranges("09AFaf"),
 }
 
-// class reads a character class behind its opening bracket.
+// class parses a character class, starting after its opening bracket.
 func (p *parser) class() (set, error) {
 	var s set
 	if _, _, ok := bracketed(p.pattern[p.at-1:]); ok {
@@ -71,8 +72,8 @@ func (p *parser) class() (set, error) {
 	return s, nil
 }
 
-// bracketed cuts [:name:], [.name.] or [=name=] from the start of text. The kind is
-// the character inside of the brackets.
+// bracketed parses [:name:], [.name.] or [=name=] at the start of text. The kind is the
+// delimiter: ':', '.' or '='.
 func bracketed(text string) (kind byte, name string, ok bool) {
 	if len(text) < 2 || strings.IndexByte(":.=", text[1]) < 0 {
 		return 0, "", false
@@ -82,7 +83,7 @@ func bracketed(text string) (kind byte, name string, ok bool) {
 	return kind, name, ok && !strings.ContainsAny(name, `]\`)
 }
 
-// namedClass reads [:name:] or an escape that stands for several characters.
+// namedClass parses [:name:] or a class escape such as \d.
 func (p *parser) namedClass() (s set, ok bool, err error) {
 	rest := p.pattern[p.at:]
 	if strings.HasPrefix(rest, "[") {
@@ -117,11 +118,11 @@ func (p *parser) namedClass() (s set, ok bool, err error) {
 	return s, ok, nil
 }
 
-// errRange is the error for a hyphen between a character and a class such as \d,
-// which other engines take as the character.
+// errRange is the error for a range with a class such as \d at one end. Some other
+// engines treat the hyphen as a literal there.
 var errRange = errors.New("a range in [] needs a character at both ends; write the hyphen last if it is meant")
 
-// isRange reports whether a hyphen is next that isn't the last character.
+// isRange reports whether the next character is a hyphen that isn't last in the class.
 func (p *parser) isRange() bool {
 	rest := p.pattern[p.at:]
 	return len(rest) > 1 && rest[0] == '-' && rest[1] != ']'
@@ -153,8 +154,8 @@ func (p *parser) classChar() (byte, error) {
 	return byte(r), nil
 }
 
-// setNode returns a node for one character of a set. With (*UTF), a set with the
-// bytes above 127 stands for all characters beyond ASCII.
+// setNode returns a node that matches one character of a set. With (*UTF), a set that
+// includes bytes above 127 matches every non-ASCII character.
 func (p *parser) setNode(s set) *node {
 	if !p.utf || s[2]|s[3] == 0 {
 		return &node{kind: kindSet, set: s}
@@ -169,7 +170,8 @@ func (p *parser) setNode(s set) *node {
 	)
 }
 
-// char returns a node for one character, which is a byte without (*UTF).
+// char returns a node that matches one character. Without (*UTF), a character is a
+// byte.
 func (p *parser) char(r rune) (*node, error) {
 	if !p.utf || r < utf8.RuneSelf {
 		return p.byteNode(byte(r)), nil
@@ -180,8 +182,8 @@ func (p *parser) char(r rune) (*node, error) {
 	return byteSequence(string(r)), nil
 }
 
-// byteNode returns a node for the byte c, in both cases with (?i). With (*UTF),
-// two characters beyond ASCII are other cases of k and s.
+// byteNode returns a node that matches the byte c, in either case under (?i). With
+// (*UTF), k and s also match the Kelvin sign and the long s.
 func (p *parser) byteNode(c byte) *node {
 	small := fold.Lower[c]
 	if !p.flags.ignoreCase || !fold.IsLetter(small) {

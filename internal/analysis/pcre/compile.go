@@ -4,30 +4,30 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// opcode says what an instruction does.
+// opcode is the operation of an instruction.
 type opcode uint8
 
 const (
-	opMatch         opcode = iota // the whole pattern matches
-	opDone                        // the body of an opLook or opAtomic matches
-	opFail                        // go back
-	opText                        // take text
-	opFoldedText                  // take text, ASCII letter case ignored
-	opSet                         // take a character of set
-	opRun                         // take characters of set, as greed says, at most max unless negative
-	opSplit                       // go on behind it, later at to; for lazy the other way round
-	opJump                        // go to
-	opSave                        // note the position in slot
-	opLoop                        // go to, unless the position is that in slot: an empty round ends the loop
+	opMatch         opcode = iota // the whole pattern has matched
+	opDone                        // the body of an opLook or opAtomic has matched
+	opFail                        // backtrack
+	opText                        // match text
+	opFoldedText                  // match text, ignoring ASCII case
+	opSet                         // match one character in set
+	opRun                         // match up to max characters in set (unlimited if negative), according to greed
+	opSplit                       // try the next instruction, then to; if lazy, in reverse order
+	opJump                        // jump to instruction to
+	opSave                        // save the position in slot
+	opLoop                        // repeat from instruction to, unless the iteration was empty (the position equals slot)
 	opAssert                      // check the assertion
-	opBackreference               // take the text of the group with this slot
-	opLook                        // run the body that follows it; then go to
-	opAtomic                      // run the body that follows it; then go to from its end
+	opBackreference               // match the text captured by the group at slot
+	opLook                        // run the body that follows, then continue at to from the same position
+	opAtomic                      // run the body that follows, then continue at to from the body's end
 	opBack                        // step back max characters, for a look-behind
 )
 
-// instruction is one step of a compiled pattern. Execution goes on with the
-// instruction behind it unless opcode says otherwise.
+// instruction is one step of a compiled pattern. Execution continues with the next
+// instruction unless the opcode jumps.
 type instruction struct {
 	op        opcode
 	greed     greed
@@ -35,7 +35,7 @@ type instruction struct {
 	negative  bool
 	fold      bool
 	to        int32
-	slot      int32 // even for the start of a group; its end is in the next one
+	slot      int32 // a group's start is in an even slot, its end in the following one
 	max       int32
 	text      string
 	set       *set
@@ -51,8 +51,8 @@ var errTooBig = unsupported("the pattern needs more than %d instructions; use sm
 type compiler struct {
 	program []instruction
 	slots   int32 // two for each group, one for each loop that needs it
-	pure    bool  // a state depends on the instruction and the position only
-	full    bool  // there are too many instructions
+	pure    bool  // the match state depends only on instruction and position, so it can be memoised
+	full    bool  // the program has reached maxProgram
 }
 
 func (c *compiler) emit(i instruction) int32 {
@@ -107,7 +107,7 @@ func (c *compiler) compile(n *node) error {
 	return nil
 }
 
-// sequence appends subs. Characters that follow each other become one text.
+// sequence compiles subs in order, merging consecutive characters into one instruction.
 func (c *compiler) sequence(subs []*node) error {
 	for len(subs) > 0 {
 		if n, text := leadingText(subs); n > 0 {
@@ -123,8 +123,9 @@ func (c *compiler) sequence(subs []*node) error {
 	return nil
 }
 
-// leadingText returns how many nodes at the start of subs are characters, and the
-// instruction for them. Characters without letter case fit to all others.
+// leadingText merges the character nodes at the start of subs into one instruction, and
+// returns their number. It stops where case sensitivity changes; non-letters go with
+// either kind.
 func leadingText(subs []*node) (int, instruction) {
 	op := opText
 	var text []byte
@@ -191,7 +192,7 @@ func (c *compiler) look(n *node) error {
 	return nil
 }
 
-// repeat appends a repetition: the rounds that must be, then those that can be.
+// repeat compiles a repetition: first the required iterations, then the optional ones.
 func (c *compiler) repeat(n *node) error {
 	body := n.subs[0]
 	if body.kind == kindChar || body.kind == kindSet {
@@ -205,7 +206,7 @@ func (c *compiler) repeat(n *node) error {
 	}
 	required := n.min
 	if n.max < 0 && n.min > 0 {
-		required-- // the loop has one round at least
+		required-- // the loop runs at least once
 	}
 	for range required {
 		before := c.here()
@@ -213,7 +214,7 @@ func (c *compiler) repeat(n *node) error {
 			return err
 		}
 		if c.here() == before {
-			break // an empty body, which maxProgram wouldn't stop
+			break // the body is empty, so maxProgram would never end this loop
 		}
 	}
 	if n.max < 0 {
@@ -232,7 +233,7 @@ func (c *compiler) repeat(n *node) error {
 	return nil
 }
 
-// run appends the repetition of a single character.
+// run compiles the repetition of a single character or set.
 func (c *compiler) run(n *node) {
 	body := n.subs[0]
 	s := body.set
@@ -251,7 +252,7 @@ func (c *compiler) run(n *node) {
 	}
 }
 
-// loop appends an endless repetition, which can have no round if optional is set.
+// loop compiles an unbounded repetition. If optional is set, it may run zero times.
 func (c *compiler) loop(n *node, optional bool) error {
 	var split int32
 	if optional {
@@ -270,7 +271,8 @@ func (c *compiler) loop(n *node, optional bool) error {
 	return nil
 }
 
-// length returns the length of the texts that n matches, if all have the same.
+// length returns the length of the strings that n matches, and whether that length is
+// fixed.
 func (n *node) length() (int, bool) {
 	switch n.kind {
 	case kindChar, kindSet:

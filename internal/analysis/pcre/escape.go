@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// The character classes with a name of their own.
+// Predefined character classes.
 var (
 	digitSet    = ranges("09")
 	wordSet     = ranges("09AZ__az")
@@ -19,7 +19,8 @@ var (
 	notLineFeed = lineFeed.inverse()
 )
 
-// ranges returns the set of these pairs of first and last character.
+// ranges returns a set built from pairs of characters, each giving the first and last
+// of a range.
 func ranges(pairs string) (s set) {
 	for i := 0; i+1 < len(pairs); i += 2 {
 		s.addRange(pairs[i], pairs[i+1])
@@ -27,7 +28,7 @@ func ranges(pairs string) (s set) {
 	return s
 }
 
-// classEscape returns the set that \c stands for.
+// classEscape returns the set for the escape \c, such as \d.
 func classEscape(c byte) (set, bool) {
 	switch c {
 	case 'd':
@@ -54,7 +55,7 @@ func classEscape(c byte) (set, bool) {
 	return set{}, false
 }
 
-// escape reads what follows a backslash outside of a character class.
+// escape parses the sequence after a backslash outside a character class.
 func (p *parser) escape() (*node, error) {
 	if p.at == len(p.pattern) {
 		return nil, errors.New("a backslash at the end escapes nothing")
@@ -93,7 +94,7 @@ func (p *parser) escape() (*node, error) {
 		crlf := sequence(&node{kind: kindChar, char: '\r'}, &node{kind: kindChar, char: '\n'})
 		return &node{kind: kindAtomic, subs: []*node{choice(crlf, &node{kind: kindSet, set: lineSet})}}, nil
 	case c == 'K':
-		p.at++ // changes only the start of the match, which nobody asks for
+		p.at++ // \K only moves the start of the match, which this package doesn't report
 		return &node{kind: kindEmpty}, nil
 	case c >= '1' && c <= '9', c == 'g', c == 'k':
 		if n, err := p.reference(); n != nil || err != nil {
@@ -107,7 +108,7 @@ func (p *parser) escape() (*node, error) {
 	return p.char(r)
 }
 
-// codePoint returns the character U+DIGITS.
+// codePoint returns a node that matches the character U+DIGITS.
 func (p *parser) codePoint(digits string) (*node, error) {
 	r, err := strconv.ParseUint(digits, 16, 32)
 	if !p.utf || err != nil || r > unicode.MaxRune {
@@ -116,7 +117,7 @@ func (p *parser) codePoint(digits string) (*node, error) {
 	return p.char(rune(r))
 }
 
-// escapedChar reads an escape that stands for one character.
+// escapedChar parses an escape that denotes a single character.
 func (p *parser) escapedChar() (rune, error) {
 	c := p.next()
 	p.at++
@@ -142,7 +143,7 @@ func (p *parser) escapedChar() (rune, error) {
 	return rune(c), nil
 }
 
-// digits reads up to length digits of a number.
+// digits parses a number of at most length digits.
 func (p *parser) digits(length, base int) rune {
 	end := p.at
 	for end < len(p.pattern) && end < p.at+length {
@@ -156,7 +157,7 @@ func (p *parser) digits(length, base int) rune {
 	return rune(n)
 }
 
-// bracedNumber reads the code of a character up to a closing brace.
+// bracedNumber parses a character code up to the closing brace.
 func (p *parser) bracedNumber(base int) (rune, error) {
 	text, _ := p.until('}')
 	n, err := strconv.ParseUint(text, base, 32)
@@ -166,7 +167,8 @@ func (p *parser) bracedNumber(base int) (rune, error) {
 	return rune(n), nil
 }
 
-// reference reads a back-reference. It returns nil if the digits mean a character.
+// reference parses a back-reference. It returns nil if the digits are an octal
+// character code instead.
 func (p *parser) reference() (*node, error) {
 	start := p.at
 	c := p.next()
@@ -205,8 +207,8 @@ func (p *parser) reference() (*node, error) {
 	return p.namedReference(name, closed)
 }
 
-// namedReference returns a reference to a group by its name, its number or, with
-// a minus, by how many groups ago it was opened.
+// namedReference returns a back-reference to a group given by name, by number, or by a
+// negative relative number.
 func (p *parser) namedReference(name string, closed bool) (*node, error) {
 	if group, ok := p.names[name]; ok && closed {
 		return p.backreference(group)
@@ -230,7 +232,7 @@ func (p *parser) backreference(group int) (*node, error) {
 	return &node{kind: kindBackreference, group: group, fold: p.flags.ignoreCase}, nil
 }
 
-// literal reads a character that stands for itself.
+// literal parses a literal character.
 func (p *parser) literal() (*node, error) {
 	if c := p.next(); !p.utf || c < utf8.RuneSelf {
 		p.at++

@@ -2,7 +2,7 @@ package pcre
 
 import "testudo/internal/analysis/fold"
 
-// setFollow tells each opRun which characters can come behind it.
+// setFollow computes, for each opRun, the set of characters that can follow it.
 func (c *compiler) setFollow() {
 	for i := range c.program {
 		if c.program[i].op == opRun {
@@ -11,11 +11,11 @@ func (c *compiler) setFollow() {
 	}
 }
 
-// maxLook is how many instructions charsAt looks at.
+// maxLook is the maximum number of instructions that charsAt examines.
 const maxLook = 100
 
-// charsAt returns the characters that a match from instruction pc on can start
-// with. It returns nil if they are unknown or the match can be empty.
+// charsAt returns the possible first characters of a match that starts at instruction
+// pc. It returns nil if they are unknown or the match can be empty.
 func (c *compiler) charsAt(pc int32) *set {
 	s := new(set)
 	left := maxLook
@@ -25,8 +25,8 @@ func (c *compiler) charsAt(pc int32) *set {
 	return s
 }
 
-// charsBehind returns the characters that can follow the first one of a match from
-// instruction pc on, nil if they are unknown.
+// secondCharsAt returns the possible second characters of a match that starts at
+// instruction pc, or nil if they are unknown.
 func (c *compiler) charsBehind(pc int32) *set {
 	for c.program[pc].op == opSave {
 		pc++

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// errUnclosed is the error for a group without its end.
+// errUnclosed is the error for a group without a closing parenthesis.
 var errUnclosed = errors.New("a ( is never closed")
 
-// group reads what follows an opening parenthesis, up to its closing one.
+// group parses a group, starting after its opening parenthesis.
 func (p *parser) group() (*node, error) {
 	if p.depth == maxDepth {
 		return nil, fmt.Errorf("groups are nested more than %d deep", maxDepth)
@@ -55,8 +55,8 @@ func (p *parser) group() (*node, error) {
 	return p.options(outer)
 }
 
-// body reads alternatives and the closing parenthesis, and sets the flags of the
-// enclosing group again. See choice for reset.
+// body parses alternatives and the closing parenthesis, and then restores the flags of
+// the enclosing group. See choice for reset.
 func (p *parser) body(outer flags, reset bool) (*node, error) {
 	n, err := p.choice(reset)
 	if err != nil {
@@ -66,7 +66,7 @@ func (p *parser) body(outer flags, reset bool) (*node, error) {
 		return nil, errUnclosed
 	}
 	p.flags = outer
-	return &node{kind: kindSequence, subs: []*node{n}}, nil // can be repeated, whatever n is
+	return &node{kind: kindSequence, subs: []*node{n}}, nil // wrap n, so that even an empty group can be repeated
 }
 
 // capture reads the body of a capturing group; name is "" if it has none.
@@ -85,7 +85,7 @@ func (p *parser) capture(name string, outer flags) (*node, error) {
 	return &node{kind: kindGroup, group: group, subs: []*node{body}}, err
 }
 
-// name reads the name of a group in one of the three notations.
+// name parses a group name in one of the notations P<name>, <name> and 'name'.
 func (p *parser) name() (string, bool) {
 	rest := p.pattern[p.at:]
 	for _, notation := range []struct {
@@ -145,10 +145,10 @@ func (p *parser) options(outer flags) (*node, error) {
 	return nil, errUnclosed
 }
 
-// lookBehind returns body with a step back before each of its alternatives. All
-// texts that an alternative matches must have the same length.
+// lookBehind returns body with a step back inserted before each alternative. Each
+// alternative must have a fixed length.
 func lookBehind(body *node) (*node, error) {
-	alternatives := body.subs // one, from parser.body
+	alternatives := body.subs // parser.body returns exactly one
 	if alternatives[0].kind == kindChoice {
 		alternatives = alternatives[0].subs
 	}
@@ -163,7 +163,7 @@ func lookBehind(body *node) (*node, error) {
 	return choice(subs...), nil
 }
 
-// until returns the text before end and steps over both.
+// until returns the text before the next end byte and advances past that byte.
 func (p *parser) until(end byte) (string, bool) {
 	text, _, found := strings.Cut(p.pattern[p.at:], string(end))
 	if found {

@@ -7,22 +7,22 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// Limits on the texts that stand for a pattern.
+// Limits on the literals extracted from a pattern.
 const (
-	maxTexts   = 32 // texts that a match can consist of
-	maxLists   = 4  // lists of texts that are kept
-	maxMembers = 6  // characters of a set that are told apart
+	maxTexts   = 32 // strings in an exact list
+	maxLists   = 4  // lists that are kept
+	maxMembers = 6  // size of the largest set that is expanded into its characters
 )
 
-// need is what the texts that match a part of a pattern have in common. All its
-// texts are in lower case.
+// need describes the literals that any match of a subpattern must contain. All strings
+// are in lower case.
 type need struct {
-	exact []string   // if not nil, a match is one of these
-	some  [][]string // a match contains one text of each of these lists
+	exact []string   // if not nil, every match is one of these strings
+	some  [][]string // every match contains a string from each of these lists
 }
 
-// lists returns all lists of which a match contains one text, the most selective
-// first: the list whose most frequent text is rarest, or which is shortest.
+// lists returns the lists of which a match must contain one string, most selective
+// first. A list ranks by its most common string; ties go to the shorter list.
 func (n need) lists() [][]string {
 	lists := append(slices.Clone(n.some), n.exact)
 	lists = slices.DeleteFunc(lists, func(texts []string) bool { return rarity(texts) == 0 })
@@ -50,7 +50,7 @@ func rarity(texts []string) int {
 	return lowest
 }
 
-// needs returns the lists that are worth looking for.
+// needs returns the lists of literals that are selective enough to search for.
 func (n *node) needs() (needs [][]string) {
 	for _, texts := range n.needed(maxMembers).lists() {
 		if literals := literalsOf(texts); literals != nil {
@@ -60,8 +60,8 @@ func (n *node) needs() (needs [][]string) {
 	return needs
 }
 
-// literalsOf returns what to look for where one of texts must be, nil if most logs
-// have it.
+// literalsOf returns the search strings for a list of required texts, or nil if one of
+// them is too common to filter on.
 func literalsOf(texts []string) []string {
 	var literals []string
 	for _, text := range texts {
@@ -76,8 +76,8 @@ func literalsOf(texts []string) []string {
 	return literals
 }
 
-// needed returns what is known of the texts that match n. It tells the characters of
-// a set apart if there are no more than this number of members.
+// needed returns the literals that a match of n must contain. Sets with at most members
+// characters are expanded into those characters.
 func (n *node) needed(members int) need {
 	empty := need{exact: []string{""}}
 	switch n.kind {
@@ -118,7 +118,8 @@ func (n *node) needed(members int) need {
 	return empty
 }
 
-// neededInSequence joins exact texts of neighbours as long as they are few.
+// neededInSequence concatenates the exact strings of adjacent nodes, as long as there
+// are at most maxTexts combinations.
 func neededInSequence(subs []*node, members int) need {
 	exact := []string{""}
 	var some [][]string
@@ -143,7 +144,7 @@ func neededInSequence(subs []*node, members int) need {
 	return need{some: append(some, exact)}
 }
 
-// join returns each text of a followed by each of b.
+// join returns every concatenation of a string in a with a string in b.
 func join(a, b []string) []string {
 	joined := make([]string, 0, len(a)*len(b))
 	for _, x := range a {
@@ -176,7 +177,7 @@ func neededInChoice(subs []*node, members int) need {
 	return all
 }
 
-// isAnchored reports whether n matches at the start of the text only.
+// isAnchored reports whether n can match only at the start of the text.
 func (n *node) isAnchored() bool {
 	switch n.kind {
 	case kindAssertion:

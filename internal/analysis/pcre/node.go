@@ -6,20 +6,20 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// kind tells the nodes of a parsed pattern apart.
+// kind is the type of a node.
 type kind uint8
 
 const (
 	kindEmpty         kind = iota // matches the empty text
-	kindFail                      // matches nothing
+	kindFail                      // never matches
 	kindChar                      // one character
 	kindSet                       // one character of a set
 	kindSequence                  // all of subs, one after the other
 	kindChoice                    // one of subs, the first that leads to a match
 	kindRepeat                    // subs[0], min to max times
 	kindGroup                     // subs[0], captured
-	kindAtomic                    // subs[0], without ways back into it
-	kindLook                      // subs[0] at the position, without taking it
+	kindAtomic                    // subs[0], without backtracking into it
+	kindLook                      // look-around: tests subs[0] without consuming it
 	kindBackreference             // the text that a group captured
 	kindAssertion                 // a condition on the position
 	kindBack                      // a step back by min characters
@@ -29,23 +29,23 @@ const (
 type node struct {
 	kind      kind
 	subs      []*node
-	char      byte // of kindChar, a small letter if fold is set
-	fold      bool // kindChar and kindBackreference: letter case doesn't matter
+	char      byte // for kindChar; in lower case if fold is set
+	fold      bool // for kindChar and kindBackreference: ignore case
 	set       set
-	min, max  int // of kindRepeat; max is unlimited if negative
+	min, max  int // for kindRepeat; a negative max means unlimited
 	greed     greed
 	group     int
 	assertion assertion
-	negative  bool // kindLook: there must be no match
+	negative  bool // for kindLook: subs[0] must not match
 }
 
-// greed is how a repetition chooses between more and fewer.
+// greed is the order in which a repetition tries its possible lengths.
 type greed uint8
 
 const (
-	greedy     greed = iota // as many as possible first
-	lazy                    // as few as possible first
-	possessive              // as many as possible, and no other number
+	greedy     greed = iota // longest first
+	lazy                    // shortest first
+	possessive              // longest only
 )
 
 // assertion is a condition on a position in the text.
@@ -98,8 +98,8 @@ func (s set) folded() set {
 	return s
 }
 
-// members returns the characters of s, capitals folded, unless there are more
-// than limit.
+// members returns the distinct lower-cased characters of s. It returns false if there
+// are more than limit.
 func (s set) members(limit int) (members []byte, ok bool) {
 	var seen set
 	for i := range 256 {
@@ -116,7 +116,7 @@ func (s set) members(limit int) (members []byte, ok bool) {
 	return members, true
 }
 
-// one returns the set of a single character.
+// singleton returns the set of one character, in both cases if fold is set.
 func one(c byte, fold bool) set {
 	var s set
 	s.add(c)

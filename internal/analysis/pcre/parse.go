@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxDepth is how deep groups can be nested.
+// maxDepth is the maximum nesting depth of groups.
 const maxDepth = 250
 
 // flags are the options that (?imsxnU) sets.
@@ -33,7 +33,7 @@ type parser struct {
 	highest int            // highest group that a back-reference names
 }
 
-// parse reads a whole pattern. Errors say at which byte of the pattern they are.
+// parse parses a whole pattern. Errors include the byte position in the pattern.
 func parse(pattern string) (*parser, *node, error) {
 	p := &parser{pattern: pattern, open: make(map[int]bool), names: make(map[string]int)}
 	for _, verb := range []string{"(*UTF)", "(*UTF8)"} {
@@ -54,7 +54,7 @@ func parse(pattern string) (*parser, *node, error) {
 	return p, n, nil
 }
 
-// accept steps over text if it is next.
+// accept consumes text if the input continues with it, and reports whether it did.
 func (p *parser) accept(text string) bool {
 	if !strings.HasPrefix(p.pattern[p.at:], text) {
 		return false
@@ -71,8 +71,8 @@ func (p *parser) next() byte {
 	return p.pattern[p.at]
 }
 
-// choice reads alternatives up to a closing parenthesis or the end. If reset is
-// set, the groups of each alternative have the same numbers.
+// choice parses alternatives up to a closing parenthesis or the end of the pattern. If
+// reset is set, as for (?|...), group numbering restarts in each alternative.
 func (p *parser) choice(reset bool) (*node, error) {
 	var subs []*node
 	before, highest := p.groups, p.groups
@@ -128,8 +128,7 @@ func (p *parser) sequence() (*node, error) {
 	}
 }
 
-// skipIgnored steps over the borders of quoted text, comments, and blanks with
-// (?x).
+// skipIgnored skips \Q, \E, comments and, under (?x), white space.
 func (p *parser) skipIgnored() {
 	for p.at < len(p.pattern) {
 		switch {
@@ -142,7 +141,7 @@ func (p *parser) skipIgnored() {
 		case strings.HasPrefix(p.pattern[p.at:], "(?#"):
 			end := strings.IndexByte(p.pattern[p.at:], ')')
 			if end < 0 {
-				return // options reports it
+				return // parser.options reports the error
 			}
 			p.at += end + 1
 		case p.flags.extended && strings.IndexByte(" \t\n\v\f\r", p.next()) >= 0:
@@ -159,7 +158,7 @@ func (p *parser) skipIgnored() {
 	}
 }
 
-// atom reads what a quantifier can follow.
+// atom parses one element that a quantifier could apply to.
 func (p *parser) atom() (*node, error) {
 	c := p.next()
 	p.at++
@@ -204,7 +203,7 @@ func (p *parser) atom() (*node, error) {
 // maxRepeat is the highest number in {n,m}.
 const maxRepeat = 65535
 
-// quantified reads the quantifier behind n, if there is one.
+// quantified parses the quantifier after n, if any, and returns the resulting node.
 func (p *parser) quantified(n *node) (*node, error) {
 	low, high := 0, -1
 	switch p.next() {
@@ -216,7 +215,7 @@ func (p *parser) quantified(n *node) (*node, error) {
 	case '{':
 		var length int
 		if low, high, length = counts(p.pattern[p.at:]); length == 0 {
-			return n, nil // an ordinary brace
+			return n, nil // not a quantifier but a literal brace
 		}
 		p.at += length - 1
 	default:
@@ -245,8 +244,8 @@ func (p *parser) quantified(n *node) (*node, error) {
 	return r, nil
 }
 
-// counts reads {n}, {n,} or {n,m} at the start of text. Its length is 0 if text
-// starts with something else.
+// counts parses {n}, {n,} or {n,m} at the start of text. The returned length is 0 if
+// there is no such quantifier.
 func counts(text string) (low, high, length int) {
 	inner, _, closed := strings.Cut(text[1:], "}")
 	first, second, comma := strings.Cut(inner, ",")
@@ -266,7 +265,7 @@ func counts(text string) (low, high, length int) {
 	return low, high, len(inner) + 2
 }
 
-// number returns the value of a text of digits. It stops counting at a million.
+// number parses a string of decimal digits. Values are capped at one million.
 func number(text string) (int, bool) {
 	n := 0
 	for _, c := range []byte(text) {

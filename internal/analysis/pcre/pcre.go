@@ -1,16 +1,16 @@
-// Package pcre matches texts with Perl-compatible regular expressions, as the
-// original does with the PCRE2 library: texts are bytes, letter case is folded for
-// ASCII only, and the first match from the left counts.
+// Package pcre implements Perl-compatible regular expressions as Wazuh uses them
+// through the PCRE2 library: input is bytes, only ASCII letters have case, and the
+// leftmost match wins.
 //
-// Back-references, look-around, atomic groups and possessive repetition work.
-// Recursion, subroutine calls, conditions and verbs other than (*UTF) at the start
-// are refused.
+// Back-references, look-around, atomic groups and possessive repetition are supported.
+// Recursion, subroutine calls, conditionals and verbs other than a leading (*UTF) are
+// rejected.
 //
-// The engine tries alternatives one after the other. If a search takes long, it
-// begins to remember where it has been, so that the time grows with the length of
-// the text times that of the pattern, not exponentially. With back-references,
-// look-around or atomic groups that isn't possible; there a search gives up after
-// a million steps, as PCRE2 does after ten millions, and the text doesn't match.
+// The engine backtracks. If a search takes many steps, it starts to memoise the states
+// it has visited, which bounds the time by the length of the text times the length of
+// the pattern. That is impossible with back-references, look-around or atomic groups;
+// such a search reports no match after a million steps (PCRE2 gives up after ten
+// million).
 package pcre
 
 import (
@@ -23,21 +23,21 @@ import (
 // Regexp is a compiled pattern. It is safe for concurrent use.
 type Regexp struct {
 	program   []instruction
-	starts    *[256]uint8 // isFirst, isSecond: where characters can be in a match; nil if unknown
-	leading   *set        // the pattern starts with an endless repetition of these characters
-	prefix    fold.Needle // that all matches start with
+	starts    *[256]uint8 // for each byte, the bits isFirst and isSecond; nil if unknown
+	leading   *set        // the pattern starts with an unbounded repetition of this set
+	prefix    fold.Needle // literal that every match starts with
 	hasPrefix bool
-	required  fold.Needle // worth a look before a search from each position; "" if unknown
+	required  fold.Needle // literal that every match contains, used as a prefilter; "" if none
 	needs     [][]string
 	groups    int
 	slots     int
 	utf       bool
-	anchored  bool // a match starts at the start of the text
+	anchored  bool // matches only at the start of the text
 	pure      bool // no look-around, back-references or atomic groups
 	pool      sync.Pool
 }
 
-// Compile compiles a pattern. The error says at which byte of the pattern it is.
+// Compile compiles a pattern. A syntax error includes the byte position in the pattern.
 func Compile(pattern string) (*Regexp, error) {
 	p, root, err := parse(pattern)
 	if err != nil {
@@ -81,12 +81,12 @@ func Compile(pattern string) (*Regexp, error) {
 
 // Bits of Regexp.starts.
 const (
-	isFirst  = 1 << iota // a match can start with the character
-	isSecond             // it can be behind the first one
+	isFirst  = 1 << iota // the byte can be the first of a match
+	isSecond             // the byte can be the second of a match
 )
 
-// startTable returns the table of the characters that can be first and second. If
-// second is nil, all can.
+// startTable builds Regexp.starts from the possible first and second characters. A nil
+// second allows every character.
 func startTable(first, second *set) *[256]uint8 {
 	t := new([256]uint8)
 	for c := range t {
@@ -100,8 +100,8 @@ func startTable(first, second *set) *[256]uint8 {
 	return t
 }
 
-// leadingRun returns the set that a program takes characters of without a limit
-// before it does anything else, nil if there is none.
+// leadingRun returns the set that the program starts with an unbounded repetition of,
+// or nil.
 func leadingRun(program []instruction) *set {
 	i := 0
 	for program[i].op == opSave {
@@ -117,8 +117,8 @@ func leadingRun(program []instruction) *set {
 	return nil
 }
 
-// Needs returns lists of lower-case texts, the rarest first. A matching text contains
-// at least one text of each list, ASCII letter case ignored.
+// Needs returns lists of lower-case strings, the most selective first. A matching text
+// contains at least one string from each list, ignoring ASCII case.
 func (r *Regexp) Needs() [][]string { return r.needs }
 
 // Match reports whether text has a match.
@@ -127,8 +127,8 @@ func (r *Regexp) Match(text string) bool {
 	return ok
 }
 
-// End returns the index of the last character of the first match in text. For an
-// empty match that is the one before it, so it can be -1.
+// End returns the index of the last character of the first match in text. For an empty
+// match it is the index before the match, so it can be -1.
 func (r *Regexp) End(text string) (end int, ok bool) {
 	start := r.firstStart(text)
 	if start < 0 {
@@ -140,8 +140,9 @@ func (r *Regexp) End(text string) (end int, ok bool) {
 	return end - 1, ok
 }
 
-// Find is End and appends the texts of the groups, up to the last one that took
-// part in the match. Groups before it that took no part are empty texts.
+// Find is like End but also appends the captured strings to groups, up to the last
+// group that took part in the match. Earlier groups that didn't take part are empty
+// strings.
 func (r *Regexp) Find(text string, groups []string) (end int, found []string, ok bool) {
 	start := r.firstStart(text)
 	if start < 0 {
@@ -182,8 +183,8 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	return m
 }
 
-// maxKept is the most memory, in frames and words, that a matcher keeps for the
-// next text.
+// maxKept is the largest stack (in frames) and visited set (in words) that a pooled
+// matcher keeps.
 const maxKept = 1 << 12
 
 func (r *Regexp) release(m *matcher) {
@@ -197,7 +198,7 @@ func (r *Regexp) release(m *matcher) {
 	r.pool.Put(m)
 }
 
-// search tries one start after the other.
+// search tries each possible start position in turn, beginning at start.
 func (m *matcher) search(start int) (end int, ok bool) {
 	r := m.regexp
 	for start >= 0 {
@@ -205,7 +206,8 @@ func (m *matcher) search(start int) (end int, ok bool) {
 			return end, ok
 		}
 		if r.leading != nil {
-			// Later starts in the same run would only try fewer of its ends.
+			// Skip the run: starting later within it would only retry the same end
+			// positions.
 			for start < len(m.text) && r.leading.has(m.text[start]) {
 				start++
 			}
@@ -216,8 +218,8 @@ func (m *matcher) search(start int) (end int, ok bool) {
 	return 0, false
 }
 
-// firstStart returns the first position where a match can start, -1 if there is
-// none. It answers most texts that don't match.
+// firstStart returns the first position where a match could start, or -1. It rules out
+// most non-matching texts.
 func (r *Regexp) firstStart(text string) int {
 	if r.utf && !utf8.ValidString(text) || !r.required.In(text) {
 		return -1
@@ -229,8 +231,8 @@ func (r *Regexp) firstStart(text string) int {
 	return start
 }
 
-// nextStart returns the first position from start on where a match can start, -1
-// if there is none.
+// nextStart returns the first position at or after start where a match could begin, or
+// -1.
 func (r *Regexp) nextStart(text string, start int) int {
 	for r.utf && start < len(text) && !utf8.RuneStart(text[start]) {
 		start++

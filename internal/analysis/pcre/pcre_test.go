@@ -12,7 +12,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// answer is an answer of the PCRE2 library.
+// answer is a recorded result of the PCRE2 library.
 type answer struct {
 	Pattern string
 	Text    string
@@ -38,10 +38,11 @@ func TestRecordedAnswers(t *testing.T) {
 	}
 }
 
-// none is the end of a text that doesn't match.
+// none is the expected end for a text that doesn't match.
 const none = -2
 
-// findCases are patterns with a text, the end of the first match and its groups.
+// findCases lists patterns and texts with the expected end and groups of the first
+// match.
 var findCases = []struct {
 	pattern, text string
 	end           int
@@ -147,7 +148,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// Some patterns would try exponentially many ways through such texts.
+// Plain backtracking would take exponential time on some of these patterns.
 func TestSearch_IsBounded(t *testing.T) {
 	const length = 5000
 	for pattern, limit := range map[string]int{
@@ -171,7 +172,8 @@ func TestSearch_IsBounded(t *testing.T) {
 	}
 }
 
-// A search without memory ends after maxSteps, so long runs must count as well.
+// Long runs must count towards maxSteps, or a search that can't memoise wouldn't be
+// bounded.
 func TestSearch_CountsRuns(t *testing.T) {
 	const length = 1000
 	for _, pattern := range []string{`(?<!x)a.*?b.*?c`, `(?<!x)a.*b.*c`} {
@@ -186,7 +188,7 @@ func TestSearch_CountsRuns(t *testing.T) {
 	}
 }
 
-// A search that remembers where it has been finds the same match.
+// A search finds the same match with and without memoising.
 func TestSearch_Remembering(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		possessive := rapid.SampledFrom([]string{"a++", "[ab]*+", `\w++`, "[^b]*+"})
@@ -206,7 +208,8 @@ func TestSearch_Remembering(t *testing.T) {
 	})
 }
 
-// The body of these repetitions needs no instructions, which are what is bounded.
+// Repeating an empty body emits no instructions, so maxProgram doesn't limit the
+// compile time.
 func TestCompile_EmptyRepetitions(t *testing.T) {
 	r, err := Compile(`a(?:(?:(?:(?:){65535}){65535}){65535}){2,}b`)
 	if err != nil {
@@ -258,8 +261,8 @@ func TestCompile_Refuses(t *testing.T) {
 	}
 }
 
-// somePattern draws patterns that the standard library understands the same way.
-// It repeats no group that can be empty: there the two differ.
+// somePattern generates patterns that mean the same to package regexp. It never repeats
+// a group that can be empty, because the two engines differ there.
 func somePattern() *rapid.Generator[string] {
 	atoms := []string{"a", "b", "A", "-", ".", "[ab]", "[^a]", `\w`, `\W`, `\d`, "ab", "(?:a|b)", "(?:ab|a)", "(a|b)", "(ab?)", "(?i:a)", "(?i:ab)"}
 	marks := []string{"^", `\z`, `\b`, `\B`, "|", "(a*)", "(|b)", "(?:b|)"}
@@ -295,7 +298,7 @@ func TestFind_AsStandardLibrary(t *testing.T) {
 			if at := standard.FindStringSubmatchIndex(text); at != nil {
 				wantEnd, want = at[1]-1, submatches(text, at)
 			}
-			for _, steps := range []int{0, freeSteps} { // without and with remembering
+			for _, steps := range []int{0, freeSteps} { // without and with memoising
 				m := r.matcher(text, true)
 				m.steps = steps
 				end, ok := m.search(r.firstStart(text))
@@ -318,7 +321,7 @@ func TestFind_AsStandardLibrary(t *testing.T) {
 	})
 }
 
-// submatches returns the groups up to the last one that took part.
+// submatches returns the groups up to the last one that took part in the match.
 func submatches(text string, at []int) (groups []string) {
 	for len(at) > 2 && at[len(at)-1] < 0 {
 		at = at[:len(at)-2]

@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// property reads \p{NAME}, \P{NAME} or the same with one letter, behind the
-// backslash. Bytes count as the characters of Latin-1.
+// property parses \p{NAME}, \P{NAME} or their one-letter forms, starting after the
+// backslash. Bytes are treated as Latin-1 characters.
 func (p *parser) property() (set, error) {
 	if p.utf {
 		return set{}, unsupported(`\p is not supported with (*UTF)`)

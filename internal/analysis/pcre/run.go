@@ -6,23 +6,24 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// matcher searches one text. It is reused for the next one.
+// matcher holds the state of one search. Matchers are pooled and reused.
 type matcher struct {
 	regexp      *Regexp
 	text        string
 	slots       []int32 // positions of groups and loops, -1 if unset
-	saveFrom    int32   // lower slots aren't needed
+	saveFrom    int32   // slots below this aren't needed and aren't saved
 	stack       []frame
 	steps       int
 	remembering bool
 	exhausted   bool
-	visited     []uint64 // a bit for each instruction and position, when remembering
+	visited     []uint64 // when memoising: one bit for each pair of instruction and position
 
-	fewSlots  [16]int32 // memory that most patterns get along with
+	fewSlots  [16]int32 // inline storage that is enough for most patterns
 	fewFrames [24]frame
 }
 
-// frame is something to undo or to try when the match can't go on.
+// frame is an entry on the backtracking stack: an alternative to try, or a change to
+// undo.
 type frame struct {
 	kind frameKind
 	at   int32 // instruction, or slot
@@ -30,28 +31,28 @@ type frame struct {
 	end  int32 // last position to try
 }
 
-// frameKind says what a frame is for.
+// frameKind is the type of a frame.
 type frameKind uint8
 
 const (
-	frameSplit frameKind = iota // go on at the instruction, at pos
-	frameSlot                   // set the slot to pos
-	frameFewer                  // an opRun that took characters up to pos can give them back down to end
-	frameMore                   // an opRun that took characters up to pos can take more up to end
+	frameSplit frameKind = iota // resume at instruction at and position pos
+	frameSlot                   // restore slot at to pos
+	frameFewer                  // an opRun that consumed up to pos can give characters back, down to end
+	frameMore                   // an opRun that consumed up to pos can consume more, up to end
 )
 
 // Limits on the steps of a search.
 const (
-	freeSteps = 2_000     // before it begins to remember where it has been
-	maxSteps  = 1_000_000 // where it can't remember
+	freeSteps = 2_000     // steps before a search starts memoising
+	maxSteps  = 1_000_000 // steps before a search that can't memoise gives up
 )
 
 func (m *matcher) push(kind frameKind, at int32, pos, end int) {
 	m.stack = append(m.stack, frame{kind, at, int32(pos), int32(end)})
 }
 
-// run executes the program from instruction pc and text position pos on. It
-// returns the end of the match. Ways back into a match stay on the stack.
+// run executes the program from instruction pc at text position pos and returns the end
+// of the match. The match's backtrack frames stay on the stack.
 func (m *matcher) run(pc int32, pos int) (int, bool) {
 	base := len(m.stack)
 	program, text := m.regexp.program, m.text
@@ -123,7 +124,7 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 	}
 }
 
-// rare executes the instructions that few patterns have.
+// rare executes the less common instructions.
 func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, ok bool) {
 	switch in.op {
 	case opBackreference:
@@ -157,7 +158,7 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 	return 0, 0, false // opFail
 }
 
-// equalFold compares two texts of the same length, ASCII letter case ignored.
+// equalFold compares two strings of the same length, ignoring ASCII case.
 func equalFold(a, b string) bool {
 	for i := range len(a) {
 		if fold.Lower[a[i]] != fold.Lower[b[i]] {
@@ -167,7 +168,7 @@ func equalFold(a, b string) bool {
 	return true
 }
 
-// save sets a slot, and its old value again on the way back.
+// save sets a slot and pushes a frame that restores it on backtracking.
 func (m *matcher) save(slot int32, pos int) {
 	if slot >= m.saveFrom {
 		m.push(frameSlot, slot, int(m.slots[slot]), 0)
@@ -196,8 +197,8 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 	return m.takeFewer(in, pc, end, pos)
 }
 
-// takeOne executes an endless opRun one character at a time, so that visit sees
-// all positions.
+// takeOne executes an unbounded opRun one character at a time, so that visit sees every
+// position.
 func (m *matcher) takeOne(in *instruction, pc int32, pos int) (int32, int) {
 	switch {
 	case pos == len(m.text) || !in.set.has(m.text[pos]):
@@ -212,8 +213,8 @@ func (m *matcher) takeOne(in *instruction, pc int32, pos int) (int32, int) {
 	return pc, pos + 1
 }
 
-// takeFewer ends an opRun at the last position from end down to low where the
-// pattern can go on.
+// takeFewer ends a greedy opRun at the highest position in [low, end] at which the rest
+// of the pattern could continue.
 func (m *matcher) takeFewer(in *instruction, pc int32, end, low int) (int, bool) {
 	if in.follow != nil {
 		for end >= low && (end == len(m.text) || !in.follow.has(m.text[end])) {
@@ -229,8 +230,8 @@ func (m *matcher) takeFewer(in *instruction, pc int32, end, low int) (int, bool)
 	return end, true
 }
 
-// takeMore ends an opRun at the first position from pos up to limit where the
-// pattern can go on.
+// takeMore ends a lazy opRun at the lowest position in [pos, limit] at which the rest
+// of the pattern could continue.
 func (m *matcher) takeMore(in *instruction, pc int32, pos, limit int) (int, bool) {
 	for in.follow != nil && (pos == len(m.text) || !in.follow.has(m.text[pos])) {
 		if pos == limit || !in.set.has(m.text[pos]) {
@@ -246,7 +247,7 @@ func (m *matcher) takeMore(in *instruction, pc int32, pos, limit int) (int, bool
 	return pos, true
 }
 
-// back returns to the last frame above base from which the match can go on.
+// backtrack pops frames above base until it finds one from which matching can resume.
 func (m *matcher) back(base int) (pc int32, pos int, ok bool) {
 	if m.steps++; m.steps > freeSteps && !m.remembering {
 		m.limit()
@@ -273,7 +274,7 @@ func (m *matcher) back(base int) (pc int32, pos int, ok bool) {
 	return 0, 0, false
 }
 
-// undo takes back all that happened since the stack had this size.
+// undo pops the stack down to size and restores the slots.
 func (m *matcher) undo(size int) {
 	for i := len(m.stack) - 1; i >= size; i-- {
 		if f := m.stack[i]; f.kind == frameSlot {
@@ -283,8 +284,8 @@ func (m *matcher) undo(size int) {
 	m.stack = m.stack[:size]
 }
 
-// forget removes the ways back since the stack had this size, but keeps what
-// undoes captures.
+// forget removes the alternatives above size from the stack, but keeps the frames that
+// restore slots.
 func (m *matcher) forget(size int) {
 	kept := size
 	for _, f := range m.stack[size:] {
@@ -296,7 +297,8 @@ func (m *matcher) forget(size int) {
 	m.stack = m.stack[:kept]
 }
 
-// limit ends a long search, or makes it remember where it has been.
+// limit handles a search that has exceeded freeSteps. It turns on memoising if the
+// pattern allows that, and otherwise ends the search after maxSteps.
 func (m *matcher) limit() {
 	if !m.regexp.pure {
 		m.exhausted = m.steps > maxSteps
@@ -311,8 +313,8 @@ func (m *matcher) limit() {
 	m.remembering = true
 }
 
-// visit reports whether the search comes to this instruction and position for the
-// first time since it remembers. A second time would end like the first.
+// visit marks a pair of instruction and position and reports whether it is new. A
+// repeated pair can be skipped, because it would fail again.
 func (m *matcher) visit(pc int32, pos int) bool {
 	bit := int(pc)*(len(m.text)+1) + pos
 	word, mask := bit/64, uint64(1)<<(bit%64)

@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// unsupportedError refuses a pattern that PCRE2 may accept. It matches errors.ErrUnsupported.
+// unsupportedError is the error for a pattern that PCRE2 may accept but this package
+// doesn't. It matches errors.ErrUnsupported.
 type unsupportedError string
 
 func (e unsupportedError) Error() string { return string(e) }
