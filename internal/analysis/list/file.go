@@ -10,9 +10,9 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// Read reads the file of a list in any form that package textfile knows. Warnings
-// name what the original reads differently, and lines that hardly mean what they
-// seem to. The list is nil if the file is refused.
+// Read parses a list file in any encoding that package textfile supports. It warns
+// where Wazuh would read the file differently, and about lines that are probably
+// mistakes. The list is nil if the file is rejected.
 func Read(file string, data []byte) (*List, rulexml.Problems) {
 	var problems rulexml.Problems
 	warn := func(line int, text string) {
@@ -24,7 +24,7 @@ func Read(file string, data []byte) (*List, rulexml.Problems) {
 	switch {
 	case damage != nil && saved == "":
 		return nil, rulexml.Problems{{File: file, Line: damage.Line, Text: fmt.Sprintf("Can't read the list '%s': %s.", file, damage.Cause)}}
-	case damage != nil: // the original uses the other lines
+	case damage != nil: // Wazuh uses the undamaged lines, so do the same
 		warn(damage.Line, "Entries may be missing: "+damage.Cause+".")
 		return Parse(text), problems
 	case form.Wide != "":
@@ -39,7 +39,8 @@ func Read(file string, data []byte) (*List, rulexml.Problems) {
 	return Parse(text), problems
 }
 
-// warnOfLines gives one warning for each kind of doubtful line, at the first of them.
+// warnOfLines issues one warning for each kind of suspicious line, at its first
+// occurrence.
 func warnOfLines(text string, warn func(line int, text string)) {
 	var doubts []string
 	first, count, number := map[string]int{}, map[string]int{}, 0
@@ -60,7 +61,7 @@ func warnOfLines(text string, warn func(line int, text string)) {
 	}
 }
 
-// doubt returns a warning about a line, "" if it looks right.
+// doubt returns a warning about a suspicious line, or "" if the line looks right.
 func doubt(line string) string {
 	if trimmed := strings.TrimSpace(line); trimmed == "" || trimmed[0] == '#' {
 		return ""

@@ -1,21 +1,21 @@
-// Package list reads CDB lists: text files with a KEY:VALUE on each line, which
-// rules look fields up in.
+// Package list reads CDB lists: text files with one KEY:VALUE per line, in which rules
+// look up fields.
 package list
 
 import "strings"
 
-// List is a read list. It never changes.
+// List is a parsed, immutable list.
 type List struct {
 	values map[string]string
 }
 
-// maxLine is the longest line in bytes; the original reads what follows as a
-// line of its own.
+// maxLine is the maximum line length in bytes. Like Wazuh, Parse treats the rest of a
+// longer line as a new line.
 const maxLine = 65533
 
-// Parse reads the text of a list. Keys and values may stand in double quotes and
-// then hold colons. Lines without a colon, or with a quote that is never closed,
-// are left out. The first of equal keys counts.
+// Parse parses the text of a list. Keys and values may be enclosed in double quotes,
+// and can then contain colons. Lines without a colon or with an unclosed quote are
+// skipped. If a key repeats, the first entry wins.
 func Parse(text string) *List {
 	l := &List{values: make(map[string]string, strings.Count(text, "\n")+1)}
 	for line := range strings.Lines(text) {
@@ -66,14 +66,14 @@ func split(line string) (key, value string, ok bool) {
 	return key, value, true
 }
 
-// Get returns the value of a key. Keys are compared with case.
+// Get returns the value of a key. Keys are case-sensitive.
 func (l *List) Get(key string) (value string, ok bool) {
 	value, ok = l.values[key]
 	return value, ok
 }
 
-// GetAddress returns the value of a key or, if there is none, of the longest
-// beginning of it that ends in a dot: 10.1.2.3, 10.1.2., 10.1., 10.
+// GetAddress looks up key and then its prefixes that end in a dot, longest first:
+// "10.1.2.3", "10.1.2.", "10.1.", "10.". It returns the first value found.
 func (l *List) GetAddress(key string) (value string, ok bool) {
 	for {
 		if value, ok = l.values[key]; ok {

@@ -21,7 +21,7 @@ func (f *file) attributes(d *draft, position int, attrs []rulexml.Attr) error {
 	}
 	d.rank = d.level
 	if d.level == 0 {
-		d.rank = 99 // before all others
+		d.rank = 99 // level 0 is tried before all other levels
 	}
 	if d.accuracy != 0 {
 		d.rank *= 100
@@ -29,7 +29,8 @@ func (f *file) attributes(d *draft, position int, attrs []rulexml.Attr) error {
 	return nil
 }
 
-// attribute reads one attribute and returns what is wrong with it, "" if nothing.
+// attribute parses one attribute. It returns an error message, or "" if the attribute
+// is valid.
 func (d *draft) attribute(f *file, name string, a rulexml.Attr) string {
 	number, isNumber := digits(a.Value)
 	invalid := func(what, must string) string {
@@ -84,8 +85,8 @@ func (d *draft) attribute(f *file, name string, a rulexml.Attr) string {
 	return ""
 }
 
-// digits returns the number that text is, and whether it has nothing but digits. Of
-// numbers too large it returns the last 32 bits, as C does.
+// digits parses text as a number and reports whether it consists only of digits. A
+// number that is too large is truncated to 32 bits, as in Wazuh's C code.
 func digits(text string) (int, bool) {
 	if strings.Trim(text, "0123456789") != "" {
 		return 0, false
@@ -97,8 +98,8 @@ func digits(text string) (int, bool) {
 	return int(int32(number)), true
 }
 
-// first sets value to the number that the first digits of text make; the rest is
-// ignored. It returns problem if text has something else than digits.
+// setFromDigits sets *value from the first count digits of text and ignores further
+// digits. It returns problem if text contains anything but digits, and otherwise "".
 func first(count int, value *int, text, problem string) string {
 	if _, ok := digits(text); !ok {
 		return problem

@@ -8,18 +8,18 @@ import (
 // Hours is a range of times of day, both ends included.
 type Hours struct {
 	From, To int  // hour * 100 + minute
-	Outside  bool // all but the range
+	Outside  bool // inverted: all times outside the range
 }
 
-// Has returns whether the time of day is in the range.
+// Has reports whether the time of day of t is in the range.
 func (h Hours) Has(t time.Time) bool {
 	at := t.Hour()*100 + t.Minute()
 	return (h.From <= at && at <= h.To) != h.Outside
 }
 
-// parseHours reads "21:00-22:00", "9pm - 10 pm" or "!9-17". A range that passes
-// midnight means all but the time between its ends; a ! in front of it has no
-// effect, as in the original.
+// parseHours parses "21:00-22:00", "9pm - 10 pm" or "!9-17". A range that crosses
+// midnight is stored as the inverse of the range between its ends. As in Wazuh, a !
+// before such a range has no effect.
 func parseHours(text string) (Hours, bool) {
 	text = strings.TrimLeft(text, " ")
 	text, outside := strings.CutPrefix(text, "!")
@@ -80,7 +80,7 @@ func cutNumber(text string) (number int, rest string, ok bool) {
 // Days is a set of weekdays, a bit for each.
 type Days uint8
 
-// Has returns whether the day is in the set.
+// Has reports whether the day is in the set.
 func (d Days) Has(day time.Weekday) bool { return d>>day&1 != 0 }
 
 const (
@@ -88,8 +88,7 @@ const (
 	weekends Days = 0b1000001
 )
 
-// parseDays reads day names, whole or their first three letters, separated by
-// commas or blanks.
+// parseDays parses full or three-letter day names, separated by commas or spaces.
 func parseDays(text string) (Days, bool) {
 	var days Days
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
@@ -102,7 +101,7 @@ func parseDays(text string) (Days, bool) {
 	return days, days != 0
 }
 
-// dayNamed returns the days that a lower-case word means, 0 for none.
+// dayNamed returns the days named by a lower-case word, or 0 if the word is unknown.
 func dayNamed(word string) Days {
 	switch word {
 	case "weekdays":

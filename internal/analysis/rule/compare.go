@@ -2,14 +2,14 @@ package rule
 
 import "testudo/internal/analysis/event"
 
-// comparison is a same_ or different_ element without text.
+// comparison describes an empty same_* or different_* element, such as <same_srcip/>.
 type comparison struct {
 	subject   Subject
 	different bool
-	exact     bool // the original knows the name in lower case only
+	exact     bool // Wazuh accepts the element's name only in lower case
 }
 
-// comparisons are the same_ and different_ elements by their name.
+// comparisons maps the names of same_* and different_* elements to their meaning.
 var comparisons = map[string]comparison{
 	"same_source_ip":   {subject: Subject(event.SrcIP)},
 	"same_srcip":       {subject: Subject(event.SrcIP)},
@@ -56,7 +56,7 @@ var comparisons = map[string]comparison{
 	"different_location":    {subject: Location, different: true},
 }
 
-// compare adds a same_ or different_ element to a rule.
+// compare adds a same_* or different_* element to a rule.
 func (c *counting) compare(with comparison) {
 	if with.different {
 		c.different = append(c.different, with.subject)

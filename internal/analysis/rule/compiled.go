@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// compiledRules are the checks that <compiled_rule> names.
+// compiledRules maps the values of <compiled_rule> to their built-in checks.
 var compiledRules = map[string]func(e *event.Event) bool{
 	"comp_srcuser_dstuser":                  sameUsers,
 	"check_id_size":                         hasLongID,
@@ -16,7 +16,7 @@ var compiledRules = map[string]func(e *event.Event) bool{
 	"is_valid_crawler":                      isCrawler,
 }
 
-// sameUsers returns whether the two users are equal, or one is missing.
+// sameUsers reports whether srcuser and dstuser are equal or one of them is missing.
 func sameUsers(e *event.Event) bool {
 	src, hasSrc := e.Static.Get(event.SrcUser)
 	dst, hasDst := e.Static.Get(event.DstUser)
@@ -28,8 +28,8 @@ func hasLongID(e *event.Event) bool {
 	return len(id) >= 10
 }
 
-// differentWindowsUsers returns whether the target account and the caller of a
-// Windows event differ. A name ends at a tab or two blanks.
+// differentWindowsUsers reports whether the target account and the caller of a Windows
+// event differ. A name ends at a tab or at two spaces.
 func differentWindowsUsers(e *event.Event) bool {
 	target, hasTarget := accountBehind(e.Log, "Target Account Name")
 	caller, hasCaller := accountBehind(e.Log, "Caller User Name")
@@ -47,7 +47,7 @@ func differentWindowsUsers(e *event.Event) bool {
 	return false
 }
 
-// accountBehind returns the text after the colon that follows label.
+// accountAfter returns the text after the first colon that follows label.
 func accountBehind(log, label string) (string, bool) {
 	_, rest, ok := strings.Cut(log, label)
 	if !ok {
@@ -57,13 +57,13 @@ func accountBehind(log, label string) (string, bool) {
 	return account, ok
 }
 
-// isSimpleRequest returns whether the URL has no query.
+// isSimpleRequest reports whether the event has a URL without a query string.
 func isSimpleRequest(e *event.Event) bool {
 	url, ok := e.Static.Get(event.URL)
 	return ok && !strings.Contains(url, "?")
 }
 
-// crawlers are the address blocks of search engines that the original trusts.
+// crawlers lists the address prefixes of the search engines that Wazuh trusts.
 var crawlers = []string{"66.249.", "72.14.", "209.85.", "65.55.", "207.46.", "74.6.", "72.30.", "67.195."}
 
 func isCrawler(e *event.Event) bool {

@@ -29,8 +29,8 @@ func (f *file) complete(d *draft) error {
 
 func noDescription(id int) string { return fmt.Sprintf("No such description at rule '%d'.", id) }
 
-// inferParents gives a rule that counts others, and names no parents, these
-// others as parents.
+// inferParents handles a frequency rule without explicit parents: the rules that it
+// counts become its parents.
 func (d *draft) inferParents() {
 	if d.matchedGroup != nil && d.ifSID == nil && d.ifGroup == nil {
 		d.ifGroup = d.matchedGroup
@@ -56,7 +56,7 @@ func (f *file) patternConditions(d *draft) error {
 			if c.Pattern, err = f.compile(t.language, *t.text); err != nil {
 				tag := element.name
 				if tag == "protocol" {
-					tag = *t.text // as the original says it
+					tag = *t.text // Wazuh quotes the pattern instead of the tag here
 				}
 				return f.refuse(syntaxError(tag, d.id))
 			}
@@ -77,8 +77,8 @@ func (f *file) patternConditions(d *draft) error {
 	return nil
 }
 
-// compileError is the original's message for a broken pattern of if_matched_...
-// or check_value. It ends with 6 for a wrong backslash and 7 for parentheses.
+// compileError returns Wazuh's message for an invalid pattern in if_matched_* or
+// check_value. The message ends with code 6 for a bad escape and 7 for bad parentheses.
 func compileError(pattern string) string {
 	code := 7
 	for rest := pattern; ; {
@@ -95,8 +95,8 @@ func compileError(pattern string) string {
 	return fmt.Sprintf("(1450): Syntax error on regex: '%s': %d.", pattern, code)
 }
 
-// finished returns the conditions in the order in which they are tested: first
-// those without side effects, the cheapest first, then those that remember.
+// finished returns the conditions in the order in which they are tested: those without
+// side effects by ascending cost, then check_diff and if_fts, then list lookups.
 func (d *draft) finished() []Condition {
 	all := slices.Clone(d.conditions)
 	for _, a := range []struct {
@@ -104,7 +104,7 @@ func (d *draft) finished() []Condition {
 		subject Subject
 	}{{d.srcIP, Subject(event.SrcIP)}, {d.dstIP, Subject(event.DstIP)}} {
 		if len(a.texts) > 0 {
-			networks, _ := match.ParseNetworks(a.texts...) // each text has been parsed before
+			networks, _ := match.ParseNetworks(a.texts...) // already validated by file.address
 			all = append(all, Condition{Test: InNetworks, Subject: a.subject, Networks: networks, Negate: a.negate, Text: strings.Join(a.texts, ", ")})
 		}
 	}
@@ -121,7 +121,7 @@ func (d *draft) finished() []Condition {
 	return append(all, d.lists...)
 }
 
-// cost orders conditions by what a test takes.
+// cost returns the relative cost of testing a condition.
 func (c *Condition) cost() int {
 	switch {
 	case c.Test == DecodedAs || c.Test == LongerThan:

@@ -9,36 +9,37 @@ import (
 // Test is the kind of a condition.
 type Test uint8
 
-// The tests. Those from Diff on change what the engine remembers.
+// The tests. Diff and those after it have side effects on the engine's state.
 const (
 	DecodedAs  Test = iota // the decoder is named Text
-	Fits                   // Subject fits Pattern
-	Equals                 // Subject is Text, with case
+	Fits                   // Subject matches Pattern
+	Equals                 // Subject equals Text, case-sensitively
 	InNetworks             // Subject is an address in Networks
 	Compiled               // Check accepts the event
 	LongerThan             // the log has at least Size bytes
-	AtTime                 // the event arrives in the Hours
+	AtTime                 // the event arrives within Hours
 	OnWeekday              // the event arrives on one of the Days
-	InList                 // Subject is in List, as Lookup says
-	Diff                   // the log differs from the last one of this host and rule
-	FirstSeen              // the decoder's fts fields are seen for the first time
+	InList                 // Subject is looked up in List according to Lookup
+	Diff                   // the log differs from the previous one of this host and rule
+	FirstSeen              // the values of the decoder's <fts> fields are new
 )
 
-// Condition is one condition of a rule. It fails if Subject is missing, also
-// when it is negated.
+// Condition is one condition of a rule. If Subject is missing, the condition fails even
+// if it is negated.
 type Condition struct {
 	Test    Test
 	Negate  bool
 	Lookup  Lookup
 	Subject Subject
 
-	// Literals are numbers of literals of which every text that fits Pattern has at
-	// least one; nil if unknown. If Decisive is set, one of them is enough to fit.
+	// Literals holds literal numbers; every text that matches Pattern contains at least
+	// one of them. It is nil if they are unknown. If Decisive is set, containing one of
+	// them is also sufficient for a match.
 	Literals []int
 	Decisive bool
 
-	Text     string         // as in the file: a decoder, value, list, function, addresses or times
-	Pattern  *match.Pattern // for InList: what the value must fit, nil if nothing does
+	Text     string         // as written: a decoder name, value, list, function, addresses or times
+	Pattern  *match.Pattern // for InList: the check_value pattern; if nil, no value matches
 	Networks *match.Networks
 	Check    func(e *event.Event) bool
 	Size     int
@@ -47,7 +48,7 @@ type Condition struct {
 	List     *list.List
 }
 
-// Lookup is how a condition uses a list.
+// Lookup is the lookup attribute of a <list> condition.
 type Lookup uint8
 
 // The lookups.
@@ -57,7 +58,7 @@ const (
 	MatchKeyValue
 	AddressMatchKey
 	NotAddressMatchKey
-	AddressMatchKeyValue // turned round, as in the original: holds if no value fits
+	AddressMatchKeyValue // inverted, as in Wazuh: holds unless a matching value is found
 )
 
 var lookups = map[string]Lookup{
@@ -66,7 +67,7 @@ var lookups = map[string]Lookup{
 	"address_match_key_value": AddressMatchKeyValue,
 }
 
-// InList returns whether the condition's list has text, as its Lookup asks.
+// InList reports whether text passes the condition's list lookup.
 func (c *Condition) InList(text string) bool {
 	switch c.Lookup {
 	case MatchKey, NotMatchKey:

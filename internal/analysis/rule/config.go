@@ -12,11 +12,11 @@ import (
 	"testudo/internal/platform/jsonobject"
 )
 
-// Config returns the rules as the original's getconfig shows them, ready for
-// encoding/json. Numbers are those of the decoders, by name.
+// Config returns the rules in the format of Wazuh's getconfig reply, ready for
+// encoding/json. The numbers map decoder names to their ids.
 func (t *Tree) Config(numbers map[string]int) []any { return configs(t.Roots, numbers) }
 
-// object is a JSON object with members of a rule.
+// object is the JSON object of one rule.
 type object struct{ jsonobject.Object }
 
 func configs(nodes []*Node, numbers map[string]int) []any {
@@ -78,7 +78,7 @@ func (o *object) addRule(r *Rule, numbers map[string]int) {
 	o.addCompared("different_", d.different, d.differentFields)
 }
 
-// shownPatterns are the elements with patterns in the order of getconfig.
+// shownPatterns lists the pattern elements in the order in which getconfig shows them.
 var shownPatterns = []string{
 	"regex", "match", "srcgeoip", "dstgeoip", "srcport", "dstport", "user", "url", "id", "system_name", "protocol",
 	"data", "status", "hostname", "program_name", "extra_data", "location", "action",
@@ -106,7 +106,7 @@ func (o *object) addPatterns(d *draft) {
 func (o *object) addFields(d *draft) {
 	var fields []any
 	for _, c := range d.conditions {
-		if c.Test == Fits && len(fields) < len(d.fieldNames) { // behind them are the patterns
+		if c.Test == Fits && len(fields) < len(d.fieldNames) { // <field> conditions come before the other patterns
 			field := new(jsonobject.Object)
 			field.Add("name", d.fieldNames[len(fields)])
 			field.Add("pattern", c.Pattern.String())
@@ -134,7 +134,7 @@ func (o *object) addAddresses(name string, a addresses) {
 	o.Add(name, list)
 }
 
-// shownAddress returns an address as getconfig has it: an IPv6 address in full.
+// shownAddress formats an address for getconfig, which writes IPv6 addresses in full.
 func shownAddress(text string) string {
 	text = match.WithoutMapping(strings.TrimPrefix(text, "!"))
 	address, length, _ := strings.Cut(text, "/")
@@ -154,7 +154,8 @@ func shownAddress(text string) string {
 	return text
 }
 
-// shownComparisons are the same_ and different_ elements in the order of getconfig.
+// shownComparisons lists the fields of same_* and different_* elements in the order in
+// which getconfig shows them.
 var shownComparisons = []struct {
 	subject Subject
 	name    string
@@ -167,7 +168,7 @@ var shownComparisons = []struct {
 	{Location, "location"},
 }
 
-// addCompared adds the fields that a counting rule compares.
+// addCompared adds the fields that a frequency rule compares.
 func (o *object) addCompared(how string, subjects []Subject, dynamic []string) {
 	if dynamic != nil {
 		o.Add(how+"field", dynamic)

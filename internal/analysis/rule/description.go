@@ -2,17 +2,17 @@ package rule
 
 import "strings"
 
-// MaxDescription is the length from which on a description is shown without its
-// fields filled in.
+// MaxDescription limits field substitution: a description that would reach this length
+// is shown unsubstituted.
 const MaxDescription = 1024
 
-// Part is a piece of a description: a text, or a field whose value stands there.
+// Part is a piece of a description: either literal text or a $(field) reference.
 type Part struct {
 	Text    string
-	Subject Subject // of a part without Text
+	Subject Subject // the field, if Text is ""
 }
 
-// parts cuts a description at each $(name).
+// parts splits a description at each $(name).
 func (s *subjects) parts(description string) []Part {
 	rest := description[:min(len(description), MaxDescription)]
 	var parts []Part
@@ -33,8 +33,8 @@ func (s *subjects) parts(description string) []Part {
 	}
 }
 
-// described returns the subject of a name in a description. Location and user
-// are no fields there.
+// described returns the subject for $(name) in a description. The names "location" and
+// "user" have no special meaning there.
 func (s *subjects) described(name string) Subject {
 	switch name {
 	case "program_name":

@@ -5,7 +5,8 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// draft is a rule while rule files are read. Later rules can overwrite it.
+// draft is a rule while the rule files are being loaded. A later rule can still
+// overwrite it.
 type draft struct {
 	file string
 	line int
@@ -14,18 +15,18 @@ type draft struct {
 	ignore, maxSize, accuracy       int
 	noAlert, overwrite              bool
 
-	rank int // place among siblings: highest first
+	rank int // sort key among siblings, highest first
 
 	shown       event.Rule // options and MITRE entries
 	groups      string
 	description *string
 	info, cve   *string
-	incomplete  bool // a condition was too long
+	incomplete  bool // a condition's text was too long, so the rule is skipped
 	category    string
 
 	texts      [len(textElements)]patternText
-	conditions []Condition // of elements that are no pattern texts
-	fieldNames []string    // of field elements, as written
+	conditions []Condition // from elements other than textElements
+	fieldNames []string    // names of the <field> elements, as written
 	srcIP      addresses
 	dstIP      addresses
 	diff       bool
@@ -34,33 +35,33 @@ type draft struct {
 
 	ifSID, ifLevel, ifGroup *string
 
-	counting        // what makes a rule count earlier events
+	counting        // the elements that make it a frequency rule
 	search   search // which events it counts
 	counted  *draft // for searchSID
 
-	countedBySID   bool // some rule names this one in if_matched_sid
+	countedBySID   bool // some rule refers to this one in if_matched_sid
 	countedInGroup []groupCount
 
 	places []*place
 }
 
-// patternText is the text of the elements of one name, joined.
+// patternText is the concatenated text of all elements with the same name.
 type patternText struct {
 	text     *string        // nil if there is no element
-	negate   bool           // of the last element
-	language match.Language // of the last element
-	plain    bool           // equality instead of a pattern
+	negate   bool           // taken from the last element
+	language match.Language // taken from the last element
+	plain    bool           // compare for equality instead of as a pattern
 }
 
-// addresses are the srcip or dstip elements of a rule.
+// addresses holds the srcip or dstip elements of a rule.
 type addresses struct {
 	texts  []string
-	negate bool // of the last element
+	negate bool // taken from the last element
 }
 
-// counting holds the elements about earlier events.
+// counting holds the elements of a rule that refer to earlier events.
 type counting struct {
-	context      bool // if_matched_..., or check_diff
+	context      bool // the rule has if_matched_* or check_diff
 	global       bool
 	matchedSID   int
 	matchedGroup *string
@@ -71,20 +72,22 @@ type counting struct {
 
 	same, different             []Subject
 	sameFields, differentFields []string // dynamic names in same_field and different_field
-	further                     bool     // another same_ or different_ element than same_srcip
+	further                     bool     // has a comparison of a static field other than same_srcip
 }
 
-// search is which earlier events a rule counts. An overwritten rule keeps it.
+// search selects the earlier events that a rule counts. Overwriting a rule doesn't
+// change it.
 type search uint8
 
 const (
 	searchNone  search = iota
-	searchSID          // those of the rule in if_matched_sid
-	searchGroup        // those of the rules in the group of if_matched_group
-	searchAll          // all, for if_matched_regex
+	searchSID          // events of the rule in if_matched_sid
+	searchGroup        // events of the rules in if_matched_group
+	searchAll          // all events, for if_matched_regex
 )
 
-// groupCount is a rule that counts a group, and how often it counts each event.
+// groupCount is a rule that counts a group, with the number of times it counts each
+// event.
 type groupCount struct {
 	by    *draft
 	times int

@@ -10,12 +10,13 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// maxText is the longest text of a first element in bytes. Each further one of its
-// name can have one more, and so can the texts before it together.
+// maxText is the maximum length in bytes of an element's text. For a repeated element
+// the limit is one byte higher, and applies both to the new text and to the text
+// concatenated so far.
 const maxText = 2047
 
-// textElements are the elements that hold a pattern, in the order in which the
-// original compiles them.
+// textElements lists the elements that hold a pattern, in the order in which Wazuh
+// compiles them.
 var textElements = [...]struct {
 	name     string
 	subject  Subject
@@ -36,13 +37,14 @@ var textElements = [...]struct {
 	{"dstgeoip", Absent, match.OSMatch},
 	{"url", Subject(event.URL), match.OSMatch},
 	{"location", Location, match.OSMatch},
-	{"action", Subject(event.Action), match.OSMatch}, // plain text without a type attribute
+	{"action", Subject(event.Action), match.OSMatch}, // compared as plain text unless it has a type attribute
 	{"protocol", Subject(event.Protocol), match.OSMatch},
 	{"system_name", Subject(event.SystemName), match.OSMatch},
 }
 
-// PatternLanguage returns the default language of an element, by its name in lower case.
-// It returns false unless the element holds a pattern for a fixed subject.
+// PatternLanguage returns the default pattern language of an element, given its
+// lower-case name. It returns false unless the element holds a pattern for a fixed
+// subject.
 func PatternLanguage(element string) (match.Language, bool) {
 	for _, e := range textElements {
 		if e.name == element {
@@ -52,8 +54,8 @@ func PatternLanguage(element string) (match.Language, bool) {
 	return 0, false
 }
 
-// elements reads the elements of a rule. It returns use false if the rule is
-// left out.
+// elements parses the elements of a rule. It returns use == false if the rule must be
+// skipped.
 func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err error) {
 	use = true
 	for i := 0; i < len(elements) && use; i++ {
@@ -61,7 +63,7 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 		f.line = e.Line
 		if e.Is("mitre") && len(e.Children) == 0 {
 			f.warn("Empty Mitre information for rule '%d'", d.id)
-			i++ // the original passes over the element behind it, too
+			i++ // Wazuh also skips the element that follows
 			continue
 		}
 		if use, err = f.element(d, e); err != nil {
@@ -75,7 +77,7 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 	return use, nil
 }
 
-// isIDList returns whether an if_sid has nothing but numbers, commas and blanks.
+// isIDList reports whether an if_sid consists only of digits, commas and spaces.
 func isIDList(text string) bool { return text != "" && strings.Trim(text, "0123456789, ") == "" }
 
 // element reads one element of a rule.
@@ -113,16 +115,17 @@ func (f *file) text(d *draft, i int, e *rulexml.Element) {
 	t.plain = t.plain && e.Is("action")
 }
 
-// require is join for a text without which the rule would fire for other events. The
-// original loads the rule nevertheless.
+// require is like join, for text that restricts when the rule fires. If the text is
+// dropped, it marks the rule incomplete; Wazuh would load the rule without that
+// restriction.
 func (f *file) require(d *draft, to **string, text string) {
 	if f.join(to, text); *to == nil {
 		d.incomplete = true
 	}
 }
 
-// join adds the text of an element to the text of earlier ones of its name. If a text
-// is too long, the original drops them all and goes on.
+// join appends the text of an element to that of earlier elements with the same name.
+// If a text is too long, it drops all of them and continues, as Wazuh does.
 func (f *file) join(to **string, text string) {
 	before, limit := "", maxText
 	if *to != nil {
@@ -158,10 +161,10 @@ func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (la
 	return language, false
 }
 
-// infoTypes are the values of the type attribute of <info>.
+// infoTypes lists the valid values of the type attribute of <info>.
 var infoTypes = []string{"text", "link", "cve", "osvdb"}
 
-// description reads an element that says what alerts show.
+// description parses the remaining elements, most of which only affect how alerts look.
 func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 	switch name {
 	case "description":
@@ -203,11 +206,11 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 	return nil
 }
 
-// categories are the decoder types that rules can be for.
+// categories lists the valid values of <category>, which are decoder types.
 var categories = []string{"syslog", "firewall", "ids", "web-log", "squid", "windows", "ossec"}
 
-// option sets an option and returns false if there is none of that name. Of two
-// that contradict each other the later one counts.
+// option applies a value of <options>. It returns false if the value is unknown. If two
+// options conflict, the later one wins.
 func (d *draft) option(name string) bool {
 	r := &d.shown
 	switch name {
@@ -231,9 +234,8 @@ func (d *draft) option(name string) bool {
 	return true
 }
 
-// ignore checks the fields of <ignore> and <check_if_ignored>. They have no
-// effect: the original writes the first to a file where the second never finds
-// them.
+// ignore validates <ignore> and <check_if_ignored>. They have no effect, because in
+// Wazuh <check_if_ignored> never finds the entries that <ignore> writes.
 func (f *file) ignore(name string, e *rulexml.Element) error {
 	for word := range strings.SplitSeq(e.Text, ",") {
 		if strings.Trim(word, " ") == "" {

@@ -7,9 +7,10 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// chooseLiterals sets the Literals of all conditions. Of the texts that a pattern
-// needs it takes the rarest among all patterns: rules that are made after one
-// model have their longest text in common, and so have the logs that they look at.
+// chooseLiterals sets the Literals of all conditions. For each pattern it picks the
+// required literals that the fewest other patterns share. The longest literal would be
+// a poor choice: rules copied from one template share it, and so do the logs that they
+// examine.
 func (l *Loader) chooseLiterals(rules []*Rule) {
 	users := make(literalUsers, len(l.patterns))
 	for _, c := range l.patterns {
@@ -37,14 +38,15 @@ func (l *Loader) setLiterals(c *Condition, texts []string) {
 	for _, text := range texts {
 		c.Literals = append(c.Literals, number(text))
 	}
-	// Without anchors an OS_Match pattern is a list of texts to contain.
+	// An OS_Match pattern without anchors or negation is just a list of substrings.
 	c.Decisive = c.Literals != nil && c.Pattern.Language() == match.OSMatch && !strings.ContainsAny(c.Pattern.String(), "!^$")
 }
 
-// literalUsers counts the patterns that need a literal.
+// literalUsers maps each literal to the number of patterns that require it.
 type literalUsers map[string]int
 
-// fewUsers is the number of patterns that may share a literal without harm.
+// fewUsers is the number of patterns that can share a literal before it counts as less
+// selective.
 const fewUsers = 8
 
 func (u literalUsers) add(p *match.Pattern) {
@@ -55,12 +57,13 @@ func (u literalUsers) add(p *match.Pattern) {
 	}
 }
 
-// leastShared returns the best list of p.Needs, nil if none is worth looking for.
+// leastShared returns the list in p.Needs that the fewest patterns share, or nil if no
+// list is selective enough.
 func (u literalUsers) leastShared(p *match.Pattern) (best []string) {
 	fewest := 0
 	for _, texts := range p.Needs() {
 		if slices.ContainsFunc(texts, func(text string) bool { return len(text) < 2 }) {
-			continue // single characters are in most texts
+			continue // single characters occur in most texts
 		}
 		users := fewUsers
 		for _, text := range texts {

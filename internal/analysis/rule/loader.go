@@ -10,26 +10,27 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// Options are what rule files refer to.
+// Options configures a Loader with the decoders, lists and settings that rule files
+// depend on.
 type Options struct {
 	HasDecoder func(name string) bool // for decoded_as
 	Lists      map[string]*list.List  // by the path that rules use
 	Timeframe  int                    // default_timeframe in seconds; 0 means 360
 	MaxFields  int                    // decoder_order_size; 0 means 256
 
-	// Literal and FieldLiteral return the number under which a match.Scanner will
-	// report a literal in the log, or in another text of an event. Without them,
-	// conditions have no Literals.
+	// Literal returns the number that a match.Scanner will report for a literal in the
+	// log. FieldLiteral does the same for other fields. If they are nil, conditions
+	// have no Literals.
 	Literal, FieldLiteral func(text string) int
 }
 
-// Loader builds a tree from rule files. Rules hang below rules of earlier files,
-// so the order of the files matters.
+// Loader builds a tree from rule files. A rule's parents must already be loaded, so the
+// order of the files matters.
 type Loader struct {
 	options  Options
 	problems rulexml.Problems
 	subjects subjects
-	patterns map[patternKey]compiled // a pattern that several rules have is compiled once
+	patterns map[patternKey]compiled // cache, so that identical patterns are compiled once
 
 	roots    []*place
 	places   int
@@ -59,10 +60,10 @@ func NewLoader(o Options) *Loader {
 	return &Loader{options: o, byID: make(map[int]*draft), patterns: make(map[patternKey]compiled), inGroups: make(map[string]*groupRules)}
 }
 
-// Problems returns what was wrong with the files, in the order found.
+// Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
 
-// refusal is why a file is refused. The problems have the texts.
+// refusal signals that a file was rejected. The details are in Loader.problems.
 type refusal struct{}
 
 func (refusal) Error() string { return "refused" }
@@ -74,8 +75,8 @@ type file struct {
 	line int // of the element being read
 }
 
-// Read adds the rules of a file. It returns false if the file is refused; the
-// tree is of no use then.
+// Read adds the rules in a file. It returns false if the file is rejected, after which
+// the tree must not be used.
 func (l *Loader) Read(name string, text []byte) bool {
 	f := &file{Loader: l, name: name}
 	roots, warnings, err := rulexml.Read(name, text)
@@ -90,18 +91,19 @@ func (l *Loader) Read(name string, text []byte) bool {
 	return f.groups(roots) == nil
 }
 
-// warn notes a problem that leaves a rule or a value out.
+// warn records a warning about a rule or value that is ignored.
 func (f *file) warn(format string, args ...any) {
 	f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: fmt.Sprintf(format, args...), Warning: true})
 }
 
-// fault notes a mistake that the original calls an error but starts with.
+// fault records a problem that Wazuh logs as an error but that doesn't stop it from
+// starting.
 func (f *file) fault(format string, args ...any) {
 	f.warn(format, args...)
 	f.problems[len(f.problems)-1].Trial = true
 }
 
-// refuse notes why the file is refused, in the original's one or more messages.
+// refuse records Wazuh's messages for a rejected file and returns a refusal.
 func (f *file) refuse(texts ...string) error {
 	for _, text := range texts {
 		f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: text})
@@ -109,7 +111,8 @@ func (f *file) refuse(texts ...string) error {
 	return refusal{}
 }
 
-// refuseSilently is refuse for what the original refuses without a message.
+// refuseSilently is like refuse for cases in which Wazuh has no message, so the text is
+// our own.
 func (f *file) refuseSilently(text string) error {
 	f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: text, OwnText: true})
 	return refusal{}

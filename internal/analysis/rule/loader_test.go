@@ -11,7 +11,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// base are the roots of most rulesets.
+// base holds the root rules that most tests build on.
 const base = `<group name="base,">
 <rule id="1" level="0" noalert="1"><category>syslog</category><description>all syslog</description></rule>
 <rule id="2" level="0" noalert="1"><category>firewall</category><description>all firewall</description></rule>
@@ -27,7 +27,8 @@ func read(t testing.TB, text string) (*Loader, bool) {
 	return l, l.Read("etc/rules/10-test.xml", []byte(text))
 }
 
-// isTrialRefused returns whether a test session refuses what a node starts with.
+// isRejectedByLogtest reports whether a logtest session would reject the files although
+// a node starts with them.
 func isTrialRefused(l *Loader) bool {
 	return slices.ContainsFunc(l.Problems(), func(p *rulexml.Problem) bool { return p.Trial })
 }
@@ -101,13 +102,13 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// TestRead_Messages has mistakes that the recordings lack.
+// TestRead_Messages covers errors that the recordings don't.
 func TestRead_Messages(t *testing.T) {
 	long := strings.Repeat("x", maxText)
 	tests := []struct {
-		name, rule string // behind a rule 100
+		name, rule string // elements of rule 101, which follows a rule 100
 		want       []string
-		rules      int // that are in use, with those of base and 100; 0 if the file is refused
+		rules      int // number of loaded rules, including base and rule 100; 0 if the file is rejected
 	}{
 		{"line feed in if_sid", "<if_sid>100\n</if_sid>", []string{"WARNING: (7607): Invalid 'if_sid'. Signature ID must be an integer. Rule '101' will be ignored."}, 4},
 		{"counts and has an unknown parent", "<if_sid>100,999</if_sid><if_matched_sid>100</if_matched_sid>", []string{"WARNING: (7620): Signature ID '999' was not found. Invalid 'if_matched_sid'.Rule '101' will be ignored."}, 3},
@@ -141,8 +142,7 @@ func TestRead_Messages(t *testing.T) {
 	}
 }
 
-// A rule of level 0 that is sorted behind its siblings has the level by which the
-// original sorts it.
+// With accuracy="0", a rule of level 0 keeps level 99, which Wazuh uses for sorting.
 func TestTree_NoAccuracy(t *testing.T) {
 	l, _ := read(t, `<group name="g,"><rule id="100" level="0" accuracy="0"><description>d</description></rule><rule id="101" level="4" accuracy="0"><description>d</description></rule></group>`)
 	rules := l.Tree().Rules[2:]

@@ -8,9 +8,9 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// mitre reads a <mitre> block: any number of <id>, or one <tacticID> with one
-// <techniqueID>. A block that is neither is left out. Pairs replace the ids of
-// other blocks.
+// mitre parses a <mitre> block, which holds either any number of <id> elements or one
+// pair of <tacticID> and <techniqueID>. Any other block is ignored. If a rule has both
+// kinds, the pairs win.
 func (f *file) mitre(d *draft, e *rulexml.Element) {
 	texts := make(map[string][]string)
 	complete := true
@@ -58,7 +58,7 @@ func (f *file) mitre(d *draft, e *rulexml.Element) {
 	}
 }
 
-// technique adds a MITRE entry once.
+// technique adds a MITRE entry unless the rule already has it.
 func (d *draft) technique(t event.Technique) {
 	if !slices.Contains(d.shown.Mitre, t) {
 		d.shown.Mitre = append(d.shown.Mitre, t)

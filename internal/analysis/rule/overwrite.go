@@ -1,7 +1,7 @@
 package rule
 
-// overwrite gives a rule everything of a later one but its place in the tree and
-// the events that it counts.
+// overwrite replaces the rule old with d, but keeps old's position in the tree and the
+// events that it counts.
 func (f *file) overwrite(old, d *draft) {
 	retained := func(element string) {
 		f.warn("(7605): It is not possible to overwrite '%s' value in rule '%d'. The original value is retained.", element, old.id)
@@ -27,17 +27,18 @@ func (f *file) overwrite(old, d *draft) {
 	d.countedBySID, d.countedInGroup = old.countedBySID, old.countedInGroup
 	d.places = old.places
 	*old = *d
-	clear(f.inGroups) // the group text can be another one
+	clear(f.inGroups) // the rule's groups may have changed
 }
 
 func equal(a, b *string) bool { return a != nil && b != nil && *a == *b }
 
-// watch notes whose events a new rule counts. Rules of later files are not among
-// them.
+// watch records which rules' events a new rule counts. Rules that load later are not
+// included.
 func (f *file) watch(d *draft) {
 	switch {
 	case d.matchedSID != 0:
-		// A rule that counts an unknown one, but has parents by if_sid, never fires.
+		// A rule that has parents through if_sid but counts an unknown rule loads and
+		// never fires.
 		d.search, d.counted = searchSID, f.byID[d.matchedSID]
 		if d.counted != nil {
 			d.counted.countedBySID = true
@@ -52,8 +53,9 @@ func (f *file) watch(d *draft) {
 	}
 }
 
-// watchGroup makes d count the events of rules whose group text fits: once for
-// each place of such a rule, as the original does.
+// watchGroup makes d count the events of the rules whose groups match its
+// if_matched_group. As in Wazuh, each event counts once per occurrence of its rule in
+// the tree.
 func (f *file) watchGroup(places []*place, d *draft) {
 	for _, p := range places {
 		if d.group.Match(p.groups) {

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// condition reads an element that is a condition but no plain pattern. It
-// returns use false if the rule is left out.
+// condition parses a condition that isn't one of the textElements. It returns use ==
+// false if the rule must be skipped.
 func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, err error) {
 	switch name {
 	case "decoded_as":
@@ -51,7 +51,7 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 	return true, nil
 }
 
-// replace sets a condition of which a rule can have only one: the last.
+// replace sets a condition that a rule can have only once. The last one wins.
 func (d *draft) replace(c Condition) {
 	for i := range d.conditions {
 		if d.conditions[i].Test == c.Test {
@@ -138,12 +138,12 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 		f.warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
 		return false, nil
 	}
-	// Of three or more lists the original tests only the last two.
+	// Wazuh tests only the last two lists of a rule.
 	d.lists = append(d.lists[max(0, len(d.lists)-1):], c)
 	return true, nil
 }
 
-// listSubject returns what the field attribute of a list names.
+// listSubject returns the subject for the field attribute of a <list>.
 func (f *file) listSubject(name string) Subject {
 	switch lower := strings.ToLower(name); lower {
 	case "user":
@@ -152,7 +152,7 @@ func (f *file) listSubject(name string) Subject {
 		return Hostname
 	case "program_name":
 		return Program
-	case "srcuser", "dstuser": // dynamic for lists, and no decoder makes such fields
+	case "srcuser", "dstuser": // <list> looks these up as dynamic fields, which no decoder produces
 	default:
 		if s, ok := staticFields[lower]; ok {
 			return s

@@ -7,18 +7,20 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// place is a rule in the tree while files are read.
+// place is one occurrence of a rule in the tree while the files are being loaded. A
+// rule with several parents has several places.
 type place struct {
 	*draft
 	parent   *place   // nil for a root
-	children []*place // highest rank first, as far as no rule was overwritten
+	children []*place // by descending rank, unless an overwrite changed a rank
 }
 
-// maxPlaces bounds the tree: rules below all rules of a group double it each time.
+// maxPlaces bounds the tree. Each rule that is a child of all rules in its own group
+// doubles the tree's size.
 const maxPlaces = 1_000_000
 
-// insert hangs a new rule below its parents. It returns false, with a warning,
-// if there are none.
+// insert adds a new rule under its parents. If it has none, insert records a warning
+// and returns false.
 func (f *file) insert(d *draft) bool {
 	switch {
 	case d.id < 10:
@@ -51,8 +53,8 @@ func (f *file) insert(d *draft) bool {
 	return true
 }
 
-// insertBySID hangs a rule below each rule that if_sid lists. A comma or blank
-// at the end stands for one more parent, the root of the rule's category.
+// insertBySID adds a rule under each rule listed in its if_sid. A trailing comma or
+// space adds one more parent: the root of the rule's category.
 func (f *file) insertBySID(d *draft) bool {
 	found := false
 	list, hasLineFeed := strings.CutSuffix(*d.ifSID, "\n")
@@ -89,7 +91,7 @@ func (f *file) insertBySID(d *draft) bool {
 	return found
 }
 
-// hang adds a place for the rule below parent, or among the roots if that is nil:
+// addPlace inserts the rule under parent, or among the roots if parent is nil. It goes
 // before the first sibling of lower rank.
 func (l *Loader) hang(d *draft, parent *place) {
 	siblings := &l.roots
@@ -106,7 +108,8 @@ func (l *Loader) hang(d *draft, parent *place) {
 	*siblings = slices.Insert(*siblings, at, p)
 }
 
-// belowRoot hangs the rule below the first root of its category.
+// addUnderRoot adds the rule under the first root of its category, and reports whether
+// there is one.
 func (l *Loader) belowRoot(d *draft) bool {
 	for _, root := range l.roots {
 		if root.category == d.category {
@@ -117,8 +120,8 @@ func (l *Loader) belowRoot(d *draft) bool {
 	return false
 }
 
-// below hangs the rule below every place of the parents. It returns false if there
-// are none.
+// addUnderAll adds the rule under every place of the parents. It returns false if there
+// are no parents.
 func (l *Loader) below(d *draft, parents []*draft) bool {
 	for _, parent := range parents {
 		for _, p := range parent.places {
@@ -128,11 +131,12 @@ func (l *Loader) below(d *draft, parents []*draft) bool {
 	return len(parents) > 0
 }
 
-// belowRule hangs the rule below one parent.
+// addUnderRule adds the rule under the rule with the given id, and reports whether that
+// rule exists.
 func (l *Loader) belowRule(d *draft, id int) bool {
 	parent := l.byID[id]
 	if id == d.id {
-		parent = d // it can be in the tree already, below another parent
+		parent = d // a rule can be its own parent if it is already under another one
 	}
 	if parent == nil || len(parent.places) == 0 {
 		return false
@@ -144,8 +148,8 @@ func (l *Loader) belowRule(d *draft, id int) bool {
 	return true
 }
 
-// searched returns the places of a rule that the original finds when it looks for a
-// parent. In each list of siblings its search ends at the rule.
+// searched returns the places of a rule that Wazuh finds when it searches for a parent.
+// In each list of siblings, its search stops at the first occurrence of the rule.
 func searched(places []*place) []*place {
 	if len(places) == 1 {
 		return places
@@ -167,14 +171,14 @@ func searched(places []*place) []*place {
 	})
 }
 
-// groupRules are the rules whose group text an if_group fits.
+// groupRules caches the rules whose groups match one if_group pattern.
 type groupRules struct {
 	rules   []*draft
-	checked int // number of drafts that have been asked
+	checked int // number of Loader.drafts tested so far
 }
 
-// inGroup returns the rules whose group text fits. Many rules ask for the same
-// group, so the answers are kept.
+// inGroup returns the rules whose groups match an if_group pattern. Results are cached,
+// because many rules use the same pattern.
 func (l *Loader) inGroup(pattern string) []*draft {
 	g := l.inGroups[pattern]
 	if g == nil {

@@ -6,8 +6,8 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// relation reads an element about other rules or earlier events. It returns use
-// false if the rule is left out.
+// relation parses an element that refers to other rules or to earlier events. It
+// returns use == false if the rule must be skipped.
 func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, err error) {
 	switch name {
 	case "if_sid":
@@ -48,7 +48,7 @@ func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, er
 	return true, nil
 }
 
-// counts returns what the rule says about earlier events, nil if nothing.
+// counts returns the rule's frequency condition, or nil if it has none.
 func (d *draft) counts() *Counts {
 	if !d.context || d.diff || d.search == searchNone {
 		return nil
@@ -68,8 +68,8 @@ func (d *draft) counts() *Counts {
 	if d.search == searchAll {
 		c.Regex, c.Pattern = true, d.regex
 	}
-	// The original reads past the end of an array when same_field stands beside
-	// another comparison, and then compares the logs, too.
+	// When same_field is combined with another comparison, Wazuh reads past the end of
+	// an array and ends up comparing the logs too. Do the same.
 	if d.further || d.search == searchAll {
 		if d.sameFields != nil {
 			c.Same = append(c.Same[:len(c.Same):len(c.Same)], Log)

@@ -1,5 +1,5 @@
-// Package rule reads rule files into a tree that never changes: the rules with
-// their conditions, and below each the rules that are tried when it matches.
+// Package rule loads rule files into an immutable tree. Each node holds a rule with its
+// conditions, and its children are the rules to try when it matches.
 package rule
 
 import (
@@ -10,29 +10,29 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// Rule is one rule. It can stand in several places of the tree.
+// Rule is one rule. It can occur at several nodes of the tree.
 type Rule struct {
 	event.Rule
 
 	Index    int    // position in Tree.Rules
-	File     string // file that the rule, or what overwrote it, comes from
-	Line     int    // of the <rule> element in File
-	Category string // decoder type of the events that a root is for
+	File     string // file that defined the rule or last overwrote it
+	Line     int    // line of the <rule> element in File
+	Category string // for a root rule, the decoder type of the events that it applies to
 
 	Conditions []Condition // all must hold, in this order
-	Counts     *Counts     // last condition: earlier events; nil if the rule doesn't count
-	NoAlert    bool        // the rule only leads to its children
-	Ignore     int64       // seconds in which the rule doesn't fire again; 0 for none
+	Counts     *Counts     // frequency condition, tested last; nil if there is none
+	NoAlert    bool        // the rule never fires itself; only its children can
+	Ignore     int64       // seconds after firing during which the rule doesn't fire again; 0 for none
 
-	Parts []Part // Description, cut into texts and fields
+	Parts []Part // Description, split into literal text and fields
 
-	// CountedBy are the rules that count the events of this rule.
+	// CountedBy lists the frequency rules that count the events of this rule.
 	CountedBy []Counter
 
 	draft *draft // for Config
 }
 
-// Node is a place of a rule in the tree.
+// Node is one occurrence of a rule in the tree.
 type Node struct {
 	Rule     *Rule
 	Children []*Node // in the order in which they are tried
@@ -42,40 +42,41 @@ type Node struct {
 type Tree struct {
 	Roots    []*Node
 	Rules    []*Rule  // every rule once, in the order of loading
-	Nodes    int      // places of all rules
-	Subjects []string // names of the dynamic fields that rules look at, in lower case
+	Nodes    int      // total number of nodes
+	Subjects []string // names of the dynamic fields that rules refer to, in lower case
 }
 
-// Counts says which earlier events a rule counts.
+// Counts is the condition of a frequency rule: which earlier events it counts, and how
+// many it needs.
 type Counts struct {
 	Rule      *Rule  // the rule that counts
-	Of        string // text that differs when the rule counts other events
-	Earlier   int    // accepted events needed before the one that completes the count
+	Of        string // identifies the counted events; equal for rules that count the same ones
+	Earlier   int    // the frequency attribute minus 2; the rule needs Earlier+1 earlier events
 	Timeframe int64  // seconds
-	Global    bool   // events of all agents count, not only those of the event's agent
+	Global    bool   // count the events of all agents, not just the current event's
 	Regex     bool   // if_matched_regex: the events' decoders must have the same type
 
 	SID   int            // if_matched_sid, 0 without it
 	Group *match.Pattern // if_matched_group, nil without it
 
-	// Pattern is the if_matched_regex that the log of an earlier event must fit,
-	// nil for any.
+	// Pattern is the if_matched_regex that the log of an earlier event must match. If
+	// it is nil, every log does.
 	Pattern *match.Pattern
 
-	Same      []Subject // present and equal in both events
-	Different []Subject // not present and equal in both events
+	Same      []Subject // fields that must be present and equal in both events
+	Different []Subject // fields that must differ, or be missing in one event
 
-	// DifferentDynamic asks for dynamic fields in at least one of the two events.
+	// DifferentDynamic requires that at least one of the two events has dynamic fields.
 	DifferentDynamic bool
 }
 
-// Counter is a rule that counts the events of another one.
+// Counter is a frequency rule that counts the events of another rule.
 type Counter struct {
 	Counts *Counts
-	Times  int // how often it counts each event: once for each place of the counted rule when it counts a group
+	Times  int // how many times each event counts; for a group, once per node of the counted rule
 }
 
-// SplitGroups returns the names in the group text of a rule.
+// SplitGroups splits a rule's Groups into names.
 func SplitGroups(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }

@@ -5,12 +5,12 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// Subject is a text of an event that conditions look at. Values below
-// event.FieldCount are static fields; from FirstDynamic on they are dynamic
-// fields, whose names are in Tree.Subjects.
+// Subject identifies the part of an event that a condition tests. Values below
+// event.FieldCount are static fields. Values from FirstDynamic up are dynamic fields,
+// whose names are in Tree.Subjects.
 type Subject int
 
-// Subjects without a field.
+// Subjects that aren't a single decoded field.
 const (
 	Log Subject = Subject(event.FieldCount) + iota
 	Program
@@ -18,11 +18,11 @@ const (
 	Location
 	User    // dstuser, else srcuser
 	SrcUser // srcuser, else dstuser
-	Absent  // fields that only builds with GeoIP have: never present
+	Absent  // GeoIP fields, which only Wazuh builds with GeoIP have; always missing
 	FirstDynamic
 )
 
-// staticFields are the names of the fields that have a slot in every event.
+// staticFields maps the names of the static fields to their subjects.
 var staticFields = map[string]Subject{
 	"srcip": Subject(event.SrcIP), "dstip": Subject(event.DstIP),
 	"srcport": Subject(event.SrcPort), "dstport": Subject(event.DstPort),
@@ -33,7 +33,7 @@ var staticFields = map[string]Subject{
 	"status": Subject(event.Status), "system_name": Subject(event.SystemName),
 }
 
-// otherSubjects are the names of the subjects without a field.
+// otherSubjects holds the names of the subjects that aren't decoded fields.
 var otherSubjects = map[Subject]string{
 	Log: "log", Program: "program_name", Hostname: "hostname", Location: "location", User: "user", SrcUser: "user", Absent: "geoip",
 }
@@ -51,7 +51,7 @@ func (t *Tree) SubjectName(s Subject) string {
 	return otherSubjects[s]
 }
 
-// subjects gives each dynamic field name, in any letter case, one number.
+// subjects assigns a Subject to each dynamic field name, ignoring case.
 type subjects struct {
 	numbers map[string]Subject
 	names   []string
@@ -72,8 +72,8 @@ func (s *subjects) dynamic(name string) Subject {
 	return number
 }
 
-// StaticField returns the slot of a field by its name in lower case, false for a
-// dynamic field.
+// StaticField returns the static field with a lower-case name. It returns false if the
+// name is that of a dynamic field.
 func StaticField(name string) (event.Field, bool) {
 	s, ok := staticFields[name]
 	return event.Field(s), ok

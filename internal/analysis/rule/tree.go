@@ -25,7 +25,7 @@ func (l *Loader) Tree() *Tree {
 	return t
 }
 
-// finish returns the rule of a draft, without its relations.
+// finish converts a draft to a Rule, without its links to other rules.
 func (l *Loader) finish(d *draft) *Rule {
 	r := &Rule{
 		draft: d, Rule: d.shown, File: d.file, Line: d.line, Category: d.category,
@@ -34,8 +34,8 @@ func (l *Loader) finish(d *draft) *Rule {
 	}
 	r.ID, r.Level, r.Groups = d.id, d.level, d.groups
 	if d.rank == 99 {
-		// The original sorts rules of level 0 as if they had 99, and leaves it at that
-		// without accuracy. Options that follow from the level are still those of 0.
+		// Wazuh sorts rules of level 0 as level 99, and with accuracy="0" it never
+		// restores the 0. The logging and mail options still behave as for level 0.
 		r.Level = d.rank
 		r.NoLog, r.NoMail = !r.AlwaysLog, !r.Mail
 	}
@@ -45,7 +45,7 @@ func (l *Loader) finish(d *draft) *Rule {
 	return r
 }
 
-// counters are the rules that count events, by what they count.
+// counters indexes the frequency rules by the events that they count.
 type counters struct {
 	rules  map[*draft][]Counter // by the rule in if_matched_sid
 	groups map[*draft]*Counts   // by the rule with if_matched_group
@@ -63,8 +63,8 @@ func (c *counters) add(d *draft, counts *Counts) {
 	}
 }
 
-// of returns the rules that count the events of d. Those that count a group see
-// them only if no rule names d in if_matched_sid.
+// of returns the frequency rules that count the events of d. Rules with
+// if_matched_group are included only if no rule names d in if_matched_sid.
 func (c *counters) of(d *draft) []Counter {
 	by := slices.Concat(c.all, c.rules[d])
 	if d.countedBySID {

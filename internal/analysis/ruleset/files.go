@@ -16,7 +16,7 @@ import (
 	homes "testudo/internal/installation/home"
 )
 
-// Where files are that the settings name without a directory.
+// Default directories, for files that the settings name without one.
 const (
 	defaultDecoders = "ruleset/decoders"
 	defaultRules    = "ruleset/rules"
@@ -25,9 +25,9 @@ const (
 // defaultPattern selects the files of a Dir without a Pattern.
 const defaultPattern = ".xml$"
 
-// selection says which files of one kind belong to a ruleset.
+// selection holds the settings that select either the decoder files or the rule files.
 type selection struct {
-	normal   string // directory used when there is no other
+	normal   string // default directory
 	dirs     []Dir
 	includes []string
 	excludes []string
@@ -54,8 +54,8 @@ func (s Settings) lists() []string {
 	return paths
 }
 
-// files returns the selected files in the order of their base names. Their paths
-// are as the settings name them.
+// files returns the selected files, sorted by base name. The paths are as written in
+// the settings.
 func (s selection) files(home string) ([]string, error) {
 	var files []string
 	for _, name := range s.includes {
@@ -87,8 +87,8 @@ func (s selection) isExcluded(file string) bool {
 	return slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
 }
 
-// files returns the files of a directory whose paths fit its pattern. A missing
-// directory has none.
+// files returns the files in a directory whose paths match its pattern. A missing
+// directory counts as empty.
 func (d Dir) files(home string) ([]string, error) {
 	pattern := cmp.Or(d.Pattern, defaultPattern)
 	fits, err := match.Compile(match.OSRegex, pattern)
@@ -114,7 +114,7 @@ func (d Dir) files(home string) ([]string, error) {
 	return files, nil
 }
 
-// inHome returns the path of a file that settings name.
+// inHome resolves a path from the settings against the home directory.
 func inHome(home, name string) string {
 	if filepath.IsAbs(name) {
 		return name

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// Kind says what a file is to a ruleset.
+// Kind is the role of a file in a ruleset.
 type Kind int
 
 // The kinds of files.
@@ -19,7 +19,8 @@ const (
 	List
 )
 
-// HomePath returns the clean path, relative to the home, of a file that settings name.
+// HomePath converts a path from the settings to a clean path relative to the home
+// directory.
 func HomePath(home, name string) string {
 	if relative, err := filepath.Rel(home, inHome(home, name)); err == nil {
 		return relative
@@ -27,8 +28,8 @@ func HomePath(home, name string) string {
 	return name
 }
 
-// Kinds returns a function that tells the kind of a file by its HomePath. Neither looks at
-// the disk.
+// Kinds returns a function that maps a file's HomePath to its kind. Neither Kinds nor
+// that function accesses the disk.
 func (s Settings) Kinds(home string) func(file string) Kind {
 	named := map[string]Kind{}
 	for _, name := range s.lists() {

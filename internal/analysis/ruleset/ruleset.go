@@ -1,5 +1,5 @@
-// Package ruleset loads what a node analyses events with: decoders, CDB lists and
-// rules, composed to one immutable value.
+// Package ruleset loads a node's decoders, CDB lists and rules into one immutable
+// value.
 package ruleset
 
 import (
@@ -13,35 +13,34 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// Settings say which files belong to a ruleset. They are the <ruleset> block of
-// ossec.conf and two internal options. Relative paths start at the home.
+// Settings selects the files of a ruleset. It holds the <ruleset> block of ossec.conf
+// and two internal options. Relative paths start at the home directory.
 type Settings struct {
-	DecoderDirs     []Dir // without any: ruleset/decoders
+	DecoderDirs     []Dir // default: ruleset/decoders
 	DecoderIncludes []string
-	DecoderExcludes []string // file names or whole paths; they concern directories only
+	DecoderExcludes []string // base names or paths; they don't apply to DecoderIncludes
 
-	RuleDirs     []Dir // without any: ruleset/rules
+	RuleDirs     []Dir // default: ruleset/rules
 	RuleIncludes []string
 	RuleExcludes []string
 
 	Lists []string // CDB lists, as rules name them
 
 	DefaultTimeframe int // seconds; 0 means 360
-	DecoderOrderSize int // most fields of a decoder; 0 means 256
+	DecoderOrderSize int // maximum number of fields per decoder; 0 means 256
 }
 
-// Dir is a directory of decoder or rule files. Folders in it are not searched.
+// Dir is a directory of decoder or rule files. Subdirectories are not searched.
 type Dir struct {
 	Path    string
 	Pattern string // OS_Regex on DIR/NAME; "" means .xml$
 }
 
-// Problem is something wrong in a file of the ruleset: a warning, or a reason to
-// refuse the ruleset.
+// Problem is a warning or an error in a file of the ruleset.
 type Problem = rulexml.Problem
 
-// ErrRefused is returned by Load when a file is broken in a way that the
-// original refuses. The problems say why.
+// ErrRefused is returned by Load if a file has an error that Wazuh also rejects. The
+// returned problems give the details.
 var ErrRefused = errors.New("the ruleset has errors")
 
 // Ruleset is a loaded ruleset. It never changes, and any number of engines can
@@ -51,11 +50,11 @@ type Ruleset struct {
 	Rules    *rule.Tree
 
 	Scanner      *match.Scanner // finds the literals of decoders and rules in a log
-	FieldScanner *match.Scanner // finds the literals of rules in other texts of an event
+	FieldScanner *match.Scanner // finds the literals of rules in the other fields
 }
 
-// Load reads the ruleset of a home. It returns warnings also when it succeeds.
-// On ErrRefused the last problems are the reason.
+// Load reads and compiles the ruleset of a home directory. It can return warnings even
+// on success. With ErrRefused, the last problems are the cause.
 func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
 	source, err := Read(home, s)
 	if err != nil {
@@ -64,7 +63,7 @@ func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
 	return source.Compile()
 }
 
-// Compile makes a ruleset of the files, with the results of Load.
+// Compile builds a ruleset from the files. Its results are those of Load.
 func (s *Source) Compile() (*Ruleset, []*Problem, error) {
 	l := loading{source: s}
 	r, err := l.load()
@@ -168,14 +167,14 @@ func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*ru
 	return loader.Tree(), nil
 }
 
-// loader reads files one after the other.
+// loader is the common interface of decoder.Loader and rule.Loader.
 type loader interface {
 	Read(name string, text []byte) (accepted bool)
 	Problems() rulexml.Problems
 }
 
-// readAll gives files to a loader. If one is refused, it takes over the problems
-// and returns an error.
+// readAll passes files to a loader. If one is rejected, it collects the loader's
+// problems and returns an error.
 func (l *loading) readAll(kind string, files []File, to loader) error {
 	for _, f := range files {
 		switch {

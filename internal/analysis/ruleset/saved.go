@@ -17,14 +17,15 @@ import (
 // can take a file out of it. Members are named KIND/NAME, in the order of loading.
 const SavedFile = "queue/db/testudo-ruleset.zip"
 
-// savedComment is the archive's comment: the format's version and the Source's options.
+// savedComment is the format of the archive's comment, which holds the format version
+// and the Source's options.
 const savedComment = "testudo ruleset 1, default_timeframe %d, decoder_order_size %d"
 
 func (s *Source) kinds() map[string]*[]File {
 	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules}
 }
 
-// Save replaces the home's SavedFile. An owner of -1 leaves ours.
+// Save replaces the home's SavedFile. A uid or gid of -1 keeps the process's.
 func (s *Source) Save(home string, uid, gid int) error {
 	var archive bytes.Buffer
 	if err := s.pack(&archive); err != nil {
@@ -61,7 +62,8 @@ func (s *Source) pack(to io.Writer) error {
 	return archive.Close()
 }
 
-// ReadSaved reads the home's SavedFile. Without one the error is fs.ErrNotExist.
+// ReadSaved reads the home's SavedFile. If there is none, the error matches
+// fs.ErrNotExist.
 func ReadSaved(home string) (*Source, error) {
 	archive, err := zip.OpenReader(filepath.Join(home, SavedFile))
 	if err != nil {

@@ -37,7 +37,8 @@ func shipped(t *testing.T) (*workspace.Workspace, *ruleset.Ruleset) {
 	return w, rules
 }
 
-// original returns the ruleset of 4.7.5 with its default settings, or skips the test.
+// original returns Wazuh 4.7.5's stock ruleset with its default settings. It skips the
+// test if the ruleset isn't available.
 func original(t *testing.T) *ruleset.Ruleset {
 	t.Helper()
 	from, dir := recording.Path(t, "data/ruleset"), t.TempDir()
@@ -84,9 +85,9 @@ func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 	}
 }
 
-// TestShipped_IDsMeanTheSameAsInTheOriginal runs our cases with the ruleset of 4.7.5.
-// A case that expects an id of that ruleset must end in it there too, unless
-// testdata/differences-*.txt lists the case.
+// TestShipped_IDsMeanTheSameAsInTheOriginal runs our rule tests against Wazuh 4.7.5's
+// ruleset. A case that expects a rule id which exists there must fire the same id,
+// unless testdata/differences-*.txt lists the case.
 func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 	theirs := original(t)
 	w, _ := shipped(t)

@@ -27,8 +27,8 @@ func TestShipped_AlertCountsOfQuietApplications(t *testing.T) {
 	t.Run("4.7.5", func(t *testing.T) { expectAlerts(t, original(t), logs, alertCounts{2054, 0, 6}) })
 }
 
-// TestShipped_NoForgedAddress checks lines in which a client has imitated the
-// server's text. An active response would block the address in srcip.
+// TestShipped_NoForgedAddress checks that a client can't set srcip by imitating the
+// server's log text. An active response would block the forged address.
 func TestShipped_NoForgedAddress(t *testing.T) {
 	worker := shippedWorker(t)
 	for _, log := range dataLines(t, "testdata/forged-addresses.txt") {

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// alertCounts are the figures of docs/ruleset.md.
+// alertCounts holds the figures published in docs/ruleset.md.
 type alertCounts struct {
 	all      int // level 3 and above
 	severe   int // level 10 and above
@@ -41,8 +41,8 @@ type timedLog struct {
 	message string
 }
 
-// spreadLogs returns the logs of a file, each repeated evenly up to the end of span.
-// In a log, {n} stands for a running number from 1 to 250.
+// spreadLogs returns the logs listed in a file, with the repeats of each spread evenly
+// over span. In a log, {n} is replaced by a counter that cycles from 1 to 250.
 func spreadLogs(t *testing.T, file string, span time.Duration) (logs []timedLog) {
 	t.Helper()
 	start := time.Date(2026, time.March, 4, 0, 0, 0, 0, time.UTC)
@@ -66,7 +66,8 @@ func spreadLogs(t *testing.T, file string, span time.Duration) (logs []timedLog)
 	return logs
 }
 
-// expectAlerts returns the number of alerts for each rule.
+// expectAlerts checks the alert counts for the logs and returns the number of alerts
+// per rule.
 func expectAlerts(t *testing.T, rules *ruleset.Ruleset, logs []timedLog, want alertCounts) map[int]int {
 	t.Helper()
 	e, err := engine.New(rules, engine.Options{DropFirewall: true})

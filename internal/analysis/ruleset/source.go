@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Source is the text of a ruleset: its files in the order of loading, and the
-// options that change their meaning.
+// Source is an uncompiled ruleset: its files in load order, and the options that affect
+// how they are read.
 type Source struct {
 	Decoders, Lists, Rules []File
 
@@ -20,9 +20,9 @@ type Source struct {
 
 // File is one file of a Source.
 type File struct {
-	Name string // as the settings name it
+	Name string // path as written in the settings
 	Text []byte
-	Err  error // why the file can't be read; Compile leaves it out with a warning
+	Err  error // read error; Compile skips the file with a warning
 }
 
 // Read reads the files that the settings select. It fails only if a directory

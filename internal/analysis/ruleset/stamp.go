@@ -8,21 +8,21 @@ import (
 	"syscall"
 )
 
-// Stamp is the state of the files that belong to a ruleset: two stamps are equal
-// while settings and files stay as they are.
+// Stamp is a snapshot of a ruleset's settings and file metadata, used to detect
+// changes.
 type Stamp struct {
 	settings Settings
 	files    []FileStamp
 }
 
-// FileStamp is the state of one file. The zero value is that of a missing file
-// without a name.
+// FileStamp is a snapshot of one file's metadata. The zero value stands for a missing
+// file with an empty name.
 type FileStamp struct {
 	name string
 	info fs.FileInfo // nil for a missing file
 }
 
-// NewStamp looks at the files that Load would read. It doesn't open them.
+// NewStamp stats the files that Load would read, without opening them.
 func NewStamp(home string, s Settings) Stamp {
 	decoders, _ := s.decoders().files(home) // Load reports what can't be read
 	rules, _ := s.rules().files(home)
@@ -33,7 +33,7 @@ func NewStamp(home string, s Settings) Stamp {
 	return stamp
 }
 
-// NewFileStamp looks at a file.
+// NewFileStamp stats a file.
 func NewFileStamp(path string) FileStamp {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -42,13 +42,13 @@ func NewFileStamp(path string) FileStamp {
 	return FileStamp{path, info}
 }
 
-// Equal returns whether neither settings nor files have changed between two stamps.
+// Equal reports whether the settings and files are the same in both stamps.
 func (s Stamp) Equal(other Stamp) bool {
 	return slices.EqualFunc(s.files, other.files, FileStamp.Equal) && reflect.DeepEqual(s.settings, other.settings)
 }
 
-// HasWritesSince returns whether a file has changed in place, so that its writer may
-// not be done. Files that are renamed into place are whole.
+// HasWritesSince reports whether a file was modified in place, in which case its writer
+// may not have finished. Files renamed into place are complete and don't count.
 func (s Stamp) HasWritesSince(before Stamp) bool {
 	old := make(map[string]FileStamp, len(before.files))
 	for _, f := range before.files {
@@ -59,7 +59,7 @@ func (s Stamp) HasWritesSince(before Stamp) bool {
 	})
 }
 
-// Equal returns whether the file has not changed between two stamps.
+// Equal reports whether the file is unchanged between two stamps.
 func (f FileStamp) Equal(other FileStamp) bool {
 	if f.info == nil || other.info == nil {
 		return f.name == other.name && f.info == other.info
@@ -68,7 +68,8 @@ func (f FileStamp) Equal(other FileStamp) bool {
 		f.info.ModTime().Equal(other.info.ModTime()) && os.SameFile(f.info, other.info) && ownerOf(f.info) == ownerOf(other.info)
 }
 
-// ownerOf returns the user and group of a file: who may read it changes with them.
+// ownerOf returns the user and group of a file. A change of owner matters because it
+// can make the file readable.
 func ownerOf(info fs.FileInfo) (owner [2]uint32) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		owner = [2]uint32{stat.Uid, stat.Gid}

@@ -1,25 +1,25 @@
-// Package rulexml reads the XML dialect of decoder and rule files, which differs
-// from the standard:
+// Package rulexml parses the XML dialect of decoder and rule files, which differs from
+// standard XML:
 //
-//   - A file has any number of root elements. Text outside of them is ignored.
-//   - There are no entities: "&lt;" is four characters. `\<` is a literal '<';
-//     both characters stay in the text.
+//   - A file has any number of root elements. Text outside them is ignored.
+//   - There are no entities: "&lt;" is four characters. `\<` is a literal '<', and both
+//     characters stay in the text.
 //   - Comments begin with "<!" and end with "-->" or "!>".
-//   - Attribute values need quotes and can't hold '>'. No name may occur twice.
-//   - The text of an element is the text behind its last child, not trimmed.
-//   - <var name="X">text</var> defines a variable. Behind it, $X in texts and
-//     attribute values stands for the text.
+//   - Attribute values need quotes and can't contain '>'. No name may occur twice.
+//   - The text of an element is the text after its last child, untrimmed.
+//   - <var name="X">text</var> defines a variable. From there on, $X in element text
+//     and attribute values is replaced by that text.
 package rulexml
 
 import "strings"
 
-// Element is one element of a file. Its Text and attribute values have their
-// variables replaced.
+// Element is one element of a file. Variables in its Text and attribute values are
+// already substituted.
 type Element struct {
 	Name     string // as written; compare with Is
 	Text     string
 	Attrs    []Attr // in the order written
-	Line     int    // line of the opening '<', from 1
+	Line     int    // line of the opening '<', starting at 1
 	Children []*Element
 }
 
@@ -28,7 +28,7 @@ type Attr struct {
 	Name, Value string
 }
 
-// Is returns whether the element has this name, in any letter case.
+// Is reports whether the element has this name, ignoring case.
 func (e *Element) Is(name string) bool { return strings.EqualFold(e.Name, name) }
 
 // Attr returns the value of the attribute with exactly this name.

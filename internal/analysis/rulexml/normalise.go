@@ -8,16 +8,17 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// maxWarnings bounds the warnings about the form of one file.
+// maxWarnings is the maximum number of warnings about one file's encoding and
+// formatting.
 const maxWarnings = 20
 
-// notes collects the warnings about the form of one file.
+// notes collects the warnings about one file's encoding and formatting.
 type notes struct {
 	file     string
 	warnings Problems
 }
 
-// warn adds a warning, unless an earlier line has the same.
+// warn adds a warning, unless the same text was already reported for an earlier line.
 func (n *notes) warn(line int, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if len(n.warnings) < maxWarnings && !slices.ContainsFunc(n.warnings, func(p *Problem) bool { return p.Text == text }) {
@@ -25,8 +26,8 @@ func (n *notes) warn(line int, format string, args ...any) {
 	}
 }
 
-// normalise gives elements the line ends and keywords of a clean file. If the file
-// has line feeds, a CR without one is data.
+// normalise converts line endings to LF and keywords to lower case, and warns about
+// suspicious characters. A lone CR counts as a line ending only if crEndsLines is set.
 func (n *notes) normalise(elements []*Element, crEndsLines bool) {
 	for _, e := range elements {
 		n.lowerKeywords(e)
@@ -58,7 +59,7 @@ func (n *notes) normaliseText(e *Element, text *string, crEndsLines bool) {
 	}
 }
 
-// lowerKeywords changes the words that the original knows only in lower case.
+// lowerKeywords lower-cases the keywords that Wazuh recognises only in lower case.
 func (n *notes) lowerKeywords(e *Element) {
 	const ignores, refuses = "ignores it", "refuses the file"
 	lower := func(word *string, reaction string) {

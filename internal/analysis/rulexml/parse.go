@@ -8,11 +8,11 @@ import (
 
 // Limits of one file.
 const (
-	maxText  = 20480 // bytes of a name, text or attribute value; the limit itself is too long
+	maxText  = 20480 // a name, text or attribute value must be shorter than this, in bytes
 	maxDepth = 1024  // nesting of elements
 )
 
-// syntaxError is what is wrong with a text, in the wording of the original.
+// syntaxError is a syntax error, worded as Wazuh words it.
 type syntaxError string
 
 func (e syntaxError) Error() string { return string(e) }
@@ -24,21 +24,21 @@ var (
 	errOpen     = syntaxError("End of file and some elements were not closed.")
 )
 
-// parser is a text with a reading position.
+// parser holds the input and the current position in it.
 type parser struct {
 	notes
-	advice string // follows the message of a syntax error
+	advice string // hint to append to a syntax error
 	strict bool   // see ParseStrict
 
 	text    string
 	pos     int
 	line    int    // line of pos
-	escaped bool   // an odd number of backslashes stands before pos
-	outside bool   // pos is in no element
-	buffer  []byte // the run of text being read
+	escaped bool   // pos follows an odd number of backslashes
+	outside bool   // pos is outside all elements
+	buffer  []byte // the text being collected
 }
 
-// next returns the character at the position and moves on.
+// next returns the current character and advances.
 func (p *parser) next() (c byte, ok bool) {
 	if p.pos == len(p.text) {
 		return 0, false
@@ -51,7 +51,7 @@ func (p *parser) next() (c byte, ok bool) {
 	return c, true
 }
 
-// accept moves over c if it stands at the position.
+// accept consumes c if it is next, and reports whether it did.
 func (p *parser) accept(c byte) bool {
 	if p.pos < len(p.text) && p.text[p.pos] == c {
 		p.next()
@@ -60,8 +60,8 @@ func (p *parser) accept(c byte) bool {
 	return false
 }
 
-// markup returns the next character and whether it is a '<' that opens or
-// closes an element. Comments are skipped.
+// markup returns the next character and whether it is the '<' of a start or end tag. It
+// skips comments.
 func (p *parser) markup() (c byte, tag, ok bool, err error) {
 	for {
 		if c, ok = p.next(); !ok {
@@ -86,7 +86,8 @@ func (p *parser) markup() (c byte, tag, ok bool, err error) {
 	}
 }
 
-// comment skips a comment whose '<' has been read.
+// comment skips a comment whose '<' has been read. It returns false if no comment
+// starts here.
 func (p *parser) comment() (bool, error) {
 	if !p.accept('!') {
 		return false, nil
@@ -110,7 +111,7 @@ func (p *parser) comment() (bool, error) {
 	}
 }
 
-// roots reads the whole text.
+// roots parses the whole input and returns its root elements.
 func (p *parser) roots() ([]*Element, error) {
 	var roots []*Element
 	for {
@@ -171,7 +172,8 @@ func (p *parser) element(depth int) (*Element, error) {
 	}
 }
 
-// startTag reads the name and the attributes. Empty is true for "<name/>".
+// startTag parses an element's name and attributes. It returns empty == true for
+// "<name/>".
 func (p *parser) startTag(e *Element) (empty bool, err error) {
 	name, end, err := p.tagName(true)
 	if err != nil {
@@ -199,7 +201,8 @@ func (p *parser) endTag(name string) error {
 	return err
 }
 
-// tagName reads up to a '>' or, if blankEnds is set, a blank. It leaves comments out.
+// tagName reads up to a '>' or, if blankEnds is set, up to white space. It skips
+// comments.
 func (p *parser) tagName(blankEnds bool) (name string, end byte, err error) {
 	p.buffer = p.buffer[:0]
 	for {
@@ -222,7 +225,8 @@ func (p *parser) tagName(blankEnds bool) (name string, end byte, err error) {
 	}
 }
 
-// attributes reads the rest of a start tag. Empty is true if it ends with "/>".
+// attributes parses the rest of a start tag. It returns empty == true if the tag ends
+// with "/>".
 func (p *parser) attributes(e *Element) (empty bool, err error) {
 	for {
 		name, end, err := p.attributeName()
@@ -257,8 +261,8 @@ func (p *parser) attributes(e *Element) (empty bool, err error) {
 
 var errInAttribute = syntaxError("End of file while reading an attribute.")
 
-// attributeName reads up to the '=' behind a name, or up to the '>' or '/' that
-// ends the list of attributes.
+// attributeName reads up to the '=' after a name, or up to the '>' or '/' that ends the
+// attributes.
 func (p *parser) attributeName() (name string, end byte, err error) {
 	for p.pos < len(p.text) && isSpace(p.text[p.pos]) {
 		p.next()
@@ -283,7 +287,7 @@ func (p *parser) attributeName() (name string, end byte, err error) {
 	}
 }
 
-// attributeValue reads a value and its quotes.
+// attributeValue reads a quoted value and returns it without the quotes.
 func (p *parser) attributeValue(name string) (string, error) {
 	quote, ok := p.next()
 	for ok && isSpace(quote) {

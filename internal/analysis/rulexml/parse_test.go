@@ -9,7 +9,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// sketch writes elements as name[attribute=value]"text"(children).
+// sketch formats elements as name[attribute=value]"text"(children).
 func sketch(elements []*Element) string {
 	parts := make([]string, len(elements))
 	for i, e := range elements {
@@ -121,7 +121,7 @@ func TestProblems_Err(t *testing.T) {
 	}
 }
 
-// TestParse_Ruleset reads the real ruleset.
+// TestParse_Ruleset checks that Wazuh's stock ruleset parses without warnings.
 func TestParse_Ruleset(t *testing.T) {
 	for _, file := range recording.Glob(t, "data/ruleset/*/*.xml") {
 		roots, warnings, err := Read(file, recording.Read(t, file))

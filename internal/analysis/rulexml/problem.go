@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// Problem is something wrong with a decoder or rule file. A warning leaves the
-// rest of the file in use; anything else refuses the whole ruleset.
+// Problem is a warning or an error in a decoder or rule file. After a warning the rest
+// of the file is still used; an error rejects the whole ruleset.
 type Problem struct {
-	File    string // "" if the problem belongs to no file
-	Line    int    // 0 if the problem belongs to no line
+	File    string // "" if the problem isn't in a particular file
+	Line    int    // 0 if the problem isn't on a particular line
 	Text    string
 	Warning bool
-	Trial   bool // a warning that test sessions refuse the ruleset for; a node starts with it
-	Unread  bool // the file is there but can't be read
-	OwnText bool // the original says nothing here; its test sessions show no message
+	Trial   bool // a warning that makes logtest reject the ruleset, although a node starts with it
+	Unread  bool // the file exists but can't be read
+	OwnText bool // Wazuh has no such message, so its logtest replies don't include it
 }
 
-// Error returns the text behind the file and line, as far as they are known.
+// Error returns the text, prefixed with the file and line if they are known.
 func (p *Problem) Error() string {
 	switch {
 	case p.File == "":
@@ -28,11 +28,11 @@ func (p *Problem) Error() string {
 	return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text)
 }
 
-// Problems are the problems of several files, in the order found.
+// Problems is a list of problems in the order they were found.
 type Problems []*Problem
 
-// Err returns the problems that refuse the ruleset as one error, nil if there
-// are only warnings.
+// Err combines the problems that reject the ruleset into one error. It returns nil if
+// there are only warnings.
 func (p Problems) Err() error {
 	var refused refusal
 	for _, problem := range p {
@@ -46,7 +46,7 @@ func (p Problems) Err() error {
 	return refused
 }
 
-// refusal is the error of a ruleset that can't be used.
+// refusal is the error for a rejected ruleset.
 type refusal []*Problem
 
 func (r refusal) Error() string {

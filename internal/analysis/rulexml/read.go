@@ -12,12 +12,12 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// declaredEncoding finds the code page that an XML declaration names.
+// declaredEncoding extracts the encoding from an XML declaration.
 var declaredEncoding = regexp.MustCompile(`^\s*<\?(?i:xml[^>]*\sencoding)\s*=\s*["']([^"']+)`)
 
-// Decode is textfile.Decode for a decoder or rule file. It also converts a legacy
-// code page if the XML declaration names it. Text that is valid UTF-8 stays, because
-// editors convert a file without changing its declaration.
+// Decode is textfile.Decode for a decoder or rule file. It also converts from a legacy
+// code page if the XML declaration names one. Valid UTF-8 is left as it is, because
+// editors convert files without updating their declarations.
 func Decode(data []byte) (string, textfile.Form, error) {
 	text, form, err := textfile.Decode(data)
 	declared := declaredEncoding.FindStringSubmatch(text)
@@ -34,9 +34,9 @@ func Decode(data []byte) (string, textfile.Form, error) {
 	return "", form, &textfile.Error{Line: textfile.LineAt(text, textfile.IndexLegacy(text)), Cause: cause}
 }
 
-// Read returns the root elements of a file with all variables replaced; the <var>
-// elements are left out. The warnings name what the original reads differently or
-// refuses. The error is a *Problem, as far as possible in the original's wording.
+// Read returns the root elements of a file, with variables substituted and <var>
+// elements removed. The warnings point out constructs that Wazuh reads differently or
+// rejects. An error is a *Problem, in Wazuh's wording where possible.
 func Read(file string, data []byte) (roots []*Element, warnings Problems, err error) {
 	text, form, err := Decode(data)
 	damage, _ := errors.AsType[*textfile.Error](err)
@@ -48,7 +48,7 @@ func Read(file string, data []byte) (roots []*Element, warnings Problems, err er
 	switch {
 	case damage != nil && len(roots) == 0:
 		return nil, nil, &Problem{File: file, Line: damage.Line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': %s (line %d).", file, damage.Cause, damage.Line)}
-	case damage != nil: // the original passes over NUL bytes between elements
+	case damage != nil: // Wazuh skips NUL bytes between elements, so only warn
 		p.warn(damage.Line, "Parts of the file may be missing: %s.", damage.Cause)
 	case err != nil:
 		return nil, nil, &Problem{File: file, Line: p.line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': XMLERR: %s (line %d).%s", file, err, p.line, p.advice)}
@@ -67,10 +67,10 @@ func Parse(file string, data []byte) ([]*Element, error) {
 	return roots, err
 }
 
-// ParseStrict reads XML as the original's daemons and agents do: it converts no encoding and
-// knows no XML declaration. It leaves variables as they are.
+// ParseStrict parses XML as Wazuh's daemons and agents do: it doesn't convert encodings
+// or accept an XML declaration. It doesn't substitute variables.
 func ParseStrict(data []byte) ([]*Element, *Problem) {
-	text, form, _ := textfile.Decode(data) // the parser judges NUL bytes
+	text, form, _ := textfile.Decode(data) // leave NUL bytes for the parser to accept or reject
 	if form.Wide != "" {
 		return nil, &Problem{Line: 1, Text: "the file is in " + form.Wide + "; save it as UTF-8."}
 	}
@@ -111,7 +111,7 @@ func (p *parser) prolog() bool {
 	return true
 }
 
-// Advice follows the original's message where that doesn't show the cause.
+// Hints that are appended to Wazuh's messages where these don't reveal the cause.
 const (
 	cdataAdvice  = ` CDATA isn't supported and counts as the start of a comment; write the text itself, with \< for <.`
 	caseAdvice   = " The closing tag must have the same letter case as the opening tag."

@@ -14,7 +14,7 @@ func TestRead(t *testing.T) {
 	tests := []struct {
 		name, text string
 		want       string // "" if the file is refused
-		says       string // a part of the warnings or the error; "" for silence
+		says       string // a substring of the warnings or the error; "" if there must be none
 	}{
 		{"byte-order mark", "\ufeff<a>x</a>", `a"x"`, ""},
 		{"UTF-16", "\xff\xfe" + utf16("<a>x</a>"), `a"x"`, "f:1: The file is in UTF-16LE"},

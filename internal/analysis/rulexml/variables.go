@@ -5,18 +5,18 @@ import "strings"
 // Limits of variables.
 const (
 	maxVariable = 255     // bytes of a name
-	maxExpanded = 1 << 16 // bytes of a text with its variables replaced
-	maxReplaced = 1 << 26 // bytes of all such texts of a file
+	maxExpanded = 1 << 16 // bytes of one text after substitution
+	maxReplaced = 1 << 26 // bytes of all substituted texts in a file
 )
 
-// variables replaces the variables of one file while it walks through it.
+// variables substitutes the variables of one file.
 type variables struct {
-	defined  []Attr // first definition first: it wins
-	line     int    // of the element looked at
-	replaced int    // bytes of the texts with variables so far
+	defined  []Attr // in file order; the first definition of a name wins
+	line     int    // line of the current element
+	replaced int    // total bytes of the substituted texts so far
 }
 
-// apply returns the elements without <var>, with their variables replaced.
+// apply substitutes variables in the elements and removes the <var> elements.
 func (v *variables) apply(elements []*Element) ([]*Element, error) {
 	kept := elements[:0]
 	for _, e := range elements {
@@ -63,8 +63,8 @@ func (v *variables) replaceIn(e *Element) (err error) {
 	return err
 }
 
-// replace puts values in the place of variables. Texts of up to two characters
-// stay as they are, and so do "$(field)" and a '$' without a name.
+// replace substitutes the variables in text. It leaves texts of up to two characters
+// unchanged, and also "$(field)" and a '$' without a name.
 func (v *variables) replace(text string) (string, error) {
 	if len(v.defined) == 0 || len(text) <= 2 || strings.IndexByte(text, '$') < 0 {
 		return text, nil
