@@ -12,21 +12,22 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// answerTime bounds one answer. The first one may have to load the ruleset.
+// answerTime is the timeout for one request. It is long because the first request may
+// have to load the ruleset.
 const answerTime = time.Minute
 
-// Client tries log lines in one session, so that rules can count them.
+// Client tests log lines in a single session, so that frequency rules can count them.
 type Client struct {
 	call  func(ctx context.Context, request []byte) ([]byte, error)
 	token string
 }
 
-// Client returns a client that asks the server without a socket.
+// Client returns a client that calls the server directly, without a socket.
 func (s *Server) Client() *Client {
 	return &Client{call: func(_ context.Context, request []byte) ([]byte, error) { return s.answer(request) }}
 }
 
-// Dial returns a client of a node's or the original's test socket. It fails if
+// Dial returns a client for the logtest socket of a Testudo or Wazuh node. It fails if
 // nothing listens there.
 func Dial(ctx context.Context, path string) (*Client, error) {
 	if err := unixsock.Probe(ctx, path); err != nil {
@@ -43,18 +44,18 @@ func Dial(ctx context.Context, path string) (*Client, error) {
 type Answer struct {
 	JSON string `json:"-"` // the whole answer, as valid UTF-8
 
-	Error   int // not 0 if the request was refused; Message says why
+	Error   int // non-zero if the request was rejected; Message gives the reason
 	Message string
 	Data    struct {
 		Token       string
 		Messages    []string
 		Alert       bool
 		Output      *Output      // nil if the line wasn't analysed
-		Explanation *Explanation // nil from the original
+		Explanation *Explanation // nil if the server is Wazuh
 	}
 }
 
-// Output is a part of the alert that a line would make.
+// Output holds selected fields of the alert that a line would raise.
 type Output struct {
 	Rule struct {
 		ID, Description string
@@ -64,14 +65,14 @@ type Output struct {
 	Data    map[string]json.RawMessage
 }
 
-// Try analyses a log line. The first line after Dial or Reset begins a session with
-// the ruleset as it is in the files.
+// Try analyses a log line. The first call after Dial or Reset starts a session with the
+// current ruleset files.
 func (c *Client) Try(ctx context.Context, location, line string, q explain.Question) (*Answer, error) {
 	option, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
 	}
-	// Package json would replace the bytes of legacy code pages.
+	// Build the JSON by hand: encoding/json would replace bytes that aren't UTF-8.
 	request := fmt.Appendf(nil, `{"command":"log_processing","parameters":{"log_format":"syslog","location":%s,"event":%s,"options":{"explain":%s}`,
 		cjson.AppendString(nil, location), cjson.AppendString(nil, line), option)
 	if c.token != "" {
@@ -91,7 +92,7 @@ func (c *Client) Try(ctx context.Context, location, line string, q explain.Quest
 	return a, nil
 }
 
-// Reset ends the session, also if ctx has ended.
+// Reset ends the session, even if ctx is already cancelled.
 func (c *Client) Reset(ctx context.Context) {
 	if c.token == "" {
 		return
@@ -99,6 +100,6 @@ func (c *Client) Reset(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	request := fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, cjson.AppendString(nil, c.token))
-	_, _ = c.call(ctx, request) // a session that stays ends by its timeout
+	_, _ = c.call(ctx, request) // if this fails, the session times out
 	c.token = ""
 }

@@ -9,7 +9,7 @@ import (
 
 func TestClient(t *testing.T) {
 	s := plainServer(t)
-	// A node starts with this <info>, but the original's test sessions refuse it.
+	// A node starts despite this invalid <info>, but Wazuh's logtest rejects it.
 	writeFile(t, s.c.Home, "etc/rules/20-test.xml", "<group name='a,'><rule id='200' level='9'><match>gr\xfcn</match><info a='b'>c</info><description>d</description></rule></group>")
 	c := s.Client()
 	for _, test := range []struct{ line, want string }{

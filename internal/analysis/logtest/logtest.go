@@ -1,8 +1,8 @@
-// Package logtest is the socket at which people try rules: it shows what the
-// ruleset makes of log lines, without alerts and without a trace in the files.
+// Package logtest implements the logtest socket, which shows how the ruleset treats a
+// log line without raising alerts or writing any files.
 //
-// Each session has the ruleset as it is in the files when the session begins, and
-// a memory of its own, so that frequency rules can be tried too.
+// Each session uses the ruleset files as they are when it starts. It also has its own
+// event memory, so frequency rules can be tested too.
 package logtest
 
 import (
@@ -19,34 +19,35 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Config is what a Server needs.
+// Config configures a Server.
 type Config struct {
 	Home        string
-	Threads     int // requests answered at a time; 0 is one for each processor
+	Threads     int // maximum concurrent requests; 0 means one per processor
 	MaxSessions int
-	Timeout     time.Duration // silence after which a session ends
+	Timeout     time.Duration // idle time after which a session ends
 
 	// Settings reads ossec.conf for a new session.
 	Settings func() (Settings, error)
-	// Position returns the position of the last alert, with which ids end.
+	// Position returns the file offset of the last alert, which forms the end of alert
+	// ids.
 	Position func() int64
 
-	Alert  alert.Options  // of the node; sessions have a LogLevel of their own
-	Engine engine.Options // of the node; sessions keep nothing in files
+	Alert  alert.Options  // the node's options; each session sets its own LogLevel
+	Engine engine.Options // the node's options; sessions override Home so that they write no files
 	Host   string         // short name of this machine
 	Log    *slog.Logger
 }
 
-// Settings are what a session takes from ossec.conf.
+// Settings holds the parts of ossec.conf that a session uses.
 type Settings struct {
 	Ruleset  ruleset.Settings
 	LogLevel int // log_alert_level
 }
 
-// Server answers at the test socket.
+// Server serves the logtest socket.
 type Server struct {
 	c        Config
-	free     chan struct{} // holds one element for each request that may run
+	free     chan struct{} // semaphore that limits concurrent requests
 	sessions sessions
 	rulesets rulesets
 }
@@ -58,10 +59,11 @@ func New(c Config) *Server {
 	return s
 }
 
-// maxReply bounds an answer; the steps of rules_debug and explain are the most of it.
+// maxReply is the maximum size of a reply. The steps from rules_debug and explain can
+// make replies large.
 const maxReply = 16 << 20
 
-// Serve answers at the socket until ctx ends, and closes it.
+// Serve answers requests on the listener until ctx ends, and then closes it.
 func (s *Server) Serve(ctx context.Context, listener *unixsock.Listener) error {
 	ending, stop := context.WithCancel(ctx)
 	ended := make(chan struct{})
@@ -76,10 +78,10 @@ func (s *Server) Serve(ctx context.Context, listener *unixsock.Listener) error {
 	}()
 	limits := unixsock.DefaultLimits()
 	limits.Reply = maxReply
-	limits.Message = 16 * maxRequest // so that somebody hears that a request is too long
+	limits.Message = 16 * maxRequest // accept oversized requests, in order to reply with an error
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.c.Log)
 	return server.Serve(ctx, listener, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
-		conn.Hangup() // one request a connection
+		conn.Hangup() // one request per connection
 		select {
 		case s.free <- struct{}{}:
 		case <-ctx.Done():

@@ -52,7 +52,7 @@ func newServer(t testing.TB, files map[string]string) *Server {
 	})
 }
 
-// bruteForce is the one MITRE technique that the recordings name.
+// bruteForce knows only T1110, the one MITRE technique in the recordings.
 type bruteForce struct{}
 
 func (bruteForce) Technique(id string) (name string, tactics []alert.Tactic, known bool) {
@@ -135,8 +135,8 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// A new session has the files as they are, and shares the ruleset with earlier ones
-// if they are unchanged.
+// A new session sees the current files, and shares the loaded ruleset with earlier
+// sessions if they are unchanged.
 func TestSessions_FreshRuleset(t *testing.T) {
 	s := plainServer(t)
 	try(t, s, "hit", "")
@@ -151,10 +151,11 @@ func TestSessions_FreshRuleset(t *testing.T) {
 	}
 }
 
-// stamp is what differs between two runs.
+// stamp matches the timestamps and ids, which differ between runs.
 var stamp = regexp.MustCompile(`"timestamp":"2[^"]*"|"id":"\d{10}\.\d+"`)
 
-// The outputs of the original's test socket for small rulesets, member by member.
+// The output for small rulesets matches the recordings of Wazuh's logtest, including
+// the order of fields.
 func TestAnswer_RecordedRulesets(t *testing.T) {
 	type custom struct {
 		Files, Lists map[string]string
@@ -191,7 +192,7 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 				}
 				more = r.Data.Token
 				if a.Event == "K tm dstip=1.2.3.4" {
-					continue // the original compares an IPv4 address with part of an IPv6 one
+					continue // Wazuh compares an IPv4 address with part of an IPv6 one
 				}
 				var output bytes.Buffer
 				if err := json.Compact(&output, a.Output); err != nil {

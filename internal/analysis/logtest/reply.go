@@ -11,7 +11,7 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// reply is an answer. Its members come in the order of the original.
+// reply is the response to a request. Its fields are in the same order as Wazuh's.
 type reply struct {
 	Message string `json:"message,omitempty"`
 	Error   int    `json:"error"`
@@ -24,15 +24,15 @@ type data struct {
 	Output     json.RawMessage `json:"output,omitempty"`
 	RulesDebug []string        `json:"rules_debug,omitempty"`
 	Alert      *bool           `json:"alert,omitempty"`
-	Code       *int            `json:"codemsg,omitempty"` // 0, 1 with warnings, -1 with errors
+	Code       *int            `json:"codemsg,omitempty"` // 0 normally, 1 with warnings, -1 with errors
 
 	Explanation *Explanation `json:"explanation,omitempty"`
 }
 
-// Explanation is what the option explain adds to an answer.
+// Explanation is added to a reply when the request has the explain option.
 type Explanation struct {
-	Errors   []string `json:"errors,omitempty"`   // why the ruleset of a new session is refused, with file and line
-	Warnings []string `json:"warnings,omitempty"` // about the ruleset of a new session
+	Errors   []string `json:"errors,omitempty"`   // why a new session's ruleset was rejected, with file and line
+	Warnings []string `json:"warnings,omitempty"` // warnings about a new session's ruleset
 
 	*explain.Report // nil if the line wasn't analysed
 }
@@ -51,11 +51,11 @@ func (d *data) note(level string, code int, format string, args ...any) {
 func (d *data) problems(problems []*ruleset.Problem) {
 	for _, p := range problems {
 		switch {
-		case d.Explanation != nil && p.Warning: // a node runs with it, so the session does too
+		case d.Explanation != nil && p.Warning: // a node would run despite it, so the session does too
 			d.Explanation.Warnings = append(d.Explanation.Warnings, p.Error())
 		case d.Explanation != nil:
 			d.Explanation.Errors = append(d.Explanation.Errors, p.Error())
-		case p.OwnText: // the original says nothing here
+		case p.OwnText: // Wazuh has no such message
 		case p.Warning && !p.Trial:
 			d.warn("%s", p.Text)
 		default:
@@ -64,7 +64,7 @@ func (d *data) problems(problems []*ruleset.Problem) {
 	}
 }
 
-// unknownTechniques warns of the MITRE entries of a rule that alerts can't show.
+// unknownTechniques warns about a rule's MITRE entries that aren't in the database.
 func (d *data) unknownTechniques(entries []event.Technique, known alert.Techniques) {
 	for _, entry := range entries {
 		_, tactics, ok := known.Technique(entry.ID)

@@ -22,17 +22,18 @@ const (
 	codeTooLong
 )
 
-// Longest requests, in bytes. With the option explain, a request has room for a
-// line of MaxLine bytes however many of them JSON escapes.
+// Maximum request sizes in bytes. A request with the explain option may be larger, so
+// that a line of MaxLine bytes fits even if JSON escapes all of them.
 const (
 	maxRequest        = 64 << 10
 	maxExplainRequest = 8 * MaxLine
 )
 
-// MaxLine is the longest log line in bytes. No message to a node is longer.
+// MaxLine is the maximum length of a log line in bytes. A node accepts no longer
+// message either.
 const MaxLine = 64 << 10
 
-// refusal is a request that has no result.
+// refusal is an error that rejects a request, with the code for the reply.
 type refusal struct {
 	code int
 	text string
@@ -46,11 +47,12 @@ func refuse(code int, format string, args ...any) error {
 
 var errTooLong = refuse(codeTooLong, "(7315): Failure to receive message: size is bigger than expected")
 
-// fields are the members of an object. Their names are compared exactly.
+// fields holds the members of a JSON object. Unlike with a struct, names are
+// case-sensitive.
 type fields map[string]json.RawMessage
 
-// text returns a member that is a text; ok is false for other values. Bytes that
-// aren't UTF-8 stay, as they do in events.
+// text returns a string member; ok is false for any other type. Invalid UTF-8 is
+// preserved, as it is in real events.
 func (f fields) text(name string) (text string, ok bool) {
 	if !utf8.Valid(f[name]) {
 		var p cjson.Parser
@@ -61,7 +63,7 @@ func (f fields) text(name string) (text string, ok bool) {
 	return text, json.Unmarshal(f[name], &text) == nil && !bytes.Equal(f[name], []byte("null"))
 }
 
-// object returns a member that is an object, nil for other values.
+// object returns an object member, or nil for any other type.
 func (f fields) object(name string) (object fields) {
 	if json.Unmarshal(f[name], &object) != nil {
 		return nil
@@ -69,7 +71,7 @@ func (f fields) object(name string) (object fields) {
 	return object
 }
 
-// answer answers a request.
+// answer handles a request and returns the encoded reply.
 func (s *Server) answer(request []byte) ([]byte, error) {
 	var r reply
 	zero := 0
@@ -89,8 +91,8 @@ func (s *Server) answer(request []byte) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// do carries a request out. An error is a request that makes no sense; what goes
-// wrong with the ruleset or the event is among the messages.
+// do executes a request. It returns an error only for an invalid request; problems with
+// the ruleset or the event are added to the messages in d.
 func (s *Server) do(request []byte, d *data) error {
 	var r fields
 	err := json.Unmarshal(request, &r)
@@ -123,25 +125,26 @@ func (s *Server) do(request []byte, d *data) error {
 	return refuse(codeUnknownCommand, "(7306): Unable to process command")
 }
 
-// shownJSON is how much of a broken request the answer shows, in bytes.
+// shownJSON is the number of bytes of a malformed request that the error message
+// quotes.
 const shownJSON = 20
 
 func badJSON(request []byte, err error) error {
-	at := 0 // the value is no object
+	at := 0 // stays 0 for valid JSON that isn't an object
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		at = int(syntax.Offset)
 		if syntax.Error() != endsEarly {
-			at-- // the offset is that behind the character that doesn't fit
+			at-- // Offset points just after the offending character
 		}
 	}
 	from := max(at-shownJSON/2, 0)
 	return refuse(codeBadJSON, "(7307): Error parsing JSON in position %d, ... %s ...", at, request[from:min(from+shownJSON, len(request))])
 }
 
-// endsEarly is what package json says of a text that is cut.
+// endsEarly is the error text of encoding/json for truncated input.
 const endsEarly = "unexpected end of JSON input"
 
-// tokenLength is the length of a token.
+// tokenLength is the length of a session token.
 const tokenLength = 8
 
 func (s *Server) removal(parameters fields, d *data) error {
@@ -160,10 +163,10 @@ func (s *Server) removal(parameters fields, d *data) error {
 	return nil
 }
 
-// trial is a log line to try.
+// lineRequest holds the parameters of a log_processing request.
 type trial struct {
 	location, text string
-	token          string // "" without a valid one
+	token          string // "" if missing or invalid
 	options        fields
 	question       explain.Question
 }
@@ -216,7 +219,8 @@ func readTrial(parameters fields, d *data) (t trial, err error) {
 	return t, nil
 }
 
-// processing tries a log line, in a new session if the request names none.
+// processing handles log_processing. It starts a new session unless the request has the
+// token of an open one.
 func (s *Server) processing(parameters fields, d *data) error {
 	t, err := readTrial(parameters, d)
 	if err != nil {
@@ -241,7 +245,7 @@ func (s *Server) processing(parameters fields, d *data) error {
 		d.info("(7202): Session initialized with token '%s'", opened.token) //nolint:misspell // the original's text
 		current = opened
 		if *d.Code < 0 {
-			return nil // the ruleset has faults that a node starts with
+			return nil // the ruleset has errors that a node tolerates but logtest doesn't
 		}
 	}
 	d.Token = current.token

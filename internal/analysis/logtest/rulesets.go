@@ -6,11 +6,11 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// rulesets shares the last loaded ruleset between sessions while its files stay as
-// they are. The original's ruleset takes 0.2 s of CPU and 20 MiB each time.
+// rulesets caches the last loaded ruleset, so that sessions share it until its files
+// change. Each load of Wazuh's stock ruleset costs 0.2 s of CPU and 20 MiB.
 type rulesets struct {
 	mu       sync.Mutex
-	stamp    ruleset.Stamp // of rules
+	stamp    ruleset.Stamp // state of the files that rules was loaded from
 	rules    *ruleset.Ruleset
 	problems []*ruleset.Problem
 }

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// session is the trial of one person.
+// session is the state of one client's logtest session.
 type session struct {
 	token string
 	used  time.Time // guarded by sessions.mu
@@ -30,13 +30,14 @@ type session struct {
 	event     event.Event
 }
 
-// sessions are the open sessions.
+// sessions is the set of open sessions.
 type sessions struct {
 	mu      sync.Mutex
 	byToken map[string]*session
 }
 
-// find returns a session that is in use from now on; nil for an unknown token.
+// find returns the session for a token and marks it as used. It returns nil for an
+// unknown token.
 func (s *sessions) find(token string) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -47,8 +48,8 @@ func (s *sessions) find(token string) *session {
 	return found
 }
 
-// add opens a session. With more than limit of them, the one that has been idle
-// for the longest time ends.
+// add registers a session. If limit sessions are already open, it ends the one that has
+// been idle the longest.
 func (s *sessions) add(added *session, limit int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +77,7 @@ func (s *sessions) remove(token string) bool {
 	return found != nil
 }
 
-// endIdle ends the sessions that were last used before.
+// endIdle ends the sessions that were last used before the given time.
 func (s *sessions) endIdle(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,8 +92,8 @@ func (s *sessions) endAll() { s.endIdle(time.Now().Add(time.Hour)) }
 
 func (s *sessions) end(ended *session) { delete(s.byToken, ended.token) }
 
-// open opens a session with the ruleset as it is in the files. Problems are
-// warnings, or the reason of the error.
+// open starts a session with the current ruleset files. The problems are warnings on
+// success, and explain the error otherwise.
 func (s *Server) open() (*session, []*ruleset.Problem, error) {
 	settings, err := s.c.Settings()
 	if err != nil {
@@ -123,15 +124,15 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 
 var errNotParsed = errors.New("the location can't be used")
 
-// result is what a log line leads to.
+// result is the outcome of testing one log line.
 type result struct {
-	output []byte // what an alert shows
-	alert  bool   // whether there would be one
+	output []byte // the alert's JSON
+	alert  bool   // whether the line would raise an alert
 	rule   *event.Rule
 	report *explain.Report
 }
 
-// process tries a log line.
+// process analyses a log line in the session.
 func (t *session) process(line *trial, host string, position int64, trace func(string)) (result, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,7 +144,7 @@ func (t *session) process(line *trial, host string, position int64, trace func(s
 	v, report := t.explainer.Process(e, line.question)
 	output, gap := t.renderer.AppendJSON(nil, e, &v, nil, alert.Trial)
 	output = alert.InsertPosition(output, gap, position)
-	// As in the original, the options log_alert and no_log don't count here.
+	// As in Wazuh's logtest, the options log_alert and no_log are ignored here.
 	alerts := v.Rule != nil && v.Rule.Level > 0 && v.Rule.Level >= t.logLevel && !v.Ignored
 	return result{slices.Clip(output), alerts, v.Rule, report}, nil
 }

@@ -1,8 +1,8 @@
 // Package rulecheck finds mistakes in decoders and rules: files that don't load, rules
-// that can't fire, and constructs that load but don't do what they seem to say.
+// that can't fire, and constructs that load but don't do what they appear to.
 //
-// A finding must be true. Where the checks can't decide, as with most pairs of regular
-// expressions, they report nothing. docs/writing-rules.md lists the findings.
+// There must be no false positives. If a check can't decide, as with most pairs of
+// regular expressions, it reports nothing. docs/writing-rules.md lists the findings.
 package rulecheck
 
 import (
@@ -13,9 +13,9 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// Options are facts about the node that decide whether a rule is a trap.
+// Options describes the node, for checks that depend on its configuration.
 type Options struct {
-	RemoteSyslog bool // devices send syslog to the node; all of them are agent 000
+	RemoteSyslog bool // the node receives remote syslog, whose senders all count as agent 000
 }
 
 // checker is the state of Check.
@@ -28,8 +28,8 @@ type checker struct {
 	findings []*Finding
 }
 
-// Check returns the findings of a ruleset, ordered by file and line. While a file is
-// refused, it leaves out the checks that need the whole tree of rules.
+// Check returns the findings for a ruleset, sorted by file and line. If any file is
+// rejected, it skips the checks that need the whole rule tree.
 func Check(source *ruleset.Source, o Options) []*Finding {
 	c := &checker{Options: o, shapes: make(map[patternKey]*shape)}
 	c.parse(source)
@@ -65,7 +65,8 @@ func (c *checker) report(name Name, at Place, format string, args ...any) *Findi
 	return f
 }
 
-// result names the rule or decoder of each finding, and drops silenced and repeated ones.
+// result sets the rule or decoder of each finding, sorts the findings, and drops
+// silenced and duplicate ones.
 func (c *checker) result() []*Finding {
 	var kept []*Finding
 	for _, f := range c.findings {

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// checkCounts reports the traps of a rule that counts earlier events.
+// checkCounts runs the checks for frequency rules.
 func (t *tree) checkCounts(e *entry) {
 	if e.Counts == nil {
 		if slices.Contains(rule.SplitGroups(e.Groups), engine.ClusterGroup) {
@@ -41,7 +41,8 @@ func (t *tree) checkThreshold(e *entry) {
 	}
 }
 
-// checkKey checks which events a rule counts together.
+// checkKey reports a frequency rule that groups events more narrowly or more broadly
+// than it appears to.
 func (t *tree) checkKey(e *entry) {
 	c, d := e.Counts, e.source
 	switch {
@@ -58,7 +59,8 @@ func (t *tree) checkKey(e *entry) {
 	}
 }
 
-// checkDifferent reports a field that must differ but that the rule's events don't have.
+// checkDifferent reports a different_* comparison on a field that the rule's events
+// don't have.
 func (t *tree) checkDifferent(e *entry) {
 	for _, s := range e.Counts.Different {
 		name := t.loaded.SubjectName(s)
@@ -73,11 +75,12 @@ func (t *tree) checkDifferent(e *entry) {
 	}
 }
 
-// isRemembered returns whether events can end in the rule and be kept for counting.
+// isRemembered reports whether the rule can fire and have its events stored for
+// counting.
 func (e *entry) isRemembered() bool { return e.Level > 0 && !e.NoAlert && e.wins }
 
-// checkCountedRule checks the rule in if_matched_sid. An event is remembered only for
-// the rule that it ends in.
+// checkCountedRule checks the rule named in if_matched_sid. An event is stored only for
+// the rule that finally fires, not for its ancestors.
 func (t *tree) checkCountedRule(e *entry) {
 	at := e.source.place("if_matched_sid")
 	if e.counted == nil {
@@ -91,7 +94,7 @@ func (t *tree) checkCountedRule(e *entry) {
 	case counted.isRemembered():
 		t.checkLeaks(e, counted)
 	case slices.ContainsFunc(counted.children, func(child *entry) bool { return child.Ignore > 0 && child.Counts == nil }):
-		// While such a child pauses, its events are remembered for the parent.
+		// During such a child's ignore time, its events are stored for the parent.
 	case counted.Level == 0 || counted.NoAlert:
 		t.report(countsLevelZero, at, never+"and events of a rule with level 0 or noalert aren't remembered.", e.ID, counted).
 			advise("Give rule %d level 1 or more, without noalert. <options>no_log</options> keeps it out of the alerts.", counted.ID).causedBy(counted.place())
@@ -104,8 +107,9 @@ func (t *tree) checkCountedRule(e *entry) {
 	}
 }
 
-// checkLeaks reports children of the counted rule that take events away from the count.
-// Exceptions of level 0 and children in the file of the counting rule are taken as meant.
+// checkLeaks reports children of the counted rule whose events are missing from the
+// count. It assumes that level 0 exceptions and children in the counting rule's own
+// file are intentional.
 func (t *tree) checkLeaks(e, counted *entry) {
 	leaks := slices.DeleteFunc(slices.Clone(counted.children), func(child *entry) bool {
 		return child.File == e.File || child.Counts != nil || child.Level == 0 || child.NoAlert
@@ -167,7 +171,7 @@ func (t *tree) countersByID(e *entry) (places []Place) {
 	return places
 }
 
-// checkRivals reports a sibling that counts the same events and always gets there first.
+// checkRivals reports a sibling that counts the same events and always fires first.
 func (t *tree) checkRivals(e *entry) {
 	if e.parents == nil || e.Level == 0 {
 		return
@@ -181,8 +185,9 @@ func (t *tree) checkRivals(e *entry) {
 		if !rival.countsAllOf(e) {
 			continue
 		}
-		// A rule that fires restarts the counts of its own and lower levels. With a frequency
-		// of 2 it takes every further event, so that these aren't counted at all.
+		// A rule that fires restarts the counts of its own and lower levels. A rule
+		// with frequency 2 fires on every event after the first, so those events are
+		// never counted.
 		restarts := rival.Level >= e.Level && (rival.Frequency < e.Frequency || rival.Frequency == e.Frequency && isEarlier)
 		takesAll := rival.Frequency == 2 && e.Frequency > 2 && rival.Ignore == 0 && !slices.Contains(e.counted, rival)
 		if restarts || takesAll {
@@ -193,7 +198,7 @@ func (t *tree) checkRivals(e *entry) {
 	}
 }
 
-// countsAllOf returns true if e sees and counts every series of events that other counts.
+// countsAllOf reports whether e counts every series of events that other counts.
 func (e *entry) countsAllOf(other *entry) bool {
 	a, b := e.Counts, other.Counts
 	return a != nil && a.Of == b.Of && e.Level > 0 && !e.NoAlert && a.Timeframe >= b.Timeframe && (a.Global || !b.Global) &&

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// decoder is a decoder as written.
+// decoder is a decoder as written in its file.
 type decoder struct {
 	*definition
 	parent                   string
@@ -16,8 +16,8 @@ type decoder struct {
 	order                    []string
 	children                 []*decoder
 
-	// lastParent is the last top-level decoder of the parent's name. There the child has the
-	// fewest siblings before it.
+	// lastParent is the last top-level decoder with the parent's name. That is the
+	// parent under which the child has the fewest earlier siblings.
 	lastParent *decoder
 }
 
@@ -79,7 +79,8 @@ func (c *checker) checkDecoders() {
 	}
 }
 
-// losesTo returns true if an earlier decoder at the same place takes all logs of d.
+// losesTo reports whether an earlier sibling or top-level decoder matches every log
+// that d matches.
 func (d *decoder) losesTo(earlier *decoder) bool {
 	if d.parent == "" && ((d.program == nil) != (earlier.program == nil) || d.program != nil && !d.program.implies(earlier.program)) {
 		return false
@@ -88,15 +89,16 @@ func (d *decoder) losesTo(earlier *decoder) bool {
 		(d.prematch.implies(earlier.prematch) || d.prematch.beginsWithMatchOf(earlier.prematch))
 }
 
-// checkChildren checks the order of the children of a decoder. The first child that fits
-// is taken. A child with a later namesake passes the log on to the very next child.
+// checkChildren checks the order of a decoder's children. The first child that matches
+// is used. If a later child has the same name, the very next child also runs, whatever
+// its name.
 func (c *checker) checkChildren(top *decoder) {
 	children := slices.DeleteFunc(slices.Clone(top.children), func(d *decoder) bool { return d.file.refused })
 	if len(children) > 0 && top.has("regex", "plugin_decoder") {
 		c.report(noEffect, top.place("regex", "plugin_decoder"), "Decoder %s extracts no fields by itself, because it has children, such as %s at %s.", top.name, children[0].name, children[0].place()).
 			advise("Repeat the extraction in a last child without <prematch>.").causedBy(children[0].place())
 	}
-	var heads []*decoder // children at which the engine decides
+	var heads []*decoder // children that start a chain; only these are tested for a match
 	continued := false
 	for i, d := range children {
 		if !continued {
@@ -127,12 +129,12 @@ func (c *checker) checkHead(d *decoder, earlier []*decoder) {
 	}
 }
 
-// unrelatedLog is a text that only a pattern for any text matches.
+// unrelatedLog is gibberish that only a catch-all pattern matches.
 const unrelatedLog = "qzj 7%x;vk ~w"
 
 var escaped = regexp.MustCompile(`\\.`)
 
-// checkCaptures compares the groups of a decoder's regex with its order.
+// checkCaptures compares the capture groups of a decoder's regex with its <order>.
 func (c *checker) checkCaptures(d *decoder) {
 	p := d.regex.pattern
 	alternatives := patternKey{p.Language(), p.String()}.alternatives()

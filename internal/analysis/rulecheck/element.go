@@ -7,10 +7,10 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// countingElements make a rule count earlier events.
+// countingElements lists the elements that make a rule a frequency rule.
 var countingElements = []string{"if_matched_sid", "if_matched_group", "if_matched_regex"}
 
-// checkElements reports the quirks of the rule language that one rule shows by itself.
+// checkElements runs the checks that need only the rule itself.
 func (c *checker) checkElements(d *definition) {
 	c.checkValues(d)
 	c.checkIgnored(d)
@@ -19,7 +19,7 @@ func (c *checker) checkElements(d *definition) {
 	c.checkAgents(d)
 }
 
-// checkValues reports values that mean something else than they say.
+// checkValues reports values that the loader interprets differently from how they read.
 func (c *checker) checkValues(d *definition) {
 	for name, digits := range map[string]int{"timeframe": 5, "ignore": 6, "maxsize": 4} {
 		if value := attribute(d.Element, name); len(value) > digits && strings.Trim(value, "0123456789") == "" {
@@ -44,7 +44,7 @@ func (c *checker) checkValues(d *definition) {
 	}
 }
 
-// checkIgnored reports elements that load and do nothing.
+// checkIgnored reports elements that are accepted but have no effect.
 func (c *checker) checkIgnored(d *definition) {
 	if d.has("check_if_ignored") {
 		c.report(noEffect, d.place("check_if_ignored"), "<check_if_ignored> never suppresses an alert.").
@@ -75,8 +75,9 @@ func (c *checker) checkIgnored(d *definition) {
 	}
 }
 
-// checkJoined reports repeated elements, which look like "and" or "or" but are joined
-// into one text. A long pattern split at a blank or at punctuation is usual.
+// checkJoined reports repeated elements, which look like "and" or "or" but are
+// concatenated. It allows a long pattern to be split at a space or at punctuation,
+// which is common.
 func (c *checker) checkJoined(d *definition) {
 	before := make(map[string]string)
 	for _, e := range d.Children {
@@ -113,7 +114,7 @@ func (c *checker) checkGroups(d *definition) {
 	}
 }
 
-// checkAgents reports the two elements about agents, which the engine ignores.
+// checkAgents reports <same_agent/> and <not_same_agent/>, which the engine ignores.
 func (c *checker) checkAgents(d *definition) {
 	switch global := d.has("global_frequency"); {
 	case d.has("same_agent") && global:

@@ -12,17 +12,18 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// family is what the decoders behind one name in decoded_as can make of a log.
+// family describes the fields and types that events with one decoded_as name can have.
+// It covers a top-level decoder and all its children.
 type family struct {
 	types     []string
 	static    map[rule.Subject]bool
 	dynamic   map[string]bool // by name in lower case
-	names     map[string]bool // of all fields
-	hasPlugin bool            // fields and types are unknown
+	names     map[string]bool // names of all fields, as written
+	hasPlugin bool            // a plugin can produce any field or type
 }
 
-// families returns the families by the decoder names that events can have. The built-in
-// decoders have none.
+// families returns the family for each decoder name that an event can have, except for
+// built-in decoders.
 func (c *checker) families() map[string]*family {
 	all := make(map[string]*family)
 	for _, top := range c.decoders {
@@ -61,7 +62,8 @@ func (f *family) add(d *decoder) {
 	}
 }
 
-// lacks returns true if no event of the family has a subject. A nil family is unknown.
+// lacks reports whether the family's events never have the subject. It returns false
+// for a nil (unknown) family.
 func (f *family) lacks(s rule.Subject, name string) bool {
 	switch {
 	case f == nil || f.hasPlugin:
@@ -74,14 +76,15 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 	return s < rule.Subject(event.FieldCount) && !f.static[s]
 }
 
-// isStaticOnly returns true if a subject names a dynamic field that events have only as a
-// static field.
+// isStaticOnly reports whether a subject refers to a dynamic field whose name events
+// have only as a static field.
 func (f *family) isStaticOnly(s rule.Subject, name string) bool {
 	_, isStatic := rule.StaticField(name)
 	return s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name])
 }
 
-// fields lists the fields of the family. Names that begin like a wanted one come first.
+// fields returns the family's field names as a list for messages. Names that share the
+// longest prefix with wanted come first.
 func (f *family) fields(wanted string) string {
 	common := func(name string) (n int) {
 		for name = strings.ToLower(name); n < min(len(name), len(wanted)) && name[n] == wanted[n]; {
@@ -93,5 +96,5 @@ func (f *family) fields(wanted string) string {
 	return cmp.Or(enumerate(names), "none")
 }
 
-// isBuiltIn returns whether a decoder exists without any file.
+// isBuiltIn reports whether name is a built-in decoder.
 func isBuiltIn(name string) bool { return new(decoders.Set).Has(name) }

@@ -29,7 +29,7 @@ const (
 	frequencyLevelZero Name = "frequency-level-zero"
 )
 
-// Warnings: it works, but probably not as meant.
+// Warnings: the ruleset works, but probably not as intended.
 const (
 	loadWarning        Name = "load-warning"
 	missingFrequency   Name = "missing-frequency"
@@ -79,7 +79,8 @@ func (n Name) severity() string {
 	return Warning
 }
 
-// Place is a line of a file. Line is 0 for a whole file, File "" for the whole ruleset.
+// Place is a position in a ruleset. Line is 0 for a whole file, and File is "" for the
+// whole ruleset.
 type Place struct {
 	File string `json:"file"`
 	Line int    `json:"line"`
@@ -87,7 +88,7 @@ type Place struct {
 
 func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
 
-// Finding is one mistake and its remedy.
+// Finding describes one mistake and how to fix it.
 type Finding struct {
 	Place
 	Name     Name   `json:"name"`
@@ -97,14 +98,14 @@ type Finding struct {
 	Text     string `json:"text"`
 	Advice   string `json:"advice"`
 
-	// Causes are other definitions that take part, such as the rule that shadows this one.
+	// Causes lists other definitions involved, such as the rule that shadows this one.
 	Causes []Place `json:"causes,omitempty"`
 	// Fatal is set if a node refuses the whole ruleset because of the finding.
 	Fatal bool `json:"fatal,omitempty"`
 }
 
-// Concerns returns whether the author of the selected files needs to see the finding:
-// it is in one of them, one of them causes it, or it keeps all files from loading.
+// Concerns reports whether the finding is relevant to the selected files: it is in one
+// of them, one of them causes it, or it stops the whole ruleset from loading.
 func (f *Finding) Concerns(selected func(file string) bool) bool {
 	return f.Fatal || selected(f.File) || slices.ContainsFunc(f.Causes, func(p Place) bool { return selected(p.File) })
 }
@@ -116,10 +117,10 @@ func (f *Finding) advise(format string, args ...any) *Finding {
 
 func (f *Finding) causedBy(places ...Place) { f.Causes = append(f.Causes, places...) }
 
-// maxListed is the number of items that a text names.
+// maxListed is the maximum number of items listed in a message.
 const maxListed = 6
 
-// enumerate returns "a, b, c", cut to maxListed items.
+// enumerate joins items as "a, b, c", listing at most maxListed of them.
 func enumerate(items []string) string {
 	if len(items) > maxListed {
 		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// checkAddressList reports the first key in CIDR notation of a list in which a rule looks
-// up addresses.
+// checkAddressList reports the first key in CIDR notation in a list that some rule uses
+// for address lookups.
 func (c *checker) checkAddressList(list ruleset.File) {
 	looksUp := func(e *rulexml.Element) bool {
 		return strings.TrimSuffix(e.Text, ".cdb") == list.Name && strings.Contains(strings.ToLower(attribute(e, "lookup")), "address")

@@ -39,7 +39,8 @@ func (c *checker) load(source ruleset.Source) *ruleset.Ruleset {
 	}
 }
 
-// leaveOut removes a file from a copy of a source. It returns false if there is no such file.
+// leaveOut removes a file from source without modifying the underlying slices. It
+// returns false if there is no such file.
 func leaveOut(source *ruleset.Source, name string) bool {
 	isFile := func(f ruleset.File) bool { return f.Name == name }
 	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Lists, &source.Rules} {
@@ -51,8 +52,8 @@ func leaveOut(source *ruleset.Source, name string) bool {
 	return false
 }
 
-// The loaders' messages are the original's and don't change. Most begin with a number
-// and quote the value that they are about.
+// messageParts extracts the error number and the first quoted value from a loader
+// message. These messages are Wazuh's, so their wording is stable.
 var messageParts = regexp.MustCompile(`^(?:\((\d+)\))?[^']*'?([^']*)`)
 
 func splitMessage(text string) (code, value string) {
@@ -60,13 +61,13 @@ func splitMessage(text string) (code, value string) {
 	return parts[1], parts[2]
 }
 
-// inRefusedFile returns whether a refused file has the text. A name that is unknown for
-// this reason is no mistake of its own.
+// inRefusedFile reports whether a rejected file contains text. A name that is unknown
+// only because its file was rejected isn't a separate mistake.
 func (c *checker) inRefusedFile(text string) bool {
 	return slices.ContainsFunc(c.files, func(f *file) bool { return f.refused && strings.Contains(f.text, text) })
 }
 
-// reportRefusal reports the messages with which a loader has refused one file.
+// reportRefusal turns a loader's messages about one rejected file into a finding.
 func (c *checker) reportRefusal(problems []*ruleset.Problem) {
 	at := Place{problems[0].File, problems[0].Line}
 	code, value := splitMessage(problems[0].Text)
@@ -107,7 +108,8 @@ func (c *checker) explainUnknownDecoder(f *Finding, user *definition, name strin
 	}
 }
 
-// explainSyntax adds the line of a pattern that doesn't compile, and the reason.
+// explainSyntax finds the pattern that doesn't compile and adds its line and the reason
+// to f.
 func explainSyntax(f *Finding, d *definition) {
 	for _, p := range d.patterns() {
 		if _, err := match.Compile(p.language, p.text); err != nil {
@@ -121,7 +123,7 @@ func explainSyntax(f *Finding, d *definition) {
 	}
 }
 
-// loadAfter says how to make a definition load after another one.
+// loadAfter returns advice on how to make d load after needed.
 func loadAfter(d, needed *definition) string {
 	if d.file == needed.file {
 		return "Move this one below it."
@@ -129,7 +131,7 @@ func loadAfter(d, needed *definition) string {
 	return "Files load in the order of their names: give this file a name that sorts after " + filepath.Base(needed.file.name) + "."
 }
 
-// reportWarning reports a warning of a loader.
+// reportWarning turns a loader's warning into a finding.
 func (c *checker) reportWarning(p *ruleset.Problem) {
 	at := Place{p.File, p.Line}
 	code, value := splitMessage(p.Text)
@@ -139,7 +141,7 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 		c.report(loadError, at, "%s", p.Text).advise("Make the file readable.").Fatal = true
 	case code == "1103":
 		c.report(loadWarning, at, "%s", p.Text).advise("Create the file, or remove it from <ruleset> in ossec.conf.")
-	case code == "7619", strings.Contains(p.Text, "same_agent"): // follows 7617; see checkAgents
+	case code == "7619", strings.Contains(p.Text, "same_agent"): // already reported through 7617 and by checkAgents
 	case code == "7612" && c.firstRule(id) != nil:
 		original := c.firstRule(id).place()
 		c.report(duplicateID, at, "Rule %d is skipped: its id is already used at %s.", id, original).
@@ -169,7 +171,8 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 	}
 }
 
-// reportMissingRule says why the rule with an id wasn't there when d was loaded.
+// reportMissingRule reports why the rule with the given id didn't exist when d was
+// loaded.
 func (c *checker) reportMissingRule(name Name, d *definition, at Place, id int) {
 	const needs = "Rule %d depends on rule %d, "
 	switch other := c.firstRule(id); {
@@ -180,7 +183,7 @@ func (c *checker) reportMissingRule(name Name, d *definition, at Place, id int) 
 		c.report(name, at, "Rule %d depends on itself.", id).advise("Name another rule.")
 	case slices.Index(c.rules, other) > slices.Index(c.rules, d):
 		c.report(name, at, needs+"which is defined at %s and loads later.", d.id, id, other.place()).advise("%s", loadAfter(d, other))
-	case !c.inRefusedFile(""): // else the other rule may be skipped only because of that file
+	case !c.inRefusedFile(""): // with any file rejected, the other rule may be skipped only because of it
 		c.report(name, at, needs+"which is skipped.", d.id, id).advise("Correct rule %d at %s first.", id, other.place())
 	}
 }

@@ -11,15 +11,16 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// pattern is a pattern of a rule or decoder as written.
+// pattern is a pattern as written in a rule or decoder.
 type pattern struct {
 	patternKey
 	element string // name in lower case
 	at      Place
-	plain   bool // <action> without a type, which is compared as a text
+	plain   bool // <action> without a type, which is compared for equality
 }
 
-// defaultLanguage returns the language of an element, false if it holds no pattern.
+// defaultLanguage returns an element's default pattern language, or false if the
+// element holds no pattern.
 func defaultLanguage(element string) (match.Language, bool) {
 	if element == "prematch" || element == "field" || element == "if_matched_regex" {
 		return match.OSRegex, true
@@ -27,8 +28,8 @@ func defaultLanguage(element string) (match.Language, bool) {
 	return rule.PatternLanguage(element)
 }
 
-// patterns returns the patterns of a definition. Elements of one name make one pattern,
-// except for <field>.
+// patterns returns the patterns of a definition. Repeated elements are concatenated
+// into one pattern, except for <field>.
 func (d *definition) patterns() (all []*pattern) {
 	for _, e := range d.Children {
 		name := strings.ToLower(e.Name)
@@ -70,7 +71,7 @@ func (c *checker) checkPatterns(d *definition) {
 	}
 }
 
-// checkAttributes reports attributes of conditions that the loaders pass over in silence.
+// checkAttributes reports attributes of conditions that the loaders silently ignore.
 func (c *checker) checkAttributes(d *definition) {
 	for _, e := range d.Children {
 		name := strings.ToLower(e.Name)
@@ -102,7 +103,8 @@ func (c *checker) checkAttributes(d *definition) {
 
 var entity = regexp.MustCompile(`&(?:lt|gt|amp|quot|apos);`)
 
-// checkCharacters reports what editors and web pages put into a pattern.
+// checkCharacters reports characters that usually come from an editor or a web page:
+// line breaks, typographic quotes and dashes, invisible characters and XML entities.
 func (c *checker) checkCharacters(p *pattern) {
 	for _, r := range p.text {
 		var what string
@@ -124,15 +126,16 @@ func (c *checker) checkCharacters(p *pattern) {
 			advise("Unless the logs have this very character, type the pattern again with plain ones.")
 		return
 	}
-	// The agent leaves entities in the fields of Windows events.
+	// Allow entities in <field>, since the agent leaves them in the fields of Windows
+	// events.
 	if found := entity.FindString(p.text); found != "" && p.element != "field" {
 		c.report(oddCharacter, p.at, "<%s> looks for the text %s, since these files have no XML entities.", p.element, found).
 			advise(`Unless the logs have this text, write the character itself; for <, write \< in a regex.`)
 	}
 }
 
-// foreignSyntax finds constructs of richer languages that a language takes literally.
-// The first group is the construct.
+// foreignSyntax matches, for each language, constructs from richer pattern languages
+// that it treats as literal text. Group 1 is the construct.
 var foreignSyntax = map[match.Language]*regexp.Regexp{
 	match.OSMatch: regexp.MustCompile(`(\\[dwsSp.][+*]|\d\\\.\d|\\\.(?:com|org|exe|php)\b|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
 	match.OSRegex: regexp.MustCompile(`^(?:\\.|[^\\])*?(\.[*+]|\(\?[i:=!]|` + classSyntax + `|\\[dwsS.]\{\d+,?\d*\}|\\[ds]\?|\\\.[*+]\?\)|\)[*?])`),
@@ -140,7 +143,8 @@ var foreignSyntax = map[match.Language]*regexp.Regexp{
 
 const classSyntax = `\[\^[^\]]+\]|\[[^\] ]*(?:\d-\d|a-[fz]|A-[FZ])[^\] ]*\]`
 
-// checkSyntax reports patterns that are written in another language than their type.
+// checkSyntax reports patterns that seem to be written in a different language than
+// their type.
 func (c *checker) checkSyntax(p *pattern) {
 	if p.plain {
 		if strings.ContainsAny(p.text, "|^$") {
@@ -188,7 +192,8 @@ func (c *checker) checkAlternatives(p *pattern, s *shape) {
 	}
 }
 
-// isImpossible returns whether every way through a PCRE2 pattern has a misplaced anchor.
+// isImpossible reports whether every alternative of a PCRE2 pattern has a misplaced
+// anchor.
 func (c *checker) isImpossible(text string) bool {
 	s := c.shape(patternKey{match.PCRE2, text})
 	return s != nil && !slices.ContainsFunc(s.outlines, func(o string) bool { return !misplacedAnchor.MatchString(o) })

@@ -8,10 +8,12 @@ import (
 	"unicode"
 )
 
-// readsDifferently finds what Go's parser accepts with another meaning than PCRE2.
+// readsDifferently matches syntax that Go's parser accepts but interprets differently
+// from PCRE2.
 var readsDifferently = regexp.MustCompile(`\\[v0-9x]|\{,|[^ -~]`)
 
-// parsePCRE returns the syntax tree of a pattern, nil if Go's parser can't provide it.
+// parsePCRE returns the syntax tree of a pattern, or nil if Go's parser would reject or
+// misread it.
 func parsePCRE(text string) *syntax.Regexp {
 	tree, err := syntax.Parse(text, syntax.Perl)
 	if err != nil || readsDifferently.MatchString(text) {
@@ -23,7 +25,8 @@ func parsePCRE(text string) *syntax.Regexp {
 // maxOutlines bounds the combinations of alternatives in one pattern.
 const maxOutlines = 64
 
-// outlinePCRE returns the outlines of a syntax tree and notes in s how it treats letter case.
+// outlinePCRE returns the outlines (see shape) of a syntax tree and records its case
+// sensitivity in s.
 func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 	if re == nil {
 		return []string{gap}
@@ -57,7 +60,7 @@ func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 	return []string{gap}
 }
 
-// combine returns each head followed by each tail.
+// combine returns every concatenation of a head with a tail.
 func combine(heads, tails []string) []string {
 	if len(heads)*len(tails) > maxOutlines {
 		tails = []string{gap}
@@ -67,7 +70,7 @@ func combine(heads, tails []string) []string {
 		for _, tail := range tails {
 			if strings.Trim(head, marks) == "" && strings.HasPrefix(tail, textStart) && head != "" ||
 				strings.HasSuffix(head, textEnd) && tail != "" {
-				tail = gap + tail // anchors in a row are no fixed text
+				tail = gap + tail // keep repeated or adjacent anchors from looking like fixed text
 			}
 			all = append(all, head+tail)
 		}
@@ -75,10 +78,11 @@ func combine(heads, tails []string) []string {
 	return all
 }
 
-// lookAround finds look-around and back-references, which Go's parser refuses.
+// lookAround matches look-around and escapes such as back-references, which Go's parser
+// rejects.
 var lookAround = regexp.MustCompile(`\(\?\\?<?[=!]|\\.`)
 
-// isExponential returns whether a failing search has exponentially many ways to try.
+// isExponential reports whether a failing search can take exponential time.
 func isExponential(text string) bool {
 	text = lookAround.ReplaceAllStringFunc(text, func(found string) string {
 		switch {
@@ -93,8 +97,9 @@ func isExponential(text string) bool {
 	return err == nil && repeatsAmbiguously(tree, false)
 }
 
-// repeatsAmbiguously looks for a repeated group that can take the same text in one round
-// or in two. This costs time only if something after the group can fail.
+// repeatsAmbiguously reports whether re has a repeated group that can match the same
+// text in either one or two iterations. That is only costly if something after the
+// group can fail, which followed indicates.
 func repeatsAmbiguously(re *syntax.Regexp, followed bool) bool {
 	endless := re.Op == syntax.OpStar || re.Op == syntax.OpPlus || re.Op == syntax.OpRepeat && re.Max < 0
 	if endless && followed && re.Sub[0].Op == syntax.OpCapture {

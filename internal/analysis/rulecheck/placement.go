@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// checkParents reports a rule that hangs below more rules than it seems to name.
+// checkParents reports a rule that has more parents than it appears to name.
 func (t *tree) checkParents(e *entry) {
 	d := e.source
 	switch sid := d.text("if_sid"); {
@@ -25,7 +25,8 @@ func (t *tree) checkParents(e *entry) {
 	}
 }
 
-// checkGroupParents reports an if_group that names a group and also is a part of another name.
+// checkGroupParents reports an if_group that matches one group exactly and another
+// group as a substring.
 func (t *tree) checkGroupParents(e *entry, pattern string) {
 	isNamed := func(group string) bool { return slices.Contains(strings.Split(pattern, "|"), group) }
 	isMeant := func(p *entry) bool { return slices.ContainsFunc(rule.SplitGroups(p.Groups), isNamed) }

@@ -6,14 +6,14 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// path holds the known facts about the events that arrive at a place of the tree.
+// path holds what is known about the events that reach a node of the tree.
 type path struct {
 	parent   *entry // nil for the roots
 	category string
 	claims   []claim
 }
 
-// decoder returns the name that decoded_as has fixed on the path, "" if none.
+// decoder returns the decoder name that a decoded_as on the path requires, or "".
 func (p path) decoder() string {
 	for _, k := range p.claims {
 		if k.Test == rule.DecodedAs {
@@ -23,8 +23,8 @@ func (p path) decoder() string {
 	return ""
 }
 
-// checkReach reports the rules that can't match in any of their places. Their
-// descendants get no findings of their own.
+// checkReach reports the rules that can't match at any of their nodes. It doesn't
+// report their descendants as well.
 func (t *tree) checkReach() {
 	for _, root := range t.loaded.Roots {
 		t.visit([]*rule.Node{root}, path{category: root.Rule.Category})
@@ -36,10 +36,10 @@ func (t *tree) checkReach() {
 	}
 }
 
-// visit examines siblings and their descendants. It returns the sibling that takes all
-// events of the path, or nil.
+// visit examines siblings and their descendants. It returns the sibling that matches
+// every event on the path, or nil.
 func (t *tree) visit(siblings []*rule.Node, above path) *entry {
-	var takers []*entry // earlier siblings that end the search when their conditions hold
+	var takers []*entry // earlier siblings that end the search whenever their conditions hold
 	for _, n := range siblings {
 		e := t.entries[n.Rule.Index]
 		here := path{e, above.category, slices.Concat(above.claims, e.claims)}
@@ -68,8 +68,8 @@ func (t *tree) visit(siblings []*rule.Node, above path) *entry {
 	return first(takers, func(e *entry) bool { return e.follows(above.claims) })
 }
 
-// findObstacle returns a function that reports why a rule can't match at the end of a
-// path, nil if no reason is known.
+// findObstacle checks whether a rule can match at the end of a path. If it can't,
+// findObstacle returns a function that reports the reason; otherwise nil.
 func (t *tree) findObstacle(e *entry, here path, takers []*entry) func() {
 	for _, own := range e.claims {
 		if obstacle := t.claimObstacle(own, here); obstacle != nil {
@@ -126,7 +126,8 @@ func (t *tree) reportContradiction(own claim, other *entry) {
 		advise("Choose another parent, or correct the condition.").causedBy(other.place())
 }
 
-// decoderObstacle checks that events of a category can have a decoder name.
+// decoderObstacle is findObstacle for decoded_as: it checks that events of a category
+// can have the decoder name.
 func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	at := e.source.place("decoded_as")
 	if f := t.families[name]; f != nil {
@@ -148,7 +149,8 @@ func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	}
 }
 
-// fieldObstacle checks that the events on a path can have a field.
+// fieldObstacle is findObstacle for a field: it checks that events on the path can have
+// the field.
 func (t *tree) fieldObstacle(e *entry, s rule.Subject, here path) func() {
 	name, decoder := t.loaded.SubjectName(s), here.decoder()
 	f := t.families[decoder]

@@ -8,24 +8,25 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// Marks in the outlines of a shape.
+// Marker bytes in the outlines of a shape.
 const (
-	gap       = "\x00" // unknown text, perhaps empty
+	gap       = "\x00" // any text, possibly empty
 	textStart = "\x01"
 	textEnd   = "\x02"
 	marks     = gap + textStart + textEnd
 )
 
-// shape is what the checks know about the texts that a pattern matches. Each such text
-// fits one of the outlines: the fixed parts of an alternative, with marks for anchors and
-// for everything else. An outline without a gap is exact: all texts that fit it match.
+// shape approximates the set of texts that a pattern matches by a list of outlines. An
+// outline is the literal text of one alternative, with markers for anchors and a gap
+// for every other construct. Every matching text fits one of the outlines. An outline
+// without a gap is exact: every text that fits it matches.
 type shape struct {
-	pattern   *match.Pattern // nil for a plain text
+	pattern   *match.Pattern // nil for a comparison with plain text
 	outlines  []string
 	lower     []string // the outlines in lower case
-	heedsCase bool     // in some part of the pattern
-	foldsCase bool     // in some part of the pattern
-	anyText   bool     // matches every text that isn't empty
+	heedsCase bool     // some part of the pattern is case-sensitive
+	foldsCase bool     // some part of the pattern ignores case
+	anyText   bool     // the pattern matches every non-empty text
 }
 
 type patternKey struct {
@@ -33,8 +34,8 @@ type patternKey struct {
 	text     string
 }
 
-// shape returns the shape of a pattern, nil if it doesn't compile. Equal patterns get
-// the same pointer.
+// shape returns the shape of a pattern, or nil if it doesn't compile. Equal patterns
+// get the same pointer.
 func (c *checker) shape(key patternKey) *shape {
 	s, known := c.shapes[key]
 	if !known {
@@ -67,13 +68,13 @@ func newShape(key patternKey) *shape {
 	return s
 }
 
-// exactly returns the shape of one text, with its letter case.
+// exactly returns the shape that matches only text, case-sensitively.
 func exactly(text string) *shape {
 	o := textStart + text + textEnd
 	return &shape{outlines: []string{o}, lower: []string{fold.ToLower(o)}, heedsCase: true}
 }
 
-// alternatives cuts a pattern at the bars outside of groups and classes.
+// alternatives splits a pattern at each | outside groups and classes.
 func (k patternKey) alternatives() (all []string) {
 	from, depth, inClass := 0, 0, false
 	for i := 0; i < len(k.text); i++ {
@@ -97,7 +98,7 @@ func (k patternKey) alternatives() (all []string) {
 // outline returns the outline of an alternative of OS_Match or OS_Regex.
 func outline(language match.Language, text string) string {
 	if language == match.OSRegex && text == "$" {
-		return gap // unlike in the other languages, it doesn't match every text
+		return gap // unlike in the other languages, a lone $ doesn't match every text
 	}
 	var o strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -113,7 +114,8 @@ func outline(language match.Language, text string) string {
 		case c == '\\':
 			o.WriteString(gap)
 			i++
-			// Skip a quantifier, or a last letter, which the machine can pass over.
+			// Skip a quantifier, or a final letter, which OS_Regex doesn't always
+			// require after a class.
 			if rest := strings.TrimSuffix(text[i+1:], "$"); rest != "" && rest[0] != '\\' && (len(rest) == 1 || rest[0] == '+' || rest[0] == '*') {
 				i++
 			}
@@ -124,7 +126,7 @@ func outline(language match.Language, text string) string {
 	return o.String()
 }
 
-// implies returns true if every text that s matches is known to match other.
+// implies reports whether every text that s matches is known to match other.
 func (s *shape) implies(other *shape) bool {
 	if s == other {
 		return true
@@ -145,8 +147,8 @@ func (s *shape) implies(other *shape) bool {
 	return true
 }
 
-// beginsWithMatchOf returns true if all texts of s begin with a fixed text in which an
-// OS_Regex finds its match, whatever follows.
+// beginsWithMatchOf reports whether every text of s starts with a literal prefix that
+// the OS_Regex other matches, regardless of what follows.
 func (s *shape) beginsWithMatchOf(other *shape) bool {
 	if other.pattern.Language() != match.OSRegex || strings.Contains(other.pattern.String(), "$") {
 		return false
@@ -160,7 +162,7 @@ func (s *shape) beginsWithMatchOf(other *shape) bool {
 	return true
 }
 
-// excludes returns true if no text is matched by both shapes.
+// excludes reports whether it is known that no text matches both shapes.
 func (s *shape) excludes(other *shape) bool {
 	ours, theirs := s.lower, other.lower
 	if !s.foldsCase && !other.foldsCase {
@@ -177,7 +179,8 @@ func (s *shape) excludes(other *shape) bool {
 	return true
 }
 
-// prefix returns an outline up to its first gap, "" unless it is anchored at the start.
+// prefix returns an outline up to its first gap, or "" if the outline isn't anchored at
+// the start.
 func prefix(outline string) string {
 	if !strings.HasPrefix(outline, textStart) {
 		return ""
@@ -186,7 +189,8 @@ func prefix(outline string) string {
 	return fixed
 }
 
-// lacksPartOf returns whether outline a is a whole text without some fixed part of b.
+// lacksPartOf reports whether outline a is one exact text that lacks some literal part
+// of outline b.
 func lacksPartOf(a, b string) bool {
 	return strings.HasSuffix(prefix(a), textEnd) &&
 		slices.ContainsFunc(strings.Split(b, gap), func(part string) bool { return !strings.Contains(a, part) })

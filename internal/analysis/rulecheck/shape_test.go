@@ -9,8 +9,8 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// TestShape_AgreesWithMatchers compares the conclusions about pairs of random patterns
-// with the matchers' answers for all short texts.
+// TestShape_AgreesWithMatchers checks implies and excludes for pairs of random patterns
+// against real matching of all short texts.
 func TestShape_AgreesWithMatchers(t *testing.T) {
 	texts := []string{""}
 	for i := 0; len(texts[i]) < 5; i++ {

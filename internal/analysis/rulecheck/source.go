@@ -25,9 +25,9 @@ type file struct {
 type definition struct {
 	*rulexml.Element
 	file     *file
-	id       int    // of a rule
-	groups   string // name of the <group> around a rule
-	name     string // of a decoder
+	id       int    // for a rule
+	groups   string // for a rule: name of the enclosing <group>
+	name     string // for a decoder
 	silenced []Name
 }
 
@@ -60,12 +60,13 @@ func (c *checker) addRoot(f *file, root *rulexml.Element) {
 }
 
 var (
-	comment   = regexp.MustCompile(`(?s)\\<|<!.*?(?:-->|!>)`) // `\<` begins none
+	comment   = regexp.MustCompile(`(?s)\\<|<!.*?(?:-->|!>)`) // an escaped `\<` doesn't start a comment
 	silencing = regexp.MustCompile(`testudo:ignore ((?:[a-z]+[-, ]*)+)`)
 )
 
-// readComments sets the text of the file and applies <!-- testudo:ignore NAME -->,
-// which stands inside a definition or on the line before it.
+// readComments sets f.text to the text without comments. It also applies each <!--
+// testudo:ignore NAME --> to the definition that contains it or starts on the next
+// line.
 func (f *file) readComments(text string) {
 	var rest strings.Builder
 	from, line := 0, 1
@@ -114,7 +115,7 @@ func (c *checker) firstRule(id int) *definition {
 	return first(c.rules, func(d *definition) bool { return d.id == id })
 }
 
-// first returns the first item that fits, or nil.
+// first returns the first item for which fits is true, or nil.
 func first[T any](items []*T, fits func(*T) bool) *T {
 	if i := slices.IndexFunc(items, fits); i >= 0 {
 		return items[i]
@@ -122,7 +123,8 @@ func first[T any](items []*T, fits func(*T) bool) *T {
 	return nil
 }
 
-// attribute returns the last value of an attribute in any letter case, "" without it.
+// attribute returns the last non-empty value of an attribute, ignoring the case of its
+// name, or "".
 func attribute(e *rulexml.Element, name string) string {
 	for _, a := range slices.Backward(e.Attrs) {
 		if strings.EqualFold(a.Name, name) && a.Value != "" {
@@ -144,7 +146,8 @@ func (d *definition) all(names ...string) (found []*rulexml.Element) {
 
 func (d *definition) has(names ...string) bool { return d.all(names...) != nil }
 
-// text returns the texts of all elements of a name, joined as the loaders join them.
+// text returns the concatenated text of all elements with a name, as the loaders see
+// it.
 func (d *definition) text(name string) string {
 	var text strings.Builder
 	for _, e := range d.all(name) {

@@ -27,7 +27,7 @@ const baseRules = `<var name="BAD">denied</var><group name="base,">
 <rule id="11" level="5"><if_sid>10</if_sid><match>failed</match><group>bad,</group><description>d</description></rule>
 </group>`
 
-// Lines of test files.
+// Log lines in the format of package ruletest.
 const (
 	failed = "log = app user=root ip=192.0.2.1 site=a failed\n"
 	denied = "log = app user=root ip=192.0.2.1 site=a denied\n"
@@ -38,7 +38,8 @@ func ruleFile(name, rules string) ruleset.File {
 	return ruleset.File{Name: name, Text: []byte(`<group name="own,">` + rules + `</group>`)}
 }
 
-// sourceOf returns the base ruleset with more decoders, and with a file for each text of rules.
+// sourceOf returns the base ruleset plus the given decoders and one rule file for each
+// string in rules.
 func sourceOf(decoders string, rules ...string) *ruleset.Source {
 	s := &ruleset.Source{
 		Decoders: []ruleset.File{{Name: "decoders.xml", Text: []byte(baseDecoders + "\n" + decoders)}},
@@ -56,12 +57,13 @@ func sourceOf(decoders string, rules ...string) *ruleset.Source {
 	return s
 }
 
-// trap is a ruleset with a mistake. In its texts, «wrong→right» marks the remedy.
+// trap is a ruleset with a mistake. In its XML, «wrong→right» gives both the mistake
+// and its fix.
 type trap struct {
 	name            Name
 	about           string
 	decoders, rules string
-	wish            string // a test case with what the author has meant
+	wish            string // a ruletest case for the behaviour that the author intended
 	options         Options
 }
 
@@ -75,8 +77,8 @@ func (tr trap) source(mended bool) *ruleset.Source {
 
 var remedy = regexp.MustCompile(`«([^→]*)→([^»]*)»`)
 
-// proveTraps shows with the engine that each trap is real and that its remedy works.
-// Check must name the trap, and find nothing after the remedy.
+// proveTraps uses the engine to show that each mistake is real and that its fix works.
+// Check must report the mistake, and report nothing after the fix.
 func proveTraps(t *testing.T, traps []trap) {
 	t.Helper()
 	for _, tr := range traps {

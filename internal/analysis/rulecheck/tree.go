@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// tree has the checks that need the loaded rules.
+// tree is the state of the checks that need the loaded rule tree.
 type tree struct {
 	*checker
 	loaded   *rule.Tree
@@ -15,7 +15,7 @@ type tree struct {
 	families map[string]*family
 }
 
-// entry is a loaded rule and what the checks know about it.
+// entry is a loaded rule with the results of its analysis.
 type entry struct {
 	*rule.Rule
 	source  *definition
@@ -25,18 +25,18 @@ type entry struct {
 
 	// Set by checkReach.
 	children []*entry // only children that can match
-	decoders []string // that decoded_as fixes in its places; "" for any
-	reached  bool     // it can match in some place
-	wins     bool     // in some place, no child takes all its events
-	obstacle func()   // reports why it can't match in its most general place; nil if only its parent can't
-	depth    int      // conditions on the path to that place
-	taker    *entry   // a sibling or child that takes all its events
+	decoders []string // names required by decoded_as at its nodes; "" means any decoder
+	reached  bool     // it can match at some node
+	wins     bool     // it can fire: at some node, no child matches all its events
+	obstacle func()   // reports why it can't match at its least constrained node; nil if only an ancestor is at fault
+	depth    int      // number of conditions on the path to that node
+	taker    *entry   // a sibling or child that matches all its events instead
 }
 
 // claim is a condition in a form that can be compared with others.
 type claim struct {
 	*rule.Condition
-	shape *shape // nil unless the condition compares a text
+	shape *shape // nil unless the condition is a pattern or an equality test
 	of    *entry
 }
 
@@ -90,7 +90,7 @@ func ids(entries []*entry) string {
 	return "rules " + enumerate(numbers)
 }
 
-// implies returns true if other is known to hold whenever k holds.
+// implies reports whether other is known to hold whenever k holds.
 func (k claim) implies(other claim) bool {
 	switch {
 	case k.Subject != other.Subject:
@@ -105,7 +105,7 @@ func (k claim) implies(other claim) bool {
 	return k.shape.implies(other.shape)
 }
 
-// excludes returns true if the two claims are known never to hold together.
+// excludes reports whether the two claims are known never to hold together.
 func (k claim) excludes(other claim) bool {
 	switch {
 	case k.Test == rule.DecodedAs && other.Test == rule.DecodedAs:
@@ -124,14 +124,14 @@ func (k claim) excludes(other claim) bool {
 	return k.shape.excludes(other.shape)
 }
 
-// isSameTest returns whether two claims without a shape ask the same, negation aside.
-// Tests that remember events never do.
+// isSameTest reports whether two claims without a shape are the same test, ignoring
+// negation. Tests with side effects never count as the same.
 func (k claim) isSameTest(other claim) bool {
 	return k.Test == other.Test && k.Test < rule.Diff &&
 		k.Text == other.Text && k.Size == other.Size && k.Lookup == other.Lookup && k.Pattern == other.Pattern
 }
 
-// follows returns true if the conditions of e hold whenever the known claims do.
+// follows reports whether the known claims imply all conditions of e.
 func (e *entry) follows(known []claim) bool {
 	for _, needed := range e.claims {
 		if !slices.ContainsFunc(known, func(k claim) bool { return k.implies(needed) }) {

@@ -13,8 +13,8 @@ var (
 	loneVariable       = regexp.MustCompile(`^\$[A-Z][A-Z_\d]+$`)
 )
 
-// findVariables searches the text, since the XML reader replaces variables and refuses
-// most files that use an unknown one.
+// findVariables finds the <var> definitions. It searches the raw text, because the XML
+// reader substitutes variables and rejects most files that use an unknown one.
 func (f *file) findVariables() {
 	f.variables = make(map[string]int)
 	for _, at := range variableDefinition.FindAllStringSubmatchIndex(f.text, -1) {
@@ -22,7 +22,7 @@ func (f *file) findVariables() {
 	}
 }
 
-// checkVariables reports variables that only another file defines.
+// checkVariables reports uses of variables that are defined only in another file.
 func (c *checker) checkVariables(f *file) {
 	for _, at := range variableUse.FindAllStringSubmatchIndex(f.text, -1) {
 		name := f.text[at[2]:at[3]]
@@ -38,8 +38,8 @@ func (c *checker) checkVariables(f *file) {
 	}
 }
 
-// checkUndefinedVariable reports a pattern that is the name of a variable that no file
-// defines, such as $BAD_WORDS in a rule copied from another ruleset.
+// checkUndefinedVariable reports a pattern that consists of an undefined variable, such
+// as $BAD_WORDS in a rule copied from another ruleset.
 func (c *checker) checkUndefinedVariable(p *pattern) {
 	defines := func(f *file) bool { return f.variables[strings.ToLower(p.text[1:])] > 0 }
 	if loneVariable.MatchString(p.text) && first(c.files, defines) == nil {

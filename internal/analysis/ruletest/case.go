@@ -14,7 +14,8 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Case is one test: logs for a fresh engine, and expectations about the last of them.
+// Case is one test: logs to feed to a fresh engine, and expectations about the last
+// log.
 type Case struct {
 	File string
 	Line int
@@ -22,11 +23,11 @@ type Case struct {
 
 	logs     []log
 	expected []expectation
-	original bool // in the format of 4.7.5: runs as in a session of the test socket
-	inverted bool // "log N fail": at least one expectation must be wrong
+	original bool // written in Wazuh 4.7.5's test format, so it runs like a logtest session
+	inverted bool // "log N fail": at least one expectation must fail
 }
 
-// log is an event to feed.
+// log is one log line of a case, with its source, time and repeat count.
 type log struct {
 	text, location string
 	agent          string // "" for the node itself
@@ -35,7 +36,7 @@ type log struct {
 	count          int
 }
 
-// message returns the log as it arrives at the analysis.
+// message returns the log as a queue socket message.
 func (l *log) message() string {
 	location := l.location
 	if l.agent != "" {
@@ -44,7 +45,7 @@ func (l *log) message() string {
 	return "1:" + event.EscapeLocation(location) + ":" + l.text
 }
 
-// none is the value of a rule, level or decoder that an event doesn't have.
+// none is the value that test files use for a missing rule, level or decoder.
 const none = "none"
 
 // expectation is a line such as "rule = 5710" or "not field srcip = 192.0.2.7".
@@ -54,7 +55,7 @@ type expectation struct {
 	field  string // name of the field
 	value  string
 	negate bool
-	empty  bool // the file has nothing after the =
+	empty  bool // the value after the = is empty
 }
 
 func (x *expectation) String() string {
@@ -65,7 +66,7 @@ func (x *expectation) String() string {
 	return text
 }
 
-// show returns the key with a value, as a failure names them.
+// show formats the expectation's key with a value, for failure messages.
 func (x *expectation) show(value string) string {
 	switch x.key {
 	case "field":
@@ -76,7 +77,8 @@ func (x *expectation) show(value string) string {
 	return x.key + " " + value
 }
 
-// quote escapes combining accents too: they make different texts look the same.
+// quote quotes text. If it has combining accents, they are escaped, because otherwise
+// different strings can look the same.
 func quote(text string) string {
 	if strings.ContainsFunc(text, unicode.IsMark) {
 		return strconv.QuoteToASCII(text)
@@ -84,7 +86,7 @@ func quote(text string) string {
 	return strconv.Quote(text)
 }
 
-// check returns whether an event meets the expectation, and what the event has.
+// check reports whether an event meets the expectation, and describes the actual value.
 func (x *expectation) check(e *event.Event, v *event.Verdict) (met bool, got string) {
 	value, present := x.actual(e, v)
 	got, met = x.show(value), value == x.value
@@ -130,7 +132,7 @@ func field(e *event.Event, name string) (string, bool) {
 		}
 	}
 	switch name {
-	case "user": // as in the <order> of a decoder
+	case "user": // an alias for dstuser, as in a decoder's <order>
 		return e.Static.Get(event.DstUser)
 	case "hostname":
 		return e.Hostname, true

@@ -8,9 +8,9 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Untested returns the rules without a test, in the order of loading. A rule is
-// tested if a passing case ends in it. A rule of level 0 or with noalert is also
-// tested if the last log of a passing case goes through it.
+// Untested returns the rules that no test covers, in load order. A rule is covered if
+// it fires in a passing case. A rule with level 0 or noalert is also covered if it
+// matches the last log of a passing case.
 func Untested(tree *rule.Tree, results []Result) []*rule.Rule {
 	tested := make(map[int]bool)
 	for _, r := range results {

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// Mistake is a line of a test file that can't be used.
+// Mistake is an error in a test file.
 type Mistake struct {
 	File string `json:"file"`
 	Line int    `json:"line,omitempty"`
@@ -22,7 +22,7 @@ type Mistake struct {
 // maxRepeat bounds the value of repeat.
 const maxRepeat = 100_000
 
-// firstLog has the settings with which each case begins. The day is a Wednesday.
+// firstLog holds the default settings of each case. Its date is a Wednesday.
 var firstLog = log{location: "/var/log/test", at: time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC), count: 1}
 
 // Parse returns the cases of a test file. It leaves out sections that have mistakes.
@@ -41,7 +41,7 @@ func Parse(file string, content []byte) ([]Case, []Mistake) {
 	return p.cases, p.mistakes
 }
 
-// blanks are cut from both ends of keys and values.
+// blanks are trimmed from keys and values.
 const blanks = " \t"
 
 type parser struct {
@@ -51,8 +51,8 @@ type parser struct {
 	section  *section // nil before the first one
 }
 
-// section is a [section] being read. It makes one case, or one for each label in
-// the original's "log LABEL pass".
+// section is a [section] being parsed. It yields one case or, in Wazuh's format, one
+// case for each "log LABEL pass" or "log LABEL fail" key.
 type section struct {
 	Case
 	cases   []Case
@@ -111,7 +111,7 @@ func (p *parser) endSection() {
 	}
 }
 
-// set reads a line whose key consists of words.
+// set handles one KEY = VALUE line, with the key split into words.
 func (s *section) set(line int, words []string, value string) error {
 	key := strings.ToLower(strings.Join(words, " "))
 	if key == "log" || strings.HasPrefix(key, "log ") {
@@ -160,7 +160,7 @@ func (s *section) repeat(value string) error {
 	return nil
 }
 
-// set changes where or when logs arrive.
+// set applies a setting for the source or arrival time of later logs.
 func (l *log) set(key, value string) error {
 	switch key {
 	case "location":
@@ -208,7 +208,7 @@ func (s *section) expect(line int, words []string, value string) error {
 		words = words[1:]
 	}
 	x.key = strings.ToLower(strings.Join(words, " "))
-	if x.key == "alert" { // the original's name
+	if x.key == "alert" { // Wazuh's name for the level
 		x.key = "level"
 	}
 	isNone := value == "" || strings.EqualFold(value, none)

@@ -32,8 +32,8 @@ type Result struct {
 const (
 	Passed = "passed"
 	Failed = "failed"
-	// Skipped is for "log N fail" with an empty expectation. The original's runner accepts
-	// any result there, so the case says nothing.
+	// Skipped is the status of a "log N fail" case with an empty expectation. Wazuh's
+	// runner accepts any result for it, so it tests nothing.
 	Skipped = "skipped"
 )
 
@@ -44,10 +44,10 @@ type Failure struct {
 	Got      string `json:"got"`
 }
 
-// host is the name of the machine in events without one.
+// host is the host name given to events that have none.
 const host = "manager"
 
-// ReadFiles parses test files. A file that can't be read is a mistake.
+// ReadFiles parses test files. An unreadable file is reported as a Mistake.
 func ReadFiles(paths []string) (cases []Case, mistakes []Mistake) {
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
@@ -61,8 +61,8 @@ func ReadFiles(paths []string) (cases []Case, mistakes []Mistake) {
 	return cases, mistakes
 }
 
-// Run runs each case with an engine of its own and returns the results in the order
-// of the cases. The options must have no Home.
+// Run runs each case with its own engine and returns the results in the same order. The
+// Home in o must be empty.
 func Run(ctx context.Context, rules *ruleset.Ruleset, o engine.Options, cases []Case) ([]Result, error) {
 	results := make([]Result, len(cases))
 	var group errgroup.Group

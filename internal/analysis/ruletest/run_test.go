@@ -51,7 +51,7 @@ func TestRun(t *testing.T) {
 		{"log = app; rule = 99", "failed[{3 rule 99 rule 10 (seen); rule 99 isn't loaded, see 'testudo ruleset check'}]"},
 		{"log = fw; rule = none", "passed[]"},
 
-		// The format of 4.7.5.
+		// Wazuh 4.7.5's test format.
 		{"log 1 pass = fw; rule = 2", "passed[]"},
 		{"log 1 pass = app; log 1 pass = app; log 1 pass = app; log 2 fail = app; rule = 11; alert = 9", "passed[]passed[]"},
 		{"log 1 fail = app; alert = 3", "failed[{2 another result level 3}]"},

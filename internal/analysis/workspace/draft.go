@@ -13,7 +13,8 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// addDraft selects a file that isn't installed and puts it where a node would load it.
+// addDraft adds and selects a file that isn't installed, at the position in the load
+// order that a node would give it.
 func (w *Workspace) addDraft(path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -35,8 +36,8 @@ func (w *Workspace) addDraft(path string) error {
 	return nil
 }
 
-// withoutNamesake removes the installed file that a draft replaces. The file's tests
-// become those of the draft, unless the draft has its own.
+// withoutNamesake removes the installed file with the same base name as a draft. The
+// draft inherits that file's tests unless it has its own.
 func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []ruleset.File {
 	for i, f := range slices.Backward(files) {
 		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] {
@@ -53,8 +54,8 @@ func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []rulese
 	return files
 }
 
-// list returns the list of the ruleset that has the name of a file, nil if none has.
-// Among namesakes it prefers the file itself.
+// list returns the ruleset's list with the same base name as path, or nil. If there are
+// several, it prefers the one that is the same file.
 func (w *Workspace) list(path string) (found *ruleset.File) {
 	for i, f := range w.Source.Lists {
 		if filepath.Base(f.Name) == filepath.Base(path) && (found == nil || resolve(w.inHome(f.Name)) == resolve(path)) {
@@ -67,8 +68,8 @@ func (w *Workspace) list(path string) (found *ruleset.File) {
 // localDecoder is the one decoder file that may have no decoders.
 const localDecoder = "etc/decoders/local_decoder.xml"
 
-// isUnusedLocalDecoder returns whether a file is localDecoder without decoders. The loader
-// would refuse it under any other name.
+// isUnusedLocalDecoder reports whether f is localDecoder and has no decoders. Such a
+// file must be left out, because the loader rejects it under any other path.
 func isUnusedLocalDecoder(f ruleset.File) bool {
 	if f.Name != localDecoder || f.Err != nil {
 		return false
@@ -79,7 +80,8 @@ func isUnusedLocalDecoder(f ruleset.File) bool {
 
 var commentOrRoot = regexp.MustCompile(`(?is)<!.*?(?:-->|!>)|<(decoder|group)\s`)
 
-// hasDecoders tells a decoder file from a rule file, also if it is broken or in UTF-16.
+// hasDecoders reports whether text is a decoder file rather than a rule file, even if
+// it is broken or in UTF-16.
 func hasDecoders(text []byte) bool {
 	for _, found := range commentOrRoot.FindAllSubmatch(bytes.ReplaceAll(text, []byte{0}, nil), -1) {
 		if found[1] != nil {

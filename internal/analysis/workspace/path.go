@@ -8,7 +8,7 @@ import (
 
 func hasExt(path, ext string) bool { return strings.EqualFold(filepath.Ext(path), ext) }
 
-// beside returns the file of the same name with an extension, and whether it exists.
+// beside returns path with its extension replaced by ext, and whether that file exists.
 func beside(path, ext string) (string, bool) {
 	if hasExt(path, ext) {
 		return path, true
@@ -29,7 +29,7 @@ func absolute(path string) string {
 	return path
 }
 
-// resolve returns the same text for all paths of one file.
+// resolve returns the absolute path of a file with symbolic links resolved.
 func resolve(path string) string {
 	path = absolute(path)
 	if target, err := filepath.EvalSymlinks(path); err == nil {

@@ -1,5 +1,6 @@
-// Package workspace finds the files that a rule writer works on: the ruleset of a
-// home, drafts on top of it, and the test files beside both.
+// Package workspace collects the files that a rule author works on: the installed
+// ruleset, draft files that add to or replace parts of it, and the test files next to
+// both.
 package workspace
 
 import (
@@ -23,18 +24,18 @@ const (
 // Workspace is a ruleset and a selection of its files. Rule, decoder and test files
 // are named by paths that can be opened from the working directory.
 type Workspace struct {
-	Source *ruleset.Source // with the drafts
+	Source *ruleset.Source // including the drafts
 	Tests  []string        // all test files, selected or not
 
 	home     string
 	dirs     []string          // the rule and decoder directories of the settings, resolved
-	names    map[string]string // of the files in Source and Tests, by resolved path
+	names    map[string]string // maps resolved paths to the names in Source and Tests
 	selected map[string]bool   // by name; nil if no paths were given
 }
 
-// Open reads the ruleset of a home. Paths select files, or directories with all
-// files below them. A rule or decoder file that the home doesn't load is a draft:
-// it is added, in the place of an installed file of the same name if there is one.
+// Open reads the ruleset of a home and selects the given files, or all files below the
+// given directories. A rule or decoder file that the home doesn't load is a draft: it
+// is added to the ruleset, replacing any installed file with the same base name.
 func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	source, err := ruleset.Read(home, s)
 	if err != nil {
@@ -65,8 +66,8 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	return w, nil
 }
 
-// Selected returns whether the paths name a file. Without paths, all files are
-// selected but those below ruleset/, which come with the installation.
+// Selected reports whether a file is selected. If Open was given no paths, all files
+// are selected except the installation's own, below ruleset/.
 func (w *Workspace) Selected(name string) bool {
 	if w.selected != nil {
 		return w.selected[name]
@@ -74,8 +75,8 @@ func (w *Workspace) Selected(name string) bool {
 	return !strings.HasPrefix(absolute(name), absolute(w.inHome("ruleset"))+"/")
 }
 
-// findInstalledTests adds the test files beside installed files and in the
-// directories of the settings.
+// findInstalledTests adds the test files next to installed files and in the configured
+// directories.
 func (w *Workspace) findInstalledTests() error {
 	for _, f := range slices.Concat(w.Source.Decoders, w.Source.Rules) {
 		if test, ok := beside(f.Name, testExt); ok {
@@ -96,8 +97,8 @@ func (w *Workspace) findInstalledTests() error {
 	return nil
 }
 
-// isLeftOut returns whether a file is hidden, is excluded by the settings, or holds
-// the tests of an excluded file.
+// isLeftOut reports whether a file is hidden, is excluded by the settings, or holds the
+// tests of an excluded file.
 func (w *Workspace) isLeftOut(path string) bool {
 	if strings.HasPrefix(filepath.Base(path), ".") {
 		return true
@@ -106,7 +107,7 @@ func (w *Workspace) isLeftOut(path string) bool {
 	return ok && w.names[resolve(xml)] == "" && slices.Contains(w.dirs, resolve(filepath.Dir(path)))
 }
 
-// addTest adds a test file once and returns its name.
+// addTest adds a test file unless it is already known, and returns its name.
 func (w *Workspace) addTest(path string) string {
 	key := resolve(path)
 	if w.names[key] == "" {
@@ -125,7 +126,7 @@ func (w *Workspace) selectPath(path string) error {
 		return w.selectFile(path)
 	}
 	found := false
-	root := path + "/" // follows a symbolic link
+	root := path + "/" // the slash makes WalkDir follow a symbolic link
 	err = filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -146,7 +147,7 @@ func (w *Workspace) selectPath(path string) error {
 	return err
 }
 
-// selectFile selects a file. NAME.xml and NAME.ini select each other.
+// selectFile selects a file. Selecting NAME.xml also selects NAME.ini, and vice versa.
 func (w *Workspace) selectFile(path string) (err error) {
 	if list := w.list(path); list != nil {
 		w.selected[list.Name], list.Err = true, nil

@@ -26,7 +26,8 @@ func TestOpen(t *testing.T) {
 		DecoderDirs: []ruleset.Dir{{Path: "etc/decoders"}}, RuleDirs: []ruleset.Dir{{Path: "ruleset"}, {Path: "own"}},
 		RuleExcludes: []string{"off.xml"}, Lists: []string{"etc/keys"},
 	}
-	// Decoders, lists, rules and tests in their order; * marks the selected ones.
+	// Each result lists decoders, lists, rules and tests in order; * marks the selected
+	// files.
 	for paths, want := range map[string]string{
 		"":              "*etc/keys ruleset/1.xml *own/3.xml ruleset/1.ini *own/3.ini",
 		"link":          "etc/keys ruleset/1.xml *own/3.xml ruleset/1.ini *own/3.ini",
