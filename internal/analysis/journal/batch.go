@@ -2,11 +2,11 @@ package journal
 
 import "time"
 
-// Files is a set of the files that records can go to.
+// Files is a bit set of the files that a record can be written to.
 type Files uint8
 
-// The files. The writer goes through them in this order, so that an alert that
-// is whole in alerts.json is whole in alerts.log too, whenever a crash comes.
+// The files, in the order in which they are written. The order ensures that after a
+// crash every complete alert in alerts.json is also complete in alerts.log.
 const (
 	AlertsLog Files = 1 << iota
 	AlertsJSON
@@ -15,32 +15,31 @@ const (
 	FirewallLog
 )
 
-// Batch collects the records of one worker. Append a record to Text, then End
-// it. Journal.Append takes over what the batch holds and empties it.
+// Batch collects the records of one worker. To add a record, append it to Text and call
+// End. Journal.Append consumes the records and empties the batch.
 type Batch struct {
 	Text        []byte
-	OldestAlert time.Time // arrival of the event of the first alert, for Options.Metrics
+	OldestAlert time.Time // arrival time of the first alert's event, for Options.Metrics
 	records     []record
 }
 
 type record struct {
 	files Files
-	end   int // in Batch.Text
-	gap   int // where the digits of the alert's position belong, or -1
+	end   int // offset in Batch.Text
+	gap   int // offset at which to insert the alert's position, or -1
 }
 
-// End ends a record: the bytes that were added to Text since the last End, with
-// their line feed. They go to each of files. The digits of the alert's position
-// go in at index gap of Text; -1 leaves them out.
+// End completes a record, which consists of the bytes appended to Text since the last
+// End, including the newline. The record is written to each of files. The alert's
+// position is inserted in decimal at index gap of Text, unless gap is -1.
 //
-// An alert is a record for AlertsLog, followed by one for AlertsJSON, in which
-// the position is the same. Records for the archives have the position of the
-// alert before them.
+// An alert is a record for AlertsLog followed by one for AlertsJSON; both get the same
+// position. Archive records get the position of the preceding alert.
 func (b *Batch) End(files Files, gap int) {
 	b.records = append(b.records, record{files, len(b.Text), gap})
 }
 
-// Cut removes what was added to Text since the last End.
+// Cut discards the bytes appended to Text since the last End.
 func (b *Batch) Cut() {
 	end := 0
 	if n := len(b.records); n > 0 {
@@ -52,7 +51,7 @@ func (b *Batch) Cut() {
 // Len returns the number of bytes in the batch.
 func (b *Batch) Len() int { return len(b.Text) }
 
-// maxKept is how much memory an empty buffer keeps.
+// maxKept is the largest capacity that an emptied buffer keeps for reuse.
 const maxKept = 4 << 20
 
 func (b *Batch) reset() {

@@ -20,11 +20,11 @@ const (
 // guarded by Journal.mu.
 type folder struct {
 	name     string
-	waiting  int       // bytes that wait for its files
-	progress time.Time // of the last successful write, or of the first record that waited
-	failing  *file     // the file that can't be written, nil if all can
-	err      error     // why not
-	dropping bool      // records are lost since then
+	waiting  int       // bytes buffered for the folder's files
+	progress time.Time // time of the last successful write, or when the buffer became non-empty
+	failing  *file     // the file that can't be written, or nil
+	err      error     // the error from writing it
+	dropping bool      // records have been dropped since the failure began
 
 	written, dropped uint64 // records
 }
@@ -36,47 +36,47 @@ type file struct {
 	is            Files
 	folder        *folder
 	tag, ext      string // "alerts" and "json" of ossec-alerts-18.json
-	link          string // name of the link to the current file: "alerts.json"
-	counts        bool   // the records of the folder are counted by this file
-	givesPosition bool   // its size is the position of alerts
+	link          string // name of the hard link to the current file, such as "alerts.json"
+	counts        bool   // this file's records count towards the folder's statistics
+	givesPosition bool   // this file's size supplies the position of each alert
 
 	// Guarded by Journal.io.
 	open    *os.File
-	id      fs.FileInfo // of open
+	id      fs.FileInfo // identity of the open file
 	path    string
-	opened  time.Time // arrival of the last event before the file was opened
-	number  int       // of the current file of the day, 0 for the first
-	stale   error     // why the next file could not be opened
-	writing []byte    // what the writer has taken from waiting
-	written int       // how much of it is in the file
-	pending records   // those in writing
+	opened  time.Time // arrival time of the last event before the file was opened
+	number  int       // number of the current file within its day, starting at 0
+	stale   error     // why the next file couldn't be opened
+	writing []byte    // data that the writer has taken from waiting
+	written int       // bytes of writing that are in the file
+	pending records   // the records in writing
 
 	// Guarded by Journal.mu.
-	size    int64 // with all that waits
+	size    int64 // including buffered data
 	waiting []byte
-	queued  records // those in waiting
+	queued  records // the records in waiting
 }
 
-// records are some records of a file.
+// records summarises the records in one buffer.
 type records struct {
 	count  int
-	oldest time.Time // arrival of the first event, only for the file that gives positions
+	oldest time.Time // arrival time of the oldest event; only set if givesPosition
 }
 
-// since notes the arrival of an event; the zero time is none.
+// noteArrival updates r.oldest with an event's arrival time. It ignores the zero time.
 func (r *records) since(received time.Time) {
 	if !received.IsZero() && (r.oldest.IsZero() || received.Before(r.oldest)) {
 		r.oldest = received
 	}
 }
 
-// append lets text wait to be written.
+// append buffers text for writing.
 func (f *file) append(text string) {
 	f.waiting = append(f.waiting, text...)
 	f.added(len(text))
 }
 
-// added notes that n bytes more wait.
+// added accounts for n more buffered bytes.
 func (f *file) added(n int) {
 	if f.folder.waiting == 0 {
 		f.folder.progress = time.Now()
@@ -85,7 +85,8 @@ func (f *file) added(n int) {
 	f.size += int64(n)
 }
 
-// layout returns the folders, and the files that are needed.
+// layout returns all folders, and the files to open: the .log files and the files in
+// use.
 func layout(use Files) ([]*folder, []*file) {
 	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
 	files := []*file{
@@ -112,7 +113,7 @@ func layout(use Files) ([]*folder, []*file) {
 	return []*folder{alerts, archives, firewall}, needed
 }
 
-// name returns the path of the file of a day below the folder.
+// name returns the path of a day's file, relative to the folder.
 func (f *file) name(day time.Time, number int) string {
 	suffix := ""
 	if number > 0 {
@@ -122,8 +123,8 @@ func (f *file) name(day time.Time, number int) string {
 		fmt.Sprintf("ossec-%s-%02d%s.%s", f.tag, day.Day(), suffix, f.ext))
 }
 
-// openDay opens the file of now's day: the last one that is there, or the one
-// after it if that is too large.
+// openDay opens the file for the day of now: the existing one with the highest number,
+// or the next number if that file is too large.
 func (j *Journal) openDay(f *file, now time.Time) error {
 	number := 0
 	for {
@@ -142,8 +143,8 @@ func (j *Journal) path(f *file, now time.Time, number int) string {
 	return filepath.Join(j.o.Dir, f.folder.name, f.name(now.In(j.o.Zone), number))
 }
 
-// openFile opens a file for appending, in place of f's current one, and links to
-// it. On failure the current one stays open.
+// openFile opens a file for appending, makes it f's current file and points the link at
+// it. On failure the previous file stays open.
 func (j *Journal) openFile(f *file, now time.Time, number int) error {
 	path := j.path(f, now, number)
 	if err := j.makeDirectories(filepath.Dir(path)); err != nil {
@@ -155,7 +156,7 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 	}
 	size, missing, err := j.mend(f, open)
 	if err == nil && size == 0 {
-		err = errors.Join(open.Chmod(fileMode), j.own(path)) // whatever the umask
+		err = errors.Join(open.Chmod(fileMode), j.own(path)) // override the umask
 	}
 	var id fs.FileInfo
 	if err == nil {
@@ -173,14 +174,14 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 		}
 	}
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
-	if missing != "" { // waits like a record: the disk may still be full
+	if missing != "" { // buffer it like a record, since the disk may still be full
 		f.append(missing)
 		wakeup.Notify(j.wake)
 	}
 	return nil
 }
 
-// makeDirectories makes dir and what leads to it from the directory logs.
+// makeDirectories creates dir and its missing parents, up to Options.Dir.
 func (j *Journal) makeDirectories(dir string) error {
 	err := os.Mkdir(dir, directoryMode)
 	if errors.Is(err, fs.ErrNotExist) && dir != j.o.Dir {
@@ -195,7 +196,7 @@ func (j *Journal) makeDirectories(dir string) error {
 	case err != nil:
 		return err
 	}
-	return errors.Join(os.Chmod(dir, directoryMode), j.own(dir)) // whatever the umask
+	return errors.Join(os.Chmod(dir, directoryMode), j.own(dir)) // override the umask
 }
 
 func (j *Journal) own(path string) error {
@@ -205,8 +206,8 @@ func (j *Journal) own(path string) error {
 	return os.Lchown(path, j.o.UID, j.o.GID)
 }
 
-// replaceLink makes link a hard link to path. Readers find a file at link at any
-// time.
+// replaceLink atomically makes link a hard link to path, so readers always find a file
+// there.
 func replaceLink(path, link string) error {
 	target, err := os.Lstat(path)
 	if err != nil {

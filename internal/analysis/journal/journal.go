@@ -1,14 +1,14 @@
-// Package journal keeps the files that an analysis writes: alerts, archives and
-// the firewall log. It dates, numbers and rotates them as a 4.7.5 manager does,
-// and gives alerts their position in the file, which is a part of their id.
+// Package journal writes the output files of the analysis: alerts, archives and the
+// firewall log. It names and rotates them as a Wazuh 4.7.5 manager does. It also fills
+// in each alert's position, the file offset that is part of the alert's id.
 //
-// Workers render records into batches of their own and hand them over. One
-// goroutine writes what came together, a few milliseconds later.
+// Workers render records into their own batches and append these to the journal. One
+// goroutine writes the buffered records a few milliseconds later.
 //
-// A folder that can't be written, on a full disk for instance, loses nothing at
-// first: records wait in memory, then Append waits. Only when nothing could be
-// written for Options.Patience does Append drop records for that folder. They are
-// counted, and Options.Report hears of it.
+// If a folder can't be written, for instance on a full disk, records are buffered in
+// memory, and Append blocks once the buffer is full. Append drops that folder's records
+// only after no write has succeeded for Options.Patience. Dropped records are counted
+// and reported to Options.Report.
 package journal
 
 import (
@@ -26,39 +26,39 @@ import (
 
 // Options configure a Journal.
 type Options struct {
-	Dir string // the directory logs of the home
+	Dir string // the home's logs directory
 
-	// Use is the files that get records. alerts.log, archives.log and
-	// firewall.log are made in any case.
+	// Use selects the files that receive records. The files alerts.log, archives.log
+	// and firewall.log are created regardless.
 	Use Files
 
 	RotateInterval    time.Duration // rotate_interval; 0 for none
 	MaxSize           int64         // max_output_size; 0 for none
 	MinRotateInterval time.Duration // analysisd.min_rotate_interval, for MaxSize
 
-	UID, GID int            // owner of new files and directories; -1 leaves ours
-	Zone     *time.Location // in which days begin; nil for the machine's
+	UID, GID int            // owner of new files and directories; -1 keeps the process's
+	Zone     *time.Location // time zone in which days begin; nil means local time
 
-	Buffer   int           // bytes that wait for one folder before Append waits; 0 means 4 MiB
-	Patience time.Duration // how long Append waits for a folder that can't be written; 0 means 30 s
+	Buffer   int           // bytes buffered per folder before Append blocks; 0 means 4 MiB
+	Patience time.Duration // how long Append blocks on a folder that can't be written; 0 means 30 s
 
-	Log *slog.Logger // nil discards
+	Log *slog.Logger // nil disables logging
 
-	// Report is called with an error when writing to a folder begins to fail and
-	// again when records begin to be lost, and with nil when it works. It may be nil.
+	// Report is called with an error when writes to a folder start failing, again when
+	// records start being dropped, and with nil on recovery. It may be nil.
 	Report func(folder string, err error)
 
 	Metrics *status.Registry  // may be nil
-	Blocked *status.Stopwatch // runs while Append waits for room; may be nil
+	Blocked *status.Stopwatch // runs while Append is blocked; may be nil
 }
 
 const (
 	defaultBuffer   = 4 << 20
 	defaultPatience = 30 * time.Second
 
-	flushInterval = 10 * time.Millisecond // between two writes to a file
-	flushSize     = 256 << 10             // of one folder: written at once
-	retryInterval = time.Second           // after a failed one
+	flushInterval = 10 * time.Millisecond // pause between writes to a file
+	flushSize     = 256 << 10             // a folder with this much buffered is written without a pause
+	retryInterval = time.Second           // pause after a failed write
 )
 
 // Journal writes the files. It is safe for concurrent use.
@@ -67,14 +67,14 @@ type Journal struct {
 	folders []*folder
 	files   []*file // in the order of Files
 
-	io sync.Mutex // guards the open files; taken before mu
+	io sync.Mutex // guards the open files; lock it before mu
 
-	mu       sync.Mutex       // guards what waits for the files, and position
-	position int64            // of the last alert
-	room     wakeup.Broadcast // notified when a full folder has room
+	mu       sync.Mutex       // guards the buffers and position
+	position int64            // position of the last alert
+	room     wakeup.Broadcast // notified when a full buffer has space again
 
-	wake    chan struct{} // something waits
-	hurry   chan struct{} // much waits
+	wake    chan struct{} // there is data to write
+	hurry   chan struct{} // a folder has reached flushSize
 	stop    chan struct{}
 	done    sync.WaitGroup
 	closing sync.Once
@@ -83,12 +83,12 @@ type Journal struct {
 // Stats counts records since the journal was opened.
 type Stats struct {
 	Alerts, Archives, Firewall                      uint64 // written
-	DroppedAlerts, DroppedArchives, DroppedFirewall uint64 // dropped, for want of room
+	DroppedAlerts, DroppedArchives, DroppedFirewall uint64 // dropped because the buffer stayed full
 }
 
-// Open opens the files of the day of now. It continues files that are there; a
-// line that a crash left unfinished is cut from alerts.json and archives.json,
-// and ended in the others.
+// Open opens the files for the day of now and appends to any that exist. A line that a
+// crash left unfinished is removed from alerts.json and archives.json, and terminated
+// in the other files.
 func Open(o Options, now time.Time) (*Journal, error) {
 	if o.Zone == nil {
 		o.Zone = time.Local
@@ -121,8 +121,8 @@ func Open(o Options, now time.Time) (*Journal, error) {
 	return j, nil
 }
 
-// Append takes over the records of b and empties it. It returns at once, unless
-// so much waits to be written that it has to wait, too.
+// Append buffers the records of b for writing and empties b. It blocks only while the
+// buffer of one of their folders is full.
 func (j *Journal) Append(b *Batch) {
 	if len(b.records) == 0 {
 		return
@@ -161,7 +161,7 @@ func (j *Journal) Append(b *Batch) {
 	}
 }
 
-// reportLoss says that records for a folder are dropped from this one on.
+// reportLoss logs and reports that a folder has started dropping records.
 func (j *Journal) reportLoss(f *folder) {
 	j.mu.Lock()
 	cause := f.err
@@ -174,10 +174,11 @@ func (j *Journal) reportLoss(f *folder) {
 	j.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
 }
 
-// errStuck is the cause if a write neither succeeds nor fails.
+// errStuck is reported when a write hangs instead of failing.
 var errStuck = errors.New("the disk doesn't answer")
 
-// take appends a record to what waits for its files, apart from the full ones.
+// take appends a record to the buffers of its files. For files in full, it counts the
+// record as dropped.
 func (j *Journal) take(text []byte, start int, r record, full Files) {
 	for _, f := range j.files {
 		if r.files&f.is == 0 {
@@ -205,8 +206,8 @@ func (j *Journal) take(text []byte, start int, r record, full Files) {
 	}
 }
 
-// waitForRoom returns when the folders of files have room, or can't be expected
-// to have it soon. It returns the files that have none.
+// waitForRoom blocks until the folders of files have buffer space or have made no
+// progress for Options.Patience. It returns the files whose buffers are still full.
 func (j *Journal) waitForRoom(files Files) (full Files) {
 	for {
 		full = 0
@@ -227,7 +228,7 @@ func (j *Journal) waitForRoom(files Files) (full Files) {
 	}
 }
 
-// sleep waits for room, at most for the time limit.
+// sleep waits until room is signalled or the limit has passed.
 func (j *Journal) sleep(limit time.Duration, room <-chan struct{}) {
 	if j.o.Blocked != nil {
 		j.o.Blocked.Start()
@@ -252,17 +253,17 @@ func (j *Journal) Stats() Stats {
 	}
 }
 
-// Position returns the position of the last alert, which the ids of archived
-// events and of the test socket's output end with.
+// Position returns the position of the last alert. The ids of archived events and of
+// logtest output end with it.
 func (j *Journal) Position() int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.position
 }
 
-// Close writes what waits and closes the files. If a file can't be written it
-// tries until ctx ends, and then returns an error that says how much is lost. No
-// Append may follow.
+// Close writes the buffered records and closes the files. If a file can't be written,
+// it retries until ctx ends and then returns an error with the number of bytes lost.
+// Append must not be called afterwards.
 func (j *Journal) Close(ctx context.Context) error {
 	var err error
 	j.closing.Do(func() {

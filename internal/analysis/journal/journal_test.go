@@ -15,7 +15,8 @@ import (
 
 const allFiles = AlertsLog | AlertsJSON | ArchivesLog | ArchivesJSON | FirewallLog
 
-// evening is shortly before the end of a day, in tests whose clock is their own.
+// evening is a minute before midnight. Tests pass it to the journal as the current
+// time.
 var evening = time.Date(2026, 12, 18, 23, 59, 0, 0, time.UTC)
 
 func open(t *testing.T, o Options, now time.Time) *Journal {
@@ -96,7 +97,7 @@ func TestJournal_Positions(t *testing.T) {
 	}
 }
 
-// Without alerts.log the positions are those in alerts.json.
+// Without alerts.log, positions are offsets in alerts.json.
 func TestJournal_PositionsWithoutLog(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: AlertsJSON}, evening)
@@ -152,12 +153,12 @@ func TestRotate(t *testing.T) {
 	type step struct {
 		after  time.Duration // since evening
 		alerts int
-		latest string // what alerts.log links to, afterwards
+		latest string // the file that alerts.log links to after the step
 	}
 	for _, c := range []struct {
 		name  string
 		o     Options
-		there []string // files before
+		there []string // files that exist at the start
 		steps []step
 	}{
 		{"by day", Options{}, nil, []step{{0, 1, "18"}, {59 * time.Second, 1, "18"}, {time.Minute, 1, "19"}, {2 * time.Minute, 1, "19"}}},
@@ -197,8 +198,8 @@ func TestRotate(t *testing.T) {
 	}
 }
 
-// The first events of a day are in the files of the day before, and an empty file
-// goes.
+// Rotation at midnight leaves earlier records in the old day's files and removes old
+// files that are empty.
 func TestRotate_DayChange(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: allFiles}, evening)
@@ -220,8 +221,8 @@ func TestRotate_DayChange(t *testing.T) {
 	}
 }
 
-// A new file that can't be opened leaves the old one in use.
-// Somebody deletes log files to make room. Later records are in new ones.
+// If log files are deleted, for instance to free disk space, later records go to
+// recreated files.
 func TestFlush_DeletedFiles(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON}, evening)
@@ -292,8 +293,8 @@ func TestAppend_ReadableSoon(t *testing.T) {
 	})
 }
 
-// fill makes the files of a folder refuse writes as a full disk does, until the
-// returned function is called.
+// fill makes writes to a folder fail as on a full disk, until the returned function is
+// called.
 func fill(t *testing.T, j *Journal, folder string) (free func()) {
 	t.Helper()
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
@@ -371,7 +372,7 @@ func TestAppend_DiskFull(t *testing.T) {
 	})
 }
 
-// Records that wait for room go on as soon as there is some.
+// A blocked Append continues as soon as the buffer has space again.
 func TestAppend_RoomAgain(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

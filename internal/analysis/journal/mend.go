@@ -8,15 +8,16 @@ import (
 	"os"
 )
 
-// mend looks for what a crash left unfinished at the end of a file. An unfinished
-// line of JSON is cut. The text of a log stays as far as it goes; missing are the
-// line feeds that it lacks. size is the file's size without them.
+// repair deals with a record that a crash left unfinished at the end of a file. In a
+// JSON file it truncates the partial line. In a text log it keeps the partial record
+// and returns the newlines that the caller must append. The returned size excludes
+// these newlines.
 func (j *Journal) mend(f *file, open *os.File) (size int64, missing string, err error) {
 	info, err := open.Stat()
 	if err != nil || info.Size() == 0 {
 		return 0, "", err
 	}
-	// File systems may leave zeros where data was to come.
+	// After a crash, a file system may leave zeros in place of unwritten data.
 	size, err = lastIndex(open, info.Size(), func(c byte) bool { return c != 0 })
 	if err != nil {
 		return 0, "", err
@@ -41,8 +42,8 @@ func (j *Journal) mend(f *file, open *os.File) (size int64, missing string, err 
 	return size, missing, nil
 }
 
-// missingEnd returns the line feeds that the last record lacks. A record of
-// alerts.log ends with an empty line, one of the others with its line.
+// missingEnd returns the newlines that the last record lacks. Records end with a blank
+// line in alerts.log, and with a single newline in the other logs.
 func missingEnd(f *file, open io.ReaderAt, size int64) (string, error) {
 	end := "\n"
 	if f.is == AlertsLog {
@@ -60,7 +61,8 @@ func missingEnd(f *file, open io.ReaderAt, size int64) (string, error) {
 	return end, nil
 }
 
-// lastIndex returns the position after the last byte before end that fits, or 0.
+// lastIndex returns the offset just after the last byte before end for which fits is
+// true, or 0 if there is none.
 func lastIndex(r io.ReaderAt, end int64, fits func(c byte) bool) (int64, error) {
 	chunk := make([]byte, 64<<10)
 	for end > 0 {

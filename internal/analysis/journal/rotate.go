@@ -8,19 +8,20 @@ import (
 	"time"
 )
 
-// Rotate opens the files of a new day, or further files of the same day if
-// rotate_interval or max_output_size ask for it. now is the arrival of the last
-// event; call it once a second. So the events of a new day's first second are in
-// the old day's files, as in the original.
+// Rotate switches to new files when the day changes, or when rotate_interval or
+// max_output_size requires it. Call it once a second with the arrival time of the
+// latest event. As in Wazuh, events from the first second of a day can therefore end up
+// in the previous day's files.
 //
-// A file that can't be opened leaves the old one in use, until the next call
-// tries again.
+// If a new file can't be opened, the old one stays in use and the next call tries
+// again.
 func (j *Journal) Rotate(now time.Time) {
 	var reports []func()
 	j.io.Lock()
 	deleted := j.deleted()
 	j.mu.Lock()
-	// No record comes in between, since alerts.json has the positions of alerts.log.
+	// Hold the lock across all files, because alerts.json contains offsets into
+	// alerts.log.
 	for i, f := range j.files {
 		var err error
 		if due, newDay := j.isDue(f, now); due {
@@ -45,8 +46,8 @@ func (j *Journal) Rotate(now time.Time) {
 	}
 }
 
-// deleted returns for each file whether somebody has deleted or replaced it or the link
-// to it. j.io is held.
+// deleted reports, for each file, whether the file or its link has been deleted or
+// replaced. The caller holds j.io.
 func (j *Journal) deleted() []bool {
 	deleted := make([]bool, len(j.files))
 	for i, f := range j.files {
@@ -58,8 +59,8 @@ func (j *Journal) deleted() []bool {
 	return deleted
 }
 
-// reopen makes a deleted file or its link again, unless half a record is written. Both
-// locks are held.
+// reopen recreates a deleted file or link. It does nothing while a write is incomplete,
+// to avoid splitting a record. The caller holds both locks.
 func (j *Journal) reopen(f *file) error {
 	if f.written < len(f.writing) {
 		return nil
@@ -71,7 +72,7 @@ func (j *Journal) reopen(f *file) error {
 	return nil
 }
 
-// isDue returns whether f is to be replaced by another file. Both locks are held.
+// isDue reports whether f must be rotated. The caller holds both locks.
 func (j *Journal) isDue(f *file, now time.Time) (due, newDay bool) {
 	y, m, d := now.In(j.o.Zone).Date()
 	if year, month, day := f.opened.In(j.o.Zone).Date(); y != year || m != month || d != day {
@@ -87,8 +88,8 @@ func (j *Journal) isDue(f *file, now time.Time) (due, newDay bool) {
 	return j.o.MaxSize > 0 && f.size > j.o.MaxSize && age > j.o.MinRotateInterval, false
 }
 
-// rotate writes what waits for f, and opens the next file. It adds what is to be
-// reported without the locks.
+// rotate writes f's buffered data and opens the next file. The caller must run the
+// functions appended to reports after releasing the locks.
 func (j *Journal) rotate(f *file, now time.Time, newDay bool, reports *[]func()) error {
 	for f.written < len(f.writing) || len(f.waiting) > 0 {
 		f.takeWaiting()

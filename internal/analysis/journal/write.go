@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// run writes what waits until the journal is closed.
+// run writes buffered data until the journal is closed.
 func (j *Journal) run() {
 	for {
 		select {
@@ -31,14 +31,15 @@ func (j *Journal) run() {
 	}
 }
 
-// flush writes what waits. It returns whether something is left, since it came
-// later or since a file can't be written; then ok is false.
+// flush writes the buffered data. It reports whether data is still waiting, either
+// because it arrived meanwhile or because a write failed. After a failed write, ok is
+// false.
 func (j *Journal) flush() (waiting, ok bool) {
 	j.io.Lock()
 	defer j.io.Unlock()
 	deleted := j.deleted()
-	// All files at once: what is taken for alerts.json is never ahead of what is
-	// taken for alerts.log.
+	// Swap all buffers under one lock, so that alerts.json never gets ahead of
+	// alerts.log.
 	j.mu.Lock()
 	for i, f := range j.files {
 		if deleted[i] {
@@ -67,8 +68,8 @@ func (j *Journal) flush() (waiting, ok bool) {
 	return waiting, ok
 }
 
-// takeWaiting takes over what waits for f, if all that it took over before is
-// written. Both locks are held.
+// takeWaiting swaps f's two buffers, unless the previous write is incomplete. The
+// caller holds both locks.
 func (f *file) takeWaiting() {
 	if f.written == len(f.writing) {
 		f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0
@@ -76,16 +77,15 @@ func (f *file) takeWaiting() {
 	}
 }
 
-// write writes what f has taken over. The part that can't be written stays for
-// the next time.
+// write writes the rest of f.writing. Any unwritten part is kept for the next attempt.
 func (f *file) write() (n int, err error) {
 	n, err = f.open.Write(f.writing[f.written:])
 	f.written += n
 	return n, err
 }
 
-// account notes the result of a write. mu is held; report logs and reports a
-// change of the folder's state, without the lock.
+// account records the result of a write. The caller holds j.mu and must call report
+// after unlocking; it logs and reports any change in the folder's state.
 func (j *Journal) account(f *file, n int, err error) (report func()) {
 	folder := f.folder
 	if n > 0 {
@@ -119,8 +119,8 @@ func (j *Journal) account(f *file, n int, err error) (report func()) {
 	return func() {}
 }
 
-// countWritten notes that all records that f has taken over are in the file. mu is
-// held.
+// countWritten updates the counters and metrics once all of f.writing is in the file.
+// The caller holds j.mu.
 func (j *Journal) countWritten(f *file) {
 	if f.counts {
 		f.folder.written += uint64(f.pending.count)
@@ -131,7 +131,7 @@ func (j *Journal) countWritten(f *file) {
 	f.pending = records{}
 }
 
-// writeRest writes all that waits, or as much as it can until ctx ends.
+// writeRest writes all buffered data, retrying failed writes until ctx ends.
 func (j *Journal) writeRest(ctx context.Context) error {
 	for {
 		waiting, ok := j.flush()

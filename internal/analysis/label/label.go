@@ -1,4 +1,4 @@
-// Package label keeps the labels of agents for their alerts.
+// Package label caches the agent labels that alerts show.
 package label
 
 import (
@@ -16,21 +16,22 @@ import (
 
 // Options configure a Cache.
 type Options struct {
-	Own        []alert.Label // <labels> of ossec.conf: those of agent 000
+	Own        []alert.Label // <labels> in ossec.conf, which apply to agent 000
 	MaxAge     time.Duration // analysisd.label_cache_maxage
 	ShowHidden bool          // analysisd.show_hidden_labels
-	Log        *slog.Logger  // nil discards
+	Log        *slog.Logger  // nil disables logging
 }
 
 const (
-	// maxAgents bounds the cache. More agents than this begin a new one.
+	// maxAgents bounds the cache. It is cleared when it would grow beyond this.
 	maxAgents = 1 << 17
-	// maxID is the length of the longest agent id.
+	// maxID is the maximum length of an agent id.
 	maxID = 10
 	// queryTime is how long an alert waits for the database.
 	queryTime = 2 * time.Second
-	// retryTime is how long the cache asks for no agent after an error, and
-	// timeoutRetryTime after a timeout, which has delayed the analysis.
+	// retryTime is how long the cache stops querying the database after an error.
+	// timeoutRetryTime applies after a timeout, and is longer because a timeout stalls
+	// the analysis.
 	retryTime        = time.Second
 	timeoutRetryTime = 30 * time.Second
 )
@@ -44,7 +45,7 @@ type Cache struct {
 	agents sync.Map // agent id to *entry
 	count  atomic.Int64
 
-	retryAt atomic.Int64 // when to ask a failed database again, by the clock of events in ns; 0 if it answers
+	retryAt atomic.Int64 // event time in Unix ns at which to retry a failed database; 0 while it works
 }
 
 type entry struct {
@@ -60,9 +61,9 @@ func New(db database.Database, o Options) *Cache {
 	return &Cache{db: db, o: o, own: alert.NewLabels(o.Own, o.ShowHidden)}
 }
 
-// Labels returns the labels of an agent, nil if it has none. now is the arrival
-// of the event. Labels older than Options.MaxAge are read anew. If the database
-// doesn't answer, the old ones stay in use.
+// Labels returns the labels of an agent, or nil if it has none. now is the event's
+// arrival time. Labels older than Options.MaxAge are read again; if that fails, the old
+// ones are returned.
 func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 	if agent == "000" {
 		return c.own
@@ -79,13 +80,13 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 	} else {
 		old = &entry{}
 	}
-	// A much longer pause than any of ours means that the clock was set back.
+	// A wait much longer than our longest pause means that the clock was set back.
 	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
 	}
 	id, err := strconv.ParseUint(agent, 10, 31)
 	if err != nil {
-		return nil // no agent's id: a local program may send anything
+		return nil // not a valid id; local programs can send anything
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), queryTime)
 	defer cancel()
@@ -107,7 +108,7 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 		c.agents.Clear()
 		c.count.Store(1)
 	}
-	// The id shares the memory of the whole event.
+	// Clone the id so that the cache doesn't retain the whole event.
 	c.agents.Store(strings.Clone(agent), &entry{labels: labels, read: now})
 	return labels
 }
@@ -127,8 +128,8 @@ func (c *Cache) read(ctx context.Context, id uint64) (*alert.Labels, error) {
 	return alert.NewLabels(labels, c.o.ShowHidden), nil
 }
 
-// parseKey reads a key as agents send it: "team" in quotes, with ! before them for
-// a hidden label and # for an internal one. Keys without quotes don't count.
+// parseKey parses a label key as agents send it: in double quotes, preceded by ! for a
+// hidden label or # for an internal one. It rejects keys without quotes.
 func parseKey(text string) (label alert.Label, ok bool) {
 	text, label.Hidden = strings.CutPrefix(text, "!")
 	if !label.Hidden {

@@ -12,10 +12,10 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// fakeDatabase answers with a fixed text, or an error, and keeps the requests.
+// fakeDatabase returns a fixed answer or error and records the requests.
 type fakeDatabase struct {
 	answer   string
-	err      error // context.DeadlineExceeded: hang until then
+	err      error // context.DeadlineExceeded makes Query block until its deadline
 	requests []string
 }
 
@@ -27,7 +27,7 @@ func (d *fakeDatabase) Query(ctx context.Context, request string) (string, error
 	return "ok " + d.answer, d.err
 }
 
-// show returns what alerts.log shows of labels.
+// show returns the labels as they appear in alerts.log.
 func show(labels *alert.Labels) string {
 	text, _ := alert.New(alert.Options{}).AppendText(nil, &event.Event{}, &event.Verdict{Rule: &event.Rule{}}, labels)
 	_, text2, _ := strings.Cut(string(text), "->\n")
@@ -69,13 +69,13 @@ func testAge(t *testing.T) {
 		requests int
 	}{
 		{100, "1", nil, "a: 1\n", 1},
-		{110, "2", nil, "a: 1\n", 1}, // not too old yet
+		{110, "2", nil, "a: 1\n", 1}, // still cached
 		{111, "2", nil, "a: 2\n", 2},
-		{122, "3", errors.New("away"), "a: 2\n", 3}, // the old ones stay
-		{122, "3", nil, "a: 2\n", 3},                // and the database gets a rest
+		{122, "3", errors.New("away"), "a: 2\n", 3}, // on error the old labels stay
+		{122, "3", nil, "a: 2\n", 3},                // and the database isn't queried for a while
 		{123, "3", nil, "a: 3\n", 4},
 		{134, "4", context.DeadlineExceeded, "a: 3\n", 5},
-		{163, "4", nil, "a: 3\n", 5}, // a longer rest after a timeout
+		{163, "4", nil, "a: 3\n", 5}, // the pause is longer after a timeout
 		{164, "4", nil, "a: 4\n", 6},
 	} {
 		db.answer, db.err = `[{"key":"\"a\"","value":"`+step.answer+`"}]`, step.err

@@ -10,11 +10,11 @@ import (
 	"testudo/internal/analysis/database"
 )
 
-// ErrEmpty is returned by Load when the database knows no technique.
+// ErrEmpty is returned by Load if the database contains no techniques.
 var ErrEmpty = errors.New("the MITRE database is empty")
 
-// Techniques are the known techniques by their public id, such as "T1110.001". A
-// nil map knows none.
+// Techniques maps public ids such as "T1110.001" to techniques. A nil map is valid and
+// empty.
 type Techniques map[string]technique
 
 type technique struct {
@@ -28,7 +28,7 @@ func (t Techniques) Technique(id string) (name string, tactics []alert.Tactic, k
 	return found.name, found.tactics, known
 }
 
-// Rows come in pages, since an answer holds at most 64 KiB.
+// The queries are read in pages, because a database reply holds at most 64 KiB.
 const (
 	tacticsQuery    = `SELECT tactic.id AS id, tactic.name AS name, reference.external_id AS external_id FROM tactic JOIN reference ON tactic.id = reference.id WHERE reference.source = 'mitre-attack' ORDER BY tactic.rowid`
 	techniquesQuery = `SELECT technique.id AS id, technique.name AS name, reference.external_id AS external_id FROM technique JOIN reference ON technique.id = reference.id WHERE technique.revoked_by IS NULL AND NOT technique.deprecated AND reference.source = 'mitre-attack' ORDER BY technique.rowid`

@@ -15,8 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// fileDatabase answers as the agent database does, from a file with the tables that
-// the original fills.
+// fileDatabase stands in for the agent database. It runs MITRE queries on a SQLite file
+// with Wazuh's tables.
 type fileDatabase struct{ db *sqlitedb.DB }
 
 func (d fileDatabase) Query(ctx context.Context, request string) (string, error) {

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// BenchmarkWrite writes alerts in both formats to real files. Its time includes
-// the system's for the files.
+// BenchmarkWrite writes alerts in both formats to real files, so its time includes the
+// system calls.
 func BenchmarkWrite(b *testing.B) {
 	o := options(b.TempDir())
 	o.ArchivesLog, o.ArchivesJSON = false, false
@@ -50,8 +50,8 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// cpuTime returns the time that all threads of the process took, in ns. On a busy
-// machine it says more than the clock.
+// cpuTime returns the CPU time of the process in ns. On a busy machine it is more
+// reliable than wall time.
 func cpuTime(b *testing.B) int64 {
 	b.Helper()
 	var usage unix.Rusage

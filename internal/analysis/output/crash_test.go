@@ -16,7 +16,8 @@ import (
 	"testudo/internal/analysis/journal"
 )
 
-// crashHome names the home that a process started by TestCrash writes to.
+// crashHome is the environment variable that gives TestCrash's child process its home
+// directory.
 const crashHome = "TESTUDO_TEST_CRASH_HOME"
 
 func TestMain(m *testing.M) {
@@ -45,7 +46,7 @@ func writeUntilKilled(home string) {
 
 var loginRule = &event.Rule{ID: 5760, Level: 5, Description: "sshd: authentication failed.", Groups: "syslog,sshd,pci_dss_10.2.4,"}
 
-// writeSome writes an event; two of three make alerts.
+// writeSome writes one event. Two out of three values of n raise an alert.
 func writeSome(w *Worker, worker, n int) {
 	e := &event.Event{
 		AgentID: "001", Location: "(web-01) 10.0.0.5->/var/log/auth.log", Hostname: "web-01", Received: time.Now(),
@@ -58,8 +59,8 @@ func writeSome(w *Worker, worker, n int) {
 	w.Write(e, v)
 }
 
-// checkWhole checks that each line of a file is an object. It returns their ids,
-// which have to differ if asked to.
+// checkWhole checks that every line of a file is a complete JSON object and returns
+// their ids. If unique is set, the ids must be distinct.
 func checkWhole(t *testing.T, path string, unique bool) (ids []string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -81,8 +82,8 @@ func checkWhole(t *testing.T, path string, unique bool) (ids []string) {
 	return ids
 }
 
-// TestCrash kills a process that writes as fast as it can, twice, and goes on
-// with its files.
+// TestCrash twice kills a process that is writing at full speed, then appends to its
+// files and checks that they are consistent.
 func TestCrash(t *testing.T) {
 	home := t.TempDir()
 	alerts := filepath.Join(home, "logs/alerts/alerts.json")
@@ -97,7 +98,7 @@ func TestCrash(t *testing.T) {
 		for grown := false; !grown; {
 			info, err := os.Stat(alerts)
 			if grown = err == nil && info.Size() > size+1<<20; !grown {
-				time.Sleep(time.Millisecond) // the other process makes the file
+				time.Sleep(time.Millisecond) // wait for the child process to write
 			} else {
 				size = info.Size()
 			}
@@ -134,8 +135,8 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// TestWorkers_Concurrent writes from many workers while files rotate, and finds
-// each event once, with an id of its own.
+// TestWorkers_Concurrent writes from many workers while the files rotate. Each event
+// must be written once, and each alert must have a unique id.
 func TestWorkers_Concurrent(t *testing.T) {
 	const workers, events = 8, 600
 	home := t.TempDir()

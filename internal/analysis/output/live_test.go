@@ -22,7 +22,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// liveEvent is a message to the original's daemon, and what its files got.
+// liveEvent is a recorded message to wazuh-analysisd, with the output that it produced
+// in each file.
 type liveEvent struct {
 	Name, Message string
 	Labels        [][2]string       `json:"wdb"`
@@ -50,7 +51,7 @@ func (e *liveEvent) received(t *testing.T) time.Time {
 	return at
 }
 
-// liveDatabase knows the labels of the recording.
+// liveDatabase replays the label queries of the recording.
 type liveDatabase map[string]string
 
 func (d liveDatabase) Query(_ context.Context, request string) (string, error) {
@@ -60,7 +61,7 @@ func (d liveDatabase) Query(_ context.Context, request string) (string, error) {
 	return "ok []", nil
 }
 
-// liveTechniques are the techniques that alerts of the recording name.
+// liveTechniques provides the MITRE techniques that occur in the recording.
 type liveTechniques struct{}
 
 func (liveTechniques) Technique(id string) (string, []alert.Tactic, bool) {
@@ -100,8 +101,8 @@ func liveRules(t *testing.T, home string) *ruleset.Ruleset {
 	return rules
 }
 
-// TestLive_Recorded sends the log lines of a recording through decoders, rules
-// and output, and compares the files with the original's.
+// TestLive_Recorded sends the log lines of a recording through decoders, rules and
+// output, and compares the files with Wazuh's.
 func TestLive_Recorded(t *testing.T) {
 	home := t.TempDir()
 	e, err := engine.New(liveRules(t, home), engine.Options{Home: home, UID: -1, GID: -1, DropFirewall: true})
@@ -126,7 +127,7 @@ func TestLive_Recorded(t *testing.T) {
 	rules, worker, want := e.Worker(), out.Worker(), map[string]string{}
 	for _, live := range events {
 		if live.Message == "" || strings.IndexByte("89pd3f5ue", live.Message[0]) >= 0 {
-			continue // for the decoders of the agent's modules
+			continue // messages from the agent's modules need built-in decoders
 		}
 		var parsed event.Event
 		if err := parsed.Parse(strings.ReplaceAll(live.Message, "ÿþ", "\xff\xfe"), live.received(t), "vm"); err != nil {
@@ -149,7 +150,7 @@ func TestLive_Recorded(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		// The recording has U+FFFD for each byte that is no UTF-8.
+		// The recording has U+FFFD in place of each invalid UTF-8 byte.
 		if diff := cmp.Diff(withoutPositions(text), withoutPositions(string([]rune(string(got))))); diff != "" || text == "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -168,7 +169,7 @@ func compact(t *testing.T, objects []json.RawMessage) string {
 	return b.String()
 }
 
-// alertID is an id; its position depends on alerts that the test leaves out.
+// alertID matches an alert id. Its position part depends on alerts that the test skips.
 var alertID = regexp.MustCompile(`(?:"id":"|Alert )\d{10}\.\d+`)
 
 func withoutPositions(text string) string { return alertID.ReplaceAllString(text, "ID") }

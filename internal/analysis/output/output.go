@@ -1,8 +1,8 @@
-// Package output writes what the analysis says about events: alerts, archives,
-// the firewall log and the statistics.
+// Package output writes the results of the analysis: alerts, archives, the firewall log
+// and the statistics.
 //
-// Each worker of the analysis has a Worker of its own. It renders the records,
-// without any lock, and hands them over in batches.
+// Each analysis worker has its own Worker, which renders records without locking and
+// passes them to the journal in batches.
 package output
 
 import (
@@ -17,8 +17,8 @@ import (
 	"testudo/internal/analysis/statistics"
 )
 
-// Options configure an Output. They name the settings of ossec.conf and
-// internal_options.conf behind them.
+// Options configures an Output. The comments name the corresponding settings in
+// ossec.conf and internal_options.conf.
 type Options struct {
 	Alert      alert.Options
 	Journal    journal.Options // Use is set from the settings below
@@ -32,10 +32,10 @@ type Options struct {
 	Labels Labels // nil: no agent has labels
 }
 
-// Labels are the labels of agents.
+// Labels looks up the labels of agents.
 type Labels interface {
-	// Labels returns the labels of an agent, nil if it has none. now is the arrival
-	// of the event that wants them.
+	// Labels returns the labels of an agent, or nil if it has none. now is the event's
+	// arrival time.
 	Labels(agent string, now time.Time) *alert.Labels
 }
 
@@ -53,11 +53,11 @@ type Output struct {
 	workers []*Worker
 }
 
-// excessiveID is the rule of alerts about excessive events.
+// excessiveID is the rule id of the alert about an excessive number of events.
 const excessiveID = 11
 
-// Open opens the files. rules are those whose hits the statistics count, as an
-// engine.Engine has them.
+// Open opens the files. The statistics read their hit counts from rules, which is
+// normally an engine.Engine.
 func Open(o Options, rules statistics.Rules) (*Output, error) {
 	now := time.Now()
 	out := &Output{o: o, rules: rules, renderer: alert.New(o.Alert)}
@@ -93,8 +93,8 @@ func Open(o Options, rules statistics.Rules) (*Output, error) {
 	return out, nil
 }
 
-// Run looks once a second at the arrival of the last event: with it hours and
-// days end, which write statistics and rotate files. It returns when ctx ends.
+// Run writes the hourly statistics and rotates the files until ctx ends. It checks once
+// a second, using the arrival time of the latest event as its clock.
 func (o *Output) Run(ctx context.Context) error {
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
@@ -124,19 +124,19 @@ func (o *Output) lastArrival() time.Time {
 	return time.Unix(0, last)
 }
 
-// Journal returns the files, for their counters and the position of the last
-// alert.
+// Journal returns the journal, which has the record counters and the position of the
+// last alert.
 func (o *Output) Journal() *journal.Journal { return o.journal }
 
-// Renderer returns what renders the events.
+// Renderer returns the renderer used for events.
 func (o *Output) Renderer() *alert.Renderer { return o.renderer }
 
-// Ended counts an event that its decoder ended, so that neither the rules nor a
-// Worker see it. kind is the first byte of its message.
+// Ended counts an event that a decoder consumed, so that it reaches neither the rules
+// nor a Worker. kind is the first byte of its message.
 func (o *Output) Ended(kind byte) { o.statistics.Ended(kind) }
 
-// Close writes what workers handed over and closes the files. Flush all workers
-// before. If a file can't be written it tries until ctx ends.
+// Close writes the buffered records and closes the files. Flush all workers first. If a
+// file can't be written, Close retries until ctx ends.
 func (o *Output) Close(ctx context.Context) error {
 	if err := o.journal.Close(ctx); err != nil {
 		return fmt.Errorf("close log files: %w", err)

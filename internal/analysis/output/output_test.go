@@ -19,7 +19,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// hits are rules with their hits, in the order of the tree.
+// hits is a fake statistics.Rules: a list of rules with their hit counts.
 type hits []struct {
 	rule *event.Rule
 	n    int
@@ -43,7 +43,7 @@ type sameLabels struct{ labels *alert.Labels }
 
 func (l sameLabels) Labels(string, time.Time) *alert.Labels { return l.labels }
 
-// options write all files below home.
+// options returns Options that enable all files and put them below home.
 func options(home string) Options {
 	return Options{
 		Alert:      alert.Options{Manager: "vm", LogLevel: 3, MailLevel: 12, Zone: time.UTC},
@@ -53,12 +53,12 @@ func options(home string) Options {
 	}
 }
 
-// archivedID is an id in archives.json. The original gives archived events the
-// position of the last alert when they are written, which may be a later one.
+// archivedID matches an id in archives.json. Wazuh uses the position of the latest
+// alert at the time of writing, so these ids aren't reproducible.
 var archivedID = regexp.MustCompile(`"id":"\d+\.\d+"`)
 
-// TestDayChange_Recorded sends the events of a recording around a midnight and
-// compares all files.
+// TestDayChange_Recorded replays events recorded around midnight and compares all
+// files.
 func TestDayChange_Recorded(t *testing.T) {
 	var want struct{ Files map[string]string }
 	if err := json.Unmarshal(recording.Read(t, "golden/analysis/day-change.json"), &want); err != nil {
@@ -141,8 +141,8 @@ func compareFiles(t *testing.T, home string, want map[string]string) {
 	}
 }
 
-// An hour with far more events than usual makes one alert, which looks like the
-// event that was too many.
+// An hour with far more events than usual raises one alert, based on the event that
+// crossed the threshold.
 func TestWrite_Excess(t *testing.T) {
 	home := t.TempDir()
 	for name, text := range map[string]string{"24": "3", "0": "10"} {
@@ -153,7 +153,7 @@ func TestWrite_Excess(t *testing.T) {
 	}
 	o := options(home)
 	o.Statistics.MinDiff, o.Statistics.MaxDiff = 5, 100
-	synctest.Test(t, func(t *testing.T) { // its clock begins at midnight
+	synctest.Test(t, func(t *testing.T) { // the fake clock starts at midnight
 		out, err := Open(o, hits{})
 		if err != nil {
 			t.Fatal(err)

@@ -11,20 +11,19 @@ import (
 )
 
 const (
-	// maxBatch is how many bytes a worker collects.
+	// maxBatch is the batch size in bytes at which a worker flushes.
 	maxBatch = 64 << 10
-	// maxAge is the longest time between the arrivals of events in a batch.
+	// maxAge is the maximum time between the first and the last event of a batch.
 	maxAge = 10 * time.Millisecond
 )
 
-// Worker writes the events of one worker of the analysis. It is for one
-// goroutine at a time.
+// Worker writes the events of one analysis worker. It is not safe for concurrent use.
 type Worker struct {
 	out   *Output
 	batch journal.Batch
 	first time.Time    // arrival of the first event since the last Flush
 	seen  time.Time    // arrival of the last event
-	last  atomic.Int64 // the same at the last Flush, for Output.Run
+	last  atomic.Int64 // value of seen at the last Flush, for Output.Run
 }
 
 // Worker returns a new worker.
@@ -36,11 +35,11 @@ func (o *Output) Worker() *Worker {
 	return w
 }
 
-// Write writes what the files show of an event, and counts it. Call it for every
-// event that the rules saw, also if none fired. The records may stay with the
-// worker: call Flush when there is no further event to analyse.
+// Write renders an event for all files that it belongs in, and counts it. Call it for
+// every event that reached the rules, even if none fired. Records may stay buffered in
+// the worker, so call Flush when no more events are waiting.
 //
-// Write waits while log files can't be written and much waits for them already.
+// Write blocks while the log files can't be written and the journal's buffer is full.
 func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	o := w.out
 	if w.first.IsZero() {
@@ -76,8 +75,8 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	}
 }
 
-// WriteAlert writes and flushes one more alert about an event that a node has counted
-// and archived already.
+// WriteAlert writes and flushes an additional alert for an event that some node has
+// already counted and archived.
 func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	if !w.out.renderer.IsAlert(v.Rule) {
 		return
@@ -91,8 +90,8 @@ func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	w.Flush()
 }
 
-// alert writes an alert. Its object goes to the archive as well, if that is
-// among also and would have the same; it returns the files that got it.
+// alert writes an alert. Its JSON is also written to the archive files in also, unless
+// the archived form would differ. It returns the archive files that were written.
 func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also journal.Files) journal.Files {
 	o := w.out
 	if w.batch.OldestAlert.IsZero() {
@@ -115,7 +114,7 @@ func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, a
 	return also
 }
 
-// Cut removes a record that Write has begun when it panicked.
+// Cut discards the partial record left by a Write that panicked.
 func (w *Worker) Cut() { w.batch.Cut() }
 
 func (w *Worker) archive(e *event.Event, v *event.Verdict, labels *alert.Labels, files journal.Files) {
@@ -132,16 +131,16 @@ func (w *Worker) archive(e *event.Event, v *event.Verdict, labels *alert.Labels,
 	}
 }
 
-// keepalive is the location of messages by which log collectors show that they
-// work. The archives leave them out.
+// keepalive is the location of the heartbeat messages of log collectors. They aren't
+// archived.
 const keepalive = "ossec-keepalive"
 
 func isKeepalive(location string) bool {
 	return location == keepalive || strings.Contains(location, "->"+keepalive)
 }
 
-// alertExcess writes an alert about an hour with too many events. It looks like
-// one of the event that was too many, with another text.
+// alertExcess writes the alert about an hour with too many events. The alert is based
+// on the event that crossed the threshold, with its text replaced.
 func (w *Worker) alertExcess(e *event.Event, text string, labels *alert.Labels) {
 	rule := w.out.excessive
 	if !w.out.renderer.IsAlert(rule) {
@@ -152,7 +151,7 @@ func (w *Worker) alertExcess(e *event.Event, text string, labels *alert.Labels) 
 	w.alert(&excess, &event.Verdict{Rule: rule, Description: rule.Description}, labels, 0)
 }
 
-// Flush hands over what the worker collected. Readers find it in the files some
+// Flush passes the worker's batch to the journal. The records appear in the files a few
 // milliseconds later.
 func (w *Worker) Flush() {
 	if w.first.IsZero() {

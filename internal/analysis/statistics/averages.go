@@ -11,10 +11,10 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// averages are how many events hours usually have. An hour that never had events
-// has 0.
+// averages holds the usual number of events for each hour. It is 0 for an hour that has
+// never had events.
 type averages struct {
-	days   int64 // learned
+	days   int64 // number of days learned
 	hourly [24]int64
 	weekly [7][24]int64
 }
@@ -23,15 +23,15 @@ const (
 	hourlyDir = "hourly-average"
 	weeklyDir = "weekly-average"
 
-	// daysFile holds how many days were learned, beside the files of the hours.
-	// The original never counts the days of a week, so that number stays 0.
+	// daysFile holds the number of days learned, next to the files for hours 0 to 23.
+	// Wazuh never updates it for the weekly averages, so there it stays 0.
 	daysFile = "24"
 
-	maxWeight = 7 // of the days before
+	maxWeight = 7 // maximum weight of the old average against a new day
 )
 
-// learn adds a day. After a day with many alerts about excessive events the
-// averages rise faster.
+// learn adds a day to the averages. They rise faster if the day reached the limit of
+// alerts about excessive events.
 func (a *averages) learn(day time.Weekday, hours [24]int64, excessive bool) {
 	a.days++
 	for hour, n := range hours {
@@ -53,8 +53,7 @@ func average(old, today, weight int64, excessive bool) int64 {
 	return (today+weight*old)/(weight+1) + 5
 }
 
-// readAverages reads the averages; a file that is absent or no number counts
-// as 0.
+// readAverages reads the averages. A missing or invalid file counts as 0.
 func readAverages(root *os.Root) (a averages) {
 	a.days = readNumber(root, path.Join(hourlyDir, daysFile))
 	for hour := range 24 {

@@ -1,6 +1,6 @@
-// Package statistics counts the events of each hour: the totals in stats/totals,
-// the averages in stats/hourly-average and stats/weekly-average, and the alert
-// about an hour with far more events than it usually has.
+// Package statistics counts events by hour. It writes the totals in stats/totals and
+// the averages in stats/hourly-average and stats/weekly-average, and detects hours with
+// far more events than usual.
 package statistics
 
 import (
@@ -20,47 +20,47 @@ import (
 
 // Options configure the statistics.
 type Options struct {
-	Dir string // the directory stats of the home
+	Dir string // the home's stats directory
 
-	Averages    bool // <stats> isn't 0: learn what hours usually have
+	Averages    bool // learn the hourly averages; set unless <stats> is 0
 	MaxDiff     int  // analysisd.stats_maxdiff
 	MinDiff     int  // analysisd.stats_mindiff
 	PercentDiff int  // analysisd.stats_percent_diff
 
-	UID, GID int            // owner of new files and directories; -1 leaves ours
-	Zone     *time.Location // in which hours begin; nil for the machine's
-	Log      *slog.Logger   // nil discards
+	UID, GID int            // owner of new files and directories; -1 keeps the process's
+	Zone     *time.Location // time zone for hours and days; nil means local time
+	Log      *slog.Logger   // nil disables logging
 }
 
-// Rules are the rules with their hits.
+// Rules provides the hit counts of the rules.
 type Rules interface {
 	// Hits calls yield for each rule that fired since ResetHits.
 	Hits(yield func(rule *event.Rule, hits int) bool)
 	ResetHits()
 }
 
-// maxDaily is how many alerts about excessive events a day may have.
+// maxDaily is the maximum number of alerts about excessive events per day.
 const maxDaily = 3
 
 // Statistics counts events. It is safe for concurrent use.
 type Statistics struct {
 	o Options
 
-	events   atomic.Int64 // of this hour, those that the rules saw
-	limit    atomic.Int64 // of events, above which an hour has too many
-	ended    atomic.Int64 // of this hour, events that a decoder ended
+	events   atomic.Int64 // events in this hour that reached the rules
+	limit    atomic.Int64 // number of events above which this hour is excessive
+	ended    atomic.Int64 // events in this hour that didn't reach the rules
 	syscheck atomic.Int64
 	firewall atomic.Int64
 
 	mu       sync.Mutex
-	now      time.Time // arrival of the last event, by which hours change
-	hours    [24]int64 // events of the hours of this day that are over
+	now      time.Time // arrival time of the latest event, which serves as the clock
+	hours    [24]int64 // events in each completed hour of this day
 	averages averages
 	daily    int // alerts about excessive events today
 	failing  bool
 }
 
-// Open reads the averages. now is the hour that begins.
+// Open reads the averages and starts counting for the hour of now.
 func Open(o Options, now time.Time) (*Statistics, error) {
 	if o.Zone == nil {
 		o.Zone = time.Local
@@ -81,7 +81,7 @@ func Open(o Options, now time.Time) (*Statistics, error) {
 	return s, nil
 }
 
-// Ended counts an event that its decoder ended, so that the rules don't see it.
+// Ended counts an event that a decoder consumed, so that it doesn't reach the rules.
 // kind is the first byte of its message.
 func (s *Statistics) Ended(kind byte) {
 	s.ended.Add(1)
@@ -92,8 +92,8 @@ func (s *Statistics) Ended(kind byte) {
 
 const kindSyscheck = '8'
 
-// Count counts an event that the rules see. If this hour has far more events
-// than usual it returns the text of an alert about that, once an hour.
+// Count counts an event that reaches the rules. If this hour has far more events than
+// usual, it returns the text for an alert, at most once per hour.
 func (s *Statistics) Count(e *event.Event) (excess string) {
 	if e.Kind == kindSyscheck {
 		s.syscheck.Add(1)
@@ -117,7 +117,7 @@ func (s *Statistics) excess(events int64) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if events <= s.limit.Load() {
-		return "" // another event was first
+		return "" // another goroutine has already raised the alert
 	}
 	s.limit.Store(math.MaxInt64)
 	s.daily++
@@ -126,7 +126,7 @@ func (s *Statistics) excess(events int64) string {
 		hour, hour+1, s.averages.hourly[hour], events)
 }
 
-// setLimit sets the limit for the hour that begins.
+// setLimit computes the event limit for the current hour.
 func (s *Statistics) setLimit() {
 	limit := int64(math.MaxInt64)
 	usual := s.averages.hourly[s.now.Hour()]
@@ -137,9 +137,9 @@ func (s *Statistics) setLimit() {
 	s.limit.Store(limit)
 }
 
-// Advance ends the hour if now, the arrival of the last event, is in another
-// one: it writes the totals, starts the rules' hits anew and, after the last
-// hour of a day, renews the averages. Call it once a second.
+// Advance closes the current hour if now, the latest event's arrival time, is in a
+// different one. It writes the totals, resets the rules' hits and, at the end of a day,
+// updates the averages. Call it once a second.
 func (s *Statistics) Advance(now time.Time, rules Rules) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -167,7 +167,7 @@ func (s *Statistics) Advance(now time.Time, rules Rules) {
 	s.setLimit()
 }
 
-// save appends text to the totals of the day and, if asked to, writes the
+// save appends text to the day's totals file. If averages is set, it also writes the
 // averages.
 func (s *Statistics) save(text []byte, averages bool) error {
 	root, err := s.openDir()
@@ -182,7 +182,7 @@ func (s *Statistics) save(text []byte, averages bool) error {
 	return err
 }
 
-// openDir opens the directory of the statistics, which it makes if need be.
+// openDir opens the statistics directory, creating it if necessary.
 func (s *Statistics) openDir() (*os.Root, error) {
 	root, err := os.OpenRoot(s.o.Dir)
 	if !errors.Is(err, fs.ErrNotExist) {

@@ -15,7 +15,7 @@ type noRules struct{}
 func (noRules) Hits(func(*event.Rule, int) bool) {}
 func (noRules) ResetHits()                       {}
 
-// friday is the first hour of a day.
+// friday is a time in the first hour of a Friday.
 var friday = time.Date(2026, 12, 18, 0, 30, 0, 0, time.UTC)
 
 func open(t *testing.T, dir string, now time.Time) *Statistics {
@@ -61,7 +61,7 @@ func TestStatistics_LearnsDays(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "stats")
 	for day := range 9 {
 		now := friday.AddDate(0, 0, day)
-		s := open(t, dir, now) // a restart loses no average
+		s := open(t, dir, now) // reopen each day, to check that the averages survive a restart
 		count(s, 100)
 		s.Advance(now.AddDate(0, 0, 1), noRules{})
 	}
@@ -92,7 +92,7 @@ func TestCount_Excess(t *testing.T) {
 		}
 	}
 	s := open(t, dir, friday)
-	if alerts := count(s, 51); alerts != nil { // 20 and 150 %, rounded up
+	if alerts := count(s, 51); alerts != nil { // the limit is the average of 20, plus 150 %, plus 1
 		t.Errorf("alerts %q within the usual", alerts)
 	}
 	const want = "The average number of logs between 0:00 and 1:00 is 20. We reached 52."

@@ -15,8 +15,8 @@ const (
 	fileMode      = 0o640
 )
 
-// hourText returns what the totals say about the hour that ends, and starts the
-// hits of the rules anew.
+// hourText returns the lines of the totals file for the hour that is ending, and resets
+// the hit counts.
 func (s *Statistics) hourText(events int64, rules Rules) []byte {
 	var (
 		text []byte
@@ -33,7 +33,7 @@ func (s *Statistics) hourText(events int64, rules Rules) []byte {
 		hour, hits, events+s.ended.Swap(0), s.syscheck.Swap(0), s.firewall.Swap(0))
 }
 
-// dayText returns what the totals say about the day that ends.
+// dayText returns the lines of the totals file for the day that is ending.
 func dayText(hours [24]int64) []byte {
 	var (
 		text  []byte
@@ -64,7 +64,7 @@ func (s *Statistics) appendTotals(root *os.Root, text []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// makeDirs makes a directory below root and what leads to it.
+// makeDirs creates a directory below root, including missing parents.
 func (s *Statistics) makeDirs(root *os.Root, dir string) error {
 	if dir == "." {
 		return nil
@@ -79,7 +79,7 @@ func (s *Statistics) makeDirs(root *os.Root, dir string) error {
 	case err != nil:
 		return err
 	}
-	err = root.Chmod(dir, directoryMode) // whatever the umask
+	err = root.Chmod(dir, directoryMode) // override the umask
 	if s.o.UID >= 0 || s.o.GID >= 0 {
 		err = errors.Join(err, root.Lchown(dir, s.o.UID, s.o.GID))
 	}
