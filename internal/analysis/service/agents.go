@@ -10,11 +10,12 @@ import (
 	"time"
 )
 
-// errNoDatabase is returned where the service has no Database.
+// errNoDatabase is returned if Config.Database is nil.
 var errNoDatabase = errors.New("there is no agent database")
 
-// activeAgents returns the ids of connected agents of this node above last, in
-// order, at most limit of them; -1 is all. More is set if others follow.
+// activeAgents returns, in ascending order, the ids greater than last of the agents
+// connected to this node. It returns at most limit ids; -1 means no limit. The result
+// more reports whether further ids follow.
 func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int, more bool, err error) {
 	if s.c.Database == nil {
 		return nil, false, errNoDatabase
@@ -39,10 +40,10 @@ func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int,
 	return ids, status == "due", nil
 }
 
-// forgetTime is how often the counters of agents that are gone are dropped.
+// forgetTime is the interval at which the counters of disconnected agents are dropped.
 const forgetTime = 5 * time.Second
 
-// forgetAgents drops the counters of agents that are gone, until ctx ends.
+// forgetAgents periodically drops the counters of disconnected agents until ctx ends.
 func (s *Service) forgetAgents(ctx context.Context) error {
 	ticker := time.NewTicker(forgetTime)
 	defer ticker.Stop()
@@ -74,7 +75,7 @@ func (s *Service) countsAgents() bool {
 }
 
 func (s *Service) forgetGone(ctx context.Context) error {
-	before := time.Now().Add(-forgetTime) // what came up since may not be in the database yet
+	before := time.Now().Add(-forgetTime) // newer agents may not be in the database yet
 	active := map[int]bool{}
 	for last, more := 0, true; more; {
 		ids, due, err := s.activeAgents(ctx, last, -1)

@@ -8,21 +8,22 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// analysisBehind is the condition of a node that can't keep up.
+// analysisBehind is the health condition of a node that can't keep up with its events.
 const analysisBehind = "analysis-behind"
 
 const (
-	// examineTime is the time between two looks.
+	// examineTime is the interval between two checks.
 	examineTime = time.Minute
-	// muchWaiting is how much of it senders wait while the analysis is behind, and
-	// littleWaiting how much is normal.
+	// A check counts as bad if senders were blocked for at least muchWaiting in the
+	// interval, and as good if for less than littleWaiting.
 	muchWaiting   = examineTime / 10
 	littleWaiting = examineTime / 60
-	// steady is how many looks in a row have to agree.
+	// checksToChange is the number of bad checks that raise the condition, and of good
+	// checks that clear it.
 	steady = 2
 )
 
-// watch looks whether the analysis keeps up, until ctx ends.
+// watch checks periodically whether the analysis keeps up, until ctx ends.
 func (s *Service) watch(ctx context.Context) error {
 	ticks := time.NewTicker(examineTime)
 	defer ticks.Stop()
@@ -40,8 +41,9 @@ func (s *Service) watch(ctx context.Context) error {
 	}
 }
 
-// examine raises and clears the condition. looks is how many looks say that the
-// analysis is behind, up to steady.
+// examine evaluates one interval and raises or clears the condition. It takes and
+// returns a score that bad checks raise up to checksToChange and good checks lower to
+// 0.
 func (s *Service) examine(looks int, waited, limited time.Duration) int {
 	switch {
 	case waited >= muchWaiting:

@@ -11,8 +11,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// A node that can't keep up says so after two minutes, and takes it back after two good
-// ones.
+// The condition is raised after two bad minutes and cleared after two good ones.
 func TestWatch_AnalysisBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &Service{c: Config{Settings: &config.Analysis{}, Health: status.NewBoard()}}
@@ -21,7 +20,7 @@ func TestWatch_AnalysisBehind(t *testing.T) {
 			waited time.Duration
 			behind bool
 		}{
-			{time.Second / 2, false}, {30 * time.Second, false}, {0, false}, // once is no trouble
+			{time.Second / 2, false}, {30 * time.Second, false}, {0, false}, // one bad minute isn't enough
 			{7 * time.Second, false}, {time.Minute, true}, {3 * time.Second, true}, {0, true}, {0, false},
 		} {
 			s.behind.Start()
@@ -50,7 +49,7 @@ func TestExamine_NamesTheLimit(t *testing.T) {
 	}
 }
 
-// An event that is missing in several log files is dropped once.
+// An event that is missing from several log files counts as one dropped event.
 func TestDropped(t *testing.T) {
 	if got := dropped(&journal.Stats{Alerts: 9, DroppedAlerts: 2, DroppedArchives: 5}); got != 5 {
 		t.Errorf("%d events dropped, want 5", got)

@@ -15,8 +15,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// BenchmarkSubmit is the way of an event from the listener to the log files, with
-// the whole ruleset of the original: 4 in 10 events raise alerts.
+// BenchmarkSubmit measures an event's path from Submit to the log files, with Wazuh's
+// stock ruleset. Four in ten events raise alerts.
 func BenchmarkSubmit(b *testing.B) {
 	b.Run("logs", func(b *testing.B) { benchmarkSubmit(b, mix(b, 1<<14)) })
 	b.Run("json", func(b *testing.B) { benchmarkSubmit(b, mixOf(b, eventmix.JSON, 1<<14)) })
@@ -40,7 +40,7 @@ func benchmarkSubmit(b *testing.B, messages [][]byte) {
 	b.ReportMetric(float64(s.output.Journal().Stats().Alerts)/float64(b.N), "alerts/op")
 }
 
-// BenchmarkInbox is what Submit costs while the workers keep up.
+// BenchmarkInbox measures the cost of Submit while the workers keep up.
 func BenchmarkInbox(b *testing.B) {
 	messages := mix(b, 1<<14)
 	in := newInbox(new(status.Stopwatch))
@@ -68,7 +68,8 @@ func BenchmarkInbox(b *testing.B) {
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 }
 
-// BenchmarkLoadRuleset is what a start and each change of the ruleset take.
+// BenchmarkLoadRuleset measures loading the ruleset, as at startup and after each
+// change.
 func BenchmarkLoadRuleset(b *testing.B) {
 	c := realConfig(b)
 	before := cpuTime(b)
@@ -80,7 +81,7 @@ func BenchmarkLoadRuleset(b *testing.B) {
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 }
 
-// realConfig returns the configuration of a home with the original's ruleset.
+// realConfig returns the configuration of a home with Wazuh's stock ruleset.
 func realConfig(t testing.TB) Config {
 	home := newHome(t)
 	for to, from := range map[string]string{"ruleset/decoders": "decoders", "ruleset/rules": "rules", "etc/lists": "lists"} {
@@ -100,7 +101,7 @@ func realConfig(t testing.TB) Config {
 	return c
 }
 
-// mix returns log lines of 100 agents.
+// mix returns n log messages spread over 100 agents.
 func mix(t testing.TB, n int) [][]byte { return mixOf(t, eventmix.Logs, n) }
 
 func mixOf(t testing.TB, kinds string, n int) [][]byte {

@@ -17,9 +17,9 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// version returns files that work only with each other: the decoder names the field
-// after the version, and the list has the version as its value. With a mixture the
-// alerts say "mixed".
+// version returns a decoder, a list and rules that work only together: the decoder's
+// field name and the list's value both contain n. If files of different versions are
+// combined, the alerts say "mixed".
 func version(n int) map[string]string {
 	return map[string]string{
 		"ruleset/decoders/0001-test.xml": strings.Replace(testDecoders, "<order>user", fmt.Sprintf("<order>v%d", n), 1),
@@ -32,8 +32,9 @@ func version(n int) map[string]string {
 	}
 }
 
-// Decoder, list and rules change 1,000 times while events arrive, and every third change
-// is broken. Each event is analysed once, by one version, and the count goes on.
+// The decoder, list and rules change 1,000 times while events arrive, and every third
+// change is broken. Each event must be analysed exactly once, by a single version, and
+// frequency counts must carry over.
 func TestService_ThousandChanges(t *testing.T) {
 	changes := 1000
 	if testing.Short() {
@@ -43,7 +44,7 @@ func TestService_ThousandChanges(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Settings.TextArchives, c.Settings.JSONArchives, c.Settings.JSONAlerts, c.Settings.StatsLevel = false, false, false, 0
 	c.Settings.Ruleset.Lists = []string{"etc/lists/version"}
-	if err := os.Remove(filepath.Join(c.Home, "queue/db")); err != nil { // spares a thousand syncs
+	if err := os.Remove(filepath.Join(c.Home, "queue/db")); err != nil { // without this directory the ruleset isn't saved, which avoids 1,000 fsyncs
 		t.Fatal(err)
 	}
 	var replacing atomic.Bool
@@ -143,8 +144,8 @@ func TestLoader_StartsWithLastGoodRuleset(t *testing.T) {
 	}
 }
 
-// A file that keeps being replaced is loaded all the same. A file that keeps growing isn't
-// whole yet.
+// A file that keeps being replaced is eventually loaded. A file that keeps growing in
+// place is not, since it may be incomplete.
 func TestLoader_FilesThatNeverSettle(t *testing.T) {
 	for _, inPlace := range []bool{false, true} {
 		c := newConfig(newHome(t))
@@ -170,7 +171,8 @@ func TestLoader_FilesThatNeverSettle(t *testing.T) {
 	}
 }
 
-// A file that the node never could read doesn't keep it on the saved ruleset.
+// A file that the node could never read doesn't stop it from switching from the saved
+// ruleset to repaired files.
 func TestLoader_LeavesSavedRuleset(t *testing.T) {
 	c := newConfig(newHome(t))
 	if err := os.Mkdir(filepath.Join(c.Home, "ruleset/rules/old.xml"), 0o750); err != nil {

@@ -17,7 +17,7 @@ import (
 // it has stopped.
 var ErrNotCounting = errors.New("the analysis isn't running")
 
-// clusterCounter counts the events of all nodes, on a master.
+// clusterCounter runs cluster-wide frequency rules on the master.
 type clusterCounter struct {
 	mu         sync.Mutex
 	correlator *engine.Correlator // nil while the analysis isn't running
@@ -31,8 +31,8 @@ func (c *clusterCounter) use(correlator *engine.Correlator, out *output.Worker) 
 	c.correlator, c.output = correlator, out
 }
 
-// CountSightings counts the records that a node gave to Config.Share, and writes the
-// alerts that follow. Skew is how far that node's clock is behind ours. It needs
+// CountSightings counts the records that a node passed to Config.Share and writes any
+// resulting alerts. The skew is how far that node's clock is behind ours. It requires
 // Config.CountsCluster.
 func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 	c := &s.cluster
@@ -53,7 +53,7 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 // count counts one record. The caller holds c.mu.
 func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
 	defer func() {
-		if v := recover(); v != nil { // else the worker would repeat the record after each restart
+		if v := recover(); v != nil { // without this, the worker node would resend the record after every restart
 			c.output.Cut()
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 		}
@@ -71,7 +71,7 @@ func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
 	return nil
 }
 
-// countOwn counts an event of the master itself.
+// countOwn counts a record from the master's own workers.
 func (s *Service) countOwn(record []byte) {
-	_ = s.CountSightings([][]byte{record}, 0) // the counter outlives the workers
+	_ = s.CountSightings([][]byte{record}, 0) // can't fail: the counter outlives the workers
 }

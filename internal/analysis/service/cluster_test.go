@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// countingRules are testRules with a rule that counts the events of one user over the
+// countingRules is testRules plus a rule that counts one user's events across the
 // cluster.
 var countingRules = strings.Replace(testRules, "</group>", `<rule id="102" level="7" frequency="2" timeframe="3600"><if_matched_sid>100</if_matched_sid>
 <same_user/><group>cluster_frequency,</group><description>App: $(dstuser) again</description></rule></group>`, 1)

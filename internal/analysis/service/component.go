@@ -2,8 +2,8 @@ package service
 
 import "strings"
 
-// component is the part of the product that an event comes from, as the
-// statistics name it.
+// component is the Wazuh module or daemon that an event comes from, as broken down in
+// the statistics.
 type component uint8
 
 const (
@@ -39,7 +39,7 @@ const (
 	componentCount
 )
 
-// components are the names that log lines have in their locations.
+// components maps the location of a log line to its component.
 var components = map[string]component{
 	"wazuh-agent": fromAgent, "wazuh-agentlessd": fromAgentless, "wazuh-monitord": fromMonitor, "wazuh-remoted": fromRemote,
 	"virustotal": fromVirusTotal, "aws-s3": fromAWS, "Wazuh-AWS": fromAWS, "azure-logs": fromAzure, "Azure": fromAzure,
@@ -52,8 +52,8 @@ var components = map[string]component{
 	"macos": fromMacOS, "WinEvtLog": fromEventLog,
 }
 
-// kinds are the messages that aren't log lines, by their first byte. Their
-// decoders are Modules.
+// kinds classifies messages by their first byte. Module messages aren't log lines and
+// are decoded by Config.Modules.
 var kinds = [256]struct {
 	isModule bool
 	from     component
@@ -63,7 +63,7 @@ var kinds = [256]struct {
 	'e': {true, fromCISCAT}, '2': {false, fromSyslog},
 }
 
-// componentOf returns where an event comes from.
+// componentOf returns the component that an event comes from.
 func componentOf(kind byte, location string) component {
 	if k := kinds[kind]; k.isModule || k.from == fromSyslog {
 		return k.from
@@ -71,7 +71,7 @@ func componentOf(kind byte, location string) component {
 	if arrow := strings.Index(location, "->"); arrow >= 0 {
 		location = location[arrow+2:]
 	}
-	if strings.HasPrefix(location, "/") { // a file, as most events
+	if strings.HasPrefix(location, "/") { // a log file, the most common case
 		return fromOthers
 	}
 	if colon := strings.IndexByte(location, ':'); colon >= 0 {

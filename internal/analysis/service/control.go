@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Errors of the control socket, by their numbers.
+// Error codes in replies on the control socket.
 const (
 	controlOK = iota
 	controlDue
@@ -30,21 +30,21 @@ var controlTexts = [...]string{
 	"Unrecognized or not configured section", "Invalid agents parameter", "Error getting agents from DB", "Empty last id", "Too many agents",
 }
 
-// maxAsked is the number of agents from which on a request has too many.
+// maxAsked is the number of agents at which a request is rejected as too large.
 const maxAsked = 75
 
-// serveControl answers at the control socket until ctx ends.
+// serveControl answers requests on the control socket until ctx ends.
 func (s *Service) serveControl(ctx context.Context) error {
 	limits := unixsock.DefaultLimits()
-	limits.Reply = 64 << 20 // all rules of a large ruleset
+	limits.Reply = 64 << 20 // large enough for all rules of a big ruleset
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.log)
 	return server.Serve(ctx, s.control, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
-		conn.Hangup() // one request a connection
+		conn.Hangup() // one request per connection
 		return s.reply(ctx, request)
 	})
 }
 
-// reply answers a request of the control socket.
+// reply returns the encoded reply to a control request.
 func (s *Service) reply(ctx context.Context, request []byte) []byte {
 	code, data := s.answer(ctx, request)
 	if data == nil {
@@ -100,8 +100,8 @@ func (s *Service) answer(ctx context.Context, request []byte) (code int, data an
 	return controlUnknownCommand, nil
 }
 
-// agentsStats answers getagentsstats: for a list of agents, or for all connected
-// ones above last_id, a page at a time.
+// agentsStats answers getagentsstats, either for a list of agents or for one page of
+// the connected agents after last_id.
 func (s *Service) agentsStats(ctx context.Context, parameters map[string]any) (code int, data any) {
 	switch agents := parameters["agents"].(type) {
 	case []any:

@@ -36,7 +36,8 @@ var (
 	count  = regexp.MustCompile(`(_written|_received|_decoded|_processed|_dispatched)='\d+'`)
 )
 
-// The recorded daemon had the shipped ossec.conf, with all archives.
+// recordedConfig returns the settings of the recorded daemon: Wazuh's default
+// ossec.conf with all archives enabled.
 func recordedConfig(home string) Config {
 	c := newConfig(home)
 	c.Settings.LogAlertLevel, c.Settings.EmailAlertLevel = 3, 12

@@ -9,13 +9,13 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// counts is what the statistics tell of a worker, or of one agent.
+// counts holds the event counters of a worker or of one agent.
 type counts struct {
 	decoded   [componentCount]uint64
 	received  uint64
 	bytes     uint64
 	processed uint64 // seen by the rules
-	refused   uint64 // in no form that the input socket takes
+	refused   uint64 // malformed messages
 	alerts    uint64
 	archives  uint64
 	firewall  uint64
@@ -34,13 +34,14 @@ func (c *counts) add(more *counts) {
 	c.firewall += more.firewall
 }
 
-// agentCounts is what the statistics tell of one agent.
+// agentCounts holds the event counters of one agent.
 type agentCounts struct {
 	counts
-	since int64 // seconds since 1970
+	since int64 // Unix time of the agent's first counted event
 }
 
-// maxCounted bounds the agents that one worker counts singly.
+// maxCounted is the maximum number of agents for which one worker keeps separate
+// counters.
 const maxCounted = 200_000
 
 // counter counts the events of one worker.
@@ -49,10 +50,10 @@ type counter struct {
 	total  counts
 	agents map[string]*agentCounts
 
-	undecoded [componentCount]uint64 // events that nothing here decodes
+	undecoded [componentCount]uint64 // module events for which there is no decoder
 }
 
-// outcome is what became of an event.
+// outcome records how an event was handled, for the counters.
 type outcome struct {
 	from                             component
 	decoded, processed               bool
@@ -113,8 +114,8 @@ func (c *counts) note(o outcome) {
 	}
 }
 
-// forget drops the counters of agents that are not among active, unless they
-// came up later than before.
+// forget drops the counters of agents that aren't in active and whose first event came
+// before the given time.
 func (c *counter) forget(active map[int]bool, before time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

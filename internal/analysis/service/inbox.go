@@ -13,45 +13,45 @@ import (
 // ErrStopped is returned by Submit when the service is stopping.
 var ErrStopped = errors.New("the analysis is stopping")
 
-// batch is messages in their order, one behind the other in one piece of memory.
+// batch is a sequence of messages, concatenated in one buffer.
 type batch struct {
 	text     []byte
 	messages []message
 }
 
 type message struct {
-	end      int   // in batch.text
-	received int64 // arrival, nanoseconds since 1970
+	end      int   // offset in batch.text
+	received int64 // arrival time in Unix nanoseconds
 }
 
 func (b *batch) reset() { b.text, b.messages = b.text[:0], b.messages[:0] }
 
-// maxInboxBytes bounds the memory of long messages that wait for one worker.
+// maxInboxBytes limits the total size of the messages waiting for one worker.
 const maxInboxBytes = 4 << 20
 
-// inbox holds the messages that wait for one worker. While the worker works on
-// one batch, the next one fills.
+// inbox is the queue of one worker. It is double-buffered: senders fill one batch while
+// the worker processes the other.
 type inbox struct {
 	mu      sync.Mutex
-	limit   int // messages; 0 before open
+	limit   int // maximum number of messages; 0 until open is called
 	filling batch
 	closed  bool
-	idle    bool              // the worker waits for arrived
+	idle    bool              // the worker is waiting on arrived
 	arrived chan struct{}     // capacity 1
-	full    chan struct{}     // capacity 1: somebody waits for room
+	full    chan struct{}     // capacity 1; signals that a sender is blocked
 	room    wakeup.Broadcast  // notified when the worker takes a batch
-	blocked *status.Stopwatch // of senders that wait for room
+	blocked *status.Stopwatch // runs while a sender is blocked
 }
 
-// gatherTime is how long messages gather after the one that wakes an idle worker.
-// Waking it for every few of them would cost as much as to analyse them.
+// gatherTime is how long a woken worker waits for more messages to arrive. Waking it
+// for every few messages would cost as much as analysing them.
 const gatherTime = time.Millisecond
 
 func newInbox(blocked *status.Stopwatch) *inbox {
 	return &inbox{arrived: make(chan struct{}, 1), full: make(chan struct{}, 1), blocked: blocked}
 }
 
-// open lets up to limit messages in. Before, senders wait.
+// open starts admitting up to limit messages. Until then, senders block.
 func (in *inbox) open(limit int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -66,8 +66,8 @@ func (in *inbox) add(ctx context.Context, text []byte, received time.Time) error
 	return err
 }
 
-// put is add for somebody who then analyses the messages if the worker is idle.
-// While the inbox is full it waits.
+// put is add without waking the worker; the caller must wake it or do its work. It
+// blocks while the inbox is full.
 func (in *inbox) put(ctx context.Context, text []byte, received time.Time) error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -84,7 +84,7 @@ func (in *inbox) put(ctx context.Context, text []byte, received time.Time) error
 	return nil
 }
 
-// wake wakes the worker if it waits.
+// wake wakes the worker if it is idle.
 func (in *inbox) wake() {
 	in.mu.Lock()
 	idle := in.idle
@@ -100,7 +100,7 @@ func (in *inbox) isFull(more int) bool {
 	return n >= in.limit || n > 0 && len(in.filling.text)+more > maxInboxBytes
 }
 
-// waitForRoom unlocks the inbox until the worker has taken a batch.
+// waitForRoom releases in.mu and blocks until the worker has taken a batch or ctx ends.
 func (in *inbox) waitForRoom(ctx context.Context) error {
 	room := in.room.Next()
 	in.mu.Unlock()
@@ -117,7 +117,8 @@ func (in *inbox) waitForRoom(ctx context.Context) error {
 	}
 }
 
-// wait waits for messages. It returns false when the inbox is closed and empty.
+// wait blocks until there are messages. It returns false once the inbox is closed and
+// empty.
 func (in *inbox) wait() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -139,7 +140,7 @@ func (in *inbox) wait() bool {
 	return true
 }
 
-// take exchanges b for the messages that wait. It returns false if there are none.
+// take swaps b for the batch of waiting messages. It returns false if there are none.
 func (in *inbox) take(b *batch) bool {
 	b.reset()
 	in.mu.Lock()
@@ -152,7 +153,7 @@ func (in *inbox) take(b *batch) bool {
 	return true
 }
 
-// close lets the worker finish what waits; further messages are refused.
+// close rejects further messages. The worker still processes those already queued.
 func (in *inbox) close() {
 	in.mu.Lock()
 	in.closed = true
@@ -161,8 +162,7 @@ func (in *inbox) close() {
 	in.wake()
 }
 
-// waiting returns the number of messages that the worker has not taken, and how many
-// may wait.
+// waiting returns the number of queued messages and the inbox's limit.
 func (in *inbox) waiting() (messages, limit int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -13,18 +13,18 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// brokenRuleset is the condition of a node whose ruleset can't be loaded.
+// brokenRuleset is the health condition of a node whose ruleset can't be loaded.
 const brokenRuleset = "ruleset-broken"
 
-// RulesetState tells which ruleset is in use.
+// RulesetState describes the ruleset in use.
 type RulesetState struct {
-	Rules    int              // places in the tree of rules; 0 before the first ruleset
+	Rules    int              // nodes in the rule tree; 0 until a ruleset is loaded
 	Loaded   time.Time        // when it was loaded
-	Warnings int              // about rules and values that it leaves out
-	Fault    *ruleset.Problem // first reason why the files as they are can't be used; nil if they can
+	Warnings int              // number of warnings about skipped rules and values
+	Fault    *ruleset.Problem // first error in the current files; nil if they are usable
 }
 
-// faults returns why a ruleset can't be used, nil if it can.
+// faults returns the problems that make a ruleset unusable, or nil.
 func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
 	for _, p := range c.problems {
 		if !p.Warning || p.Unread && (c.err != nil || l.losesRules(p)) {
@@ -37,8 +37,9 @@ func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
 	return faults
 }
 
-// losesRules returns whether an unreadable file counts as broken: somebody has saved it
-// as another user. A node that never could read it leaves it out, as the original does.
+// losesRules reports whether an unreadable file used to be readable, typically before
+// it was saved by another user. Such a file makes the ruleset broken. A file that the
+// node could never read is just skipped, as in Wazuh.
 func (l *loader) losesRules(unread *ruleset.Problem) bool {
 	if l.warned != nil {
 		return !l.warned[unread.Error()]
@@ -48,8 +49,8 @@ func (l *loader) losesRules(unread *ruleset.Problem) bool {
 		func(f ruleset.File) bool { return f.Name == unread.File })
 }
 
-// fallBack reports a broken ruleset. If the node has no ruleset yet, it returns the last
-// good one of an earlier run, if any.
+// fallBack reports a broken ruleset. If the node has no ruleset yet, it returns the
+// last good one saved by an earlier run, if any.
 func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
 	defer l.refuse(faults)
 	if l.state.Load().Rules > 0 {
@@ -69,11 +70,12 @@ func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
 	return rules
 }
 
-// refuse reports a broken ruleset, once for each reason.
+// refuse raises the health condition for a broken ruleset, and logs it if the reason
+// has changed.
 func (l *loader) refuse(faults []*ruleset.Problem) {
 	state := *l.state.Load()
-	// A warning leaves /healthz at 200: a load balancer must not give up a node that
-	// analyses events.
+	// A warning keeps /healthz at 200: a load balancer must not drop a node that is
+	// still analysing events.
 	severity, effect := status.Warning, "The last good ruleset stays in use, the changed one is broken: "
 	remedy := "Correct the file, on the master if this is a worker. The node then loads it by itself."
 	if state.Rules == 0 {
@@ -112,7 +114,7 @@ func (l *loader) accept(c *candidate) {
 	l.state.Store(&RulesetState{Rules: c.rules.Rules.Nodes, Loaded: time.Now(), Warnings: len(warned)})
 }
 
-// save writes the last good ruleset to the disk, unless it is there.
+// save writes the last good ruleset to disk, unless it has already been saved.
 func (l *loader) save() {
 	if l.unsaved == nil {
 		return

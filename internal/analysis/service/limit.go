@@ -9,17 +9,18 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// limiter is the limit of <limits><eps>: in any window of so many seconds, events
-// take at most maximum credits for each of them.
+// limiter implements <limits><eps> with a sliding window. A window of timeframe seconds
+// has maximum*timeframe credits, and each event uses one.
 type limiter struct {
 	mu      sync.Mutex
 	credits int
 	used    []int            // credits taken in each second of the window; the current one is last
-	more    wakeup.Broadcast // notified when credits come back
-	held    status.Stopwatch // of workers that wait for credits
+	more    wakeup.Broadcast // notified when credits are returned
+	held    status.Stopwatch // runs while a worker waits for credits
 }
 
-// newLimiter returns a limiter; nil, which limits nothing, for a maximum of 0.
+// newLimiter returns a limiter. For a maximum of 0 it returns nil, which is a valid
+// limiter without a limit.
 func newLimiter(maximum, timeframe int) *limiter {
 	if maximum == 0 {
 		return nil
@@ -27,8 +28,8 @@ func newLimiter(maximum, timeframe int) *limiter {
 	return &limiter{credits: maximum * timeframe, used: make([]int, timeframe)}
 }
 
-// take takes up to n credits and returns how many it got. It waits for the first
-// one; when ctx ends it returns n, so that a stop doesn't wait.
+// take takes up to n credits and returns how many it got. If there are none, it calls
+// idle and blocks. Once ctx ends it returns n, so that shutdown isn't delayed.
 func (l *limiter) take(ctx context.Context, n int, idle func()) int {
 	if l == nil {
 		return n
@@ -56,7 +57,7 @@ func (l *limiter) take(ctx context.Context, n int, idle func()) int {
 	}
 }
 
-// waited returns the time in which workers waited for credits.
+// waited returns the total time during which workers waited for credits.
 func (l *limiter) waited() time.Duration {
 	if l == nil {
 		return 0
@@ -64,7 +65,7 @@ func (l *limiter) waited() time.Duration {
 	return l.held.Total()
 }
 
-// run gives credits back second by second until ctx ends.
+// run advances the window every second until ctx ends.
 func (l *limiter) run(ctx context.Context) error {
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
@@ -78,7 +79,7 @@ func (l *limiter) run(ctx context.Context) error {
 	}
 }
 
-// advance ends a second: the credits of the one that leaves the window come back.
+// advance moves the window by one second and returns that second's credits to the pool.
 func (l *limiter) advance() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Two events a second for three seconds are six credits. Those that were used three
-// seconds ago come back.
+// Two events a second over three seconds give six credits. A credit is returned three
+// seconds after it was used.
 func TestLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLimiter(2, 3)

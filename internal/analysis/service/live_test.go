@@ -19,7 +19,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// liveLine is a message to the original's input socket, and what its files got.
+// liveLine is a recorded message to Wazuh's queue socket, with the output that it
+// produced in each file.
 type liveLine struct {
 	Message      string
 	Queries      [][2]string       `json:"wdb"`
@@ -30,7 +31,7 @@ type liveLine struct {
 	FirewallLog  string            `json:"firewall.log"`
 }
 
-// answers are the recorded answers of the agent database.
+// answers replays the recorded replies of the agent database.
 type answers map[string]string
 
 func (a answers) Query(_ context.Context, request string) (string, error) {
@@ -40,7 +41,7 @@ func (a answers) Query(_ context.Context, request string) (string, error) {
 	return "ok []", nil
 }
 
-// attackNames are the MITRE techniques that the recorded alerts name.
+// attackNames provides the MITRE techniques that occur in the recorded alerts.
 type attackNames map[string][2]string
 
 func (a attackNames) Technique(id string) (string, []alert.Tactic, bool) {
@@ -48,7 +49,7 @@ func (a attackNames) Technique(id string) (string, []alert.Tactic, bool) {
 	return known[0], []alert.Tactic{{Name: known[1]}}, ok
 }
 
-// liveHome makes the home of the recording and reads its ossec.conf.
+// liveHome recreates the home directory of the recording and loads its ossec.conf.
 func liveHome(t *testing.T) Config {
 	t.Helper()
 	c := realConfig(t)
@@ -56,7 +57,7 @@ func liveHome(t *testing.T) Config {
 	if err := json.Unmarshal(recording.Read(t, "golden/analysis/live-config.json"), &files); err != nil {
 		t.Fatal(err)
 	}
-	// A node of ours needs an enabled cluster.
+	// Testudo requires the cluster to be enabled.
 	conf := strings.NewReplacer("<key></key>", "<key>"+strings.Repeat("k", 32)+"</key>", "<disabled>yes</disabled>", "").Replace(files["ossec.conf"])
 	rules := filepath.Join(c.Home, "etc/rules")
 	if err := errors.Join(os.MkdirAll(rules, 0o750),
@@ -72,8 +73,8 @@ func liveHome(t *testing.T) Config {
 	return c
 }
 
-// The log lines of the recording, sent to the input socket of a service with the
-// recorded settings, give the recorded files.
+// Sending the recorded log lines to the queue socket of a service with the recorded
+// settings reproduces Wazuh's output files.
 func TestService_LiveRecording(t *testing.T) {
 	c := liveHome(t)
 	lines, known := recording.Lines[liveLine](t, "golden/analysis/live.jsonl"), answers{}
@@ -90,15 +91,15 @@ func TestService_LiveRecording(t *testing.T) {
 	}
 	c.Database, c.Labels = known, label.New(known, label.Options{Own: own, MaxAge: c.Settings.Options.LabelCacheAge})
 	c.Techniques = attackNames{"T1110.001": {"Password Guessing", "Credential Access"}, "T1021.004": {"SSH", "Lateral Movement"}}
-	c.Settings.Options.EventThreads = 1 // files in the order of the events
+	c.Settings.Options.EventThreads = 1 // one worker keeps the output in input order
 	s, stop := start(t, c)
 	conn := dial(t, "unixgram", c.Home, "queue")
 	want := map[string]string{}
 	for _, l := range lines {
 		if l.Message == "" || kinds[l.Message[0]].isModule {
-			continue // for Modules
+			continue // needs Config.Modules
 		}
-		// The recording has U+FFFD for each byte that is no UTF-8.
+		// The recording has U+FFFD in place of each invalid UTF-8 byte.
 		if _, err := conn.Write([]byte(strings.ReplaceAll(l.Message, "ÿþ", "\xff\xfe"))); err != nil {
 			t.Fatal(err)
 		}
@@ -132,11 +133,11 @@ func joined(t *testing.T, objects []json.RawMessage) string {
 	return b.String()
 }
 
-// arrival is a time of arrival, with the position of the alert if one follows.
+// arrival matches an arrival time, and the alert's position if one follows.
 var arrival = regexp.MustCompile(`(?m)"timestamp":"20[^"]*"|"id":"\d{10}\.\d+"|Alert \d{10}\.\d+|^20\d\d [A-Z][a-z][a-z] \d\d \d\d:\d\d:\d\d`)
 
-// timeless replaces what differs between two runs: times, positions and the name of
-// this machine.
+// timeless masks the parts that differ between runs: times, positions and the host
+// name.
 func timeless(text, host string) string {
 	text = arrival.ReplaceAllString(text, "TIME")
 	text = strings.ReplaceAll(text, `"name":"`+host+`"`, `"name":"HOST"`)

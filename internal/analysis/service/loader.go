@@ -12,40 +12,41 @@ import (
 )
 
 const (
-	// settleTime is how long the files of the ruleset must stay as they are before
-	// they are loaded.
+	// settleTime is how long the ruleset files must stay unchanged before they are
+	// loaded.
 	settleTime = 200 * time.Millisecond
-	// maxSettling bounds that wait, so that a list which a script keeps replacing
-	// doesn't hold up all changes. There is no bound while a file is being written.
+	// maxSettling limits the wait for the files to settle, so that a script that keeps
+	// replacing a list doesn't block all changes. It doesn't apply while a file is
+	// being written in place.
 	maxSettling = time.Second
-	// lookTime is the time between two looks at the files. It bounds the delay of a
-	// change that Config.Watch misses.
+	// pollInterval is the time between two checks of the files. It bounds the delay for
+	// a change that Config.Watch misses.
 	lookTime = 5 * time.Second
 )
 
-// loader loads the ruleset, and again whenever its files have changed.
+// loader loads the ruleset and reloads it whenever its files change.
 type loader struct {
 	c       *Config
 	log     *slog.Logger
-	quiet   time.Duration // settleTime
-	changed chan struct{} // told by Config.Watch
+	quiet   time.Duration // settleTime, except in tests
+	changed chan struct{} // signalled by Config.Watch
 
 	settings ruleset.Settings
-	read     ruleset.FileStamp // ossec.conf when settings were read
+	read     ruleset.FileStamp // state of ossec.conf when settings was read
 
-	seen          files     // at the last look
-	seenAt        time.Time // when a look first saw this state
-	changingSince time.Time // of the first change since the last load; zero if none
-	tried         *files    // of the last ruleset, whether broken or not; nil before the first
+	seen          files     // state of the files at the last poll
+	seenAt        time.Time // when that state was first seen
+	changingSince time.Time // time of the first change since the last load; zero if none
+	tried         *files    // state of the files at the last load attempt; nil before the first
 
-	broken       string          // why the files can't be loaded, as logged; "" if they can
-	warned       map[string]bool // warnings about the ruleset in use; nil until the files have been good once
-	unsaved      *ruleset.Source // of the ruleset in use, until it is on the disk
+	broken       string          // the logged reason why the files can't be loaded; "" if they can
+	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
+	unsaved      *ruleset.Source // source of the ruleset in use, until it has been saved
 	saveFailures logging.Recurring
 	state        atomic.Pointer[RulesetState]
 }
 
-// files is the state of everything that a ruleset is made of.
+// files is a snapshot of all files that determine the ruleset.
 type files struct {
 	conf  ruleset.FileStamp // ossec.conf
 	rules ruleset.Stamp
@@ -76,7 +77,7 @@ func (l *loader) stamp() files {
 	return files{ruleset.NewFileStamp(l.c.ConfFile), ruleset.NewStamp(l.c.Home, l.settings)}
 }
 
-// watch hears of changed files until ctx ends.
+// watch runs Config.Watch until ctx ends.
 func (l *loader) watch(ctx context.Context) {
 	if l.c.Watch == nil {
 		return
@@ -86,8 +87,8 @@ func (l *loader) watch(ctx context.Context) {
 	}
 }
 
-// next waits for a ruleset that differs from the last one. It returns nil when ctx
-// ends.
+// next blocks until the files change and yield a usable ruleset, and returns it. It
+// returns nil when ctx ends.
 func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 	for {
 		l.save()
@@ -108,8 +109,8 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 	}
 }
 
-// look loads the ruleset if its files have changed. While they are changing it
-// returns true instead.
+// poll loads the ruleset if its files have changed. If they are still changing, it
+// returns changing == true instead.
 func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	now := l.stamp()
 	settled := l.observe(now)
@@ -117,17 +118,18 @@ func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	case l.tried != nil && now.equal(*l.tried):
 		l.changingSince = time.Time{}
 		return nil, false
-	// The order matters: a replacement that begins behind this line changes the stamp.
+	// Check Replacing after taking the stamp: a replacement that starts later changes
+	// the stamp, which compile detects.
 	case !settled, l.c.Replacing != nil && l.c.Replacing():
 		return nil, true
 	case !now.conf.Equal(l.read):
 		a, err := l.c.Reload()
 		if err != nil {
-			l.tried, l.changingSince = nil, time.Time{} // the reason may be in another file of the configuration
+			l.tried, l.changingSince = nil, time.Time{} // keep retrying: the error may be in a file that isn't watched
 			return l.fallBack([]*ruleset.Problem{{Text: err.Error()}}), false
 		}
 		l.settings, l.read = RulesetSettings(a), now.conf
-		return nil, true // perhaps these are other files
+		return nil, true // the new settings may select other files
 	}
 	c := l.compile(now)
 	if c == nil {
@@ -141,8 +143,8 @@ func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	return c.rules, false
 }
 
-// observe notes the state of the files and returns whether to stop waiting for more
-// changes.
+// observe records the state of the files and reports whether they have settled enough
+// to be loaded.
 func (l *loader) observe(now files) (settled bool) {
 	if now.equal(l.seen) {
 		return time.Since(l.seenAt) >= l.quiet
@@ -154,8 +156,8 @@ func (l *loader) observe(now files) (settled bool) {
 	return l.seenAt.Sub(l.changingSince) >= maxSettling
 }
 
-// compile returns the ruleset of a state of the files. It returns nil if they changed
-// while it read them.
+// compile reads and compiles the ruleset. It returns nil if, after reading, the files
+// no longer match now.
 func (l *loader) compile(now files) *candidate {
 	c := &candidate{}
 	c.source, c.err = ruleset.Read(l.c.Home, l.settings)

@@ -21,8 +21,8 @@ var (
 	attack = regexp.MustCompile(`"mitre":\{[^}]*\},`)
 )
 
-// The test socket of a service with the shipped ruleset answers as recorded, but
-// for MITRE data, which comes from the database.
+// With Wazuh's stock ruleset, the logtest socket gives the recorded replies. MITRE data
+// is ignored, since it comes from the database.
 func TestLogtest_Recorded(t *testing.T) {
 	c := realConfig(t)
 	start(t, c)
@@ -57,15 +57,15 @@ func TestLogtest_Recorded(t *testing.T) {
 	}
 }
 
-// techniques knows T1 of tactic TA1.
+// techniques knows only technique T1, which has tactic TA1.
 type techniques struct{}
 
 func (techniques) Technique(id string) (string, []alert.Tactic, bool) {
 	return "One", []alert.Tactic{{ID: "TA1", Name: "First"}}, id == "T1"
 }
 
-// The test socket goes by the level alone when it says whether there is an alert,
-// shows an empty program name and warns of unknown MITRE data.
+// The logtest socket decides "alert" by the level alone, shows an empty program name,
+// and warns about unknown MITRE ids.
 func TestLogtest_Output(t *testing.T) {
 	home := newHome(t)
 	rules := `<group name="syslog,">
@@ -106,7 +106,7 @@ func TestLogtest_Output(t *testing.T) {
 		if d.Output.Rule.ID != test.id || string(d.Alert) != test.alert || string(d.Output.Predecoder) != test.predecoder {
 			t.Errorf("%s: rule %s, alert %s, predecoder %s", test.event, d.Output.Rule.ID, d.Alert, d.Output.Predecoder)
 		}
-		if got := strings.Join(d.Messages[1:], "\n"); got != test.warning { // the first one names the session
+		if got := strings.Join(d.Messages[1:], "\n"); got != test.warning { // the first message announces the session
 			t.Errorf("%s: messages %q", test.event, got)
 		}
 	}

@@ -11,25 +11,27 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// memoryFull is the condition of a node whose frequency rules forget events too early.
+// memoryFull is the health condition of a node whose frequency rules have to evict
+// events early.
 const memoryFull = "correlation-memory-full"
 
-// calmTime is how long the condition stays after the last such event.
+// calmTime is how long memoryFull stays raised after the last eviction.
 const calmTime = 10 * time.Minute
 
-// memoryBytes returns the size of each memory of the frequency rules. A site that has
-// raised <memory_size> keeps room for that many events of 1 KiB.
+// memoryBytes returns the size limit of each frequency rule memory. It is at least 1
+// KiB for each event that <memory_size> asks for.
 func (s *Service) memoryBytes() int64 {
 	return max(s.c.MemoryBytes, int64(s.c.Settings.MemorySize)<<10)
 }
 
-// watchMemory reports a full memory of the frequency rules, until ctx ends.
+// watchMemory raises a health condition whenever a frequency rule memory evicts events,
+// until ctx ends.
 func (s *Service) watchMemory(ctx context.Context) error {
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
 	var failures logging.Recurring
 	var calm <-chan time.Time
-	reported := make(map[int]uint64) // evicted events by memory
+	reported := make(map[int]uint64) // evictions reported so far, by memory
 	for {
 		select {
 		case <-ctx.Done():

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// engineOptions returns the settings that the engine shares with test sessions.
+// engineOptions returns the engine options common to the node and logtest sessions.
 func (s *Service) engineOptions() engine.Options {
 	a := s.c.Settings
 	return engine.Options{
@@ -23,7 +23,7 @@ func (s *Service) engineOptions() engine.Options {
 	}
 }
 
-// alertOptions returns what all alerts have in common.
+// alertOptions returns the options for rendering alerts.
 func (s *Service) alertOptions() alert.Options {
 	a := s.c.Settings
 	return alert.Options{
@@ -32,7 +32,7 @@ func (s *Service) alertOptions() alert.Options {
 	}
 }
 
-// outputOptions returns the settings of the files.
+// outputOptions returns the options for the output files.
 func (s *Service) outputOptions() output.Options {
 	a := s.c.Settings
 	return output.Options{
@@ -50,7 +50,8 @@ func (s *Service) outputOptions() output.Options {
 	}
 }
 
-// reportFolder puts up that log files can't be written, and takes it down.
+// reportFolder raises a health condition when a folder's log files can't be written,
+// and clears it when err is nil.
 func (s *Service) reportFolder(folder string, err error) {
 	name := "analysis-" + folder + "-not-written"
 	if err == nil {
@@ -61,7 +62,7 @@ func (s *Service) reportFolder(folder string, err error) {
 		"Make room on the disk or give the directory back to the node's account. Events wait for half a minute; after that, these files lack them.")
 }
 
-// serveTests answers at the test socket until ctx ends.
+// serveTests serves the logtest socket until ctx ends.
 func (s *Service) serveTests(ctx context.Context) error {
 	test := &s.c.Settings.RuleTest
 	server := logtest.New(logtest.Config{
@@ -72,7 +73,7 @@ func (s *Service) serveTests(ctx context.Context) error {
 	return server.Serve(ctx, s.tests)
 }
 
-// testSettings returns what a new session of the test socket takes from ossec.conf.
+// testSettings returns the current settings in ossec.conf for a new logtest session.
 func (s *Service) testSettings() (logtest.Settings, error) {
 	a := s.c.Settings
 	if s.c.Reload != nil {

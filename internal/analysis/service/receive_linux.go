@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// datagramLimit returns how many datagrams may wait at a new socket, 0 if the
-// system doesn't say.
+// datagramLimit returns the queue length of new datagram sockets, or 0 if it is
+// unknown.
 func datagramLimit() int {
 	text, err := os.ReadFile("/proc/sys/net/unix/max_dgram_qlen")
 	if err != nil {
@@ -33,7 +33,7 @@ type receiver struct {
 	wait     bool
 	n        int
 	err      error
-	read     func(fd uintptr) bool // r.readOnce
+	read     func(fd uintptr) bool // r.readOnce, bound once to avoid allocations
 }
 
 // multiHeader is struct mmsghdr.
@@ -60,12 +60,12 @@ func newReceiver(conn *net.UnixConn) (*receiver, error) {
 	return r, nil
 }
 
-// receive returns messages that are valid until the next call. If it may not wait,
-// it returns none when the socket is empty.
+// receive returns messages that are valid until the next call. If wait is false and the
+// socket is empty, it returns none.
 func (r *receiver) receive(wait bool) ([][]byte, error) {
 	r.wait = wait
 	read := r.conn.Read
-	if !wait { // also behind the deadline that ends waiting
+	if !wait { // Control works even after the read deadline has passed
 		read = func(f func(fd uintptr) bool) error { return r.conn.Control(func(fd uintptr) { f(fd) }) }
 	}
 	if err := read(r.read); err != nil {
@@ -81,8 +81,8 @@ func (r *receiver) receive(wait bool) ([][]byte, error) {
 	return r.messages, nil
 }
 
-// readOnce returns false if the caller has to wait for datagrams. The system call
-// can't block, so it bypasses the scheduler as package nonblock does.
+// readOnce calls recvmmsg. It returns false if the caller must wait for datagrams. The
+// call can't block, so it bypasses the scheduler, as package nonblock does.
 func (r *receiver) readOnce(fd uintptr) bool {
 	for {
 		n, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers[0])), batchSize, syscall.MSG_DONTWAIT, 0, 0) //nolint:gosec // the kernel fills the headers

@@ -8,10 +8,10 @@ import (
 	"syscall"
 )
 
-// datagramLimit returns 0: these systems bound the bytes that wait at a socket.
+// datagramLimit returns 0, because other systems limit a socket's queue in bytes.
 func datagramLimit() int { return 0 }
 
-// receiver reads one datagram with each call.
+// receiver reads one datagram per call.
 type receiver struct {
 	conn    *net.UnixConn
 	buffer  []byte
@@ -22,8 +22,8 @@ func newReceiver(conn *net.UnixConn) (*receiver, error) {
 	return &receiver{conn: conn, buffer: make([]byte, maxMessage)}, nil
 }
 
-// receive returns messages that are valid until the next call. If it may not wait,
-// it returns none when the socket is empty.
+// receive returns messages that are valid until the next call. If wait is false and the
+// socket is empty, it returns none.
 func (r *receiver) receive(wait bool) ([][]byte, error) {
 	n, err := 0, error(nil)
 	if wait {

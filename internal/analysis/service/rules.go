@@ -7,10 +7,10 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Ruleset returns which ruleset is in use.
+// Ruleset returns the state of the ruleset in use.
 func (s *Service) Ruleset() RulesetState { return *s.loader.state.Load() }
 
-// followRules puts each changed ruleset in force until ctx ends.
+// followRules switches to each newly loaded ruleset until ctx ends.
 func (s *Service) followRules(ctx context.Context) error {
 	for {
 		rules := s.loader.next(ctx)
@@ -21,21 +21,21 @@ func (s *Service) followRules(ctx context.Context) error {
 	}
 }
 
-// use changes the ruleset. Workers take it before their next batch.
+// use switches to a ruleset. Workers pick it up before their next batch.
 func (s *Service) use(rules *ruleset.Ruleset) {
 	s.engine.Use(rules)
 	s.rules.Store(rules)
 	for _, w := range s.workers {
-		if w.turn.TryLock() { // an idle worker would hold the memory of the old ruleset
+		if w.turn.TryLock() { // update idle workers now, so that the old ruleset can be freed
 			w.engine.Update()
 			w.turn.Unlock()
-			w.inbox.wake() // a sender that found the lock taken has left its messages to the worker
+			w.inbox.wake() // a sender that couldn't get the lock meanwhile relies on the worker
 		}
 	}
 	s.output.Renderer().ForgetRules()
 }
 
-// RulesetSettings returns the settings of ossec.conf as ruleset.Load takes them.
+// RulesetSettings converts the settings from ossec.conf for ruleset.Load.
 func RulesetSettings(a *config.Analysis) ruleset.Settings {
 	dirs := func(from []config.RulesetDir) []ruleset.Dir {
 		to := make([]ruleset.Dir, len(from))

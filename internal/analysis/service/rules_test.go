@@ -24,7 +24,8 @@ const testRuleFile = "ruleset/rules/0001-test.xml"
 // broken is a rule file with an error in its second line.
 const broken = "<group name=\"a,\">\n<rule id=\"x\""
 
-// writeFile writes a file of a home as editors do, under another name first.
+// writeFile replaces a file in a home atomically, by writing a temporary file and
+// renaming it.
 func writeFile(t testing.TB, home, name, text string) {
 	t.Helper()
 	path := filepath.Join(home, name)
@@ -34,7 +35,8 @@ func writeFile(t testing.TB, home, name, text string) {
 	}
 }
 
-// A broken ruleset doesn't end the node: the analysis begins when it is mended.
+// A broken ruleset doesn't stop the node. The analysis starts once the ruleset is
+// fixed.
 func TestService_BrokenRuleset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newConfig(t.TempDir())
@@ -59,12 +61,12 @@ func TestService_BrokenRuleset(t *testing.T) {
 	})
 }
 
-// follower is a service whose rules a test changes.
+// follower is a running service whose rules a test can change.
 type follower struct {
 	*Service
 	t    *testing.T
 	c    Config
-	log  bytes.Buffer // read it after the end
+	log  bytes.Buffer // read only after the service has stopped
 	hint chan struct{}
 }
 
@@ -85,7 +87,7 @@ func newFollower(t *testing.T) (f *follower, stop func()) {
 	return f, stop
 }
 
-// write changes the rules and waits until they are in use or refused.
+// write replaces the rules and waits until they are loaded or rejected.
 func (f *follower) write(rules string) {
 	f.t.Helper()
 	before, fault := f.rules.Load(), f.Ruleset().Fault
@@ -97,7 +99,7 @@ func (f *follower) write(rules string) {
 	})
 }
 
-// until waits until something holds.
+// until polls until the condition holds.
 func until(holds func() bool) {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -106,8 +108,8 @@ func until(holds func() bool) {
 	}
 }
 
-// The rules change between the events of a socket. What they remember stays, and a
-// broken file takes nothing away.
+// Rules change while events arrive on the socket. Frequency counts carry over, and a
+// broken file leaves the old rules in use.
 func TestService_ChangedRules(t *testing.T) {
 	f, stop := newFollower(t)
 	conn := dial(t, "unixgram", f.c.Home, "queue")
@@ -163,8 +165,8 @@ func newLoaderOf(t *testing.T, c *Config) *loader {
 	return l
 }
 
-// While files are being replaced, and when they change while they are read, nothing
-// is loaded.
+// The loader loads nothing while files are being replaced, or if they change while it
+// reads them.
 func TestLoader_WaitsForWholeRuleset(t *testing.T) {
 	c := newConfig(newHome(t))
 	replacing := func() bool { return false }
@@ -192,8 +194,8 @@ func TestLoader_WaitsForWholeRuleset(t *testing.T) {
 	look("loaded", false, false)
 }
 
-// A file that can't be read any more takes no rules away. Here it is a directory, which
-// root can't read either.
+// If a file becomes unreadable, the old ruleset stays in use. The test turns the file
+// into a directory, which not even root can read.
 func TestLoader_KeepsUnreadableFiles(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Health = status.NewBoard()
@@ -217,8 +219,8 @@ func TestLoader_KeepsUnreadableFiles(t *testing.T) {
 	}
 }
 
-// settle looks until nothing changes. It returns the number of rules if a ruleset was
-// loaded.
+// settle polls until the files stop changing. It returns the number of rules if a
+// ruleset was loaded, and otherwise 0.
 func (l *loader) settle() (rules int) {
 	for changing := true; changing; {
 		var loaded *ruleset.Ruleset
@@ -229,8 +231,8 @@ func (l *loader) settle() (rules int) {
 	return rules
 }
 
-// Changes of <ruleset> count like those of rules, and an error in ossec.conf like one
-// in a rule.
+// A change to <ruleset> in ossec.conf triggers a reload, and an error in ossec.conf is
+// handled like one in a rule file.
 func TestLoader_FollowsSettings(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Health, c.ConfFile = status.NewBoard(), filepath.Join(c.Home, config.ConfPath)

@@ -4,7 +4,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// section returns what getconfig tells of a section; nil for an unknown one.
+// section returns the getconfig reply for a section, or nil if the section is unknown.
 func (s *Service) section(name string) any {
 	a := s.c.Settings
 	switch name {
@@ -142,8 +142,7 @@ func commandsSection(a *config.Analysis) any {
 	return commands
 }
 
-// responseLocations are the names that getconfig has for the locations of active
-// responses.
+// responseLocations maps active response locations to their names in getconfig.
 var responseLocations = map[string]string{
 	"local": "REMOTE_AGENT", "defined-agent": "SPECIFIC_AGENT", "all": "ALL_AGENTS", "server": "AS_ONLY",
 }

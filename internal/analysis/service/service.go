@@ -1,10 +1,9 @@
-// Package service analyses events: it takes messages from the input socket and from
-// the agents' listener, has the engine decode them and apply the rules, and writes
-// alerts and archives.
+// Package service runs the analysis. It receives messages from the queue socket and
+// from the agent listener, passes them through the engine, and writes alerts and
+// archives.
 //
-// Messages go to one worker for each processor, all those of an agent to the same
-// one and in their order. When the workers are behind, senders wait; no event is
-// dropped.
+// There is one worker per processor. All messages of an agent go to the same worker, in
+// order. If the workers fall behind, senders block; no event is dropped.
 package service
 
 import (
@@ -32,54 +31,55 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Config is what a Service needs.
+// Config configures a Service.
 type Config struct {
 	Home     string
 	Settings *config.Analysis
-	Cluster  *alert.Cluster // in alerts; nil where there is none or it is hidden
-	NodeName string         // whose agents the database is asked for
-	UID, GID int            // owner of sockets and files; -1 leaves ours
+	Cluster  *alert.Cluster // shown in alerts; nil if there is no cluster or it is hidden
+	NodeName string         // used to ask the database for this node's agents
+	UID, GID int            // owner of sockets and files; -1 keeps the process's
 
-	Database   Database         // knows which agents are connected; nil for none
+	Database   Database         // for looking up connected agents; may be nil
 	Labels     output.Labels    // nil: no agent has labels
 	Techniques alert.Techniques // nil: alerts show MITRE ids without names
 	Modules    Modules          // nil: only log lines are decoded
 	Health     *status.Board    // may be nil
 	Metrics    *status.Registry // may be nil
-	Log        *slog.Logger     // nil discards
+	Log        *slog.Logger     // nil disables logging
 
-	// MemoryBytes bounds the events that each worker remembers for frequency rules.
+	// MemoryBytes limits the memory that each worker uses to remember events for
+	// frequency rules.
 	MemoryBytes int64
-	// Share sends a record for CountSightings to the master, without waiting; nil on a
-	// master, and where rules don't count over the cluster. The record is reused.
+	// Share sends a record to the master's CountSightings without blocking. It must not
+	// retain the record. It is nil on the master, and if cluster-wide counting is off.
 	Share func(record []byte)
-	// CountsCluster makes this node the one that counts the events of all nodes.
+	// CountsCluster makes this node count the events of all nodes for cluster-wide
+	// rules.
 	CountsCluster bool
 
-	// Watch sends to changed when files of the ruleset may have changed, until ctx
-	// ends. Without it a change is found within 5 seconds.
+	// Watch signals changed whenever the ruleset files may have changed, until ctx
+	// ends. If it is nil, changes are found by polling within 5 seconds.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
-	// Replacing returns whether files of the ruleset are being replaced together, so
-	// that some are new and others still old; nil if that never happens.
+	// Replacing reports whether several ruleset files are in the middle of being
+	// replaced, so that some are new and others still old. It may be nil.
 	Replacing func() bool
 
-	// ConfFile is ossec.conf, "" if it isn't followed. Reload reads it, for changes
-	// of <ruleset> and for new sessions of the test socket; nil for sessions with
-	// Settings.
+	// ConfFile is the path of ossec.conf, or "" to ignore changes to it. Reload reads
+	// it again, after a change and for each new logtest session. If Reload is nil,
+	// sessions use Settings.
 	ConfFile string
 	Reload   func() (*config.Analysis, error)
 }
 
-// Database answers requests in the language of wazuh-db.
+// Database answers requests in the wazuh-db protocol.
 type Database = database.Database
 
-// Modules decode messages that are no log lines: file integrity, rootcheck, SCA,
-// inventory, host information, Windows channel, synchronisation, upgrades and
-// CIS-CAT. Workers call Decode concurrently, for one agent in the order of its
-// messages.
+// Modules decodes messages that aren't log lines: file integrity, rootcheck, SCA,
+// inventory, host information, Windows event channel, database synchronisation,
+// upgrades and CIS-CAT. Workers call Decode concurrently, but in order for each agent.
 type Modules interface {
-	// Decode fills in the decoder and the fields of an event. It returns false if
-	// the rules don't see the event.
+	// Decode sets the decoder and the fields of an event. It returns false if the event
+	// must not be passed to the rules.
 	Decode(ctx context.Context, e *event.Event) bool
 }
 
@@ -102,17 +102,17 @@ type Service struct {
 
 	engine  *engine.Engine
 	output  *output.Output
-	queue   *unixsock.Datagrams // input socket
-	control *unixsock.Listener  // control socket
-	tests   *unixsock.Listener  // test socket; nil if it is disabled
+	queue   *unixsock.Datagrams // receives events
+	control *unixsock.Listener  // answers getstats and getconfig
+	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
-	listening atomic.Bool // the three sockets are set
+	listening atomic.Bool // the three socket fields have been set
 	ready     chan struct{}
 	running   atomic.Bool
-	behind    status.Stopwatch // of senders that wait for workers, and of workers that wait for log files
+	behind    status.Stopwatch // runs while senders wait for workers, or workers wait for log files
 }
 
-// Ready returns a channel that is closed when the sockets are there.
+// Ready returns a channel that is closed once the sockets exist.
 func (s *Service) Ready() <-chan struct{} { return s.ready }
 
 // New returns a Service. Run loads the ruleset.
@@ -144,9 +144,9 @@ func New(c Config) (*Service, error) {
 	return s, nil
 }
 
-// Submit gives the service a message in the form of the input socket,
-// "Q:LOCATION:TEXT". It copies the message. While the analysis is behind it waits;
-// it returns an error only when ctx ends or the service stops.
+// Submit queues a copy of a message in the queue socket's format, "Q:LOCATION:TEXT". It
+// blocks while the analysis is behind, and returns an error only if ctx ends or the
+// service stops.
 func (s *Service) Submit(ctx context.Context, message []byte) error {
 	return s.workerFor(message).inbox.add(ctx, message, time.Now())
 }
@@ -158,15 +158,15 @@ func (s *Service) workerFor(message []byte) *worker {
 	return s.workers[workerOf(agentOf(message), len(s.workers))]
 }
 
-// stopTime is how long the last alerts may take to be written.
+// stopTime is the timeout for writing the remaining alerts at shutdown.
 const stopTime = 30 * time.Second
 
-// Run analyses events until ctx ends, and then those that have arrived. Stop who
-// calls Submit before.
+// Run analyses events until ctx ends, and then finishes the queued ones. Stop the
+// callers of Submit before cancelling ctx.
 //
-// If the ruleset is broken from the start, Run uses the last good one. Without one it
-// waits, and events wait with their senders. A changed ruleset comes into force while
-// Run runs.
+// If the ruleset is broken at the start, Run uses the last good one. If there is none,
+// it waits for a fix, and senders block meanwhile. Changes to the ruleset take effect
+// without a restart.
 func (s *Service) Run(ctx context.Context) (err error) {
 	running, stop := context.WithCancel(ctx)
 	var workers, others sync.WaitGroup
@@ -216,7 +216,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	return err
 }
 
-// tasks returns what runs beside the workers.
+// tasks returns the background tasks that run alongside the workers.
 func (s *Service) tasks() []func(context.Context) error {
 	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.followRules}
 	if s.c.Database != nil {
@@ -231,7 +231,7 @@ func (s *Service) tasks() []func(context.Context) error {
 	return tasks
 }
 
-// open opens the files that events change.
+// open creates the engine and opens the output files and the sockets.
 func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	options := s.engineOptions()
 	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
@@ -256,7 +256,7 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	return nil
 }
 
-// listen makes the sockets.
+// listen creates the sockets.
 func (s *Service) listen() (err error) {
 	at := func(name string) string { return filepath.Join(s.c.Home, "queue/sockets", name) }
 	defer func() {
@@ -277,7 +277,8 @@ func (s *Service) listen() (err error) {
 	return err
 }
 
-// Sockets returns the local sockets of the analysis: none until it has a ruleset.
+// Sockets returns the local sockets of the analysis. There are none until a ruleset has
+// been loaded.
 func (s *Service) Sockets() []unixsock.Named {
 	if !s.listening.Load() {
 		return nil

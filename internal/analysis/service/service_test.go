@@ -47,14 +47,15 @@ func newHome(t testing.TB) string {
 	return home
 }
 
-// newConfig returns a configuration that writes all files.
+// newConfig returns a configuration with all output files enabled.
 func newConfig(home string) Config {
 	settings := config.Default(home).Analysis
 	settings.TextArchives, settings.JSONArchives = true, true
 	return Config{Home: home, Settings: &settings, NodeName: "node01", UID: -1, GID: -1}
 }
 
-// start runs a service and returns what stops it and reports its error.
+// start runs a service. The returned function stops it and fails the test if Run
+// returned an error.
 func start(t testing.TB, c Config) (s *Service, stop func()) {
 	t.Helper()
 	s, err := New(c)
@@ -105,8 +106,8 @@ func readLines(t testing.TB, home, name string) []string {
 	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 }
 
-// Each event that a sender has handed over is in the files when Run returns, in
-// the order of its agent, whichever way it came.
+// When Run returns, every accepted event is in the files, in order for each agent,
+// whether it came through Submit or the socket.
 func TestService_NothingIsLost(t *testing.T) {
 	home := newHome(t)
 	c := newConfig(home)
@@ -163,7 +164,8 @@ func TestService_NothingIsLost(t *testing.T) {
 	}
 }
 
-// Log files that can't be opened don't end the node: the analysis begins when they can.
+// Log files that can't be opened don't stop the node. The analysis starts once they can
+// be opened.
 func TestService_FilesAtStart(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Health = status.NewBoard()

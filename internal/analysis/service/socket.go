@@ -9,21 +9,20 @@ import (
 	"time"
 )
 
-// maxMessage is the longest datagram, in bytes.
+// maxMessage is the maximum size of a datagram in bytes.
 const maxMessage = 64 << 10
 
-// fewDatagrams is the number of waiting datagrams below which sender and reader
-// change places so often that it costs half of the speed.
+// fewDatagrams is the socket queue length below which context switches between sender
+// and reader halve the throughput.
 const fewDatagrams = 128
 
-// batchSize is how many datagrams one system call reads at most.
+// batchSize is the maximum number of datagrams read by one system call.
 const batchSize = 32
 
 // busyTime is how long the socket counts as busy after a read of batchSize datagrams.
 const busyTime = 100 * time.Millisecond
 
-// serveQueue reads messages from the input socket until ctx ends, then what was
-// sent before.
+// serveQueue reads messages from the queue socket until ctx ends, and then drains it.
 func (s *Service) serveQueue(ctx context.Context) error {
 	if limit := datagramLimit(); limit > 0 && limit < fewDatagrams {
 		s.log.Info(fmt.Sprintf("Linux lets only %d events wait at queue/sockets/queue. Local programs can send faster if net.unix.max_dgram_qlen is 512 before the node starts.", limit))
@@ -31,13 +30,14 @@ func (s *Service) serveQueue(ctx context.Context) error {
 	return s.queue.Serve(ctx, func(socket *net.UnixConn) error { return s.readQueue(ctx, socket) })
 }
 
-// readQueue reads messages until the socket is retired and empty.
+// readQueue reads messages until the socket's read deadline is set to stop it, and then
+// drains the socket.
 func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 	r, err := newReceiver(socket)
 	if err != nil {
 		return err
 	}
-	var backlog time.Time // when a read last left messages behind
+	var backlog time.Time // time of the last read that returned a full batch
 	for {
 		messages, err := r.receive(true)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -67,18 +67,18 @@ func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 	}
 }
 
-// receive hands messages to the workers. It waits while they are behind, and with it
-// everybody who sends to the socket.
+// receive passes messages to the workers. It blocks while they are behind, which in
+// turn blocks the socket's senders.
 //
-// It analyses log lines itself where the worker is idle: to wake the worker for the
-// few datagrams that the system lets wait costs more. Modules may wait for a
-// database, and the limit of events a second holds its caller back, so then messages
-// always go to the worker. They also do if the socket is busy: all processors are
-// needed then.
+// If a worker is idle, receive analyses its log lines directly, because that is cheaper
+// than waking it for the few datagrams that the kernel queues. It leaves the work to
+// the workers if that could block (module messages may query a database, and the EPS
+// limit may apply), or if the socket is busy and all processors are needed.
 func (s *Service) receive(ctx context.Context, messages [][]byte, busy bool) error {
 	now, help := time.Now(), s.limit == nil && !busy
 	for _, m := range messages {
-		// The messages are not ctx's: those that arrived are analysed after its end.
+		// Ignore cancellation: messages that have arrived are analysed even during
+		// shutdown.
 		if err := s.workerFor(m).inbox.put(context.WithoutCancel(ctx), m, now); err != nil {
 			return err
 		}

@@ -9,15 +9,16 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// notStarted is the condition of a node whose analysis can't open its files or sockets.
+// notStarted is the health condition of a node whose analysis can't open its files or
+// sockets.
 const notStarted = "analysis-not-started"
 
 // retryStart is the time between two attempts to open them.
 const retryStart = 5 * time.Second
 
-// waitForFiles opens the files and sockets. While that fails, because the disk is full
-// or a directory belongs to somebody else, it says so and tries again; events wait with
-// their senders. It returns false if ctx ends before.
+// waitForFiles opens the files and sockets. If that fails, for instance on a full disk
+// or for lack of permission, it reports the error and retries; senders block meanwhile.
+// It returns false if ctx ends first.
 func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool {
 	retry := time.NewTicker(retryStart)
 	defer retry.Stop()

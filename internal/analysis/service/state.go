@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// writeStates renews var/run/wazuh-analysisd.state until ctx ends.
+// writeStates rewrites var/run/wazuh-analysisd.state periodically until ctx ends.
 func (s *Service) writeStates(ctx context.Context) error {
 	interval := s.c.Settings.Options.StateInterval
 	if interval == 0 {

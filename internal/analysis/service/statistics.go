@@ -6,38 +6,38 @@ import (
 	"testudo/internal/analysis/journal"
 )
 
-// Statistics are the figures of a Service since its start.
+// Statistics holds the counters of a Service since its start, and its current load.
 type Statistics struct {
-	Running bool // events are analysed now
+	Running bool // the service is analysing events
 	Rules   int
 
 	Received  uint64            // events
-	Bytes     uint64            // of all messages
-	Malformed uint64            // messages that are no events
+	Bytes     uint64            // total size of all messages
+	Malformed uint64            // messages that couldn't be parsed
 	Analysed  uint64            // events that the rules saw
-	Undecoded map[string]uint64 // events that only the archives get, by module: nothing here decodes them
+	Undecoded map[string]uint64 // by module: events without a decoder, which are only archived
 	Files     journal.Stats
 
 	Waiting int           // events that no worker has taken yet
-	Behind  time.Duration // in which senders had to wait for a worker
-	Limited time.Duration // in which the limit of events a second held workers back
+	Behind  time.Duration // time during which senders waited for a worker
+	Limited time.Duration // time during which the EPS limit held workers back
 
-	MemoryBytes int64   // of the events that frequency rules remember
-	MemoryUsed  float64 // share of its limit that the fullest memory takes
-	Evicted     uint64  // events that a rule has lost because a memory was full
+	MemoryBytes int64   // size of the events stored for frequency rules
+	MemoryUsed  float64 // usage of the fullest memory, from 0 to 1
+	Evicted     uint64  // events dropped early because a memory was full
 }
 
-// moduleNames are the parts of agents whose messages Modules decode.
+// moduleNames names the agent modules whose messages Config.Modules decodes.
 var moduleNames = map[component]string{
 	fromSyscheck: "syscheck", fromRootcheck: "rootcheck", fromSCA: "sca", fromSyscollector: "syscollector", fromHostInfo: "hostinfo",
 	fromEventChannel: "eventchannel", fromDBSync: "dbsync", fromUpgrade: "upgrade", fromCISCAT: "ciscat",
 }
 
-// Running tells whether events are analysed: from the time that the ruleset is loaded
-// until Run ends.
+// Running reports whether the service is analysing events. It is true from when the
+// ruleset is loaded until Run ends.
 func (s *Service) Running() bool { return s.running.Load() }
 
-// Statistics returns the figures.
+// Statistics returns the current statistics.
 func (s *Service) Statistics() Statistics {
 	total := s.totals()
 	st := Statistics{

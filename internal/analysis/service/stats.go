@@ -9,10 +9,10 @@ import (
 	"testudo/internal/analysis/journal"
 )
 
-// daemonName is what statistics and the state file call the service.
+// daemonName is the service's name in the statistics and the state file.
 const daemonName = "wazuh-analysisd"
 
-// marshal is json.Marshal without escapes for HTML.
+// marshal is json.Marshal without HTML escaping.
 func marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
@@ -23,10 +23,10 @@ func marshal(v any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// breakdown is events by the part of the product that they come from.
+// breakdown holds event counts by component.
 type breakdown struct {
 	Agent        uint64  `json:"agent"`
-	Agentless    *uint64 `json:"agentless,omitempty"` // not for single agents
+	Agentless    *uint64 `json:"agentless,omitempty"` // omitted in per-agent statistics
 	DBSync       uint64  `json:"dbsync"`
 	Integrations struct {
 		VirusTotal uint64 `json:"virustotal"`
@@ -58,7 +58,7 @@ type breakdown struct {
 	} `json:"modules_breakdown"`
 	Monitor uint64  `json:"monitor"`
 	Remote  uint64  `json:"remote"`
-	Syslog  *uint64 `json:"syslog,omitempty"` // not for single agents
+	Syslog  *uint64 `json:"syslog,omitempty"` // omitted in per-agent statistics
 }
 
 func newBreakdown(n *[componentCount]uint64, single bool) *breakdown {
@@ -79,17 +79,17 @@ func newBreakdown(n *[componentCount]uint64, single bool) *breakdown {
 	return &b
 }
 
-// written is the records in the log files.
+// written holds the number of records written to each log file.
 type written struct {
 	Alerts   uint64  `json:"alerts"`
 	Archives uint64  `json:"archives"`
 	Firewall uint64  `json:"firewall"`
-	FTS      *uint64 `json:"fts,omitempty"`   // not for single agents
-	Stats    *uint64 `json:"stats,omitempty"` // the same
+	FTS      *uint64 `json:"fts,omitempty"`   // omitted in per-agent statistics
+	Stats    *uint64 `json:"stats,omitempty"` // omitted in per-agent statistics
 }
 
-// queue is a queue of the original. Here only "others" has events that wait, for
-// one worker or another.
+// queue describes one of Wazuh's internal queues. Testudo reports all waiting events
+// under "others".
 type queue struct {
 	Size  int     `json:"size"`
 	Usage float64 `json:"usage"`
@@ -97,7 +97,7 @@ type queue struct {
 
 type events struct {
 	Processed uint64  `json:"processed"`
-	Received  *uint64 `json:"received,omitempty"` // not for single agents
+	Received  *uint64 `json:"received,omitempty"` // omitted in per-agent statistics
 	Breakdown struct {
 		Decoded *breakdown `json:"decoded_breakdown"`
 		Dropped *breakdown `json:"dropped_breakdown,omitempty"`
@@ -137,7 +137,8 @@ func (s *Service) stats() any {
 	m.Events.Processed, m.Events.Received = total.processed, &total.received
 	m.Events.Breakdown.Decoded = newBreakdown(&total.decoded, false)
 	journal := s.output.Journal().Stats()
-	// The files don't know where an event came from; most are log lines.
+	// The journal doesn't track components, so report dropped events as log lines,
+	// which most are.
 	m.Events.Breakdown.Dropped = newBreakdown(&[componentCount]uint64{fromOthers: dropped(&journal)}, false)
 	m.Events.Written = written{
 		Alerts: journal.Alerts, Archives: journal.Archives, Firewall: journal.Firewall, FTS: new(uint64), Stats: new(uint64),
@@ -156,21 +157,21 @@ func (s *Service) stats() any {
 	}{s.started.Unix(), time.Now().Unix(), daemonName, m}
 }
 
-// dropped returns how many events are missing in log files, since these couldn't be
-// written for too long. An event that is missing in two of them counts once, so it is
-// the number of the file that misses most. Senders wait in all other cases.
+// dropped returns the number of events missing from log files that couldn't be written
+// for too long, the only case in which events are lost. An event missing from several
+// files counts once, so this is the maximum over the files.
 func dropped(s *journal.Stats) uint64 {
 	return max(s.DroppedAlerts, s.DroppedArchives, s.DroppedFirewall)
 }
 
-// usage returns the part of the queue that is in use, from 0 to 1.
+// usage returns the fraction of the inboxes' capacity that is in use, from 0 to 1.
 func (s *Service) usage() float64 {
 	waiting, room := 0, 0
 	for _, w := range s.workers {
 		messages, limit := w.inbox.waiting()
 		waiting, room = waiting+messages, room+limit
 	}
-	return float64(waiting) / float64(max(room, 1)) // no room before the inboxes open
+	return float64(waiting) / float64(max(room, 1)) // the capacity is 0 until the inboxes are opened
 }
 
 type agentStats struct {

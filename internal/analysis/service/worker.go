@@ -28,7 +28,7 @@ type worker struct {
 	batch  batch
 }
 
-// workerOf returns the number of the worker for an agent.
+// workerOf returns the index of the worker that handles an agent.
 func workerOf[Text string | []byte](agent Text, workers int) int {
 	hash := uint32(0)
 	for i := range len(agent) {
@@ -49,8 +49,8 @@ func agentOf[Text string | []byte](message Text) Text {
 	return Text("000")
 }
 
-// run analyses messages until the inbox is closed and empty. Once ctx has ended it
-// doesn't heed the limit of events a second.
+// run analyses messages until the inbox is closed and empty. After ctx ends, it ignores
+// the EPS limit.
 func (w *worker) run(ctx context.Context) {
 	for w.inbox.wait() {
 		w.turn.Lock()
@@ -59,31 +59,31 @@ func (w *worker) run(ctx context.Context) {
 	}
 }
 
-// help analyses what waits if nobody does. To wake the worker for a few messages
-// would cost more than to analyse them.
+// help analyses the waiting messages on the caller's goroutine, unless the worker is
+// already busy. For a few messages that is cheaper than waking the worker.
 func (w *worker) help(ctx context.Context) {
-	if w.turn.TryLock() { // else the worker takes them next
-		w.next(ctx) // further messages have woken the worker
+	if w.turn.TryLock() { // otherwise the busy worker takes them next
+		w.next(ctx) // one batch is enough: later messages wake the worker
 		w.output.Flush()
 		w.turn.Unlock()
 	}
 }
 
-// drain analyses messages until none wait. The caller holds w.turn.
+// drain analyses messages until the inbox is empty. The caller holds w.busy.
 func (w *worker) drain(ctx context.Context) {
 	for w.next(ctx) {
 	}
 	w.output.Flush()
 }
 
-// next analyses the messages that wait. It returns false if there are none. The caller
-// holds w.turn.
+// next analyses one batch of waiting messages. It returns false if there are none. The
+// caller holds w.busy.
 func (w *worker) next(ctx context.Context) bool {
 	if !w.inbox.take(&w.batch) {
 		return false
 	}
-	// The copy keeps texts that somebody remembers out of the memory that the next
-	// batch fills.
+	// Copy the text, because the batch's buffer is reused and strings of events may be
+	// retained.
 	text, start, messages := string(w.batch.text), 0, w.batch.messages
 	for len(messages) > 0 {
 		allowed := w.service.limit.take(ctx, len(messages), w.output.Flush)
@@ -99,7 +99,7 @@ func (w *worker) next(ctx context.Context) bool {
 
 func (w *worker) analyse(ctx context.Context, message string, received time.Time) {
 	defer func() {
-		if v := recover(); v != nil { // the mistake is ours, and costs one event
+		if v := recover(); v != nil { // a bug of ours; lose only this event
 			w.output.Cut()
 			w.counter.refuse(len(message))
 			w.service.refusals.Fail(w.service.log, slog.LevelError, "The analysis of an event broke off.",
@@ -134,7 +134,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 	w.counter.count(e, len(message), o)
 }
 
-// outcome notes which files show an event.
+// outcome records in o which files an event is written to.
 func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	if v.Dropped {
 		return
@@ -145,8 +145,8 @@ func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	o.writtenFirewall = a.Options.LogFirewall && e.Decoder != nil && e.Decoder.Type == "firewall" && alert.HasFirewallFields(e)
 }
 
-// refuse logs a message that has no known form, with the numbers that people
-// search for.
+// refuse logs a malformed message with Wazuh's error numbers, which operators search
+// for.
 func (s *Service) refuse(err error, message string) {
 	text := "(1106): String not correctly formatted."
 	if errors.Is(err, event.ErrShort) {

@@ -35,8 +35,8 @@ func TestComponentOf(t *testing.T) {
 	}
 }
 
-// Messages for modules that aren't there are received, not decoded, and kept in the
-// archives. A message without form is logged.
+// Without Config.Modules, module messages are counted and archived but not decoded.
+// Malformed messages are logged.
 func TestService_OtherMessages(t *testing.T) {
 	c := newConfig(newHome(t))
 	var log bytes.Buffer
@@ -64,7 +64,8 @@ func TestService_OtherMessages(t *testing.T) {
 	}
 }
 
-// modules let file events through to the rules, as a log line of app.
+// modules decodes every message as if it came from "app", and passes only syscheck
+// events on to the rules.
 type modules struct{}
 
 func (modules) Decode(_ context.Context, e *event.Event) bool {
@@ -92,12 +93,12 @@ func TestService_Modules(t *testing.T) {
 	}
 }
 
-// mistakes is a module that panics.
+// panickingModules is a Modules whose Decode panics.
 type mistakes struct{}
 
 func (mistakes) Decode(context.Context, *event.Event) bool { panic("a mistake") }
 
-// An event that the code can't cope with is lost, and no other one.
+// A panic loses only the event that caused it.
 func TestService_SurvivesAnEvent(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Modules = mistakes{}
@@ -119,7 +120,8 @@ func TestService_SurvivesAnEvent(t *testing.T) {
 	}
 }
 
-// activeAgents is a database in which some agents are connected.
+// activeAgents is a fake database that answers every query with a fixed list of
+// connected agents.
 type activeAgents string
 
 func (a activeAgents) Query(context.Context, string) (string, error) { return string(a), nil }
@@ -159,7 +161,7 @@ func TestService_AgentStatistics(t *testing.T) {
 	if code, agents := statistics(`{"command":"getagentsstats","parameters":{"agents":"all","last_id":0}}`); code != 0 || len(agents) != 1 || agents[1] != 2 {
 		t.Errorf("of all: error %d, %v", code, agents)
 	}
-	for _, w := range s.workers { // as if they had come up long ago
+	for _, w := range s.workers { // pretend that the agents were first seen long ago
 		for _, agent := range w.counter.agents {
 			agent.since = 0
 		}
