@@ -14,55 +14,56 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Source is the database of agents.
+// Source is the census's view of the agent database.
 type Source interface {
-	// DisconnectSilent sets active and pending agents with an id above after and no new
-	// keep-alive for longer than silence to disconnected. It returns a page of them as a
-	// JSON array of {"id":N}; more says that others are left.
+	// DisconnectSilent marks as disconnected the active and pending agents whose id is
+	// above after and whose last keep-alive is older than silence. It returns a page of
+	// them as a JSON array of {"id":N}; more reports whether another page follows.
 	DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error)
-	// FillUnknownTimes sets unknown times of registration and disconnection to now.
+	// FillUnknownTimes sets missing registration and disconnection times to now.
 	FillUnknownTimes(ctx context.Context) error
-	// CountAgents counts the agents but agent 0, by the node they report to.
+	// CountAgents counts agents by the node they report to and by status. It excludes
+	// agent 0, the manager.
 	CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error)
 }
 
 const (
-	// synced is the sync_status of an agent that the timer disconnects: nobody is
-	// told, on masters and workers alike.
+	// synced is the sync_status of an agent that has timed out. The change isn't sent
+	// to other nodes, whether this node is a master or a worker.
 	synced = "synced"
 
 	maxEvery   = time.Minute
 	countEvery = 5 * time.Second
 
 	condition = "agents-fell-silent"
-	// manySilent agents, and more than half of those that were there, are worth a
-	// word when they fall silent at once.
+	// manySilent is the threshold for a health warning: at least this many agents, and
+	// more than half of the connected ones, must time out in the same sweep.
 	manySilent = 10
 )
 
 var errPages = errors.New("the pages do not advance")
 
-// Config is what a Census needs.
+// Config configures a Census.
 type Config struct {
 	Source Source
 	// Silence is the time without a keep-alive after which an agent counts as
-	// disconnected (agents_disconnection_time); 10 minutes unless set.
+	// disconnected (agents_disconnection_time). The default is 10 minutes.
 	Silence time.Duration
-	// Disconnected, if set, is told which agents have become disconnected. It must
-	// return at once.
+	// Disconnected, if set, is called with the agents that have timed out. It must not
+	// block.
 	Disconnected func(ids []agent.ID)
 	Log          *slog.Logger
 	Metrics      *status.Registry
 	Health       *status.Board
 }
 
-// Census is the task.
+// Census periodically counts agents and disconnects the silent ones.
 type Census struct {
 	cfg Config
 	log *slog.Logger
 
-	published map[string]bool // nodes in the metrics
-	present   int             // agents, active or pending, before many fell silent; 0: they did not
+	published map[string]bool // nodes that have a series in the metrics
+	present   int             // connected agents before a mass timeout; 0 if there was none
 	timer     logging.Recurring
 	counting  logging.Recurring
 	filling   logging.Recurring
@@ -71,7 +72,7 @@ type Census struct {
 	latest Counts
 }
 
-// New makes a Census.
+// New returns a Census. It does nothing until Run is called.
 func New(cfg Config) *Census {
 	if cfg.Silence <= 0 {
 		cfg.Silence = 10 * time.Minute
@@ -82,11 +83,11 @@ func New(cfg Config) *Census {
 	return &Census{cfg: cfg, log: cfg.Log, published: map[string]bool{}}
 }
 
-// Run counts every five seconds, and looks for silent agents every minute, or
-// more often when Silence is shorter, until ctx ends. It returns nil.
+// Run counts the agents every five seconds and disconnects silent agents every minute,
+// or every Silence if that is shorter. It returns nil when ctx ends.
 //
-// The first look comes after Silence: until then agents that had no node to
-// report to while this one was down have time to come back.
+// The first sweep runs only after Silence, so that agents have time to reconnect after
+// this node was down.
 func (c *Census) Run(ctx context.Context) error {
 	count := time.NewTicker(countEvery)
 	defer count.Stop()
@@ -116,7 +117,8 @@ func (c *Census) fillTimes(ctx context.Context) {
 	}
 }
 
-// look disconnects silent agents and tells of it.
+// sweep disconnects silent agents and reports them in the log, the metrics and the
+// node's health.
 func (c *Census) look(ctx context.Context) {
 	before := c.Latest()
 	n, err := c.Disconnect(ctx)
@@ -141,8 +143,8 @@ func (c *Census) look(ctx context.Context) {
 	c.count(ctx)
 }
 
-// Disconnect looks once for agents that have been silent for too long. It gives
-// how many became disconnected, also together with an error.
+// Disconnect marks the agents that have been silent for too long as disconnected. It
+// returns their number, which is valid even if err isn't nil.
 func (c *Census) Disconnect(ctx context.Context) (n int, err error) {
 	after := agent.Manager
 	for {

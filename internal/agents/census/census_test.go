@@ -24,13 +24,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// table is a database of agents.
+// fakeSource is an in-memory agent database.
 type table struct {
 	mu    sync.Mutex
 	seen  map[agent.ID]time.Time
 	state map[agent.ID]agent.Status
 	node  map[agent.ID]string
-	calls []string // of DisconnectSilent
+	calls []string // arguments of each DisconnectSilent call
 	err   error
 	stuck bool
 }
@@ -43,7 +43,7 @@ func newTable(n int, node string) *table {
 	return t
 }
 
-// keep takes down that agents are alive.
+// keepAlive records a keep-alive from each of the agents.
 func (t *table) keep(ids ...agent.ID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -106,7 +106,7 @@ func (t *table) set(f func()) {
 	f()
 }
 
-// running is a Census at work in a bubble of synctest.
+// startCensus runs a Census until the test ends. Call it inside a synctest bubble.
 func running(t *testing.T, cfg Config) *Census {
 	t.Helper()
 	c := New(cfg)
@@ -255,7 +255,7 @@ func TestCounts_InMetrics(t *testing.T) {
 			t.Errorf("no line %s", line)
 		}
 	}
-	db.node[3], db.state[3] = "w1", agent.Disconnected // it has moved
+	db.node[3], db.state[3] = "w1", agent.Disconnected // agent 3 moves from w2 to w1
 	got = scrape()
 	if strings.Contains(got, `node="w2"`) || !strings.Contains(got, `testudo_agents_by_node{node="w1",state="disconnected"} 1`) {
 		t.Errorf("after a move:\n%s", got)

@@ -12,30 +12,31 @@ import (
 )
 
 const (
-	// maxNodes bounds the nodes told apart: their names come from other nodes.
+	// maxNodes limits the nodes that are counted separately, because their names come
+	// from other nodes and become metric labels.
 	maxNodes    = 256
 	otherNodes  = "other"
-	unknownNode = "unknown" // of agents that no node has reported
+	unknownNode = "unknown" // for agents that no node has reported
 )
 
-// Counts says how many agents there are, without agent 0.
+// Counts holds the number of agents, excluding agent 0.
 type Counts struct {
-	At      time.Time // zero: nothing was counted yet
+	At      time.Time // zero before the first count
 	Total   int
 	ByState map[agent.Status]int
-	ByNode  map[string]map[agent.Status]int // the nodes with the fewest agents, beyond 256, are "other"
+	ByNode  map[string]map[agent.Status]int // the 256 largest nodes; the rest are summed up as "other"
 }
 
 func (c Counts) present() int { return c.ByState[agent.Active] + c.ByState[agent.Pending] }
 
-// Latest gives what was counted last. The maps are not changed any more.
+// Latest returns the most recent counts. Their maps are never modified afterwards.
 func (c *Census) Latest() Counts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.latest
 }
 
-// count counts the agents and tells the metrics.
+// count counts the agents and updates the metrics.
 func (c *Census) count(ctx context.Context) {
 	byNode, err := c.cfg.Source.CountAgents(ctx)
 	if ctx.Err() != nil {
@@ -51,14 +52,14 @@ func (c *Census) count(ctx context.Context) {
 	c.latest = counts
 	c.mu.Unlock()
 	c.publish(counts)
-	// Those that have been removed meanwhile are not waited for.
+	// Clear the warning once half of the agents are back, not counting removed ones.
 	if c.present > 0 && counts.present() >= min(c.present, counts.Total)/2 {
 		c.present = 0
 		c.cfg.Health.Clear(condition)
 	}
 }
 
-// sumUp adds up the states and puts the smallest nodes together.
+// sumUp computes the totals and merges all but the maxNodes largest nodes into one.
 func sumUp(byNode map[string]map[agent.Status]int) Counts {
 	counts := Counts{At: time.Now(), ByState: map[agent.Status]int{}, ByNode: map[string]map[agent.Status]int{}}
 	totals := map[string]int{}

@@ -1,11 +1,9 @@
-// Package census watches over the states of agents (docs/agents.md §11): an
-// agent that has been silent for too long becomes disconnected, and how many
-// agents are in which state and report to which node is told in metrics and
-// health.
+// Package census tracks the status of agents (docs/agents.md §11). It marks agents that
+// have been silent for too long as disconnected, and publishes the number of agents by
+// status and node.
 //
-// Every node that keeps the agent database itself runs it over its own. What a
-// worker finds out so stays there: the master decides by its own table, in which
-// the workers keep their agents fresh. That is also why nothing happens here
-// when a worker's session ends: its agents may be on their way to another node,
-// and those that are not fall silent and are found by the timer.
+// Every node that runs its own agent database runs a census on it. A worker's results
+// stay on the worker: the master decides from its own database, in which the workers
+// update their agents' keep-alives. For the same reason nothing happens when a worker's
+// session ends. Its agents may be moving to another node, and the rest time out.
 package census

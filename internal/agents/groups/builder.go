@@ -18,71 +18,72 @@ import (
 )
 
 const (
-	// gather is how long after a hint the directories are looked at: a change
-	// comes in several.
+	// debounce is the delay between a change notification and the scan, because one
+	// edit usually causes several notifications.
 	gather = 100 * time.Millisecond
-	// keepUnneeded is how long a multigroup's directory that no agent needs stays.
+	// keepUnneeded is how long the directory of an unused multigroup is kept.
 	keepUnneeded = time.Minute
 
 	condition = "groups-not-merged"
 )
 
-// Source knows which combinations of groups agents have.
+// Source lists the combinations of groups that agents belong to.
 type Source interface {
-	// DistinctGroups gives a page of a JSON array of {"group":TEXT,
-	// "group_hash":HASH}, in the order of HASH, from the first above after; more
-	// says that another page follows.
+	// DistinctGroups returns a page of a JSON array of {"group":TEXT,
+	// "group_hash":HASH}. The page is sorted by HASH and starts at the first HASH
+	// greater than after; more reports whether another page follows.
 	DistinctGroups(ctx context.Context, after string) (page []byte, more bool, err error)
 }
 
-// Config is what a Builder needs.
+// Config configures a Builder.
 type Config struct {
 	Home   confine.Dir
 	Source Source
-	Reload time.Duration // from one look at the directories to the next; 10 s unless set
-	// Watch sends when something in the directories may have changed; it returns
-	// when ctx ends. nil: changes are found by looking.
+	Reload time.Duration // time between scans; default 10 s
+	// Watch sends on changed when the directories may have changed, until ctx ends. If
+	// it is nil, only the periodic scans find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
-	// Quiet tells whether Watch has heard of nothing since a moment; the groups'
-	// files are then not looked at, for a minute at most. May be nil.
+	// Quiet reports whether Watch has seen no change since the given time. If so, scans
+	// skip the groups' files, for at most a minute. It may be nil.
 	Quiet   func(since time.Time) bool
 	Owner   Owner
 	Log     *slog.Logger
 	Metrics *status.Registry
 	Health  *status.Board
 
-	// CheckConf returns why agents would refuse an agent.conf; nil: all are merged.
+	// CheckConf returns an error if agents would reject an agent.conf. If it is nil,
+	// every agent.conf is merged unchecked.
 	CheckConf func(content []byte) error
-	// Released returns the version of a file, by its path in the home, that the master last
-	// let go to its workers. CheckConf needs it.
+	// Released returns the version of a file that the master last released to its
+	// workers. path is relative to the home. It is required if CheckConf is set.
 	Released func(path string) (content []byte, ok bool)
 }
 
-// Builder makes the files merged.mg of a master.
+// Builder keeps the merged.mg files of a master up to date.
 type Builder struct {
 	cfg  Config
 	log  *slog.Logger
 	seed seed
-	// These are the constants of that name; tests cannot wait that long.
+	// Copies of the constants of the same names, which tests shorten.
 	settled, shrinkWait time.Duration
 
 	members atomic.Pointer[map[string][]string] // the groups of each multigroup, by hash
 
-	mu       sync.Mutex // held while the directories are looked at
+	mu       sync.Mutex // held during a scan
 	trees    map[string]*tree
-	outputs  map[string]*output   // by path from the home
+	outputs  map[string]*output   // by path relative to the home
 	ar       *file                // etc/shared/ar.conf
-	unneeded map[string]time.Time // hash: since when
-	moving   map[string]int       // what could not be read for a file that changed meanwhile: looks in a row
+	unneeded map[string]time.Time // by multigroup hash: when it was first found unused
+	moving   map[string]int       // by group or multigroup: consecutive scans disturbed by changing files
 
-	looked time.Time // when the groups were looked at and nothing was left to do; zero: there was
+	looked time.Time // start of the last full scan if it left nothing to do, else zero
 
-	downloaded map[string]bool // groups whose merged.mg files.yml names
+	downloaded map[string]bool // groups whose merged.mg is downloaded, according to files.yml
 
 	failing, database, downloads logging.Recurring
 }
 
-// NewBuilder makes a Builder. The log lines are its own, without a tag.
+// NewBuilder returns a Builder. It adds no tag to its log lines.
 func NewBuilder(cfg Config) *Builder {
 	if cfg.Reload <= 0 {
 		cfg.Reload = 10 * time.Second
@@ -97,8 +98,8 @@ func NewBuilder(cfg Config) *Builder {
 	}
 }
 
-// Run looks at the directories at once, each Reload, and soon after a change was
-// heard of, until ctx ends. It returns nil.
+// Run scans the directories immediately, then every Reload and shortly after each
+// change notification. It returns nil when ctx ends.
 func (b *Builder) Run(ctx context.Context) error {
 	changed := make(chan struct{}, 1)
 	if b.cfg.Watch != nil {
@@ -113,7 +114,7 @@ func (b *Builder) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	due := time.Now()
-	var rest time.Time // until then hints do not count: looking may take a tenth of the time
+	var rest time.Time // earliest scan after a notification; limits scanning to 10% of the time
 	for {
 		select {
 		case <-ctx.Done():
@@ -144,8 +145,8 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// round is one Scan, with its outcome told. again says that the next should come
-// soon.
+// round runs one Scan and reports the outcome in the log and the node's health. again
+// is true if the next scan should run soon.
 func (b *Builder) round(ctx context.Context) (again bool) {
 	result, err := b.Scan(ctx)
 	if ctx.Err() != nil {
@@ -167,17 +168,17 @@ func (b *Builder) round(ctx context.Context) (again bool) {
 	return result.waiting
 }
 
-// Result says what one Scan found and did.
+// Result describes one Scan.
 type Result struct {
-	Groups, Multigroups int // that there are
-	Written             int // files merged.mg
-	Removed             int // directories of multigroups
+	Groups, Multigroups int // found
+	Written             int // merged.mg files written
+	Removed             int // multigroup directories removed
 
-	waiting bool // something is left alone for a moment
+	waiting bool // some work was postponed to the next scan
 }
 
-// Scan looks at everything once and makes what is not as it should be. The
-// error joins those of single groups; the others have been made nevertheless.
+// Scan examines all groups and multigroups once and rewrites each outdated merged.mg. A
+// failure in one group doesn't stop the others; the error joins the failures.
 func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -197,21 +198,22 @@ func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	return s.result, errors.Join(s.errs...)
 }
 
-// scan is one run of Scan. The Builder is locked.
+// scan holds the state of one call of Scan, during which the Builder is locked.
 type scan struct {
 	*Builder
 	shared *os.Root
 	now    time.Time
 	result Result
-	moving map[string]int // as in Builder, with this look
+	moving map[string]int // replaces Builder.unstable after this scan
 	errs   []error
 }
 
 const (
-	// maxErrors bounds what one scan reports.
+	// maxErrors limits the errors that one scan reports.
 	maxErrors = 8
-	// maxMoving is how many looks in a row may find that files change or go while
-	// they are read, as they do while somebody saves many, before it is a failure.
+	// maxUnstableScans is how many consecutive scans may find files changing or
+	// vanishing before that counts as a failure. It is normal while many files are
+	// being saved.
 	maxMoving = 5
 )
 

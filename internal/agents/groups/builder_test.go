@@ -30,11 +30,11 @@ func TestBuilder_WritesOnlyWhatDiffers(t *testing.T) {
 	if r := w.scan(); r.Written != 0 {
 		t.Errorf("nothing changed: %+v", r)
 	}
-	w.put("etc/shared/default/agent.conf", confText) // written again, the same
+	w.put("etc/shared/default/agent.conf", confText) // same content, new timestamp
 	if r := w.scan(); r.Written != 0 {
 		t.Errorf("only times changed: %+v", r)
 	}
-	// Another process finds what is there as it should be.
+	// A new Builder finds that the existing files are up to date.
 	w.Builder = NewBuilder(w.cfg)
 	if r := w.scan(); r.Written != 0 {
 		t.Errorf("after a restart: %+v", r)
@@ -79,7 +79,8 @@ func TestBuilder_RepairsItsFiles(t *testing.T) {
 	}
 }
 
-// Two changes of one length within one tick of the clock are both seen.
+// A file that changed just now is read again once it has settled, in case a second
+// change had the same size and timestamp.
 func TestBuilder_ChangesTooFastForTheClock(t *testing.T) {
 	w := newWorld(t)
 	const name = "etc/shared/default/agent.conf"
@@ -267,7 +268,7 @@ func FuzzCombination(f *testing.F) {
 	})
 }
 
-// One look at 1,000 groups and 1,000 multigroups in which nothing has changed.
+// BenchmarkScan_NothingChanged scans 1,000 unchanged groups and 1,000 multigroups.
 func BenchmarkScan_NothingChanged(b *testing.B) {
 	w := newWorld(b)
 	var texts []string
@@ -287,8 +288,8 @@ func BenchmarkScan_NothingChanged(b *testing.B) {
 	}
 }
 
-// Somebody saves many files: that some of them change while they are read is no
-// failure unless it goes on.
+// Files that change while they are read count as a failure only after maxUnstableScans
+// consecutive scans.
 func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 	w := newWorld(t)
 	look := func(errs ...error) scan {
@@ -310,15 +311,15 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 				break
 			}
 		}
-		look() // it has stood still
+		look() // a scan without changes resets the count
 	}
 	if len(w.moving) > 0 {
 		t.Errorf("still remembered: %v", w.moving)
 	}
 }
 
-// While the watch is quiet the files are not looked at, for a minute at most;
-// the combinations of groups always are.
+// While the watcher reports no changes, scans skip the groups' files for up to a
+// minute, but still check the multigroups.
 func TestBuilder_TrustsAQuietWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

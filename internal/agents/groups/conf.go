@@ -13,9 +13,9 @@ import (
 // agent.conf is merged unchecked.
 const maxText = 16 << 20
 
-// vetConf decides which agent.conf the agents of a group get. The version that the master
-// last released stands in for a broken file, and for one whose loss the master holds back.
-// The master reports both.
+// vetConf chooses the agent.conf that a group's agents get. If the file is broken, or
+// is missing but the master hasn't released its deletion, vetConf uses the version that
+// the master last released. The master reports both cases itself.
 func (s *scan) vetConf(group string, t *tree) error {
 	at, found := t.find(agentConf)
 	if s.cfg.CheckConf == nil || found && (t.files[at].vetted || t.files[at].stamp.size > maxText) {
@@ -37,7 +37,7 @@ func (s *scan) vetConf(group string, t *tree) error {
 		t.files = slices.Delete(t.files, at, at+1)
 	}
 	t.held, t.frozen = found || known, found && !known
-	if known { // without a stamp, so that the next look vets the file again
+	if known { // without a stamp, so that the next scan vets the file again
 		t.files = slices.Insert(t.files, at, file{name: agentConf, vetted: true, text: string(released)})
 	}
 	return nil

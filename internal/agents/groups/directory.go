@@ -14,48 +14,49 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Where things are, relative to the home.
+// Names, permissions and limits of group files. The directories are relative to the
+// home.
 const (
 	sharedDir   = "etc/shared"
 	multiDir    = "var/multigroups"
 	mergedName  = "merged.mg"
 	arConf      = "ar.conf"
 	agentConf   = "agent.conf"
-	template    = "agent-template.conf" // in etc/shared; what a new group begins with
+	template    = "agent-template.conf" // in etc/shared; the agent.conf of new groups
 	dirMode     = 0o770
 	fileMode    = 0o660
 	maxTemplate = 1 << 20
 )
 
-// emptyConf is the agent.conf of a new group where there is no template.
+// emptyConf is the agent.conf of a new group if there is no template.
 const emptyConf = "<agent_config>\n\n</agent_config>\n"
 
 var (
-	// ErrName is returned when a text cannot be the name of a group.
+	// ErrName is returned for an invalid group name.
 	ErrName = agent.ErrGroupName
-	// ErrReserved is returned when a name is kept for something else, or a file of
-	// etc/shared is in the way.
+	// ErrReserved is returned for a name that is reserved or belongs to a file in
+	// etc/shared.
 	ErrReserved = agent.ErrGroupReserved
-	// ErrExists is returned when the group to be created is there.
+	// ErrExists is returned by Create if the group already exists.
 	ErrExists = errors.New("the group exists already")
 	// ErrNotFound is returned when there is no such group.
 	ErrNotFound = errors.New("there is no such group")
-	// ErrDefault is returned for an attempt to remove the group "default", which
-	// agents without another one have.
+	// ErrDefault is returned for an attempt to remove the group "default", to which
+	// agents belong if they have no other group.
 	ErrDefault = errors.New("the group \"default\" cannot be removed")
 )
 
-// Owner is whom files and directories are given to; atomicfile.Keep (-1) leaves
-// them ours.
+// Owner is the owner of new files and directories. atomicfile.Keep (-1) keeps the
+// process's own id.
 type Owner struct{ UID, GID int }
 
-// CheckName tells whether a new group can have the name: ErrName or ErrReserved.
+// CheckName returns ErrName or ErrReserved if a new group can't have this name.
 func CheckName(name string) error { return agent.CheckNewGroupName(name) }
 
-// Create makes the directory of a group, with an agent.conf from
-// etc/shared/agent-template.conf or else an empty one. Everything else about a
-// group follows from its directory. It fails with ErrName, ErrReserved or
-// ErrExists.
+// Create creates the directory of a group. Its agent.conf is a copy of
+// etc/shared/agent-template.conf, or empty if there is no template. The group's
+// database row and merged.mg are derived from the directory later. Create fails with
+// ErrName, ErrReserved or ErrExists.
 func Create(home confine.Dir, name string, owner Owner) (err error) {
 	if err := CheckName(name); err != nil {
 		return fmt.Errorf("create group %.64q: %w", name, err)
@@ -94,7 +95,7 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 	return nil
 }
 
-// newConf gives what a new group's agent.conf holds.
+// newConf returns the content of a new group's agent.conf.
 func newConf(shared *os.Root) ([]byte, error) {
 	info, err := shared.Stat(template)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
@@ -109,7 +110,8 @@ func newConf(shared *os.Root) ([]byte, error) {
 	return shared.ReadFile(template)
 }
 
-// makeDir makes a directory that must not be there yet.
+// makeDir creates a directory with dirMode and the given owner. It fails if the name
+// exists.
 func makeDir(root confine.Dir, name string, owner Owner) error {
 	if err := root.Mkdir(name, 0o700); err != nil {
 		return err
@@ -119,7 +121,7 @@ func makeDir(root confine.Dir, name string, owner Owner) error {
 		err = root.Chown(name, owner.UID, owner.GID)
 	}
 	if err == nil {
-		err = root.Chmod(name, dirMode) // not by Mkdir: the umask is not ours
+		err = root.Chmod(name, dirMode) // Mkdir's mode would be reduced by the umask
 	}
 	if err != nil {
 		return errors.Join(err, root.Remove(name))
@@ -127,8 +129,8 @@ func makeDir(root confine.Dir, name string, owner Owner) error {
 	return nil
 }
 
-// List gives the names of all groups, in byte order: the directories of
-// etc/shared whose name a group can have. Links are no groups.
+// List returns the names of all groups in byte order. A group is a directory in
+// etc/shared with a valid group name; symbolic links don't count.
 func List(home confine.Dir) ([]string, error) {
 	shared, err := home.OpenRoot(sharedDir)
 	if err != nil {
@@ -155,7 +157,7 @@ func listShared(shared *os.Root) (names []string, err error) {
 	return names, nil
 }
 
-// readDir gives the entries of a directory in byte order of their names.
+// readDir returns the entries of a directory, sorted by name.
 func readDir(root confine.Dir, name string) ([]fs.DirEntry, error) {
 	dir, err := root.Open(name)
 	if err != nil {

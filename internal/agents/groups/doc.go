@@ -1,13 +1,12 @@
-// Package groups keeps the files of agents' groups: a group is a directory of
-// etc/shared, and what its agents are sent is made of the files in it
+// Package groups manages the files of agent groups. A group is a directory in
+// etc/shared, whose files are sent to the group's agents as one file, merged.mg
 // (docs/agents.md §12).
 //
-// Create, Remove and List are for whoever manages groups. A Builder is the task
-// of a master that makes merged.mg, one file out of a group's files, for every
-// group and for every combination of groups that agents have (a multigroup). It
-// looks at the directories again and again: what is told about changes only
-// makes it look sooner. A worker has no Builder; its files come from the master.
+// Create, Remove and List manage the directories. A Builder runs on the master and
+// writes a merged.mg for every group and for every multigroup, which is a combination
+// of groups that an agent belongs to. It scans the directories periodically; change
+// notifications only make it scan sooner. Workers get these files from the master.
 //
-// Everything happens below an os.Root. No link leads out of etc/shared, and
-// nothing is removed through one.
+// All file access goes through an os.Root, so symbolic links can't lead out of
+// etc/shared, and nothing is removed through a link.
 package groups

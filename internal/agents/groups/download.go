@@ -9,11 +9,12 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// downloadsFile, in etc/shared, names files of groups that the original's daemons download.
+// downloadsFile is the file in etc/shared that lists the group files that Wazuh's
+// daemons download.
 const downloadsFile = "files.yml"
 
-// readDownloads finds the groups whose merged.mg is downloaded. A broken file takes no
-// group off that list: its agents would lose their configuration.
+// readDownloads finds the groups whose merged.mg is downloaded. If files.yml is broken,
+// no group is dropped from the list, because its agents would lose their configuration.
 func (s *scan) readDownloads() {
 	text, err := readText(s.shared, downloadsFile)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errSpecial) {
@@ -37,14 +38,15 @@ func (s *scan) readDownloads() {
 	if !strings.Contains(string(text), mergedName) {
 		return
 	}
-	for line := range strings.Lines(string(text)) { // after a start, nothing better is known
+	for line := range strings.Lines(string(text)) { // there may be no earlier list, so treat every key as a group
 		key, _, _ := strings.Cut(line, ":")
 		s.downloaded[strings.Trim(key, " \t\r\n\"'")] = true
 	}
 }
 
-// isDownloaded returns whether the merged.mg of a group may have been downloaded. A file
-// that this Builder has written in the absence of a download is kept up to date.
+// isDownloaded reports whether the merged.mg of a group may have been downloaded. It
+// returns false for a file that this Builder wrote itself, which is kept up to date
+// until a download replaces it.
 func (s *scan) isDownloaded(group string) bool {
 	if !s.downloaded[group] {
 		return false

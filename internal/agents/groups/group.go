@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// groups brings trees up to date and makes each group's merged.mg.
+// groups rereads the group directories into s.trees and updates each group's merged.mg.
 func (s *scan) groups(ctx context.Context) error {
 	if s.asBefore() {
 		s.result.Groups = len(s.trees)
@@ -52,7 +52,7 @@ func (s *scan) groups(ctx context.Context) error {
 	return nil
 }
 
-// readGroup returns what goes into the merged.mg of a group.
+// readGroup returns the files that make up a group's merged.mg.
 func (s *scan) readGroup(name string) (*tree, error) {
 	before := s.trees[name]
 	t, err := readTree(s.shared, name, before, s.now.Add(-s.settled))
@@ -72,7 +72,8 @@ func (s *scan) readGroup(name string) (*tree, error) {
 	return t, nil
 }
 
-// mergeGroup brings the merged.mg of a group up to date, unless it has to stay as it is.
+// mergeGroup updates the merged.mg of a group, unless files are being deleted from the
+// group, or the existing file is frozen or downloaded.
 func (s *scan) mergeGroup(name string, t *tree) error {
 	_, err := s.shared.Lstat(name + "/" + mergedName)
 	present := err == nil
@@ -85,16 +86,18 @@ func (s *scan) mergeGroup(name string, t *tree) error {
 	return err
 }
 
-// trusted is for how long a quiet watch stands for a look at the groups' files.
+// maxQuietSkip is the longest time for which scans skip the groups' files because the
+// watcher reports no changes.
 const trusted = time.Minute
 
-// asBefore tells whether the groups' files need not be looked at.
+// canSkipGroups reports whether the groups' files are known to be unchanged since the
+// last full scan.
 func (s *scan) asBefore() bool {
 	return s.cfg.Quiet != nil && !s.looked.IsZero() && s.now.Sub(s.looked) < trusted && s.cfg.Quiet(s.looked)
 }
 
-// readAr looks at etc/shared/ar.conf, which goes to every agent. A directory of that
-// name counts as no file.
+// readAr stats etc/shared/ar.conf, which every merged.mg includes. Anything but a
+// regular file counts as absent.
 func (s *scan) readAr() error {
 	info, err := s.shared.Stat(arConf)
 	if errors.Is(err, os.ErrNotExist) || err == nil && !info.Mode().IsRegular() {

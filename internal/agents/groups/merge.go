@@ -9,14 +9,14 @@ import (
 	"strings"
 )
 
-// part is a piece of a member of merged.mg: a text, then a file.
+// part is a piece of a member's content: literal text, optionally followed by a file.
 type part struct {
 	head string
-	path string // below etc/shared
+	path string // relative to etc/shared; "" for no file
 	size int64
 }
 
-// member is one file in merged.mg. That of a multigroup may have several parts.
+// member is one file in merged.mg. A multigroup's agent.conf has one part per group.
 type member struct {
 	name  string
 	parts []part
@@ -29,13 +29,13 @@ func (m *member) size() (n int64) {
 	return n
 }
 
-// plan says what a merged.mg consists of (docs/agents.md §12.1).
+// plan lists the contents of a merged.mg (docs/agents.md §12.1).
 type plan struct {
 	title   string // name of the group, or hash of the multigroup
 	members []member
 }
 
-// planOf lists the files of a group. ar is etc/shared/ar.conf, if there is one.
+// groupPlan returns the plan for one group. ar is etc/shared/ar.conf, or nil.
 func planOf(group string, t *tree, ar *file) *plan {
 	p := newPlan(group, ar)
 	for _, f := range t.files {
@@ -61,9 +61,9 @@ func newPlan(title string, ar *file) *plan {
 	return p
 }
 
-// planOfMany lists the files of several groups, in the order of their priority:
-// of files of one name the last group's counts, but all their agent.conf come
-// one after the other, each behind a line that names its group.
+// multigroupPlan returns the plan for several groups, given in ascending priority. If
+// two groups have a file of the same name, the later one wins. The exception is
+// agent.conf: all of them are concatenated, each after a line that names its group.
 func planOfMany(hash string, groups []string, trees map[string]*tree, ar *file) *plan {
 	p := newPlan(hash, ar)
 	first := len(p.members)
@@ -97,8 +97,8 @@ func planOfMany(hash string, groups []string, trees map[string]*tree, ar *file) 
 	return p
 }
 
-// comparePaths orders as a walk does that takes names in byte order and enters
-// a directory where its name stands.
+// comparePaths compares paths in the order of a depth-first walk that visits names in
+// byte order, so "a/z" sorts before "a-b".
 func comparePaths(a, b string) int {
 	for i := range min(len(a), len(b)) {
 		if a[i] == b[i] {
@@ -117,8 +117,8 @@ func comparePaths(a, b string) int {
 	return len(a) - len(b)
 }
 
-// open gives the bytes of merged.mg, read from the groups' files as it goes.
-// Reading fails when a file is not as long as the plan says.
+// open returns a reader that produces merged.mg from the groups' files. Reading fails
+// if a file's size differs from the plan.
 func (p *plan) open(shared *os.Root) *stream {
 	s := &stream{shared: shared}
 	s.todo = append(s.todo, part{head: "#" + p.title + "\n"})
@@ -135,13 +135,13 @@ func (p *plan) open(shared *os.Root) *stream {
 	return s
 }
 
-// stream is the content of a merged.mg. Close it.
+// stream reads the content of a planned merged.mg. The caller must close it.
 type stream struct {
 	shared *os.Root
-	todo   []part // the first is being read
+	todo   []part // remaining parts; the first is being read
 	text   *strings.Reader
 	file   *os.File
-	left   int64 // of file
+	left   int64 // unread bytes of file
 }
 
 // Read implements io.Reader.
@@ -164,7 +164,7 @@ func (s *stream) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// content reads from the first part's file; 0 and nil at its end.
+// readFile reads from the file of the current part. At its end it returns 0, nil.
 func (s *stream) content(p []byte) (int, error) {
 	name := s.todo[0].path
 	if s.file == nil {
@@ -198,5 +198,5 @@ func (s *stream) closeFile() (err error) {
 	return err
 }
 
-// Close gives back what is open.
+// Close closes the file that is being read, if any.
 func (s *stream) Close() error { return s.closeFile() }

@@ -20,7 +20,7 @@ const (
 	confText = "<agent_config>\n</agent_config>\n"
 )
 
-// The examples of docs/agents.md §12.1.
+// TestMerge_Examples checks the examples in docs/agents.md §12.1.
 func TestMerge_Examples(t *testing.T) {
 	w := newWorld(t)
 	w.put("etc/shared/ar.conf", arText)
@@ -49,14 +49,14 @@ func TestMerge_Examples(t *testing.T) {
 	}
 }
 
-// What a real manager pushed to a real agent.
+// TestMerge_Recorded compares our merged.mg with one that a Wazuh manager sent.
 func TestMerge_Recorded(t *testing.T) {
 	type line struct {
 		Message string `json:"message"`
 	}
 	var merged, sum string
 	for _, m := range recording.Lines[line](t, "golden/agent/agent-000.jsonl") {
-		text := m.Message[min(21, len(m.Message)):] // behind random number and counters
+		text := m.Message[min(21, len(m.Message)):] // skip the random number and the counters
 		if rest, ok := strings.CutPrefix(text, "#!-up file "); ok {
 			sum, _, _ = strings.Cut(rest, " ")
 		} else if strings.HasPrefix(text, "#default\n") {
@@ -104,7 +104,7 @@ func TestMerge_WhatTakesPart(t *testing.T) {
 	want := []string{
 		"a/inner/y", "a/z", "a-b", "a.conf", "b.txt", long, "empty", "link-across", "link-inside", "tail~", "umlaut-ü", "x.tmp",
 	}
-	// A directory is entered where its own name stands: "a" comes before "a-b".
+	// A directory sorts by its own name, so "a/z" comes before "a-b".
 	if diff := cmp.Diff(want, got); diff != "" || title != "default" {
 		t.Errorf("%s holds (-want +got):\n%s", title, diff)
 	}
@@ -148,7 +148,7 @@ func TestMerge_LaterGroupsOverwrite(t *testing.T) {
 
 type merged struct{ name, content string }
 
-// readMerged reads a merged.mg as an agent does: by the sizes.
+// readMerged parses a merged.mg as an agent does, using the sizes in the headers.
 func readMerged(t rapid.TB, text string) (title string, members []merged) {
 	t.Helper()
 	title, rest, ok := strings.Cut(text, "\n")
@@ -168,8 +168,7 @@ func readMerged(t rapid.TB, text string) (title string, members []merged) {
 	return title[1:], members
 }
 
-// Whatever the files are: what comes out holds each of them once, in the order
-// of a walk.
+// For any set of files, merged.mg contains each exactly once, in depth-first order.
 func TestMerge_HoldsWhatGoesIn(t *testing.T) {
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)

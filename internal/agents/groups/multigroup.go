@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// maxMultigroups bounds the combinations of groups; an installation with more
-// agents than that gives each its own.
+// maxMultigroups limits the combinations of groups. It is enough for a million agents
+// that each have their own.
 const maxMultigroups = 1_000_000
 
 var (
@@ -22,15 +22,14 @@ var (
 	errTooWide = fmt.Errorf("more than %d combinations of groups", maxMultigroups)
 )
 
-// multigroup is one combination of groups that agents have.
+// multigroup is a combination of groups that at least one agent belongs to.
 type multigroup struct {
 	hash  string
-	names []string // in the order of their priority
+	names []string // in ascending priority
 }
 
-// combinations asks the source for all combinations of more than one group.
-// Texts that can be no combination are left out: nothing is written by their
-// name.
+// combinations fetches all combinations of two or more groups from the source. It skips
+// invalid ones, so that their names are never used as paths.
 func (b *Builder) combinations(ctx context.Context) (found []multigroup, err error) {
 	for after, more := "", true; more; {
 		var page []byte
@@ -62,8 +61,8 @@ func (b *Builder) combinations(ctx context.Context) (found []multigroup, err err
 	return found, nil
 }
 
-// parseCombination reads an agent's text of groups. ok is false for a single
-// group and for what is no list of 128 valid names at most.
+// parseCombination parses a comma-separated list of groups. ok is false unless it has 2
+// to 128 valid names.
 func parseCombination(text string) (m multigroup, ok bool) {
 	names := strings.Split(text, ",")
 	if len(names) < 2 || len(names) > agent.MaxGroups {
@@ -77,8 +76,8 @@ func parseCombination(text string) (m multigroup, ok bool) {
 	return multigroup{agent.GroupHash(text), names}, true
 }
 
-// multigroups makes the directory and the merged.mg of each combination, and
-// removes what none needs.
+// multigroups updates the directory and merged.mg of each multigroup, and removes the
+// unused ones.
 func (s *scan) multigroups(ctx context.Context) error {
 	if err := s.makeMultiDir(); err != nil {
 		return err
@@ -106,8 +105,8 @@ func (s *scan) multigroups(ctx context.Context) error {
 	return s.removeUnneeded(needed)
 }
 
-// Members returns the groups of a multigroup, by the name of its directory; nil if no agent
-// is known to have it. It doesn't wait for a running Scan.
+// Members returns the groups of the multigroup whose directory is named hash, or nil if
+// no agent is known to use it. It doesn't wait for a running Scan.
 func (b *Builder) Members(hash string) []string {
 	if members := b.members.Load(); members != nil {
 		return (*members)[hash]
@@ -122,9 +121,9 @@ func (s *scan) makeMultiDir() error {
 	return makeDir(s.cfg.Home, multiDir, s.cfg.Owner)
 }
 
-// multigroup makes the file of one combination. While the directory of one of
-// its groups is missing, or files are going from it, a file that is there stays
-// as it is: the group's agents will soon have another combination.
+// multigroup updates the merged.mg of one multigroup. It keeps an existing file if one
+// of the groups is frozen, missing or being deleted. In the last two cases the agents
+// will soon move to another multigroup.
 func (s *scan) multigroup(m multigroup) error {
 	dir := multiDir + "/" + m.hash
 	name := dir + "/" + mergedName
@@ -156,8 +155,8 @@ func (s *scan) multigroup(m multigroup) error {
 	return s.make(name, key, func() *plan { return planOfMany(m.hash, m.names, s.trees, s.ar) })
 }
 
-// removeUnneeded removes the directories of multigroups that no agent has had
-// for a while. Only names that a multigroup can have are touched.
+// removeUnneeded removes the directories of multigroups that have been unused for
+// keepUnneeded. It only touches directories that are named like a multigroup hash.
 func (s *scan) removeUnneeded(needed map[string][]string) error {
 	root, err := s.cfg.Home.OpenRoot(multiDir)
 	if err != nil {

@@ -11,22 +11,22 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// output is what is known of one merged.mg: what it was made of, and the file.
+// output caches the state of one merged.mg.
 type output struct {
-	key   uint64 // of what went in
-	stamp stamp  // of the file
-	sum   sum    // of the file
-	known bool   // stamp and sum are valid
+	key   uint64 // digest of the inputs it was built from
+	stamp stamp
+	sum   sum
+	known bool // stamp and sum are valid
 }
 
-// sum is the MD5 of a merged.mg, by which agents know it.
+// sum is the MD5 of a merged.mg. Agents use it to identify their version.
 type sum [md5.Size]byte
 
 func newSum() hash.Hash { return md5.New() } //nolint:gosec // as above
 
-// make brings the merged.mg at a path of the home up to date: it is written
-// when its content differs from what it should be. key stands for everything
-// that goes in.
+// update writes the merged.mg at name, relative to the home, if its content differs
+// from the plan. key is a digest of all inputs; while neither key nor the file changes,
+// nothing is read.
 func (s *scan) make(name string, key uint64, planned func() *plan) error {
 	o := s.outputs[name]
 	if o == nil {
@@ -59,8 +59,8 @@ func (s *scan) make(name string, key uint64, planned func() *plan) error {
 	return nil
 }
 
-// lookAt tells whether the file is there. What is known of it is forgotten when
-// it is another one.
+// statOutput reports whether the file exists, and invalidates o if the file has
+// changed.
 func (s *scan) lookAt(name string, o *output) (present bool, err error) {
 	info, err := s.cfg.Home.Lstat(name)
 	switch {
@@ -69,7 +69,7 @@ func (s *scan) lookAt(name string, o *output) (present bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, err
-	case !info.Mode().IsRegular(): // a link is replaced, a directory is an error later
+	case !info.Mode().IsRegular(): // writing will replace a link, and fail on a directory
 		o.known = false
 		return false, nil
 	}
@@ -79,7 +79,7 @@ func (s *scan) lookAt(name string, o *output) (present bool, err error) {
 	return true, nil
 }
 
-// sumOf reads everything that the file should consist of.
+// sumOf returns the MD5 of the planned content.
 func (s *scan) sumOf(p *plan) (got sum, err error) {
 	content := p.open(s.shared)
 	defer content.Close()
@@ -91,8 +91,8 @@ func (s *scan) sumOf(p *plan) (got sum, err error) {
 	return got, nil
 }
 
-// readSum reads the file that is there. Should it change meanwhile, its stamp
-// will have.
+// readSum stores the MD5 of the existing file in o. If the file changes meanwhile, the
+// next scan notices its new stamp.
 func (s *scan) readSum(name string, o *output) error {
 	f, _, err := openFile(s.cfg.Home, name)
 	if err != nil {
@@ -108,7 +108,7 @@ func (s *scan) readSum(name string, o *output) error {
 	return nil
 }
 
-// write puts a new file in the place of the old one.
+// write atomically replaces the file and records its new state in o.
 func (s *scan) write(name string, p *plan, o *output) error {
 	content := p.open(s.shared)
 	defer content.Close()

@@ -13,32 +13,31 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ErrLeft is returned when a group is gone, but not all of what was in it could
-// be deleted. CleanRemoved deletes it later.
+// ErrLeft is returned if a group was removed but some of its files couldn't be deleted.
+// CleanRemoved deletes them later.
 var ErrLeft = errors.New("the group is removed, but its files are still there under another name")
 
 const (
-	// removedPrefix begins the name that a group's directory has while it is
-	// deleted: hidden, so no group's, and random behind it.
+	// removedPrefix, plus a random suffix, is the name of a group's directory while it
+	// is being deleted. The leading dot makes it an invalid group name.
 	removedPrefix = ".testudo-removed-"
-	randomSize    = 26 // of rand.Text
+	randomSize    = 26 // length of rand.Text
 )
 
-// removedDirs are where such a directory is put: beside etc/shared, where nothing
-// is synchronised but client.keys, or else in it, if etc is on another file
-// system or cannot be written to.
+// removedDirs lists where a directory is moved for deletion, in order of preference. In
+// etc only client.keys is synchronised. etc/shared is the fallback if etc is read-only
+// or on another file system.
 var removedDirs = [...]string{path.Dir(sharedDir), sharedDir}
 
-// Remove deletes the directory of a group with all that is in it. Links in it
-// are removed, not what they point to. The directory loses its name before its
-// files go: whoever looks sees the whole group or none, also after a crash. It
-// fails with ErrName, ErrDefault, ErrNotFound or ErrLeft. The group's agents are
-// looked after where the group's row is deleted (docs/agentdb.md §7.5).
+// Remove deletes the directory of a group and its contents, without following links. It
+// renames the directory first, so the group disappears atomically, even across a crash.
+// It fails with ErrName, ErrDefault, ErrNotFound or ErrLeft. The group's agents are
+// updated when its database row is deleted (docs/agentdb.md §7.5).
 func Remove(home confine.Dir, name string) error {
 	return remover{home, home.Rename, home.RemoveAll}.remove(name)
 }
 
-// remover removes groups of a home by the means it is given.
+// remover implements Remove with file operations that tests can replace.
 type remover struct {
 	home      confine.Dir
 	rename    func(from, to string) error
@@ -78,7 +77,7 @@ func (r remover) remove(name string) (err error) {
 	return nil
 }
 
-// setAside gives a directory a name that is no group's.
+// setAside renames dir to a hidden name and returns the new path.
 func (r remover) setAside(dir string) (aside string, err error) {
 	var failed []error
 	for _, parent := range removedDirs {
@@ -89,14 +88,14 @@ func (r remover) setAside(dir string) (aside string, err error) {
 		}
 		failed = append(failed, err)
 	}
-	if errors.Is(errors.Join(failed...), fs.ErrNotExist) { // somebody else was faster
+	if errors.Is(errors.Join(failed...), fs.ErrNotExist) { // removed concurrently
 		return "", ErrNotFound
 	}
 	return "", errors.Join(failed...)
 }
 
-// CleanRemoved deletes what a removal that failed, or was cut short by a crash,
-// has left. It does no harm to one that runs.
+// CleanRemoved deletes the leftovers of removals that failed or were interrupted by a
+// crash. It is safe to call while Remove is running.
 func CleanRemoved(home confine.Dir) error {
 	var failed []error
 	for _, parent := range removedDirs {
@@ -116,7 +115,7 @@ func CleanRemoved(home confine.Dir) error {
 	return nil
 }
 
-// isRemoved tells whether a directory's name is one that Remove gives.
+// isRemoved reports whether name has the form that setAside generates.
 func isRemoved(name string) bool {
 	random, ok := strings.CutPrefix(name, removedPrefix)
 	return ok && len(random) == randomSize && strings.Trim(random, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == ""

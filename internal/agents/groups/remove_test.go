@@ -44,8 +44,8 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-// A removal that dies while it deletes leaves no half group: neither who lists
-// groups nor who synchronises files finds anything of it.
+// An interrupted removal leaves no partial group: List doesn't show the leftovers, and
+// they aren't synchronised if they could be moved to etc.
 func TestRemove_CutShort(t *testing.T) {
 	for _, another := range []bool{false, true} {
 		t.Run(fmt.Sprintf("etc on another file system %t", another), func(t *testing.T) {
@@ -91,7 +91,7 @@ func TestRemove_CutShort(t *testing.T) {
 	}
 }
 
-// Only what a removal leaves is cleaned up.
+// CleanRemoved deletes only the leftovers of Remove.
 func TestCleanRemoved_Others(t *testing.T) {
 	w := newWorld(t)
 	removed := removedPrefix + strings.Repeat("A", randomSize)
@@ -120,7 +120,7 @@ func TestCleanRemoved_Others(t *testing.T) {
 	}
 }
 
-// left lists what removed groups have left anywhere, as paths from the home.
+// leftovers returns the directories that removals have left, relative to the home.
 func (w *world) left() (paths []string) {
 	w.t.Helper()
 	err := filepath.WalkDir(w.dir, func(p string, d fs.DirEntry, err error) error {
@@ -135,7 +135,7 @@ func (w *world) left() (paths []string) {
 	return paths
 }
 
-// synchronised tells whether any file of a directory goes to other nodes.
+// synchronised reports whether the files in dir are sent to other nodes.
 func synchronised(dir string) bool {
 	for _, item := range manifest.DefaultItems().List {
 		if item.Recursive && strings.HasPrefix(dir+"/", item.Key) {
@@ -145,7 +145,8 @@ func synchronised(dir string) bool {
 	return false
 }
 
-// What cannot be set aside stays whole; what goes meanwhile is not there.
+// If the rename fails, the group stays intact. If the directory has vanished, the error
+// is ErrNotFound.
 func TestRemove_NotSetAside(t *testing.T) {
 	w := newWorld(t)
 	w.put("etc/shared/web/a", "x")

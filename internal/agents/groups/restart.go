@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// restartCommands are the lines of ar.conf by which agents of all versions and
-// systems find the program that restarts them.
+// restartCommands are the lines of ar.conf that name the restart program for agents of
+// every version and operating system.
 const restartCommands = `restart-ossec0 - restart-ossec.sh - 0
 restart-ossec0 - restart-ossec.cmd - 0
 restart-wazuh0 - restart-ossec.sh - 0
@@ -21,9 +21,9 @@ restart-wazuh0 - restart-wazuh - 0
 restart-wazuh0 - restart-wazuh.exe - 0
 `
 
-// WriteRestartCommands adds the commands that restart agents to
-// etc/shared/ar.conf, unless they are there. All agents get this file, and refuse
-// commands that it doesn't name. Its other lines stay.
+// WriteRestartCommands puts the restart commands at the top of etc/shared/ar.conf and
+// keeps the file's other lines. Every agent gets this file and refuses commands that it
+// doesn't list.
 func WriteRestartCommands(home confine.Dir, owner Owner) error {
 	name := path.Join(sharedDir, arConf)
 	old, err := fs.ReadFile(home.FS(), name)

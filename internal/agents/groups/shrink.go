@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// shrinkWait is how long nothing is written into a group's directory after a
-// file has gone from it: it may be about to go altogether, and who removes it
-// must not find a new file there.
+// shrinkWait is how long nothing is written into a group's directory after a file was
+// deleted from it. The whole directory may be being removed, and a new merged.mg would
+// make rm -r fail.
 const shrinkWait = 2 * time.Second
 
-// waits tells whether a group's directory is to be left alone for now. present
-// says that its merged.mg is there.
+// mustWait reports whether a group's directory must not be written to yet, because
+// files were deleted from it recently. present is whether its merged.mg exists.
 func (s *scan) waits(t, before *tree, present bool) bool {
 	if before != nil {
 		t.until = before.until
@@ -27,7 +27,7 @@ func (s *scan) waits(t, before *tree, present bool) bool {
 	return true
 }
 
-// lost tells whether a file of the tree is not in a later one.
+// hasLostFiles reports whether any file of t is missing from later.
 func (t *tree) lost(later *tree) bool {
 	if len(later.files) < len(t.files) {
 		return true

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// While somebody removes a group file by file, no merged.mg comes back into its
-// directory: an rm -r would find it not empty.
+// While a group is deleted file by file, the Builder doesn't recreate its merged.mg,
+// which would make rm -r fail.
 func TestBuilder_LeavesADirectoryAloneThatShrinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

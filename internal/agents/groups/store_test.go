@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// combinations gives a store the method that a Builder wants, as a node does.
+// combinations adapts an agentdb.Store to groups.Source.
 type combinations struct{ store *agentdb.Store }
 
 func (c combinations) DistinctGroups(ctx context.Context, after string) ([]byte, bool, error) {
@@ -22,7 +22,7 @@ func (c combinations) DistinctGroups(ctx context.Context, after string) ([]byte,
 	return page.JSON, page.More, err
 }
 
-// Against the database that a node keeps: more combinations than fit a page.
+// The Builder reads several pages of combinations from a real agent database.
 func TestBuilder_OverARealDatabase(t *testing.T) {
 	home := t.TempDir()
 	for _, dir := range []string{"queue/db", "etc/shared/default", "etc/shared/web", "var"} {

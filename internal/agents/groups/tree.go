@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// maxPath is how long a file's path in its group may be; longer ones are left
-	// out of merged.mg.
+	// maxPath is the longest path of a file within its group, in bytes. Files with
+	// longer paths are left out of merged.mg.
 	maxPath = 200
 	// maxFiles bounds the files of one group.
 	maxFiles = 100_000
-	// settled is how old a file's last change must be to be relied upon: two
-	// changes may share one time.
+	// settled is how old a file's last change must be before its stamp is trusted. Two
+	// changes in quick succession can have the same timestamp.
 	settled = 2 * time.Second
 )
 
@@ -37,7 +37,7 @@ var (
 	errSpecial = errors.New("it is no regular file")
 )
 
-// stamp tells one state of a file from the next without reading it.
+// stamp is the metadata that shows whether a file has changed without reading it.
 type stamp struct {
 	size, modified, changed int64
 	inode                   uint64
@@ -50,41 +50,41 @@ func stampOf(info fs.FileInfo) stamp {
 
 // file is one file of a group.
 type file struct {
-	name   string // its path in the group
+	name   string // path within the group
 	stamp  stamp
-	binary bool // see isBinary; it is left out
-	// sure says that its last change was not just now. Two changes may share one
-	// time, so what was read of a file before that is read again.
+	binary bool // left out of merged.mg: see isBinary
+	// settled is true if the last change is old enough to trust the stamp. A file that
+	// was read before it settled is read once more afterwards.
 	sure bool
 
-	// Of agent.conf, see vetConf.
+	// The remaining fields are set only for agent.conf: see vetConf.
 	vetted bool // text goes into merged.mg, in place of the file on disk
 	text   string
 }
 
-// tree is what a group's directory holds, in the order of merged.mg.
+// tree lists the files of a group's directory in the order of merged.mg.
 type tree struct {
 	files  []file
-	digest uint64 // of its files
-	held   bool   // its agent.conf is broken or lost
-	frozen bool   // held, and no good agent.conf is known: a merged.mg with this group stays as it is
+	digest uint64 // hash of all entries in files
+	held   bool   // agent.conf is broken or missing
+	frozen bool   // held, with no good version to use instead: keep existing merged.mg files
 
-	merged bool      // its merged.mg was there
-	until  time.Time // nothing is written before, see waits
+	merged bool      // the group's merged.mg existed at this scan
+	until  time.Time // don't write before this time: see mustWait
 }
 
-// find returns the index at which a file is, or would be.
+// find returns the index of the named file, or where it would be inserted.
 func (t *tree) find(name string) (at int, found bool) {
 	return slices.BinarySearchFunc(t.files, name, func(f file, name string) int { return comparePaths(f.name, name) })
 }
 
-// leavesOut returns whether the tree has a binary file of this name.
+// leavesOut reports whether the tree has a binary file of this name.
 func (t *tree) leavesOut(name string) bool {
 	at, found := t.find(name)
 	return found && t.files[at].binary
 }
 
-// seed makes the digests of one process comparable.
+// seed computes digests that are comparable within one Builder.
 type seed struct{ maphash.Seed }
 
 func (s seed) of(words ...any) uint64 {
@@ -102,12 +102,12 @@ type walker struct {
 	group  string
 	root   *os.Root // the group's directory
 	before map[string]file
-	until  time.Time // changes up to here are relied upon
+	until  time.Time // files last changed up to this time count as settled
 	tree   *tree
 }
 
-// readTree looks at a group's directory. What was known of it before saves
-// reading files that have not changed.
+// readTree lists a group's directory. Files that are unchanged since the tree before,
+// which may be nil, aren't read again.
 func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tree, error) {
 	root, err := shared.OpenRoot(group)
 	if err != nil {
@@ -128,7 +128,7 @@ func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tr
 	return w.tree, nil
 }
 
-// merges tells whether a file or directory of this name takes part.
+// isMergeable reports whether a file or directory of this name belongs in merged.mg.
 func merges(name string) bool {
 	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, mergedName)
 }
@@ -148,14 +148,15 @@ func (w *walker) directory(dir string) error {
 		} else if e.Type().IsRegular() || e.Type() == fs.ModeSymlink {
 			err = w.file(name, e.Type() == fs.ModeSymlink)
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // gone meanwhile is no fault
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // skip files that were deleted meanwhile
 			return err
 		}
 	}
 	return nil
 }
 
-// file takes one file in. A link counts when it leads to a file of etc/shared.
+// file adds one file to the tree. A link is included only if it points to a regular
+// file inside etc/shared.
 func (w *walker) file(name string, link bool) error {
 	var info fs.FileInfo
 	var err error
@@ -184,14 +185,14 @@ func (w *walker) file(name string, link bool) error {
 
 func fileOf(name string, info fs.FileInfo, until time.Time) file {
 	f := file{name: name, stamp: stampOf(info)}
-	f.sure = cmp.Or(f.stamp.changed, f.stamp.modified) <= until.UnixNano() // a copied mtime can lie in the future
+	f.sure = cmp.Or(f.stamp.changed, f.stamp.modified) <= until.UnixNano() // prefer ctime: a copied mtime can be in the future
 	return f
 }
 
-// same tells whether the file is as it was when old was read.
+// same reports whether f is unchanged since old was read.
 func (f *file) same(old file) bool { return f.stamp == old.stamp && f.sure == old.sure }
 
-// openFile opens a regular file and nothing else; it waits for nobody.
+// openFile opens a regular file and rejects other types. It doesn't block on a FIFO.
 func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
 	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -207,12 +208,12 @@ func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
 	return f, info, nil
 }
 
-// binaryWindow is the longest piece of a line that the original examines at once.
+// binaryWindow is the longest piece of a line that Wazuh examines at once.
 const binaryWindow = 64 << 10
 
-// isBinary returns whether the original leaves a file out of merged.mg: a line holds a NUL
-// byte. It examines only the piece of a line that has the line feed, so a NUL byte in a
-// last line without one doesn't count.
+// isBinary reports whether Wazuh leaves a file out of merged.mg because a line contains
+// a NUL byte. Wazuh examines only the piece of a line that ends with the line feed, so
+// a NUL byte in an unterminated last line doesn't count.
 func isBinary(root confine.Dir, name string) (bool, error) {
 	f, info, err := openFile(root, name)
 	if err != nil {

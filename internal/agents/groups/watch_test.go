@@ -10,7 +10,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// told is a log that passes its messages on.
+// logChannel is a log handler that sends each message on a channel.
 type told chan string
 
 func (told) Enabled(context.Context, slog.Level) bool { return true }
@@ -21,8 +21,7 @@ func (t told) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-// A change is merged long before the next look, when the directories are
-// watched.
+// With a watcher, a change is merged long before the next periodic scan.
 func TestBuilder_HearsOfChanges(t *testing.T) {
 	w := newWorld(t)
 	w.put("etc/shared/default/agent.conf", confText)
@@ -57,7 +56,7 @@ func TestBuilder_HearsOfChanges(t *testing.T) {
 		t.Errorf("log says %q", message)
 	}
 	limit := time.After(20 * time.Second)
-	again := time.NewTicker(50 * time.Millisecond) // the watch may not have begun
+	again := time.NewTicker(50 * time.Millisecond) // repeat the change: the watch may not have started yet
 	defer again.Stop()
 	for n := 0; ; n++ {
 		select {

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var ours = Owner{atomicfile.Keep, atomicfile.Keep}
 
-// world is a home with a Builder.
+// fixture is a temporary home with a Builder.
 type world struct {
 	t      testing.TB
 	dir    string
@@ -55,7 +55,7 @@ func newWorld(t testing.TB) *world {
 
 func (w *world) path(name string) string { return filepath.Join(w.dir, name) }
 
-// put writes a file and the directories to it.
+// put writes a file, creating its parent directories.
 func (w *world) put(name, text string) {
 	w.t.Helper()
 	name = w.path(name)
@@ -89,13 +89,13 @@ func md5Of(text string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// combinationSource gives out combinations of groups, a few a page.
+// combinationSource is a fake Source with small pages.
 type combinationSource struct {
 	mu    sync.Mutex
 	texts []string
 	err   error
 	asked int
-	page  int // rows of a page; 2 unless set
+	page  int // rows per page; default 2
 }
 
 func (c *combinationSource) set(texts ...string) {

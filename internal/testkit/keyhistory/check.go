@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// Kind is what a finding is about.
+// Kind classifies a Finding.
 type Kind string
 
 // The kinds of findings.
@@ -28,16 +28,16 @@ const (
 	LineGone     Kind = "a removed agent has no line"
 )
 
-// Finding is something that cannot be.
+// Finding is a violation of an enrolment guarantee.
 type Finding struct {
 	Kind Kind
 	Text string
 }
 
-// String is the finding in a line.
+// String formats the finding on one line.
 func (f Finding) String() string { return string(f.Kind) + ": " + f.Text }
 
-// checking is a Check under way.
+// checker holds the state of one call of Check.
 type checking struct {
 	*History
 	file
@@ -49,8 +49,8 @@ type checking struct {
 	removalsByID      map[string][]*Removal
 }
 
-// Check judges a history by what the nodes have in the end; the master is the first
-// of them. Nothing may still be under way.
+// Check compares the history with the final state of the nodes and returns all
+// violations. The first node must be the master. All requests must have ended.
 func (h *History) Check(nodes ...Final) []Finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -81,7 +81,7 @@ func (c *checking) find(k Kind, format string, args ...any) {
 	c.findings = append(c.findings, Finding{k, fmt.Sprintf(format, args...)})
 }
 
-// initial is an agent that was there before as a registration before all others.
+// initial represents a pre-existing agent as a registration that precedes all others.
 func initial(e Entry) *Registration {
 	return &Registration{Name: e.Name, Address: bare(e.Address), Outcome: Done, Entry: e}
 }
@@ -102,8 +102,8 @@ func (c *checking) index() {
 	}
 }
 
-// checkFile looks at the files themselves: equal on all nodes, each id, name and
-// address once.
+// checkFile checks that client.keys is well-formed and equal on all nodes, and that
+// ids, names and addresses are unique.
 func (c *checking) checkFile(nodes []Final) {
 	for _, n := range nodes[1:] {
 		if string(n.Keys) != string(nodes[0].Keys) {
@@ -138,7 +138,7 @@ func (c *checking) checkFile(nodes []Final) {
 	}
 }
 
-// difference is the first line in which two files differ.
+// difference describes the first entry in which two client.keys files differ.
 func difference(a, b []byte) string {
 	left, right := readFile(a), readFile(b)
 	for i := range max(len(left.live), len(right.live)) {
@@ -156,7 +156,7 @@ func difference(a, b []byte) string {
 	return fmt.Sprintf("%d and %d removed agents, or other lines", len(left.gone), len(right.gone))
 }
 
-// checkIDs looks for ids and keys that two were given.
+// checkIDs checks that no id or key was given to two agents.
 func (c *checking) checkIDs() {
 	ids, keys := map[string]Entry{}, map[string]Entry{}
 	for _, e := range c.Initial {
@@ -181,8 +181,8 @@ func (c *checking) checkIDs() {
 	}
 }
 
-// checkOrder looks for an id that is not above all that had been given before it was
-// asked for.
+// checkOrder checks that each id is higher than all ids that had been handed out before
+// it was requested.
 func (c *checking) checkOrder() {
 	var ended, begun []*Registration
 	for _, r := range c.registrations {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// story is a history in the making, and what the master has in the end.
+// scenario builds a history together with the master's final client.keys.
 type story struct {
 	*History
 	keys strings.Builder
@@ -24,7 +24,7 @@ func accepted(id int, name string) string { return "OSSEC K:'" + line(id, name) 
 
 const duplicate = "ERROR: Duplicate agent name: NAMEERROR: Unable to add agent"
 
-// enrol is a registration of the agent of that name at the master.
+// enrol records a registration at the master, with the given answer.
 func (s *story) enrol(name, answer string) *Registration {
 	return s.enrolAs(Registration{Agent: name, Node: "m", Name: name}, answer)
 }
@@ -37,14 +37,14 @@ func (s *story) enrolAs(r Registration, answer string) *Registration {
 
 func (s *story) remove(id string, o Outcome) { s.Removed(s.Remove(id, false), o) }
 
-// has adds lines to the master's client.keys.
+// addLines appends lines to the master's client.keys.
 func (s *story) has(lines ...string) {
 	for _, l := range lines {
 		s.keys.WriteString(l + "\n")
 	}
 }
 
-// verdict is a story and the findings about it.
+// testCase is a scenario and the findings that it should produce.
 type verdict struct {
 	tell func(s *story)
 	want []Kind

@@ -12,11 +12,11 @@ import (
 	"strings"
 )
 
-// mostAnswer is how much of an answer is read, in bytes.
+// maxAnswer limits how many bytes of an answer are read.
 const mostAnswer = 64 << 10
 
-// Exchange puts a request line to a port and returns all that it answers, which is
-// nothing when it does not. It is a client of its own on purpose.
+// Exchange sends a request line to an enrolment port and returns the whole answer,
+// which may be empty. It deliberately shares no code with the product's client.
 func Exchange(ctx context.Context, address, line string) (answer string, err error) {
 	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // as agents do
 	conn, err := dialer.DialContext(ctx, "tcp", address)
@@ -47,8 +47,8 @@ func Exchange(ctx context.Context, address, line string) (answer string, err err
 	return b.String(), nil
 }
 
-// Enrol has an agent ask once at a port, and returns what came of it. When ctx ends
-// before the answer, it was the client who went away.
+// Enrol sends one request to an enrolment port and records its outcome. If ctx ends
+// before any answer arrives, the registration is marked as Broken.
 func (h *History) Enrol(ctx context.Context, address string, r Registration) *Registration {
 	asked := h.Ask(r)
 	line := "OSSEC A:'" + asked.Name + "' V:'v4.7.5'"
@@ -65,10 +65,10 @@ func (h *History) Enrol(ctx context.Context, address string, r Registration) *Re
 	return asked
 }
 
-// errAnswer is returned for an answer of a local socket that is none.
+// errAnswer is returned for a malformed answer from a local socket.
 var errAnswer = errors.New("not an answer of a local socket")
 
-// askSocket puts a message to a local socket.
+// askSocket sends a message to a local socket and returns the answer's code and data.
 func askSocket(ctx context.Context, path string, message any) (code int, data json.RawMessage, err error) {
 	text, err := json.Marshal(message)
 	if err != nil {
@@ -106,14 +106,14 @@ func askSocket(ctx context.Context, path string, message any) (code int, data js
 	return *answer.Error, answer.Data, nil
 }
 
-// Numbers of refusals that say that nothing was done.
+// Error codes that guarantee that the request had no effect.
 const (
 	addressUsed = 9007
 	nameUsed    = 9008
 	unknownID   = 9011
 )
 
-// RemoveAt removes an agent by a local socket.
+// RemoveAt removes an agent through a local socket and records the outcome.
 func (h *History) RemoveAt(ctx context.Context, socket, id string, purge bool) *Removal {
 	r := h.Remove(id, purge)
 	code, _, err := askSocket(ctx, socket, map[string]any{
@@ -130,7 +130,8 @@ func (h *History) RemoveAt(ctx context.Context, socket, id string, purge bool) *
 	return r
 }
 
-// AddAt adds an agent by a local socket, in the place of whoever is there.
+// AddAt adds an agent through a local socket, replacing any conflicting agent, and
+// records the outcome.
 func (h *History) AddAt(ctx context.Context, socket string, r Registration) *Registration {
 	r.Forced = true
 	asked := h.Ask(r)

@@ -4,21 +4,21 @@ import (
 	"strings"
 )
 
-// Final is what a node has in the end.
+// Final is the state of a node at the end of a test.
 type Final struct {
 	Node string
-	Keys []byte  // its client.keys
-	Rows []Entry // of its database; nil when not looked at. Address is register_ip
+	Keys []byte  // content of client.keys
+	Rows []Entry // database rows, with register_ip as Address; nil to skip their check
 }
 
-// file is a client.keys.
+// file is a parsed client.keys.
 type file struct {
 	live, gone []Entry
-	bad        []string // lines that are none
+	bad        []string // malformed lines
 }
 
-// readFile reads a client.keys. It stands here a second time on purpose: nothing of
-// the programs under test looks at what they wrote.
+// readFile parses client.keys. It deliberately duplicates the product's parser, so that
+// the code under test doesn't check its own output.
 func readFile(content []byte) (f file) {
 	for line := range strings.Lines(string(content)) {
 		text, whole := strings.CutSuffix(line, "\n")
@@ -44,7 +44,7 @@ func isNumber(id string) bool {
 	return id != "" && len(id) <= 8 && strings.Trim(id, "0123456789") == ""
 }
 
-// hideKey leaves out what may be a key.
+// hideKey truncates a line to avoid printing a whole key.
 func hideKey(line string) string {
 	if len(line) > 40 {
 		return line[:40] + "..."
@@ -52,7 +52,7 @@ func hideKey(line string) string {
 	return line
 }
 
-// bare is an address without the length of its prefix.
+// bare returns address without its prefix length.
 func bare(address string) string {
 	address, _, _ = strings.Cut(address, "/")
 	return address

@@ -1,9 +1,9 @@
-// Package keyhistory judges enrolment by what its clients saw. A History holds who
-// asked for a key or for an agent's removal, when, and what came of it; Check puts
-// beside it what the nodes have in the end, and tells what cannot be: an id given
-// twice, a key that was answered and is lost, an agent that is shut out, nodes that
-// differ. It knows the promises (docs/enrolment.md, docs/extensions.md) and nothing
-// of the programs that keep them.
+// Package keyhistory checks enrolment against what its clients observed. A History
+// records each request for a key or a removal, with its timing and outcome. Check
+// compares it with the final state of the nodes and reports violations, such as an id
+// given twice, a lost key, an agent that is locked out, or nodes that differ. The
+// package encodes the documented guarantees (docs/enrolment.md, docs/extensions.md) and
+// doesn't import the code that implements them.
 package keyhistory
 
 import (
@@ -13,34 +13,33 @@ import (
 	"time"
 )
 
-// Instant is a place in the order of what clients saw: what ended at a lower one
-// was over before what began at a higher one.
+// Instant is a logical timestamp. Each start or end of a request gets the next one.
 type Instant int64
 
-// never is after everything: what had no answer may still come to pass.
+// never is later than every Instant. An unanswered request may take effect at any time.
 const never Instant = math.MaxInt64
 
-// Outcome is what a client knows of what became of its request.
+// Outcome is the result of a request as far as the client knows.
 type Outcome int
 
 const (
-	// Unknown is no answer, or one that says nothing: it may have been done or not,
-	// or be done still.
+	// Unknown means that there was no conclusive answer. The request may have taken
+	// effect, or may still do so.
 	Unknown Outcome = iota
-	// Done is an answer that promises it.
+	// Done means that the answer confirmed the request.
 	Done
-	// Refused is an answer that says that the last attempt did nothing, and never will.
+	// Refused means that the last attempt had no effect and never will.
 	Refused
 )
 
-// Span is when something happened.
+// Span is the start and end of an event, in logical time and in wall-clock time.
 type Span struct {
 	Start, End Instant
 	Began      time.Time
 	Over       time.Time
 }
 
-// before says that a span was over when the other began.
+// before reports whether s ended before o began.
 func (s Span) before(o Span) bool { return s.End < o.Start }
 
 // overlaps reports whether two spans share an instant.
@@ -52,14 +51,14 @@ type Entry struct{ ID, Name, Address, Key string }
 // Registration is one request for a key.
 type Registration struct {
 	Span
-	Agent   string // who asks: all attempts of one agent have the same
-	Node    string // who is asked; "" when not known, as behind a load balancer
+	Agent   string // identifies the client across its attempts
+	Node    string // the node asked; "" if unknown, as behind a load balancer
 	Name    string
-	Address string // as client.keys will have it, without length; "any"
-	Forced  bool   // may take the place of any agent, as the rules of replacement are
-	Broken  bool   // the client itself went away in the middle
+	Address string // as in client.keys but without prefix length, or "any"
+	Forced  bool   // the replacement rules let it replace any agent
+	Broken  bool   // the client disconnected before the answer
 	Outcome Outcome
-	Entry   Entry // when done
+	Entry   Entry // set if Outcome is Done
 	Text    string
 }
 
@@ -71,23 +70,24 @@ type Removal struct {
 	Outcome Outcome
 }
 
-// Disturbance is a time in which a node, or its way to the master, was out of order.
+// Disturbance is a period in which a node, or its connection to the master, was down.
 type Disturbance struct {
 	Span
 	Node string
 }
 
-// History is what clients saw. Its methods may be called from any goroutine.
+// History records what clients observed. It is safe for concurrent use.
 type History struct {
 	// Master is the name of the master in Registration.Node and Disturbance.Node.
 	Master string
-	// Initial are the agents that were there before.
+	// Initial lists the agents that existed before the first request.
 	Initial []Entry
-	// KeepsRemoved says that removed agents stay in client.keys unless purged.
+	// KeepsRemoved is true if removed agents stay in client.keys unless they are
+	// purged.
 	KeepsRemoved bool
-	// Grace is how long after an answer of a worker the master may not have heard
-	// that the agent has its key. Until then another may take its place. A worker
-	// may also retry a request that takes longer.
+	// Grace is how long a worker may take to confirm a delivered key to the master.
+	// Until then another agent may replace the new one. A worker may also retry a
+	// request that takes longer than this.
 	Grace time.Duration
 
 	mu            sync.Mutex
@@ -107,7 +107,7 @@ func (h *History) end(s *Span) {
 	s.End, s.Over = h.now, time.Now()
 }
 
-// Ask begins a registration; the returned one is to be given to Answer.
+// Ask records the start of a registration. Pass the result to Answer or AnswerAs.
 func (h *History) Ask(r Registration) *Registration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -119,7 +119,7 @@ func (h *History) Ask(r Registration) *Registration {
 	return &r
 }
 
-// Answer ends a registration with what the port answered; "" for nothing.
+// Answer ends a registration with the port's answer, or with "" if there was none.
 func (h *History) Answer(r *Registration, answer string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -135,7 +135,7 @@ func (h *History) AnswerAs(r *Registration, o Outcome, e Entry, text string) {
 	r.Outcome, r.Entry, r.Text = o, e, text
 }
 
-// Remove begins a removal; the returned one is to be given to Removed.
+// Remove records the start of a removal. Pass the result to Removed.
 func (h *History) Remove(id string, purge bool) *Removal {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -145,7 +145,7 @@ func (h *History) Remove(id string, purge bool) *Removal {
 	return r
 }
 
-// Removed ends a removal.
+// Removed records the outcome of a removal.
 func (h *History) Removed(r *Removal, o Outcome) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -153,7 +153,7 @@ func (h *History) Removed(r *Removal, o Outcome) {
 	r.Outcome = o
 }
 
-// Disturb begins a time in which a node is out of order; the result ends it.
+// Disturb records that a node is down until the returned function is called.
 func (h *History) Disturb(node string) (over func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -167,10 +167,10 @@ func (h *History) Disturb(node string) (over func()) {
 	}
 }
 
-// Counts is how many registrations ended in which way.
+// Counts holds the number of registrations by outcome, of removals and of disturbances.
 type Counts struct{ Done, Refused, Unknown, Removals, Disturbances int }
 
-// Count counts what there is so far.
+// Count returns the counts so far.
 func (h *History) Count() (c Counts) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -194,8 +194,9 @@ const (
 	errorPrefix  = "ERROR: "
 )
 
-// ReadAnswer reads what the port wrote, all of it. A text that speaks of the way to
-// the master, or of the node itself, leaves open what became of the request.
+// ReadAnswer parses the complete answer of an enrolment port into its outcome, the new
+// entry and the error text. Internal errors and failures to reach the master count as
+// Unknown.
 func ReadAnswer(answer string) (Outcome, Entry, string) {
 	if quoted, ok := strings.CutPrefix(answer, acceptPrefix); ok {
 		line, _, whole := strings.Cut(quoted, "'")
@@ -214,7 +215,7 @@ func ReadAnswer(answer string) (Outcome, Entry, string) {
 	return Unknown, Entry{}, text
 }
 
-// readLine reads "ID NAME ADDRESS KEY".
+// readLine parses "ID NAME ADDRESS KEY".
 func readLine(line string) (Entry, bool) {
 	part := strings.Split(line, " ")
 	if len(part) != 4 || part[0] == "" || part[1] == "" || part[2] == "" || part[3] == "" {

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is a node that keeps all promises, one request at a time.
+// model is a correct node that handles one request at a time.
 type model struct {
 	live, gone []Entry
 	last       int
@@ -23,7 +23,7 @@ func (m *model) drop(at int, purge bool) {
 	m.live = slices.Delete(m.live, at, at+1)
 }
 
-// register is what the node does with a request, and its answer.
+// register applies a registration and returns the answer.
 func (m *model) register(r *Registration, held map[string]bool) string {
 	rival := func(e Entry) bool { return e.Name == r.Name || r.Address != anyAddress && e.Address == r.Address }
 	stays := func(e Entry) bool { return rival(e) && !r.Forced && !held[e.ID] }
@@ -59,8 +59,8 @@ func (m *model) file() []byte {
 	return []byte(b.String())
 }
 
-// request is one that is under way. It is carried out at some instant between its
-// beginning and its end, or never.
+// request is a request in flight. It takes effect at some point between its start and
+// its end, or not at all.
 type request struct {
 	*Registration
 	removal *Removal
@@ -69,7 +69,8 @@ type request struct {
 	done    bool
 }
 
-// tale makes up a history of requests that overlap, at the model.
+// randomHistory runs random overlapping requests against the model and records them in
+// h.
 func tale(t *rapid.T, h *History, m *model) {
 	var open []*request
 	held := map[string]bool{}
@@ -116,7 +117,8 @@ func (r *request) carryOut(m *model, held map[string]bool) {
 	r.done = true
 }
 
-// end ends a request with its answer, or with none, carried out or not.
+// end finishes a request. Its answer is sometimes lost, in which case the request may
+// or may not have taken effect.
 func (r *request) end(t *rapid.T, h *History, m *model, held map[string]bool) {
 	lost := rapid.IntRange(0, 4).Draw(t, "lost") == 0
 	if !lost || rapid.Bool().Draw(t, "but carried out") {
@@ -135,7 +137,7 @@ func (r *request) end(t *rapid.T, h *History, m *model, held map[string]bool) {
 	}
 }
 
-// Whatever happens at a node that keeps its promises, there is nothing to find.
+// Check finds nothing in any history of a correct node.
 func TestCheck_GoodNode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{keeps: rapid.Bool().Draw(t, "keeps removed")}
@@ -147,7 +149,7 @@ func TestCheck_GoodNode(t *testing.T) {
 	})
 }
 
-// A node that breaks one in the end is found out.
+// Check finds a violation if the final state of a correct node is corrupted.
 func TestCheck_BadNode(t *testing.T) {
 	for name, spoil := range map[string]func(m *model, at int){
 		"loses a key":         func(m *model, at int) { m.live = slices.Delete(m.live, at, at+1) },

@@ -15,15 +15,16 @@ import (
 	"testudo/internal/agents/registrar"
 )
 
-// someAgent wants a key, and then perhaps another one.
+// simAgent is a simulated agent that enrols, and may be removed and enrol again.
 type someAgent struct {
 	*site
 	agent, name, address string
-	shared               bool // others have the name, too
+	shared               bool // other agents may ask for the same name or address
 	entries              []Entry
 }
 
-// attempt asks one node once, and says whether the agent has a key.
+// attempt sends one request to a random node. has reports whether the agent got a key,
+// and final whether it should stop retrying.
 func (a *someAgent) attempt() (has, final bool) {
 	at := a.below(3)
 	node := []string{"m", "w1", "w2"}[at]
@@ -52,16 +53,16 @@ func (a *someAgent) attempt() (has, final bool) {
 	return a.handOver(r, reg)
 }
 
-// handOver brings the answer to the agent, or not.
+// deliver passes the answer to the agent, or simulates a failure to do so.
 func (a *someAgent) handOver(r *Registration, reg *registrar.Registration) (has, final bool) {
 	a.nap(50 * time.Millisecond)
 	fate := a.below(100)
 	switch atMaster := r.Node == "m"; {
-	case fate < 7: // it could not be sent
+	case fate < 7: // the write to the agent failed
 		a.Answer(r, "")
 		reg.Lost(a.t.Context())
 		return false, false
-	case fate < 14 && atMaster: // sent into the void
+	case fate < 14 && atMaster: // the write succeeded, but the agent had gone
 		a.Answer(r, "")
 		r.Broken = true
 		return false, true
@@ -69,7 +70,7 @@ func (a *someAgent) handOver(r *Registration, reg *registrar.Registration) (has,
 		defer a.Disturb(r.Node)()
 		a.Answer(r, "")
 		return false, false
-	case fate < 17: // the node died right after it
+	case fate < 17: // the node died between delivery and confirmation
 		defer a.Disturb(r.Node)()
 		a.Answer(r, string(reg.Answer()))
 	default:
@@ -80,7 +81,8 @@ func (a *someAgent) handOver(r *Registration, reg *registrar.Registration) (has,
 	return true, true
 }
 
-// live tries until it has a key, and then, perhaps, is removed and comes again.
+// run retries until the agent has a key. Half of the time the agent is then removed and
+// starts over.
 func (a *someAgent) live() {
 	a.nap(5 * time.Second)
 	for {
@@ -101,7 +103,7 @@ func (a *someAgent) live() {
 	}
 }
 
-// removeOne removes an agent by the socket of the master.
+// removeOne removes an agent through the master's socket.
 func (s *site) removeOne(id string) {
 	purge := s.in(30)
 	r := s.Remove(id, purge)
@@ -121,7 +123,7 @@ func (s *site) removeOne(id string) {
 	}
 }
 
-// force puts an agent into the place of another by the socket of the master.
+// force adds an agent through the master's socket, replacing any agent of that name.
 func (s *site) force(name string) {
 	s.nap(10 * time.Second)
 	always := enrolment.Force{Enabled: true}
@@ -140,7 +142,8 @@ func (s *site) force(name string) {
 	}
 }
 
-// happen lets everything happen at once and waits for its end.
+// simulate runs random agents, forced additions and restarts of the master
+// concurrently, and waits for them to finish.
 func (s *site) happen() (restarted bool) {
 	var all sync.WaitGroup
 	for i := range 2 + s.below(6) {
@@ -169,12 +172,12 @@ func (s *site) happen() (restarted bool) {
 	return restarted
 }
 
-// oneHistory is one, from a seed, and what is found about it.
+// runHistory runs the simulation for one seed and checks its history.
 func oneHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	s := newSite(t, seed)
 	restarted := s.happen()
 	s.rows.failing.Store(0)
-	if !restarted { // a node brings its database in line with its keys after a start
+	if !restarted { // after a restart, package reconcile repairs the database; it doesn't run here
 		time.Sleep(time.Minute) //nolint:forbidigo // time stands still here
 	}
 	for _, w := range s.workers {
@@ -197,9 +200,9 @@ func oneHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	return s.Count(), findings
 }
 
-// Thousands of histories of the registrars of a master and two workers over one
-// key store: answers that are lost, ways that are cut, databases that are away,
-// masters that end and die. TESTUDO_HISTORIES says how many.
+// TestRegistrars checks random histories of a master and two workers, with lost
+// answers, broken connections, database failures, restarts and crashes.
+// TESTUDO_HISTORIES sets the number of histories.
 func TestRegistrars(t *testing.T) {
 	histories := 100
 	if testing.Short() {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// checkAnswer judges what one client was told.
+// checkAnswer checks the answer to one registration.
 func (c *checking) checkAnswer(r *Registration) {
 	switch r.Outcome {
 	case Done:
@@ -19,8 +19,8 @@ func (c *checking) checkAnswer(r *Registration) {
 	}
 }
 
-// checkStays looks whether an agent that was told its key has it still, or lost it
-// for a reason.
+// checkKeyKept checks that an agent that received a key still has it, unless a removal
+// or a replacement explains the loss.
 func (c *checking) checkStays(r *Registration) {
 	if e, ok := c.liveByID[r.Entry.ID]; ok && e.Name == r.Entry.Name && e.Key == r.Entry.Key {
 		return
@@ -40,7 +40,7 @@ func (c *checking) mayBePurged(r *Registration, removal *Removal) bool {
 	return removal != nil && slices.ContainsFunc(c.removalsByID[r.Entry.ID], func(o *Removal) bool { return o.Purge })
 }
 
-// removal is one that may have removed the agent.
+// removal returns a removal that may have removed r's agent, or nil.
 func (c *checking) removal(r *Registration) *Removal {
 	for _, o := range c.removalsByID[r.Entry.ID] {
 		if o.Outcome != Refused {
@@ -65,9 +65,9 @@ func (c *checking) rivals(r *Registration) (rivals []*Registration) {
 	return rivals
 }
 
-// mayHaveRegistered reports whether the master may have made a key for r. That includes a
-// duplicate at a worker that may have retried, after a lost or late answer: the refusal
-// is about the last attempt only.
+// mayHaveRegistered reports whether the master may have created a key for r. That is
+// possible even if a worker refused r as a duplicate: the worker may have retried after
+// a lost or late answer, and the refusal covers only its last attempt.
 func (c *checking) mayHaveRegistered(r *Registration) bool {
 	if r.Outcome != Refused {
 		return true
@@ -77,14 +77,14 @@ func (c *checking) mayHaveRegistered(r *Registration) bool {
 
 func (r *Registration) isDuplicate() bool { return strings.HasPrefix(r.Text, "Duplicate ") }
 
-// disturbed reports whether node or the master was out of order during s. "" is any node.
+// disturbed reports whether node or the master was down during s. "" matches any node.
 func (c *checking) disturbed(node string, s Span) bool {
 	return slices.ContainsFunc(c.disturbances, func(d *Disturbance) bool {
 		return (d.Node == node || d.Node == c.Master || node == "") && d.overlaps(s)
 	})
 }
 
-// replacement is a registration that may have taken the place of another.
+// replacement returns a registration that may have replaced r's agent, or nil.
 func (c *checking) replacement(r *Registration) *Registration {
 	for _, o := range c.rivals(r) {
 		if o.Entry == r.Entry && o.Outcome == Done || !c.mayHaveRegistered(o) || c.effect(o).before(r.Span) {
@@ -97,7 +97,7 @@ func (c *checking) replacement(r *Registration) *Registration {
 	return nil
 }
 
-// effect is the span in which a registration may have been carried out.
+// effect returns the span in which a registration may have taken effect.
 func (c *checking) effect(r *Registration) Span {
 	s := r.Span
 	if r.Outcome == Unknown {
@@ -106,11 +106,11 @@ func (c *checking) effect(r *Registration) Span {
 	return s
 }
 
-// undelivered says whether, when a later registration was decided, it could not be
-// known that the earlier agent has its key (docs/extensions.md).
+// unconfirmed reports whether the master may have decided later without knowing that
+// r's key was delivered (docs/extensions.md).
 func (c *checking) undelivered(r, later *Registration) bool {
 	if r.Start == 0 {
-		return false // was there before
+		return false // a pre-existing agent
 	}
 	if !r.before(later.Span) {
 		return true
@@ -121,8 +121,8 @@ func (c *checking) undelivered(r, later *Registration) bool {
 	return c.disturbed(r.Node, Span{Start: r.Start, End: c.effect(later).End})
 }
 
-// checkRefusal looks for what a refusal may have had as its reason. Only duplicates
-// are; other texts are the concern of other tests.
+// checkRefusal checks that a refusal as a duplicate is explained by another agent's
+// registration. Other refusals are left to other tests.
 func (c *checking) checkRefusal(r *Registration) {
 	if !r.isDuplicate() {
 		return
@@ -149,7 +149,8 @@ func (c *checking) checkRefusal(r *Registration) {
 // further ones (docs/extensions.md).
 const maxWaiters = 2
 
-// crowded reports whether other agents may have left r no room to wait.
+// crowded reports whether requests of other agents may have used up maxWaiters, so that
+// r was refused instead of waiting.
 func (c *checking) crowded(r *Registration) bool {
 	waiters := 0
 	for _, o := range c.rivals(r) {
@@ -160,16 +161,16 @@ func (c *checking) crowded(r *Registration) bool {
 	return waiters >= maxWaiters
 }
 
-// goneBefore says that an agent had certainly been removed before a request.
+// goneBefore reports whether o's agent was certainly removed before r began.
 func (c *checking) goneBefore(o, r *Registration) bool {
 	return o.Outcome == Done && slices.ContainsFunc(c.removalsByID[o.Entry.ID], func(m *Removal) bool {
 		return m.Outcome == Done && m.before(r.Span)
 	})
 }
 
-// checkLines looks for lines of client.keys that nobody asked for. A worker may
-// have asked its master several times for one request. If the last attempt got a key,
-// the others left at most the line of a removed agent.
+// checkLines checks that every line of client.keys was requested. A worker may ask its
+// master several times for one request. If the last attempt got a key, the earlier ones
+// may only have left lines of removed agents.
 func (c *checking) checkLines() {
 	asked := func(e Entry, live bool) bool {
 		return slices.ContainsFunc(c.byName[e.Name], func(r *Registration) bool {
@@ -194,7 +195,8 @@ func (c *checking) checkLines() {
 	}
 }
 
-// checkRemovals judges removals: what was removed is gone, and only once.
+// checkRemovals checks that removed agents are gone and that each was removed only
+// once.
 func (c *checking) checkRemovals() {
 	for id, all := range c.removalsByID {
 		done := 0
@@ -212,7 +214,7 @@ func (c *checking) checkRemovals() {
 	}
 }
 
-// checkRows compares a database with client.keys of the master.
+// checkRows compares a node's database with the master's client.keys.
 func (c *checking) checkRows(n Final) {
 	if n.Rows == nil {
 		return

@@ -22,16 +22,16 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// errAway is what a question meets that does not reach its end.
+// errInjected is the error of every simulated failure.
 var errAway = errors.New("away")
 
-// chance is rand.Rand for many goroutines.
+// random is a rand.Rand that is safe for concurrent use.
 type chance struct {
 	mu sync.Mutex
 	r  *rand.Rand
 }
 
-// in says whether it happens, in percent of the times.
+// chance returns true with the given probability in percent.
 func (c *chance) in(percent int) bool { return c.below(100) < percent }
 
 func (c *chance) below(n int) int {
@@ -40,13 +40,13 @@ func (c *chance) below(n int) int {
 	return c.r.IntN(n)
 }
 
-// nap waits for a random time.
+// sleepUpTo sleeps for a random time below most.
 func (c *chance) nap(most time.Duration) { time.Sleep(time.Duration(c.below(int(most)))) } //nolint:forbidigo // time stands still here
 
-// rows is a database of agents that is away now and then.
+// flakyDatabase is an in-memory agent database whose writes fail at random.
 type rows struct {
 	*chance
-	failing atomic.Int32 // percent of the changes
+	failing atomic.Int32 // probability of a failure, in percent
 	mu      sync.Mutex
 	agents  map[agent.ID]registrar.NewAgent
 }
@@ -59,13 +59,13 @@ func (r *rows) try(f func()) error {
 	f()
 	r.mu.Unlock()
 	if r.in(int(r.failing.Load())) {
-		return errAway // it was done, but nobody heard of it
+		return errAway // the write was applied, but its reply is lost
 	}
 	return nil
 }
 
-// State always answers: who is in the way of a database that does not stays, and
-// the newcomer has to come again.
+// State never fails. A failure would make the master refuse a replacement, and the
+// checker would report that as a violation.
 func (r *rows) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,7 +81,7 @@ func (r *rows) Delete(_ context.Context, id agent.ID, _ string) error {
 	return r.try(func() { delete(r.agents, id) })
 }
 
-// entries is what the database has in the end.
+// entries returns the database's rows in id order.
 func (r *rows) entries() []Entry {
 	all := []Entry{}
 	for _, id := range slices.Sorted(maps.Keys(r.agents)) {
@@ -91,7 +91,7 @@ func (r *rows) entries() []Entry {
 	return all
 }
 
-// process is one life of a master.
+// process is one run of the master, from its start until it stops or is killed.
 type process struct {
 	*registrar.Master
 	store      *keystore.Store
@@ -99,18 +99,18 @@ type process struct {
 	life       context.Context //nolint:containedctx // it is the life
 	end        context.CancelFunc
 	endRunning context.CancelFunc
-	runs       sync.WaitGroup // of the store and the master
-	calls      sync.WaitGroup // under way
+	runs       sync.WaitGroup // the Run calls of the store and the master
+	calls      sync.WaitGroup // requests in flight
 }
 
-// site is a master with its workers, in one process and without a network.
+// site is a master and its workers in one process, without a network.
 type site struct {
 	t *testing.T
 	*chance
 	*History
 	rows     *rows
 	settings enrolment.Settings
-	cuts     int // percent of the questions of workers that fail
+	cuts     int // probability that a worker's request fails, in percent
 	slow     time.Duration
 	dir      string
 	lives    int
@@ -188,8 +188,8 @@ func (s *site) check(err error) {
 	}
 }
 
-// restart ends the master and starts it again; killed, it has not closed its
-// store, and was about to write.
+// restart stops the master and starts it again. If killed is true, the new master finds
+// the files as a crash in the middle of a write would have left them.
 func (s *site) restart(killed bool) {
 	defer s.Disturb("m")()
 	s.mu.Lock()
@@ -216,8 +216,8 @@ func (s *site) stop(killed bool) {
 	s.check(p.root.Close())
 }
 
-// tear leaves, mostly, a part of a line at the end of client.keys, and gives the
-// file the time that it is here.
+// tear appends a partial line, possibly empty, to client.keys and sets the file's
+// modification time to the simulated clock.
 func (s *site) tear() {
 	path := filepath.Join(s.dir, "etc/client.keys")
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
@@ -226,14 +226,15 @@ func (s *site) tear() {
 	}
 	s.check(err)
 	mark, _ := os.ReadFile(filepath.Join(s.dir, "queue/db/testudo-keys"))
-	if strings.Contains(string(mark), `"open":true`) { // else it does not write
+	if strings.Contains(string(mark), `"open":true`) { // the store writes only while it is marked open
 		const half = "9999 torn any 0123456789abcdef"
 		_, err = f.WriteString(half[:s.below(len(half))])
 	}
 	s.check(errors.Join(err, f.Close(), os.Chtimes(path, time.Now(), time.Now())))
 }
 
-// use calls f with the master of this moment; lost says that it died meanwhile.
+// withMaster calls f with the current master. lost reports whether that master had
+// stopped by the time f returned, or before it could be called.
 func (s *site) use(f func(p *process)) (lost bool) {
 	s.mu.RLock()
 	p := s.master
@@ -248,7 +249,7 @@ func (s *site) use(f func(p *process)) (lost bool) {
 	return p.life.Err() != nil
 }
 
-// answer asks the master's socket.
+// answer sends a message to the master's socket.
 func (s *site) answer(message []byte) (answer []byte, err error) {
 	if s.use(func(p *process) { answer = p.Answer(p.life, message) }) {
 		s.tracef("master ends during %s", message)
@@ -259,7 +260,7 @@ func (s *site) answer(message []byte) (answer []byte, err error) {
 	return answer, nil
 }
 
-// newWorker starts a worker, whose way to the master is not the best.
+// newWorker starts a worker with an unreliable connection to the master.
 func (s *site) newWorker() *workerLife {
 	life, end := context.WithCancel(s.t.Context())
 	w := &workerLife{end: end}
