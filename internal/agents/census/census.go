@@ -32,8 +32,8 @@ const (
 	// to other nodes, whether this node is a master or a worker.
 	synced = "synced"
 
-	maxEvery   = time.Minute
-	countEvery = 5 * time.Second
+	maxSweepInterval = time.Minute
+	countInterval    = 5 * time.Second
 
 	condition = "agents-fell-silent"
 	// manySilent is the threshold for a health warning: at least this many agents, and
@@ -62,11 +62,11 @@ type Census struct {
 	cfg Config
 	log *slog.Logger
 
-	published map[string]bool // nodes that have a series in the metrics
-	present   int             // connected agents before a mass timeout; 0 if there was none
-	timer     logging.Recurring
-	counting  logging.Recurring
-	filling   logging.Recurring
+	published       map[string]bool // nodes that have a series in the metrics
+	connectedBefore int             // connected agents before a mass timeout; 0 if there was none
+	sweepFailures   logging.Recurring
+	countFailures   logging.Recurring
+	fillFailures    logging.Recurring
 
 	mu     sync.Mutex
 	latest Counts
@@ -89,7 +89,7 @@ func New(cfg Config) *Census {
 // The first sweep runs only after Silence, so that agents have time to reconnect after
 // this node was down.
 func (c *Census) Run(ctx context.Context) error {
-	count := time.NewTicker(countEvery)
+	count := time.NewTicker(countInterval)
 	defer count.Stop()
 	look := time.NewTimer(c.cfg.Silence)
 	defer look.Stop()
@@ -102,24 +102,24 @@ func (c *Census) Run(ctx context.Context) error {
 		case <-count.C:
 			c.count(ctx)
 		case <-look.C:
-			c.look(ctx)
+			c.sweep(ctx)
 			c.fillTimes(ctx)
-			look.Reset(min(c.cfg.Silence, maxEvery))
+			look.Reset(min(c.cfg.Silence, maxSweepInterval))
 		}
 	}
 }
 
 func (c *Census) fillTimes(ctx context.Context) {
 	if err := c.cfg.Source.FillUnknownTimes(ctx); err == nil {
-		c.filling.Recovered(c.log, "Unknown times of agents are filled in.")
+		c.fillFailures.Recovered(c.log, "Unknown times of agents are filled in.")
 	} else if ctx.Err() == nil {
-		c.filling.Fail(c.log, slog.LevelWarn, "Can't fill in unknown times of agents; retrying.", slog.Any("error", err))
+		c.fillFailures.Fail(c.log, slog.LevelWarn, "Can't fill in unknown times of agents; retrying.", slog.Any("error", err))
 	}
 }
 
 // sweep disconnects silent agents and reports them in the log, the metrics and the
 // node's health.
-func (c *Census) look(ctx context.Context) {
+func (c *Census) sweep(ctx context.Context) {
 	before := c.Latest()
 	n, err := c.Disconnect(ctx)
 	if ctx.Err() != nil {
@@ -129,17 +129,17 @@ func (c *Census) look(ctx context.Context) {
 		c.log.Info("Agents disconnected, no keep-alive came in time.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
 		c.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	if present := before.present(); n >= manySilent && n > present/2 {
-		c.present = present
+	if present := before.connected(); n >= manySilent && n > present/2 {
+		c.connectedBefore = present
 		c.cfg.Health.Raise(condition, status.Warning,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
 			"Look whether their nodes, or the network or load balancer before them, are up.")
 	}
 	if err != nil {
-		c.timer.Fail(c.log, slog.LevelError, "Silent agents not disconnected.", slog.Any("error", err))
+		c.sweepFailures.Fail(c.log, slog.LevelError, "Silent agents not disconnected.", slog.Any("error", err))
 		return
 	}
-	c.timer.Recovered(c.log, "Silent agents are disconnected again.")
+	c.sweepFailures.Recovered(c.log, "Silent agents are disconnected again.")
 	c.count(ctx)
 }
 

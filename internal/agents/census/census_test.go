@@ -25,7 +25,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // fakeSource is an in-memory agent database.
-type table struct {
+type fakeSource struct {
 	mu    sync.Mutex
 	seen  map[agent.ID]time.Time
 	state map[agent.ID]agent.Status
@@ -35,8 +35,8 @@ type table struct {
 	stuck bool
 }
 
-func newTable(n int, node string) *table {
-	t := &table{seen: map[agent.ID]time.Time{}, state: map[agent.ID]agent.Status{}, node: map[agent.ID]string{}}
+func newFakeSource(n int, node string) *fakeSource {
+	t := &fakeSource{seen: map[agent.ID]time.Time{}, state: map[agent.ID]agent.Status{}, node: map[agent.ID]string{}}
 	for id := range agent.ID(n) {
 		t.seen[id+1], t.state[id+1], t.node[id+1] = time.Now(), agent.Active, node
 	}
@@ -44,7 +44,7 @@ func newTable(n int, node string) *table {
 }
 
 // keepAlive records a keep-alive from each of the agents.
-func (t *table) keep(ids ...agent.ID) {
+func (t *fakeSource) keepAlive(ids ...agent.ID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, id := range ids {
@@ -54,9 +54,9 @@ func (t *table) keep(ids ...agent.ID) {
 
 const pageRows = 3
 
-func (*table) FillUnknownTimes(context.Context) error { return nil }
+func (*fakeSource) FillUnknownTimes(context.Context) error { return nil }
 
-func (t *table) DisconnectSilent(_ context.Context, after agent.ID, silence time.Duration, sync string) ([]byte, bool, error) {
+func (t *fakeSource) DisconnectSilent(_ context.Context, after agent.ID, silence time.Duration, sync string) ([]byte, bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.calls = append(t.calls, fmt.Sprintf("%d %s", after, sync))
@@ -84,7 +84,7 @@ func (t *table) DisconnectSilent(_ context.Context, after agent.ID, silence time
 	return page, false, err
 }
 
-func (t *table) CountAgents(context.Context) (map[string]map[agent.Status]int, error) {
+func (t *fakeSource) CountAgents(context.Context) (map[string]map[agent.Status]int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.err != nil {
@@ -100,14 +100,14 @@ func (t *table) CountAgents(context.Context) (map[string]map[agent.Status]int, e
 	return counts, nil
 }
 
-func (t *table) set(f func()) {
+func (t *fakeSource) withLock(f func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	f()
 }
 
 // startCensus runs a Census until the test ends. Call it inside a synctest bubble.
-func running(t *testing.T, cfg Config) *Census {
+func startCensus(t *testing.T, cfg Config) *Census {
 	t.Helper()
 	c := New(cfg)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -123,25 +123,25 @@ func running(t *testing.T, cfg Config) *Census {
 	return c
 }
 
-func after(d time.Duration) {
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-func TestRun_DisconnectsTheSilent(t *testing.T) {
+func TestRun_DisconnectsSilentAgents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db := newTable(7, "w1")
-		c := running(t, Config{Source: db, Silence: 10 * time.Minute})
-		after(10*time.Minute - time.Second)
+		db := newFakeSource(7, "w1")
+		c := startCensus(t, Config{Source: db, Silence: 10 * time.Minute})
+		advance(10*time.Minute - time.Second)
 		if len(db.calls) > 0 {
 			t.Errorf("looked before its time: %v", db.calls)
 		}
-		db.keep(7)
-		after(time.Second)
+		db.keepAlive(7)
+		advance(time.Second)
 		if got := c.Latest().ByState; got[agent.Active] != 7 {
 			t.Errorf("silent for exactly as long as allowed: %v", got)
 		}
-		after(time.Minute)
+		advance(time.Minute)
 		want := []string{"0 synced", "0 synced", "3 synced"}
 		if got := c.Latest().ByState; got[agent.Active] != 1 || got[agent.Disconnected] != 6 {
 			t.Errorf("a minute later: %v", got)
@@ -154,9 +154,9 @@ func TestRun_DisconnectsTheSilent(t *testing.T) {
 
 func TestRun_ShortSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db := newTable(1, "")
-		c := running(t, Config{Source: db, Silence: 2 * time.Second})
-		after(5 * time.Second)
+		db := newFakeSource(1, "")
+		c := startCensus(t, Config{Source: db, Silence: 2 * time.Second})
+		advance(5 * time.Second)
 		if len(db.calls) != 2 || c.Latest().ByState[agent.Disconnected] != 1 {
 			t.Errorf("calls %v, %v", db.calls, c.Latest().ByState)
 		}
@@ -165,42 +165,42 @@ func TestRun_ShortSilence(t *testing.T) {
 
 func TestRun_ManyFallSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, board := newTable(20, "w1"), status.NewBoard()
-		c := running(t, Config{Source: db, Silence: time.Minute, Health: board})
+		db, board := newFakeSource(20, "w1"), status.NewBoard()
+		c := startCensus(t, Config{Source: db, Silence: time.Minute, Health: board})
 		ids := slices.Collect(maps.Keys(db.state))
-		after(70 * time.Second)
-		db.keep(ids[:5]...)
-		after(51 * time.Second)
+		advance(70 * time.Second)
+		db.keepAlive(ids[:5]...)
+		advance(51 * time.Second)
 		conditions := board.All()
 		if len(conditions) != 1 || conditions[0].Name != condition || conditions[0].Detail != "15 of 20 agents fell silent at about the same time." {
 			t.Errorf("conditions %+v; %v", conditions, c.Latest().ByState)
 		}
-		db.keep(ids...)
-		after(10 * time.Second)
+		db.keepAlive(ids...)
+		advance(10 * time.Second)
 		if len(board.All()) > 0 {
 			t.Errorf("they are back: %+v", board.All())
 		}
 	})
 }
 
-func TestRun_TheSilentThatAreRemovedAreNotWaitedFor(t *testing.T) {
+func TestRun_RemovingSilentAgentsClearsWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, board := newTable(20, "w1"), status.NewBoard()
-		running(t, Config{Source: db, Silence: time.Minute, Health: board})
+		db, board := newFakeSource(20, "w1"), status.NewBoard()
+		startCensus(t, Config{Source: db, Silence: time.Minute, Health: board})
 		ids := slices.Sorted(maps.Keys(db.state))
-		after(70 * time.Second)
-		db.keep(ids[:5]...)
-		after(51 * time.Second)
+		advance(70 * time.Second)
+		db.keepAlive(ids[:5]...)
+		advance(51 * time.Second)
 		if len(board.All()) != 1 {
 			t.Fatalf("conditions %+v", board.All())
 		}
-		db.set(func() {
+		db.withLock(func() {
 			for _, id := range ids[5:] {
 				delete(db.state, id)
 			}
 		})
-		db.keep(ids[:5]...)
-		after(10 * time.Second)
+		db.keepAlive(ids[:5]...)
+		advance(10 * time.Second)
 		if len(board.All()) > 0 {
 			t.Errorf("none of those that are left is silent: %+v", board.All())
 		}
@@ -209,15 +209,15 @@ func TestRun_TheSilentThatAreRemovedAreNotWaitedFor(t *testing.T) {
 
 func TestRun_SurvivesADatabaseThatFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db := newTable(3, "w1")
-		c := running(t, Config{Source: db, Silence: time.Minute})
-		db.set(func() { db.err = errors.New("away") })
-		after(3 * time.Minute)
+		db := newFakeSource(3, "w1")
+		c := startCensus(t, Config{Source: db, Silence: time.Minute})
+		db.withLock(func() { db.err = errors.New("away") })
+		advance(3 * time.Minute)
 		if got := c.Latest().ByState[agent.Active]; got != 3 {
 			t.Errorf("%d active in what was counted last", got)
 		}
-		db.set(func() { db.err = nil })
-		after(2 * time.Minute)
+		db.withLock(func() { db.err = nil })
+		advance(2 * time.Minute)
 		if got := c.Latest().ByState[agent.Disconnected]; got != 3 {
 			t.Errorf("%d disconnected", got)
 		}
@@ -225,7 +225,7 @@ func TestRun_SurvivesADatabaseThatFails(t *testing.T) {
 }
 
 func TestDisconnect_PagesThatDoNotAdvance(t *testing.T) {
-	db := newTable(1, "")
+	db := newFakeSource(1, "")
 	db.stuck = true
 	c := New(Config{Source: db})
 	if n, err := c.Disconnect(t.Context()); !errors.Is(err, errPages) || n != 2 {
@@ -234,7 +234,7 @@ func TestDisconnect_PagesThatDoNotAdvance(t *testing.T) {
 }
 
 func TestCounts_InMetrics(t *testing.T) {
-	db := newTable(3, "w1")
+	db := newFakeSource(3, "w1")
 	db.node[3], db.state[3] = "w2", agent.Pending
 	db.node[4], db.state[4] = "", agent.NeverConnected
 	set := status.NewRegistry("testudo")

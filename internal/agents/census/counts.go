@@ -27,7 +27,7 @@ type Counts struct {
 	ByNode  map[string]map[agent.Status]int // the 256 largest nodes; the rest are summed up as "other"
 }
 
-func (c Counts) present() int { return c.ByState[agent.Active] + c.ByState[agent.Pending] }
+func (c Counts) connected() int { return c.ByState[agent.Active] + c.ByState[agent.Pending] }
 
 // Latest returns the most recent counts. Their maps are never modified afterwards.
 func (c *Census) Latest() Counts {
@@ -43,18 +43,18 @@ func (c *Census) count(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		c.counting.Fail(c.log, slog.LevelWarn, "Agents not counted.", slog.Any("error", err))
+		c.countFailures.Fail(c.log, slog.LevelWarn, "Agents not counted.", slog.Any("error", err))
 		return
 	}
-	c.counting.Recovered(c.log, "Agents are counted again.")
+	c.countFailures.Recovered(c.log, "Agents are counted again.")
 	counts := sumUp(byNode)
 	c.mu.Lock()
 	c.latest = counts
 	c.mu.Unlock()
 	c.publish(counts)
 	// Clear the warning once half of the agents are back, not counting removed ones.
-	if c.present > 0 && counts.present() >= min(c.present, counts.Total)/2 {
-		c.present = 0
+	if c.connectedBefore > 0 && counts.connected() >= min(c.connectedBefore, counts.Total)/2 {
+		c.connectedBefore = 0
 		c.cfg.Health.Clear(condition)
 	}
 }

@@ -20,7 +20,7 @@ import (
 const (
 	// debounce is the delay between a change notification and the scan, because one
 	// edit usually causes several notifications.
-	gather = 100 * time.Millisecond
+	debounce = 100 * time.Millisecond
 	// keepUnneeded is how long the directory of an unused multigroup is kept.
 	keepUnneeded = time.Minute
 
@@ -74,13 +74,13 @@ type Builder struct {
 	outputs  map[string]*output   // by path relative to the home
 	ar       *file                // etc/shared/ar.conf
 	unneeded map[string]time.Time // by multigroup hash: when it was first found unused
-	moving   map[string]int       // by group or multigroup: consecutive scans disturbed by changing files
+	unstable map[string]int       // by group or multigroup: consecutive scans disturbed by changing files
 
-	looked time.Time // start of the last full scan if it left nothing to do, else zero
+	lastCleanScan time.Time // start of the last full scan if it left nothing to do, else zero
 
 	downloaded map[string]bool // groups whose merged.mg is downloaded, according to files.yml
 
-	failing, database, downloads logging.Recurring
+	mergeFailures, sourceFailures, downloadFailures logging.Recurring
 }
 
 // NewBuilder returns a Builder. It adds no tag to its log lines.
@@ -94,7 +94,7 @@ func NewBuilder(cfg Config) *Builder {
 	return &Builder{
 		cfg: cfg, log: cfg.Log, seed: seed{maphash.MakeSeed()}, settled: settled, shrinkWait: shrinkWait,
 		trees: map[string]*tree{}, outputs: map[string]*output{}, unneeded: map[string]time.Time{},
-		moving: map[string]int{}, downloaded: map[string]bool{},
+		unstable: map[string]int{}, downloaded: map[string]bool{},
 	}
 }
 
@@ -120,7 +120,7 @@ func (b *Builder) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-			if soon := later(time.Now().Add(gather), rest); soon.Before(due) {
+			if soon := later(time.Now().Add(debounce), rest); soon.Before(due) {
 				due = soon
 				timer.Reset(time.Until(due))
 			}
@@ -157,15 +157,15 @@ func (b *Builder) round(ctx context.Context) (again bool) {
 			slog.Int("written", result.Written), slog.Int("removed", result.Removed))
 	}
 	if err != nil {
-		b.failing.Fail(b.log, slog.LevelError, "Group files not merged.", slog.Any("error", err))
+		b.mergeFailures.Fail(b.log, slog.LevelError, "Group files not merged.", slog.Any("error", err))
 		b.cfg.Health.Raise(condition, status.Warning,
 			fmt.Sprintf("The files of some groups cannot be merged, their agents keep the old ones: %.300s.", err),
 			"Look at the files that the log names; the next look comes by itself.")
-		return result.waiting
+		return result.postponed
 	}
-	b.failing.Recovered(b.log, "Group files merged again.")
+	b.mergeFailures.Recovered(b.log, "Group files merged again.")
 	b.cfg.Health.Clear(condition)
-	return result.waiting
+	return result.postponed
 }
 
 // Result describes one Scan.
@@ -174,7 +174,7 @@ type Result struct {
 	Written             int // merged.mg files written
 	Removed             int // multigroup directories removed
 
-	waiting bool // some work was postponed to the next scan
+	postponed bool // some work was postponed to the next scan
 }
 
 // Scan examines all groups and multigroups once and rewrites each outdated merged.mg. A
@@ -187,8 +187,8 @@ func (b *Builder) Scan(ctx context.Context) (Result, error) {
 		return Result{}, fmt.Errorf("look at groups: %w", err)
 	}
 	defer shared.Close()
-	s := scan{Builder: b, shared: shared, now: time.Now(), moving: map[string]int{}}
-	defer func() { b.moving = s.moving }()
+	s := scan{Builder: b, shared: shared, now: time.Now(), unstable: map[string]int{}}
+	defer func() { b.unstable = s.unstable }()
 	if err := s.groups(ctx); err != nil {
 		return s.result, err
 	}
@@ -201,11 +201,11 @@ func (b *Builder) Scan(ctx context.Context) (Result, error) {
 // scan holds the state of one call of Scan, during which the Builder is locked.
 type scan struct {
 	*Builder
-	shared *os.Root
-	now    time.Time
-	result Result
-	moving map[string]int // replaces Builder.unstable after this scan
-	errs   []error
+	shared   *os.Root
+	now      time.Time
+	result   Result
+	unstable map[string]int // replaces Builder.unstable after this scan
+	errs     []error
 }
 
 const (
@@ -214,14 +214,14 @@ const (
 	// maxUnstableScans is how many consecutive scans may find files changing or
 	// vanishing before that counts as a failure. It is normal while many files are
 	// being saved.
-	maxMoving = 5
+	maxUnstableScans = 5
 )
 
 func (s *scan) fail(what string, err error) {
 	if errors.Is(err, errChanged) || errors.Is(err, fs.ErrNotExist) {
-		s.moving[what] = s.Builder.moving[what] + 1
-		if s.moving[what] <= maxMoving {
-			s.result.waiting = true
+		s.unstable[what] = s.Builder.unstable[what] + 1
+		if s.unstable[what] <= maxUnstableScans {
+			s.result.postponed = true
 			return
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestBuilder_WritesOnlyWhatDiffers(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/default/agent.conf", confText)
 	w.put("etc/shared/web/agent.conf", confText)
 	w.source.set("default,web")
@@ -54,7 +54,7 @@ func TestBuilder_WritesOnlyWhatDiffers(t *testing.T) {
 }
 
 func TestBuilder_RepairsItsFiles(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/default/agent.conf", confText)
 	w.scan()
 	want := w.read("etc/shared/default/merged.mg")
@@ -82,24 +82,24 @@ func TestBuilder_RepairsItsFiles(t *testing.T) {
 // A file that changed just now is read again once it has settled, in case a second
 // change had the same size and timestamp.
 func TestBuilder_ChangesTooFastForTheClock(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	const name = "etc/shared/default/agent.conf"
 	w.put(name, "one")
 	w.scan()
 	tr := w.trees["default"]
-	if len(tr.files) != 1 || tr.files[0].sure {
+	if len(tr.files) != 1 || tr.files[0].settled {
 		t.Fatalf("a file of just now is relied upon: %+v", tr.files)
 	}
 	older := tr.files[0]
-	older.sure = true
+	older.settled = true
 	if older.same(tr.files[0]) {
 		t.Error("once it is old enough it is not read again")
 	}
 }
 
-func TestBuilder_MultigroupsComeAndGo(t *testing.T) {
+func TestBuilder_MultigroupLifecycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.put("etc/shared/web/agent.conf", confText)
 		w.source.set("default", "web", "default,web", "web,default", "default,../x", "default,", "nope")
 		w.put("var/multigroups/0badcafe/merged.mg", "old")
@@ -139,7 +139,7 @@ func TestBuilder_MultigroupsComeAndGo(t *testing.T) {
 }
 
 func TestBuilder_MissingGroupOfAMultigroup(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/web/agent.conf", confText)
 	w.source.set("default,web")
 	w.scan()
@@ -153,7 +153,7 @@ func TestBuilder_MissingGroupOfAMultigroup(t *testing.T) {
 }
 
 func TestBuilder_SourceFails(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("var/multigroups/0badcafe/merged.mg", "old")
 	w.source.err = errors.New("database is away")
 	r, err := w.Scan(context.Background())
@@ -177,7 +177,7 @@ func (stuckSource) DistinctGroups(context.Context, string) ([]byte, bool, error)
 }
 
 func TestBuilder_OneBadGroupAmongGood(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/good/agent.conf", confText)
 	if err := os.MkdirAll(w.path("etc/shared/bad/merged.mg"), 0o770); err != nil {
 		t.Fatal(err)
@@ -198,9 +198,9 @@ func TestBuilder_OneBadGroupAmongGood(t *testing.T) {
 	}
 }
 
-func TestBuilder_RunsByTimeAndByHint(t *testing.T) {
+func TestBuilder_ScansOnTimerAndNotification(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		hint := make(chan struct{})
 		w.cfg.Reload = 10 * time.Second
 		w.cfg.Watch = func(ctx context.Context, changed chan<- struct{}) error {
@@ -231,7 +231,7 @@ func TestBuilder_RunsByTimeAndByHint(t *testing.T) {
 		for range 5 {
 			hint <- struct{}{}
 		}
-		time.Sleep(gather + time.Millisecond)
+		time.Sleep(debounce + time.Millisecond)
 		synctest.Wait()
 		if w.source.count() != 3 {
 			t.Errorf("looked %d times after several hints at once", w.source.count())
@@ -244,7 +244,7 @@ func TestBuilder_RunsByTimeAndByHint(t *testing.T) {
 }
 
 func TestBuilder_NoSharedDirectory(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	if err := os.RemoveAll(w.path("etc/shared")); err != nil {
 		t.Fatal(err)
 	}
@@ -270,7 +270,7 @@ func FuzzCombination(f *testing.F) {
 
 // BenchmarkScan_NothingChanged scans 1,000 unchanged groups and 1,000 multigroups.
 func BenchmarkScan_NothingChanged(b *testing.B) {
-	w := newWorld(b)
+	w := newFixture(b)
 	var texts []string
 	for i := range 1000 {
 		group := fmt.Sprint("group-", i)
@@ -291,21 +291,21 @@ func BenchmarkScan_NothingChanged(b *testing.B) {
 // Files that change while they are read count as a failure only after maxUnstableScans
 // consecutive scans.
 func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	look := func(errs ...error) scan {
-		s := scan{Builder: w.Builder, moving: map[string]int{}}
+		s := scan{Builder: w.Builder, unstable: map[string]int{}}
 		for _, err := range errs {
 			s.fail("group web", fmt.Errorf("read x: %w", err))
 		}
-		w.moving = s.moving
+		w.unstable = s.unstable
 		return s
 	}
-	for _, errs := range [][]error{{errChanged}, {os.ErrNotExist}, {}, {errSpecial}, {}} {
-		for n := 1; n <= maxMoving+1; n++ {
+	for _, errs := range [][]error{{errChanged}, {os.ErrNotExist}, {}, {errNotRegular}, {}} {
+		for n := 1; n <= maxUnstableScans+1; n++ {
 			s := look(errs...)
-			failed := len(errs) > 0 && (n > maxMoving || errors.Is(errs[0], errSpecial))
-			if waits := len(errs) > 0 && !failed; s.result.waiting != waits || len(s.errs) > 0 != failed {
-				t.Errorf("%v, look %d: waiting %v, failures %v", errs, n, s.result.waiting, s.errs)
+			failed := len(errs) > 0 && (n > maxUnstableScans || errors.Is(errs[0], errNotRegular))
+			if waits := len(errs) > 0 && !failed; s.result.postponed != waits || len(s.errs) > 0 != failed {
+				t.Errorf("%v, look %d: waiting %v, failures %v", errs, n, s.result.postponed, s.errs)
 			}
 			if len(errs) == 0 {
 				break
@@ -313,8 +313,8 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 		}
 		look() // a scan without changes resets the count
 	}
-	if len(w.moving) > 0 {
-		t.Errorf("still remembered: %v", w.moving)
+	if len(w.unstable) > 0 {
+		t.Errorf("still remembered: %v", w.unstable)
 	}
 }
 
@@ -322,7 +322,7 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 // minute, but still check the multigroups.
 func TestBuilder_TrustsAQuietWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		quiet := true
 		w.cfg.Quiet = func(time.Time) bool { return quiet }
 		w.put(sharedDir+"/web/a", "1")
@@ -342,7 +342,7 @@ func TestBuilder_TrustsAQuietWatch(t *testing.T) {
 		look(Result{Groups: 2, Multigroups: 1, Written: 2})
 		quiet = true
 		w.put(sharedDir+"/web/c", "3")
-		time.Sleep(trusted)
+		time.Sleep(maxQuietSkip)
 		look(Result{Groups: 2, Multigroups: 1, Written: 2})
 	})
 }

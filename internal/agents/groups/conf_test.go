@@ -15,7 +15,7 @@ const (
 )
 
 func TestBuilder_BrokenAgentConf(t *testing.T) {
-	w, released := newWorld(t), ""
+	w, released := newFixture(t), ""
 	w.cfg.Released = func(path string) ([]byte, bool) { return []byte(released), released != "" && path == webConf }
 	w.cfg.CheckConf = func(content []byte) error {
 		if bytes.HasPrefix(content, []byte("broken")) {
@@ -57,7 +57,7 @@ func TestBuilder_KeepsADownloadedMergedFile(t *testing.T) {
 		named: true, named + "\t[": true, "": false,
 		strings.Replace(named, "web", "db", 1): false, strings.Replace(named, mergedName, agentConf, 1): false,
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.put(sharedDir+"/files.yml", yml)
 		w.put(webConf, "own")
 		if w.scan(); !strings.HasSuffix(w.read(webMerged), "own") {
@@ -77,7 +77,7 @@ func TestMerge_NULBytes(t *testing.T) {
 		"a\x00b\n": false, "a\n\x00\nb": false, "a\x00b": true, "a\nb\x00": true,
 		"\x00" + strings.Repeat("x", binaryWindow-2) + "\n": false, "\x00" + strings.Repeat("x", binaryWindow-1) + "\n": true,
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.source.set("default,web")
 		w.put(sharedDir+"/ar.conf", "never\x00judged\n")
 		w.put(sharedDir+"/default/file", "from default")
@@ -91,11 +91,11 @@ func TestMerge_NULBytes(t *testing.T) {
 }
 
 func TestBuilder_DirectoriesNamedLikeSharedFiles(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, name := range []string{arConf, template, downloadsFile} {
 		w.put(sharedDir+"/"+name+"/agent.conf", "")
 	}
-	if err := Create(w.root, "web", ours); err != nil {
+	if err := Create(w.root, "web", keepOwner); err != nil {
 		t.Fatal(err)
 	}
 	if w.scan(); !strings.HasSuffix(w.read(webMerged), emptyConf) {

@@ -10,8 +10,8 @@ import (
 )
 
 func TestCreate(t *testing.T) {
-	w := newWorld(t)
-	if err := Create(w.root, "web-servers_1.x", ours); err != nil {
+	w := newFixture(t)
+	if err := Create(w.root, "web-servers_1.x", keepOwner); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.read("etc/shared/web-servers_1.x/agent.conf"); got != emptyConf {
@@ -22,7 +22,7 @@ func TestCreate(t *testing.T) {
 		t.Errorf("directory: %v, %v", info.Mode(), err)
 	}
 	w.put("etc/shared/agent-template.conf", "<agent_config os=\"x\"/>\n")
-	if err := Create(w.root, "db", ours); err != nil {
+	if err := Create(w.root, "db", keepOwner); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.read("etc/shared/db/agent.conf"); got != "<agent_config os=\"x\"/>\n" {
@@ -35,7 +35,7 @@ func TestCreate(t *testing.T) {
 }
 
 func TestCreate_Refused(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/ar.conf", "")
 	if err := os.Symlink("default", w.path("etc/shared/link")); err != nil {
 		t.Fatal(err)
@@ -45,17 +45,17 @@ func TestCreate_Refused(t *testing.T) {
 		strings.Repeat("a", 256): ErrName, "a\x00": ErrName, "default": ErrExists, "all": ErrReserved, ".git": ErrReserved,
 		"ar.conf": ErrReserved, "link": ErrReserved,
 	} {
-		if err := Create(w.root, name, ours); !errors.Is(err, want) {
+		if err := Create(w.root, name, keepOwner); !errors.Is(err, want) {
 			t.Errorf("%q: got %v, want %v", name, err, want)
 		}
 	}
-	if err := Create(w.root, strings.Repeat("a", 255), ours); err != nil {
+	if err := Create(w.root, strings.Repeat("a", 255), keepOwner); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestList_WithoutDirectory(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	if err := os.RemoveAll(w.path("etc/shared")); err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ const downloadsFile = "files.yml"
 // no group is dropped from the list, because its agents would lose their configuration.
 func (s *scan) readDownloads() {
 	text, err := readText(s.shared, downloadsFile)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errSpecial) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNotRegular) {
 		err = nil
 	}
 	var parsed struct {
@@ -27,14 +27,14 @@ func (s *scan) readDownloads() {
 		err = yaml.Unmarshal(text, &parsed)
 	}
 	if err == nil {
-		s.downloads.Recovered(s.log, "etc/shared/files.yml is readable again.")
+		s.downloadFailures.Recovered(s.log, "etc/shared/files.yml is readable again.")
 		clear(s.downloaded)
 		for name, group := range parsed.Groups {
 			_, s.downloaded[name] = group.Files[mergedName]
 		}
 		return
 	}
-	s.downloads.Fail(s.log, slog.LevelWarn, "Can't read etc/shared/files.yml; groups that it may download keep their merged.mg until it is repaired.", slog.Any("error", err))
+	s.downloadFailures.Fail(s.log, slog.LevelWarn, "Can't read etc/shared/files.yml; groups that it may download keep their merged.mg until it is repaired.", slog.Any("error", err))
 	if !strings.Contains(string(text), mergedName) {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 
 // groups rereads the group directories into s.trees and updates each group's merged.mg.
 func (s *scan) groups(ctx context.Context) error {
-	if s.asBefore() {
+	if s.canSkipGroups() {
 		s.result.Groups = len(s.trees)
 		return nil
 	}
@@ -45,9 +45,9 @@ func (s *scan) groups(ctx context.Context) error {
 		}
 	}
 	s.trees, s.result.Groups = trees, len(names)
-	s.looked = time.Time{}
-	if len(s.errs) == 0 && !s.result.waiting && !held {
-		s.looked = s.now
+	s.lastCleanScan = time.Time{}
+	if len(s.errs) == 0 && !s.result.postponed && !held {
+		s.lastCleanScan = s.now
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (s *scan) readGroup(name string) (*tree, error) {
 		return nil, err
 	}
 	for _, f := range t.files {
-		t.digest = s.seed.of(t.digest, f)
+		t.digest = s.seed.digest(t.digest, f)
 		if f.binary && (before == nil || !before.leavesOut(f.name)) {
 			s.log.Warn(fmt.Sprintf("Invalid shared file '%s'. Ignoring it.", logging.Quote(sharedDir+"/"+name+"/"+f.name)),
 				slog.String("reason", "a line holds a NUL byte"))
@@ -77,23 +77,23 @@ func (s *scan) readGroup(name string) (*tree, error) {
 func (s *scan) mergeGroup(name string, t *tree) error {
 	_, err := s.shared.Lstat(name + "/" + mergedName)
 	present := err == nil
-	if s.waits(t, s.trees[name], present) || present && (t.frozen || s.isDownloaded(name)) {
+	if s.mustWait(t, s.trees[name], present) || present && (t.frozen || s.isDownloaded(name)) {
 		return nil
 	}
-	err = s.make(sharedDir+"/"+name+"/"+mergedName, s.seed.of(s.arKey(), t.digest),
-		func() *plan { return planOf(name, t, s.ar) })
+	err = s.update(sharedDir+"/"+name+"/"+mergedName, s.seed.digest(s.arKey(), t.digest),
+		func() *plan { return groupPlan(name, t, s.ar) })
 	t.merged = err == nil
 	return err
 }
 
 // maxQuietSkip is the longest time for which scans skip the groups' files because the
 // watcher reports no changes.
-const trusted = time.Minute
+const maxQuietSkip = time.Minute
 
 // canSkipGroups reports whether the groups' files are known to be unchanged since the
 // last full scan.
-func (s *scan) asBefore() bool {
-	return s.cfg.Quiet != nil && !s.looked.IsZero() && s.now.Sub(s.looked) < trusted && s.cfg.Quiet(s.looked)
+func (s *scan) canSkipGroups() bool {
+	return s.cfg.Quiet != nil && !s.lastCleanScan.IsZero() && s.now.Sub(s.lastCleanScan) < maxQuietSkip && s.cfg.Quiet(s.lastCleanScan)
 }
 
 // readAr stats etc/shared/ar.conf, which every merged.mg includes. Anything but a
@@ -116,5 +116,5 @@ func (s *scan) arKey() uint64 {
 	if s.ar == nil {
 		return 0
 	}
-	return s.seed.of(*s.ar)
+	return s.seed.digest(*s.ar)
 }

@@ -36,7 +36,7 @@ type plan struct {
 }
 
 // groupPlan returns the plan for one group. ar is etc/shared/ar.conf, or nil.
-func planOf(group string, t *tree, ar *file) *plan {
+func groupPlan(group string, t *tree, ar *file) *plan {
 	p := newPlan(group, ar)
 	for _, f := range t.files {
 		if !f.binary {
@@ -64,7 +64,7 @@ func newPlan(title string, ar *file) *plan {
 // multigroupPlan returns the plan for several groups, given in ascending priority. If
 // two groups have a file of the same name, the later one wins. The exception is
 // agent.conf: all of them are concatenated, each after a line that names its group.
-func planOfMany(hash string, groups []string, trees map[string]*tree, ar *file) *plan {
+func multigroupPlan(hash string, groups []string, trees map[string]*tree, ar *file) *plan {
 	p := newPlan(hash, ar)
 	first := len(p.members)
 	at := map[string]int{}
@@ -137,11 +137,11 @@ func (p *plan) open(shared *os.Root) *stream {
 
 // stream reads the content of a planned merged.mg. The caller must close it.
 type stream struct {
-	shared *os.Root
-	todo   []part // remaining parts; the first is being read
-	text   *strings.Reader
-	file   *os.File
-	left   int64 // unread bytes of file
+	shared    *os.Root
+	todo      []part // remaining parts; the first is being read
+	text      *strings.Reader
+	file      *os.File
+	remaining int64 // unread bytes of file
 }
 
 // Read implements io.Reader.
@@ -154,7 +154,7 @@ func (s *stream) Read(p []byte) (int, error) {
 			return s.text.Read(p)
 		}
 		if s.todo[0].path != "" {
-			n, err := s.content(p)
+			n, err := s.readFile(p)
 			if n > 0 || err != nil {
 				return n, err
 			}
@@ -165,23 +165,23 @@ func (s *stream) Read(p []byte) (int, error) {
 }
 
 // readFile reads from the file of the current part. At its end it returns 0, nil.
-func (s *stream) content(p []byte) (int, error) {
+func (s *stream) readFile(p []byte) (int, error) {
 	name := s.todo[0].path
 	if s.file == nil {
 		f, info, err := openFile(s.shared, name)
 		if err != nil {
 			return 0, err
 		}
-		s.file, s.left = f, s.todo[0].size
-		if info.Size() != s.left {
+		s.file, s.remaining = f, s.todo[0].size
+		if info.Size() != s.remaining {
 			return 0, fmt.Errorf("read %s: %w", name, errChanged)
 		}
 	}
-	if s.left == 0 {
+	if s.remaining == 0 {
 		return 0, s.closeFile()
 	}
-	n, err := s.file.Read(p[:min(int64(len(p)), s.left)])
-	s.left -= int64(n)
+	n, err := s.file.Read(p[:min(int64(len(p)), s.remaining)])
+	s.remaining -= int64(n)
 	switch {
 	case errors.Is(err, io.EOF) && n == 0:
 		return 0, fmt.Errorf("read %s: %w", name, errChanged)

@@ -22,7 +22,7 @@ const (
 
 // TestMerge_Examples checks the examples in docs/agents.md §12.1.
 func TestMerge_Examples(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/ar.conf", arText)
 	w.put("etc/shared/default/agent.conf", confText)
 	w.put("etc/shared/web/agent.conf", confText)
@@ -67,7 +67,7 @@ func TestMerge_Recorded(t *testing.T) {
 	if !ok {
 		t.Fatal("the recording holds no merged.mg")
 	}
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/default/agent.conf", conf)
 	w.scan()
 	got := w.read("etc/shared/default/merged.mg")
@@ -76,8 +76,8 @@ func TestMerge_Recorded(t *testing.T) {
 	}
 }
 
-func TestMerge_WhatTakesPart(t *testing.T) {
-	w := newWorld(t)
+func TestMerge_IncludedFiles(t *testing.T) {
+	w := newFixture(t)
 	long := strings.Repeat("d", 99) + "/" + strings.Repeat("e", 100) // 200 characters
 	for name, text := range map[string]string{
 		"b.txt": "b without end of line", "a/z": "az\n", "a/inner/y": "ay\n", "a.conf": "ac\n", "empty": "", "a-b": "ab\n",
@@ -111,7 +111,7 @@ func TestMerge_WhatTakesPart(t *testing.T) {
 }
 
 func TestMerge_LaterGroupsOverwrite(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/default/agent.conf", "D")
 	w.put("etc/shared/default/only-d", "d\n")
 	w.put("etc/shared/default/both", "from default\n")
@@ -169,7 +169,7 @@ func readMerged(t rapid.TB, text string) (title string, members []merged) {
 }
 
 // For any set of files, merged.mg contains each exactly once, in depth-first order.
-func TestMerge_HoldsWhatGoesIn(t *testing.T) {
+func TestMerge_RoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -196,7 +196,7 @@ func TestMerge_HoldsWhatGoesIn(t *testing.T) {
 			}
 			tr.files = append(tr.files, file{name: name, stamp: stamp{size: int64(len(text))}})
 		}
-		s := planOfMany("h", []string{group}, map[string]*tree{group: tr}, nil).open(root)
+		s := multigroupPlan("h", []string{group}, map[string]*tree{group: tr}, nil).open(root)
 		defer s.Close()
 		data, err := io.ReadAll(s)
 		if err != nil {
@@ -218,7 +218,7 @@ func TestMerge_HoldsWhatGoesIn(t *testing.T) {
 }
 
 func TestStream_FileThatChanges(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	shared, err := w.root.OpenRoot(sharedDir)
 	if err != nil {
 		t.Fatal(err)
@@ -231,7 +231,7 @@ func TestStream_FileThatChanges(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s := planOf("default", &tree{files: []file{{name: name, stamp: stamp{size: size}}}}, nil).open(shared)
+		s := groupPlan("default", &tree{files: []file{{name: name, stamp: stamp{size: size}}}}, nil).open(shared)
 		if _, err := io.ReadAll(s); err == nil {
 			t.Errorf("%s: no error", name)
 		}

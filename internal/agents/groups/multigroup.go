@@ -18,8 +18,8 @@ import (
 const maxMultigroups = 1_000_000
 
 var (
-	errPages   = errors.New("the pages do not advance")
-	errTooWide = fmt.Errorf("more than %d combinations of groups", maxMultigroups)
+	errPages              = errors.New("the pages do not advance")
+	errTooManyMultigroups = fmt.Errorf("more than %d combinations of groups", maxMultigroups)
 )
 
 // multigroup is a combination of groups that at least one agent belongs to.
@@ -48,7 +48,7 @@ func (b *Builder) combinations(ctx context.Context) (found []multigroup, err err
 		}
 		for _, row := range rows {
 			if len(found) >= maxMultigroups {
-				return nil, errTooWide
+				return nil, errTooManyMultigroups
 			}
 			if m, ok := parseCombination(row.Group); ok {
 				found = append(found, m)
@@ -84,10 +84,10 @@ func (s *scan) multigroups(ctx context.Context) error {
 	}
 	wanted, err := s.combinations(ctx)
 	if err != nil {
-		s.database.Fail(s.log, slog.LevelWarn, "Multigroups left as they are.", slog.Any("error", err))
+		s.sourceFailures.Fail(s.log, slog.LevelWarn, "Multigroups left as they are.", slog.Any("error", err))
 		return err
 	}
-	s.database.Recovered(s.log, "Multigroups are looked after again.")
+	s.sourceFailures.Recovered(s.log, "Multigroups are looked after again.")
 	needed := make(map[string][]string, len(wanted))
 	for _, m := range wanted {
 		needed[m.hash] = m.names
@@ -130,12 +130,12 @@ func (s *scan) multigroup(m multigroup) error {
 	key, whole := s.arKey(), true
 	for _, group := range m.names {
 		t := s.trees[group]
-		if t == nil || s.now.Before(t.until) {
+		if t == nil || s.now.Before(t.writeAfter) {
 			whole = false
 			continue
 		}
 		whole = whole && !t.frozen
-		key = s.seed.of(key, group, t.digest)
+		key = s.seed.digest(key, group, t.digest)
 	}
 	info, err := s.cfg.Home.Lstat(dir)
 	switch {
@@ -152,7 +152,7 @@ func (s *scan) multigroup(m multigroup) error {
 			return nil
 		}
 	}
-	return s.make(name, key, func() *plan { return planOfMany(m.hash, m.names, s.trees, s.ar) })
+	return s.update(name, key, func() *plan { return multigroupPlan(m.hash, m.names, s.trees, s.ar) })
 }
 
 // removeUnneeded removes the directories of multigroups that have been unused for

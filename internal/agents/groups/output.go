@@ -27,13 +27,13 @@ func newSum() hash.Hash { return md5.New() } //nolint:gosec // as above
 // update writes the merged.mg at name, relative to the home, if its content differs
 // from the plan. key is a digest of all inputs; while neither key nor the file changes,
 // nothing is read.
-func (s *scan) make(name string, key uint64, planned func() *plan) error {
+func (s *scan) update(name string, key uint64, planned func() *plan) error {
 	o := s.outputs[name]
 	if o == nil {
 		o = &output{}
 		s.outputs[name] = o
 	}
-	present, err := s.lookAt(name, o)
+	present, err := s.statOutput(name, o)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (s *scan) make(name string, key uint64, planned func() *plan) error {
 
 // statOutput reports whether the file exists, and invalidates o if the file has
 // changed.
-func (s *scan) lookAt(name string, o *output) (present bool, err error) {
+func (s *scan) statOutput(name string, o *output) (present bool, err error) {
 	info, err := s.cfg.Home.Lstat(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

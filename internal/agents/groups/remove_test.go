@@ -17,7 +17,7 @@ import (
 )
 
 func TestRemove(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.put("etc/shared/web/sub/file", "x")
 	w.put("outside/precious", "x")
 	for link, target := range map[string]string{"etc/shared/web/out": w.path("outside"), "etc/shared/linked": "../../outside"} {
@@ -46,10 +46,10 @@ func TestRemove(t *testing.T) {
 
 // An interrupted removal leaves no partial group: List doesn't show the leftovers, and
 // they aren't synchronised if they could be moved to etc.
-func TestRemove_CutShort(t *testing.T) {
+func TestRemove_Interrupted(t *testing.T) {
 	for _, another := range []bool{false, true} {
 		t.Run(fmt.Sprintf("etc on another file system %t", another), func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			for _, file := range []string{"agent.conf", "a/b", "z"} {
 				w.put("etc/shared/web/"+file, "x")
 			}
@@ -71,17 +71,17 @@ func TestRemove_CutShort(t *testing.T) {
 			if diff := cmp.Diff([]string{"default"}, names); diff != "" || err != nil {
 				t.Errorf("groups (-want +got): %v\n%s", err, diff)
 			}
-			left := w.left()
+			left := w.leftovers()
 			if len(left) != 1 || !another && synchronised(left[0]) {
 				t.Fatalf("left behind: %q", left)
 			}
-			if err := Create(w.root, "web", ours); err != nil {
+			if err := Create(w.root, "web", keepOwner); err != nil {
 				t.Errorf("make it anew: %v", err)
 			}
 			if err := CleanRemoved(w.root); err != nil {
 				t.Error(err)
 			}
-			if left := w.left(); len(left) > 0 {
+			if left := w.leftovers(); len(left) > 0 {
 				t.Errorf("still there: %q", left)
 			}
 			if got := w.read("etc/shared/web/agent.conf"); got != emptyConf {
@@ -93,7 +93,7 @@ func TestRemove_CutShort(t *testing.T) {
 
 // CleanRemoved deletes only the leftovers of Remove.
 func TestCleanRemoved_Others(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	removed := removedPrefix + strings.Repeat("A", randomSize)
 	others := []string{
 		"etc/" + removedPrefix + "x/file", "etc/" + removed + "x/file", "etc/shared/.hidden/file",
@@ -121,7 +121,7 @@ func TestCleanRemoved_Others(t *testing.T) {
 }
 
 // leftovers returns the directories that removals have left, relative to the home.
-func (w *world) left() (paths []string) {
+func (w *fixture) leftovers() (paths []string) {
 	w.t.Helper()
 	err := filepath.WalkDir(w.dir, func(p string, d fs.DirEntry, err error) error {
 		if err == nil && isRemoved(d.Name()) {
@@ -147,8 +147,8 @@ func synchronised(dir string) bool {
 
 // If the rename fails, the group stays intact. If the directory has vanished, the error
 // is ErrNotFound.
-func TestRemove_NotSetAside(t *testing.T) {
-	w := newWorld(t)
+func TestRemove_RenameFails(t *testing.T) {
+	w := newFixture(t)
 	w.put("etc/shared/web/a", "x")
 	for cause, want := range map[error]error{syscall.EBUSY: syscall.EBUSY, syscall.ENOENT: ErrNotFound} {
 		r := remover{home: w.root, removeAll: w.root.RemoveAll, rename: func(string, string) error { return cause }}

@@ -12,23 +12,23 @@ const shrinkWait = 2 * time.Second
 
 // mustWait reports whether a group's directory must not be written to yet, because
 // files were deleted from it recently. present is whether its merged.mg exists.
-func (s *scan) waits(t, before *tree, present bool) bool {
+func (s *scan) mustWait(t, before *tree, present bool) bool {
 	if before != nil {
-		t.until = before.until
-		if before.lost(t) || before.merged && !present {
-			t.until = s.now.Add(s.shrinkWait)
+		t.writeAfter = before.writeAfter
+		if before.hasLostFiles(t) || before.merged && !present {
+			t.writeAfter = s.now.Add(s.shrinkWait)
 		}
 	}
 	t.merged = present
-	if !s.now.Before(t.until) {
+	if !s.now.Before(t.writeAfter) {
 		return false
 	}
-	s.result.waiting = true
+	s.result.postponed = true
 	return true
 }
 
 // hasLostFiles reports whether any file of t is missing from later.
-func (t *tree) lost(later *tree) bool {
+func (t *tree) hasLostFiles(later *tree) bool {
 	if len(later.files) < len(t.files) {
 		return true
 	}

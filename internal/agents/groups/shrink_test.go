@@ -12,7 +12,7 @@ import (
 // which would make rm -r fail.
 func TestBuilder_LeavesADirectoryAloneThatShrinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.shrinkWait = shrinkWait
 		const group = sharedDir + "/web"
 		for i := range 3 {
@@ -36,19 +36,19 @@ func TestBuilder_LeavesADirectoryAloneThatShrinks(t *testing.T) {
 		for _, name := range []string{"merged.mg", "file0", "file1"} {
 			remove(group + "/" + name)
 			time.Sleep(shrinkWait - time.Millisecond)
-			if r := look(); r.Written > 0 || !r.waiting {
+			if r := look(); r.Written > 0 || !r.postponed {
 				t.Fatalf("%s has gone: %+v", name, r)
 			}
 		}
 		time.Sleep(shrinkWait)
-		if r := look(); r.Written != 1 || r.waiting {
+		if r := look(); r.Written != 1 || r.postponed {
 			t.Errorf("one file is left for good: %+v", r)
 		}
 		remove(group + "/merged.mg")
 		remove(group + "/file2")
 		look()
 		remove(group)
-		if r := look(); r.Groups != 1 || r.waiting {
+		if r := look(); r.Groups != 1 || r.postponed {
 			t.Errorf("the group is gone: %+v", r)
 		}
 	})

@@ -32,9 +32,9 @@ const (
 )
 
 var (
-	errTooMany = fmt.Errorf("more than %d files", maxFiles)
-	errChanged = errors.New("it changed while it was read")
-	errSpecial = errors.New("it is no regular file")
+	errTooManyFiles = fmt.Errorf("more than %d files", maxFiles)
+	errChanged      = errors.New("it changed while it was read")
+	errNotRegular   = errors.New("it is no regular file")
 )
 
 // stamp is the metadata that shows whether a file has changed without reading it.
@@ -55,7 +55,7 @@ type file struct {
 	binary bool // left out of merged.mg: see isBinary
 	// settled is true if the last change is old enough to trust the stamp. A file that
 	// was read before it settled is read once more afterwards.
-	sure bool
+	settled bool
 
 	// The remaining fields are set only for agent.conf: see vetConf.
 	vetted bool // text goes into merged.mg, in place of the file on disk
@@ -69,8 +69,8 @@ type tree struct {
 	held   bool   // agent.conf is broken or missing
 	frozen bool   // held, with no good version to use instead: keep existing merged.mg files
 
-	merged bool      // the group's merged.mg existed at this scan
-	until  time.Time // don't write before this time: see mustWait
+	merged     bool      // the group's merged.mg existed at this scan
+	writeAfter time.Time // don't write before this time: see mustWait
 }
 
 // find returns the index of the named file, or where it would be inserted.
@@ -87,7 +87,7 @@ func (t *tree) leavesOut(name string) bool {
 // seed computes digests that are comparable within one Builder.
 type seed struct{ maphash.Seed }
 
-func (s seed) of(words ...any) uint64 {
+func (s seed) digest(words ...any) uint64 {
 	var h maphash.Hash
 	h.SetSeed(s.Seed)
 	for _, w := range words {
@@ -98,12 +98,12 @@ func (s seed) of(words ...any) uint64 {
 
 // walker reads the directory of one group.
 type walker struct {
-	shared *os.Root // etc/shared
-	group  string
-	root   *os.Root // the group's directory
-	before map[string]file
-	until  time.Time // files last changed up to this time count as settled
-	tree   *tree
+	shared    *os.Root // etc/shared
+	group     string
+	root      *os.Root // the group's directory
+	before    map[string]file
+	settledBy time.Time // files last changed up to this time count as settled
+	tree      *tree
 }
 
 // readTree lists a group's directory. Files that are unchanged since the tree before,
@@ -114,7 +114,7 @@ func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tr
 		return nil, err
 	}
 	defer root.Close()
-	w := walker{shared: shared, group: group, root: root, until: until, tree: &tree{}}
+	w := walker{shared: shared, group: group, root: root, settledBy: until, tree: &tree{}}
 	if before != nil {
 		w.before = make(map[string]file, len(before.files))
 		for _, f := range before.files {
@@ -129,7 +129,7 @@ func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tr
 }
 
 // isMergeable reports whether a file or directory of this name belongs in merged.mg.
-func merges(name string) bool {
+func isMergeable(name string) bool {
 	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, mergedName)
 }
 
@@ -140,7 +140,7 @@ func (w *walker) directory(dir string) error {
 	}
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
-		if !merges(e.Name()) || len(name) > maxPath {
+		if !isMergeable(e.Name()) || len(name) > maxPath {
 			continue
 		}
 		if e.IsDir() {
@@ -171,9 +171,9 @@ func (w *walker) file(name string, link bool) error {
 		return nil
 	}
 	if len(w.tree.files) >= maxFiles {
-		return errTooMany
+		return errTooManyFiles
 	}
-	f := fileOf(name, info, w.until)
+	f := fileOf(name, info, w.settledBy)
 	if old, ok := w.before[name]; ok && f.same(old) {
 		f = old
 	} else if f.binary, err = isBinary(w.shared, path.Join(w.group, name)); err != nil {
@@ -185,12 +185,12 @@ func (w *walker) file(name string, link bool) error {
 
 func fileOf(name string, info fs.FileInfo, until time.Time) file {
 	f := file{name: name, stamp: stampOf(info)}
-	f.sure = cmp.Or(f.stamp.changed, f.stamp.modified) <= until.UnixNano() // prefer ctime: a copied mtime can be in the future
+	f.settled = cmp.Or(f.stamp.changed, f.stamp.modified) <= until.UnixNano() // prefer ctime: a copied mtime can be in the future
 	return f
 }
 
 // same reports whether f is unchanged since old was read.
-func (f *file) same(old file) bool { return f.stamp == old.stamp && f.sure == old.sure }
+func (f *file) same(old file) bool { return f.stamp == old.stamp && f.settled == old.settled }
 
 // openFile opens a regular file and rejects other types. It doesn't block on a FIFO.
 func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
@@ -200,7 +200,7 @@ func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
 	}
 	info, err := f.Stat()
 	if err == nil && !info.Mode().IsRegular() {
-		err = &fs.PathError{Op: "read", Path: name, Err: errSpecial}
+		err = &fs.PathError{Op: "read", Path: name, Err: errNotRegular}
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, f.Close())

@@ -11,19 +11,19 @@ import (
 )
 
 // logChannel is a log handler that sends each message on a channel.
-type told chan string
+type logChannel chan string
 
-func (told) Enabled(context.Context, slog.Level) bool { return true }
-func (t told) WithAttrs([]slog.Attr) slog.Handler     { return t }
-func (t told) WithGroup(string) slog.Handler          { return t }
-func (t told) Handle(_ context.Context, r slog.Record) error {
+func (logChannel) Enabled(context.Context, slog.Level) bool { return true }
+func (t logChannel) WithAttrs([]slog.Attr) slog.Handler     { return t }
+func (t logChannel) WithGroup(string) slog.Handler          { return t }
+func (t logChannel) Handle(_ context.Context, r slog.Record) error {
 	t <- r.Message
 	return nil
 }
 
 // With a watcher, a change is merged long before the next periodic scan.
-func TestBuilder_HearsOfChanges(t *testing.T) {
-	w := newWorld(t)
+func TestBuilder_Watch(t *testing.T) {
+	w := newFixture(t)
 	w.put("etc/shared/default/agent.conf", confText)
 	tree, err := filetree.Open(w.dir, filetree.Options{Items: manifest.DefaultItems()})
 	if err != nil {
@@ -34,7 +34,7 @@ func TestBuilder_HearsOfChanges(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	log := make(told, 100)
+	log := make(logChannel, 100)
 	w.log = slog.New(log)
 	w.cfg.Reload = time.Hour
 	watching := make(chan struct{})
@@ -61,7 +61,7 @@ func TestBuilder_HearsOfChanges(t *testing.T) {
 	for n := 0; ; n++ {
 		select {
 		case <-again.C:
-			if err := Create(w.root, "web", ours); err == nil {
+			if err := Create(w.root, "web", keepOwner); err == nil {
 				continue
 			}
 			w.put("etc/shared/web/agent.conf", confText+string(rune('a'+n%26)))

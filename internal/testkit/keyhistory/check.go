@@ -38,14 +38,14 @@ type Finding struct {
 func (f Finding) String() string { return string(f.Kind) + ": " + f.Text }
 
 // checker holds the state of one call of Check.
-type checking struct {
+type checker struct {
 	*History
 	file
 	findings []Finding
 
 	byName, byAddress map[string][]*Registration
 	liveByID          map[string]Entry
-	goneByID          map[string]Entry
+	removedByID       map[string]Entry
 	removalsByID      map[string][]*Removal
 }
 
@@ -54,10 +54,10 @@ type checking struct {
 func (h *History) Check(nodes ...Final) []Finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	c := &checking{
+	c := &checker{
 		History: h, file: readFile(nodes[0].Keys),
 		byName: map[string][]*Registration{}, byAddress: map[string][]*Registration{},
-		liveByID: map[string]Entry{}, goneByID: map[string]Entry{}, removalsByID: map[string][]*Removal{},
+		liveByID: map[string]Entry{}, removedByID: map[string]Entry{}, removalsByID: map[string][]*Removal{},
 	}
 	c.checkFile(nodes)
 	c.index()
@@ -67,7 +67,7 @@ func (h *History) Check(nodes ...Final) []Finding {
 		c.checkAnswer(r)
 	}
 	for _, e := range h.Initial {
-		c.checkStays(initial(e))
+		c.checkKeyKept(initial(e))
 	}
 	c.checkLines()
 	c.checkRemovals()
@@ -77,7 +77,7 @@ func (h *History) Check(nodes ...Final) []Finding {
 	return c.findings
 }
 
-func (c *checking) find(k Kind, format string, args ...any) {
+func (c *checker) report(k Kind, format string, args ...any) {
 	c.findings = append(c.findings, Finding{k, fmt.Sprintf(format, args...)})
 }
 
@@ -86,7 +86,7 @@ func initial(e Entry) *Registration {
 	return &Registration{Name: e.Name, Address: bare(e.Address), Outcome: Done, Entry: e}
 }
 
-func (c *checking) index() {
+func (c *checker) index() {
 	all := slices.Clone(c.registrations)
 	for _, e := range c.Initial {
 		all = append(all, initial(e))
@@ -104,37 +104,37 @@ func (c *checking) index() {
 
 // checkFile checks that client.keys is well-formed and equal on all nodes, and that
 // ids, names and addresses are unique.
-func (c *checking) checkFile(nodes []Final) {
+func (c *checker) checkFile(nodes []Final) {
 	for _, n := range nodes[1:] {
 		if string(n.Keys) != string(nodes[0].Keys) {
-			c.find(Differ, "client.keys of %s has %d bytes, that of %s %d: %s",
+			c.report(Differ, "client.keys of %s has %d bytes, that of %s %d: %s",
 				n.Node, len(n.Keys), nodes[0].Node, len(nodes[0].Keys), difference(nodes[0].Keys, n.Keys))
 		}
 	}
 	for _, line := range c.bad {
-		c.find(File, "line %q", line)
+		c.report(File, "line %q", line)
 	}
 	names, addresses := map[string]string{}, map[string]string{}
 	for _, e := range c.live {
 		if other, ok := c.liveByID[e.ID]; ok {
-			c.find(IDTwice, "%s is %s and %s", e.ID, other.Name, e.Name)
+			c.report(IDTwice, "%s is %s and %s", e.ID, other.Name, e.Name)
 		}
 		if other, ok := names[e.Name]; ok {
-			c.find(File, "agents %s and %s are both named %s", other, e.ID, e.Name)
+			c.report(File, "agents %s and %s are both named %s", other, e.ID, e.Name)
 		}
 		if other, ok := addresses[bare(e.Address)]; ok && e.Address != anyAddress {
-			c.find(File, "agents %s and %s both have the address %s", other, e.ID, e.Address)
+			c.report(File, "agents %s and %s both have the address %s", other, e.ID, e.Address)
 		}
 		c.liveByID[e.ID], names[e.Name], addresses[bare(e.Address)] = e, e.ID, e.ID
 	}
-	for _, e := range c.gone {
-		if other, ok := c.goneByID[e.ID]; ok {
-			c.find(IDTwice, "removed agent %s was %s and %s", e.ID, other.Name, e.Name)
+	for _, e := range c.removed {
+		if other, ok := c.removedByID[e.ID]; ok {
+			c.report(IDTwice, "removed agent %s was %s and %s", e.ID, other.Name, e.Name)
 		}
 		if other, ok := c.liveByID[e.ID]; ok {
-			c.find(IDTwice, "%s was %s and is %s", e.ID, e.Name, other.Name)
+			c.report(IDTwice, "%s was %s and is %s", e.ID, e.Name, other.Name)
 		}
-		c.goneByID[e.ID] = e
+		c.removedByID[e.ID] = e
 	}
 }
 
@@ -153,11 +153,11 @@ func difference(a, b []byte) string {
 			return fmt.Sprintf("entry %d is %s %s, not %s %s", i+1, y.ID, y.Name, x.ID, x.Name)
 		}
 	}
-	return fmt.Sprintf("%d and %d removed agents, or other lines", len(left.gone), len(right.gone))
+	return fmt.Sprintf("%d and %d removed agents, or other lines", len(left.removed), len(right.removed))
 }
 
 // checkIDs checks that no id or key was given to two agents.
-func (c *checking) checkIDs() {
+func (c *checker) checkIDs() {
 	ids, keys := map[string]Entry{}, map[string]Entry{}
 	for _, e := range c.Initial {
 		ids[e.ID], keys[e.Key] = e, e
@@ -167,23 +167,23 @@ func (c *checking) checkIDs() {
 			continue
 		}
 		if other, ok := ids[r.Entry.ID]; ok {
-			c.find(IDTwice, "%s was given to %s and to %s", r.Entry.ID, other.Name, r.Name)
+			c.report(IDTwice, "%s was given to %s and to %s", r.Entry.ID, other.Name, r.Name)
 		}
 		if other, ok := keys[r.Entry.Key]; ok {
-			c.find(KeyTwice, "to %s (%s) and to %s (%s)", other.ID, other.Name, r.Entry.ID, r.Name)
+			c.report(KeyTwice, "to %s (%s) and to %s (%s)", other.ID, other.Name, r.Entry.ID, r.Name)
 		}
 		ids[r.Entry.ID], keys[r.Entry.Key] = r.Entry, r.Entry
 	}
-	for _, e := range slices.Concat(c.live, c.gone) {
+	for _, e := range slices.Concat(c.live, c.removed) {
 		if given, ok := ids[e.ID]; ok && (given.Name != e.Name || given.Key != e.Key) {
-			c.find(IDTwice, "%s was given to %s and is that of %s in client.keys, or has another key", e.ID, given.Name, e.Name)
+			c.report(IDTwice, "%s was given to %s and is that of %s in client.keys, or has another key", e.ID, given.Name, e.Name)
 		}
 	}
 }
 
 // checkOrder checks that each id is higher than all ids that had been handed out before
 // it was requested.
-func (c *checking) checkOrder() {
+func (c *checker) checkOrder() {
 	var ended, begun []*Registration
 	for _, r := range c.registrations {
 		if r.Outcome == Done {
@@ -202,7 +202,7 @@ func (c *checking) checkOrder() {
 			highest = max(highest, number(ended[next].Entry.ID))
 		}
 		if id := number(r.Entry.ID); id <= highest {
-			c.find(IDBack, "%s got %s after %03d had been given", r.Name, r.Entry.ID, highest)
+			c.report(IDBack, "%s got %s after %03d had been given", r.Name, r.Entry.ID, highest)
 		}
 	}
 }

@@ -9,12 +9,12 @@ import (
 )
 
 // scenario builds a history together with the master's final client.keys.
-type story struct {
+type scenario struct {
 	*History
 	keys strings.Builder
 }
 
-func newStory() *story { return &story{History: &History{Master: "m", Grace: time.Hour}} }
+func newScenario() *scenario { return &scenario{History: &History{Master: "m", Grace: time.Hour}} }
 
 func keyOf(id int) string { return fmt.Sprintf("%064x", id) }
 
@@ -25,37 +25,37 @@ func accepted(id int, name string) string { return "OSSEC K:'" + line(id, name) 
 const duplicate = "ERROR: Duplicate agent name: NAMEERROR: Unable to add agent"
 
 // enrol records a registration at the master, with the given answer.
-func (s *story) enrol(name, answer string) *Registration {
+func (s *scenario) enrol(name, answer string) *Registration {
 	return s.enrolAs(Registration{Agent: name, Node: "m", Name: name}, answer)
 }
 
-func (s *story) enrolAs(r Registration, answer string) *Registration {
+func (s *scenario) enrolAs(r Registration, answer string) *Registration {
 	asked := s.Ask(r)
 	s.Answer(asked, answer)
 	return asked
 }
 
-func (s *story) remove(id string, o Outcome) { s.Removed(s.Remove(id, false), o) }
+func (s *scenario) remove(id string, o Outcome) { s.Removed(s.Remove(id, false), o) }
 
 // addLines appends lines to the master's client.keys.
-func (s *story) has(lines ...string) {
+func (s *scenario) addLines(lines ...string) {
 	for _, l := range lines {
 		s.keys.WriteString(l + "\n")
 	}
 }
 
 // testCase is a scenario and the findings that it should produce.
-type verdict struct {
-	tell func(s *story)
-	want []Kind
+type testCase struct {
+	build func(s *scenario)
+	want  []Kind
 }
 
-func judge(t *testing.T, stories map[string]verdict) {
+func runCases(t *testing.T, stories map[string]testCase) {
 	t.Helper()
 	for name, v := range stories {
 		t.Run(name, func(t *testing.T) {
-			s := newStory()
-			v.tell(s)
+			s := newScenario()
+			v.build(s)
 			var got []Kind
 			for _, f := range s.Check(Final{Node: "m", Keys: []byte(s.keys.String())}) {
 				t.Log(f)
@@ -69,132 +69,132 @@ func judge(t *testing.T, stories map[string]verdict) {
 }
 
 func TestCheck_Keys(t *testing.T) {
-	judge(t, map[string]verdict{
-		"nothing happened": {func(*story) {}, nil},
-		"one agent": {func(s *story) {
+	runCases(t, map[string]testCase{
+		"nothing happened": {func(*scenario) {}, nil},
+		"one agent": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, nil},
-		"a key is lost": {func(s *story) {
+		"a key is lost": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 		}, []Kind{Lost}},
-		"another key is there": {func(s *story) {
+		"another key is there": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
-			s.has("001 a1 any " + keyOf(9))
+			s.addLines("001 a1 any " + keyOf(9))
 		}, []Kind{IDTwice, Lost}},
-		"an agent of before is lost": {func(s *story) {
+		"an agent of before is lost": {func(s *scenario) {
 			s.Initial = []Entry{{"001", "a1", "any", keyOf(1)}}
 		}, []Kind{Lost}},
-		"an id is given twice": {func(s *story) {
+		"an id is given twice": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
 			s.enrol("a2", accepted(1, "a2"))
-			s.has(line(1, "a2"))
+			s.addLines(line(1, "a2"))
 		}, []Kind{IDTwice, KeyTwice, IDBack, NotRemoved}},
-		"an id goes back": {func(s *story) {
+		"an id goes back": {func(s *scenario) {
 			s.enrol("a1", accepted(2, "a1"))
 			s.enrol("a2", accepted(1, "a2"))
-			s.has(line(2, "a1"), line(1, "a2"))
+			s.addLines(line(2, "a1"), line(1, "a2"))
 		}, []Kind{IDBack}},
-		"ids of two that asked at once": {func(s *story) {
+		"ids of two that asked at once": {func(s *scenario) {
 			r1, r2 := s.Ask(Registration{Name: "a1"}), s.Ask(Registration{Name: "a2"})
 			s.Answer(r1, accepted(2, "a1"))
 			s.Answer(r2, accepted(1, "a2"))
-			s.has(line(2, "a1"), line(1, "a2"))
+			s.addLines(line(2, "a1"), line(1, "a2"))
 		}, nil},
-		"another worker was killed": {func(s *story) {
+		"another worker was killed": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.Disturb("w")()
 			s.enrolAs(Registration{Agent: "x", Node: "m", Name: "a1"}, accepted(2, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, []Kind{Lost}},
-		"a key of nobody": {func(s *story) { s.has(line(1, "a1")) }, []Kind{NotAsked}},
-		"an answer to another": {func(s *story) {
+		"a key of nobody": {func(s *scenario) { s.addLines(line(1, "a1")) }, []Kind{NotAsked}},
+		"an answer to another": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a2"))
 			s.enrol("a2", duplicate)
-			s.has(line(1, "a2"))
+			s.addLines(line(1, "a2"))
 		}, []Kind{Wrong, NoReason, NotAsked}},
-		"a name twice": {func(s *story) {
+		"a name twice": {func(s *scenario) {
 			s.enrolAs(Registration{Agent: "x", Name: "a1", Forced: true}, accepted(1, "a1"))
 			s.enrolAs(Registration{Agent: "y", Name: "a1", Forced: true}, accepted(2, "a1"))
-			s.has(line(1, "a1"), line(2, "a1"))
+			s.addLines(line(1, "a1"), line(2, "a1"))
 		}, []Kind{File}},
-		"a torn line": {func(s *story) { s.has("001 a1 a") }, []Kind{File}},
-		"a cut answer": {func(s *story) {
+		"a torn line": {func(s *scenario) { s.addLines("001 a1 a") }, []Kind{File}},
+		"a cut answer": {func(s *scenario) {
 			s.enrol("a1", "OSSEC K:'001 a1 any 0123")
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, nil},
 	})
 }
 
 func TestCheck_Removals(t *testing.T) {
-	judge(t, map[string]verdict{
-		"removed": {func(s *story) {
+	runCases(t, map[string]testCase{
+		"removed": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
 		}, nil},
-		"removed, nobody knows": {func(s *story) {
+		"removed, nobody knows": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Unknown)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, nil},
-		"not removed": {func(s *story) {
+		"not removed": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, []Kind{NotRemoved}},
-		"removed twice": {func(s *story) {
+		"removed twice": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
 			s.remove("001", Done)
 		}, []Kind{RemovedTwice}},
-		"a removed line is lost": {func(s *story) {
+		"a removed line is lost": {func(s *scenario) {
 			s.KeepsRemoved = true
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
 		}, []Kind{LineGone}},
-		"a removed line stays": {func(s *story) {
+		"a removed line stays": {func(s *scenario) {
 			s.KeepsRemoved = true
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
-			s.has(line(1, "!a1"))
+			s.addLines(line(1, "!a1"))
 		}, nil},
 	})
 }
 
 func TestCheck_Refusals(t *testing.T) {
-	judge(t, map[string]verdict{
-		"refused for a name in use": {func(s *story) {
+	runCases(t, map[string]testCase{
+		"refused for a name in use": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.enrolAs(Registration{Agent: "x", Name: "a1"}, duplicate)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, nil},
-		"refused for nothing": {func(s *story) {
+		"refused for nothing": {func(s *scenario) {
 			s.enrol("a1", duplicate)
 		}, []Kind{NoReason}},
-		"refused for one that was removed": {func(s *story) {
+		"refused for one that was removed": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
 			s.enrolAs(Registration{Agent: "x", Name: "a1"}, duplicate)
 		}, []Kind{NoReason}},
-		"shut out by its own lost answer": {func(s *story) {
+		"shut out by its own lost answer": {func(s *scenario) {
 			s.enrol("a1", "")
 			s.enrol("a1", duplicate)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, []Kind{ShutOut}},
-		"it went away itself": {func(s *story) {
+		"it went away itself": {func(s *scenario) {
 			s.enrolAs(Registration{Agent: "a1", Name: "a1", Broken: true}, "")
 			s.enrol("a1", duplicate)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, nil},
-		"the second attempt": {func(s *story) {
+		"the second attempt": {func(s *scenario) {
 			s.enrol("a1", "ERROR: Cannot comunicate with masterERROR: Unable to add agent")
 			s.enrol("a1", accepted(2, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, nil},
-		"a key of a refused one": {func(s *story) {
+		"a key of a refused one": {func(s *scenario) {
 			s.enrolAs(Registration{Name: "a1"}, "ERROR: Invalid group: webERROR: Unable to add agent")
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, []Kind{NotAsked}},
 	})
 }
@@ -202,79 +202,79 @@ func TestCheck_Refusals(t *testing.T) {
 // A worker that misses the master's answer retries. The first attempt may have made a
 // key, even if the master refuses the second.
 func TestCheck_RefusedRetry(t *testing.T) {
-	ask := func(s *story, agent, node string) *Registration {
+	ask := func(s *scenario, agent, node string) *Registration {
 		return s.Ask(Registration{Agent: agent, Node: node, Name: "a1"})
 	}
-	behind := func(waiters ...string) func(*story) {
-		return func(s *story) {
+	behind := func(waiters ...string) func(*scenario) {
+		return func(s *scenario) {
 			r := ask(s, "a1", "w")
 			s.Disturb("m")()
 			for _, agent := range waiters {
 				defer s.Answer(ask(s, agent, "m"), duplicate)
 			}
 			s.Answer(r, duplicate)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}
 	}
-	replacedAfter := func(disturbed string) func(*story) {
-		return func(s *story) {
+	replacedAfter := func(disturbed string) func(*scenario) {
+		return func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			r := ask(s, "x", "w")
 			s.Disturb(disturbed)()
 			s.Answer(r, duplicate)
 		}
 	}
-	judge(t, map[string]verdict{
+	runCases(t, map[string]testCase{
 		"nobody waits":                          {behind(), []Kind{ShutOut}},
 		"one agent waits":                       {behind("x"), []Kind{ShutOut}},
 		"two agents wait":                       {behind("x", "y"), nil},
 		"replaced a key that the master doubts": {replacedAfter("m"), nil},
 		"replaced a confirmed key":              {replacedAfter("w"), []Kind{Lost}},
-		"no cause to retry": {func(s *story) {
+		"no cause to retry": {func(s *scenario) {
 			s.Answer(ask(s, "a1", "w"), duplicate)
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, []Kind{NoReason, NotAsked}},
 	})
 }
 
 func TestCheck_Replaced(t *testing.T) {
-	judge(t, map[string]verdict{
-		"replaced by force": {func(s *story) {
+	runCases(t, map[string]testCase{
+		"replaced by force": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.enrolAs(Registration{Agent: "x", Name: "a1", Forced: true}, accepted(2, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, nil},
-		"replaced without force": {func(s *story) {
+		"replaced without force": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.enrolAs(Registration{Agent: "x", Name: "a1"}, accepted(2, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, []Kind{Lost}},
-		"replaced by one that came before": {func(s *story) {
+		"replaced by one that came before": {func(s *scenario) {
 			s.enrolAs(Registration{Agent: "x", Name: "a1", Forced: true}, accepted(1, "a1"))
 			s.enrol("a1", accepted(2, "a1"))
-			s.has(line(1, "a1"))
+			s.addLines(line(1, "a1"))
 		}, []Kind{Lost}},
-		"replaced while its answer was on the way": {func(s *story) {
+		"replaced while its answer was on the way": {func(s *scenario) {
 			r := s.Ask(Registration{Agent: "a1", Node: "m", Name: "a1"})
 			s.enrolAs(Registration{Agent: "x", Node: "m", Name: "a1"}, accepted(2, "a1"))
 			s.Answer(r, accepted(1, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, nil},
-		"replaced before the worker had confirmed": {func(s *story) {
+		"replaced before the worker had confirmed": {func(s *scenario) {
 			s.enrolAs(Registration{Agent: "a1", Node: "w", Name: "a1"}, accepted(1, "a1"))
 			s.enrolAs(Registration{Agent: "x", Node: "m", Name: "a1"}, accepted(2, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, nil},
-		"replaced after the master was killed": {func(s *story) {
+		"replaced after the master was killed": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.Disturb("m")()
 			s.enrolAs(Registration{Agent: "x", Node: "m", Name: "a1"}, accepted(2, "a1"))
-			s.has(line(2, "a1"))
+			s.addLines(line(2, "a1"))
 		}, nil},
-		"replaced for its address": {func(s *story) {
+		"replaced for its address": {func(s *scenario) {
 			s.enrolAs(Registration{Name: "a1", Address: "10.0.0.1"}, "OSSEC K:'001 a1 10.0.0.1 "+keyOf(1)+"'")
 			s.enrolAs(Registration{Name: "a2", Address: "10.0.0.1", Forced: true}, "OSSEC K:'002 a2 10.0.0.1 "+keyOf(2)+"'")
-			s.has("002 a2 10.0.0.1 " + keyOf(2))
+			s.addLines("002 a2 10.0.0.1 " + keyOf(2))
 		}, nil},
 	})
 }

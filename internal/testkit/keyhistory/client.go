@@ -13,7 +13,7 @@ import (
 )
 
 // maxAnswer limits how many bytes of an answer are read.
-const mostAnswer = 64 << 10
+const maxAnswer = 64 << 10
 
 // Exchange sends a request line to an enrolment port and returns the whole answer,
 // which may be empty. It deliberately shares no code with the product's client.
@@ -31,7 +31,7 @@ func Exchange(ctx context.Context, address, line string) (answer string, err err
 	}
 	var b strings.Builder
 	record := make([]byte, 16<<10)
-	for b.Len() < mostAnswer {
+	for b.Len() < maxAnswer {
 		n, err := conn.Read(record)
 		b.Write(record[:n])
 		if quoted, ok := strings.CutPrefix(b.String(), acceptPrefix); ok && strings.Contains(quoted, "'") {
@@ -89,7 +89,7 @@ func askSocket(ctx context.Context, path string, message any) (code int, data js
 	if _, err := io.ReadFull(conn, size[:]); err != nil {
 		return 0, nil, err
 	}
-	if binary.LittleEndian.Uint32(size[:]) > mostAnswer {
+	if binary.LittleEndian.Uint32(size[:]) > maxAnswer {
 		return 0, nil, errAnswer
 	}
 	text = make([]byte, binary.LittleEndian.Uint32(size[:]))

@@ -13,8 +13,8 @@ type Final struct {
 
 // file is a parsed client.keys.
 type file struct {
-	live, gone []Entry
-	bad        []string // malformed lines
+	live, removed []Entry
+	bad           []string // malformed lines
 }
 
 // readFile parses client.keys. It deliberately duplicates the product's parser, so that
@@ -32,7 +32,7 @@ func readFile(content []byte) (f file) {
 			f.bad = append(f.bad, hideKey(text))
 		case removed:
 			e.Name = name
-			f.gone = append(f.gone, e)
+			f.removed = append(f.removed, e)
 		default:
 			f.live = append(f.live, e)
 		}

@@ -71,13 +71,13 @@ type request struct {
 
 // randomHistory runs random overlapping requests against the model and records them in
 // h.
-func tale(t *rapid.T, h *History, m *model) {
+func randomHistory(t *rapid.T, h *History, m *model) {
 	var open []*request
 	held := map[string]bool{}
 	for range rapid.IntRange(1, 60).Draw(t, "steps") {
 		switch what := rapid.IntRange(0, 5).Draw(t, "what"); {
 		case what <= 1:
-			open = append(open, &request{Registration: h.Ask(someone(t))})
+			open = append(open, &request{Registration: h.Ask(randomRegistration(t))})
 		case what == 2 && m.last > 0:
 			id := fmt.Sprintf("%03d", rapid.IntRange(1, m.last).Draw(t, "id"))
 			open = append(open, &request{removal: h.Remove(id, rapid.Bool().Draw(t, "purge"))})
@@ -94,7 +94,7 @@ func tale(t *rapid.T, h *History, m *model) {
 	}
 }
 
-func someone(t *rapid.T) Registration {
+func randomRegistration(t *rapid.T) Registration {
 	agent := fmt.Sprintf("a%d", rapid.IntRange(1, 4).Draw(t, "agent"))
 	address := anyAddress
 	if rapid.IntRange(0, 3).Draw(t, "with address") == 0 {
@@ -142,7 +142,7 @@ func TestCheck_GoodNode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{keeps: rapid.Bool().Draw(t, "keeps removed")}
 		h := &History{Master: "m", KeepsRemoved: m.keeps}
-		tale(t, h, m)
+		randomHistory(t, h, m)
 		if found := h.Check(Final{Node: "m", Keys: m.file(), Rows: append([]Entry{}, m.live...)}); len(found) > 0 {
 			t.Fatalf("found %v\n%s", found, m.file())
 		}
@@ -162,7 +162,7 @@ func TestCheck_BadNode(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				m := &model{}
 				h := &History{Master: "m"}
-				tale(t, h, m)
+				randomHistory(t, h, m)
 				sure := h.Ask(Registration{Agent: "sure", Name: "sure", Node: "m"})
 				h.Answer(sure, m.register(sure, nil))
 				spoil(m, len(m.live)-1)

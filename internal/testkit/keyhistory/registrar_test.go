@@ -16,7 +16,7 @@ import (
 )
 
 // simAgent is a simulated agent that enrols, and may be removed and enrol again.
-type someAgent struct {
+type simAgent struct {
 	*site
 	agent, name, address string
 	shared               bool // other agents may ask for the same name or address
@@ -25,7 +25,7 @@ type someAgent struct {
 
 // attempt sends one request to a random node. has reports whether the agent got a key,
 // and final whether it should stop retrying.
-func (a *someAgent) attempt() (has, final bool) {
+func (a *simAgent) attempt() (has, final bool) {
 	at := a.below(3)
 	node := []string{"m", "w1", "w2"}[at]
 	r := a.Ask(Registration{Agent: a.agent, Node: node, Name: a.name, Address: a.address})
@@ -36,7 +36,7 @@ func (a *someAgent) attempt() (has, final bool) {
 	var err error
 	lost := false
 	if at == 0 {
-		lost = a.use(func(p *process) { reg, err = p.Register(p.life, request, "test") })
+		lost = a.withMaster(func(p *process) { reg, err = p.Register(p.life, request, "test") })
 	} else {
 		reg, err = a.workers[at-1].Register(a.t.Context(), request, "test")
 	}
@@ -50,12 +50,12 @@ func (a *someAgent) attempt() (has, final bool) {
 	case err != nil:
 		a.t.Error(err)
 	}
-	return a.handOver(r, reg)
+	return a.deliver(r, reg)
 }
 
 // deliver passes the answer to the agent, or simulates a failure to do so.
-func (a *someAgent) handOver(r *Registration, reg *registrar.Registration) (has, final bool) {
-	a.nap(50 * time.Millisecond)
+func (a *simAgent) deliver(r *Registration, reg *registrar.Registration) (has, final bool) {
+	a.sleepUpTo(50 * time.Millisecond)
 	fate := a.below(100)
 	switch atMaster := r.Node == "m"; {
 	case fate < 7: // the write to the agent failed
@@ -83,8 +83,8 @@ func (a *someAgent) handOver(r *Registration, reg *registrar.Registration) (has,
 
 // run retries until the agent has a key. Half of the time the agent is then removed and
 // starts over.
-func (a *someAgent) live() {
-	a.nap(5 * time.Second)
+func (a *simAgent) run() {
+	a.sleepUpTo(5 * time.Second)
 	for {
 		has, final := a.attempt()
 		for tries := 1; !has && !final; tries++ {
@@ -92,20 +92,20 @@ func (a *someAgent) live() {
 				a.t.Errorf("%s does not get a key", a.agent)
 				return
 			}
-			a.nap(4 * time.Second)
+			a.sleepUpTo(4 * time.Second)
 			has, final = a.attempt()
 		}
-		if !has || a.in(50) {
+		if !has || a.chance(50) {
 			return
 		}
-		a.nap(5 * time.Second)
+		a.sleepUpTo(5 * time.Second)
 		a.removeOne(a.entries[len(a.entries)-1].ID)
 	}
 }
 
 // removeOne removes an agent through the master's socket.
 func (s *site) removeOne(id string) {
-	purge := s.in(30)
+	purge := s.chance(30)
 	r := s.Remove(id, purge)
 	data, err := s.answer(enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id, Purge: purge}}.JSON())
 	answer, bad := enrolment.ParseAnswer(data)
@@ -125,7 +125,7 @@ func (s *site) removeOne(id string) {
 
 // force adds an agent through the master's socket, replacing any agent of that name.
 func (s *site) force(name string) {
-	s.nap(10 * time.Second)
+	s.sleepUpTo(10 * time.Second)
 	always := enrolment.Force{Enabled: true}
 	r := s.Ask(Registration{Agent: "administrator", Node: "m", Name: name, Forced: true})
 	data, err := s.answer(enrolment.Message{
@@ -144,27 +144,27 @@ func (s *site) force(name string) {
 
 // simulate runs random agents, forced additions and restarts of the master
 // concurrently, and waits for them to finish.
-func (s *site) happen() (restarted bool) {
+func (s *site) simulate() (restarted bool) {
 	var all sync.WaitGroup
 	for i := range 2 + s.below(6) {
-		a := &someAgent{site: s, agent: fmt.Sprintf("a%d", i), name: fmt.Sprintf("name%d", i), address: "any", shared: i < 2}
-		if s.in(20) {
+		a := &simAgent{site: s, agent: fmt.Sprintf("a%d", i), name: fmt.Sprintf("name%d", i), address: "any", shared: i < 2}
+		if s.chance(20) {
 			a.name, a.shared = "shared", true
 		}
-		if s.in(20) {
+		if s.chance(20) {
 			a.address, a.shared = fmt.Sprintf("10.0.0.%d", s.below(3)), true
 		}
-		all.Go(a.live)
+		all.Go(a.run)
 	}
 	for range s.below(3) {
 		name := []string{"shared", "name0", "name1"}[s.below(3)]
 		all.Go(func() { s.force(name) })
 	}
-	if restarted = s.in(40); restarted {
+	if restarted = s.chance(40); restarted {
 		all.Go(func() {
 			for range 1 + s.below(3) {
-				s.nap(8 * time.Second)
-				s.restart(s.in(70))
+				s.sleepUpTo(8 * time.Second)
+				s.restart(s.chance(70))
 			}
 		})
 	}
@@ -173,9 +173,9 @@ func (s *site) happen() (restarted bool) {
 }
 
 // runHistory runs the simulation for one seed and checks its history.
-func oneHistory(t *testing.T, seed uint64) (Counts, []Finding) {
+func runHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	s := newSite(t, seed)
-	restarted := s.happen()
+	restarted := s.simulate()
 	s.rows.failing.Store(0)
 	if !restarted { // after a restart, package reconcile repairs the database; it doesn't run here
 		time.Sleep(time.Minute) //nolint:forbidigo // time stands still here
@@ -218,7 +218,7 @@ func TestRegistrars(t *testing.T) {
 	for i := range histories {
 		seed := seed + uint64(i)
 		synctest.Test(t, func(t *testing.T) {
-			counts, findings := oneHistory(t, seed)
+			counts, findings := runHistory(t, seed)
 			for _, f := range findings {
 				t.Error(f)
 			}

@@ -6,13 +6,13 @@ import (
 )
 
 // checkAnswer checks the answer to one registration.
-func (c *checking) checkAnswer(r *Registration) {
+func (c *checker) checkAnswer(r *Registration) {
 	switch r.Outcome {
 	case Done:
 		if r.Entry.Name != r.Name || !isNumber(r.Entry.ID) || bare(r.Entry.Address) != r.Address {
-			c.find(Wrong, "%s (%s) got %s %s %s", r.Name, r.Address, r.Entry.ID, r.Entry.Name, r.Entry.Address)
+			c.report(Wrong, "%s (%s) got %s %s %s", r.Name, r.Address, r.Entry.ID, r.Entry.Name, r.Entry.Address)
 		}
-		c.checkStays(r)
+		c.checkKeyKept(r)
 	case Refused:
 		c.checkRefusal(r)
 	case Unknown:
@@ -21,27 +21,27 @@ func (c *checking) checkAnswer(r *Registration) {
 
 // checkKeyKept checks that an agent that received a key still has it, unless a removal
 // or a replacement explains the loss.
-func (c *checking) checkStays(r *Registration) {
+func (c *checker) checkKeyKept(r *Registration) {
 	if e, ok := c.liveByID[r.Entry.ID]; ok && e.Name == r.Entry.Name && e.Key == r.Entry.Key {
 		return
 	}
 	removal := c.removal(r)
 	replacement := c.replacement(r)
 	if removal == nil && replacement == nil {
-		c.find(Lost, "%s (%s), answered by %q at %d; %d others asked for the name", r.Entry.ID, r.Name, r.Node, r.End, len(c.byName[r.Name])-1)
+		c.report(Lost, "%s (%s), answered by %q at %d; %d others asked for the name", r.Entry.ID, r.Name, r.Node, r.End, len(c.byName[r.Name])-1)
 		return
 	}
-	if _, ok := c.goneByID[r.Entry.ID]; c.KeepsRemoved && !ok && !c.mayBePurged(r, removal) {
-		c.find(LineGone, "%s (%s)", r.Entry.ID, r.Name)
+	if _, ok := c.removedByID[r.Entry.ID]; c.KeepsRemoved && !ok && !c.mayBePurged(r, removal) {
+		c.report(LineGone, "%s (%s)", r.Entry.ID, r.Name)
 	}
 }
 
-func (c *checking) mayBePurged(r *Registration, removal *Removal) bool {
+func (c *checker) mayBePurged(r *Registration, removal *Removal) bool {
 	return removal != nil && slices.ContainsFunc(c.removalsByID[r.Entry.ID], func(o *Removal) bool { return o.Purge })
 }
 
 // removal returns a removal that may have removed r's agent, or nil.
-func (c *checking) removal(r *Registration) *Removal {
+func (c *checker) removal(r *Registration) *Removal {
 	for _, o := range c.removalsByID[r.Entry.ID] {
 		if o.Outcome != Refused {
 			return o
@@ -51,7 +51,7 @@ func (c *checking) removal(r *Registration) *Removal {
 }
 
 // rivals returns the other registrations for the name or the address of r.
-func (c *checking) rivals(r *Registration) (rivals []*Registration) {
+func (c *checker) rivals(r *Registration) (rivals []*Registration) {
 	for _, o := range c.byName[r.Name] {
 		if o != r {
 			rivals = append(rivals, o)
@@ -68,7 +68,7 @@ func (c *checking) rivals(r *Registration) (rivals []*Registration) {
 // mayHaveRegistered reports whether the master may have created a key for r. That is
 // possible even if a worker refused r as a duplicate: the worker may have retried after
 // a lost or late answer, and the refusal covers only its last attempt.
-func (c *checking) mayHaveRegistered(r *Registration) bool {
+func (c *checker) mayHaveRegistered(r *Registration) bool {
 	if r.Outcome != Refused {
 		return true
 	}
@@ -78,19 +78,19 @@ func (c *checking) mayHaveRegistered(r *Registration) bool {
 func (r *Registration) isDuplicate() bool { return strings.HasPrefix(r.Text, "Duplicate ") }
 
 // disturbed reports whether node or the master was down during s. "" matches any node.
-func (c *checking) disturbed(node string, s Span) bool {
+func (c *checker) disturbed(node string, s Span) bool {
 	return slices.ContainsFunc(c.disturbances, func(d *Disturbance) bool {
 		return (d.Node == node || d.Node == c.Master || node == "") && d.overlaps(s)
 	})
 }
 
 // replacement returns a registration that may have replaced r's agent, or nil.
-func (c *checking) replacement(r *Registration) *Registration {
+func (c *checker) replacement(r *Registration) *Registration {
 	for _, o := range c.rivals(r) {
 		if o.Entry == r.Entry && o.Outcome == Done || !c.mayHaveRegistered(o) || c.effect(o).before(r.Span) {
 			continue
 		}
-		if o.Forced || c.undelivered(r, o) {
+		if o.Forced || c.unconfirmed(r, o) {
 			return o
 		}
 	}
@@ -98,7 +98,7 @@ func (c *checking) replacement(r *Registration) *Registration {
 }
 
 // effect returns the span in which a registration may have taken effect.
-func (c *checking) effect(r *Registration) Span {
+func (c *checker) effect(r *Registration) Span {
 	s := r.Span
 	if r.Outcome == Unknown {
 		s.End = never
@@ -108,7 +108,7 @@ func (c *checking) effect(r *Registration) Span {
 
 // unconfirmed reports whether the master may have decided later without knowing that
 // r's key was delivered (docs/extensions.md).
-func (c *checking) undelivered(r, later *Registration) bool {
+func (c *checker) unconfirmed(r, later *Registration) bool {
 	if r.Start == 0 {
 		return false // a pre-existing agent
 	}
@@ -123,7 +123,7 @@ func (c *checking) undelivered(r, later *Registration) bool {
 
 // checkRefusal checks that a refusal as a duplicate is explained by another agent's
 // registration. Other refusals are left to other tests.
-func (c *checking) checkRefusal(r *Registration) {
+func (c *checker) checkRefusal(r *Registration) {
 	if !r.isDuplicate() {
 		return
 	}
@@ -139,9 +139,9 @@ func (c *checking) checkRefusal(r *Registration) {
 	}
 	switch {
 	case !own:
-		c.find(NoReason, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
+		c.report(NoReason, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
 	case !c.crowded(r):
-		c.find(ShutOut, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
+		c.report(ShutOut, "%s (agent %s) at %q: %s", r.Name, r.Agent, r.Node, r.Text)
 	}
 }
 
@@ -151,7 +151,7 @@ const maxWaiters = 2
 
 // crowded reports whether requests of other agents may have used up maxWaiters, so that
 // r was refused instead of waiting.
-func (c *checking) crowded(r *Registration) bool {
+func (c *checker) crowded(r *Registration) bool {
 	waiters := 0
 	for _, o := range c.rivals(r) {
 		if o.Agent != r.Agent && o.overlaps(r.Span) {
@@ -162,7 +162,7 @@ func (c *checking) crowded(r *Registration) bool {
 }
 
 // goneBefore reports whether o's agent was certainly removed before r began.
-func (c *checking) goneBefore(o, r *Registration) bool {
+func (c *checker) goneBefore(o, r *Registration) bool {
 	return o.Outcome == Done && slices.ContainsFunc(c.removalsByID[o.Entry.ID], func(m *Removal) bool {
 		return m.Outcome == Done && m.before(r.Span)
 	})
@@ -171,7 +171,7 @@ func (c *checking) goneBefore(o, r *Registration) bool {
 // checkLines checks that every line of client.keys was requested. A worker may ask its
 // master several times for one request. If the last attempt got a key, the earlier ones
 // may only have left lines of removed agents.
-func (c *checking) checkLines() {
+func (c *checker) checkLines() {
 	asked := func(e Entry, live bool) bool {
 		return slices.ContainsFunc(c.byName[e.Name], func(r *Registration) bool {
 			switch {
@@ -185,19 +185,19 @@ func (c *checking) checkLines() {
 	}
 	for _, e := range c.live {
 		if !asked(e, true) {
-			c.find(NotAsked, "%s %s %s", e.ID, e.Name, e.Address)
+			c.report(NotAsked, "%s %s %s", e.ID, e.Name, e.Address)
 		}
 	}
-	for _, e := range c.gone {
+	for _, e := range c.removed {
 		if !asked(e, false) {
-			c.find(NotAsked, "%s %s %s, removed", e.ID, e.Name, e.Address)
+			c.report(NotAsked, "%s %s %s, removed", e.ID, e.Name, e.Address)
 		}
 	}
 }
 
 // checkRemovals checks that removed agents are gone and that each was removed only
 // once.
-func (c *checking) checkRemovals() {
+func (c *checker) checkRemovals() {
 	for id, all := range c.removalsByID {
 		done := 0
 		for _, r := range all {
@@ -206,16 +206,16 @@ func (c *checking) checkRemovals() {
 			}
 		}
 		if _, ok := c.liveByID[id]; ok && done > 0 {
-			c.find(NotRemoved, "%s", id)
+			c.report(NotRemoved, "%s", id)
 		}
 		if done > 1 {
-			c.find(RemovedTwice, "%s", id)
+			c.report(RemovedTwice, "%s", id)
 		}
 	}
 }
 
 // checkRows compares a node's database with the master's client.keys.
-func (c *checking) checkRows(n Final) {
+func (c *checker) checkRows(n Final) {
 	if n.Rows == nil {
 		return
 	}
@@ -228,13 +228,13 @@ func (c *checking) checkRows(n Final) {
 		delete(rows, number(e.ID))
 		switch {
 		case !ok:
-			c.find(Row, "%s has no row of %s (%s)", n.Node, e.ID, e.Name)
+			c.report(Row, "%s has no row of %s (%s)", n.Node, e.ID, e.Name)
 		case row.Name != e.Name || row.Key != e.Key || bare(row.Address) != bare(e.Address):
-			c.find(Row, "%s has %s as %s %s (same key: %t), client.keys as %s %s",
+			c.report(Row, "%s has %s as %s %s (same key: %t), client.keys as %s %s",
 				n.Node, e.ID, row.Name, row.Address, row.Key == e.Key, e.Name, e.Address)
 		}
 	}
 	for id, row := range rows {
-		c.find(Row, "%s has a row of %03d (%s), which has no key", n.Node, id, row.Name)
+		c.report(Row, "%s has a row of %03d (%s), which has no key", n.Node, id, row.Name)
 	}
 }

@@ -23,66 +23,66 @@ import (
 )
 
 // errInjected is the error of every simulated failure.
-var errAway = errors.New("away")
+var errInjected = errors.New("away")
 
 // random is a rand.Rand that is safe for concurrent use.
-type chance struct {
+type random struct {
 	mu sync.Mutex
 	r  *rand.Rand
 }
 
 // chance returns true with the given probability in percent.
-func (c *chance) in(percent int) bool { return c.below(100) < percent }
+func (c *random) chance(percent int) bool { return c.below(100) < percent }
 
-func (c *chance) below(n int) int {
+func (c *random) below(n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.r.IntN(n)
 }
 
 // sleepUpTo sleeps for a random time below most.
-func (c *chance) nap(most time.Duration) { time.Sleep(time.Duration(c.below(int(most)))) } //nolint:forbidigo // time stands still here
+func (c *random) sleepUpTo(most time.Duration) { time.Sleep(time.Duration(c.below(int(most)))) } //nolint:forbidigo // time stands still here
 
 // flakyDatabase is an in-memory agent database whose writes fail at random.
-type rows struct {
-	*chance
+type flakyDatabase struct {
+	*random
 	failing atomic.Int32 // probability of a failure, in percent
 	mu      sync.Mutex
 	agents  map[agent.ID]registrar.NewAgent
 }
 
-func (r *rows) try(f func()) error {
-	if r.in(int(r.failing.Load())) {
-		return errAway
+func (r *flakyDatabase) try(f func()) error {
+	if r.chance(int(r.failing.Load())) {
+		return errInjected
 	}
 	r.mu.Lock()
 	f()
 	r.mu.Unlock()
-	if r.in(int(r.failing.Load())) {
-		return errAway // the write was applied, but its reply is lost
+	if r.chance(int(r.failing.Load())) {
+		return errInjected // the write was applied, but its reply is lost
 	}
 	return nil
 }
 
 // State never fails. A failure would make the master refuse a replacement, and the
 // checker would report that as a violation.
-func (r *rows) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
+func (r *flakyDatabase) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a, ok := r.agents[id]
 	return enrolment.Existing{Known: ok, Status: agent.NeverConnected, AddedAt: a.Added}, nil
 }
 
-func (r *rows) Insert(_ context.Context, a registrar.NewAgent) error {
+func (r *flakyDatabase) Insert(_ context.Context, a registrar.NewAgent) error {
 	return r.try(func() { r.agents[a.ID] = a })
 }
 
-func (r *rows) Delete(_ context.Context, id agent.ID, _ string) error {
+func (r *flakyDatabase) Delete(_ context.Context, id agent.ID, _ string) error {
 	return r.try(func() { delete(r.agents, id) })
 }
 
 // entries returns the database's rows in id order.
-func (r *rows) entries() []Entry {
+func (r *flakyDatabase) entries() []Entry {
 	all := []Entry{}
 	for _, id := range slices.Sorted(maps.Keys(r.agents)) {
 		a := r.agents[id]
@@ -106,42 +106,42 @@ type process struct {
 // site is a master and its workers in one process, without a network.
 type site struct {
 	t *testing.T
-	*chance
+	*random
 	*History
-	rows     *rows
-	settings enrolment.Settings
-	cuts     int // probability that a worker's request fails, in percent
-	slow     time.Duration
-	dir      string
-	lives    int
+	rows        *flakyDatabase
+	settings    enrolment.Settings
+	failPercent int // probability that a worker's request fails, in percent
+	slow        time.Duration
+	dir         string
+	lives       int
 
 	traceMu sync.Mutex
 	trace   []string // shown if the history has findings
 
 	mu      sync.RWMutex
 	master  *process
-	workers []*workerLife
+	workers []*runningWorker
 }
 
-type workerLife struct {
+type runningWorker struct {
 	*registrar.Worker
 	end  context.CancelFunc
 	runs sync.WaitGroup
 }
 
 func newSite(t *testing.T, seed uint64) *site {
-	c := &chance{r: rand.New(rand.NewPCG(seed, 7))}
+	c := &random{r: rand.New(rand.NewPCG(seed, 7))}
 	s := &site{
-		t: t, chance: c, settings: enrolment.DefaultSettings(), rows: &rows{chance: c, agents: map[agent.ID]registrar.NewAgent{}},
+		t: t, random: c, settings: enrolment.DefaultSettings(), rows: &flakyDatabase{random: c, agents: map[agent.ID]registrar.NewAgent{}},
 		dir: filepath.Join(t.TempDir(), "0"), slow: time.Duration(1+c.below(5000)) * time.Millisecond,
 	}
-	s.settings.Purge = c.in(50)
+	s.settings.Purge = c.chance(50)
 	s.History = &History{Master: "m", KeepsRemoved: !s.settings.Purge, Grace: 2 * time.Second}
-	if c.in(50) {
+	if c.chance(50) {
 		s.rows.failing.Store(10)
 	}
-	if c.in(60) {
-		s.cuts = 10
+	if c.chance(60) {
+		s.failPercent = 10
 	}
 	for _, d := range []string{"etc/shared/default", "queue/db", "var/run"} {
 		if err := os.MkdirAll(filepath.Join(s.dir, d), 0o770); err != nil {
@@ -235,7 +235,7 @@ func (s *site) tear() {
 
 // withMaster calls f with the current master. lost reports whether that master had
 // stopped by the time f returned, or before it could be called.
-func (s *site) use(f func(p *process)) (lost bool) {
+func (s *site) withMaster(f func(p *process)) (lost bool) {
 	s.mu.RLock()
 	p := s.master
 	if p.life.Err() != nil {
@@ -251,9 +251,9 @@ func (s *site) use(f func(p *process)) (lost bool) {
 
 // answer sends a message to the master's socket.
 func (s *site) answer(message []byte) (answer []byte, err error) {
-	if s.use(func(p *process) { answer = p.Answer(p.life, message) }) {
+	if s.withMaster(func(p *process) { answer = p.Answer(p.life, message) }) {
 		s.tracef("master ends during %s", message)
-		return nil, errAway
+		return nil, errInjected
 	}
 	parsed, _ := enrolment.ParseAnswer(answer)
 	s.tracef("master answers %s: id %q, refusal %v", message, parsed.ID, parsed.Refusal)
@@ -261,9 +261,9 @@ func (s *site) answer(message []byte) (answer []byte, err error) {
 }
 
 // newWorker starts a worker with an unreliable connection to the master.
-func (s *site) newWorker() *workerLife {
+func (s *site) newWorker() *runningWorker {
 	life, end := context.WithCancel(s.t.Context())
-	w := &workerLife{end: end}
+	w := &runningWorker{end: end}
 	w.Worker = registrar.NewWorker(registrar.WorkerConfig{Ask: s.ask, MasterHolds: func() bool { return true }})
 	w.runs.Go(func() { s.check(w.Run(life)) })
 	return w
@@ -274,23 +274,23 @@ func (s *site) ask(ctx context.Context, _ string, request []byte) ([]byte, error
 	if err := json.Unmarshal(request, &envelope); err != nil {
 		s.t.Error(err)
 	}
-	s.nap(100 * time.Millisecond)
-	if s.in(s.cuts) {
+	s.sleepUpTo(100 * time.Millisecond)
+	if s.chance(s.failPercent) {
 		s.Disturb("m")()
-		return nil, errAway
+		return nil, errInjected
 	}
 	over := s.Disturb("way")
 	answer, err := s.answer(envelope.Message)
-	if s.in(s.cuts) {
-		s.nap(s.slow)
+	if s.chance(s.failPercent) {
+		s.sleepUpTo(s.slow)
 	} else {
-		s.nap(100 * time.Millisecond)
+		s.sleepUpTo(100 * time.Millisecond)
 	}
 	over()
-	if err == nil && s.in(s.cuts) || ctx.Err() != nil {
+	if err == nil && s.chance(s.failPercent) || ctx.Err() != nil {
 		s.tracef("worker misses the answer to %s", envelope.Message)
 		s.Disturb("m")()
-		return nil, errAway
+		return nil, errInjected
 	}
 	return answer, err
 }

@@ -22,10 +22,10 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-var ours = Owner{atomicfile.Keep, atomicfile.Keep}
+var keepOwner = Owner{atomicfile.Keep, atomicfile.Keep}
 
 // fixture is a temporary home with a Builder.
-type world struct {
+type fixture struct {
 	t      testing.TB
 	dir    string
 	root   *os.Root
@@ -34,9 +34,9 @@ type world struct {
 	*Builder
 }
 
-func newWorld(t testing.TB) *world {
+func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), source: &combinationSource{}, board: status.NewBoard()}
+	w := &fixture{t: t, dir: t.TempDir(), source: &combinationSource{}, board: status.NewBoard()}
 	for _, dir := range []string{sharedDir + "/default", "var"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)
@@ -48,15 +48,15 @@ func newWorld(t testing.TB) *world {
 	}
 	t.Cleanup(func() { root.Close() })
 	w.root = root
-	w.Builder = NewBuilder(Config{Home: root, Source: w.source, Owner: ours, Log: slog.New(slog.DiscardHandler), Health: w.board})
+	w.Builder = NewBuilder(Config{Home: root, Source: w.source, Owner: keepOwner, Log: slog.New(slog.DiscardHandler), Health: w.board})
 	w.shrinkWait = 0
 	return w
 }
 
-func (w *world) path(name string) string { return filepath.Join(w.dir, name) }
+func (w *fixture) path(name string) string { return filepath.Join(w.dir, name) }
 
 // put writes a file, creating its parent directories.
-func (w *world) put(name, text string) {
+func (w *fixture) put(name, text string) {
 	w.t.Helper()
 	name = w.path(name)
 	if err := os.MkdirAll(filepath.Dir(name), 0o770); err != nil {
@@ -67,7 +67,7 @@ func (w *world) put(name, text string) {
 	}
 }
 
-func (w *world) read(name string) string {
+func (w *fixture) read(name string) string {
 	data, err := os.ReadFile(w.path(name))
 	if err != nil {
 		return "(" + filepath.Base(err.Error()) + ")"
@@ -75,7 +75,7 @@ func (w *world) read(name string) string {
 	return string(data)
 }
 
-func (w *world) scan() Result {
+func (w *fixture) scan() Result {
 	w.t.Helper()
 	r, err := w.Scan(context.Background())
 	if err != nil {
