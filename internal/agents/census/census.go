@@ -111,9 +111,9 @@ func (c *Census) Run(ctx context.Context) error {
 
 func (c *Census) fillTimes(ctx context.Context) {
 	if err := c.cfg.Source.FillUnknownTimes(ctx); err == nil {
-		c.fillFailures.Recovered(c.log, "Unknown times of agents are filled in.")
+		c.fillFailures.Recovered(c.log, "Filling in missing timestamps of agents works again.")
 	} else if ctx.Err() == nil {
-		c.fillFailures.Fail(c.log, slog.LevelWarn, "Can't fill in unknown times of agents; retrying.", slog.Any("error", err))
+		c.fillFailures.Fail(c.log, slog.LevelWarn, "Can't fill in missing timestamps of agents; retrying.", slog.Any("error", err))
 	}
 }
 
@@ -133,13 +133,13 @@ func (c *Census) sweep(ctx context.Context) {
 		c.connectedBefore = present
 		c.cfg.Health.Raise(condition, status.Warning,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
-			"Look whether their nodes, or the network or load balancer before them, are up.")
+			"Check that their nodes are running and that the network and any load balancer in front of them work.")
 	}
 	if err != nil {
-		c.sweepFailures.Fail(c.log, slog.LevelError, "Silent agents not disconnected.", slog.Any("error", err))
+		c.sweepFailures.Fail(c.log, slog.LevelError, "Can't mark silent agents as disconnected; retrying.", slog.Any("error", err))
 		return
 	}
-	c.sweepFailures.Recovered(c.log, "Silent agents are disconnected again.")
+	c.sweepFailures.Recovered(c.log, "Marking silent agents as disconnected works again.")
 	c.count(ctx)
 }
 

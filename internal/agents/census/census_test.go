@@ -134,7 +134,7 @@ func TestRun_DisconnectsSilentAgents(t *testing.T) {
 		c := startCensus(t, Config{Source: db, Silence: 10 * time.Minute})
 		advance(10*time.Minute - time.Second)
 		if len(db.calls) > 0 {
-			t.Errorf("looked before its time: %v", db.calls)
+			t.Errorf("swept too early: %v", db.calls)
 		}
 		db.keepAlive(7)
 		advance(time.Second)
@@ -202,7 +202,7 @@ func TestRun_RemovingSilentAgentsClearsWarning(t *testing.T) {
 		db.keepAlive(ids[:5]...)
 		advance(10 * time.Second)
 		if len(board.All()) > 0 {
-			t.Errorf("none of those that are left is silent: %+v", board.All())
+			t.Errorf("no remaining agent is silent: %+v", board.All())
 		}
 	})
 }

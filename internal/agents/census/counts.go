@@ -43,10 +43,10 @@ func (c *Census) count(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		c.countFailures.Fail(c.log, slog.LevelWarn, "Agents not counted.", slog.Any("error", err))
+		c.countFailures.Fail(c.log, slog.LevelWarn, "Can't count agents; retrying.", slog.Any("error", err))
 		return
 	}
-	c.countFailures.Recovered(c.log, "Agents are counted again.")
+	c.countFailures.Recovered(c.log, "Counting agents works again.")
 	counts := sumUp(byNode)
 	c.mu.Lock()
 	c.latest = counts

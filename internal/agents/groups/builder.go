@@ -107,7 +107,7 @@ func (b *Builder) Run(ctx context.Context) error {
 		defer watching.Wait()
 		watching.Go(func() {
 			if err := b.cfg.Watch(ctx, changed); err != nil && ctx.Err() == nil {
-				b.log.Warn("Group files not watched, changes are found by looking.", slog.Any("error", err))
+				b.log.Warn("Can't watch the group files; changes will be found by periodic scans.", slog.Any("error", err))
 			}
 		})
 	}
@@ -157,13 +157,13 @@ func (b *Builder) round(ctx context.Context) (again bool) {
 			slog.Int("written", result.Written), slog.Int("removed", result.Removed))
 	}
 	if err != nil {
-		b.mergeFailures.Fail(b.log, slog.LevelError, "Group files not merged.", slog.Any("error", err))
+		b.mergeFailures.Fail(b.log, slog.LevelError, "Can't merge group files; retrying.", slog.Any("error", err))
 		b.cfg.Health.Raise(condition, status.Warning,
-			fmt.Sprintf("The files of some groups cannot be merged, their agents keep the old ones: %.300s.", err),
-			"Look at the files that the log names; the next look comes by itself.")
+			fmt.Sprintf("Can't merge the files of some groups; their agents keep the old files: %.300s.", err),
+			"Check the files named in the log. The node retries automatically.")
 		return result.postponed
 	}
-	b.mergeFailures.Recovered(b.log, "Group files merged again.")
+	b.mergeFailures.Recovered(b.log, "Merging group files works again.")
 	b.cfg.Health.Clear(condition)
 	return result.postponed
 }
@@ -184,7 +184,7 @@ func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	defer b.mu.Unlock()
 	shared, err := b.cfg.Home.OpenRoot(sharedDir)
 	if err != nil {
-		return Result{}, fmt.Errorf("look at groups: %w", err)
+		return Result{}, fmt.Errorf("scan groups: %w", err)
 	}
 	defer shared.Close()
 	s := scan{Builder: b, shared: shared, now: time.Now(), unstable: map[string]int{}}

@@ -88,7 +88,7 @@ func TestBuilder_ChangesTooFastForTheClock(t *testing.T) {
 	w.scan()
 	tr := w.trees["default"]
 	if len(tr.files) != 1 || tr.files[0].settled {
-		t.Fatalf("a file of just now is relied upon: %+v", tr.files)
+		t.Fatalf("a new file counts as settled: %+v", tr.files)
 	}
 	older := tr.files[0]
 	older.settled = true
@@ -221,12 +221,12 @@ func TestBuilder_ScansOnTimerAndNotification(t *testing.T) {
 		go func() { done <- w.Run(ctx) }()
 		synctest.Wait()
 		if start := w.source.count(); start != 1 {
-			t.Errorf("looked %d times at the start", start)
+			t.Errorf("scanned %d times at the start", start)
 		}
 		time.Sleep(10*time.Second + time.Millisecond)
 		synctest.Wait()
 		if w.source.count() != 2 {
-			t.Errorf("looked %d times after one period", w.source.count())
+			t.Errorf("scanned %d times after one period", w.source.count())
 		}
 		for range 5 {
 			hint <- struct{}{}
@@ -234,7 +234,7 @@ func TestBuilder_ScansOnTimerAndNotification(t *testing.T) {
 		time.Sleep(debounce + time.Millisecond)
 		synctest.Wait()
 		if w.source.count() != 3 {
-			t.Errorf("looked %d times after several hints at once", w.source.count())
+			t.Errorf("scanned %d times after a burst of notifications", w.source.count())
 		}
 		cancel()
 		if err := <-done; err != nil {

@@ -105,7 +105,7 @@ func newConf(shared *os.Root) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxTemplate {
-		return nil, fmt.Errorf("%s/%s is no file of at most %d bytes", sharedDir, template, maxTemplate)
+		return nil, fmt.Errorf("%s/%s isn't a regular file of at most %d bytes", sharedDir, template, maxTemplate)
 	}
 	return shared.ReadFile(template)
 }

@@ -19,10 +19,10 @@ func (s *scan) groups(ctx context.Context) error {
 	}
 	names, err := listShared(s.shared)
 	if err != nil {
-		return fmt.Errorf("look at groups: %w", err)
+		return fmt.Errorf("scan groups: %w", err)
 	}
 	if err := s.readAr(); err != nil {
-		return fmt.Errorf("look at %s/%s: %w", sharedDir, arConf, err)
+		return fmt.Errorf("stat %s/%s: %w", sharedDir, arConf, err)
 	}
 	s.readDownloads()
 	trees, held := make(map[string]*tree, len(names)), false

@@ -208,7 +208,7 @@ func TestMerge_RoundTrip(t *testing.T) {
 				t.Fatalf("%s holds %q, not %q", m.name, m.content, content[m.name])
 			}
 			if i > 0 && slices.Compare(strings.Split(members[i-1].name, "/"), strings.Split(m.name, "/")) >= 0 {
-				t.Fatalf("%s stands behind %s", m.name, members[i-1].name)
+				t.Fatalf("%s comes after %s", m.name, members[i-1].name)
 			}
 		}
 		if len(members) != len(content) {

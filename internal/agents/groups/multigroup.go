@@ -34,7 +34,7 @@ func (b *Builder) combinations(ctx context.Context) (found []multigroup, err err
 	for after, more := "", true; more; {
 		var page []byte
 		if page, more, err = b.cfg.Source.DistinctGroups(ctx, after); err != nil {
-			return nil, fmt.Errorf("ask which combinations of groups there are: %w", err)
+			return nil, fmt.Errorf("query combinations of groups: %w", err)
 		}
 		var rows []struct {
 			Group string `json:"group"`
@@ -84,10 +84,10 @@ func (s *scan) multigroups(ctx context.Context) error {
 	}
 	wanted, err := s.combinations(ctx)
 	if err != nil {
-		s.sourceFailures.Fail(s.log, slog.LevelWarn, "Multigroups left as they are.", slog.Any("error", err))
+		s.sourceFailures.Fail(s.log, slog.LevelWarn, "Can't read the multigroups from the agent database; their files aren't updated.", slog.Any("error", err))
 		return err
 	}
-	s.sourceFailures.Recovered(s.log, "Multigroups are looked after again.")
+	s.sourceFailures.Recovered(s.log, "Multigroups are being updated again.")
 	needed := make(map[string][]string, len(wanted))
 	for _, m := range wanted {
 		needed[m.hash] = m.names
@@ -146,7 +146,7 @@ func (s *scan) multigroup(m multigroup) error {
 	case err != nil:
 		return err
 	case !info.IsDir():
-		return &fs.PathError{Op: "merge into", Path: dir, Err: errors.New("it is no directory")}
+		return &fs.PathError{Op: "merge into", Path: dir, Err: errors.New("not a directory")}
 	case !whole:
 		if _, err := s.cfg.Home.Lstat(name); err == nil {
 			return nil

@@ -122,7 +122,7 @@ func (s *scan) write(name string, p *plan, o *output) error {
 	s.cfg.Metrics.Inc(mergedFilesTotal)
 	info, err := s.cfg.Home.Lstat(name)
 	if err != nil {
-		return fmt.Errorf("look at what was written: %w", err)
+		return fmt.Errorf("stat the new file: %w", err)
 	}
 	o.stamp, o.known = stampOf(info), true
 	h.Sum(o.sum[:0])

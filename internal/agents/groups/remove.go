@@ -15,7 +15,7 @@ import (
 
 // ErrLeft is returned if a group was removed but some of its files couldn't be deleted.
 // CleanRemoved deletes them later.
-var ErrLeft = errors.New("the group is removed, but its files are still there under another name")
+var ErrLeft = errors.New("the group was removed, but its renamed directory couldn't be deleted")
 
 const (
 	// removedPrefix, plus a random suffix, is the name of a group's directory while it

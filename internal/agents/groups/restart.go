@@ -28,7 +28,7 @@ func WriteRestartCommands(home confine.Dir, owner Owner) error {
 	name := path.Join(sharedDir, arConf)
 	old, err := fs.ReadFile(home.FS(), name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read the commands of agents: %w", err)
+		return fmt.Errorf("read the agents' restart commands: %w", err)
 	}
 	text := string(old)
 	if strings.HasPrefix(text, restartCommands) {
@@ -39,7 +39,7 @@ func WriteRestartCommands(home confine.Dir, owner Owner) error {
 	}
 	o := atomicfile.Options{Mode: 0o640, UID: owner.UID, GID: owner.GID}
 	if err := atomicfile.Write(home, name, []byte(restartCommands+text), o); err != nil {
-		return fmt.Errorf("write the commands of agents: %w", err)
+		return fmt.Errorf("write the agents' restart commands: %w", err)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ const (
 var (
 	errTooManyFiles = fmt.Errorf("more than %d files", maxFiles)
 	errChanged      = errors.New("it changed while it was read")
-	errNotRegular   = errors.New("it is no regular file")
+	errNotRegular   = errors.New("not a regular file")
 )
 
 // stamp is the metadata that shows whether a file has changed without reading it.

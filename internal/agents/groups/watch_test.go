@@ -71,7 +71,7 @@ func TestBuilder_Watch(t *testing.T) {
 			}
 			return
 		case <-limit:
-			t.Fatal("a changed file was not heard of")
+			t.Fatal("a changed file wasn't noticed")
 		}
 	}
 }

@@ -82,7 +82,7 @@ func TestCheck_Keys(t *testing.T) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.addLines("001 a1 any " + keyOf(9))
 		}, []Kind{IDTwice, Lost}},
-		"an agent of before is lost": {func(s *scenario) {
+		"a pre-existing agent is lost": {func(s *scenario) {
 			s.Initial = []Entry{{"001", "a1", "any", keyOf(1)}}
 		}, []Kind{Lost}},
 		"an id is given twice": {func(s *scenario) {
@@ -108,7 +108,7 @@ func TestCheck_Keys(t *testing.T) {
 			s.enrolAs(Registration{Agent: "x", Node: "m", Name: "a1"}, accepted(2, "a1"))
 			s.addLines(line(2, "a1"))
 		}, []Kind{Lost}},
-		"a key of nobody": {func(s *scenario) { s.addLines(line(1, "a1")) }, []Kind{NotAsked}},
+		"a key that wasn't requested": {func(s *scenario) { s.addLines(line(1, "a1")) }, []Kind{NotAsked}},
 		"an answer to another": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a2"))
 			s.enrol("a2", duplicate)
@@ -133,7 +133,7 @@ func TestCheck_Removals(t *testing.T) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Done)
 		}, nil},
-		"removed, nobody knows": {func(s *scenario) {
+		"removal with unknown outcome": {func(s *scenario) {
 			s.enrol("a1", accepted(1, "a1"))
 			s.remove("001", Unknown)
 			s.addLines(line(1, "a1"))
@@ -225,11 +225,11 @@ func TestCheck_RefusedRetry(t *testing.T) {
 		}
 	}
 	runCases(t, map[string]testCase{
-		"nobody waits":                          {behind(), []Kind{ShutOut}},
-		"one agent waits":                       {behind("x"), []Kind{ShutOut}},
-		"two agents wait":                       {behind("x", "y"), nil},
-		"replaced a key that the master doubts": {replacedAfter("m"), nil},
-		"replaced a confirmed key":              {replacedAfter("w"), []Kind{Lost}},
+		"nobody waits":                {behind(), []Kind{ShutOut}},
+		"one agent waits":             {behind("x"), []Kind{ShutOut}},
+		"two agents wait":             {behind("x", "y"), nil},
+		"replaced an unconfirmed key": {replacedAfter("m"), nil},
+		"replaced a confirmed key":    {replacedAfter("w"), []Kind{Lost}},
 		"no cause to retry": {func(s *scenario) {
 			s.Answer(ask(s, "a1", "w"), duplicate)
 			s.addLines(line(1, "a1"))
@@ -289,10 +289,10 @@ func TestCheck_Nodes(t *testing.T) {
 	}{
 		"alike":         {two, rows, nil},
 		"no database":   {two, nil, nil},
-		"a key less":    {line(1, "a1") + "\n", rows, []Kind{Differ}},
+		"a missing key": {line(1, "a1") + "\n", rows, []Kind{Differ}},
 		"another order": {line(2, "a2") + "\n" + line(1, "a1") + "\n", rows, []Kind{Differ}},
-		"a row less":    {two, rows[:1], []Kind{Row}},
-		"a row more":    {two, append(slices.Clone(rows), Entry{"3", "a3", "any", keyOf(3)}), []Kind{Row}},
+		"a missing row": {two, rows[:1], []Kind{Row}},
+		"an extra row":  {two, append(slices.Clone(rows), Entry{"3", "a3", "any", keyOf(3)}), []Kind{Row}},
 		"another name":  {two, []Entry{rows[0], {"2", "a9", "any", keyOf(2)}}, []Kind{Row}},
 		"another key":   {two, []Entry{rows[0], {"2", "a2", "any", keyOf(3)}}, []Kind{Row}},
 	} {
