@@ -55,7 +55,7 @@ func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysi
 	rules, problems, err := source.Compile()
 	report := &testReport{rules: rules, Errors: []ruletest.Mistake{}, Cases: []ruletest.Result{}}
 	for _, p := range problems {
-		if !p.Warning || p.Unread {
+		if !p.Warning || p.Unreadable {
 			report.Errors = append(report.Errors, ruletest.Mistake{File: p.File, Line: p.Line, Text: p.Text})
 		}
 	}

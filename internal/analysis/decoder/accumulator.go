@@ -31,7 +31,7 @@ type Accumulator struct {
 }
 
 // idEntry holds the field values remembered for one id.
-type common struct {
+type idEntry struct {
 	key    string
 	last   time.Time
 	values [len(accumulated)]string
@@ -69,27 +69,27 @@ func (a *Accumulator) Complete(e *event.Event) {
 }
 
 // find returns the entry for a.key, creating it if necessary.
-func (a *Accumulator) find() *common {
+func (a *Accumulator) find() *idEntry {
 	if element, ok := a.known[string(a.key)]; ok {
 		a.order.MoveToFront(element)
-		return element.Value.(*common)
+		return element.Value.(*idEntry)
 	}
 	if len(a.known) >= a.limit {
 		a.remove(a.order.Back())
 	}
-	c := &common{key: string(a.key)}
+	c := &idEntry{key: string(a.key)}
 	a.known[c.key] = a.order.PushFront(c)
 	return c
 }
 
 // forget removes the entries that have expired.
 func (a *Accumulator) forget(now time.Time) {
-	for oldest := a.order.Back(); oldest != nil && now.Sub(oldest.Value.(*common).last) > accumulateFor; oldest = a.order.Back() {
+	for oldest := a.order.Back(); oldest != nil && now.Sub(oldest.Value.(*idEntry).last) > accumulateFor; oldest = a.order.Back() {
 		a.remove(oldest)
 	}
 }
 
 func (a *Accumulator) remove(element *list.Element) {
-	delete(a.known, element.Value.(*common).key)
+	delete(a.known, element.Value.(*idEntry).key)
 	a.order.Remove(element)
 }

@@ -23,7 +23,7 @@ var samples = map[string]string{
 // BenchmarkDecode measures Wazuh's stock decoders in two phases: "scan" is the search
 // for literals, which the rules share, and "decode" is the rest.
 func BenchmarkDecode(b *testing.B) {
-	set := newBench(b, stock(b))
+	set := newHarness(b, stock(b))
 	for name, text := range samples {
 		message := "1:[001] (web-01) 10.0.0.5->/var/log/x:" + text
 		var parsed event.Event
@@ -45,7 +45,7 @@ func BenchmarkDecode(b *testing.B) {
 
 func BenchmarkLoad(b *testing.B) {
 	files := stock(b)
-	measure(b, func() { newBench(b, files) })
+	measure(b, func() { newHarness(b, files) })
 }
 
 // measure runs f b.N times and also reports CPU time, which is less sensitive to other

@@ -80,8 +80,8 @@ func (n *node) config(numbers map[string]int) *jsonobject.Object {
 		o.Add("fts", []string{firstWatched(n.info.FTS)})
 	}
 	o.Add("type", n.info.Type)
-	if n.reader.called != "" {
-		o.Add("plugin_decoder", n.reader.called)
+	if n.reader.pluginName != "" {
+		o.Add("plugin_decoder", n.reader.pluginName)
 	}
 	return o
 }

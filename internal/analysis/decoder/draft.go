@@ -18,7 +18,7 @@ type draft struct {
 	*file
 	name string
 
-	parent, ftsComment words
+	parent, ftsComment joinedText
 	program            expression
 	prematch, regex    expression
 
@@ -32,28 +32,28 @@ type draft struct {
 	json       jsonOptions
 	ownName    bool
 	incomplete bool // a text exceeded maxText
-	collect    bool // the decoder has <accumulate>
+	accumulate bool // the decoder has <accumulate>
 }
 
 // joinedText is the concatenated text of an element that may be repeated.
-type words struct {
+type joinedText struct {
 	text    string
 	present bool
 }
 
 // expression is a pattern that may be spread over several elements.
 type expression struct {
-	words
+	joinedText
 	language match.Language
 	from     offset
 }
 
 // add appends the text of another element to w. If the result would exceed maxText, it
 // reports the problem and clears w.
-func (d *draft) add(w *words, text string) {
+func (d *draft) add(w *joinedText, text string) {
 	if len(w.text)+len(text) > maxText {
 		d.fault("(1104): Maximum string size reached for: %s.", text)
-		*w = words{}
+		*w = joinedText{}
 		d.incomplete = true
 		return
 	}
@@ -69,7 +69,7 @@ func (d *draft) element(e *rulexml.Element) error {
 		d.add(&d.parent, e.Text)
 	case "program_name":
 		d.program.language = d.language(e, match.OSMatch)
-		d.add(&d.program.words, e.Text)
+		d.add(&d.program.joinedText, e.Text)
 	case "prematch":
 		return d.expression(&d.prematch, name, e)
 	case "regex":
@@ -81,7 +81,7 @@ func (d *draft) element(e *rulexml.Element) error {
 	case "ftscomment":
 		d.add(&d.ftsComment, e.Text)
 	case "accumulate":
-		d.collect = true
+		d.accumulate = true
 	case "use_own_name":
 		d.ownName = d.ownName || e.Text == "true"
 	case "plugin_decoder":
@@ -116,7 +116,7 @@ func (d *draft) expression(x *expression, name string, e *rulexml.Element) error
 		x.from = from
 	}
 	x.language = d.language(e, match.OSRegex)
-	d.add(&x.words, e.Text)
+	d.add(&x.joinedText, e.Text)
 	return nil
 }
 
@@ -190,9 +190,9 @@ func (d *draft) setArrays(text string) {
 }
 
 // checkOption adds a warning if text is neither of the element's two valid values.
-func (d *draft) checkOption(text, element, one, other string) {
+func (d *draft) checkOption(text, element, first, second string) {
 	switch {
-	case strings.EqualFold(text, one) || strings.EqualFold(text, other):
+	case strings.EqualFold(text, first) || strings.EqualFold(text, second):
 	case element == "json_null_field" && strings.EqualFold(text, "empty"):
 		d.warn("(7603): Deprecated value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
 	default:

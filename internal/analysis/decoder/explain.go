@@ -112,5 +112,5 @@ func (d *decoding) readRecorded(n *node) {
 	}
 	static, dynamic := e.Static, len(e.Dynamic)
 	r.plugin(d)
-	d.recorder.below = append(d.recorder.below, n.step("plugin_decoder", r.called, input, e.Static != static || len(e.Dynamic) != dynamic))
+	d.recorder.below = append(d.recorder.below, n.step("plugin_decoder", r.pluginName, input, e.Static != static || len(e.Dynamic) != dynamic))
 }

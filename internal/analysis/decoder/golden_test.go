@@ -52,7 +52,7 @@ func (l *literals) number(text string) int {
 }
 
 // harness decodes events the way the engine does.
-type bench struct {
+type harness struct {
 	*Worker
 	scanner     *match.Scanner
 	found       match.Set
@@ -60,7 +60,7 @@ type bench struct {
 	event       event.Event
 }
 
-func newBench(t testing.TB, files map[string]string) *bench {
+func newHarness(t testing.TB, files map[string]string) *harness {
 	t.Helper()
 	var l literals
 	loader := NewLoader(Options{Literal: l.number})
@@ -74,10 +74,10 @@ func newBench(t testing.TB, files map[string]string) *bench {
 	if set == nil {
 		t.Fatal(loader.Problems().Err())
 	}
-	return &bench{Worker: set.Worker(), scanner: match.NewScanner(l.texts), accumulator: NewAccumulator(1000)}
+	return &harness{Worker: set.Worker(), scanner: match.NewScanner(l.texts), accumulator: NewAccumulator(1000)}
 }
 
-func (b *bench) decode(t testing.TB, text, location string, received time.Time) *event.Event {
+func (b *harness) decode(t testing.TB, text, location string, received time.Time) *event.Event {
 	t.Helper()
 	if err := b.event.Parse("1:"+event.EscapeLocation(location)+":"+text, received, "vm"); err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func shown(t testing.TB, e *event.Event) (d decoded) {
 
 // replay decodes the events of a recorded session and compares the results with the
 // recording.
-func (b *bench) replay(t *testing.T, answers []answer) {
+func (b *harness) replay(t *testing.T, answers []answer) {
 	t.Helper()
 	now := time.Unix(1_800_000_000, 0)
 	for _, a := range answers {
@@ -126,7 +126,7 @@ func TestCustomRulesets(t *testing.T) {
 				t.Fatal(err)
 			}
 			maps.DeleteFunc(r.Files, func(name, _ string) bool { return !strings.Contains(name, "decoders/") })
-			newBench(t, r.Files).replay(t, r.Answers)
+			newHarness(t, r.Files).replay(t, r.Answers)
 		})
 	}
 }
@@ -143,7 +143,7 @@ func TestRandomRulesets(t *testing.T) {
 		if err := json.Unmarshal(line, &r); err != nil {
 			t.Fatal(err)
 		}
-		b := newBench(t, map[string]string{"10-test.xml": r.Decoders})
+		b := newHarness(t, map[string]string{"10-test.xml": r.Decoders})
 		for _, a := range r.Answers {
 			got := shown(t, b.decode(t, a.Event, "/x", time.Time{}))
 			if diff := gocmp.Diff(a.decoded, got); diff != "" {
@@ -174,7 +174,7 @@ func TestStockRuleset(t *testing.T) {
 			}
 			session = append(session, a)
 		}
-		b := newBench(t, files)
+		b := newHarness(t, files)
 		for len(session) > 0 {
 			end := 1
 			for end < len(session) && session[end].Session == session[0].Session {
@@ -190,8 +190,8 @@ func TestStockRuleset(t *testing.T) {
 // TestLiterals checks that the scanner's literals don't change the result of decoding,
 // for recorded events and for prefixes of them.
 func TestLiterals(t *testing.T) {
-	b := newBench(t, stock(t))
-	all := newBench(t, stock(t))
+	b := newHarness(t, stock(t))
+	all := newHarness(t, stock(t))
 	for line := range bytes.Lines(recording.Read(t, "golden/analysis/ruleset-stock.jsonl")) {
 		var a answer
 		if err := json.Unmarshal(line, &a); err != nil {
@@ -235,11 +235,11 @@ func TestLoadErrors(t *testing.T) {
 					continue
 				}
 				level := "ERROR: "
-				if p.Warning && !p.Trial {
+				if p.Warning && !p.FailsLogtest {
 					level = "WARNING: "
 				}
 				messages = append(messages, level+p.Text)
-				refused = refused || p.Trial
+				refused = refused || p.FailsLogtest
 			}
 			if !loaded {
 				messages = append(messages, "ERROR: (7311): Failure to initializing session") //nolint:misspell // as recorded

@@ -101,7 +101,7 @@ func (l *Loader) Read(name string, text []byte) bool {
 func (l *Loader) Set() *Set {
 	s := l.set
 	if len(s.named) == 0 || len(s.unnamed) == 0 {
-		l.problems = append(l.problems, &rulexml.Problem{Text: failed},
+		l.problems = append(l.problems, &rulexml.Problem{Text: cannotAdd},
 			&rulexml.Problem{Text: "the ruleset needs two kinds of decoders, one with program_name and one without; 'testudo init --force' adds both to a home without decoders", OwnText: true})
 		return nil
 	}
@@ -125,7 +125,7 @@ func (f *file) warn(format string, args ...any) {
 // starting.
 func (f *file) fault(format string, args ...any) {
 	f.warn(format, args...)
-	f.problems[len(f.problems)-1].Trial = true
+	f.problems[len(f.problems)-1].FailsLogtest = true
 }
 
 // refuse records Wazuh's messages for a rejected file and returns errRefused.

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-const both = `<decoder name="n"><prematch>^n</prematch></decoder><decoder name="p"><program_name>p</program_name></decoder>`
+const bothKinds = `<decoder name="n"><prematch>^n</prematch></decoder><decoder name="p"><program_name>p</program_name></decoder>`
 
 // TestRead_Refused covers errors that the recordings don't.
 func TestRead_Refused(t *testing.T) {
@@ -36,7 +36,7 @@ func TestRead_Refused(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			l := NewLoader(Options{})
-			if !l.Read("both.xml", []byte(both)) {
+			if !l.Read("both.xml", []byte(bothKinds)) {
 				t.Fatal(l.Problems().Err())
 			}
 			if l.Read("f.xml", []byte(test.text)) {
@@ -63,7 +63,7 @@ func TestSet_NeedsBothKinds(t *testing.T) {
 
 func TestSet_Has(t *testing.T) {
 	l := NewLoader(Options{})
-	if !l.Read("f.xml", []byte(both+`<decoder name="child"><parent>n</parent></decoder>`)) || !l.Read(localFile, nil) {
+	if !l.Read("f.xml", []byte(bothKinds+`<decoder name="child"><parent>n</parent></decoder>`)) || !l.Read(localFile, nil) {
 		t.Fatal(l.Problems().Err())
 	}
 	set := l.Set()
@@ -76,7 +76,7 @@ func TestSet_Has(t *testing.T) {
 
 func TestWorker_BoundedPrograms(t *testing.T) {
 	l := NewLoader(Options{})
-	if !l.Read("f.xml", []byte(both)) {
+	if !l.Read("f.xml", []byte(bothKinds)) {
 		t.Fatal(l.Problems().Err())
 	}
 	w := l.Set().Worker()
@@ -93,7 +93,7 @@ func TestWorker_BoundedPrograms(t *testing.T) {
 // must not retain them.
 func TestWorker_KeepsNoGroups(t *testing.T) {
 	l := NewLoader(Options{})
-	if !l.Read("f.xml", []byte(both+`<decoder name="d"><prematch>^a</prematch><regex>(\w+) (\w+)</regex><order>user,id</order></decoder>`)) {
+	if !l.Read("f.xml", []byte(bothKinds+`<decoder name="d"><prematch>^a</prematch><regex>(\w+) (\w+)</regex><order>user,id</order></decoder>`)) {
 		t.Fatal(l.Problems().Err())
 	}
 	w := l.Set().Worker()
@@ -113,10 +113,10 @@ func TestRead_Faults(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			l := NewLoader(Options{})
-			if !l.Read("both.xml", []byte(both)) || !l.Read("f.xml", []byte(test.text)) {
+			if !l.Read("both.xml", []byte(bothKinds)) || !l.Read("f.xml", []byte(test.text)) {
 				t.Fatal(l.Problems().Err())
 			}
-			if p := l.Problems(); len(p) != 1 || !p[0].Trial || p[0].Error() != test.want {
+			if p := l.Problems(); len(p) != 1 || !p[0].FailsLogtest || p[0].Error() != test.want {
 				t.Errorf("got %v, want %s", p, test.want)
 			}
 		})

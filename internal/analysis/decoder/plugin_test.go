@@ -13,8 +13,8 @@ import (
 
 // withPlugin returns a harness whose decoder runs the plugin on every event without a
 // program name. The last argument adds XML elements to the decoder.
-func withPlugin(t testing.TB, plugin, more string) *bench {
-	return newBench(t, map[string]string{"a.xml": `<decoder name="p"><program_name>x</program_name></decoder>
+func withPlugin(t testing.TB, plugin, more string) *harness {
+	return newHarness(t, map[string]string{"a.xml": `<decoder name="p"><program_name>x</program_name></decoder>
 <decoder name="d"><prematch>^\.</prematch><plugin_decoder>` + plugin + `</plugin_decoder>` + more + `</decoder>`})
 }
 

@@ -56,11 +56,11 @@ type node struct {
 
 // reader extracts the fields of an event: a regex with an order, or a plugin.
 type reader struct {
-	regex  *pattern
-	order  []target
-	plugin plugin
-	called string // name of the plugin
-	offset offset // where the input starts
+	regex      *pattern
+	order      []target
+	plugin     plugin
+	pluginName string // name of the plugin
+	offset     offset // where the input starts
 }
 
 func (r *reader) empty() bool { return r.regex == nil && r.plugin == nil }
@@ -103,7 +103,7 @@ func (p *pattern) possible(found *match.Set) bool {
 
 // textAfter returns the text after the match. It returns ok == false if the pattern
 // doesn't match.
-func (p *pattern) behind(text string) (rest string, ok bool) {
+func (p *pattern) textAfter(text string) (rest string, ok bool) {
 	end, ok := p.End(text)
 	if !ok {
 		return "", false

@@ -31,12 +31,12 @@ func (d *draft) node() (*node, error) {
 		ownName: d.ownName,
 		offset:  d.prematch.from,
 		json:    d.json,
-		reader:  reader{order: d.order, plugin: d.plugin, called: d.pluginName, offset: d.regex.from},
+		reader:  reader{order: d.order, plugin: d.plugin, pluginName: d.pluginName, offset: d.regex.from},
 		info: event.Decoder{
 			Parent:     d.parent.text,
 			Type:       cmp.Or(d.kind, "syslog"),
 			FTSComment: d.ftsComment.text,
-			Accumulate: d.collect,
+			Accumulate: d.accumulate,
 			FTS:        d.fts,
 		},
 	}
@@ -162,13 +162,13 @@ func (f *file) insert(n *node, isChild bool) error {
 		}
 	}
 	if !found {
-		return f.refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), failed)
+		return f.refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), cannotAdd)
 	}
 	return nil
 }
 
 // cannotAdd is the last message that Wazuh logs for a decoder it can't add to the tree.
-const failed = "(2106): Error adding decoder plugin."
+const cannotAdd = "(2106): Error adding decoder plugin."
 
 // chain links n to its earlier siblings of the same name, so that their regexes run one
 // after another.
@@ -196,5 +196,5 @@ func (f *file) chain(siblings []*node, n *node) error {
 }
 
 func (f *file) refuseChain(format string, n *node) error {
-	return f.refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", failed)
+	return f.refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", cannotAdd)
 }

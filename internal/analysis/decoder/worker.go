@@ -46,7 +46,7 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 			if !top.prematch.possible(found) {
 				continue
 			}
-			if rest, ok = top.prematch.behind(e.Log); !ok {
+			if rest, ok = top.prematch.textAfter(e.Log); !ok {
 				continue
 			}
 		}
@@ -55,7 +55,7 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 			w.recorder.top = top
 		}
 		d := &w.current // a local variable would escape to the heap through the plugins
-		*d = decoding{Worker: w, event: e, found: found, decoder: top, behindTop: rest, behindPrematch: rest}
+		*d = decoding{Worker: w, event: e, found: found, decoder: top, afterTop: rest, afterPrematch: rest}
 		if len(top.children) == 0 {
 			d.read(top)
 		} else {
@@ -106,10 +106,10 @@ type decoding struct {
 	found   *match.Set
 	decoder *node // the event's decoder
 
-	behindTop      string // the log after the top-level decoder's prematch
-	behindPrematch string // the log after the matching child's prematch, or afterTop
-	behindRegex    string // the log after the last regex that matched
-	hasRegex       bool
+	afterTop      string // the log after the top-level decoder's prematch
+	afterPrematch string // the log after the matching child's prematch, or afterTop
+	afterRegex    string // the log after the last regex that matched
+	hasRegex      bool
 }
 
 // descend applies the first child that matches, and then the siblings chained to it.
@@ -142,18 +142,18 @@ func (d *decoding) enter(child *node) bool {
 	}
 	input := d.event.Log
 	if child.offset == afterParent {
-		input = d.behindTop
+		input = d.afterTop
 	}
 	if !child.prematch.possible(d.found) {
 		return false
 	}
-	rest, ok := child.prematch.behind(input)
+	rest, ok := child.prematch.textAfter(input)
 	if !ok {
 		return false
 	}
 	d.decoder = child
 	d.event.Decoder = &child.info
-	d.behindPrematch = rest
+	d.afterPrematch = rest
 	return true
 }
 
@@ -187,7 +187,7 @@ func (d *decoding) match(r *reader) bool {
 	if !ok {
 		return false
 	}
-	d.behindRegex, d.hasRegex = input[min(end+1, len(input)):], true
+	d.afterRegex, d.hasRegex = input[min(end+1, len(input)):], true
 	for i, group := range groups[:min(len(groups), len(r.order))] {
 		if t := &r.order[i]; t.dynamic != "" {
 			d.addDynamic(t.dynamic, group)
@@ -203,13 +203,13 @@ func (d *decoding) match(r *reader) bool {
 func (d *decoding) input(o offset) string {
 	switch {
 	case o == afterParent:
-		return d.behindTop
+		return d.afterTop
 	case o == afterRegex && d.hasRegex:
-		return d.behindRegex
+		return d.afterRegex
 	case o == wholeLog:
 		return d.event.Log
 	}
-	return d.behindPrematch
+	return d.afterPrematch
 }
 
 // addDynamic adds a dynamic field. Fields beyond decoder_order_size are dropped.

@@ -101,7 +101,7 @@ func benchmark(b *testing.B, files map[string]string, messages []string) {
 	parsed := new(event.Event)
 	alerts, n := 0, 0
 	for b.Loop() {
-		if err := parsed.Parse(messages[n%len(messages)], began.Add(time.Duration(n/10000)*time.Second), "vm"); err != nil {
+		if err := parsed.Parse(messages[n%len(messages)], testStart.Add(time.Duration(n/10000)*time.Second), "vm"); err != nil {
 			b.Fatal(err)
 		}
 		if v := w.Process(parsed); v.Rule != nil && v.Rule.Level >= 3 {

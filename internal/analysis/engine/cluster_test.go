@@ -61,7 +61,7 @@ func correlate(t *testing.T, rules, nodes string) string {
 				t.Fatal(err)
 			}
 			if v.Rule != nil {
-				alerts = append(alerts, fmt.Sprintf("%d:master:%d", e.Received.Unix()-began.Unix(), v.Rule.ID))
+				alerts = append(alerts, fmt.Sprintf("%d:master:%d", e.Received.Unix()-testStart.Unix(), v.Rule.ID))
 			}
 		}
 		workers[node] = e.Worker()
@@ -70,7 +70,7 @@ func correlate(t *testing.T, rules, nodes string) string {
 		if node == '.' {
 			continue
 		}
-		if id := (login{second: second + 3600*int(node), agent: int(node)}).say(t, workers[node]); id != 10 {
+		if id := (login{second: second + 3600*int(node), agent: int(node)}).send(t, workers[node]); id != 10 {
 			alerts = append(alerts, fmt.Sprintf("%d:%c:%d", second, node, id))
 		}
 	}
@@ -91,7 +91,7 @@ func TestCorrelator_QueuesAfterAnOutage(t *testing.T) {
 		}
 		w := node.Worker()
 		for _, l := range []login{{second: 0}, {second: 1}, {second: 500, address: 9}} {
-			l.say(t, w)
+			l.send(t, w)
 		}
 	}
 	if alerts != 1 {

@@ -56,7 +56,7 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 // fits reports whether text matches the condition's pattern. For most patterns the
 // literals already found in the text decide, and the pattern isn't run.
 func (w *Worker) fits(c *rule.Condition, text string) bool {
-	if c.Literals == nil || w.plain || !w.isScanned(c.Subject) {
+	if c.Literals == nil || w.noIndex || !w.isScanned(c.Subject) {
 		return c.Pattern.Match(text)
 	}
 	found := w.literals(c.Subject)

@@ -110,7 +110,7 @@ func TestProcess_AllocatesNothingWithoutAlert(t *testing.T) {
 		message := "1:[001] (web) any->/var/log/syslog:" + log
 		e := new(event.Event)
 		allocations := testing.AllocsPerRun(100, func() {
-			if err := e.Parse(message, began, "vm"); err != nil {
+			if err := e.Parse(message, testStart, "vm"); err != nil {
 				t.Fatal(err)
 			}
 			if v := w.Process(e); v.Rule != nil && v.Rule.Level > 0 {

@@ -110,7 +110,7 @@ func (l *lastLogs) write(name, log string) error {
 	if err := l.root.WriteFile(file, append([]byte(log), 0), 0o640); err != nil {
 		return err
 	}
-	return l.owner.take(l.root.Lchown, path.Dir(name), name, file)
+	return l.owner.chown(l.root.Lchown, path.Dir(name), name, file)
 }
 
 // directory returns the directory name for a host. The host name may come from a log,

@@ -38,10 +38,10 @@ type recorder struct {
 // Explain is like Process but also records its steps. It tries the rules without the
 // indexes, which is slower but gives the same verdict.
 func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
-	r, plain := new(recorder), w.plain
-	w.recorder, w.plain = r, true
+	r, plain := new(recorder), w.noIndex
+	w.recorder, w.noIndex = r, true
 	r.Decoders = w.decoders.Explain(e, func() { v = w.Process(e) })
-	w.recorder, w.plain = nil, plain
+	w.recorder, w.noIndex = nil, plain
 	if !v.Dropped {
 		r.Category = w.category()
 	}

@@ -18,7 +18,7 @@ func explainAll(t *testing.T, rules *ruleset.Ruleset, logs []string) {
 	for _, log := range logs {
 		wantEvent, want := process(t, silent, answer{Location: "/log", Event: log})
 		e := new(event.Event)
-		if err := e.Parse("1:/log:"+log, began, "vm"); err != nil {
+		if err := e.Parse("1:/log:"+log, testStart, "vm"); err != nil {
 			t.Fatal(err)
 		}
 		got, x := explaining.Explain(e)

@@ -10,8 +10,8 @@ import (
 // texts caches, for the current event, where its dynamic fields are and which literals
 // its fields contain.
 type texts struct {
-	round    uint32 // sequence number of the current event
-	dynamic  []found
+	sequence uint32 // sequence number of the current event
+	dynamic  []fieldSlot
 	literals []scanned
 	byHash   []int32 // by hash of the field name: 1 + its index in dynamic, or 0
 }
@@ -20,15 +20,15 @@ type texts struct {
 const nameBits = 12
 
 // fieldSlot locates a dynamic field that some rule refers to.
-type found struct {
-	round uint32 // sequence number of the last event that had the field
-	next  int32  // next slot with the same hash, encoded as in texts.byHash
-	at    int32  // index in that event's Dynamic
+type fieldSlot struct {
+	sequence uint32 // sequence number of the last event that had the field
+	next     int32  // next slot with the same hash, encoded as in texts.byHash
+	at       int32  // index in that event's Dynamic
 }
 
 // scanned caches the literals found in one field other than the log.
 type scanned struct {
-	round    uint32 // sequence number of the event that was scanned
+	sequence uint32 // sequence number of the event that was scanned
 	ok       bool
 	literals match.Set
 }
@@ -37,13 +37,13 @@ type scanned struct {
 // to, in lower case. The event's names are compared ignoring case, and the first field
 // of each name wins.
 func (t *texts) reset(e *event.Event, names []string) {
-	if t.round++; t.round == 0 || t.literals == nil {
+	if t.sequence++; t.sequence == 0 || t.literals == nil {
 		*t = newTexts(names)
 	}
 	for i, field := range e.Dynamic {
 		for at := t.byHash[nameHash(field.Name)]; at != 0; at = t.dynamic[at-1].next {
-			if f := &t.dynamic[at-1]; f.round != t.round && fold.Equal(field.Name, names[at-1]) {
-				f.round, f.at = t.round, int32(i)
+			if f := &t.dynamic[at-1]; f.sequence != t.sequence && fold.Equal(field.Name, names[at-1]) {
+				f.sequence, f.at = t.sequence, int32(i)
 				break
 			}
 		}
@@ -52,8 +52,8 @@ func (t *texts) reset(e *event.Event, names []string) {
 
 func newTexts(names []string) texts {
 	t := texts{
-		round:    1,
-		dynamic:  make([]found, len(names)),
+		sequence: 1,
+		dynamic:  make([]fieldSlot, len(names)),
 		literals: make([]scanned, int(rule.FirstDynamic)+len(names)),
 		byHash:   make([]int32, 1<<nameBits),
 	}
@@ -68,7 +68,7 @@ func nameHash(name string) uint64 { return fold.Hash(name) >> (64 - nameBits) }
 
 // lacks reports whether s is a dynamic field that the event doesn't have.
 func (t *texts) lacks(s rule.Subject) bool {
-	return s >= rule.FirstDynamic && t.dynamic[s-rule.FirstDynamic].round != t.round
+	return s >= rule.FirstDynamic && t.dynamic[s-rule.FirstDynamic].sequence != t.sequence
 }
 
 // literals returns the literals in a field of the event, or nil if the field is
@@ -78,12 +78,12 @@ func (w *Worker) literals(s rule.Subject) *match.Set {
 		return &w.found
 	}
 	l := &w.texts.literals[s]
-	if l.round != w.texts.round {
+	if l.sequence != w.texts.sequence {
 		text, ok := w.text(s)
 		if ok {
 			w.rules.fields.Scan(text, &l.literals)
 		}
-		l.round, l.ok = w.texts.round, ok
+		l.sequence, l.ok = w.texts.sequence, ok
 	}
 	if !l.ok {
 		return nil
@@ -93,7 +93,7 @@ func (w *Worker) literals(s rule.Subject) *match.Set {
 
 // isScanned reports whether a field has already been scanned for literals.
 func (w *Worker) isScanned(s rule.Subject) bool {
-	return s == rule.Log || w.texts.literals[s].round == w.texts.round
+	return s == rule.Log || w.texts.literals[s].sequence == w.texts.sequence
 }
 
 // text returns a field of the event and whether it is present.

@@ -15,14 +15,14 @@ func FuzzProcess(f *testing.F) {
 	f.Add(`1:x:{"win":{"system":{"providerName":"Microsoft-Windows-Sysmon","eventID":"1"},"eventdata":{"image":"C:\\a.exe"}}}`)
 	rules := load(f, shippedFiles(f), shippedSettings)
 	indexed, plain := session(f, rules), session(f, rules)
-	plain.plain = true
+	plain.noIndex = true
 	f.Fuzz(func(t *testing.T, message string) {
 		e := new(event.Event)
-		if e.Parse(message, began, "vm") != nil {
+		if e.Parse(message, testStart, "vm") != nil {
 			return
 		}
 		got := text(t, indexed.Process(e))
-		if err := e.Parse(message, began, "vm"); err != nil {
+		if err := e.Parse(message, testStart, "vm"); err != nil {
 			t.Fatal(err)
 		}
 		if want := text(t, plain.Process(e)); got != want {

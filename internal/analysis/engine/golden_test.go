@@ -79,14 +79,14 @@ func load(t testing.TB, files map[string]string, s ruleset.Settings) *ruleset.Ru
 	return rules
 }
 
-var began = time.Date(2026, 12, 18, 21, 0, 0, 0, time.UTC)
+var testStart = time.Date(2026, 12, 18, 21, 0, 0, 0, time.UTC)
 
 // process parses a recorded log line and runs it through the worker.
 func process(t testing.TB, w *Worker, a answer) (*event.Event, event.Verdict) {
 	t.Helper()
 	e := new(event.Event)
 	location := strings.NewReplacer("|", "||", ":", "|:").Replace(a.Location)
-	if err := e.Parse("1:"+location+":"+a.Event, began.Add(time.Duration(a.T*float64(time.Second))), "vm"); err != nil {
+	if err := e.Parse("1:"+location+":"+a.Event, testStart.Add(time.Duration(a.T*float64(time.Second))), "vm"); err != nil {
 		t.Fatal(err)
 	}
 	return e, w.Process(e)
@@ -285,7 +285,7 @@ func replay(t *testing.T, rules *ruleset.Ruleset, answers []answer) {
 func TestProcess_IndexAgreesWithPlainWalk(t *testing.T) {
 	rules := load(t, shippedFiles(t), shippedSettings)
 	indexed, plain := session(t, rules), session(t, rules)
-	plain.plain = true
+	plain.noIndex = true
 	answers := slices.Concat(
 		recording.Lines[answer](t, "golden/analysis/ruleset-stock.jsonl"),
 		recording.Lines[answer](t, "golden/analysis/ruleset-win.jsonl"))

@@ -115,7 +115,7 @@ func addPosition[K comparable](to *map[K]positions, k K, child int32) {
 // tryChildren returns the rule that fires among or below the children of a node.
 func (w *Worker) tryChildren(n *node) *rule.Rule {
 	x := n.index
-	if x == nil || w.plain || w.Trace != nil {
+	if x == nil || w.noIndex || w.Trace != nil {
 		for _, child := range n.children {
 			if fired := w.try(child); fired != nil {
 				return fired

@@ -14,10 +14,10 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// ownKinds holds templates of typical custom rules, each with a log that it matches.
+// customRuleKinds holds templates of typical custom rules, each with a log that it matches.
 // The events of package eventmix reach all of these rules, and many share words with
 // them.
-var ownKinds = []struct{ conditions, log string }{
+var customRuleKinds = []struct{ conditions, log string }{
 	{`<match>WORD failed|cannot open WORD</match>`, syslog + "shop: Cannot open WORD"},
 	{`<program_name>^WORD</program_name><match>started</match>`, syslog + "WORDd[7]: started"},
 	{`<regex>Started session-\d+.scope \.+ of User WORD</regex>`, syslog + "init: Started session-1.scope - 1 of User WORD"},
@@ -41,14 +41,14 @@ var ownKinds = []struct{ conditions, log string }{
 }
 
 const (
-	syslog   = "Dec 18 21:00:00 web-01 "
-	get      = ` - - [18/Dec/2026:21:00:00 +0000] "GET `
-	firstOwn = 700000 // id of the first custom rule
+	syslog        = "Dec 18 21:00:00 web-01 "
+	get           = ` - - [18/Dec/2026:21:00:00 +0000] "GET `
+	firstCustomID = 700000 // id of the first custom rule
 )
 
-// withOwnRules returns Wazuh's stock ruleset plus count custom rules, and one matching
+// withCustomRules returns Wazuh's stock ruleset plus count custom rules, and one matching
 // message for each custom rule.
-func withOwnRules(t testing.TB, count int) (files map[string]string, messages []string) {
+func withCustomRules(t testing.TB, count int) (files map[string]string, messages []string) {
 	r := rand.New(rand.NewPCG(5, 6))
 	syllables := strings.Fields("ad min ser ver log in da ta re port con fig ma il web app ex ter net sys back up us er pro xy de ploy ses sion")
 	var rules strings.Builder
@@ -57,10 +57,10 @@ func withOwnRules(t testing.TB, count int) (files map[string]string, messages []
 		for range 3 + r.IntN(2) {
 			word += syllables[r.IntN(len(syllables))]
 		}
-		kind, net := ownKinds[i%len(ownKinds)], fmt.Sprintf("10.%d.%d", i/256, i%256)
+		kind, net := customRuleKinds[i%len(customRuleKinds)], fmt.Sprintf("10.%d.%d", i/256, i%256)
 		fill := strings.NewReplacer("WORD", word, `NET\`, regexp.QuoteMeta(net)+`\`, "NET", net,
 			"NUMBER", fmt.Sprint(i), "FIELD", fmt.Sprintf("app%d.event", r.IntN(100))).Replace
-		fmt.Fprintf(&rules, "<rule id=\"%d\" level=\"%d\">%s<description>About %s</description></rule>\n", firstOwn+i, r.IntN(13), fill(kind.conditions), word)
+		fmt.Fprintf(&rules, "<rule id=\"%d\" level=\"%d\">%s<description>About %s</description></rule>\n", firstCustomID+i, r.IntN(13), fill(kind.conditions), word)
 		messages = append(messages, fill("1:[001] (web-WORD) any->/var/log/syslog:"+kind.log))
 	}
 	files = shippedFiles(t)
@@ -74,7 +74,7 @@ func mixed(t testing.TB, mix string, count int) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source.Now = func() time.Time { return began }
+	source.Now = func() time.Time { return testStart }
 	messages := make([]string, count)
 	for i := range messages {
 		messages[i] = string(source.Next().AppendFrom(nil, fmt.Sprintf("%03d", 1+i%100), "web-01"))
@@ -94,22 +94,22 @@ func firedID(t testing.TB, w *Worker, e *event.Event, message string, at time.Ti
 }
 
 func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
-	files, messages := withOwnRules(t, 1000)
+	files, messages := withCustomRules(t, 1000)
 	rules := load(t, files, shippedSettings)
 	indexed, plain := session(t, rules), session(t, rules)
-	plain.plain = true
-	fired := make([]bool, len(ownKinds))
+	plain.noIndex = true
+	fired := make([]bool, len(customRuleKinds))
 	var e event.Event
 	for _, message := range append(messages, mixed(t, eventmix.Logs+","+eventmix.JSON, 500)...) {
-		got, want := firedID(t, indexed, &e, message, began), firedID(t, plain, &e, message, began)
+		got, want := firedID(t, indexed, &e, message, testStart), firedID(t, plain, &e, message, testStart)
 		if got != want {
 			t.Fatalf("%s\nrule %d with the index, %d without", message, got, want)
 		}
-		if got >= firstOwn {
-			fired[(got-firstOwn)%len(ownKinds)] = true
+		if got >= firstCustomID {
+			fired[(got-firstCustomID)%len(customRuleKinds)] = true
 		}
 	}
-	for i, kind := range ownKinds {
+	for i, kind := range customRuleKinds {
 		if !fired[i] {
 			t.Errorf("no rule of this kind fired: %s", kind.conditions)
 		}
@@ -119,11 +119,11 @@ func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
 // BenchmarkOwnRules runs the same events through Wazuh's stock ruleset, alternately
 // with and without 10,000 custom rules. It reports the CPU time per event for both.
 func BenchmarkOwnRules(b *testing.B) {
-	files, aimed := withOwnRules(b, 10_000)
+	files, aimed := withCustomRules(b, 10_000)
 	both := [2]*ruleset.Ruleset{load(b, shippedFiles(b), shippedSettings), load(b, files, shippedSettings)}
 	for _, mix := range [][2]string{{"logs", eventmix.Logs}, {"json", eventmix.JSON}} {
 		messages := mixed(b, mix[1], len(aimed))
-		for i := 0; i < len(messages); i += len(ownKinds) + 1 {
+		for i := 0; i < len(messages); i += len(customRuleKinds) + 1 {
 			messages[i] = aimed[i]
 		}
 		b.Run(mix[0], func(b *testing.B) { compareRulesets(b, both, messages) })
@@ -146,11 +146,11 @@ func compareRulesets(b *testing.B, both [2]*ruleset.Ruleset, messages []string) 
 	var took [2]float64
 	var e event.Event
 	own := 0.0
-	for at := began; b.Loop(); at = at.Add(time.Second) {
+	for at := testStart; b.Loop(); at = at.Add(time.Second) {
 		for i, w := range workers {
 			before := cpuTime(b)
 			for _, message := range messages {
-				if firedID(b, w, &e, message, at) >= firstOwn {
+				if firedID(b, w, &e, message, at) >= firstCustomID {
 					own++
 				}
 			}

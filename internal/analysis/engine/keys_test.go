@@ -39,12 +39,12 @@ func TestKeys_AgreeWithPlainWalk(t *testing.T) {
 			"ruleset/rules/r.xml": `<group name="x,"><rule id="1" level="0"><description>x</description></rule>` + text.String() + `</group>`,
 		}, settings)
 		indexed, plain := session(t, rules), session(t, rules)
-		plain.plain = true
+		plain.noIndex = true
 		var e event.Event
 		for range 100 {
 			message := fmt.Sprintf(`1:app:{"%s":"%s","%s":"%s","a":{"%s":"%s"}}`,
 				pick("srcip", "dstip"), pick(addresses...), pick("action", "a.b", "x"), pick(words...), pick("b", "B", "c"), pick(words...))
-			if got, want := firedID(t, indexed, &e, message, began), firedID(t, plain, &e, message, began); got != want {
+			if got, want := firedID(t, indexed, &e, message, testStart), firedID(t, plain, &e, message, testStart); got != want {
 				t.Fatalf("%s%s\nrule %d with the index, %d without", &text, message, got, want)
 			}
 		}

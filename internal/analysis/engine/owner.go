@@ -10,7 +10,7 @@ import (
 type owner struct{ uid, gid int }
 
 // chown changes the owner of files, using os.Lchown or os.Root.Lchown.
-func (o owner) take(chown func(name string, uid, gid int) error, names ...string) error {
+func (o owner) chown(chown func(name string, uid, gid int) error, names ...string) error {
 	if o.uid < 0 && o.gid < 0 {
 		return nil
 	}
@@ -30,5 +30,5 @@ func (o owner) makeDir(path string, mode os.FileMode) error {
 	if err := os.MkdirAll(path, mode); err != nil {
 		return err
 	}
-	return o.take(os.Lchown, path)
+	return o.chown(os.Lchown, path)
 }

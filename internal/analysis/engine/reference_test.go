@@ -16,9 +16,9 @@ const loginRule = `<rule id="10" level="3"><decoded_as>login</decoded_as><descri
 // login is an event of loginRule.
 type login struct{ second, agent, user, address, mark int }
 
-func (l login) say(t *testing.T, w *Worker) (rule int) {
+func (l login) send(t *testing.T, w *Worker) (rule int) {
 	t.Helper()
-	return say(t, w, l.agent, l.second, fmt.Sprintf("login u%d from %d", l.user, l.address)).Rule.ID
+	return send(t, w, l.agent, l.second, fmt.Sprintf("login u%d from %d", l.user, l.address)).Rule.ID
 }
 
 // plainRule describes a frequency rule that counts logins from one address.
@@ -92,7 +92,7 @@ func compareWithReference(t *testing.T, rules []plainRule, events int, next func
 	workers, hits := []*Worker{e.Worker(), e.Worker()}, make(map[int]int)
 	for i := range events {
 		l := next(i)
-		got, want := l.say(t, workers[l.agent%2]), plain.fire(l)
+		got, want := l.send(t, workers[l.agent%2]), plain.fire(l)
 		if got != want {
 			t.Fatalf("event %d, %+v: rule %d, want %d of %+v", i, l, got, want, rules)
 		}
@@ -154,7 +154,7 @@ func TestCount_ConcurrentWorkers(t *testing.T) {
 		running.Go(func() {
 			w := e.Worker()
 			for range each {
-				if (login{agent: 1 + agent}).say(t, w) == 11 {
+				if (login{agent: 1 + agent}).send(t, w) == 11 {
 					alerts.Add(1)
 				}
 			}

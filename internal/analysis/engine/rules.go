@@ -96,13 +96,13 @@ func (r *rules) inherit(before *rules) {
 // earlier ruleset had come last.
 func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 	rules := e.rules.Load()
-	told := make([]bool, len(rules.tallies))
+	reported := make([]bool, len(rules.tallies))
 	var visit func(nodes []*rule.Node) bool
 	visit = func(nodes []*rule.Node) bool {
 		for _, n := range nodes {
 			r := n.Rule
-			if hits := rules.tallies[r.Index].hits.Load(); hits > 0 && !told[r.Index] {
-				told[r.Index] = true
+			if hits := rules.tallies[r.Index].hits.Load(); hits > 0 && !reported[r.Index] {
+				reported[r.Index] = true
 				if !yield(&r.Rule, int(hits)) {
 					return false
 				}

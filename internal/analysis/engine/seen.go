@@ -85,7 +85,7 @@ func (s *seen) open() error {
 		s.file, err = os.OpenFile(s.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
 	}
 	if err == nil {
-		err = s.owner.take(os.Lchown, s.path)
+		err = s.owner.chown(os.Lchown, s.path)
 	}
 	if err != nil {
 		return fmt.Errorf("keeping the keys seen for the first time: %w", err)
@@ -116,7 +116,7 @@ func (s *seen) add(key string, ids bool) (bool, error) {
 	}
 	var err error
 	if len(s.keys) >= s.limit {
-		err = s.turnOver()
+		err = s.rotate()
 	}
 	s.keys[maphash.String(s.seed, key)] = true
 	if s.file != nil && !openfile.HasName(s.file, s.path) {
@@ -158,7 +158,7 @@ func (s *seen) shorten(key string) string {
 }
 
 // rotate starts a new file and forgets the keys in the previously rotated one.
-func (s *seen) turnOver() error {
+func (s *seen) rotate() error {
 	s.old, s.keys = s.keys, make(map[uint64]bool)
 	if s.file == nil {
 		return nil

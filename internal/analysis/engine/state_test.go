@@ -34,11 +34,11 @@ func newEngine(t *testing.T, home, rules string) *Engine {
 
 // send processes one log from an agent, received the given number of seconds after the
 // start.
-func say(t *testing.T, w *Worker, agent, second int, log string) event.Verdict {
+func send(t *testing.T, w *Worker, agent, second int, log string) event.Verdict {
 	t.Helper()
 	e := new(event.Event)
 	message := fmt.Sprintf("1:[%03d] (host-%d) any->/log:%s", agent, agent, log)
-	if err := e.Parse(message, began.Add(time.Duration(second)*time.Second), "vm"); err != nil {
+	if err := e.Parse(message, testStart.Add(time.Duration(second)*time.Second), "vm"); err != nil {
 		t.Fatal(err)
 	}
 	return w.Process(e)
@@ -50,7 +50,7 @@ func fired(t *testing.T, w *Worker, logs ...string) string {
 	t.Helper()
 	var all []string
 	for i, log := range logs {
-		v := say(t, w, 1, i, log)
+		v := send(t, w, 1, i, log)
 		if v.Rule == nil {
 			all = append(all, "-")
 			continue
@@ -68,13 +68,13 @@ func TestIgnore(t *testing.T) {
 		t.Errorf("node: %s", got)
 	}
 	node := newEngine(t, t.TempDir(), rules).Worker()
-	if first, second := say(t, node, 1, 0, "x"), say(t, node, 1, 1, "x"); first.IsParent || !second.IsParent {
+	if first, second := send(t, node, 1, 0, "x"), send(t, node, 1, 1, "x"); first.IsParent || !second.IsParent {
 		t.Errorf("parent: %t, then %t", first.IsParent, second.IsParent)
 	}
 	w := newEngine(t, "", rules).Worker()
 	ignored := ""
 	for second, log := range logs {
-		ignored += fmt.Sprint(say(t, w, 1, second, log).Ignored, " ")
+		ignored += fmt.Sprint(send(t, w, 1, second, log).Ignored, " ")
 	}
 	if ignored != "false true true false false " {
 		t.Errorf("test session: %s", ignored)
@@ -144,7 +144,7 @@ func TestCheckDiff(t *testing.T) {
 			if got := fired(t, w, "x 1", "x 1", "x 2", "x 2", "x 1"); got != "- - 10/1 - 10/2" {
 				t.Error(got)
 			}
-			if v := say(t, w, 1, 9, "x 3"); !v.HasPrevious || v.Previous != "x 1" {
+			if v := send(t, w, 1, 9, "x 3"); !v.HasPrevious || v.Previous != "x 1" {
 				t.Errorf("the log before is %q", v.Previous)
 			}
 		})
@@ -163,7 +163,7 @@ func TestDirectory(t *testing.T) {
 
 func TestDropFirewall(t *testing.T) {
 	const rules = `<rule id="10" level="3"><if_sid>2</if_sid><description>wall</description></rule>`
-	if v := say(t, newEngine(t, "", rules).Worker(), 1, 0, "wall drop"); !v.Dropped || v.Rule != nil {
+	if v := send(t, newEngine(t, "", rules).Worker(), 1, 0, "wall drop"); !v.Dropped || v.Rule != nil {
 		t.Errorf("an event without addresses gives %+v", v)
 	}
 }
@@ -184,7 +184,7 @@ func TestCount_GlobalFrequency(t *testing.T) {
 	got := ""
 	workers := []*Worker{e.Worker(), e.Worker()}
 	for i, agent := range []int{1, 2, 1, 2, 1} {
-		got += fmt.Sprint(say(t, workers[agent-1], agent, i, "x").Rule.ID, " ")
+		got += fmt.Sprint(send(t, workers[agent-1], agent, i, "x").Rule.ID, " ")
 	}
 	// The last event doesn't raise rule 12: rule 11 has marked the newest one counted.
 	if got != "10 10 10 11 10 " {
@@ -201,8 +201,8 @@ func TestHits(t *testing.T) {
 		w := e.Worker()
 		group.Go(func() {
 			for second := range 50 {
-				say(t, w, agent, second, "x")
-				say(t, w, agent, second, "y")
+				send(t, w, agent, second, "x")
+				send(t, w, agent, second, "y")
 			}
 		})
 	}
@@ -229,7 +229,7 @@ func TestTrace(t *testing.T) {
 	w := newEngine(t, "", rules).Worker()
 	var lines []string
 	w.Trace = func(line string) { lines = append(lines, line) }
-	say(t, w, 1, 0, "y")
+	send(t, w, 1, 0, "y")
 	want := "Trying rule: 1 - all|*Rule 1 matched|*Trying child rules|Trying rule: 10 - x|Trying rule: 11 - y $(id)|*Rule 11 matched"
 	if got := strings.Join(lines, "|"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -240,8 +240,8 @@ func TestTrace(t *testing.T) {
 // doesn't fire.
 func TestCheckDiff_OtherConditionFails(t *testing.T) {
 	w := newEngine(t, t.TempDir(), `<rule id="10" level="3"><check_diff /><if_fts /><description>d</description></rule>`).Worker()
-	say(t, w, 1, 0, "one")
-	if v := say(t, w, 1, 1, "two"); v.Rule != nil || !v.HasPrevious || v.Previous != "one" {
+	send(t, w, 1, 0, "one")
+	if v := send(t, w, 1, 1, "two"); v.Rule != nil || !v.HasPrevious || v.Previous != "one" {
 		t.Errorf("got %+v", v)
 	}
 }

@@ -37,7 +37,7 @@ type Worker struct {
 
 	candidates bitmap // stack of children to try, one bitmap per tree level being visited
 
-	plain    bool      // try all children, without the indexes
+	noIndex  bool      // try all children, without the indexes
 	recorder *recorder // nil outside of Explain
 }
 

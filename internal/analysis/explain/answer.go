@@ -22,7 +22,7 @@ type RuleAnswer struct {
 // parents.
 const maxReasons = 5
 
-func (t *trial) answer(id int, v *event.Verdict) *RuleAnswer {
+func (t *inquiry) answer(id int, v *event.Verdict) *RuleAnswer {
 	a := &RuleAnswer{ID: id, Fired: v.Rule != nil && v.Rule.ID == id}
 	r, warnings := t.find(id), t.warningsAbout(id)
 	switch {
@@ -40,7 +40,7 @@ func (t *trial) answer(id int, v *event.Verdict) *RuleAnswer {
 }
 
 // warningsAbout returns the load warnings that mention a rule id.
-func (t *trial) warningsAbout(id int) (warnings []string) {
+func (t *inquiry) warningsAbout(id int) (warnings []string) {
 	names := regexp.MustCompile(fmt.Sprintf(`(?i)\brule (ID )?'?%d\b`, id))
 	for _, p := range t.Problems {
 		if names.MatchString(p.Text) && len(warnings) < maxReasons {
@@ -61,7 +61,7 @@ type obstacle struct {
 
 // whyNot returns why a rule didn't fire: its nearest obstacles, and any other
 // conditions that the event doesn't meet.
-func (t *trial) whyNot(r *rule.Rule) (reasons []string) {
+func (t *inquiry) whyNot(r *rule.Rule) (reasons []string) {
 	obstacles := t.obstacles(r, t.Tree.Roots, t.Roots, true)
 	slices.SortStableFunc(obstacles, func(a, b obstacle) int { return a.distance - b.distance })
 	nearest := obstacles[0] // never empty: every loaded rule is in the tree
@@ -94,7 +94,7 @@ func (t *trial) whyNot(r *rule.Rule) (reasons []string) {
 
 // obstacles returns one obstacle for each path from the siblings down to r. The steps
 // belong to the siblings that were tried.
-func (t *trial) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine.Step, roots bool) (found []obstacle) {
+func (t *inquiry) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine.Step, roots bool) (found []obstacle) {
 	next := 0
 	for _, n := range siblings {
 		o := obstacle{rule: n.Rule, distance: distance(n, r)}
@@ -129,7 +129,7 @@ func distance(n *rule.Node, r *rule.Rule) int {
 	return least
 }
 
-func (t *trial) describe(o obstacle) string {
+func (t *inquiry) describe(o obstacle) string {
 	who := "it"
 	if o.distance == 1 {
 		who = fmt.Sprintf("its parent %d (%s)", o.rule.ID, placeOf(o.rule))

@@ -24,7 +24,7 @@ type Condition struct {
 }
 
 // failure describes a condition that doesn't hold.
-func (t *trial) failure(c *rule.Condition) (*Condition, string) {
+func (t *inquiry) failure(c *rule.Condition) (*Condition, string) {
 	e := t.event
 	d := &Condition{Pattern: c.Text, Negate: c.Negate}
 	var value, demand string
@@ -101,7 +101,7 @@ func fieldTest(c *rule.Condition) (test, pattern, demand string) {
 }
 
 // count describes how far a frequency rule has counted.
-func (t *trial) count(r *rule.Rule, counted int) (*Condition, string) {
+func (t *inquiry) count(r *rule.Rule, counted int) (*Condition, string) {
 	d := &Condition{Test: "frequency", Counted: counted, Frequency: r.Frequency, Timeframe: r.Counts.Timeframe}
 	parts := []string{fmt.Sprintf("counted %d of %d within %d s", counted, d.Frequency, d.Timeframe)}
 	for _, s := range r.Counts.Same {

@@ -61,7 +61,7 @@ type Explainer struct {
 }
 
 // inquiry is the state of explaining one event.
-type trial struct {
+type inquiry struct {
 	*Explainer
 	*engine.Explanation
 	event  *event.Event
@@ -71,7 +71,7 @@ type trial struct {
 
 // Process analyses an event as the worker's Process does, and answers the question.
 func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report *Report) {
-	t := &trial{Explainer: x, event: e}
+	t := &inquiry{Explainer: x, event: e}
 	if q == (Question{}) {
 		v = x.Worker.Process(e)
 	} else {
@@ -102,7 +102,7 @@ func (x *Explainer) find(id int) *rule.Rule {
 }
 
 // alert reports whether a node would write an alert for the verdict, and why.
-func (t *trial) alert(v *event.Verdict) (alert bool, reason string) {
+func (t *inquiry) alert(v *event.Verdict) (alert bool, reason string) {
 	r := v.Rule
 	switch {
 	case t.DropFirewall && engine.NodeDrops(t.event):
@@ -126,7 +126,7 @@ func (t *trial) alert(v *event.Verdict) (alert bool, reason string) {
 }
 
 // reason explains why the verdict's rule fired, or why none did.
-func (t *trial) reason(v *event.Verdict) string {
+func (t *inquiry) reason(v *event.Verdict) string {
 	s := t.Winner
 	switch {
 	case s == nil && v.Rule != nil:

@@ -48,7 +48,7 @@ const maxStepBytes = 10 << 20
 
 // hasRoom reports whether a step fits in the report. It adds the step to the report's
 // size or to its count of omitted steps.
-func (t *trial) hasRoom(step any, result string) bool {
+func (t *inquiry) hasRoom(step any, result string) bool {
 	limit := maxStepBytes
 	if result == Failed || result == Skipped {
 		limit -= maxStepBytes / 10
@@ -62,7 +62,7 @@ func (t *trial) hasRoom(step any, result string) bool {
 	return true
 }
 
-func (t *trial) addDecoders() {
+func (t *inquiry) addDecoders() {
 	for _, d := range t.Decoders {
 		value := clip(d.Input)
 		s := DecoderStep{d.Name, Step{
@@ -96,7 +96,7 @@ func (t *trial) addDecoders() {
 
 // addRules adds the steps of sibling rules to the report, each followed by those of its
 // children.
-func (t *trial) addRules(steps []*engine.Step, depth int) {
+func (t *inquiry) addRules(steps []*engine.Step, depth int) {
 	for _, s := range steps {
 		t.addRule(s.Node.Rule, depth, t.step(s))
 		t.addRules(s.Children, depth+1)
@@ -112,7 +112,7 @@ func (t *trial) addRules(steps []*engine.Step, depth int) {
 	}
 }
 
-func (t *trial) addRule(r *rule.Rule, depth int, s Step) {
+func (t *inquiry) addRule(r *rule.Rule, depth int, s Step) {
 	s.Place, s.Depth = placeOf(r), depth
 	if step := (RuleStep{r.ID, r.Level, r.Description, s}); t.hasRoom(step, s.Result) {
 		t.report.Rules = append(t.report.Rules, step)
@@ -120,7 +120,7 @@ func (t *trial) addRule(r *rule.Rule, depth int, s Step) {
 }
 
 // step returns the result of a rule that was tried.
-func (t *trial) step(s *engine.Step) (step Step) {
+func (t *inquiry) step(s *engine.Step) (step Step) {
 	r := s.Node.Rule
 	switch {
 	case s.Held < len(r.Conditions):
@@ -146,7 +146,7 @@ func (t *trial) step(s *engine.Step) (step Step) {
 }
 
 // leadsToWinner reports whether r is the rule that fired or one of its ancestors.
-func (t *trial) leadsToWinner(r *rule.Rule) bool {
+func (t *inquiry) leadsToWinner(r *rule.Rule) bool {
 	for at := t.Winner; at != nil; at = at.Parent {
 		if at.Node.Rule == r {
 			return true

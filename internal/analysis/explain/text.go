@@ -10,10 +10,10 @@ import (
 const maxShown = 5
 
 // treeStep is a step in the tree that StepLines prints.
-type row struct {
+type treeStep struct {
 	Step
 	title    string
-	children []*row
+	children []*treeStep
 	hasMatch bool // one of the children matched
 }
 
@@ -39,12 +39,12 @@ func (r *Report) StepLines(all bool) []string {
 		"  location      " + quote(p.Location),
 		"  log           " + quote(p.Log),
 	}
-	var decoders, rules row
+	var decoders, rules treeStep
 	for _, s := range r.Decoders {
-		decoders.add(&row{Step: s.Step, title: s.Name})
+		decoders.add(&treeStep{Step: s.Step, title: s.Name})
 	}
 	for _, s := range r.Rules {
-		rules.add(&row{Step: s.Step, title: fmt.Sprintf("%d, level %d: %s", s.ID, s.Level, s.Description)})
+		rules.add(&treeStep{Step: s.Step, title: fmt.Sprintf("%d, level %d: %s", s.ID, s.Level, s.Description)})
 	}
 	lines = decoders.appendChildren(append(lines, "decoders"), "  ", all)
 	lines = rules.appendChildren(append(lines, "rules"), "  ", all)
@@ -55,7 +55,7 @@ func (r *Report) StepLines(all bool) []string {
 }
 
 // add inserts child under the most recently added step one level above it.
-func (r *row) add(child *row) {
+func (r *treeStep) add(child *treeStep) {
 	for depth := 0; depth < child.Depth && len(r.children) > 0; depth++ {
 		r = r.children[len(r.children)-1]
 	}
@@ -63,10 +63,10 @@ func (r *row) add(child *row) {
 	r.hasMatch = r.hasMatch || child.matched()
 }
 
-func (r *row) matched() bool { return r.Result == Matched || r.Result == Fired }
+func (r *treeStep) matched() bool { return r.Result == Matched || r.Result == Fired }
 
 // interest ranks a child that didn't match. A rank of 0 means it isn't shown.
-func (r *row) interest(child *row) (rank int) {
+func (r *treeStep) interest(child *treeStep) (rank int) {
 	if child.Result == Skipped {
 		rank += 5
 	} else if child.Near {
@@ -86,13 +86,13 @@ func (r *row) interest(child *row) (rank int) {
 }
 
 // likeliest returns the non-matching children that are most worth showing.
-func (r *row) likeliest() []*row {
-	misses := slices.DeleteFunc(slices.Clone(r.children), func(c *row) bool { return c.matched() || r.interest(c) == 0 })
-	slices.SortStableFunc(misses, func(a, b *row) int { return r.interest(b) - r.interest(a) })
+func (r *treeStep) likeliest() []*treeStep {
+	misses := slices.DeleteFunc(slices.Clone(r.children), func(c *treeStep) bool { return c.matched() || r.interest(c) == 0 })
+	slices.SortStableFunc(misses, func(a, b *treeStep) int { return r.interest(b) - r.interest(a) })
 	return misses[:min(len(misses), maxShown)]
 }
 
-func (r *row) appendChildren(lines []string, indent string, all bool) []string {
+func (r *treeStep) appendChildren(lines []string, indent string, all bool) []string {
 	likeliest, folded := r.likeliest(), map[string]int{}
 	lastHeading := "" // the steps of one decoder share a heading
 	for _, c := range r.children {

@@ -5,10 +5,10 @@ import "strings"
 // Needle is a string prepared for case-insensitive search. The search looks for its
 // rarest byte with strings.IndexByte, which is fast, and then compares the rest.
 type Needle struct {
-	text    string
-	rarest  int  // index of the rarest character in text
-	small   byte // that character in lower case
-	capital byte // that character in upper case, if it is a letter
+	text   string
+	rarest int  // index of the rarest character in text
+	lower  byte // that character in lower case
+	upper  byte // that character in upper case, if it is a letter
 }
 
 // fromFrequent lists the characters in log lines by descending frequency. Characters
@@ -32,9 +32,9 @@ func NewNeedle(text string) Needle {
 			n.rarest = i
 		}
 	}
-	n.small, n.capital = text[n.rarest], text[n.rarest]
-	if IsLetter(n.small) {
-		n.capital -= 'a' - 'A'
+	n.lower, n.upper = text[n.rarest], text[n.rarest]
+	if IsLetter(n.lower) {
+		n.upper -= 'a' - 'A'
 	}
 	return n
 }
@@ -55,9 +55,9 @@ func (n *Needle) Index(text string) int {
 		return -1
 	}
 	places := text[n.rarest : n.rarest+last+1] // the part of text where its rarest character could be
-	small, capital := strings.IndexByte(places, n.small), -1
-	if n.capital != n.small {
-		capital = strings.IndexByte(places, n.capital)
+	small, capital := strings.IndexByte(places, n.lower), -1
+	if n.upper != n.lower {
+		capital = strings.IndexByte(places, n.upper)
 	}
 	for small >= 0 || capital >= 0 {
 		at := small
@@ -68,9 +68,9 @@ func (n *Needle) Index(text string) int {
 			return at
 		}
 		if at == small {
-			small = indexFrom(places, at+1, n.small)
+			small = indexFrom(places, at+1, n.lower)
 		} else {
-			capital = indexFrom(places, at+1, n.capital)
+			capital = indexFrom(places, at+1, n.upper)
 		}
 	}
 	return -1

@@ -33,7 +33,7 @@ func (f *folder) full(limit int) bool { return f.waiting >= limit }
 
 // file is one of the files of the journal.
 type file struct {
-	is            Files
+	kind          Files
 	folder        *folder
 	tag, ext      string // "alerts" and "json" of ossec-alerts-18.json
 	link          string // name of the hard link to the current file, such as "alerts.json"
@@ -46,7 +46,7 @@ type file struct {
 	path    string
 	opened  time.Time // arrival time of the last event before the file was opened
 	number  int       // number of the current file within its day, starting at 0
-	stale   error     // why the next file couldn't be opened
+	openErr error     // why the next file couldn't be opened
 	writing []byte    // data that the writer has taken from waiting
 	written int       // bytes of writing that are in the file
 	pending records   // the records in writing
@@ -64,7 +64,7 @@ type records struct {
 }
 
 // noteArrival updates r.oldest with an event's arrival time. It ignores the zero time.
-func (r *records) since(received time.Time) {
+func (r *records) noteArrival(received time.Time) {
 	if !received.IsZero() && (r.oldest.IsZero() || received.Before(r.oldest)) {
 		r.oldest = received
 	}
@@ -90,11 +90,11 @@ func (f *file) added(n int) {
 func layout(use Files) ([]*folder, []*file) {
 	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
 	files := []*file{
-		{is: AlertsLog, folder: alerts, tag: "alerts", ext: "log"},
-		{is: AlertsJSON, folder: alerts, tag: "alerts", ext: "json"},
-		{is: ArchivesLog, folder: archives, tag: "archive", ext: "log"},
-		{is: ArchivesJSON, folder: archives, tag: "archive", ext: "json"},
-		{is: FirewallLog, folder: firewall, tag: "firewall", ext: "log"},
+		{kind: AlertsLog, folder: alerts, tag: "alerts", ext: "log"},
+		{kind: AlertsJSON, folder: alerts, tag: "alerts", ext: "json"},
+		{kind: ArchivesLog, folder: archives, tag: "archive", ext: "log"},
+		{kind: ArchivesJSON, folder: archives, tag: "archive", ext: "json"},
+		{kind: FirewallLog, folder: firewall, tag: "firewall", ext: "log"},
 	}
 	var (
 		needed  []*file
@@ -102,11 +102,11 @@ func layout(use Files) ([]*folder, []*file) {
 	)
 	for _, f := range files {
 		f.link = f.folder.name + "." + f.ext
-		if use&f.is != 0 && !counted[f.folder] {
+		if use&f.kind != 0 && !counted[f.folder] {
 			counted[f.folder], f.counts = true, true
 			f.givesPosition = f.folder == alerts
 		}
-		if f.ext == "log" || use&f.is != 0 {
+		if f.ext == "log" || use&f.kind != 0 {
 			needed = append(needed, f)
 		}
 	}
@@ -154,9 +154,9 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 	if err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
-	size, missing, err := j.mend(f, open)
+	size, missing, err := j.repair(f, open)
 	if err == nil && size == 0 {
-		err = errors.Join(open.Chmod(fileMode), j.own(path)) // override the umask
+		err = errors.Join(open.Chmod(fileMode), j.chown(path)) // override the umask
 	}
 	var id fs.FileInfo
 	if err == nil {
@@ -196,10 +196,10 @@ func (j *Journal) makeDirectories(dir string) error {
 	case err != nil:
 		return err
 	}
-	return errors.Join(os.Chmod(dir, directoryMode), j.own(dir)) // override the umask
+	return errors.Join(os.Chmod(dir, directoryMode), j.chown(dir)) // override the umask
 }
 
-func (j *Journal) own(path string) error {
+func (j *Journal) chown(path string) error {
 	if j.o.UID < 0 && j.o.GID < 0 {
 		return nil
 	}

@@ -7,7 +7,7 @@
 //
 // If a folder can't be written, for instance on a full disk, records are buffered in
 // memory, and Append blocks once the buffer is full. Append drops that folder's records
-// only after no write has succeeded for Options.Patience. Dropped records are counted
+// only after no write has succeeded for Options.DropAfter. Dropped records are counted
 // and reported to Options.Report.
 package journal
 
@@ -39,8 +39,8 @@ type Options struct {
 	UID, GID int            // owner of new files and directories; -1 keeps the process's
 	Zone     *time.Location // time zone in which days begin; nil means local time
 
-	Buffer   int           // bytes buffered per folder before Append blocks; 0 means 4 MiB
-	Patience time.Duration // how long Append blocks on a folder that can't be written; 0 means 30 s
+	Buffer    int           // bytes buffered per folder before Append blocks; 0 means 4 MiB
+	DropAfter time.Duration // how long Append blocks on a folder that can't be written; 0 means 30 s
 
 	Log *slog.Logger // nil disables logging
 
@@ -53,8 +53,8 @@ type Options struct {
 }
 
 const (
-	defaultBuffer   = 4 << 20
-	defaultPatience = 30 * time.Second
+	defaultBuffer    = 4 << 20
+	defaultDropAfter = 30 * time.Second
 
 	flushInterval = 10 * time.Millisecond // pause between writes to a file
 	flushSize     = 256 << 10             // a folder with this much buffered is written without a pause
@@ -96,8 +96,8 @@ func Open(o Options, now time.Time) (*Journal, error) {
 	if o.Buffer == 0 {
 		o.Buffer = defaultBuffer
 	}
-	if o.Patience == 0 {
-		o.Patience = defaultPatience
+	if o.DropAfter == 0 {
+		o.DropAfter = defaultDropAfter
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -143,10 +143,10 @@ func (j *Journal) Append(b *Batch) {
 	for _, f := range j.files {
 		folder := f.folder
 		much = much || folder.waiting >= flushSize && folder.failing == nil
-		if f.givesPosition && full&f.is == 0 {
-			f.queued.since(b.OldestAlert)
+		if f.givesPosition && full&f.kind == 0 {
+			f.queued.noteArrival(b.OldestAlert)
 		}
-		if full&f.is != 0 && !folder.dropping {
+		if full&f.kind != 0 && !folder.dropping {
 			folder.dropping, lossy = true, append(lossy, folder)
 		}
 	}
@@ -181,10 +181,10 @@ var errStuck = errors.New("the disk doesn't answer")
 // record as dropped.
 func (j *Journal) take(text []byte, start int, r record, full Files) {
 	for _, f := range j.files {
-		if r.files&f.is == 0 {
+		if r.files&f.kind == 0 {
 			continue
 		}
-		if full&f.is != 0 {
+		if full&f.kind != 0 {
 			if f.counts {
 				f.folder.dropped++
 			}
@@ -207,15 +207,15 @@ func (j *Journal) take(text []byte, start int, r record, full Files) {
 }
 
 // waitForRoom blocks until the folders of files have buffer space or have made no
-// progress for Options.Patience. It returns the files whose buffers are still full.
+// progress for Options.DropAfter. It returns the files whose buffers are still full.
 func (j *Journal) waitForRoom(files Files) (full Files) {
 	for {
 		full = 0
 		wait := time.Duration(0)
 		for _, f := range j.files {
-			if files&f.is != 0 && f.folder.full(j.o.Buffer) {
-				full |= f.is
-				wait = max(wait, time.Until(f.folder.progress.Add(j.o.Patience)))
+			if files&f.kind != 0 && f.folder.full(j.o.Buffer) {
+				full |= f.kind
+				wait = max(wait, time.Until(f.folder.progress.Add(j.o.DropAfter)))
 			}
 		}
 		if wait <= 0 {

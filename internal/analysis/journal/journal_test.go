@@ -326,7 +326,7 @@ func TestAppend_DiskFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var reports []string
 		j := open(t, Options{
-			Dir: dir, Use: allFiles, Buffer: 100, Patience: 30 * time.Second,
+			Dir: dir, Use: allFiles, Buffer: 100, DropAfter: 30 * time.Second,
 			Report: func(folder string, err error) { reports = append(reports, fmt.Sprint(folder, " ", err)) },
 		}, evening)
 		free := fill(t, j, "alerts")
@@ -373,7 +373,7 @@ func TestAppend_DiskFull(t *testing.T) {
 }
 
 // A blocked Append continues as soon as the buffer has space again.
-func TestAppend_RoomAgain(t *testing.T) {
+func TestAppend_ResumesWhenWritable(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		var blocked status.Stopwatch

@@ -31,13 +31,13 @@ func (j *Journal) Rotate(now time.Time) {
 		} else {
 			continue
 		}
-		if err != nil && f.stale == nil {
+		if err != nil && f.openErr == nil {
 			path := f.path
 			reports = append(reports, func() {
 				j.o.Log.Error("Can't open a new log file; the old one stays in use.", "path", path, "err", err)
 			})
 		}
-		f.stale = err
+		f.openErr = err
 	}
 	j.mu.Unlock()
 	j.io.Unlock()

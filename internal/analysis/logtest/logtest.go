@@ -47,14 +47,14 @@ type Settings struct {
 // Server serves the logtest socket.
 type Server struct {
 	c        Config
-	free     chan struct{} // semaphore that limits concurrent requests
+	slots    chan struct{} // semaphore that limits concurrent requests
 	sessions sessions
 	rulesets rulesets
 }
 
 // New returns a server.
 func New(c Config) *Server {
-	s := &Server{c: c, free: make(chan struct{}, cmp.Or(c.Threads, runtime.GOMAXPROCS(0)))}
+	s := &Server{c: c, slots: make(chan struct{}, cmp.Or(c.Threads, runtime.GOMAXPROCS(0)))}
 	s.sessions.byToken = make(map[string]*session)
 	return s
 }
@@ -83,11 +83,11 @@ func (s *Server) Serve(ctx context.Context, listener *unixsock.Listener) error {
 	return server.Serve(ctx, listener, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
 		conn.Hangup() // one request per connection
 		select {
-		case s.free <- struct{}{}:
+		case s.slots <- struct{}{}:
 		case <-ctx.Done():
 			return nil
 		}
-		defer func() { <-s.free }()
+		defer func() { <-s.slots }()
 		reply, err := s.answer(request)
 		if err != nil {
 			s.c.Log.Error(fmt.Sprintf("Can't answer at the test socket: %v", err))

@@ -178,10 +178,10 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 			for list, text := range c.Lists {
 				c.Files["etc/lists/"+list] = text
 			}
-			s, more := newServer(t, c.Files), ""
+			s, token := newServer(t, c.Files), ""
 			for _, a := range c.Answers {
 				request, err := json.Marshal(map[string]any{"command": "log_processing", "parameters": map[string]any{
-					"event": a.Event, "location": a.Location, "log_format": "syslog", "token": more,
+					"event": a.Event, "location": a.Location, "log_format": "syslog", "token": token,
 				}})
 				if err != nil {
 					t.Fatal(err)
@@ -190,7 +190,7 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 				if err := json.Unmarshal([]byte(answer(t, s, string(request))), &r); err != nil {
 					t.Fatal(err)
 				}
-				more = r.Data.Token
+				token = r.Data.Token
 				if a.Event == "K tm dstip=1.2.3.4" {
 					continue // Wazuh compares an IPv4 address with part of an IPv6 one
 				}

@@ -56,7 +56,7 @@ func (d *data) problems(problems []*ruleset.Problem) {
 		case d.Explanation != nil:
 			d.Explanation.Errors = append(d.Explanation.Errors, p.Error())
 		case p.OwnText: // Wazuh has no such message
-		case p.Warning && !p.Trial:
+		case p.Warning && !p.FailsLogtest:
 			d.warn("%s", p.Text)
 		default:
 			d.fail("%s", p.Text)

@@ -164,14 +164,14 @@ func (s *Server) removal(parameters fields, d *data) error {
 }
 
 // lineRequest holds the parameters of a log_processing request.
-type trial struct {
+type lineRequest struct {
 	location, text string
 	token          string // "" if missing or invalid
 	options        fields
 	question       explain.Question
 }
 
-func readTrial(parameters fields, d *data) (t trial, err error) {
+func parseLineRequest(parameters fields, d *data) (t lineRequest, err error) {
 	for _, name := range []string{"location", "log_format"} {
 		if text, ok := parameters.text(name); !ok || text == "" {
 			return t, refuse(codeBadField, "(7308): '%s' JSON field is required and must be a string", name)
@@ -222,7 +222,7 @@ func readTrial(parameters fields, d *data) (t trial, err error) {
 // processing handles log_processing. It starts a new session unless the request has the
 // token of an open one.
 func (s *Server) processing(parameters fields, d *data) error {
-	t, err := readTrial(parameters, d)
+	t, err := parseLineRequest(parameters, d)
 	if err != nil {
 		return err
 	}

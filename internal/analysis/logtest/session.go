@@ -133,7 +133,7 @@ type result struct {
 }
 
 // process analyses a log line in the session.
-func (t *session) process(line *trial, host string, position int64, trace func(string)) (result, error) {
+func (t *session) process(line *lineRequest, host string, position int64, trace func(string)) (result, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := &t.event

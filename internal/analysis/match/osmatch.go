@@ -35,7 +35,7 @@ func compileOSMatch(pattern string) *osMatch {
 		p.needle = fold.NewNeedle(p.text)
 		m.pieces = append(m.pieces, p)
 		m.literals = append(m.literals, p.text)
-		if p.isUnbound() {
+		if p.isUnanchored() {
 			unbound = append(unbound, p.text)
 		}
 	}
@@ -44,7 +44,7 @@ func compileOSMatch(pattern string) *osMatch {
 		m.literals = nil
 	}
 	if m.anywhere = newAnywhere(unbound); m.anywhere != nil {
-		m.pieces = slices.DeleteFunc(m.pieces, piece.isUnbound)
+		m.pieces = slices.DeleteFunc(m.pieces, piece.isUnanchored)
 	}
 	return m
 }
@@ -75,7 +75,7 @@ func (m *osMatch) Find(text string, groups []string) (end int, found []string, o
 	return len(text) - 1, groups, m.Match(text)
 }
 
-func (p piece) isUnbound() bool { return !p.start && !p.end }
+func (p piece) isUnanchored() bool { return !p.start && !p.end }
 
 func (p *piece) fits(text string) bool {
 	switch {

@@ -11,7 +11,7 @@ import (
 const unset = -2
 
 // maxBacktracks is the number of backtrack points that a search remembers.
-const maxBacks = 4
+const maxBacktracks = 4
 
 // maxReread is the number of characters that a search may read again before it gives
 // up. Nested backtracking could otherwise take n^4 steps on a text of n characters.
@@ -19,13 +19,13 @@ const maxReread = 2_000_000
 
 // backtrack is a backtrack point: the repetition at step could have continued after
 // position at.
-type back struct{ step, at int }
+type backtrack struct{ step, at int }
 
 // history is the backtracking state of a search. Being a large struct, it stays in
 // memory and leaves the registers to the variables of the inner loop.
 type history struct {
-	backs  [maxBacks]back
-	reread int // characters read again
+	backtracks [maxBacktracks]backtrack
+	reread     int // characters read again
 }
 
 // goBack accounts for moving from position s back to at, and returns at. It returns ok
@@ -82,8 +82,8 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 				repeating, s = true, end
 				continue
 			}
-			if backs < maxBacks {
-				h.backs[backs] = back{p, end}
+			if backs < maxBacktracks {
+				h.backtracks[backs] = backtrack{p, end}
 				backs++
 			}
 			repeating = st.nextClass != 0
@@ -109,8 +109,8 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 		switch {
 		case backs > 0:
 			backs--
-			p = h.backs[backs].step
-			s, ok = h.goBack(s, h.backs[backs].at)
+			p = h.backtracks[backs].step
+			s, ok = h.goBack(s, h.backtracks[backs].at)
 		case a.start:
 			return 0, false
 		case restart != unset:

@@ -10,12 +10,12 @@ type machine struct {
 	capturing bool  // the pattern has groups, and the caller wants them
 	set       []int // text position of each mark
 
-	p         int  // position in items
-	last      int  // end of the match so far, or unset
-	repeating bool // a repetition has begun
-	restart   int  // where the first item matched, or unset
-	backs     [maxBacks]back
-	backCount int
+	p          int  // position in items
+	last       int  // end of the match so far, or unset
+	repeating  bool // a repetition has begun
+	restart    int  // where the first item matched, or unset
+	backtracks [maxBacktracks]backtrack
+	backCount  int
 }
 
 // run reports whether the alternative matches. If so, m.last is the index of the
@@ -147,8 +147,8 @@ func (m *machine) accept(s int, c byte) {
 	if over {
 		m.mark(next-1, s)
 	}
-	if m.backCount < maxBacks {
-		m.backs[m.backCount] = back{m.p, s}
+	if m.backCount < maxBacktracks {
+		m.backtracks[m.backCount] = backtrack{m.p, s}
 		m.backCount++
 	}
 	m.p = next
@@ -162,7 +162,7 @@ func (m *machine) accept(s int, c byte) {
 func (m *machine) fail(s int) (int, result) {
 	if m.backCount > 0 {
 		m.backCount--
-		b := m.backs[m.backCount]
+		b := m.backtracks[m.backCount]
 		m.p = b.step
 		return b.at, goOn
 	}

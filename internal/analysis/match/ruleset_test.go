@@ -9,7 +9,7 @@ import (
 )
 
 // stockPattern is a pattern from Wazuh's stock ruleset.
-type used struct {
+type stockPattern struct {
 	element  string
 	language Language
 	text     string
@@ -23,12 +23,12 @@ var (
 
 // shippedPatterns returns the patterns in Wazuh's stock decoders and rules. It doesn't
 // parse the XML properly; it extracts whatever looks like a pattern.
-func shippedPatterns(t testing.TB) (found []used) {
+func shippedPatterns(t testing.TB) (found []stockPattern) {
 	t.Helper()
 	for _, file := range recording.Glob(t, "data/ruleset/*/*.xml") {
 		text := comment.ReplaceAllString(string(recording.Read(t, file)), "")
 		for _, m := range element.FindAllStringSubmatch(text, -1) {
-			u := used{element: m[1], text: m[3]}
+			u := stockPattern{element: m[1], text: m[3]}
 			switch m[1] {
 			case "prematch", "regex", "field":
 				u.language = OSRegex

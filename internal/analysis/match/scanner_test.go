@@ -33,7 +33,7 @@ func TestScanner(t *testing.T) {
 	}
 }
 
-func TestScanner_FindsWhatIsThere(t *testing.T) {
+func TestScanner_AgreesWithContains(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		literals := rapid.SliceOfN(someText(7), 0, 100).Draw(t, "literals")
 		s := NewScanner(literals)

@@ -37,7 +37,7 @@ const (
 	pageRows = 100
 )
 
-type row struct {
+type queryRow struct {
 	ID         string
 	Name       string
 	ExternalID string `json:"external_id"`
@@ -47,14 +47,14 @@ type row struct {
 // Load reads all techniques.
 func Load(ctx context.Context, db database.Database) (Techniques, error) {
 	tactics := map[string]alert.Tactic{}
-	err := pages(ctx, db, tacticsQuery, func(r row) {
+	err := pages(ctx, db, tacticsQuery, func(r queryRow) {
 		tactics[r.ID] = alert.Tactic{ID: r.ExternalID, Name: r.Name}
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read MITRE tactics: %w", err)
 	}
 	tacticsOf := map[string][]alert.Tactic{}
-	err = pages(ctx, db, phasesQuery, func(r row) {
+	err = pages(ctx, db, phasesQuery, func(r queryRow) {
 		if tactic, known := tactics[r.Tactic]; known {
 			tacticsOf[r.ID] = append(tacticsOf[r.ID], tactic)
 		}
@@ -63,7 +63,7 @@ func Load(ctx context.Context, db database.Database) (Techniques, error) {
 		return nil, fmt.Errorf("read tactics of MITRE techniques: %w", err)
 	}
 	techniques := Techniques{}
-	err = pages(ctx, db, techniquesQuery, func(r row) {
+	err = pages(ctx, db, techniquesQuery, func(r queryRow) {
 		techniques[r.ExternalID] = technique{name: r.Name, tactics: tacticsOf[r.ID]}
 	})
 	if err != nil {
@@ -76,9 +76,9 @@ func Load(ctx context.Context, db database.Database) (Techniques, error) {
 }
 
 // pages calls add for each row of a query.
-func pages(ctx context.Context, db database.Database, query string, add func(row)) error {
+func pages(ctx context.Context, db database.Database, query string, add func(queryRow)) error {
 	for offset := 0; ; offset += pageRows {
-		rows, err := database.Rows[row](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))
+		rows, err := database.Rows[queryRow](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))
 		if err != nil {
 			return err
 		}

@@ -131,9 +131,9 @@ func (o *Output) Journal() *journal.Journal { return o.journal }
 // Renderer returns the renderer used for events.
 func (o *Output) Renderer() *alert.Renderer { return o.renderer }
 
-// Ended counts an event that a decoder consumed, so that it reaches neither the rules
+// CountConsumed counts an event that a decoder consumed, so that it reaches neither the rules
 // nor a Worker. kind is the first byte of its message.
-func (o *Output) Ended(kind byte) { o.statistics.Ended(kind) }
+func (o *Output) CountConsumed(kind byte) { o.statistics.CountConsumed(kind) }
 
 // Close writes the buffered records and closes the files. Flush all workers first. If a
 // file can't be written, Close retries until ctx ends.

@@ -112,7 +112,7 @@ func TestDayChange_Recorded(t *testing.T) {
 		send("2026-12-18 23:59:49.704", "LAB two", two)
 		send("2026-12-18 23:59:49.704", "LAB zero", zero)
 		send("2026-12-18 23:59:49.704", "nothing", nil)
-		out.Ended('8')
+		out.CountConsumed('8')
 		send("2026-12-19 00:00:11.716", "LAB mail", mail)
 		until("2026-12-19 00:00:14.000")
 		stop()

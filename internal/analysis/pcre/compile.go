@@ -238,7 +238,7 @@ func (c *compiler) run(n *node) {
 	body := n.subs[0]
 	s := body.set
 	if body.kind == kindChar {
-		s = one(body.char, body.fold)
+		s = singleton(body.char, body.fold)
 	}
 	if n.min > 0 {
 		for range n.min {

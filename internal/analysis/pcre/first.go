@@ -27,7 +27,7 @@ func (c *compiler) charsAt(pc int32) *set {
 
 // secondCharsAt returns the possible second characters of a match that starts at
 // instruction pc, or nil if they are unknown.
-func (c *compiler) charsBehind(pc int32) *set {
+func (c *compiler) secondCharsAt(pc int32) *set {
 	for c.program[pc].op == opSave {
 		pc++
 	}
@@ -35,7 +35,7 @@ func (c *compiler) charsBehind(pc int32) *set {
 	case in.op == opSet, in.op == opText && len(in.text) == 1, in.op == opFoldedText && len(in.text) == 1:
 		return c.charsAt(pc + 1)
 	case in.op == opText || in.op == opFoldedText:
-		s := one(in.text[1], in.op == opFoldedText && fold.IsLetter(in.text[1]))
+		s := singleton(in.text[1], in.op == opFoldedText && fold.IsLetter(in.text[1]))
 		return &s
 	}
 	return nil
@@ -49,7 +49,7 @@ func (c *compiler) addChars(pc int32, s *set, left *int) bool {
 		case opFail:
 			return true
 		case opText, opFoldedText:
-			s.addAll(one(in.text[0], in.op == opFoldedText && fold.IsLetter(in.text[0])))
+			s.addAll(singleton(in.text[0], in.op == opFoldedText && fold.IsLetter(in.text[0])))
 			return true
 		case opSet:
 			s.addAll(*in.set)

@@ -117,7 +117,7 @@ func (s set) members(limit int) (members []byte, ok bool) {
 }
 
 // singleton returns the set of one character, in both cases if fold is set.
-func one(c byte, fold bool) set {
+func singleton(c byte, fold bool) set {
 	var s set
 	s.add(c)
 	if fold {

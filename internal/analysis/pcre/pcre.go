@@ -63,7 +63,7 @@ func Compile(pattern string) (*Regexp, error) {
 	}
 	first := c.charsAt(0)
 	if first != nil {
-		r.starts = startTable(first, c.charsBehind(0))
+		r.starts = startTable(first, c.secondCharsAt(0))
 	}
 	if op := c.program[0].op; (op == opText || op == opFoldedText) && !r.anchored {
 		r.prefix, r.hasPrefix = fold.NewNeedle(fold.ToLower(c.program[0].text)), true
@@ -171,7 +171,7 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	m.text = text
 	m.stack = m.stack[:0]
 	m.steps = 0
-	m.remembering = false
+	m.memoising = false
 	m.exhausted = false
 	m.saveFrom = 0
 	if !capturing && r.pure {

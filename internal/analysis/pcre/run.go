@@ -8,15 +8,15 @@ import (
 
 // matcher holds the state of one search. Matchers are pooled and reused.
 type matcher struct {
-	regexp      *Regexp
-	text        string
-	slots       []int32 // positions of groups and loops, -1 if unset
-	saveFrom    int32   // slots below this aren't needed and aren't saved
-	stack       []frame
-	steps       int
-	remembering bool
-	exhausted   bool
-	visited     []uint64 // when memoising: one bit for each pair of instruction and position
+	regexp    *Regexp
+	text      string
+	slots     []int32 // positions of groups and loops, -1 if unset
+	saveFrom  int32   // slots below this aren't needed and aren't saved
+	stack     []frame
+	steps     int
+	memoising bool
+	exhausted bool
+	visited   []uint64 // when memoising: one bit for each pair of instruction and position
 
 	fewSlots  [16]int32 // inline storage that is enough for most patterns
 	fewFrames [24]frame
@@ -58,7 +58,7 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 	program, text := m.regexp.program, m.text
 	for {
 		in := &program[pc]
-		ok := !m.remembering || m.visit(pc, pos)
+		ok := !m.memoising || m.visit(pc, pos)
 		if ok {
 			switch in.op {
 			case opMatch, opDone:
@@ -76,7 +76,7 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 					pos++
 				}
 			case opRun:
-				if m.remembering && in.max < 0 {
+				if m.memoising && in.max < 0 {
 					pc, pos = m.takeOne(in, pc, pos)
 					continue
 				}
@@ -118,7 +118,7 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 			pc++
 			continue
 		}
-		if pc, pos, ok = m.back(base); !ok {
+		if pc, pos, ok = m.backtrack(base); !ok {
 			return 0, false
 		}
 	}
@@ -248,8 +248,8 @@ func (m *matcher) takeMore(in *instruction, pc int32, pos, limit int) (int, bool
 }
 
 // backtrack pops frames above base until it finds one from which matching can resume.
-func (m *matcher) back(base int) (pc int32, pos int, ok bool) {
-	if m.steps++; m.steps > freeSteps && !m.remembering {
+func (m *matcher) backtrack(base int) (pc int32, pos int, ok bool) {
+	if m.steps++; m.steps > freeSteps && !m.memoising {
 		m.limit()
 	}
 	for len(m.stack) > base && !m.exhausted {
@@ -310,7 +310,7 @@ func (m *matcher) limit() {
 	}
 	m.visited = m.visited[:words]
 	clear(m.visited)
-	m.remembering = true
+	m.memoising = true
 }
 
 // visit marks a pair of instruction and position and reports whether it is new. A

@@ -61,13 +61,13 @@ func (d *draft) attribute(f *file, name string, a rulexml.Attr) string {
 		}
 		d.frequency = number - 2
 	case "timeframe":
-		return first(5, &d.timeframe, a.Value, invalid("timeframe", " (max 5 digits)"))
+		return setFromDigits(5, &d.timeframe, a.Value, invalid("timeframe", " (max 5 digits)"))
 	case "ignore":
-		return first(6, &d.ignore, a.Value, invalid("ignore_time", " (max 6 digits)"))
+		return setFromDigits(6, &d.ignore, a.Value, invalid("ignore_time", " (max 6 digits)"))
 	case "maxsize":
-		return first(4, &d.maxSize, a.Value, invalid("maxsize", ""))
+		return setFromDigits(4, &d.maxSize, a.Value, invalid("maxsize", ""))
 	case "accuracy":
-		return first(4, &d.accuracy, a.Value, invalid("accuracy", ""))
+		return setFromDigits(4, &d.accuracy, a.Value, invalid("accuracy", ""))
 	case "noalert":
 		if a.Value != "0" && a.Value != "1" {
 			f.warn("Invalid value for attribute 'noalert'")
@@ -100,7 +100,7 @@ func digits(text string) (int, bool) {
 
 // setFromDigits sets *value from the first count digits of text and ignores further
 // digits. It returns problem if text contains anything but digits, and otherwise "".
-func first(count int, value *int, text, problem string) string {
+func setFromDigits(count int, value *int, text, problem string) string {
 	if _, ok := digits(text); !ok {
 		return problem
 	}

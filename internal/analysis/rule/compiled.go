@@ -31,8 +31,8 @@ func hasLongID(e *event.Event) bool {
 // differentWindowsUsers reports whether the target account and the caller of a Windows
 // event differ. A name ends at a tab or at two spaces.
 func differentWindowsUsers(e *event.Event) bool {
-	target, hasTarget := accountBehind(e.Log, "Target Account Name")
-	caller, hasCaller := accountBehind(e.Log, "Caller User Name")
+	target, hasTarget := accountAfter(e.Log, "Target Account Name")
+	caller, hasCaller := accountAfter(e.Log, "Caller User Name")
 	if !hasTarget || !hasCaller {
 		return false
 	}
@@ -48,7 +48,7 @@ func differentWindowsUsers(e *event.Event) bool {
 }
 
 // accountAfter returns the text after the first colon that follows label.
-func accountBehind(log, label string) (string, bool) {
+func accountAfter(log, label string) (string, bool) {
 	_, rest, ok := strings.Cut(log, label)
 	if !ok {
 		return "", false

@@ -72,7 +72,7 @@ type counting struct {
 
 	same, different             []Subject
 	sameFields, differentFields []string // dynamic names in same_field and different_field
-	further                     bool     // has a comparison of a static field other than same_srcip
+	otherComparison             bool     // has a comparison of a static field other than same_srcip
 }
 
 // search selects the earlier events that a rule counts. Overwriting a rule doesn't

@@ -100,7 +100,7 @@ func (f *file) warn(format string, args ...any) {
 // starting.
 func (f *file) fault(format string, args ...any) {
 	f.warn(format, args...)
-	f.problems[len(f.problems)-1].Trial = true
+	f.problems[len(f.problems)-1].FailsLogtest = true
 }
 
 // refuse records Wazuh's messages for a rejected file and returns a refusal.

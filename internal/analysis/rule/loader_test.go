@@ -29,8 +29,8 @@ func read(t testing.TB, text string) (*Loader, bool) {
 
 // isRejectedByLogtest reports whether a logtest session would reject the files although
 // a node starts with them.
-func isTrialRefused(l *Loader) bool {
-	return slices.ContainsFunc(l.Problems(), func(p *rulexml.Problem) bool { return p.Trial })
+func isRejectedByLogtest(l *Loader) bool {
+	return slices.ContainsFunc(l.Problems(), func(p *rulexml.Problem) bool { return p.FailsLogtest })
 }
 
 func messages(l *Loader) []string {
@@ -40,7 +40,7 @@ func messages(l *Loader) []string {
 			continue
 		}
 		level := "ERROR: "
-		if p.Warning && !p.Trial {
+		if p.Warning && !p.FailsLogtest {
 			level = "WARNING: "
 		}
 		texts = append(texts, level+p.Text)
@@ -60,7 +60,7 @@ func TestRead_RecordedProblems(t *testing.T) {
 		}
 		t.Run(want.Name, func(t *testing.T) {
 			l, loaded := read(t, want.Text)
-			if loaded = loaded && !isTrialRefused(l); loaded != want.Loaded {
+			if loaded = loaded && !isRejectedByLogtest(l); loaded != want.Loaded {
 				t.Errorf("loaded: %t, want %t", loaded, want.Loaded)
 			}
 			expected := slices.DeleteFunc(want.Messages, func(m string) bool { return strings.Contains(m, "(7311)") })

@@ -24,7 +24,7 @@ const maxPlaces = 1_000_000
 func (f *file) insert(d *draft) bool {
 	switch {
 	case d.id < 10:
-		f.hang(d, nil)
+		f.addPlace(d, nil)
 		return true
 	case d.ifSID != nil:
 		return f.insertBySID(d)
@@ -35,17 +35,17 @@ func (f *file) insert(d *draft) bool {
 			return false
 		}
 		parents := slices.DeleteFunc(slices.Clone(f.drafts), func(p *draft) bool { return p.rank < level*100 })
-		if !f.below(d, parents) {
+		if !f.addUnderAll(d, parents) {
 			f.warn("(7608): Level ID '%d' was not found. Invalid 'if_level'. Rule '%d' will be ignored.", level*100, d.id)
 			return false
 		}
 	case d.ifGroup != nil:
-		if !f.below(d, f.inGroup(*d.ifGroup)) {
+		if !f.addUnderAll(d, f.inGroup(*d.ifGroup)) {
 			f.warn("(7610): Group '%s' was not found. Invalid 'if_group'. Rule '%d' will be ignored.", *d.ifGroup, d.id)
 			return false
 		}
 	default:
-		if !f.belowRoot(d) {
+		if !f.addUnderRoot(d) {
 			f.warn("(7611): Category was not found. Invalid 'category'. Rule '%d' will be ignored.", d.id)
 			return false
 		}
@@ -68,7 +68,7 @@ func (f *file) insertBySID(d *draft) bool {
 	}
 	for _, word := range words {
 		id, _ := digits(word)
-		if id == 0 && f.belowRoot(d) || id != 0 && f.belowRule(d, id) {
+		if id == 0 && f.addUnderRoot(d) || id != 0 && f.addUnderRule(d, id) {
 			found = true
 		} else {
 			f.warn("(7617): Signature ID '%d' was not found and will be ignored in the 'if_sid' option of rule '%d'.", id, d.id)
@@ -82,7 +82,7 @@ func (f *file) insertBySID(d *draft) bool {
 		}
 		f.warn("(7607): Invalid '%s'. Signature ID must be an integer. Rule '%d' will be ignored.", element, d.id)
 		return found
-	case separated(rune(list[len(list)-1])) && f.belowRoot(d):
+	case separated(rune(list[len(list)-1])) && f.addUnderRoot(d):
 		found = true
 	}
 	if !found {
@@ -93,7 +93,7 @@ func (f *file) insertBySID(d *draft) bool {
 
 // addPlace inserts the rule under parent, or among the roots if parent is nil. It goes
 // before the first sibling of lower rank.
-func (l *Loader) hang(d *draft, parent *place) {
+func (l *Loader) addPlace(d *draft, parent *place) {
 	siblings := &l.roots
 	if parent != nil {
 		siblings = &parent.children
@@ -110,10 +110,10 @@ func (l *Loader) hang(d *draft, parent *place) {
 
 // addUnderRoot adds the rule under the first root of its category, and reports whether
 // there is one.
-func (l *Loader) belowRoot(d *draft) bool {
+func (l *Loader) addUnderRoot(d *draft) bool {
 	for _, root := range l.roots {
 		if root.category == d.category {
-			l.hang(d, root)
+			l.addPlace(d, root)
 			return true
 		}
 	}
@@ -122,10 +122,10 @@ func (l *Loader) belowRoot(d *draft) bool {
 
 // addUnderAll adds the rule under every place of the parents. It returns false if there
 // are no parents.
-func (l *Loader) below(d *draft, parents []*draft) bool {
+func (l *Loader) addUnderAll(d *draft, parents []*draft) bool {
 	for _, parent := range parents {
 		for _, p := range parent.places {
-			l.hang(d, p)
+			l.addPlace(d, p)
 		}
 	}
 	return len(parents) > 0
@@ -133,7 +133,7 @@ func (l *Loader) below(d *draft, parents []*draft) bool {
 
 // addUnderRule adds the rule under the rule with the given id, and reports whether that
 // rule exists.
-func (l *Loader) belowRule(d *draft, id int) bool {
+func (l *Loader) addUnderRule(d *draft, id int) bool {
 	parent := l.byID[id]
 	if id == d.id {
 		parent = d // a rule can be its own parent if it is already under another one
@@ -143,7 +143,7 @@ func (l *Loader) belowRule(d *draft, id int) bool {
 	}
 	d.category = parent.category
 	for _, p := range searched(parent.places) {
-		l.hang(d, p)
+		l.addPlace(d, p)
 	}
 	return true
 }

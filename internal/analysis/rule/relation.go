@@ -70,7 +70,7 @@ func (d *draft) counts() *Counts {
 	}
 	// When same_field is combined with another comparison, Wazuh reads past the end of
 	// an array and ends up comparing the logs too. Do the same.
-	if d.further || d.search == searchAll {
+	if d.otherComparison || d.search == searchAll {
 		if d.sameFields != nil {
 			c.Same = append(c.Same[:len(c.Same):len(c.Same)], Log)
 		}

@@ -137,7 +137,7 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 	code, value := splitMessage(p.Text)
 	id, _ := strconv.Atoi(value)
 	switch d := c.definitionAt(at); {
-	case p.Unread:
+	case p.Unreadable:
 		c.report(loadError, at, "%s", p.Text).advise("Make the file readable.").Fatal = true
 	case code == "1103":
 		c.report(loadWarning, at, "%s", p.Text).advise("Create the file, or remove it from <ruleset> in ossec.conf.")

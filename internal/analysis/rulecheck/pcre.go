@@ -41,7 +41,7 @@ func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 	case syntax.OpLiteral:
 		if slices.ContainsFunc(re.Rune, unicode.IsLetter) {
 			folds := re.Flags&syntax.FoldCase != 0
-			s.foldsCase, s.heedsCase = s.foldsCase || folds, s.heedsCase || !folds
+			s.foldsCase, s.caseSensitive = s.foldsCase || folds, s.caseSensitive || !folds
 		}
 		return []string{strings.ReplaceAll(string(re.Rune), "\n", gap)} // $ also matches before a line feed
 	case syntax.OpCapture, syntax.OpAlternate:

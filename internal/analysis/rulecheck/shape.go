@@ -21,12 +21,12 @@ const (
 // for every other construct. Every matching text fits one of the outlines. An outline
 // without a gap is exact: every text that fits it matches.
 type shape struct {
-	pattern   *match.Pattern // nil for a comparison with plain text
-	outlines  []string
-	lower     []string // the outlines in lower case
-	heedsCase bool     // some part of the pattern is case-sensitive
-	foldsCase bool     // some part of the pattern ignores case
-	anyText   bool     // the pattern matches every non-empty text
+	pattern       *match.Pattern // nil for a comparison with plain text
+	outlines      []string
+	lower         []string // the outlines in lower case
+	caseSensitive bool     // some part of the pattern is case-sensitive
+	foldsCase     bool     // some part of the pattern ignores case
+	anyText       bool     // the pattern matches every non-empty text
 }
 
 type patternKey struct {
@@ -71,7 +71,7 @@ func newShape(key patternKey) *shape {
 // exactly returns the shape that matches only text, case-sensitively.
 func exactly(text string) *shape {
 	o := textStart + text + textEnd
-	return &shape{outlines: []string{o}, lower: []string{fold.ToLower(o)}, heedsCase: true}
+	return &shape{outlines: []string{o}, lower: []string{fold.ToLower(o)}, caseSensitive: true}
 }
 
 // alternatives splits a pattern at each | outside groups and classes.
@@ -132,7 +132,7 @@ func (s *shape) implies(other *shape) bool {
 		return true
 	}
 	ours, theirs := s.lower, other.lower
-	if other.heedsCase {
+	if other.caseSensitive {
 		if s.foldsCase {
 			return false
 		}

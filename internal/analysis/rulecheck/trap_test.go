@@ -63,13 +63,13 @@ type trap struct {
 	name            Name
 	about           string
 	decoders, rules string
-	wish            string // a ruletest case for the behaviour that the author intended
+	intent          string // a ruletest case for the behaviour that the author intended
 	options         Options
 }
 
-func (tr trap) source(mended bool) *ruleset.Source {
+func (tr trap) source(fixed bool) *ruleset.Source {
 	choice := "$1"
-	if mended {
+	if fixed {
 		choice = "$2"
 	}
 	return sourceOf(remedy.ReplaceAllString(tr.decoders, choice), remedy.ReplaceAllString(tr.rules, choice))
@@ -87,23 +87,23 @@ func proveTraps(t *testing.T, traps []trap) {
 			if !slices.ContainsFunc(found, func(f *Finding) bool { return f.Name == tr.name && f.Line > 0 && f.Advice != "" }) || strings.Contains(show(found), "%!") {
 				t.Errorf("findings:\n%s", show(found))
 			}
-			if failures(t, tr.source(false), tr.wish) == nil {
+			if failures(t, tr.source(false), tr.intent) == nil {
 				t.Error("the trap does no harm")
 			}
 			if found := Check(tr.source(true), tr.options); found != nil {
 				t.Errorf("findings after the remedy:\n%s", show(found))
 			}
-			if left := failures(t, tr.source(true), tr.wish); left != nil {
+			if left := failures(t, tr.source(true), tr.intent); left != nil {
 				t.Errorf("the remedy doesn't work: %v", left)
 			}
 		})
 	}
 }
 
-func failures(t *testing.T, s *ruleset.Source, wish string) []ruletest.Failure {
+func failures(t *testing.T, s *ruleset.Source, intent string) []ruletest.Failure {
 	t.Helper()
 	rules, problems, err := s.Compile()
-	cases, mistakes := ruletest.Parse("wish.ini", []byte("[wish]\n"+wish))
+	cases, mistakes := ruletest.Parse("wish.ini", []byte("[wish]\n"+intent))
 	if err != nil || mistakes != nil {
 		t.Fatal(err, problems, mistakes)
 	}

@@ -27,10 +27,10 @@ const defaultPattern = ".xml$"
 
 // selection holds the settings that select either the decoder files or the rule files.
 type selection struct {
-	normal   string // default directory
-	dirs     []Dir
-	includes []string
-	excludes []string
+	defaultDir string // default directory
+	dirs       []Dir
+	includes   []string
+	excludes   []string
 }
 
 func (s Settings) decoders() selection {
@@ -60,13 +60,13 @@ func (s selection) files(home string) ([]string, error) {
 	var files []string
 	for _, name := range s.includes {
 		if !strings.Contains(name, "/") {
-			name = s.normal + "/" + name
+			name = s.defaultDir + "/" + name
 		}
 		files = append(files, name)
 	}
 	dirs := s.dirs
 	if len(dirs) == 0 {
-		dirs = []Dir{{Path: s.normal}}
+		dirs = []Dir{{Path: s.defaultDir}}
 	}
 	for _, dir := range dirs {
 		found, err := dir.files(home)

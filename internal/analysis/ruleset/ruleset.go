@@ -124,7 +124,7 @@ func (l *loading) lists() (map[string]*list.List, error) {
 	for _, f := range l.source.Lists {
 		switch {
 		case f.Err != nil:
-			l.problems = append(l.problems, f.unread())
+			l.problems = append(l.problems, f.unreadable())
 		case lists[f.Name] == nil:
 			read, problems := list.Read(f.Name, f.Text)
 			l.problems = append(l.problems, problems...)
@@ -179,7 +179,7 @@ func (l *loading) readAll(kind string, files []File, to loader) error {
 	for _, f := range files {
 		switch {
 		case f.Err != nil:
-			l.problems = append(l.problems, f.unread())
+			l.problems = append(l.problems, f.unreadable())
 		case !to.Read(f.Name, f.Text):
 			l.problems = append(l.problems, to.Problems()...)
 			return fmt.Errorf("%w: %s file %s", ErrRefused, kind, f.Name)

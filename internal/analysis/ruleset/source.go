@@ -51,13 +51,13 @@ func readFiles(home string, names []string) []File {
 	return files
 }
 
-// unread returns the warning about a file that can't be read.
-func (f *File) unread() *Problem {
+// unreadable returns the warning about a file that can't be read.
+func (f *File) unreadable() *Problem {
 	var number syscall.Errno
 	errors.As(f.Err, &number)
 	reason := number.Error()
 	return &Problem{
-		File: f.Name, Warning: true, Unread: !errors.Is(f.Err, fs.ErrNotExist),
+		File: f.Name, Warning: true, Unreadable: !errors.Is(f.Err, fs.ErrNotExist),
 		Text: fmt.Sprintf("(1103): Could not open file '%s' due to [(%d)-(%s)].", f.Name, int(number), strings.ToUpper(reason[:1])+reason[1:]),
 	}
 }

@@ -8,13 +8,13 @@ import (
 // Problem is a warning or an error in a decoder or rule file. After a warning the rest
 // of the file is still used; an error rejects the whole ruleset.
 type Problem struct {
-	File    string // "" if the problem isn't in a particular file
-	Line    int    // 0 if the problem isn't on a particular line
-	Text    string
-	Warning bool
-	Trial   bool // a warning that makes logtest reject the ruleset, although a node starts with it
-	Unread  bool // the file exists but can't be read
-	OwnText bool // Wazuh has no such message, so its logtest replies don't include it
+	File         string // "" if the problem isn't in a particular file
+	Line         int    // 0 if the problem isn't on a particular line
+	Text         string
+	Warning      bool
+	FailsLogtest bool // a warning that makes logtest reject the ruleset, although a node starts with it
+	Unreadable   bool // the file exists but can't be read
+	OwnText      bool // Wazuh has no such message, so its logtest replies don't include it
 }
 
 // Error returns the text, prefixed with the file and line if they are known.

@@ -20,14 +20,14 @@ const (
 	littleWaiting = examineTime / 60
 	// checksToChange is the number of bad checks that raise the condition, and of good
 	// checks that clear it.
-	steady = 2
+	checksToChange = 2
 )
 
 // watch checks periodically whether the analysis keeps up, until ctx ends.
 func (s *Service) watch(ctx context.Context) error {
 	ticks := time.NewTicker(examineTime)
 	defer ticks.Stop()
-	last, looks := s.behind.Total(), 0
+	last, score := s.behind.Total(), 0
 	limited := s.limit.waited()
 	for {
 		select {
@@ -36,7 +36,7 @@ func (s *Service) watch(ctx context.Context) error {
 		case <-ticks.C:
 		}
 		waited, byLimit := s.behind.Total(), s.limit.waited()
-		looks = s.examine(looks, waited-last, byLimit-limited)
+		score = s.examine(score, waited-last, byLimit-limited)
 		last, limited = waited, byLimit
 	}
 }
@@ -44,17 +44,17 @@ func (s *Service) watch(ctx context.Context) error {
 // examine evaluates one interval and raises or clears the condition. It takes and
 // returns a score that bad checks raise up to checksToChange and good checks lower to
 // 0.
-func (s *Service) examine(looks int, waited, limited time.Duration) int {
+func (s *Service) examine(score int, waited, limited time.Duration) int {
 	switch {
 	case waited >= muchWaiting:
-		looks = min(looks+1, steady)
+		score = min(score+1, checksToChange)
 	case waited < littleWaiting:
-		looks = max(looks-1, 0)
+		score = max(score-1, 0)
 	}
-	switch looks {
+	switch score {
 	case 0:
 		s.c.Health.Clear(analysisBehind)
-	case steady:
+	case checksToChange:
 		if waited < muchWaiting {
 			break
 		}
@@ -66,5 +66,5 @@ func (s *Service) examine(looks int, waited, limited time.Duration) int {
 		s.c.Health.Raise(analysisBehind, status.Warning,
 			fmt.Sprintf("%s: agents and programs had to wait %d s of the last minute. Nothing is lost while they have room for their events.", text, int(waited.Seconds())), remedy)
 	}
-	return looks
+	return score
 }

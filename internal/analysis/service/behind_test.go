@@ -42,7 +42,7 @@ func TestExamine_NamesTheLimit(t *testing.T) {
 		limited time.Duration
 		want    string
 	}{{0, "More events come than this node can analyse"}, {50 * time.Second, "the limit of 500 a second"}} {
-		s.examine(steady, time.Minute, c.limited)
+		s.examine(checksToChange, time.Minute, c.limited)
 		if all := s.c.Health.All(); len(all) != 1 || !strings.Contains(all[0].Detail, c.want) || !strings.Contains(all[0].Detail, "wait 60 s") {
 			t.Errorf("%+v, want %q", all, c.want)
 		}

@@ -161,7 +161,7 @@ func TestLoader_FilesThatNeverSettle(t *testing.T) {
 				} else if err := os.WriteFile(filepath.Join(c.Home, testRuleFile), []byte(text), 0o640); err != nil {
 					t.Fatal(err)
 				}
-				rules, _ := l.look()
+				rules, _ := l.poll()
 				loaded = loaded || rules != nil
 			}
 			if loaded == inPlace {

@@ -27,7 +27,7 @@ type RulesetState struct {
 // faults returns the problems that make a ruleset unusable, or nil.
 func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
 	for _, p := range c.problems {
-		if !p.Warning || p.Unread && (c.err != nil || l.losesRules(p)) {
+		if !p.Warning || p.Unreadable && (c.err != nil || l.losesRules(p)) {
 			faults = append(faults, p)
 		}
 	}

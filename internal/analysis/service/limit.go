@@ -12,11 +12,11 @@ import (
 // limiter implements <limits><eps> with a sliding window. A window of timeframe seconds
 // has maximum*timeframe credits, and each event uses one.
 type limiter struct {
-	mu      sync.Mutex
-	credits int
-	used    []int            // credits taken in each second of the window; the current one is last
-	more    wakeup.Broadcast // notified when credits are returned
-	held    status.Stopwatch // runs while a worker waits for credits
+	mu       sync.Mutex
+	credits  int
+	used     []int            // credits taken in each second of the window; the current one is last
+	refilled wakeup.Broadcast // notified when credits are returned
+	held     status.Stopwatch // runs while a worker waits for credits
 }
 
 // newLimiter returns a limiter. For a maximum of 0 it returns nil, which is a valid
@@ -39,7 +39,7 @@ func (l *limiter) take(ctx context.Context, n int, idle func()) int {
 		got := min(n, l.credits)
 		l.credits -= got
 		l.used[len(l.used)-1] += got
-		more := l.more.Next()
+		more := l.refilled.Next()
 		l.mu.Unlock()
 		if got > 0 {
 			return got
@@ -88,6 +88,6 @@ func (l *limiter) advance() {
 	l.used[len(l.used)-1] = 0
 	if back > 0 {
 		l.credits += back
-		l.more.Notify()
+		l.refilled.Notify()
 	}
 }

@@ -21,7 +21,7 @@ const (
 	maxSettling = time.Second
 	// pollInterval is the time between two checks of the files. It bounds the delay for
 	// a change that Config.Watch misses.
-	lookTime = 5 * time.Second
+	pollInterval = 5 * time.Second
 )
 
 // loader loads the ruleset and reloads it whenever its files change.
@@ -31,8 +31,8 @@ type loader struct {
 	quiet   time.Duration // settleTime, except in tests
 	changed chan struct{} // signalled by Config.Watch
 
-	settings ruleset.Settings
-	read     ruleset.FileStamp // state of ossec.conf when settings was read
+	settings  ruleset.Settings
+	confStamp ruleset.FileStamp // state of ossec.conf when settings was read
 
 	seen          files     // state of the files at the last poll
 	seenAt        time.Time // when that state was first seen
@@ -69,7 +69,7 @@ func newLoader(c *Config, log *slog.Logger) *loader {
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
-	l.read = l.seen.conf
+	l.confStamp = l.seen.conf
 	return l
 }
 
@@ -83,7 +83,7 @@ func (l *loader) watch(ctx context.Context) {
 		return
 	}
 	if err := l.c.Watch(ctx, l.changed); err != nil && ctx.Err() == nil {
-		l.log.Warn(fmt.Sprintf("The ruleset is not watched; changes are found within %v", lookTime), slog.Any("error", err))
+		l.log.Warn(fmt.Sprintf("The ruleset is not watched; changes are found within %v", pollInterval), slog.Any("error", err))
 	}
 }
 
@@ -92,11 +92,11 @@ func (l *loader) watch(ctx context.Context) {
 func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 	for {
 		l.save()
-		rules, changing := l.look()
+		rules, changing := l.poll()
 		if rules != nil {
 			return rules
 		}
-		wait := lookTime
+		wait := pollInterval
 		if changing {
 			wait = max(l.quiet-time.Since(l.seenAt), l.quiet/4)
 		}
@@ -111,7 +111,7 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 
 // poll loads the ruleset if its files have changed. If they are still changing, it
 // returns changing == true instead.
-func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
+func (l *loader) poll() (rules *ruleset.Ruleset, changing bool) {
 	now := l.stamp()
 	settled := l.observe(now)
 	switch {
@@ -122,13 +122,13 @@ func (l *loader) look() (rules *ruleset.Ruleset, changing bool) {
 	// the stamp, which compile detects.
 	case !settled, l.c.Replacing != nil && l.c.Replacing():
 		return nil, true
-	case !now.conf.Equal(l.read):
+	case !now.conf.Equal(l.confStamp):
 		a, err := l.c.Reload()
 		if err != nil {
 			l.tried, l.changingSince = nil, time.Time{} // keep retrying: the error may be in a file that isn't watched
 			return l.fallBack([]*ruleset.Problem{{Text: err.Error()}}), false
 		}
-		l.settings, l.read = RulesetSettings(a), now.conf
+		l.settings, l.confStamp = RulesetSettings(a), now.conf
 		return nil, true // the new settings may select other files
 	}
 	c := l.compile(now)

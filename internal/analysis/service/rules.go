@@ -26,9 +26,9 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 	s.engine.Use(rules)
 	s.rules.Store(rules)
 	for _, w := range s.workers {
-		if w.turn.TryLock() { // update idle workers now, so that the old ruleset can be freed
+		if w.busy.TryLock() { // update idle workers now, so that the old ruleset can be freed
 			w.engine.Update()
-			w.turn.Unlock()
+			w.busy.Unlock()
 			w.inbox.wake() // a sender that couldn't get the lock meanwhile relies on the worker
 		}
 	}

@@ -159,7 +159,7 @@ func newLoaderOf(t *testing.T, c *Config) *loader {
 	t.Helper()
 	l := newLoader(c, slog.New(slog.DiscardHandler))
 	l.quiet = 0
-	if rules, _ := l.look(); rules == nil {
+	if rules, _ := l.poll(); rules == nil {
 		t.Fatal("not loaded")
 	}
 	return l
@@ -172,26 +172,26 @@ func TestLoader_WaitsForWholeRuleset(t *testing.T) {
 	replacing := func() bool { return false }
 	c.Replacing = func() bool { return replacing() }
 	l := newLoaderOf(t, &c)
-	look := func(what string, wantRules, wantChanging bool) {
+	poll := func(what string, wantRules, wantChanging bool) {
 		t.Helper()
-		if rules, changing := l.look(); (rules != nil) != wantRules || changing != wantChanging {
+		if rules, changing := l.poll(); (rules != nil) != wantRules || changing != wantChanging {
 			t.Errorf("%s: loaded %t, changing %t", what, rules != nil, changing)
 		}
 	}
-	look("nothing changed", false, false)
+	poll("nothing changed", false, false)
 	writeFile(t, c.Home, "ruleset/rules/0002-more.xml", strings.ReplaceAll(testRules, `id="1`, `id="2`))
-	look("just written", false, true)
+	poll("just written", false, true)
 	replacing = func() bool { return true }
-	look("others are being replaced", false, true)
+	poll("others are being replaced", false, true)
 	replacing = func() bool {
 		writeFile(t, c.Home, testRuleFile, testRules)
 		return false
 	}
-	look("replaced behind the question", false, true)
+	poll("replaced behind the question", false, true)
 	replacing = func() bool { return false }
-	look("seen for the first time", false, true)
-	look("settled", true, false)
-	look("loaded", false, false)
+	poll("seen for the first time", false, true)
+	poll("settled", true, false)
+	poll("loaded", false, false)
 }
 
 // If a file becomes unreadable, the old ruleset stays in use. The test turns the file
@@ -224,7 +224,7 @@ func TestLoader_KeepsUnreadableFiles(t *testing.T) {
 func (l *loader) settle() (rules int) {
 	for changing := true; changing; {
 		var loaded *ruleset.Ruleset
-		if loaded, changing = l.look(); loaded != nil {
+		if loaded, changing = l.poll(); loaded != nil {
 			rules = loaded.Rules.Nodes
 		}
 	}

@@ -178,7 +178,7 @@ func TestService_FilesAtStart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rules, _ := s.loader.look()
+		rules, _ := s.loader.poll()
 		opened := make(chan bool)
 		go func() { opened <- s.waitForFiles(t.Context(), rules) }()
 		synctest.Wait()

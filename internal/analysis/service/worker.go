@@ -21,7 +21,7 @@ type worker struct {
 	inbox   *inbox
 	counter counter
 
-	turn   sync.Mutex // held while messages are analysed
+	busy   sync.Mutex // held while messages are analysed
 	engine *engine.Worker
 	output *output.Worker
 	event  event.Event
@@ -53,19 +53,19 @@ func agentOf[Text string | []byte](message Text) Text {
 // the EPS limit.
 func (w *worker) run(ctx context.Context) {
 	for w.inbox.wait() {
-		w.turn.Lock()
+		w.busy.Lock()
 		w.drain(ctx)
-		w.turn.Unlock()
+		w.busy.Unlock()
 	}
 }
 
 // help analyses the waiting messages on the caller's goroutine, unless the worker is
 // already busy. For a few messages that is cheaper than waking the worker.
 func (w *worker) help(ctx context.Context) {
-	if w.turn.TryLock() { // otherwise the busy worker takes them next
+	if w.busy.TryLock() { // otherwise the busy worker takes them next
 		w.next(ctx) // one batch is enough: later messages wake the worker
 		w.output.Flush()
-		w.turn.Unlock()
+		w.busy.Unlock()
 	}
 }
 
@@ -122,7 +122,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		goesOn := w.service.c.Modules.Decode(ctx, e)
 		o.decoded = true
 		if !goesOn {
-			w.service.output.Ended(e.Kind)
+			w.service.output.CountConsumed(e.Kind)
 			w.counter.count(e, len(message), o)
 			return
 		}

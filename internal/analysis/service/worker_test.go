@@ -94,14 +94,14 @@ func TestService_Modules(t *testing.T) {
 }
 
 // panickingModules is a Modules whose Decode panics.
-type mistakes struct{}
+type panickingModules struct{}
 
-func (mistakes) Decode(context.Context, *event.Event) bool { panic("a mistake") }
+func (panickingModules) Decode(context.Context, *event.Event) bool { panic("a mistake") }
 
 // A panic loses only the event that caused it.
-func TestService_SurvivesAnEvent(t *testing.T) {
+func TestService_SurvivesPanic(t *testing.T) {
 	c := newConfig(newHome(t))
-	c.Modules = mistakes{}
+	c.Modules = panickingModules{}
 	var log bytes.Buffer
 	c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	s, stop := start(t, c)

@@ -48,7 +48,7 @@ type Statistics struct {
 
 	events   atomic.Int64 // events in this hour that reached the rules
 	limit    atomic.Int64 // number of events above which this hour is excessive
-	ended    atomic.Int64 // events in this hour that didn't reach the rules
+	consumed atomic.Int64 // events in this hour that didn't reach the rules
 	syscheck atomic.Int64
 	firewall atomic.Int64
 
@@ -81,10 +81,10 @@ func Open(o Options, now time.Time) (*Statistics, error) {
 	return s, nil
 }
 
-// Ended counts an event that a decoder consumed, so that it doesn't reach the rules.
+// CountConsumed counts an event that a decoder consumed, so that it doesn't reach the rules.
 // kind is the first byte of its message.
-func (s *Statistics) Ended(kind byte) {
-	s.ended.Add(1)
+func (s *Statistics) CountConsumed(kind byte) {
+	s.consumed.Add(1)
 	if kind == kindSyscheck {
 		s.syscheck.Add(1)
 	}
@@ -109,7 +109,7 @@ func (s *Statistics) Count(e *event.Event) (excess string) {
 
 // CountDropped counts an incomplete firewall event, which the rules don't see.
 func (s *Statistics) CountDropped() {
-	s.ended.Add(1)
+	s.consumed.Add(1)
 	s.firewall.Add(1)
 }
 

@@ -30,7 +30,7 @@ func (s *Statistics) hourText(events int64, rules Rules) []byte {
 	})
 	rules.ResetHits()
 	return fmt.Appendf(text, "%d--%d--%d--%d--%d\n\n",
-		hour, hits, events+s.ended.Swap(0), s.syscheck.Swap(0), s.firewall.Swap(0))
+		hour, hits, events+s.consumed.Swap(0), s.syscheck.Swap(0), s.firewall.Swap(0))
 }
 
 // dayText returns the lines of the totals file for the day that is ending.

@@ -12,7 +12,7 @@ import (
 // JSON file it truncates the partial line. In a text log it keeps the partial record
 // and returns the newlines that the caller must append. The returned size excludes
 // these newlines.
-func (j *Journal) mend(f *file, open *os.File) (size int64, missing string, err error) {
+func (j *Journal) repair(f *file, open *os.File) (size int64, missing string, err error) {
 	info, err := open.Stat()
 	if err != nil || info.Size() == 0 {
 		return 0, "", err
@@ -46,7 +46,7 @@ func (j *Journal) mend(f *file, open *os.File) (size int64, missing string, err 
 // line in alerts.log, and with a single newline in the other logs.
 func missingEnd(f *file, open io.ReaderAt, size int64) (string, error) {
 	end := "\n"
-	if f.is == AlertsLog {
+	if f.kind == AlertsLog {
 		end = "\n\n"
 	}
 	tail := make([]byte, min(size, int64(len(end))))
