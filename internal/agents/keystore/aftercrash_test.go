@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// adds has a store that is not run add something.
+// commitAdd executes an addition directly, without the writer goroutine.
 func (s *Store) adds(t *testing.T, a Addition) error {
 	t.Helper()
 	o := &op{add: &a}
@@ -21,15 +21,14 @@ func (s *Store) adds(t *testing.T, a Addition) error {
 	return o.err
 }
 
-// dies ends a store as kill does.
+// kill abandons a store as if its process had been killed.
 func (s *Store) dies() {
 	s.presence.f.Close()
 	s.file.forget()
 }
 
-// Somebody edits the file while it is in use, and leaves the last line without its
-// end. The line is theirs: when we are killed later, it is not what was being
-// written.
+// An editor leaves the last line without a newline while the store is open. A later
+// crash must not cause that line to be removed as a partial write.
 func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	root, dir := newHome(t)
 	s, err := Open(root, Options{})
@@ -47,8 +46,8 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Close()
-	s.refresh(t.Context()) // finds it
-	s.refresh(t.Context()) // nobody writes any more
+	s.refresh(t.Context()) // reloads the file
+	s.refresh(t.Context()) // the file is stable, so this appends the newline
 	s.dies()
 	s, _ = start(t, root, Options{})
 	if _, ok := s.ByID("007"); !ok {
@@ -56,8 +55,8 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	}
 }
 
-// The same with a line that was there before us, and a first addition for which
-// there is no room.
+// An unterminated last line from an editor also survives if the first addition fails on
+// a full disk and the process then crashes.
 func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 	root, dir := newHome(t)
 	disk(t, dir, 64)
@@ -81,7 +80,7 @@ func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 	}
 }
 
-// We are killed, and then somebody takes the latest agents out of the file.
+// Ids aren't reused if the newest agents are deleted from the file after a crash.
 func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 	root, dir := newHome(t)
 	s, err := Open(root, Options{})
@@ -102,8 +101,8 @@ func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 	}
 }
 
-// Somebody who does not look after a crash changes the keys: whoever comes next
-// hears of it, once, and of the time of the crash.
+// If a tool changes the keys after a crash, the next regular store still reports the
+// crash with its original time, and the store after that doesn't.
 func TestUnclean_AfterAChangeBetween(t *testing.T) {
 	for name, change := range map[string]func(*testing.T, *os.Root){
 		"a brief store": func(t *testing.T, root *os.Root) {

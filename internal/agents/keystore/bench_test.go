@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lines is a client.keys of so many agents.
+// keyLines returns a client.keys with count agents.
 func lines(count int) string {
 	var b strings.Builder
 	for n := 1; n <= count; n++ {
@@ -61,13 +61,13 @@ func BenchmarkAdd(b *testing.B) {
 				root, dir := newHome(b)
 				fill(b, dir, count)
 				s, _ := start(b, root, Options{})
-				if _, err := s.Add(b.Context(), newcomer("first", "any")); err != nil { // with the mark
+				if _, err := s.Add(b.Context(), newcomer("first", "any")); err != nil { // the first addition also writes the mark
 					b.Fatal(err)
 				}
 				unix.Sync()
 				b.ResetTimer()
 				var n atomic.Int64
-				b.SetParallelism(max(callers/2, 1)) // of two processors
+				b.SetParallelism(max(callers/2, 1)) // assumes two processors
 				if callers == 1 {
 					for b.Loop() {
 						if _, err := s.Add(b.Context(), newcomer(fmt.Sprint("new-", n.Add(1)), "any")); err != nil {

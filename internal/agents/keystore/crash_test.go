@@ -15,10 +15,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// A crash leaves the file cut off anywhere behind what was there before. Whatever
-// was answered is whole; half a line was not answered and goes. A file that was
-// closed well and does not end with a line end was edited by hand, and its line
-// counts if it is whole.
+// A crash may cut an append at any byte. Complete lines are kept, and the partial line,
+// which was never acknowledged, is removed. After a clean shutdown an unterminated line
+// must come from an editor, so it is kept.
 func TestOpen_CutOffAtEveryByte(t *testing.T) {
 	const before = "001 a any aa\n"
 	const batch = "002 b any bb\n003 c any cc\n"
@@ -51,7 +50,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 	}
 }
 
-// disk makes a small file system for etc, or skips.
+// mountSmallDisk mounts a small tmpfs on the home's etc, or skips the test.
 func disk(t *testing.T, dir string, kib int) {
 	t.Helper()
 	if err := unix.Mount("none", filepath.Join(dir, "etc"), "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
@@ -64,8 +63,8 @@ func disk(t *testing.T, dir string, kib int) {
 	})
 }
 
-// A full disk costs nothing that was answered: additions fail and leave no half
-// line, and all is well when there is space again.
+// On a full disk, additions fail without leaving a partial line or losing a key. They
+// succeed again when there is space.
 func TestAdd_FullDisk(t *testing.T) {
 	root, dir := newHome(t)
 	disk(t, dir, 64)
@@ -92,7 +91,7 @@ func TestAdd_FullDisk(t *testing.T) {
 	holds(t, dir, keysPath, answered.String())
 	holds(t, dir, timestampsPath, stampsOf(s))
 
-	// There is no room for the file twice; an addition in the same batch still fits.
+	// A removal needs space for a second copy of the file, so it fails.
 	first, _ := s.ByID("001")
 	if _, err := s.Remove(t.Context(), "001", true); !errors.Is(err, unix.ENOSPC) {
 		t.Fatal(err)
@@ -117,7 +116,7 @@ func TestAdd_FullDisk(t *testing.T) {
 	}
 }
 
-// stampsOf is what agents-timestamp should hold.
+// stampsOf returns the expected content of agents-timestamp.
 func stampsOf(s *Store) string {
 	var b []byte
 	s.Each(func(e Entry) bool {
@@ -128,8 +127,8 @@ func stampsOf(s *Store) string {
 	return string(b)
 }
 
-// In a batch whose removals find no room for the file again, those that only add
-// are done.
+// If the disk is too full to rewrite the file, the plain additions of a batch still
+// succeed.
 func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	root, dir := newHome(t)
 	disk(t, dir, 64)
@@ -155,8 +154,7 @@ func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	}
 }
 
-// Another file that takes the place of the one written to does not take the line
-// with it.
+// An addition isn't lost if the file is replaced just before the write.
 func TestAppend_FileMovedAway(t *testing.T) {
 	root, dir := newHome(t)
 	write(t, dir, keysPath, "001 a any aa\n")
@@ -167,7 +165,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 	if err := s.file.openEnd(); err != nil {
 		t.Fatal(err)
 	}
-	// What an editor does between our look and our write.
+	// An editor replaces the file between our check and our write.
 	write(t, dir, "etc/new", "001 a any aa\n002 b any bb\n")
 	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, keysPath)); err != nil {
 		t.Fatal(err)
@@ -181,7 +179,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 	if o.err != nil || o.result.ID != "003" {
 		t.Error(o.result, o.err)
 	}
-	// Repeated on a file that has it already, it is the same entry.
+	// Retrying an addition that was already written returns the same entry.
 	if p, err := s.try([]*op{o}); err != nil || o.result.ID != "003" || len(p.fresh.lines) != 0 {
 		t.Error(o.result, o.err, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// write gives a home a file.
+// write writes a file in a home.
 func write(t testing.TB, dir, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o640); err != nil {
@@ -21,7 +21,7 @@ func write(t testing.TB, dir, name, text string) {
 	}
 }
 
-// holds demands the text of a file of a home.
+// wantFile checks the content of a file in a home.
 func holds(t testing.TB, dir, name, want string) {
 	t.Helper()
 	got, err := os.ReadFile(filepath.Join(dir, name))
@@ -41,7 +41,7 @@ func mustAdd(t testing.TB, s *Store, a Addition) Entry {
 	return e
 }
 
-// died leaves the mark of a store that was not closed.
+// markCrashed writes the mark that a crashed store would have left.
 func died(t *testing.T, dir string, highest int) {
 	t.Helper()
 	data, err := json.Marshal(mark{Highest: highest, Open: true})
@@ -130,7 +130,7 @@ func TestAdd_Conflicts(t *testing.T) {
 		{"001", "x", "any", "", ErrDuplicateID, "001"},
 		{"", "a", "any", "", ErrDuplicateName, "001"},
 		{"", "x", "10.0.0.7", "", ErrDuplicateAddress, "001"},
-		{"", "b", "10.0.0.7", "", ErrDuplicateAddress, "001"}, // the address before the name
+		{"", "b", "10.0.0.7", "", ErrDuplicateAddress, "001"}, // the address is checked before the name
 		{"", "x", "10.1.0.0", "", ErrDuplicateAddress, "002"},
 		{"", "net", "10.1.0.0/16", "", nil, ""},
 		{"", "same", "10.0.0.7", "10.0.0.7/32", nil, ""},
@@ -163,7 +163,7 @@ func TestAdd_Replace(t *testing.T) {
 	want := "003 c any cc\n004 b 10.0.0.7 key-of-b\n001 !a 10.0.0.7 aa\n002 !b any bb\n"
 	holds(t, dir, keysPath, want)
 
-	// One that has changed since it was seen stays, and is in the way.
+	// An entry that has changed since it was read isn't replaced, so it conflicts.
 	three, _ := s.ByID("003")
 	three.Secret = agent.NewSecret("another")
 	a = newcomer("c", "any")
@@ -171,7 +171,7 @@ func TestAdd_Replace(t *testing.T) {
 	if _, err := s.Add(t.Context(), a); !errors.Is(err, ErrDuplicateName) {
 		t.Error(err)
 	}
-	// One that could go stays when another is in the way.
+	// A replaceable entry is kept if the addition conflicts with another one.
 	three, _ = s.ByID("003")
 	a = newcomer("b", "any")
 	a.Replace = []Entry{three}
@@ -215,7 +215,7 @@ func TestOutsideEdits(t *testing.T) {
 	s, _ := start(t, root, Options{})
 	mustAdd(t, s, newcomer("b", "any"))
 
-	// Without an end of line, which comes with the next addition.
+	// The edit lacks a final newline, which the next addition supplies.
 	write(t, dir, keysPath, "001 a any aa\n050 hand any hh")
 	if e := mustAdd(t, s, newcomer("c", "any")); e.ID != "051" {
 		t.Error(e.ID)
@@ -230,7 +230,7 @@ func TestOutsideEdits(t *testing.T) {
 		t.Error("b is still there")
 	}
 
-	// In place of it, by a rename; the highest id goes and is not given again.
+	// The file is replaced by a rename and loses its highest id, which isn't reused.
 	write(t, dir, "etc/new", "001 a any aa\n")
 	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, keysPath)); err != nil {
 		t.Fatal(err)
@@ -244,7 +244,7 @@ func TestOutsideEdits(t *testing.T) {
 	if e := mustAdd(t, s, newcomer("d", "any")); e.ID != "052" {
 		t.Error(e.ID)
 	}
-	// A file that is gone comes back whole.
+	// A deleted file is recreated with all entries.
 	if err := os.Remove(filepath.Join(dir, keysPath)); err != nil {
 		t.Fatal(err)
 	}
@@ -255,8 +255,8 @@ func TestOutsideEdits(t *testing.T) {
 	holds(t, dir, keysPath, "001 a any aa\n052 d any key-of-d\n053 e any key-of-e\n")
 }
 
-// Every store of a home sees what the others write; the mark stays until the last
-// is closed.
+// Two stores of one home see each other's changes. The mark stays open until both are
+// closed.
 func TestTwoStoresOfAHome(t *testing.T) {
 	root, dir := newHome(t)
 	node, stopNode := start(t, root, Options{})
@@ -305,7 +305,8 @@ func TestTimestamps(t *testing.T) {
 	holds(t, dir, timestampsPath, "001 a any 2021-01-01 00:00:00\n004 d any 2026-01-02 03:04:05\n")
 }
 
-// Where only root may make files, the times go into the file that is there.
+// overwrite replaces a file's content with longer or shorter text, and never creates a
+// file.
 func TestOverwrite_LongerAndShorter(t *testing.T) {
 	root, dir := newHome(t)
 	write(t, dir, timestampsPath, "007 a any 2026-11-22 12:00:00\n")

@@ -20,7 +20,7 @@ func TestStore_CleansAnEditorsFile(t *testing.T) {
 			if s.Len() != 2 {
 				t.Errorf("%q: %d agents", saved, s.Len())
 			}
-			time.Sleep(time.Second) // the bubble's
+			time.Sleep(time.Second) // simulated time
 			synctest.Wait()
 			holds(t, dir, keysPath, "001 a any aa\n002 b any bb\n")
 		})

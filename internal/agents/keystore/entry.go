@@ -12,69 +12,70 @@ import (
 
 // Entry is an agent that has a key.
 type Entry struct {
-	ID      string // as written: "7" and "007" are two
+	ID      string // as written in the file: "7" and "007" are different entries
 	Name    string
-	Address string // as client.keys has it: "any", an address or a network
+	Address string // as in client.keys: "any", an address or a network
 	Secret  agent.Secret
-	Added   time.Time // of the enrolment, whole seconds; zero when not known
+	Added   time.Time // enrolment time, in whole seconds; zero if unknown
 }
 
-// Same tells whether two entries have the same line, whenever they were added.
+// Same reports whether e and o are equal apart from Added.
 func (e Entry) Same(o Entry) bool {
 	return e.ID == o.ID && e.Name == o.Name && e.Address == o.Address && e.Secret.Equal(o.Secret)
 }
 
-// Addition is an entry to add.
+// Addition is an entry to add, with the entries that it replaces.
 type Addition struct {
-	Entry // ID "": the next one; Added zero: now
+	Entry // an empty ID means the next free id; a zero Added means now
 
-	// Asked is the address as it is compared with those of others; "" for Address.
-	// They differ for "10.0.0.7/32", which is stored without its length.
+	// Asked is the address that is checked for duplicates; it defaults to Address. The
+	// two differ for "10.0.0.7/32", which is stored without its prefix length.
 	Asked string
 
-	// Replace are entries that go when this one comes, as they were seen. One that
-	// is not there any more, or not as it was, stays out of it.
+	// Replace lists entries to remove together with this addition. An entry that has
+	// been removed or changed since the caller read it is ignored.
 	Replace []Entry
 }
 
 var (
-	// ErrDuplicateID is in a ConflictError: another entry has the id.
+	// ErrDuplicateID is wrapped by a ConflictError if another entry has the id.
 	ErrDuplicateID = errors.New("id is taken")
-	// ErrDuplicateName is in a ConflictError: another entry has the name.
+	// ErrDuplicateName is wrapped by a ConflictError if another entry has the name.
 	ErrDuplicateName = errors.New("name is taken")
-	// ErrDuplicateAddress is in a ConflictError: another entry has the address.
+	// ErrDuplicateAddress is wrapped by a ConflictError if another entry has the
+	// address.
 	ErrDuplicateAddress = errors.New("address is taken")
 
 	// ErrUnknown is returned for an id that no entry has.
 	ErrUnknown = errors.New("no such agent")
 	// ErrNoID is returned when the next id would have more than eight digits.
 	ErrNoID = errors.New("no ids are left")
-	// ErrEntry is returned for an entry that would spoil client.keys.
+	// ErrEntry is returned for an entry that would corrupt client.keys.
 	ErrEntry = errors.New("cannot be a line of client.keys")
-	// ErrBusy is returned when too many operations wait already.
+	// ErrBusy is returned when too many operations are already queued.
 	ErrBusy = errors.New("too many changes of client.keys wait")
-	// ErrClosed is returned after the store's end.
+	// ErrClosed is returned after the store has been closed.
 	ErrClosed = errors.New("key store is closed")
 )
 
-// ConflictError says which entry is in the way of an addition.
+// ConflictError identifies the existing entry that prevents an addition.
 type ConflictError struct {
 	Err     error // ErrDuplicateID, ErrDuplicateName or ErrDuplicateAddress
 	Present Entry
 }
 
-// Error names the entry that is there.
+// Error names the conflict and the existing entry.
 func (e *ConflictError) Error() string {
 	return fmt.Sprintf("%v by agent %s (%q)", e.Err, e.Present.ID, e.Present.Name)
 }
 
-// Unwrap returns what the two have in common.
+// Unwrap returns e.Err.
 func (e *ConflictError) Unwrap() error { return e.Err }
 
-// anyAddress is the address of an agent that may have any.
+// anyAddress is the address of an agent that may connect from anywhere.
 const anyAddress = "any"
 
-// Bare is an address of client.keys without the length of its prefix.
+// Bare returns an address from client.keys without its prefix length.
 func Bare(address string) string {
 	bare, _, _ := strings.Cut(address, "/")
 	return bare
@@ -86,7 +87,7 @@ const (
 	maxLine     = agent.MaxKeyLine
 )
 
-// number is the number of an id, 0 when it has more than eight digits.
+// numericID returns id as a number, or 0 if it isn't a number or exceeds maxID.
 func number(id string) int {
 	n, err := strconv.Atoi(id)
 	if err != nil || n > maxID {
@@ -95,7 +96,8 @@ func number(id string) int {
 	return n
 }
 
-// check finds what would spoil client.keys. The id may be missing.
+// check returns an error wrapping ErrEntry if e would corrupt client.keys. An empty id
+// is allowed.
 func (e Entry) check() error {
 	for _, c := range []byte(e.ID) {
 		if c < '0' || c > '9' || len(e.ID) > maxIDDigits || number(e.ID) == int(agent.Manager) {
@@ -117,7 +119,7 @@ func (e Entry) check() error {
 	return nil
 }
 
-// word says whether a text can be one of the four parts of a line.
+// isField reports whether text is valid as one of the four fields of a line.
 func word(text string) bool {
 	for i := range len(text) {
 		if text[i] <= ' ' || text[i] == 0x7f {

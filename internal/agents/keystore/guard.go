@@ -11,20 +11,20 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Guard is the lock of a home's keys, for a program that writes client.keys itself
-// in the place of a Store. Whoever has a Store open reads the file anew after it.
+// Guard holds the keys lock for a program that writes client.keys directly instead of
+// using a Store. Open stores reread the file afterwards.
 type Guard struct {
 	root    confine.Dir
 	o       Options
 	release func()
 
-	// Open tells whether a process of ours, such as a node at which agents enrol,
-	// had the keys open when the lock was got.
+	// Open reports whether another Testudo process, such as a running master, had a
+	// Store open when the lock was acquired.
 	Open bool
 }
 
-// Lock takes the lock of the keys of the home at root. Another program has it for
-// moments only; after ten seconds it is ErrLocked.
+// Lock acquires the keys lock of the home at root. Other programs hold it only briefly;
+// Lock returns ErrLocked after waiting ten seconds.
 func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	o := Options{}.withDefaults()
 	o.UID, o.GID = keeper(root)
@@ -44,8 +44,8 @@ func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	return &Guard{root: root, o: o, release: release, Open: !alone}, nil
 }
 
-// keeper is the account whose keys these are, for what root makes; 0 for others,
-// who cannot give files away.
+// keysOwner returns the owner of the directory of client.keys, for files that root
+// creates. For other users, who can't change ownership, it returns 0, 0.
 func keeper(root confine.Dir) (uid, gid int) {
 	info, err := root.Stat(path.Dir(keysPath))
 	if err != nil || os.Geteuid() != 0 {
@@ -57,14 +57,15 @@ func keeper(root confine.Dir) (uid, gid int) {
 	return 0, 0
 }
 
-// Highest is the highest id that was ever given, as far as client.keys need not
-// show it: its agent may be gone without trace.
+// Highest returns the highest id that the mark records. Its agent may have been purged
+// from client.keys, and the file may contain higher ids.
 func (g *Guard) Highest() (agent.ID, error) {
 	m, err := readMark(g.root)
 	return agent.ID(m.Highest), err
 }
 
-// Given takes down that ids up to this one are given, before the file is changed.
+// Given records that all ids up to highest have been used. Call it before changing
+// client.keys.
 func (g *Guard) Given(highest agent.ID) error {
 	m, err := readMark(g.root)
 	if err != nil || int(highest) <= m.Highest {
@@ -74,5 +75,5 @@ func (g *Guard) Given(highest agent.ID) error {
 	return g.o.writeMark(g.root, m)
 }
 
-// Release gives the lock back.
+// Release releases the lock.
 func (g *Guard) Release() { g.release() }

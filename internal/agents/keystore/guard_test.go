@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// A program that writes the file itself keeps a store out for the time, and knows
-// whether there is one.
+// A Guard excludes other writers and reports whether a Store is open.
 func TestLock_BesideAStore(t *testing.T) {
 	dir := t.TempDir()
 	for _, below := range []string{"etc", "queue/db", "var/run"} {
@@ -74,8 +73,8 @@ func TestLock_BesideAStore(t *testing.T) {
 	}
 }
 
-// A program that root runs before the first start of a node does not keep that
-// node, which is another account's, from the locks.
+// Lock files that root creates belong to the home's owner, so that a node running as
+// that user can open them later.
 func TestLock_OwnerOfWhatIsMade(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")

@@ -2,13 +2,13 @@ package keystore
 
 import "hash/maphash"
 
-// index finds lines by a key that they have. It is a hash table of chains that
-// holds nothing but positions: some ten bytes a line.
+// index is a chained hash table from a key to lines. It stores only positions, which
+// takes about ten bytes per line.
 type index struct {
-	key   func(*line) string // "" for a line that is not to be found
+	key   func(*line) string // returns "" for a line that isn't indexed
 	seed  maphash.Seed
-	heads []int32 // by hash: 1 + the position of the last line that has it; 0: none
-	next  []int32 // by position: 1 + that of the line before with the same hash
+	heads []int32 // by hash: 1 + position of the last line with that hash; 0 if none
+	next  []int32 // by position: 1 + position of the previous line with the same hash
 	count int
 }
 
@@ -24,7 +24,7 @@ func (x *index) hash(key string) int {
 	return int(maphash.String(x.seed, key) & uint64(len(x.heads)-1))
 }
 
-// add takes in the last of the lines.
+// add indexes the last element of lines.
 func (x *index) add(lines []line) {
 	at := len(lines) - 1
 	x.next = append(x.next, 0)
@@ -44,7 +44,7 @@ func (x *index) link(key string, at int) {
 	x.next[at], x.heads[h] = x.heads[h], int32(at+1)
 }
 
-// grow doubles the table and takes all lines in again.
+// grow doubles the table and reindexes all lines.
 func (x *index) grow(lines []line) {
 	x.heads = make([]int32, 2*len(x.heads))
 	for at := range lines {
@@ -54,8 +54,7 @@ func (x *index) grow(lines []line) {
 	}
 }
 
-// find gives the position of the first line that has the key and that gone does
-// not leave out; -1 when there is none.
+// find returns the position of the first line that has key and isn't in gone, or -1.
 func (x *index) find(lines []line, key string, gone map[int]bool) int {
 	found := -1
 	if key == "" {
@@ -63,7 +62,7 @@ func (x *index) find(lines []line, key string, gone map[int]bool) int {
 	}
 	for at := int(x.heads[x.hash(key)]) - 1; at >= 0; at = int(x.next[at]) - 1 {
 		if _, left := gone[at]; !left && x.key(&lines[at]) == key {
-			found = at // chains begin with the last line
+			found = at // chains run backwards, so keep going to find the first line
 		}
 	}
 	return found

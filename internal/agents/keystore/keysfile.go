@@ -17,28 +17,29 @@ import (
 const (
 	keysPath = home.KeysPath
 	maxFile  = home.MaxKeysSize
-	newMode  = 0o640 // of files that we make
+	newMode  = 0o640 // permissions of new files
 )
 
 var (
-	// errMoved is returned when another file has taken the place of the one written
-	// to: what was written is not in force.
+	// errMoved means that client.keys was replaced during a write, so the write went to
+	// a file that is no longer in use.
 	errMoved = errors.New("another file took the place of client.keys")
 )
 
-// keysFile is client.keys on the disk. It is used under the lock of the keys.
+// keysFile reads and writes client.keys. A Store changes the file only under the keys
+// lock.
 type keysFile struct {
 	root confine.Dir
 	o    Options
 
-	seen    fs.FileInfo // the file as we left it; nil: there was none, or we do not know
-	missing bool        // it is not there now
-	unended bool        // its last line has no end
-	end     *os.File    // open for appending to what was seen, once that was done
+	seen    fs.FileInfo // state after our last access; nil if missing or unknown
+	missing bool        // the file didn't exist at the last check
+	unended bool        // the last line has no newline
+	end     *os.File    // append handle for seen, opened on first use
 }
 
-// touched tells whether somebody else has changed the file. That it is not there
-// is no change, but see missing.
+// modified reports whether another program has changed the file. A missing file doesn't
+// count as modified but sets k.missing.
 func (k *keysFile) touched() (bool, error) {
 	info, err := k.root.Stat(keysPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -52,18 +53,18 @@ func (k *keysFile) touched() (bool, error) {
 	return !unchanged(k.seen, info), nil
 }
 
-// unchanged tells whether two looks at a file saw the same one.
+// unchanged reports whether a and b describe the same, unmodified file.
 func unchanged(a, b fs.FileInfo) bool {
 	if a == nil || b == nil {
 		return false
 	}
-	// A file may be written in place, and its time put back.
+	// Compare ctime too: a program may write in place and restore mtime.
 	_, changedA := filetree.Identity(a)
 	_, changedB := filetree.Identity(b)
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) && changedA == changedB
 }
 
-// read gives all of the file; "" when it is not there.
+// read returns the content of the file, or "" if it doesn't exist.
 func (k *keysFile) read() (string, error) {
 	k.forget()
 	f, info, err := home.OpenKeys(k.root)
@@ -77,7 +78,7 @@ func (k *keysFile) read() (string, error) {
 	defer f.Close()
 	var b strings.Builder
 	b.Grow(int(info.Size()))
-	// What comes behind the size is of a change that the next look finds.
+	// Bytes beyond this size belong to a later change, which the next check finds.
 	if _, err := io.Copy(&b, io.LimitReader(f, info.Size())); err != nil {
 		return "", err
 	}
@@ -87,7 +88,7 @@ func (k *keysFile) read() (string, error) {
 	return text, nil
 }
 
-// forget has the next look take the file for changed.
+// forget drops the cached state, so the next check treats the file as modified.
 func (k *keysFile) forget() {
 	if k.end != nil {
 		k.end.Close()
@@ -95,7 +96,8 @@ func (k *keysFile) forget() {
 	k.end, k.seen = nil, nil
 }
 
-// openEnd opens the file that was seen for appending.
+// openEnd opens the file for appending. It returns errMoved if the file has been
+// replaced.
 func (k *keysFile) openEnd() error {
 	if k.end != nil {
 		return nil
@@ -116,8 +118,8 @@ func (k *keysFile) openEnd() error {
 	return nil
 }
 
-// append adds whole lines to the file that was seen. After an error they are not
-// in it, or the next look finds it changed.
+// append appends complete lines to the file. After an error, either the lines aren't in
+// the file or the next check finds it modified.
 func (k *keysFile) append(lines []byte) error {
 	if k.unended {
 		lines = append([]byte{'\n'}, lines...)
@@ -145,7 +147,7 @@ func (k *keysFile) append(lines []byte) error {
 	return k.left(before + int64(n))
 }
 
-// endLine ends the last line of the file that was seen, if it has no end.
+// endLine appends a newline if the last line lacks one.
 func (k *keysFile) endLine() error {
 	if !k.unended || k.missing || k.seen == nil {
 		return nil
@@ -153,7 +155,8 @@ func (k *keysFile) endLine() error {
 	return k.append(nil)
 }
 
-// cut takes the end of the file off again, unless somebody has added to it.
+// truncate shrinks the file from size from to size to. It does nothing if another
+// program has changed the size.
 func (k *keysFile) cut(to, from int64) error {
 	info, err := k.end.Stat()
 	if err != nil || info.Size() != from || from == to {
@@ -165,7 +168,8 @@ func (k *keysFile) cut(to, from int64) error {
 	return dataSync(k.end)
 }
 
-// left remembers the file as we leave it.
+// remember records the state of the file after a write that left it size bytes long. It
+// returns errMoved if the file has been replaced.
 func (k *keysFile) left(size int64) error {
 	info, err := k.root.Stat(keysPath)
 	if err == nil && k.seen != nil && !os.SameFile(info, k.seen) {
@@ -179,12 +183,12 @@ func (k *keysFile) left(size int64) error {
 		return err
 	}
 	if k.seen = info; info.Size() != size {
-		k.forget() // somebody wrote after us
+		k.forget() // another program wrote after us
 	}
 	return nil
 }
 
-// rewrite puts a file of these lines in place.
+// rewrite atomically replaces the file with the lines of t.
 func (k *keysFile) rewrite(t *table) error {
 	n, err := k.o.replace(k.root, keysPath, &lineReader{lines: t.lines, format: func(b []byte, l *line) []byte {
 		return append(append(b, l.text...), '\n')
@@ -197,7 +201,7 @@ func (k *keysFile) rewrite(t *table) error {
 	return k.left(n)
 }
 
-// replace writes a file whole. One that is there keeps its mode and owner.
+// replace writes a file atomically. An existing file keeps its mode and owner.
 func (o *Options) replace(root confine.Dir, name string, r io.Reader, sync bool) (int64, error) {
 	how := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: sync}
 	if _, err := root.Lstat(name); errors.Is(err, fs.ErrNotExist) {
@@ -212,15 +216,16 @@ func (o *Options) replace(root confine.Dir, name string, r io.Reader, sync bool)
 	return atomicfile.WriteFrom(root, name, r, how)
 }
 
-// lineReader gives the text of lines without holding all of it.
+// lineReader is an io.Reader that formats lines on demand, so that the whole text is
+// never in memory.
 type lineReader struct {
 	lines   []line
 	format  func(b []byte, l *line) []byte
 	buffer  []byte
-	pending []byte // of buffer
+	pending []byte // unread part of buffer
 }
 
-// Read gives the next bytes.
+// Read implements io.Reader.
 func (r *lineReader) Read(b []byte) (int, error) {
 	for len(r.pending) == 0 {
 		if len(r.lines) == 0 {

@@ -14,11 +14,11 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// homeVariable has the test program be a master that is to be killed.
+// homeVariable names the home in which the child process of TestStore_Killed works.
 const homeVariable = "TESTUDO_KEYSTORE_KILLED"
 
-// adds is a process that adds and removes until it is killed, and tells what it
-// was answered.
+// runChild adds and removes agents until the process is killed, and prints each
+// acknowledged operation.
 func adds(dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -41,7 +41,7 @@ func adds(dir string) error {
 				if n%8 != 7 {
 					continue
 				}
-				// It may be gone though nobody is told any more.
+				// The process may be killed after the removal but before reporting it.
 				fmt.Printf("removing %s\n", e.ID)
 				if _, err := s.Remove(context.Background(), e.ID, true); err != nil {
 					panic(err)
@@ -54,8 +54,7 @@ func adds(dir string) error {
 	return nil
 }
 
-// What was answered outlives the process, and no id comes twice, however often and
-// whenever it is killed.
+// Acknowledged changes survive repeated kills of the process, and no id is reused.
 func TestStore_Killed(t *testing.T) {
 	if dir := os.Getenv(homeVariable); dir != "" {
 		if err := adds(dir); err != nil {
@@ -107,8 +106,8 @@ func TestStore_Killed(t *testing.T) {
 	}
 }
 
-// killed runs the process, hands on what it says, and kills it after so many
-// lines.
+// runAndKill starts the child process, passes each line of its output to said, and
+// kills it after the given number of lines.
 func killed(t *testing.T, dir string, after int, said func(words []string, line string)) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestStore_Killed$")

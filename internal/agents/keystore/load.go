@@ -15,8 +15,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// load reads the file when the store is opened. alone says that nobody else has
-// the keys open.
+// load reads client.keys when the store is opened, and repairs it after a crash. alone
+// is true if no other process has a Store open.
 func (s *Store) load(alone bool) error {
 	if s.o.Brief {
 		if err := s.o.keepCrash(s.root, alone); err != nil {
@@ -37,7 +37,7 @@ func (s *Store) load(alone bool) error {
 	s.modified, s.unclean = m.crash(alone, s.modified)
 	if m.Open && alone {
 		s.cleanTemporary()
-		// We write neither CR nor UTF-16, so such a tail is an editor's.
+		// We never write CR or UTF-16, so a tail with either comes from an editor.
 		tail := text[strings.LastIndexByte(text, '\n')+1:]
 		if tail != "" && !strings.Contains(tail, "\r") && agent.CheckKeysEncoding(text) == nil {
 			if text, err = s.cutTail(text); err != nil {
@@ -50,8 +50,8 @@ func (s *Store) load(alone bool) error {
 	return nil
 }
 
-// cutTail takes off what a process that died left of a last line: nobody was told
-// of it.
+// cutTail removes the partial last line that a crashed process left. No agent has
+// received that key.
 func (s *Store) cutTail(text string) (string, error) {
 	whole := text[:strings.LastIndexByte(text, '\n')+1]
 	if err := cutFile(s.root, keysPath, int64(len(whole)), int64(len(text))); err != nil {
@@ -66,8 +66,7 @@ func (s *Store) cutTail(text string) (string, error) {
 	return whole, nil
 }
 
-// cleanTemporary removes the files that a process that died was about to put in
-// place.
+// cleanTemporary removes the temporary files that a crashed process left.
 func (s *Store) cleanTemporary() {
 	for _, name := range []string{keysPath, timestampsPath} {
 		dir, base := path.Split(name)
@@ -83,8 +82,8 @@ func (s *Store) cleanTemporary() {
 	}
 }
 
-// parse reads the text of the file, with the times of enrolment. It notes whether the
-// file is unreadable or needs cleaning.
+// parse parses client.keys and adds the enrolment times. It sets s.unreadable and
+// s.untidy.
 func (s *Store) parse(text string) *table {
 	t, bad := parseTable(text)
 	s.unreadable, s.untidy = nil, t.untidy
@@ -105,10 +104,10 @@ func (s *Store) parse(text string) *table {
 	return t
 }
 
-// maxBadLines is how many lines that are none are named in the log.
+// maxBadLines limits the malformed lines whose numbers are logged.
 const maxBadLines = 20
 
-// logBad names the lines that are none, once for as long as they are the same.
+// logBad logs the numbers of malformed lines, unless they are the same as last time.
 func (s *Store) logBad(bad []int) {
 	numbers := make([]string, 0, maxBadLines)
 	for _, number := range bad[:min(len(bad), maxBadLines)] {
@@ -122,8 +121,8 @@ func (s *Store) logBad(bad []int) {
 	s.badLines = text
 }
 
-// look reads the file if somebody else has changed it. It is called under the
-// lock of the keys.
+// reload rereads the file if another program has changed it. The caller must hold the
+// keys lock.
 func (s *Store) look() error {
 	touched, err := s.file.touched()
 	if err != nil {
@@ -174,8 +173,8 @@ func (s *Store) look() error {
 	return nil
 }
 
-// refresh is look for when nobody waits for it. It takes no lock unless there is
-// something to read, or to put right for the sake of a crash to come.
+// refresh is the periodic check of the file. It takes the keys lock only if it has to
+// reload or tidy the file, or to make the file or the mark safe against a later crash.
 func (s *Store) refresh(ctx context.Context) {
 	touched, err := s.file.touched()
 	switch {
@@ -200,7 +199,7 @@ func (s *Store) refresh(ctx context.Context) {
 	}
 }
 
-// locked does something with the lock of the keys.
+// withLock calls do while holding the keys lock.
 func (s *Store) locked(ctx context.Context, do func() error) error {
 	release, err := s.o.lock(ctx, s.root)
 	if err != nil {
@@ -210,8 +209,8 @@ func (s *Store) locked(ctx context.Context, do func() error) error {
 	return do()
 }
 
-// endLine gives a last line without its end one (see begin), when nobody has
-// changed the file any more.
+// endLine appends the missing final newline (see markOpen), provided that the file
+// hasn't changed since it was read.
 func (s *Store) endLine() error {
 	if touched, err := s.file.touched(); err == nil && !touched {
 		if err := s.file.endLine(); !errors.Is(err, errMoved) {
@@ -221,8 +220,8 @@ func (s *Store) endLine() error {
 	return s.look()
 }
 
-// tidy rewrites a file that an editor has saved in a form that programs of 4.7.5 misread.
-// It leaves a file alone that is still changing.
+// tidy rewrites a file that an editor has saved in a form that Wazuh 4.7.5 misreads. It
+// skips a file that is still changing.
 func (s *Store) tidy() error {
 	seen := s.file.seen
 	text, err := s.file.read()
@@ -235,7 +234,7 @@ func (s *Store) tidy() error {
 	return errors.Join(err, s.look())
 }
 
-// writeMark has the mark say that we are open, and the highest id.
+// writeMark records in the mark that the store is open, and raises its highest id.
 func (s *Store) writeMark(highest int) error {
 	m, err := readMark(s.root)
 	if err != nil {
@@ -249,7 +248,7 @@ func (s *Store) writeMark(highest int) error {
 	return nil
 }
 
-// unmark has the mark say that all is well, if nobody else has the keys open.
+// unmark records a clean shutdown in the mark, unless another process has a Store open.
 func (s *Store) unmark() error {
 	release, err := s.o.lock(context.Background(), s.root)
 	if err != nil {
@@ -266,7 +265,8 @@ func (s *Store) unmark() error {
 	return s.o.writeMark(s.root, mark{Highest: max(m.Highest, s.highest), Crashed: s.crashed(m)})
 }
 
-// crashed is what a mark goes on to tell of a crash.
+// crashTimeToKeep returns the value of Crashed for the next mark. Only a ShortLived
+// store passes it on; any other store has reported the crash through Unclean.
 func (s *Store) crashed(m mark) int64 {
 	if s.o.Brief {
 		return m.Crashed

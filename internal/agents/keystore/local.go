@@ -21,41 +21,42 @@ import (
 )
 
 const (
-	learnedTime = 30 * time.Second // as long a key is put back
-	learnedTurn = time.Second      // between two looks at the file
-	maxBack     = 3                // times that a key is put back
-	maxLearned  = 10_000           // keys that are remembered; more are not put back
-	localTail   = 64 << 10         // bytes at the end of the file where a key is looked for
+	learnedTime = 30 * time.Second // how long a learned key is restored
+	learnedTurn = time.Second      // time between checks of the file
+	maxBack     = 3                // most times that one key is restored
+	maxLearned  = 10_000           // most keys remembered; further ones aren't restored
+	localTail   = 64 << 10         // bytes at the end of the file that are searched for duplicates
 )
 
-// Local is a worker's client.keys, which the master writes: it learns a key that
-// the master has just given before the file with it comes. What it writes need
-// not reach the disk, the master has it. All methods may be called at once.
+// Local is a worker's copy of client.keys, which file synchronisation replaces with the
+// master's. It lets the worker "learn" a new key before the master's file contains it.
+// Writes aren't synced to disk, because the master has the key. It is safe for
+// concurrent use.
 type Local struct {
-	Log *slog.Logger // nil: nothing is logged. Set before use
+	Log *slog.Logger // optional; set it before first use
 
 	root    confine.Dir
 	failing logging.Recurring
 
 	mu      sync.Mutex
 	learned map[string]*learned // by id
-	seen    fs.FileInfo         // the file that has them all, as we left it
-	ours    fs.FileInfo         // the last file that we have added to
+	seen    fs.FileInfo         // last state of the file known to contain all learned keys
+	ours    fs.FileInfo         // the file that we last appended to
 }
 
 // learned is a key that the master's file may not have yet.
 type learned struct {
 	entry Entry
 	until time.Time
-	back  int // times that it was put back
+	back  int // times it was restored
 }
 
-// OpenLocal makes a Local of the home at root, which stays open.
+// OpenLocal returns a Local for the home at root. The caller must keep root open.
 func OpenLocal(root confine.Dir) *Local { return &Local{root: root, learned: map[string]*learned{}} }
 
-// Learn adds an entry to the file at once. For a while it is put back when a file
-// comes that does not have it; where there is no file yet, it is added to the
-// first.
+// Learn appends an entry to the file immediately. For learnedTime afterwards, the entry
+// is restored if the file is replaced by one that lacks it. If there is no file yet,
+// the entry is added when the first one arrives.
 func (l *Local) Learn(e Entry) error {
 	if err := e.check(); err != nil {
 		return err
@@ -68,7 +69,7 @@ func (l *Local) Learn(e Entry) error {
 		return err
 	}
 	if len(l.learned) == 0 || unchanged(l.seen, before) {
-		l.seen = after // else the next look finds what another one does not have
+		l.seen = after // otherwise the next check must look for missing keys
 	}
 	if len(l.learned) < maxLearned {
 		l.learned[e.ID] = &learned{entry: e, until: time.Now().Add(learnedTime)}
@@ -76,14 +77,14 @@ func (l *Local) Learn(e Entry) error {
 	return nil
 }
 
-// Forget does not put a key back any more: the agent did not get it.
+// Forget stops restoring the key of an agent that didn't receive it.
 func (l *Local) Forget(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.learned, id)
 }
 
-// Expected gives the agents whose keys the master's file may not have yet.
+// Expected returns the agents whose keys the master's file may not have yet.
 func (l *Local) Expected() map[agent.ID]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -97,7 +98,7 @@ func (l *Local) Expected() map[agent.ID]bool {
 	return expected
 }
 
-// Ahead tells whether the file is a master's with nothing but learnt keys added.
+// Ahead reports whether the file differs from the master's only by learned keys.
 func (l *Local) Ahead() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,8 +110,8 @@ func (l *Local) Ahead() bool {
 	return err == nil && unchanged(l.seen, info)
 }
 
-// Run puts back what a new file does not have yet. changed tells that a new file
-// has come; without it that is noticed a second later. Run ends with ctx.
+// Run restores learned keys whenever the file is replaced, until ctx ends. A value on
+// changed triggers a check immediately; otherwise it checks every second.
 func (l *Local) Run(ctx context.Context, changed <-chan struct{}) error {
 	ticker := time.NewTicker(learnedTurn)
 	defer ticker.Stop()
@@ -128,7 +129,7 @@ func (l *Local) Run(ctx context.Context, changed <-chan struct{}) error {
 	}
 }
 
-// look is one turn of Run.
+// check drops expired keys and restores missing ones.
 func (l *Local) look() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -140,7 +141,7 @@ func (l *Local) expireLocked(now time.Time) {
 	maps.DeleteFunc(l.learned, func(_ string, k *learned) bool { return now.After(k.until) || k.back >= maxBack })
 }
 
-// lookLocked puts back what the file does not have, if it is not as it was left.
+// checkLocked restores missing keys if the file has changed since we last saw it.
 func (l *Local) lookLocked() {
 	if len(l.learned) == 0 {
 		return
@@ -167,7 +168,7 @@ func (l *Local) putBackLocked() error {
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
 		if number(id) < newest {
-			delete(l.learned, id) // the file is newer than the key, whose agent is gone
+			delete(l.learned, id) // the file is newer than the key, so the agent was removed
 			continue
 		}
 		l.learned[id].back++
@@ -180,9 +181,9 @@ func (l *Local) putBackLocked() error {
 	return err
 }
 
-// arrivedLocked does not wait any more for what a file has, and gives the highest
-// id by which that shows its age: ids are given in their order, so that whoever
-// has a lower one was there before. A line that may be our own shows nothing.
+// arrivedLocked forgets the learned keys that text contains and returns the highest id
+// in text. Ids are assigned in ascending order, so that id shows how recent the file
+// is. Lines that we may have appended ourselves don't count towards it.
 func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
 	ours := l.ours != nil && info != nil && os.SameFile(l.ours, info)
 	var arrived []string
@@ -202,8 +203,8 @@ func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
 	return newest
 }
 
-// appendLocked adds entries to the file, again if another one takes its place
-// meanwhile. It returns the file before and after that; nil when there is none.
+// appendLocked appends entries to the file, and retries if the file is replaced
+// meanwhile. It returns the file's state before and after, or nil if there is no file.
 func (l *Local) appendLocked(entries []Entry) (before, after fs.FileInfo, err error) {
 	for range maxTries {
 		before, after, err = l.appendOnce(entries)
@@ -220,7 +221,7 @@ func (l *Local) appendLocked(entries []Entry) (before, after fs.FileInfo, err er
 	return before, after, nil
 }
 
-// appendOnce adds those entries to the file that its end does not have.
+// appendOnce appends the entries that aren't already near the end of the file.
 func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err error) {
 	f, err := l.root.OpenFile(keysPath, os.O_RDWR|os.O_APPEND|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -249,8 +250,8 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 	return before, after, err
 }
 
-// lacking gives what to add to a file for it to have the entries, of which its end
-// may have some.
+// missingLines returns the bytes to append to f for the entries that aren't in its last
+// localTail bytes.
 func lacking(f *os.File, size int64, entries []Entry) ([]byte, error) {
 	tail := make([]byte, 1+min(size, localTail))
 	tail[0] = '\n'

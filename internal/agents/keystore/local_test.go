@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// arrives puts a file of the master in place, as integrity does.
+// receiveFile replaces client.keys by a rename, as file synchronisation does.
 func arrives(t *testing.T, dir, content string) {
 	t.Helper()
 	write(t, dir, "etc/from-master", content)
@@ -33,7 +33,8 @@ func learn(t *testing.T, l *Local, id, name string) Entry {
 	return e
 }
 
-// runLocal runs a Local; looked sends it a hint and returns when it has looked.
+// runLocal runs l until the test ends. The returned function triggers a check and waits
+// for it.
 func runLocal(t *testing.T, l *Local) (looked func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -47,14 +48,15 @@ func runLocal(t *testing.T, l *Local) (looked func()) {
 	})
 	return func() {
 		changed <- struct{}{}
-		changed <- struct{}{} // taken after the first look
+		changed <- struct{}{} // received only after the first check has finished
 	}
 }
 
-// old is the master's file before anything is learned.
+// old is the master's file before any key is learned.
 const old = "001 a any aa\n"
 
-// local is a Local over a home with that file, which looks when it is told to.
+// newLocal returns a Local whose client.keys contains old, and a function that runs one
+// check.
 func local(t *testing.T) (dir string, l *Local, looked func()) {
 	t.Helper()
 	root, dir := newHome(t)
@@ -88,9 +90,9 @@ func TestLocal_LearnsAndPutsBack(t *testing.T) {
 	three := learn(t, l, "003", "c")
 	holds(t, dir, keysPath, old+text(two)+text(three))
 	learn(t, l, "003", "c")
-	holds(t, dir, keysPath, old+text(two)+text(three)) // not twice
+	holds(t, dir, keysPath, old+text(two)+text(three)) // no duplicate line
 
-	// The master's file of before comes, then one with half of them.
+	// The master's old file arrives, then one with only the first of the new keys.
 	arrives(t, dir, old)
 	looked()
 	holds(t, dir, keysPath, old+text(two)+text(three))
@@ -98,11 +100,11 @@ func TestLocal_LearnsAndPutsBack(t *testing.T) {
 	looked()
 	holds(t, dir, keysPath, old+text(two)+text(three))
 
-	// What has arrived once may go again: the agent is removed.
+	// A key that has arrived from the master isn't restored if it is removed later.
 	arrives(t, dir, old)
 	looked()
 	holds(t, dir, keysPath, old+text(three))
-	// Often enough put back.
+	// A key is restored at most maxRestores times.
 	for range maxBack {
 		arrives(t, dir, old)
 		looked()
@@ -110,7 +112,7 @@ func TestLocal_LearnsAndPutsBack(t *testing.T) {
 	holds(t, dir, keysPath, old)
 }
 
-// A file with a later agent is newer than the key that it lacks: that was removed.
+// A learned key isn't restored to a file that has a higher id: its agent was removed.
 func TestLocal_RemovedBeforeItArrived(t *testing.T) {
 	dir, l, looked := local(t)
 	two := learn(t, l, "002", "b")
@@ -119,18 +121,18 @@ func TestLocal_RemovedBeforeItArrived(t *testing.T) {
 	for _, later := range []string{"004 d any dd\n", "004 !d any dd\n"} {
 		arrives(t, dir, old+text(two)+later)
 		looked()
-		holds(t, dir, keysPath, old+text(two)+later+text(five)) // 005 is younger
+		holds(t, dir, keysPath, old+text(two)+later+text(five)) // 005 is newer than the file
 	}
 }
 
-// What we add ourselves to a file says nothing of that file's age.
+// A line that the worker appended itself doesn't make the file count as newer.
 func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 	dir, l, looked := local(t)
 	two := learn(t, l, "002", "b")
 	three := newcomer("c", "any").Entry
 	three.ID = "003"
 	l.mu.Lock()
-	arrives(t, dir, old) // just before a key is added to it
+	arrives(t, dir, old) // just before a key is appended
 	if _, _, err := l.appendLocked([]Entry{three}); err != nil {
 		t.Error(err)
 	}
@@ -153,7 +155,7 @@ func TestLocal_Forget(t *testing.T) {
 	holds(t, dir, keysPath, old+text(two))
 }
 
-// A worker that has never had the file keeps the key until it comes.
+// If there is no client.keys yet, a learned key is added when the file arrives.
 func TestLocal_NoFileYet(t *testing.T) {
 	root, dir := newHome(t)
 	l := OpenLocal(root)
@@ -164,8 +166,7 @@ func TestLocal_NoFileYet(t *testing.T) {
 	holds(t, dir, keysPath, old+text(two))
 }
 
-// However files come and keys are learned at once, in the end the file has them
-// all.
+// No learned key is lost if the file is replaced while keys are being learned.
 func TestLocal_ManyAtOnce(t *testing.T) {
 	dir, l, _ := local(t)
 	looked := runLocal(t, l)
@@ -182,7 +183,7 @@ func TestLocal_ManyAtOnce(t *testing.T) {
 }
 
 func TestLocal_Bound(t *testing.T) {
-	root, _ := newHome(t) // without a file: nothing is written
+	root, _ := newHome(t) // there is no client.keys, so nothing is written
 	l := OpenLocal(root)
 	for n := range maxLearned + 10 {
 		learn(t, l, fmt.Sprint(n+1), "name")
@@ -192,7 +193,7 @@ func TestLocal_Bound(t *testing.T) {
 	}
 }
 
-// A file is ahead of the master's while learnt keys are all that was added.
+// Ahead is true only while learned keys are the sole difference from the master's file.
 func TestLocal_Ahead(t *testing.T) {
 	dir, l, looked := local(t)
 	check := func(what string, want bool) {

@@ -13,22 +13,21 @@ import (
 )
 
 const (
-	// lockPath is held around reading and writing, by every program of ours that
-	// changes client.keys.
+	// lockPath is the keys lock. Every Testudo program that changes client.keys holds
+	// it while reading and writing the file.
 	lockPath = "var/run/testudo-keys.lock"
-	// openPath is held, shared, by whoever has the keys open: who gets it alone
-	// knows that a mark left open is of a process that died.
+	// openPath has a shared lock from every process with an open Store. A process that
+	// can lock it exclusively knows that an open mark was left by a crash.
 	openPath = "var/run/testudo-keys.open"
 
-	lockTurn = 5 * time.Millisecond // between two attempts to get the lock
-	lockTime = 10 * time.Second     // after that we give up
+	lockTurn = 5 * time.Millisecond // time between attempts to get the lock
+	lockTime = 10 * time.Second     // time after which lock gives up
 )
 
-// ErrLocked is returned when another program holds the lock of the keys for too
-// long.
+// ErrLocked is returned when another program holds the keys lock for too long.
 var ErrLocked = errors.New("another program holds the lock of client.keys")
 
-// lockFile opens a file to lock, which is made if need be.
+// lockFile opens a lock file, creating it if necessary.
 func (o *Options) lockFile(root confine.Dir, name string) (*os.File, error) {
 	f, err := root.OpenFile(name, os.O_RDONLY|os.O_CREATE, newMode)
 	if err != nil || o.UID <= 0 {
@@ -41,8 +40,8 @@ func (o *Options) lockFile(root confine.Dir, name string) (*os.File, error) {
 	return f, nil
 }
 
-// flock takes or changes a lock without waiting; false when others are in the
-// way.
+// flock acquires or converts a lock without blocking. It returns false if another
+// process holds a conflicting lock.
 func flock(f *os.File, how int) (bool, error) {
 	for {
 		switch err := unix.Flock(int(f.Fd()), how|unix.LOCK_NB); err {
@@ -57,7 +56,7 @@ func flock(f *os.File, how int) (bool, error) {
 	}
 }
 
-// lock takes the lock of the keys of a home.
+// lock acquires the keys lock of a home.
 func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), err error) {
 	f, err := o.lockFile(root, lockPath)
 	if err != nil {
@@ -84,8 +83,8 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 	}
 }
 
-// presence says that we have the keys open. Alone tells whether nobody else has;
-// it is asked under the lock of the keys.
+// presence is the shared lock on openPath. Its method alone reports whether no other
+// process holds one, and must be called under the keys lock.
 type presence struct{ f *os.File }
 
 func (o *Options) present(root confine.Dir) (p presence, alone bool, err error) {

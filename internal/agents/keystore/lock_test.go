@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// While another program holds the lock nothing is read or written; when the store
-// ends meanwhile, nothing was done.
+// An addition waits while another program holds the keys lock. If the store stops
+// meanwhile, the addition has no effect.
 func TestAdd_WaitsForTheLock(t *testing.T) {
 	root, dir := newHome(t)
 	s, err := Open(root, Options{Look: -1})
@@ -39,7 +39,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 		}
 	}
 	submit(first, "a")
-	// What the other program writes before it lets go counts.
+	// The store sees what the other program wrote before releasing the lock.
 	write(t, dir, keysPath, "005 other any k\n")
 	release()
 	if err := <-outcome; err != nil || first.result.ID != "006" {

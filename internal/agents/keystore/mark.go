@@ -11,22 +11,22 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// markPath is where a store keeps what client.keys does not say.
+// markPath is the path of the mark, relative to the home.
 const markPath = "queue/db/testudo-keys"
 
-// mark is what a store knows beyond client.keys.
+// mark is the persistent state that client.keys itself can't hold.
 type mark struct {
-	Highest int  `json:"highest"` // number of an id that was given, at least what the file shows after a removal
-	Open    bool `json:"open"`    // somebody has the keys open to write; left by one who died
+	Highest int  `json:"highest"` // highest id given; updated before that id leaves client.keys
+	Open    bool `json:"open"`    // a writer is active, or has crashed
 
-	// Crashed is when the file had last been written when one who had it open died,
-	// in seconds since 1970: left by a program that changed the keys after that and
-	// could not look after those who got them before.
+	// Crashed is the modification time of client.keys at a crash, in Unix seconds. A
+	// short-lived program sets it before it changes the file, so that the next master
+	// can still tell which agents enrolled just before the crash.
 	Crashed int64 `json:"crashed,omitempty"`
 }
 
-// crash tells whether somebody died who had the keys open, and when the file had
-// been written last then. Alone is that nobody has them open now.
+// crash reports whether a writer has crashed, and the modification time of client.keys
+// at that point. alone is true if no other process has a Store open.
 func (m mark) crash(alone bool, modified time.Time) (time.Time, bool) {
 	switch {
 	case m.Crashed > 0:
@@ -37,7 +37,8 @@ func (m mark) crash(alone bool, modified time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// keepCrash has the mark tell of a crash after the file has been changed again.
+// keepCrash sets Crashed if the mark shows a crash. That preserves the time of the
+// crash across later changes of client.keys.
 func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	m, err := readMark(root)
 	if err != nil || !m.Open || !alone || m.Crashed > 0 {
@@ -54,7 +55,7 @@ func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	return o.writeMark(root, m)
 }
 
-// readMark reads the mark; one that is not there is empty.
+// readMark reads the mark. A missing file counts as the zero mark.
 func readMark(root confine.Dir) (m mark, err error) {
 	data, err := root.ReadFile(markPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -69,7 +70,7 @@ func readMark(root confine.Dir) (m mark, err error) {
 	return m, nil
 }
 
-// writeMark makes a mark durable.
+// writeMark writes the mark atomically and syncs it, unless NoSync is set.
 func (o *Options) writeMark(root confine.Dir, m mark) error {
 	data, err := json.Marshal(m)
 	if err != nil {

@@ -20,7 +20,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// liveLines are the lines of a file that count, as another program reads them.
+// liveLines reads client.keys without the store and returns the lines of agents that
+// aren't removed.
 func liveLines(t rapid.TB, dir string) []string {
 	t.Helper()
 	f, err := os.Open(filepath.Join(dir, keysPath))
@@ -43,7 +44,7 @@ func liveLines(t rapid.TB, dir string) []string {
 	return list
 }
 
-// world is a store, and what it should hold.
+// model pairs a store with the entries that it should contain.
 type world struct {
 	*testing.T
 	root    *os.Root
@@ -52,7 +53,7 @@ type world struct {
 	s       *Store
 	stop    func()
 	entries map[string]Entry // by id
-	given   map[string]bool  // ids
+	given   map[string]bool  // ids given so far
 }
 
 func (w *world) start() { w.s, w.stop = start(w.T, w.root, w.o) }
@@ -69,7 +70,7 @@ func (w *world) conflicts(a Addition) bool {
 	return false
 }
 
-// some gives one of the entries, or one that is none.
+// randomEntry returns a random entry, or a non-existent one if there are none.
 func (w *world) some(rt *rapid.T) Entry {
 	if len(w.entries) == 0 {
 		return Entry{ID: "none"}
@@ -114,7 +115,7 @@ func (w *world) reopen(*rapid.T) {
 	w.start()
 }
 
-// die leaves the mark as it is while the store is open.
+// crash restarts the store with the mark that it had while open, as after a crash.
 func (w *world) die(rt *rapid.T) {
 	before, err := readMark(w.root)
 	if err != nil {
@@ -127,7 +128,7 @@ func (w *world) die(rt *rapid.T) {
 	w.start()
 }
 
-// edit adds a comment by hand.
+// edit appends a comment to the file, as an editor would.
 func (w *world) edit(rt *rapid.T) {
 	f, err := os.OpenFile(filepath.Join(w.dir, keysPath), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
 	if err != nil {
@@ -161,9 +162,8 @@ func (w *world) check(rt *rapid.T) {
 	}
 }
 
-// Whatever is done, in whatever order, with the store closed, killed or the file
-// edited between, file and store hold the same, what was answered, and no id comes
-// twice.
+// After any sequence of additions, removals, restarts, crashes and edits, the store and
+// the file contain exactly the acknowledged entries, and no id is reused.
 func TestStore_AsTheModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := &world{T: t, entries: map[string]Entry{}, given: map[string]bool{}}
@@ -177,8 +177,8 @@ func TestStore_AsTheModel(t *testing.T) {
 	})
 }
 
-// Many at once: every answer is in the file, no id comes twice, of those who want
-// one name one gets it.
+// With concurrent callers, every acknowledged entry is in the file, and ids and names
+// are unique.
 func TestStore_ManyAtOnce(t *testing.T) {
 	root, dir := newHome(t)
 	s, stop := start(t, root, Options{})
@@ -188,7 +188,7 @@ func TestStore_ManyAtOnce(t *testing.T) {
 	for worker := range 32 {
 		wg.Go(func() {
 			for n := range 20 {
-				a := newcomer(fmt.Sprintf("agent-%d-%d", worker/2, n), "any") // two want each
+				a := newcomer(fmt.Sprintf("agent-%d-%d", worker/2, n), "any") // two goroutines compete for each name
 				a.Secret = agent.NewSecret(fmt.Sprint("key-", worker))
 				e, err := s.Add(t.Context(), a)
 				if errors.Is(err, ErrDuplicateName) {
@@ -244,8 +244,8 @@ func TestStore_ManyAtOnce(t *testing.T) {
 	}
 }
 
-// What is loaded and saved is loaded again as it was, and nothing of the file is
-// lost but what nobody reads.
+// FuzzTable checks that parsing and rewriting a file preserves its entries, its removed
+// agents and its comments.
 func FuzzTable(f *testing.F) {
 	f.Add("001 a any k\n# comment\n002 !b 10.0.0.1 k\n\n x\nbroken\n003 c !10.0.0.0/8 k more\r\n")
 	f.Add("1 a any k\n1 a any k\n01 #a any k")
@@ -294,8 +294,8 @@ func FuzzTable(f *testing.F) {
 	})
 }
 
-// Whatever stands in agents-timestamp, only what is a line of an entry counts, and
-// it counts as it would be written.
+// FuzzTimestamps checks that only live entries get an enrolment time, and that the
+// times survive being written and read again.
 func FuzzTimestamps(f *testing.F) {
 	f.Add("007 web-01 any 2026-01-02 03:04:05\n")
 	f.Add("008 db-01 any 2026-01-02 03:04:05\n007 web-01 any 2026-01-02 03:04:05")

@@ -7,26 +7,26 @@ import (
 	"testudo/internal/platform/commit"
 )
 
-// op is one operation on its way through the writer.
+// op is an operation that is queued for the writer goroutine.
 type op struct {
 	commit.Ticket
 	add     *Addition
-	remove  string // an id, when add is nil
-	only    *Entry // if set, what the id must belong to
+	remove  string // id to remove, if add is nil
+	only    *Entry // if set, remove the id only if it still has this entry
 	purge   bool
-	refresh bool // instead: only look at the file
+	refresh bool // only reload the file; the fields above are unused
 
 	result Entry
 	err    error
 }
 
-// begin claims the operations of a batch and leaves out those that were given up.
+// begin claims the operations of a batch and drops the cancelled ones.
 func begin(batch []*op) []*op {
 	return slices.DeleteFunc(batch, func(o *op) bool { return !o.Start() })
 }
 
-// run does it on a plan. It may be repeated on another one, of a file that may
-// have come to hold what the first one made.
+// run applies the operation to a plan. It is repeated when a batch is retried, and then
+// recognises an addition that the first attempt has already written.
 func (o *op) run(p *plan, purge bool) {
 	done := o.result
 	o.result, o.err = Entry{}, nil
@@ -43,7 +43,7 @@ func (o *op) run(p *plan, purge bool) {
 	}
 }
 
-// submit hands an operation to the writer and waits for its end.
+// submit queues an operation and waits for its result.
 func (s *Store) submit(ctx context.Context, o *op) (Entry, error) {
 	if err := s.ops.Submit(ctx, o); err != nil {
 		return Entry{}, err
@@ -51,8 +51,8 @@ func (s *Store) submit(ctx context.Context, o *op) (Entry, error) {
 	return o.result, o.err
 }
 
-// answer tells the callers of a batch how it went; err, if any, is what they all
-// get that have no error of their own.
+// answer completes the operations of a batch. If err isn't nil, it becomes the result
+// of each operation that has no error of its own.
 func answer(batch []*op, err error) {
 	for _, o := range batch {
 		if o.err == nil && err != nil {

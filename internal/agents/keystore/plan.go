@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// plan is what a batch of operations makes of a table, before anything of it is
-// written. Positions go on from the table's lines to those that are added.
+// plan collects the changes that a batch makes to a table, before they are written.
 type plan struct {
 	base    *table
-	fresh   *table       // what is added
-	gone    map[int]bool // lines of base that go; true: without a line that says so
-	dropped map[int]bool // the same of fresh
-	highest int          // number of an id
+	fresh   *table       // the added lines
+	gone    map[int]bool // positions in base to remove; true to purge, leaving no "!" line
+	dropped map[int]bool // likewise for fresh
+	highest int          // highest id given so far
 	now     time.Time
 }
 
@@ -23,7 +22,7 @@ func newPlan(base *table, highest int, now time.Time) *plan {
 	}
 }
 
-// place is a live line of a plan.
+// position identifies a live line in a plan's base or fresh table.
 type place struct {
 	fresh bool
 	at    int
@@ -36,7 +35,7 @@ func (p *plan) line(at place) *line {
 	return &p.base.lines[at.at]
 }
 
-// find looks a key up in one of the indexes.
+// find looks up key in the index that of selects, ignoring removed lines.
 func (p *plan) find(of func(*table) *index, key string) (place, bool) {
 	if at := of(p.base).find(p.base.lines, key, p.gone); at >= 0 {
 		return place{false, at}, true
@@ -49,7 +48,7 @@ func byID(t *table) *index      { return &t.ids }
 func byName(t *table) *index    { return &t.names }
 func byAddress(t *table) *index { return &t.addresses }
 
-// drop marks a line as gone and returns how to take that back.
+// drop marks a line as removed and returns a function that undoes this.
 func (p *plan) drop(at place, purge bool) (undo func()) {
 	list := p.gone
 	if at.fresh {
@@ -59,16 +58,16 @@ func (p *plan) drop(at place, purge bool) (undo func()) {
 	return func() { delete(list, at.at) }
 }
 
-// rewrites tells whether the file has to be written anew.
+// needsRewrite reports whether the file must be rewritten instead of appended to.
 func (p *plan) rewrites() bool { return len(p.gone) > 0 || len(p.dropped) > 0 }
 
-// holds tells whether an entry is there, just as it is.
+// contains reports whether the plan has exactly this entry.
 func (p *plan) holds(e Entry) bool {
 	at, ok := p.find(byID, e.ID)
 	return ok && p.line(at).entry().Same(e)
 }
 
-// remove takes a line away.
+// remove removes the entry with the given id and returns it.
 func (p *plan) remove(id string, purge bool) (Entry, error) {
 	at, ok := p.find(byID, id)
 	if !ok {
@@ -79,7 +78,7 @@ func (p *plan) remove(id string, purge bool) (Entry, error) {
 	return e, nil
 }
 
-// add adds an entry, or changes nothing.
+// add applies an addition. On error the plan is unchanged.
 func (p *plan) add(a *Addition, purge bool) (e Entry, err error) {
 	var undo []func()
 	defer func() {
@@ -113,7 +112,7 @@ func (p *plan) add(a *Addition, purge bool) (e Entry, err error) {
 	return l.entry(), nil
 }
 
-// conflict finds what is in the way of an addition.
+// conflict returns a *ConflictError if the id, address or name of a is taken.
 func (p *plan) conflict(a *Addition) error {
 	asked := a.Asked
 	if asked == "" {
@@ -131,11 +130,11 @@ func (p *plan) conflict(a *Addition) error {
 	return nil
 }
 
-// rewritten is the table that the plan makes, with removed lines behind all
-// others, the latest last. purge leaves these out.
+// rewritten returns the table that results from the plan. The lines of removed agents
+// come last, in order of removal; purge omits them.
 func (p *plan) rewritten(purge bool) *table {
 	t := newTable(len(p.base.lines) + len(p.fresh.lines))
-	var before, now []line // removed
+	var before, now []line // lines of agents removed earlier, and by this plan
 	take := func(lines []line, gone map[int]bool) {
 		for at := range lines {
 			l := &lines[at]

@@ -12,7 +12,7 @@ import (
 
 func TestEntry_NeverShowsItsKey(t *testing.T) {
 	e := Entry{ID: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret("topsecret")}
-	within := struct { // no method of what is in a field without capital can be called
+	within := struct { // fmt can't call methods on unexported fields
 		entry Entry
 		list  []Entry
 		byID  map[string]Entry

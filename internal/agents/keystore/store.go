@@ -14,16 +14,16 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Options says how a store works.
+// Options configures a Store.
 type Options struct {
-	Purge    bool // removed agents leave no line behind
-	UID, GID int  // owner of files that are made; 0 or below: not given away
+	Purge    bool // delete the lines of removed agents instead of marking them
+	UID, GID int  // owner of new files; 0 or less keeps the process's
 	Log      *slog.Logger
-	Brief    bool             // it does not look after a crash before, see Unclean: the next store does
-	NoSync   bool             // an answer does not wait for the disk
-	Waiting  int              // operations that may wait; 16,384 unless set
-	Look     time.Duration    // how often Run looks for changes by others; 2 s unless set, below 0: never
-	Now      func() time.Time // time.Now unless set
+	Brief    bool             // for tools: leave a crash recorded for the next store (see Unclean)
+	NoSync   bool             // don't sync writes to disk
+	Waiting  int              // most queued operations; default 16,384
+	Look     time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
+	Now      func() time.Time // default time.Now
 }
 
 func (o Options) withDefaults() Options {
@@ -42,7 +42,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Store is the keys of a master. All methods may be called at once.
+// Store holds the keys of a master. It is safe for concurrent use.
 type Store struct {
 	o         Options
 	root      confine.Dir
@@ -50,31 +50,31 @@ type Store struct {
 	changed   chan struct{}
 	closeOnce sync.Once
 	closeErr  error
-	emptied   atomic.Bool // the last agent was removed by us
+	emptied   atomic.Bool // this store removed the last agent
 	unclean   bool
-	modified  time.Time // of the file, when the store was opened
+	modified  time.Time // modification time of the file at the crash, if unclean
 
 	mu sync.RWMutex
-	t  *table // appended to and replaced by the writer only, under mu
+	t  *table // only the writer changes or replaces it, holding mu
 
-	// Of the writer, once the store is open.
+	// After Open, only the writer goroutine uses the remaining fields.
 	file     keysFile
 	presence presence
-	marked   bool // the mark on the disk says that we are open
-	highest  int  // number of an id that was ever given
-	noted    int  // the highest that the mark has
+	marked   bool // we have marked the store as open on disk
+	highest  int  // highest id ever given
+	noted    int  // highest id in the mark
 	badLines string
-	robbed   bool              // somebody else has emptied the file
-	missing  logging.Recurring // the file is not there
-	times    logging.Recurring // times of enrolment cannot be written
-	looks    logging.Recurring // the file cannot be looked at
+	robbed   bool              // another program emptied the file
+	missing  logging.Recurring // the file doesn't exist
+	times    logging.Recurring // enrolment times can't be written
+	looks    logging.Recurring // the periodic check fails
 
-	unreadable error // why no key can be read from the file; nothing is written to it then
+	unreadable error // why the file can't be parsed; while set, nothing is written to it
 	untidy     bool  // agent.CleanKeys would change the file
 }
 
-// Open reads the keys of the home at root, which stays open as long as the store.
-// It writes nothing but what a crash left: half a last line is cut off.
+// Open reads the keys of the home at root, which must stay open as long as the store.
+// It changes client.keys only to remove a partial last line after a crash.
 func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
 	s := &Store{
@@ -98,8 +98,8 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 	return s, nil
 }
 
-// Close ends the store: Run returns, what still waits gets ErrClosed, and the
-// mark says that all is well.
+// Close stops the store and records a clean shutdown. Run returns, and queued
+// operations fail with ErrClosed.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.ops.Close()
@@ -109,10 +109,11 @@ func (s *Store) Close() error {
 	return s.closeErr
 }
 
-// Add adds an entry and returns it as it is written; it is on the disk then. The
-// error is a *ConflictError when another entry is in the way, which the caller
-// may not have seen when it looked; else ErrEntry, ErrNoID, ErrBusy, ErrClosed, of
-// ctx, or of the disk. Once it has begun it is waited for.
+// Add adds an entry and returns it as written, after it has reached the disk. It
+// returns a *ConflictError if the id, name or address is taken, which can happen even
+// if the caller has just checked. Other errors are ErrEntry, ErrNoID, ErrBusy,
+// ErrClosed, that of ctx, and I/O errors. Once the write has begun, Add waits for it
+// even if ctx ends.
 func (s *Store) Add(ctx context.Context, a Addition) (Entry, error) {
 	if err := a.check(); err != nil {
 		return Entry{}, err
@@ -124,9 +125,9 @@ func (s *Store) Add(ctx context.Context, a Addition) (Entry, error) {
 	return e, nil
 }
 
-// Remove removes the entry with an id and returns what it was. purge leaves no
-// line of it behind, even where Options.Purge says otherwise. The error is
-// ErrUnknown, or as of Add.
+// Remove removes the entry with the given id and returns it. If purge is true, no line
+// remains for the agent, regardless of Options.Purge. It returns ErrUnknown if there is
+// no such entry; other errors are as for Add.
 func (s *Store) Remove(ctx context.Context, id string, purge bool) (Entry, error) {
 	e, err := s.submit(ctx, &op{remove: id, purge: purge})
 	if err != nil {
@@ -135,8 +136,8 @@ func (s *Store) Remove(ctx context.Context, id string, purge bool) (Entry, error
 	return e, nil
 }
 
-// RemoveExactly is Remove for an entry that must still be as it was seen; else the
-// error is ErrUnknown.
+// RemoveExactly is like Remove, but returns ErrUnknown unless the stored entry is the
+// same as e.
 func (s *Store) RemoveExactly(ctx context.Context, e Entry, purge bool) error {
 	if _, err := s.submit(ctx, &op{remove: e.ID, only: &e, purge: purge}); err != nil {
 		return fmt.Errorf("remove agent %q: %w", e.ID, err)
@@ -144,8 +145,8 @@ func (s *Store) RemoveExactly(ctx context.Context, e Entry, purge bool) error {
 	return nil
 }
 
-// Refresh looks whether somebody else has changed the file, and reads it if so. A
-// file that is not there changes nothing: it comes back with the next change.
+// Refresh rereads the file if another program has changed it. If the file is missing,
+// the store keeps its entries and recreates the file with the next change.
 func (s *Store) Refresh(ctx context.Context) error {
 	if _, err := s.submit(ctx, &op{refresh: true}); err != nil {
 		return fmt.Errorf("look at client.keys: %w", err)
@@ -153,22 +154,22 @@ func (s *Store) Refresh(ctx context.Context) error {
 	return nil
 }
 
-// Emptied says whether there are no agents because the last ones were removed
-// through this store, and not by somebody who emptied the file.
+// Emptied reports whether the last agent was removed through this store, as opposed to
+// another program emptying the file.
 func (s *Store) Emptied() bool { return s.emptied.Load() }
 
-// Changed tells that somebody else has added or removed entries. It is for one
-// reader.
+// Changed returns a channel that receives a value after another program has changed the
+// entries. It supports one receiver.
 func (s *Store) Changed() <-chan struct{} { return s.changed }
 
-// ByID returns the entry with an id, compared as text.
+// ByID returns the entry with the given id, compared as a string.
 func (s *Store) ByID(id string) (Entry, bool) { return s.find(byID, id) }
 
-// ByName returns the entry with a name.
+// ByName returns the entry with the given name.
 func (s *Store) ByName(name string) (Entry, bool) { return s.find(byName, name) }
 
-// ByBareAddress returns the entry whose address is so, not counting the length of
-// its prefix. No entry is found by "any".
+// ByBareAddress returns the entry whose address, without its prefix length, is bare.
+// "any" matches no entry.
 func (s *Store) ByBareAddress(bare string) (Entry, bool) { return s.find(byAddress, bare) }
 
 func (s *Store) find(of func(*table) *index, key string) (Entry, bool) {
@@ -181,15 +182,15 @@ func (s *Store) find(of func(*table) *index, key string) (Entry, bool) {
 	return s.t.lines[at].entry(), true
 }
 
-// Len is the number of entries.
+// Len returns the number of entries.
 func (s *Store) Len() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.t.live
 }
 
-// Each calls f with the entries in the order of the file, as they are now, until
-// f returns false. f may use the store.
+// Each calls f for a snapshot of the entries, in file order, until f returns false. f
+// may use the store.
 func (s *Store) Each(f func(Entry) bool) {
 	s.mu.RLock()
 	lines := s.t.lines
@@ -201,6 +202,7 @@ func (s *Store) Each(f func(Entry) bool) {
 	}
 }
 
-// Unclean tells that one before ended without Close, and when the file had been
-// written last then: who enrolled just before may not have got the answer.
+// Unclean reports whether an earlier store ended without Close, and if so when
+// client.keys was last written. Agents that enrolled just before that time may not have
+// received their keys.
 func (s *Store) Unclean() (modified time.Time, unclean bool) { return s.modified, s.unclean }

@@ -10,13 +10,14 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// newHome makes a home without keys.
+// newHome creates a home without keys.
 func newHome(t testing.TB) (*os.Root, string) {
 	t.Helper()
 	return homeAt(t, t.TempDir())
 }
 
-// homeInMemory is home for a test that makes very many, where that is possible.
+// homeInMemory is like newHome but uses /dev/shm if it can, for tests that create many
+// homes.
 func homeInMemory(t testing.TB) (*os.Root, string) {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "keystore")
@@ -42,7 +43,7 @@ func homeAt(t testing.TB, dir string) (*os.Root, string) {
 	return root, dir
 }
 
-// start opens the store of a home and runs it until the test's end or stop.
+// start opens a store and runs it until stop is called or the test ends.
 func start(t testing.TB, root *os.Root, o Options) (s *Store, stop func()) {
 	t.Helper()
 	if o.Look == 0 {
@@ -72,7 +73,7 @@ func start(t testing.TB, root *os.Root, o Options) (s *Store, stop func()) {
 	return s, stop
 }
 
-// newcomer is an addition with a key of its own.
+// newcomer returns an addition whose key is derived from name.
 func newcomer(name, address string) Addition {
 	return Addition{Entry: Entry{Name: name, Address: address, Secret: agent.NewSecret("key-of-" + name)}}
 }
@@ -136,13 +137,14 @@ func TestStore_SaysWhoRemovedTheLastAgent(t *testing.T) {
 	}
 }
 
-// emptied has somebody else empty the file, and the store see it.
+// emptyFile empties client.keys behind the store's back and makes the store reload it.
 func emptied(t *testing.T, root *os.Root, s *Store) error {
 	t.Helper()
 	return errors.Join(root.WriteFile(keysPath, nil, 0o640), s.Refresh(t.Context()))
 }
 
-// refill has somebody else put an agent back.
+// refill writes one agent to client.keys behind the store's back and makes the store
+// reload it.
 func refill(t *testing.T, root *os.Root, s *Store) error {
 	t.Helper()
 	return errors.Join(root.WriteFile(keysPath, []byte("001 web-01 any k\n"), 0o640), s.Refresh(t.Context()))

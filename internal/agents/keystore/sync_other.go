@@ -4,5 +4,5 @@ package keystore
 
 import "os"
 
-// dataSync waits until what was written to a file is on the disk.
+// dataSync flushes the data of f to disk.
 func dataSync(f *os.File) error { return f.Sync() }

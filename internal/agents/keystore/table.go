@@ -9,25 +9,25 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// kind says what a line of client.keys is.
+// kind classifies a line of client.keys.
 type kind uint8
 
 const (
 	live    kind = iota
-	removed      // the agent is gone, its line is kept
-	comment      // or anything else to be kept as it is
+	removed      // the line of a removed agent, whose name starts with '!'
+	comment      // a comment or any other line that is kept verbatim
 )
 
-// line is a line of client.keys. The parts of one that is live or removed are
-// told by their ends; they begin after the blank before.
+// line is a line of client.keys. For live and removed lines it records the offset at
+// which each field ends; the next field starts one byte later.
 type line struct {
-	text                                  string // without its end
-	added                                 int64  // seconds since 1970; 0: not known
+	text                                  string // without the newline
+	added                                 int64  // enrolment time in Unix seconds; 0 if unknown
 	idEnd, nameEnd, addressEnd, secretEnd uint16
 	kind                                  kind
 }
 
-// Format shows nothing of a line: it has a key.
+// Format prints a placeholder, because the line contains a key.
 func (line) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
 // lineOf converts a parsed line. A line without a key is kept as a comment.
@@ -50,7 +50,7 @@ func lineOf(parsed agent.KeyLine) line {
 	return l
 }
 
-// newLine is the line of an entry, or of one that is removed.
+// newLine returns the line for e. k is live or removed.
 func newLine(e Entry, k kind) line {
 	name := e.Name
 	if k == removed {
@@ -67,7 +67,7 @@ func newLine(e Entry, k kind) line {
 	return l
 }
 
-// The keys of the indexes; only what is live is found.
+// id, name and bareAddress return the index keys of a line, or "" if it isn't live.
 
 func (l *line) id() string {
 	if l.kind != live {
@@ -97,7 +97,7 @@ func (l *line) bareAddress() string {
 	return ""
 }
 
-// entry is what a line that is live says.
+// entry returns the Entry of a live line.
 func (l *line) entry() Entry {
 	e := Entry{ID: l.id(), Name: l.name(), Address: l.address(), Secret: agent.NewSecret(l.text[l.addressEnd+1 : l.secretEnd])}
 	if l.added != 0 {
@@ -106,13 +106,13 @@ func (l *line) entry() Entry {
 	return e
 }
 
-// table is a client.keys in memory. Lines are only ever appended and do not
-// change, so that who has the list may read it while it grows.
+// table is client.keys in memory. Lines are only appended and never modified, so a
+// reader may keep using a copy of the slice while the table grows.
 type table struct {
 	lines                 []line
 	ids, names, addresses index
 	live                  int
-	highest               int  // number of an id, removed ones included
+	highest               int  // highest id, including removed agents
 	untidy                bool // agent.CleanKeys would change the parsed text
 }
 
@@ -155,7 +155,7 @@ func parseTable(text string) (t *table, bad []int) {
 	return t, bad
 }
 
-// sameEntries tells whether two tables have the same live lines.
+// sameEntries reports whether two tables have the same live lines in the same order.
 func (t *table) sameEntries(o *table) bool {
 	if t.live != o.live {
 		return false

@@ -15,11 +15,11 @@ import (
 
 const (
 	timestampsPath = "queue/agents-timestamp"
-	maxTimestamp   = 1024 // bytes of a line that counts
+	maxTimestamp   = 1024 // longer lines are ignored
 )
 
-// readTimestamps gives the lines of a table the times of their enrolment. Lines
-// that are none are passed over; of two for one agent the last counts.
+// readTimestamps sets the enrolment times of t's lines from timestampsPath. It skips
+// malformed lines. If an agent has several lines, the last one wins.
 func readTimestamps(root confine.Dir, t *table) error {
 	f, err := root.Open(timestampsPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -44,9 +44,9 @@ func readTimestamps(root confine.Dir, t *table) error {
 	}
 }
 
-// stamp takes in a line "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time. It
-// counts for the entry that has id and name, which is mostly the one at next; the
-// place behind it is returned.
+// stamp applies one line "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS", in local time, to the
+// entry with that id and name. Both files usually have the same order, so it tries
+// position next first. It returns the position to try for the following line.
 func (t *table) stamp(text string, next int) int {
 	text = strings.TrimRight(text, "\r\n")
 	id, rest, _ := strings.Cut(text, " ")
@@ -65,7 +65,8 @@ func (t *table) stamp(text string, next int) int {
 	return at + 1
 }
 
-// timestamp writes the line of an entry, none when the time is not known.
+// timestamp appends the timestamp line of l to b, unless l isn't live or its time is
+// unknown.
 func timestamp(b []byte, l *line) []byte {
 	if l.kind != live || l.added == 0 {
 		return b
@@ -77,7 +78,8 @@ func timestamp(b []byte, l *line) []byte {
 	return append(b, '\n')
 }
 
-// appendTimestamps adds the times of new lines, and gives what takes them back.
+// appendTimestamps appends the enrolment times of new lines to timestampsPath. It
+// returns a function that removes them again.
 func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(), err error) {
 	defer func() {
 		if err != nil {
@@ -117,7 +119,7 @@ func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(),
 	return undo, err
 }
 
-// cutFile takes the end of a file off, if it is as long as it was.
+// cutFile truncates a file to size to, provided that its size is still from.
 func cutFile(root confine.Dir, name string, to, from int64) error {
 	f, err := root.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {
@@ -130,8 +132,8 @@ func cutFile(root confine.Dir, name string, to, from int64) error {
 	return f.Truncate(to)
 }
 
-// rewriteTimestamps puts a file of the times of all entries in place, or what it
-// is to hold into the one that is there: its directory may be root's alone.
+// rewriteTimestamps replaces timestampsPath with the times of all entries. If the
+// directory is writable only by root, it overwrites the file in place.
 func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
 	_, err := o.replace(root, timestampsPath, &lineReader{lines: t.lines, format: timestamp}, false)
 	if errors.Is(err, fs.ErrPermission) {
@@ -143,7 +145,7 @@ func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
 	return nil
 }
 
-// overwrite gives a file that is there other content.
+// overwrite replaces the content of an existing file in place.
 func overwrite(root confine.Dir, name string, r io.Reader) error {
 	f, err := root.OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0)
 	if err != nil {

@@ -10,12 +10,12 @@ import (
 	"testudo/internal/installation/removal"
 )
 
-// maxTries is how often a batch is written anew when another file takes the place
-// of the one written to.
+// maxTries limits the attempts to write a batch while other programs keep replacing the
+// file.
 const maxTries = 5
 
-// Run is the writer. It ends with ctx or Close; operations that still wait then
-// get ErrClosed, as do all later ones. It is called once.
+// Run executes queued operations until ctx ends or Close is called. Pending and later
+// operations then fail with ErrClosed. Run must be called only once.
 func (s *Store) Run(ctx context.Context) error {
 	return s.ops.Run(func() error {
 		s.writeLoop(ctx)
@@ -44,7 +44,7 @@ func (s *Store) writeLoop(ctx context.Context) {
 	}
 }
 
-// commit does the operations of a batch with one write, and answers them.
+// commit executes a batch of operations with one write and completes them.
 func (s *Store) commit(ctx context.Context, batch []*op) {
 	batch = begin(batch)
 	release, err := s.o.lock(ctx, s.root)
@@ -65,7 +65,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 		switch {
 		case errors.Is(err, errMoved) && tries < maxTries:
 		case p != nil && p.rewrites():
-			// There may be room for some lines, though not for the whole file again.
+			// The disk may be too full for a second copy of the file but not for a few
+			// more lines, so retry the plain additions alone.
 			var additions []*op
 			if additions, batch = divide(batch); len(additions) == 0 {
 				answer(batch, err)
@@ -80,7 +81,7 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 	}
 }
 
-// divide takes those operations out of a batch that only add.
+// splitAdditions separates the operations that only append from the others.
 func divide(batch []*op) (additions, others []*op) {
 	for _, o := range batch {
 		if o.add != nil && len(o.add.Replace) == 0 {
@@ -92,7 +93,7 @@ func divide(batch []*op) (additions, others []*op) {
 	return additions, others
 }
 
-// try does the operations on the table as the file is now, and writes that.
+// try reloads the file, applies the batch to it and writes the result.
 func (s *Store) try(batch []*op) (*plan, error) {
 	if err := s.look(); err != nil {
 		return nil, err
@@ -108,7 +109,7 @@ func (s *Store) try(batch []*op) (*plan, error) {
 	return p, nil
 }
 
-// write makes a plan true, on the disk and then in memory.
+// write applies a plan, first on disk and then in memory.
 func (s *Store) write(p *plan) error {
 	if len(p.fresh.lines) == 0 && !p.rewrites() {
 		return nil
@@ -129,8 +130,9 @@ func (s *Store) write(p *plan) error {
 	return err
 }
 
-// begin has the mark say that we are open. A last line without its end gets it
-// before: it is somebody else's, and a crash would have it taken for half of ours.
+// markOpen marks the store as open before its first write. It first terminates an
+// unfinished last line: that line comes from another program, and after a crash it
+// would be mistaken for a partial line of ours and removed.
 func (s *Store) begin() error {
 	if s.marked {
 		return nil
@@ -141,8 +143,8 @@ func (s *Store) begin() error {
 	return s.writeMark(s.highest)
 }
 
-// noteTimes logs that the times of enrolment could not be written, which changes
-// nothing else.
+// noteTimes logs the outcome of writing the enrolment times. A failure doesn't fail the
+// operation.
 func (s *Store) noteTimes(err error) {
 	if err != nil {
 		s.times.Fail(s.o.Log, slog.LevelWarn, "The times of enrolment cannot be written.", slog.Any("error", err))
@@ -175,13 +177,13 @@ func (s *Store) append(p *plan) error {
 func (s *Store) rewrite(p *plan) error {
 	t := p.rewritten(s.o.Purge)
 	if t.highest < p.highest {
-		// The file will not show it any more.
+		// The highest id is about to leave the file, so record it first.
 		if err := s.writeMark(p.highest); err != nil {
 			return err
 		}
 	}
-	s.emptied.Store(t.live == 0 && !s.robbed) // before others can see the file
-	if s.o.Brief && s.Emptied() {             // the master can't ask this store
+	s.emptied.Store(t.live == 0 && !s.robbed) // set before the new file becomes visible
+	if s.o.Brief && s.Emptied() {             // a tool's store: tell the master that this is intended
 		removal.Announce(s.root, keysPath)
 	}
 	if err := s.file.rewrite(t); err != nil {

@@ -25,7 +25,7 @@ type identity struct {
 	name string
 }
 
-// settled is a sum over agents' ids and names, whatever their order.
+// fingerprint is an order-independent checksum of agents' ids and names.
 type settled struct {
 	valid bool
 	count int
@@ -37,11 +37,11 @@ func (r *Reconciler) add(s *settled, id agent.ID, name string) {
 	s.sum += maphash.Comparable(r.seed, identity{id, name})
 }
 
-// amiss remembers since when agents have been amiss.
+// mismatches maps each agent that lacks a row or a key to the time this was first seen.
 type amiss map[agent.ID]time.Time
 
-// due drops what is not amiss any more and gives, of what is, the ones that have
-// been so for the grace.
+// due replaces the set with ids, keeping the times already recorded, and returns the
+// ids that have been in it for at least grace.
 func (a *amiss) due(now time.Time, grace time.Duration, ids []agent.ID) (due []agent.ID) {
 	next := make(amiss, len(ids))
 	for _, id := range ids {
@@ -87,7 +87,7 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error 
 	return err
 }
 
-// rows reads the agents of the database.
+// readRows returns the agents in the database, without agent 0, sorted by id.
 func (r *Reconciler) rows(ctx context.Context) (list rows, err error) {
 	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string) {
 		if id != agent.Manager {
@@ -101,7 +101,7 @@ func (r *Reconciler) rows(ctx context.Context) (list rows, err error) {
 	return list, nil
 }
 
-// keysChanged tells whether client.keys is another one than was compared last.
+// keysChanged reports whether client.keys has changed since the last comparison.
 func (r *Reconciler) keysChanged() bool {
 	info, err := r.cfg.Home.Stat(keysPath)
 	if err != nil {
@@ -110,8 +110,8 @@ func (r *Reconciler) keysChanged() bool {
 	return !same(info, r.file.info)
 }
 
-// nothingNew tells, without reading client.keys, that it is as it was when
-// nothing was amiss, and so are the rows.
+// nothingNew reports whether client.keys and the rows are both unchanged since they
+// last matched. It doesn't read the file.
 func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 	if !r.settled.valid {
 		return false, nil
@@ -132,9 +132,9 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 	return rows.count == r.settled.count && rows.sum == r.settled.sum, nil
 }
 
-// change inserts, renames and deletes.
+// apply inserts, renames and deletes rows to match client.keys.
 func (r *Reconciler) change(ctx context.Context, ring *keyring, known rows, result *Result) error {
-	missing := slices.Sorted(maps.Keys(ring.missing)) // neighbours of a table are written together
+	missing := slices.Sorted(maps.Keys(ring.missing)) // id order writes neighbouring rows together
 	var extra []agent.ID
 	for i := range known {
 		if !known[i].keyed {
@@ -188,11 +188,11 @@ func (r *Reconciler) insert(ctx context.Context, ring *keyring, ids []agent.ID) 
 	})
 }
 
-// maxErrors bounds how many errors of one kind are told.
+// maxErrors limits the errors that each reports individually.
 const maxErrors = 3
 
-// each does something to many agents, some at a time. One that fails does not
-// keep the others from being done. It gives those that were.
+// each calls do for every id, several at a time, and returns the ids for which it
+// succeeded. A failure doesn't stop the other calls.
 func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done []agent.ID, err error) {
 	var group errgroup.Group
 	group.SetLimit(parallel)
@@ -222,7 +222,7 @@ func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done
 	return done, errors.Join(append(errs, ctx.Err())...)
 }
 
-// removeAll deletes agents.
+// removeAll deletes the agents in gone and returns the ids it deleted.
 func (r *Reconciler) removeAll(ctx context.Context, ring *keyring, known rows, gone []agent.ID) (removed []agent.ID, err error) {
 	if len(gone) == 0 {
 		return nil, nil
@@ -238,8 +238,8 @@ func (r *Reconciler) removeAll(ctx context.Context, ring *keyring, known rows, g
 	})
 }
 
-// remove deletes an agent's row and then what belongs to it. Only the row
-// counts: the rest, should it stay, does no harm.
+// remove deletes an agent's row and then its other data. Only a failure to delete the
+// row is returned; leftover files are harmless and are just logged.
 func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used bool) error {
 	if err := r.cfg.Agents.DeleteAgent(ctx, id); err != nil {
 		return err
@@ -249,7 +249,7 @@ func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used 
 		errs = append(errs, r.cfg.Removed(ctx, id))
 	}
 	errs = append(errs, r.cfg.Home.Remove(path.Join("queue/rids", id.String())))
-	// A new agent may have the name of the old one.
+	// Keep the directory if a new agent has the same name.
 	if dir, ok := agent.DiffDir(name); ok && !used {
 		errs = append(errs, r.cfg.Home.RemoveAll(dir))
 	}

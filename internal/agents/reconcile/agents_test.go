@@ -41,8 +41,8 @@ func TestWorker_FollowsClientKeys(t *testing.T) {
 	}
 }
 
-// A file of the master that is older than a key which the worker knows does not
-// take the agent's row away.
+// An agent that the worker has just enrolled keeps its row if an older client.keys
+// arrives from the master.
 func TestWorker_ExpectedAgentsStay(t *testing.T) {
 	w := newWorld(t, false)
 	expected := map[agent.ID]bool{2: true}
@@ -135,8 +135,7 @@ func TestAgents_QuietRoundsDoNotReadTheFile(t *testing.T) {
 	}
 }
 
-// A file that was written in place, as long as before and with its time put back,
-// is another one.
+// A change is detected even if the file keeps its inode, size and mtime.
 func TestAgents_KeysWithTheirTimePutBack(t *testing.T) {
 	w := newWorld(t, false)
 	when := time.Unix(1_700_000_000, 0)
@@ -162,13 +161,13 @@ func TestAgents_KeysWithTheirTimePutBack(t *testing.T) {
 	}
 	w.round()
 	w.wants("at first", "001=one")
-	for write("001 two any k\n") == before { // a coarse clock needs some turns
+	for write("001 two any k\n") == before { // repeat until the coarse ctime changes
 	}
 	w.round()
 	w.wants("written in place", "001=two")
 }
 
-// Hints are about any synchronised file.
+// A notification about some other file doesn't cause the agents to be compared.
 func TestAgents_HintsAboutOtherFiles(t *testing.T) {
 	w := newWorld(t, false)
 	w.put("etc/client.keys", keyLines(1, 3))
@@ -285,7 +284,7 @@ func BenchmarkRound_100000AgentsNothingNew(b *testing.B) {
 	}
 }
 
-// Broken lines are told once, and once more when they come again.
+// Malformed lines are logged once, and again if they reappear after a repair.
 func TestAgents_BrokenLinesAreTold(t *testing.T) {
 	w := newWorld(t, false)
 	var lines strings.Builder

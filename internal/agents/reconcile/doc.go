@@ -1,17 +1,15 @@
-// Package reconcile keeps the agent database in step with the files beside it
-// (docs/agentdb.md §15): the agents of etc/client.keys have a row each and no
-// others do, the directories of etc/shared are the rows of the group table, and
-// agent 0 is this node.
+// Package reconcile keeps the agent database in step with the node's files
+// (docs/agentdb.md §15). Exactly the agents in etc/client.keys have a row, the group
+// table lists the directories in etc/shared, and agent 0 describes this node.
 //
-// It compares what is with what should be and does what is missing, again and
-// again; what is told about changes only makes it compare sooner.
+// It periodically compares the database with the files and fixes the differences.
+// Change notifications only make it compare sooner.
 //
-// Rows follow their files at once, with one exception: on a master enrolment
-// takes an agent out of client.keys and then deletes its row. So there, after the
-// start, an agent is only deleted when it has been without a key for Grace.
+// Rows follow the files immediately, with one exception. On a master, the registrar
+// removes an agent's key and then deletes the row itself. After its first comparison, a
+// master therefore deletes an agent only when it has been without a key for Grace.
 //
-// Rows that go are gone with all that belongs to them. A client.keys that looks
-// like an accident (missing, empty, cut off, or without more than half of the
-// agents) therefore removes nobody who has not been without a key for a while;
-// see hold.
+// Deleting a row also deletes the agent's data for good. If client.keys looks damaged
+// (missing, empty, truncated, or lacking more than half of the agents), deletions are
+// therefore held back; see holdTime.
 package reconcile

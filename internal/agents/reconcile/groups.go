@@ -16,13 +16,13 @@ const (
 	defaultGroup = agent.DefaultGroup
 )
 
-// stability tells since when a list has been the same.
+// stability tracks how long a list of names has been unchanged.
 type stability struct {
 	digest [sha256.Size]byte
 	since  time.Time
 }
 
-// see takes note of a list and tells for how long it has been seen.
+// observe records the current list and returns how long it has been unchanged.
 func (s *stability) see(names []string, now time.Time) time.Duration {
 	if digest := digestOf(names); s.since.IsZero() || s.digest != digest {
 		s.digest, s.since = digest, now
@@ -52,8 +52,8 @@ func (r *Reconciler) directories() (names []string, err error) {
 	return names, nil
 }
 
-// directoriesChanged tells whether there are other directories than were compared
-// last.
+// directoriesChanged reports whether the group directories have changed since the last
+// comparison.
 func (r *Reconciler) directoriesChanged() bool {
 	names, err := r.directories()
 	return err != nil || r.groupsHeld.digest != digestOf(names)
@@ -91,7 +91,7 @@ func (r *Reconciler) reconcileGroups(ctx context.Context, result *Result) error 
 	return errors.Join(errs...)
 }
 
-// difference gives what is in a and not in b.
+// difference returns the elements of a that aren't in b.
 func difference(a, b []string) (only []string) {
 	in := make(map[string]bool, len(b))
 	for _, name := range b {

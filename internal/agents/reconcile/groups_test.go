@@ -85,7 +85,7 @@ func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 	})
 }
 
-// What is held back is not told as being in step.
+// While removals are held back, the log doesn't claim that the database is in step.
 func TestGroups_HeldAreNotInStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, false)
@@ -200,7 +200,7 @@ func FuzzOSRelease(f *testing.F) {
 	})
 }
 
-// A node is ready when the groups of its first start have their rows, not before.
+// Ready becomes true only when all group directories have a row, and then stays true.
 func TestReady_WaitsForTheRowsOfGroups(t *testing.T) {
 	w := newWorld(t, false)
 	if w.Ready() {
@@ -211,7 +211,7 @@ func TestReady_WaitsForTheRowsOfGroups(t *testing.T) {
 		t.Errorf("ready, or no error (%v), while the database is away", err)
 	}
 	w.db.down = false
-	w.mkdir("web") // by integrity, after the comparison
+	w.mkdir("web") // arrives from the master after the comparison
 	if w.Ready() {
 		t.Error("ready without the row of a group")
 	}

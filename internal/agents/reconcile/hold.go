@@ -14,14 +14,12 @@ const (
 	condAgents = "agents-removal-held"
 	condGroups = "groups-removal-held"
 
-	// A removal of more than half of the rows, and of more than these, is one of
-	// many.
+	// A mass removal affects more than half of the rows, and more than this many.
 	manyAgents = 10
 	manyGroups = 20
 
-	// lasting is how long agents must have been kept without a key, or groups
-	// without a directory, for that to be an error; a master has left enrolment its
-	// minute before.
+	// escalateAfter is how long removals may be held back before the warning becomes an
+	// error. It exceeds Grace, which a master waits in any case.
 	lasting = Grace + Grace/2
 
 	holdShort = 5 * time.Minute
@@ -29,15 +27,15 @@ const (
 	never     = time.Duration(-1)
 )
 
-// hold says how long agents must have been without a key in client.keys before
-// they are removed; never as long as the file is what it is.
+// holdTime returns how long agents must have been missing from client.keys before they
+// are deleted, or never if they must be kept while the file is in this state. remove is
+// the number of agents without a key, out of known.
 //
-// A worker's file comes whole from its master, who does not send one that has
-// suddenly lost its agents unless somebody says that this is meant; what is
-// wrong with a worker's own copy the next check of files mends within seconds.
-// On a master nobody else looks, and enrolment removes from the database what it
-// removes from the file: there, many agents without key are an accident, or
-// somebody's edit.
+// A worker needs less protection than a master. The master doesn't distribute a file
+// that has suddenly lost its agents unless the operator confirms it, and the next
+// integrity check repairs a worker's damaged copy within seconds. On a master nothing
+// else checks the file. Regular removals there delete the row too, so many rows without
+// a key mean an accident or a manual edit.
 func hold(d doubt, master bool, remove, known int) time.Duration {
 	var wait time.Duration
 	switch {
@@ -63,11 +61,11 @@ func (d doubt) String() string {
 	return [...]string{"has lost more than half of the agents", "has broken lines or an end cut off", "holds no agent", "is missing", "is unreadable"}[d]
 }
 
-// release gives those agents without a key that may be removed now, and says so
-// when others have to wait.
+// release returns the agents in gone that may be deleted now. If it holds others back,
+// it logs that and raises a health condition.
 func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
 	wait := hold(d, r.cfg.Master, len(gone), known)
-	longest := time.Duration(0) // that one of those who have to wait has been without a key
+	longest := time.Duration(0) // longest time that a held agent has been without a key
 	for _, id := range gone {
 		since := now.Sub(r.extra[id])
 		if wait != never && since >= wait {
@@ -87,10 +85,11 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 	if wait != never {
 		remedy = fmt.Sprintf("Put the file back if this is not meant; if it is, the agents go when they have been without a key for %v.", wait)
 	}
-	// At first it may be that the file is just being mended, or that somebody who
-	// removes many agents has got as far as their keys.
+	// Start with a warning: the file may be under repair, or a mass removal may have
+	// deleted the keys but not yet the rows.
 	severity, level, line := status.Warning, slog.LevelWarn, "Agents without a key are kept for the time being."
-	// After the removal of all agents, a critical condition would fail all workers' health checks.
+	// An empty file on a worker stays a warning. Otherwise removing all agents would
+	// fail the health checks of all workers.
 	if longest >= lasting && (r.cfg.Master || d != empty) {
 		severity, level, line = status.Critical, slog.LevelError, "Agents without a key not removed."
 	}
@@ -101,8 +100,8 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 	return released
 }
 
-// holdGroups tells whether groups may not be removed now: never while there is
-// no directory of the default group, and many only after a while.
+// holdGroups reports whether the removal of groups must be held back. That is the case
+// while the default group has no directory, and for holdShort in a mass removal.
 func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	var why string
 	stable := r.groupsHeld.see(directories, time.Now())

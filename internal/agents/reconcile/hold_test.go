@@ -11,12 +11,11 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// That agents are kept without a key is an error when it lasts, not while
-// somebody who removes them has got as far as their keys.
+// Held-back removals start as a warning and become an error only if they persist.
 func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
-		mends func(w *world) // after a moment
+		mends func(w *world) // runs after the first warning
 		worst status.Severity
 		said  []string
 	}{

@@ -19,35 +19,35 @@ import (
 
 const (
 	keysPath = home.KeysPath
-	// mostBad is how many lines that are none are counted.
+	// maxBadLines limits how many malformed lines are counted.
 	mostBad = 100
 )
 
-// keysFile is what is remembered of client.keys from one round to the next.
+// keysFile is the state of client.keys at the last comparison.
 type keysFile struct {
-	info fs.FileInfo // nil: it was not there
+	info fs.FileInfo // nil if the file didn't exist
 }
 
-// doubt says what about a client.keys looks like an accident.
+// damage is the way in which client.keys looks damaged.
 type doubt int
 
 const (
 	noDoubt    doubt = iota
-	broken           // it has more lines that are none than when all was well, or stops in the middle of one
-	empty            // it has no agent
-	absent           // it is not there
+	broken           // more malformed lines than at the last match, or a partial last line
+	empty            // no agents
+	absent           // the file doesn't exist
 	unreadable       // see agent.ErrKeysUnreadable
 )
 
-// row is an agent of the database.
+// agentRow is an agent in the database.
 type row struct {
 	id    agent.ID
-	keyed bool // client.keys has it
+	keyed bool // the agent is in client.keys
 	name  string
 }
 
-// rows are all of them, by id. A list takes a fraction of the memory of a map, and
-// this is done at a time when a node has enough to do.
+// agentRows is a list of agents sorted by id. A slice needs a fraction of a map's
+// memory, which matters because comparisons run when the node is busy.
 type rows []row
 
 func (l rows) find(id agent.ID) *row {
@@ -58,28 +58,28 @@ func (l rows) find(id agent.ID) *row {
 	return &l[i]
 }
 
-// keyring is what client.keys says that the rows of the database do not.
+// keyDiff holds the differences between client.keys and the database.
 type keyring struct {
-	missing  map[agent.ID]agent.Key // keys without row
-	renamed  map[agent.ID]string    // the names of keys whose row has another
-	all      settled                // of agents that are not removed, without agent 0
+	missing  map[agent.ID]agent.Key // keys without a row
+	renamed  map[agent.ID]string    // new names of agents whose row has another name
+	all      settled                // covers all agents but removed ones and agent 0
 	doubt    doubt
 	badLines []agent.LineError
 }
 
-// same tells whether two looks at a file saw the same one.
+// same reports whether a and b describe the same, unmodified file.
 func same(a, b fs.FileInfo) bool {
 	if a == nil || b == nil {
 		return false
 	}
-	// A file may be written in place, and its time put back.
+	// Compare ctime too: a program may write in place and restore mtime.
 	_, changedA := filetree.Identity(a)
 	_, changedB := filetree.Identity(b)
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) && changedA == changedB
 }
 
-// readKeys compares client.keys with the rows, of which it marks those that it
-// has. A file that is not there has no keys.
+// readKeys compares client.keys with known and sets hasKey in the rows that have a key.
+// A missing file counts as having no keys.
 func (r *Reconciler) readKeys(known rows) (ring *keyring, info fs.FileInfo, err error) {
 	ring = &keyring{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, doubt: absent}
 	f, info, err := home.OpenKeys(r.cfg.Home)
@@ -111,8 +111,8 @@ func (r *Reconciler) readKeys(known rows) (ring *keyring, info fs.FileInfo, err 
 	return ring, info, nil
 }
 
-// take takes in a key and says whether it counts: the database has room for one of
-// "7" and "007", the first.
+// add records a key. It returns false for a second key with the same numeric id, such
+// as "007" after "7", because the database has only one row for both.
 func (r *keyring) take(known rows, k agent.Key) bool {
 	switch at := known.find(k.ID); {
 	case at == nil:
@@ -131,7 +131,7 @@ func (r *keyring) take(known rows, k agent.Key) bool {
 	return true
 }
 
-// inUse gives those of the names that agents with a key have.
+// inUse reports which of names belong to an agent that has a key.
 func (r *keyring) inUse(known rows, names map[string]bool) map[string]bool {
 	used := map[string]bool{}
 	for i := range known {
@@ -160,13 +160,12 @@ func (l *lastByte) Write(p []byte) (int, error) {
 
 const timestampsPath = "queue/agents-timestamp"
 
-// maxTimestamps bounds the file of the times of enrolment.
+// maxTimestamps is the largest timestamp file that is read, in bytes.
 const maxTimestamps = 256 << 20
 
-// readTimestamps gives the times of enrolment, in seconds of the epoch, from
-// lines "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time. Only enrolment
-// writes the file: a worker mostly has none, and lines that are none are passed
-// over.
+// readTimestamps returns the enrolment times in Unix seconds. The file has lines "ID
+// NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time; malformed lines are skipped. Only a
+// master writes the file, so workers usually have none.
 func readTimestamps(root confine.Dir) map[identity]int64 {
 	info, err := root.Stat(timestampsPath)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTimestamps {

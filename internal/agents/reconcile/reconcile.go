@@ -15,77 +15,76 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Agents are the agents' rows.
+// Agents gives access to the agent table.
 type Agents interface {
-	// EachAgent calls f with every agent, agent 0 among them.
+	// EachAgent calls f for every agent, including agent 0.
 	EachAgent(ctx context.Context, f func(id agent.ID, name string)) error
-	// AddAgent inserts the row of a new agent without groups; added is in seconds
-	// of the epoch, 0 when not known. It may be called by many at once. Enrolment
-	// may insert the same agent later, which must succeed.
+	// AddAgent inserts the row of a new agent without groups. added is the enrolment
+	// time in Unix seconds, or 0 if unknown. AddAgent is called concurrently. A later
+	// insertion of the same agent by the registrar must still succeed.
 	AddAgent(ctx context.Context, key agent.Key, added int64) error
 	RenameAgent(ctx context.Context, id agent.ID, name string) error
 	DeleteAgent(ctx context.Context, id agent.ID) error
 }
 
-// Groups are the rows of the group table.
+// Groups gives access to the group table.
 type Groups interface {
 	GroupNames(ctx context.Context) ([]string, error)
 	InsertGroup(ctx context.Context, name string) error
 	DeleteGroup(ctx context.Context, name string) error
 }
 
-// Self is the row of agent 0.
+// Self gives access to the row of agent 0, which describes this node.
 type Self interface {
 	RenameAgent(ctx context.Context, id agent.ID, name string) error
-	// UpdateSelf sets columns of agent 0, by their names in the table; columns
-	// that are not named become NULL.
+	// UpdateSelf sets the named columns of agent 0. All other columns become NULL.
 	UpdateSelf(ctx context.Context, columns map[string]string) error
 }
 
 const (
 	defaultEvery = time.Minute
-	// Grace is how long an agent of a master must have been without a key to be
-	// deleted.
+	// Grace is how long an agent must have been without a key before a master deletes
+	// it.
 	Grace = time.Minute
-	// gather is how long after a hint the files are looked at.
+	// debounce is the delay between a change notification and the comparison.
 	gather = 50 * time.Millisecond
-	// maxRest is how long a hint waits at most because comparing takes long.
+	// maxCooldown limits how long a slow comparison can delay the next one.
 	maxRest = 5 * time.Second
-	// retry is how soon it is tried again when something failed.
+	// retryDelay is the time until the next attempt after a failure.
 	retry = 5 * time.Second
-	// parallel is how many changes the database is given at a time; it commits
-	// together what comes together.
+	// parallel is the number of concurrent database changes. The database commits
+	// concurrent changes in one transaction.
 	parallel = 256
 )
 
-// Config is what a Reconciler needs.
+// Config configures a Reconciler.
 type Config struct {
 	Home     confine.Dir
 	Master   bool
 	NodeName string
-	Version  string // as the cluster shows it: 4.7.5
+	Version  string // the version reported to the cluster, such as "4.7.5"
 	Agents   Agents
 	Groups   Groups
 	Self     Self
-	Every    time.Duration // from one comparison to the next; a minute unless set
-	// Watch sends when one of the files may have changed; it returns when ctx
-	// ends. nil: changes are found by comparing.
+	Every    time.Duration // time between full comparisons; default 1 min
+	// Watch sends on changed when a file may have changed, until ctx ends. If it is
+	// nil, only the periodic comparisons find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
-	// Replaced sends when the database has been replaced by another one, with which
-	// everything is to be compared at once. May be nil.
+	// Replaced receives a value when the database has been replaced, which triggers a
+	// full comparison. It may be nil.
 	Replaced <-chan struct{}
-	// Removed is told of every agent whose row was deleted: its own database
-	// goes, too. May be nil.
+	// Removed is called for each agent whose row was deleted, to delete the agent's own
+	// database. It may be nil.
 	Removed func(ctx context.Context, id agent.ID) error
-	// Expected gives agents that keep their rows although client.keys does not have
-	// them: the next one will. May be nil.
+	// Expected returns the agents whose keys are about to arrive in client.keys. Their
+	// rows are kept. It may be nil.
 	Expected func() map[agent.ID]bool
 	Log      *slog.Logger
 	Metrics  *status.Registry
 	Health   *status.Board
 }
 
-// Reconciler is the task.
+// Reconciler keeps the agent database in step with client.keys and etc/shared.
 type Reconciler struct {
 	cfg  Config
 	log  *slog.Logger
@@ -93,21 +92,21 @@ type Reconciler struct {
 
 	mu         sync.Mutex // held during a Round
 	self       bool       // agent 0 is up to date
-	started    bool       // agents were compared once
-	file       keysFile   // what client.keys was like
-	settled    settled    // what agents were like when nothing was amiss
-	badBefore  int        // lines that were none when all agents had their keys
-	missing    amiss      // agents without row
-	extra      amiss      // agents without key
-	groupsHeld stability  // of the directories of groups
-	groupsDone bool       // the last comparison of groups met no error
+	started    bool       // agents have been compared at least once
+	file       keysFile   // client.keys at the last comparison
+	settled    settled    // the agents when keys and rows last matched
+	badBefore  int        // malformed lines when keys and rows last matched
+	missing    amiss      // agents without a row
+	extra      amiss      // agents without a key
+	groupsHeld stability  // how long the group directories have been unchanged
+	groupsDone bool       // the last comparison of groups succeeded
 
-	ready atomic.Bool // what Ready says from now on
+	ready atomic.Bool // once set, Ready always returns true
 
 	failing, badLines, holding, holdingGroups logging.Recurring
 }
 
-// New makes a Reconciler.
+// New returns a Reconciler.
 func New(cfg Config) *Reconciler {
 	if cfg.Every <= 0 {
 		cfg.Every = defaultEvery
@@ -118,8 +117,8 @@ func New(cfg Config) *Reconciler {
 	return &Reconciler{cfg: cfg, log: cfg.Log, seed: maphash.MakeSeed()}
 }
 
-// Run compares at once, each Every, soon after a change was heard of, and when the
-// database was replaced, until ctx ends. It returns nil.
+// Run compares immediately, then at the interval Config.Every, shortly after each
+// change notification, and when the database is replaced. It returns nil when ctx ends.
 func (r *Reconciler) Run(ctx context.Context) error {
 	changed := make(chan struct{}, 1)
 	if r.cfg.Watch != nil {
@@ -133,9 +132,9 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	full := time.Now() // when everything is compared next
+	full := time.Now() // time of the next full comparison
 	due := full
-	var rest time.Time // until then hints do not count: comparing may take a tenth of the time
+	var rest time.Time // earliest round after a notification; limits comparing to 10% of the time
 	for {
 		select {
 		case <-ctx.Done():
@@ -164,8 +163,8 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	}
 }
 
-// next does what is due, all of it or only what a hint may have meant, and tells
-// when everything is due again.
+// next runs a full comparison if the time full has come, and otherwise compares only
+// the files that have changed. It returns the time of the next full comparison.
 func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	hinted := time.Now().Before(full)
 	result, err := r.round(ctx, hinted)
@@ -180,7 +179,7 @@ func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	return now.Add(r.cfg.Every)
 }
 
-// tell puts the outcome of a round into the log.
+// logRound logs the outcome of a round.
 func (r *Reconciler) tell(ctx context.Context, hinted bool, result Result, err error) {
 	if result != (Result{}) {
 		r.log.Info("Agent database brought in step with the files.", slog.Int("agents_added", result.AgentsAdded),
@@ -191,20 +190,20 @@ func (r *Reconciler) tell(ctx context.Context, hinted bool, result Result, err e
 	case ctx.Err() != nil:
 	case err != nil:
 		r.failing.Fail(r.log, slog.LevelError, "Agent database not in step with the files.", slog.Any("error", err))
-	case !hinted: // only then everything was looked at
+	case !hinted: // only a full comparison proves recovery
 		r.failing.Recovered(r.log, "Agent database in step with the files again.")
 	}
 }
 
-// Result says what one Round changed in the database.
+// Result counts the changes that one Round made to the database.
 type Result struct {
 	AgentsAdded, AgentsRemoved, AgentsRenamed int
 	GroupsAdded, GroupsRemoved                int
 }
 
-// Ready says whether the rows of the groups have been those of the directories
-// once since the start, and agents have been compared with client.keys. A worker's
-// directories come from its master: ask when that has happened.
+// Ready reports whether, since the start, the group table has matched the directories
+// and the agents have been compared with client.keys. On a worker, call it only after
+// the master's files have arrived.
 func (r *Reconciler) Ready() bool {
 	if r.ready.Load() {
 		return true
@@ -219,13 +218,13 @@ func (r *Reconciler) Ready() bool {
 	return r.ready.Load()
 }
 
-// Round compares once and does what is missing. The parts do not depend on each
-// other; the error joins theirs.
+// Round runs one full comparison of agent 0, groups and agents. A failure in one part
+// doesn't stop the others; the error joins the failures.
 func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round(ctx, false) }
 
-// round leaves out, when it is only hinted at changes, what is compared with a
-// file that has not changed: hints are about any synchronised file, and reading
-// all agents of the database takes its time.
+// round runs one comparison. If hinted is true, it was triggered by a notification and
+// skips the parts whose files haven't changed: notifications cover all synchronised
+// files, and reading all agents is slow.
 func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

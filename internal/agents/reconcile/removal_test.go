@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// On a master enrolment takes an agent out of the file, then deletes the row.
-// A new agent's row is there at once: workers may report the agent soon.
+// A master waits for Grace before it deletes a row without a key, since the registrar
+// normally does that. It inserts new rows at once, since workers may report the agent
+// soon.
 func TestMaster_LeavesEnrolmentItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, true)
@@ -29,7 +30,7 @@ func TestMaster_LeavesEnrolmentItsTime(t *testing.T) {
 				t.Errorf("got in the way: %+v", got)
 			}
 		}
-		delete(w.db.names, 4) // enrolment has deleted it
+		delete(w.db.names, 4) // the registrar deletes the row
 		w.db.names[5] = "left over"
 		w.round()
 		time.Sleep(Grace - time.Second)
@@ -75,7 +76,7 @@ func TestAccidents(t *testing.T) {
 		name    string
 		master  bool
 		damage  func(w *world)
-		holds   time.Duration // 0: for as long as anybody looks
+		holds   time.Duration // 0 for indefinitely
 		becomes int
 	}{
 		{"emptied on a worker", false, func(w *world) { w.put("etc/client.keys", "") }, holdLong, 0},
@@ -129,7 +130,8 @@ func TestAccidents(t *testing.T) {
 	}
 }
 
-// A line that has been broken for long is not that of an agent who goes now.
+// A line that was already malformed doesn't delay a removal, but a newly malformed one
+// does.
 func TestRemoval_BesideABrokenLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, false)
@@ -148,8 +150,8 @@ func TestRemoval_BesideABrokenLine(t *testing.T) {
 	})
 }
 
-// What matters is for how long the agents have been without a key, not that the
-// file stays the same; and not how many there were before.
+// The hold depends on how long each agent has been without a key. Further changes to
+// the file don't restart it.
 func TestAccidents_FileThatKeepsChanging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, false)
@@ -162,7 +164,7 @@ func TestAccidents_FileThatKeepsChanging(t *testing.T) {
 				t.Errorf("after %d changes: %d rows", i, len(w.db.names))
 			}
 			time.Sleep(holdShort / 5)
-			if i == 2 { // for a moment the agents are back
+			if i == 2 { // the agents are back briefly
 				w.put("etc/client.keys", keyLines(1, 40))
 				w.round()
 			}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// updateSelf sets the row of agent 0, once.
+// updateSelf writes the row of agent 0, unless it is already up to date.
 func (r *Reconciler) updateSelf(ctx context.Context) error {
 	if r.self {
 		return nil
@@ -23,7 +23,7 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 	}
 	release, err := os.ReadFile("/etc/os-release")
 	if err != nil {
-		release = nil // not everywhere
+		release = nil // not every system has this file
 	}
 	columns := parseOSRelease(string(release))
 	machine := readMachine()
@@ -43,17 +43,17 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 	return nil
 }
 
-// forgetSelf has the row of agent 0 set anew.
+// forgetSelf makes the next round write the row of agent 0 again.
 func (r *Reconciler) forgetSelf() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.self = false
 }
 
-// machine is what the kernel says of itself.
+// machine holds the fields of uname(2).
 type machine struct{ system, node, release, version, arch string }
 
-// uname is the form in which agents tell it (docs/agents.md §9).
+// uname formats m as agents report it (docs/agents.md §9).
 func (m machine) uname() string {
 	if m.system == "" {
 		return ""
@@ -61,8 +61,8 @@ func (m machine) uname() string {
 	return strings.Join([]string{m.system, m.node, m.release, m.version, m.arch}, " |")
 }
 
-// parseOSRelease makes of the lines NAME="value" of /etc/os-release the columns
-// that the keep-alive of an agent of that system would give.
+// parseOSRelease converts /etc/os-release into the os_* columns, with the values that
+// an agent on the same system would report.
 func parseOSRelease(text string) map[string]string {
 	values := map[string]string{}
 	for line := range strings.Lines(text) {

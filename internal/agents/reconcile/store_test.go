@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// database gives a store the methods that a Reconciler wants, as a node does.
+// database adapts an agentdb.Store to the interfaces of a Reconciler.
 type database struct{ *agentdb.Store }
 
 func (d database) EachAgent(ctx context.Context, f func(agent.ID, string)) error {
@@ -66,7 +66,7 @@ func (d database) UpdateSelf(ctx context.Context, columns map[string]string) err
 	})
 }
 
-// Against the database that a node keeps.
+// The Reconciler adds and removes agents and groups in a real agent database.
 func TestReconciler_OverARealDatabase(t *testing.T) {
 	home := t.TempDir()
 	for _, dir := range []string{"queue/db", "etc/shared/default", "etc/shared/web"} {

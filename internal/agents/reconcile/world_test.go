@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var errDown = errors.New("database is away")
 
-// store is a database of agents and groups.
+// fakeDatabase is an in-memory database of agents and groups.
 type store struct {
 	mu      sync.Mutex
 	names   map[agent.ID]string
@@ -30,7 +30,7 @@ type store struct {
 	added   map[agent.ID]int64
 	groups  []string
 	self    map[string]string
-	looks   int // times that all agents were read
+	looks   int // calls of EachAgent
 	down    bool
 	refuse  map[agent.ID]bool
 	busiest int
@@ -121,7 +121,7 @@ func (s *store) UpdateSelf(_ context.Context, columns map[string]string) error {
 	})
 }
 
-// agents lists the ids and names but agent 0's.
+// agents returns all agents but agent 0 as "ID=NAME ID=NAME".
 func (s *store) agents() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +134,7 @@ func (s *store) agents() string {
 	return strings.Join(words, " ")
 }
 
-// world is a home with a database and a Reconciler.
+// fixture is a temporary home with a fake database and a Reconciler.
 type world struct {
 	t     testing.TB
 	dir   string
@@ -176,7 +176,7 @@ func (w *world) put(name, text string) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o770); err != nil {
 		w.t.Fatal(err)
 	}
-	// As everybody does: another file in its place.
+	// Replace the file by a rename, as real writers do.
 	if err := os.WriteFile(name+".new", []byte(text), 0o640); err != nil {
 		w.t.Fatal(err)
 	}
@@ -199,7 +199,7 @@ func (w *world) round() Result {
 	return result
 }
 
-// wants compares the agents of the database, as "ID=NAME ID=NAME".
+// wantAgents checks the agents in the database against a list "ID=NAME ID=NAME".
 func (w *world) wants(when, agents string) {
 	w.t.Helper()
 	if got := w.db.agents(); got != agents {
@@ -214,7 +214,7 @@ func (w *world) conditions() (names []string) {
 	return names
 }
 
-// keyLines writes n lines of client.keys from id first on.
+// keyLines returns n lines of client.keys, starting at id first.
 func keyLines(first, n int) string {
 	var b strings.Builder
 	for i := first; i < first+n; i++ {
