@@ -14,7 +14,7 @@ import (
 )
 
 // commitAdd executes an addition directly, without the writer goroutine.
-func (s *Store) adds(t *testing.T, a Addition) error {
+func (s *Store) commitAdd(t *testing.T, a Addition) error {
 	t.Helper()
 	o := &op{add: &a}
 	s.commit(t.Context(), []*op{o})
@@ -22,7 +22,7 @@ func (s *Store) adds(t *testing.T, a Addition) error {
 }
 
 // kill abandons a store as if its process had been killed.
-func (s *Store) dies() {
+func (s *Store) kill() {
 	s.presence.f.Close()
 	s.file.forget()
 }
@@ -35,7 +35,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.adds(t, newcomer("a", "any")); err != nil {
+	if err := s.commitAdd(t, newcomer("a", "any")); err != nil {
 		t.Fatal(err)
 	}
 	f, err := os.OpenFile(filepath.Join(dir, keysPath), os.O_WRONLY|os.O_APPEND, 0)
@@ -48,7 +48,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	f.Close()
 	s.refresh(t.Context()) // reloads the file
 	s.refresh(t.Context()) // the file is stable, so this appends the newline
-	s.dies()
+	s.kill()
 	s, _ = start(t, root, Options{})
 	if _, ok := s.ByID("007"); !ok {
 		t.Error("the agent has lost its key")
@@ -59,7 +59,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 // a full disk and the process then crashes.
 func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 	root, dir := newHome(t)
-	disk(t, dir, 64)
+	mountSmallDisk(t, dir, 64)
 	write(t, dir, keysPath, "# "+strings.Repeat("x", 3000)+"\n007 by-hand any bb")
 	if err := os.WriteFile(filepath.Join(dir, "etc/ballast"), make([]byte, 64<<10), 0o640); !errors.Is(err, unix.ENOSPC) {
 		t.Fatal(err)
@@ -70,10 +70,10 @@ func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 	}
 	a := newcomer("a", "any")
 	a.Secret = agent.NewSecret(strings.Repeat("s", 2000))
-	if err := s.adds(t, a); !errors.Is(err, unix.ENOSPC) {
+	if err := s.commitAdd(t, a); !errors.Is(err, unix.ENOSPC) {
 		t.Fatal(err)
 	}
-	s.dies()
+	s.kill()
 	s, _ = start(t, root, Options{})
 	if _, ok := s.ByID("007"); !ok {
 		t.Error("the agent has lost its key")
@@ -88,12 +88,12 @@ func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"a", "b", "c"} {
-		if err := s.adds(t, newcomer(name, "any")); err != nil {
+		if err := s.commitAdd(t, newcomer(name, "any")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	s.refresh(t.Context())
-	s.dies()
+	s.kill()
 	write(t, dir, keysPath, "001 a any key-of-a\n")
 	s, _ = start(t, root, Options{})
 	if e := mustAdd(t, s, newcomer("d", "any")); e.ID != "004" {
@@ -103,11 +103,11 @@ func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 
 // If a tool changes the keys after a crash, the next regular store still reports the
 // crash with its original time, and the store after that doesn't.
-func TestUnclean_AfterAChangeBetween(t *testing.T) {
+func TestUnclean_SurvivesAChangeByATool(t *testing.T) {
 	for name, change := range map[string]func(*testing.T, *os.Root){
 		"a brief store": func(t *testing.T, root *os.Root) {
 			for _, agent := range []string{"b", "c"} {
-				s, stop := start(t, root, Options{Brief: true})
+				s, stop := start(t, root, Options{ShortLived: true})
 				mustAdd(t, s, newcomer(agent, "any"))
 				stop()
 			}
@@ -129,7 +129,7 @@ func TestUnclean_AfterAChangeBetween(t *testing.T) {
 		if err := os.Chtimes(filepath.Join(dir, keysPath), crashed, crashed); err != nil {
 			t.Fatal(err)
 		}
-		died(t, dir, 1)
+		markCrashed(t, dir, 1)
 		change(t, root)
 		for _, want := range []bool{true, false} {
 			s, stop := start(t, root, Options{})

@@ -12,7 +12,7 @@ import (
 )
 
 // keyLines returns a client.keys with count agents.
-func lines(count int) string {
+func keyLines(count int) string {
 	var b strings.Builder
 	for n := 1; n <= count; n++ {
 		fmt.Fprintf(&b, "%03d agent-%06d any %064x\n", n, n, n)
@@ -30,7 +30,7 @@ func stamps(count int) string {
 
 func fill(b testing.TB, dir string, count int) {
 	b.Helper()
-	for name, text := range map[string]string{keysPath: lines(count), timestampsPath: stamps(count)} {
+	for name, text := range map[string]string{keysPath: keyLines(count), timestampsPath: stamps(count)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o640); err != nil {
 			b.Fatal(err)
 		}

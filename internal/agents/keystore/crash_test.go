@@ -26,7 +26,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 			root, dir := newHome(t)
 			write(t, dir, keysPath, before+batch[:cut])
 			if crashed {
-				died(t, dir, 1)
+				markCrashed(t, dir, 1)
 			}
 			s, stop := start(t, root, Options{})
 			if _, unclean := s.Unclean(); unclean != crashed {
@@ -37,12 +37,12 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 			if !crashed && cut > len(whole) {
 				whole = batch[:cut] + "\n"
 			}
-			holds(t, dir, keysPath, before+whole+text(e))
+			wantFile(t, dir, keysPath, before+whole+lineText(e))
 			want := 0
 			if _, err := agent.ReadKeys(strings.NewReader(before+whole), agent.KeyLimits{}, func(k agent.Key) { want = int(k.ID) + 1 }); err != nil {
 				t.Fatal(err)
 			}
-			if got := number(e.ID); got != want {
+			if got := numericID(e.ID); got != want {
 				t.Errorf("cut at %d, crashed %v: id %d, want %d", cut, crashed, got, want)
 			}
 			stop()
@@ -51,7 +51,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 }
 
 // mountSmallDisk mounts a small tmpfs on the home's etc, or skips the test.
-func disk(t *testing.T, dir string, kib int) {
+func mountSmallDisk(t *testing.T, dir string, kib int) {
 	t.Helper()
 	if err := unix.Mount("none", filepath.Join(dir, "etc"), "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
 		t.Skipf("no small file system can be mounted here (mount: %v)", err)
@@ -67,7 +67,7 @@ func disk(t *testing.T, dir string, kib int) {
 // succeed again when there is space.
 func TestAdd_FullDisk(t *testing.T) {
 	root, dir := newHome(t)
-	disk(t, dir, 64)
+	mountSmallDisk(t, dir, 64)
 	write(t, dir, "etc/ballast", strings.Repeat("x", 40<<10))
 	s, stop := start(t, root, Options{})
 	var answered strings.Builder
@@ -83,13 +83,13 @@ func TestAdd_FullDisk(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			answered.WriteString(text(e))
+			answered.WriteString(lineText(e))
 		}
 	}
 	fillUp()
 	fillUp()
-	holds(t, dir, keysPath, answered.String())
-	holds(t, dir, timestampsPath, stampsOf(s))
+	wantFile(t, dir, keysPath, answered.String())
+	wantFile(t, dir, timestampsPath, stampsOf(s))
 
 	// A removal needs space for a second copy of the file, so it fails.
 	first, _ := s.ByID("001")
@@ -99,19 +99,19 @@ func TestAdd_FullDisk(t *testing.T) {
 	if got, ok := s.ByID("001"); !ok || !got.Same(first) {
 		t.Error("the entry is gone, though its line is not")
 	}
-	holds(t, dir, keysPath, answered.String())
+	wantFile(t, dir, keysPath, answered.String())
 	if err := os.Remove(filepath.Join(dir, "etc/ballast")); err != nil {
 		t.Fatal(err)
 	}
 	e := mustAdd(t, s, newcomer("space", "any"))
-	answered.WriteString(text(e))
-	holds(t, dir, keysPath, answered.String())
+	answered.WriteString(lineText(e))
+	wantFile(t, dir, keysPath, answered.String())
 	if _, err := s.Remove(t.Context(), "001", true); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, keysPath, strings.TrimPrefix(answered.String(), text(first)))
+	wantFile(t, dir, keysPath, strings.TrimPrefix(answered.String(), lineText(first)))
 	stop()
-	if s, _ = start(t, root, Options{}); s.Len() != number(e.ID)-1 {
+	if s, _ = start(t, root, Options{}); s.Len() != numericID(e.ID)-1 {
 		t.Error(s.Len())
 	}
 }
@@ -131,8 +131,8 @@ func stampsOf(s *Store) string {
 // succeed.
 func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	root, dir := newHome(t)
-	disk(t, dir, 64)
-	write(t, dir, keysPath, lines(400))
+	mountSmallDisk(t, dir, 64)
+	write(t, dir, keysPath, keyLines(400))
 	s, err := Open(root, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 
 func TestSubmit_Bound(t *testing.T) {
 	root, _ := newHome(t)
-	s, err := Open(root, Options{Waiting: 3, Look: -1})
+	s, err := Open(root, Options{MaxQueued: 3, CheckInterval: -1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ func write(t testing.TB, dir, name, text string) {
 }
 
 // wantFile checks the content of a file in a home.
-func holds(t testing.TB, dir, name, want string) {
+func wantFile(t testing.TB, dir, name, want string) {
 	t.Helper()
 	got, err := os.ReadFile(filepath.Join(dir, name))
 	if err != nil || string(got) != want {
@@ -30,7 +30,7 @@ func holds(t testing.TB, dir, name, want string) {
 	}
 }
 
-func text(e Entry) string { return newLine(e, live).text + "\n" }
+func lineText(e Entry) string { return newLine(e, live).text + "\n" }
 
 func mustAdd(t testing.TB, s *Store, a Addition) Entry {
 	t.Helper()
@@ -42,7 +42,7 @@ func mustAdd(t testing.TB, s *Store, a Addition) Entry {
 }
 
 // markCrashed writes the mark that a crashed store would have left.
-func died(t *testing.T, dir string, highest int) {
+func markCrashed(t *testing.T, dir string, highest int) {
 	t.Helper()
 	data, err := json.Marshal(mark{Highest: highest, Open: true})
 	if err != nil {
@@ -63,21 +63,21 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 	if e.ID != "009" {
 		t.Error(e.ID)
 	}
-	holds(t, dir, keysPath, head+"009 new any key-of-new\n")
-	holds(t, dir, timestampsPath, "009 new any 2026-01-02 03:04:05\n")
-	holds(t, dir, markPath, `{"highest":8,"open":true}`+"\n")
+	wantFile(t, dir, keysPath, head+"009 new any key-of-new\n")
+	wantFile(t, dir, timestampsPath, "009 new any 2026-01-02 03:04:05\n")
+	wantFile(t, dir, markPath, `{"highest":8,"open":true}`+"\n")
 	if _, err := s.Remove(t.Context(), "007", false); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, keysPath, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n009 new any key-of-new\n003 !old any bb\n007 !web-01 any aa\n")
+	wantFile(t, dir, keysPath, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n009 new any key-of-new\n003 !old any bb\n007 !web-01 any aa\n")
 	if _, err := s.Remove(t.Context(), "009", true); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, keysPath, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n003 !old any bb\n007 !web-01 any aa\n")
-	holds(t, dir, markPath, `{"highest":9,"open":true}`+"\n")
-	holds(t, dir, timestampsPath, "")
+	wantFile(t, dir, keysPath, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n003 !old any bb\n007 !web-01 any aa\n")
+	wantFile(t, dir, markPath, `{"highest":9,"open":true}`+"\n")
+	wantFile(t, dir, timestampsPath, "")
 	stop()
-	holds(t, dir, markPath, `{"highest":9,"open":false}`+"\n")
+	wantFile(t, dir, markPath, `{"highest":9,"open":false}`+"\n")
 	if info, _ := os.Stat(filepath.Join(dir, keysPath)); info.Mode() != 0o664 {
 		t.Errorf("mode %v", info.Mode())
 	}
@@ -97,7 +97,7 @@ func TestRemove_PurgeConfigured(t *testing.T) {
 	if _, err := s.Remove(t.Context(), "001", false); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, keysPath, "003 c any cc\n004 d any key-of-d\n")
+	wantFile(t, dir, keysPath, "003 c any cc\n004 d any key-of-d\n")
 }
 
 func TestAdd_Ids(t *testing.T) {
@@ -161,7 +161,7 @@ func TestAdd_Replace(t *testing.T) {
 		t.Error(e.ID)
 	}
 	want := "003 c any cc\n004 b 10.0.0.7 key-of-b\n001 !a 10.0.0.7 aa\n002 !b any bb\n"
-	holds(t, dir, keysPath, want)
+	wantFile(t, dir, keysPath, want)
 
 	// An entry that has changed since it was read isn't replaced, so it conflicts.
 	three, _ := s.ByID("003")
@@ -181,13 +181,13 @@ func TestAdd_Replace(t *testing.T) {
 	if err := s.RemoveExactly(t.Context(), Entry{ID: "003", Name: "else"}, true); !errors.Is(err, ErrUnknown) {
 		t.Error(err)
 	}
-	holds(t, dir, keysPath, want)
+	wantFile(t, dir, keysPath, want)
 	if err := s.RemoveExactly(t.Context(), three, true); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestAdd_WhatWouldSpoilTheFile(t *testing.T) {
+func TestAdd_InvalidEntries(t *testing.T) {
 	root, _ := newHome(t)
 	s, _ := start(t, root, Options{})
 	good := newcomer("name", "any").Entry
@@ -220,7 +220,7 @@ func TestOutsideEdits(t *testing.T) {
 	if e := mustAdd(t, s, newcomer("c", "any")); e.ID != "051" {
 		t.Error(e.ID)
 	}
-	holds(t, dir, keysPath, "001 a any aa\n050 hand any hh\n051 c any key-of-c\n")
+	wantFile(t, dir, keysPath, "001 a any aa\n050 hand any hh\n051 c any key-of-c\n")
 	select {
 	case <-s.Changed():
 	default:
@@ -252,7 +252,7 @@ func TestOutsideEdits(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustAdd(t, s, newcomer("e", "any"))
-	holds(t, dir, keysPath, "001 a any aa\n052 d any key-of-d\n053 e any key-of-e\n")
+	wantFile(t, dir, keysPath, "001 a any aa\n052 d any key-of-d\n053 e any key-of-e\n")
 }
 
 // Two stores of one home see each other's changes. The mark stays open until both are
@@ -274,12 +274,12 @@ func TestTwoStoresOfAHome(t *testing.T) {
 		t.Fatal(err)
 	}
 	stopTool()
-	holds(t, dir, markPath, `{"highest":22,"open":true}`+"\n")
+	wantFile(t, dir, markPath, `{"highest":22,"open":true}`+"\n")
 	if e := mustAdd(t, node, newcomer("b", "any")); e.ID != "023" {
 		t.Errorf("id %s is given twice", e.ID)
 	}
 	stopNode()
-	holds(t, dir, markPath, `{"highest":23,"open":false}`+"\n")
+	wantFile(t, dir, markPath, `{"highest":23,"open":false}`+"\n")
 	if s, _ := start(t, root, Options{}); s.Len() != 22 {
 		t.Error(s.Len())
 	}
@@ -302,7 +302,7 @@ func TestTimestamps(t *testing.T) {
 	if _, err := s.Remove(t.Context(), "003", false); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, timestampsPath, "001 a any 2021-01-01 00:00:00\n004 d any 2026-01-02 03:04:05\n")
+	wantFile(t, dir, timestampsPath, "001 a any 2021-01-01 00:00:00\n004 d any 2026-01-02 03:04:05\n")
 }
 
 // overwrite replaces a file's content with longer or shorter text, and never creates a
@@ -314,7 +314,7 @@ func TestOverwrite_LongerAndShorter(t *testing.T) {
 		if err := overwrite(root, timestampsPath, strings.NewReader(want)); err != nil {
 			t.Fatal(err)
 		}
-		holds(t, dir, timestampsPath, want)
+		wantFile(t, dir, timestampsPath, want)
 	}
 	if err := overwrite(root, "queue/absent", strings.NewReader("")); err == nil {
 		t.Error("a file was made")

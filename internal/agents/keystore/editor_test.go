@@ -14,15 +14,15 @@ func TestStore_CleansAnEditorsFile(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			root, dir := newHome(t)
 			write(t, dir, keysPath, saved)
-			died(t, dir, 2)
-			s, stop := start(t, root, Options{Look: time.Second})
+			markCrashed(t, dir, 2)
+			s, stop := start(t, root, Options{CheckInterval: time.Second})
 			defer stop()
 			if s.Len() != 2 {
 				t.Errorf("%q: %d agents", saved, s.Len())
 			}
 			time.Sleep(time.Second) // simulated time
 			synctest.Wait()
-			holds(t, dir, keysPath, "001 a any aa\n002 b any bb\n")
+			wantFile(t, dir, keysPath, "001 a any aa\n002 b any bb\n")
 		})
 	}
 }
@@ -37,12 +37,12 @@ func TestStore_LeavesAnUnreadableFileAlone(t *testing.T) {
 		t.Errorf("%d agents, %v", s.Len(), err)
 	}
 	stop()
-	died(t, dir, 1)
+	markCrashed(t, dir, 1)
 	s, _ = start(t, root, Options{})
 	if _, err := s.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, agent.ErrKeysUnreadable) {
 		t.Errorf("after a start: %v", err)
 	}
-	holds(t, dir, keysPath, wide)
-	write(t, dir, keysPath, text(first))
+	wantFile(t, dir, keysPath, wide)
+	write(t, dir, keysPath, lineText(first))
 	mustAdd(t, s, newcomer("b", "any"))
 }

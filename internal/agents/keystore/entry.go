@@ -88,7 +88,7 @@ const (
 )
 
 // numericID returns id as a number, or 0 if it isn't a number or exceeds maxID.
-func number(id string) int {
+func numericID(id string) int {
 	n, err := strconv.Atoi(id)
 	if err != nil || n > maxID {
 		return 0
@@ -100,17 +100,17 @@ func number(id string) int {
 // is allowed.
 func (e Entry) check() error {
 	for _, c := range []byte(e.ID) {
-		if c < '0' || c > '9' || len(e.ID) > maxIDDigits || number(e.ID) == int(agent.Manager) {
+		if c < '0' || c > '9' || len(e.ID) > maxIDDigits || numericID(e.ID) == int(agent.Manager) {
 			return fmt.Errorf("agent id %q %w", e.ID, ErrEntry)
 		}
 	}
-	if !word(e.Name) || agent.CheckName(e.Name) != nil {
+	if !isField(e.Name) || agent.CheckName(e.Name) != nil {
 		return fmt.Errorf("agent name %q %w", e.Name, ErrEntry)
 	}
-	if !word(e.Address) || e.Address[0] == '!' {
+	if !isField(e.Address) || e.Address[0] == '!' {
 		return fmt.Errorf("agent address %q %w", e.Address, ErrEntry)
 	}
-	if !word(e.Secret.Reveal()) {
+	if !isField(e.Secret.Reveal()) {
 		return fmt.Errorf("the key of agent %q %w", e.Name, ErrEntry)
 	}
 	if len(e.ID)+len(e.Name)+len(e.Address)+len(e.Secret.Reveal())+len("12345678   ") > maxLine {
@@ -120,7 +120,7 @@ func (e Entry) check() error {
 }
 
 // isField reports whether text is valid as one of the four fields of a line.
-func word(text string) bool {
+func isField(text string) bool {
 	for i := range len(text) {
 		if text[i] <= ' ' || text[i] == 0x7f {
 			return false

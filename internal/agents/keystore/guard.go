@@ -27,12 +27,12 @@ type Guard struct {
 // Lock returns ErrLocked after waiting ten seconds.
 func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	o := Options{}.withDefaults()
-	o.UID, o.GID = keeper(root)
+	o.UID, o.GID = keysOwner(root)
 	release, err := o.lock(ctx, root)
 	if err != nil {
 		return nil, err
 	}
-	p, alone, err := o.present(root)
+	p, alone, err := o.openPresence(root)
 	if err != nil {
 		release()
 		return nil, err
@@ -46,7 +46,7 @@ func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 
 // keysOwner returns the owner of the directory of client.keys, for files that root
 // creates. For other users, who can't change ownership, it returns 0, 0.
-func keeper(root confine.Dir) (uid, gid int) {
+func keysOwner(root confine.Dir) (uid, gid int) {
 	info, err := root.Stat(path.Dir(keysPath))
 	if err != nil || os.Geteuid() != 0 {
 		return 0, 0

@@ -75,7 +75,7 @@ func TestLock_BesideAStore(t *testing.T) {
 
 // Lock files that root creates belong to the home's owner, so that a node running as
 // that user can open them later.
-func TestLock_OwnerOfWhatIsMade(t *testing.T) {
+func TestLock_OwnerOfNewFiles(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")
 	}

@@ -32,15 +32,15 @@ type keysFile struct {
 	root confine.Dir
 	o    Options
 
-	seen    fs.FileInfo // state after our last access; nil if missing or unknown
-	missing bool        // the file didn't exist at the last check
-	unended bool        // the last line has no newline
-	end     *os.File    // append handle for seen, opened on first use
+	seen         fs.FileInfo // state after our last access; nil if missing or unknown
+	missing      bool        // the file didn't exist at the last check
+	unterminated bool        // the last line has no newline
+	end          *os.File    // append handle for seen, opened on first use
 }
 
 // modified reports whether another program has changed the file. A missing file doesn't
 // count as modified but sets k.missing.
-func (k *keysFile) touched() (bool, error) {
+func (k *keysFile) modified() (bool, error) {
 	info, err := k.root.Stat(keysPath)
 	if errors.Is(err, fs.ErrNotExist) {
 		k.missing = true
@@ -84,7 +84,7 @@ func (k *keysFile) read() (string, error) {
 	}
 	text := b.String()
 	k.missing, k.seen = false, info
-	k.unended = text != "" && !strings.HasSuffix(text, "\n")
+	k.unterminated = text != "" && !strings.HasSuffix(text, "\n")
 	return text, nil
 }
 
@@ -121,7 +121,7 @@ func (k *keysFile) openEnd() error {
 // append appends complete lines to the file. After an error, either the lines aren't in
 // the file or the next check finds it modified.
 func (k *keysFile) append(lines []byte) error {
-	if k.unended {
+	if k.unterminated {
 		lines = append([]byte{'\n'}, lines...)
 	}
 	before := k.seen.Size()
@@ -137,19 +137,19 @@ func (k *keysFile) append(lines []byte) error {
 		err = dataSync(k.end)
 	}
 	if err != nil {
-		if cutErr := k.cut(before, before+int64(n)); cutErr != nil {
+		if cutErr := k.truncate(before, before+int64(n)); cutErr != nil {
 			k.forget()
 			return errors.Join(err, cutErr)
 		}
-		return errors.Join(err, k.left(before))
+		return errors.Join(err, k.remember(before))
 	}
-	k.unended = false
-	return k.left(before + int64(n))
+	k.unterminated = false
+	return k.remember(before + int64(n))
 }
 
 // endLine appends a newline if the last line lacks one.
 func (k *keysFile) endLine() error {
-	if !k.unended || k.missing || k.seen == nil {
+	if !k.unterminated || k.missing || k.seen == nil {
 		return nil
 	}
 	return k.append(nil)
@@ -157,7 +157,7 @@ func (k *keysFile) endLine() error {
 
 // truncate shrinks the file from size from to size to. It does nothing if another
 // program has changed the size.
-func (k *keysFile) cut(to, from int64) error {
+func (k *keysFile) truncate(to, from int64) error {
 	info, err := k.end.Stat()
 	if err != nil || info.Size() != from || from == to {
 		return err
@@ -170,7 +170,7 @@ func (k *keysFile) cut(to, from int64) error {
 
 // remember records the state of the file after a write that left it size bytes long. It
 // returns errMoved if the file has been replaced.
-func (k *keysFile) left(size int64) error {
+func (k *keysFile) remember(size int64) error {
 	info, err := k.root.Stat(keysPath)
 	if err == nil && k.seen != nil && !os.SameFile(info, k.seen) {
 		err = errMoved
@@ -197,8 +197,8 @@ func (k *keysFile) rewrite(t *table) error {
 	if err != nil {
 		return err
 	}
-	k.missing, k.unended = false, false
-	return k.left(n)
+	k.missing, k.unterminated = false, false
+	return k.remember(n)
 }
 
 // replace writes a file atomically. An existing file keeps its mode and owner.

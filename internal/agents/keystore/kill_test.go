@@ -19,7 +19,7 @@ const homeVariable = "TESTUDO_KEYSTORE_KILLED"
 
 // runChild adds and removes agents until the process is killed, and prints each
 // acknowledged operation.
-func adds(dir string) error {
+func runChild(dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func adds(dir string) error {
 				if err != nil {
 					panic(err)
 				}
-				fmt.Print("added ", text(e))
+				fmt.Print("added ", lineText(e))
 				if n%8 != 7 {
 					continue
 				}
@@ -57,7 +57,7 @@ func adds(dir string) error {
 // Acknowledged changes survive repeated kills of the process, and no id is reused.
 func TestStore_Killed(t *testing.T) {
 	if dir := os.Getenv(homeVariable); dir != "" {
-		if err := adds(dir); err != nil {
+		if err := runChild(dir); err != nil {
 			t.Fatal(err)
 		}
 		return
@@ -65,7 +65,7 @@ func TestStore_Killed(t *testing.T) {
 	root, dir := newHome(t)
 	added, leaving, gone := map[string]string{}, map[string]bool{}, map[string]bool{}
 	for round := range 8 {
-		killed(t, dir, 60+round*17, func(words []string, said string) {
+		runAndKill(t, dir, 60+round*17, func(words []string, said string) {
 			switch id := words[1]; words[0] {
 			case "added":
 				if _, twice := added[id]; twice {
@@ -85,7 +85,7 @@ func TestStore_Killed(t *testing.T) {
 	}
 	for id, want := range added {
 		e, there := s.ByID(id)
-		if gone[id] && there || !there && !leaving[id] || there && text(e) != want+"\n" {
+		if gone[id] && there || !there && !leaving[id] || there && lineText(e) != want+"\n" {
 			t.Errorf("%s: %v, there %v, removed %v", id, e, there, gone[id])
 		}
 	}
@@ -108,7 +108,7 @@ func TestStore_Killed(t *testing.T) {
 
 // runAndKill starts the child process, passes each line of its output to said, and
 // kills it after the given number of lines.
-func killed(t *testing.T, dir string, after int, said func(words []string, line string)) {
+func runAndKill(t *testing.T, dir string, after int, said func(words []string, line string)) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestStore_Killed$")
 	c.Env = append(os.Environ(), homeVariable+"="+dir)

@@ -18,7 +18,7 @@ import (
 // load reads client.keys when the store is opened, and repairs it after a crash. alone
 // is true if no other process has a Store open.
 func (s *Store) load(alone bool) error {
-	if s.o.Brief {
+	if s.o.ShortLived {
 		if err := s.o.keepCrash(s.root, alone); err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (s *Store) cutTail(text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s.file.seen, s.file.unended = info, false
+	s.file.seen, s.file.unterminated = info, false
 	return whole, nil
 }
 
@@ -123,15 +123,15 @@ func (s *Store) logBad(bad []int) {
 
 // reload rereads the file if another program has changed it. The caller must hold the
 // keys lock.
-func (s *Store) look() error {
-	touched, err := s.file.touched()
+func (s *Store) reload() error {
+	touched, err := s.file.modified()
 	if err != nil {
 		return fmt.Errorf("look at %s: %w", keysPath, err)
 	}
 	if s.file.missing && s.t.live > 0 {
-		s.missing.Fail(s.o.Log, slog.LevelWarn, "client.keys is not there. The next change writes it again.")
+		s.missingFile.Fail(s.o.Log, slog.LevelWarn, "client.keys is not there. The next change writes it again.")
 	} else {
-		s.missing.Recovered(s.o.Log, "client.keys is there again.")
+		s.missingFile.Recovered(s.o.Log, "client.keys is there again.")
 	}
 	if s.file.missing {
 		s.unreadable = nil
@@ -166,7 +166,7 @@ func (s *Store) look() error {
 	s.mu.Unlock()
 	if !t.sameEntries(known) {
 		s.emptied.Store(false)
-		s.robbed = t.live == 0
+		s.emptiedByOthers = t.live == 0
 		s.o.Log.Info("client.keys was changed by somebody else and is read again.", slog.Int("agents", t.live), slog.Int("before", known.live))
 		wakeup.Notify(s.changed)
 	}
@@ -176,31 +176,31 @@ func (s *Store) look() error {
 // refresh is the periodic check of the file. It takes the keys lock only if it has to
 // reload or tidy the file, or to make the file or the mark safe against a later crash.
 func (s *Store) refresh(ctx context.Context) {
-	touched, err := s.file.touched()
+	touched, err := s.file.modified()
 	switch {
 	case err != nil || touched || s.file.missing:
-		err = s.locked(ctx, s.look)
+		err = s.withLock(ctx, s.reload)
 	case s.unreadable != nil:
 		err = s.unreadable
 	case s.untidy:
-		err = s.locked(ctx, s.tidy)
-	case s.file.unended:
-		err = s.locked(ctx, s.endLine)
-	case s.marked && s.highest > s.noted:
-		err = s.locked(ctx, func() error { return s.writeMark(s.highest) })
+		err = s.withLock(ctx, s.tidy)
+	case s.file.unterminated:
+		err = s.withLock(ctx, s.endLine)
+	case s.marked && s.highest > s.markedHighest:
+		err = s.withLock(ctx, func() error { return s.writeMark(s.highest) })
 	}
 	switch {
 	case err == nil:
-		s.looks.Recovered(s.o.Log, "client.keys can be looked at again.")
+		s.checkFailures.Recovered(s.o.Log, "client.keys can be looked at again.")
 	case errors.Is(err, agent.ErrKeysUnreadable):
-		s.looks.Fail(s.o.Log, slog.LevelWarn, "Agents can't be added or removed until client.keys is repaired.", slog.Any("error", err))
+		s.checkFailures.Fail(s.o.Log, slog.LevelWarn, "Agents can't be added or removed until client.keys is repaired.", slog.Any("error", err))
 	case ctx.Err() == nil:
-		s.looks.Fail(s.o.Log, slog.LevelWarn, "client.keys cannot be looked at.", slog.Any("error", err))
+		s.checkFailures.Fail(s.o.Log, slog.LevelWarn, "client.keys cannot be looked at.", slog.Any("error", err))
 	}
 }
 
 // withLock calls do while holding the keys lock.
-func (s *Store) locked(ctx context.Context, do func() error) error {
+func (s *Store) withLock(ctx context.Context, do func() error) error {
 	release, err := s.o.lock(ctx, s.root)
 	if err != nil {
 		return err
@@ -212,12 +212,12 @@ func (s *Store) locked(ctx context.Context, do func() error) error {
 // endLine appends the missing final newline (see markOpen), provided that the file
 // hasn't changed since it was read.
 func (s *Store) endLine() error {
-	if touched, err := s.file.touched(); err == nil && !touched {
+	if touched, err := s.file.modified(); err == nil && !touched {
 		if err := s.file.endLine(); !errors.Is(err, errMoved) {
 			return err
 		}
 	}
-	return s.look()
+	return s.reload()
 }
 
 // tidy rewrites a file that an editor has saved in a form that Wazuh 4.7.5 misreads. It
@@ -231,7 +231,7 @@ func (s *Store) tidy() error {
 		}
 	}
 	s.file.forget()
-	return errors.Join(err, s.look())
+	return errors.Join(err, s.reload())
 }
 
 // writeMark records in the mark that the store is open, and raises its highest id.
@@ -241,10 +241,10 @@ func (s *Store) writeMark(highest int) error {
 		return err
 	}
 	highest = max(highest, m.Highest)
-	if err := s.o.writeMark(s.root, mark{Highest: highest, Open: true, Crashed: s.crashed(m)}); err != nil {
+	if err := s.o.writeMark(s.root, mark{Highest: highest, Open: true, Crashed: s.crashTimeToKeep(m)}); err != nil {
 		return err
 	}
-	s.marked, s.noted = true, highest
+	s.marked, s.markedHighest = true, highest
 	return nil
 }
 
@@ -259,16 +259,16 @@ func (s *Store) unmark() error {
 	if err != nil {
 		return err
 	}
-	if alone, err := s.presence.alone(); err != nil || !alone || !m.Open && m.Crashed == s.crashed(m) {
+	if alone, err := s.presence.alone(); err != nil || !alone || !m.Open && m.Crashed == s.crashTimeToKeep(m) {
 		return err
 	}
-	return s.o.writeMark(s.root, mark{Highest: max(m.Highest, s.highest), Crashed: s.crashed(m)})
+	return s.o.writeMark(s.root, mark{Highest: max(m.Highest, s.highest), Crashed: s.crashTimeToKeep(m)})
 }
 
 // crashTimeToKeep returns the value of Crashed for the next mark. Only a ShortLived
 // store passes it on; any other store has reported the crash through Unclean.
-func (s *Store) crashed(m mark) int64 {
-	if s.o.Brief {
+func (s *Store) crashTimeToKeep(m mark) int64 {
+	if s.o.ShortLived {
 		return m.Crashed
 	}
 	return 0

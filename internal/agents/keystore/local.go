@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	learnedTime = 30 * time.Second // how long a learned key is restored
-	learnedTurn = time.Second      // time between checks of the file
-	maxBack     = 3                // most times that one key is restored
-	maxLearned  = 10_000           // most keys remembered; further ones aren't restored
-	localTail   = 64 << 10         // bytes at the end of the file that are searched for duplicates
+	learnedTime   = 30 * time.Second // how long a learned key is restored
+	checkInterval = time.Second      // time between checks of the file
+	maxRestores   = 3                // most times that one key is restored
+	maxLearned    = 10_000           // most keys remembered; further ones aren't restored
+	localTail     = 64 << 10         // bytes at the end of the file that are searched for duplicates
 )
 
 // Local is a worker's copy of client.keys, which file synchronisation replaces with the
@@ -38,17 +38,17 @@ type Local struct {
 	root    confine.Dir
 	failing logging.Recurring
 
-	mu      sync.Mutex
-	learned map[string]*learned // by id
-	seen    fs.FileInfo         // last state of the file known to contain all learned keys
-	ours    fs.FileInfo         // the file that we last appended to
+	mu         sync.Mutex
+	learned    map[string]*learned // by id
+	seen       fs.FileInfo         // last state of the file known to contain all learned keys
+	appendedTo fs.FileInfo         // the file that we last appended to
 }
 
 // learned is a key that the master's file may not have yet.
 type learned struct {
-	entry Entry
-	until time.Time
-	back  int // times it was restored
+	entry    Entry
+	until    time.Time
+	restores int // times it was restored
 }
 
 // OpenLocal returns a Local for the home at root. The caller must keep root open.
@@ -63,7 +63,7 @@ func (l *Local) Learn(e Entry) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lookLocked()
+	l.checkLocked()
 	before, after, err := l.appendLocked([]Entry{e})
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (l *Local) Ahead() bool {
 // Run restores learned keys whenever the file is replaced, until ctx ends. A value on
 // changed triggers a check immediately; otherwise it checks every second.
 func (l *Local) Run(ctx context.Context, changed <-chan struct{}) error {
-	ticker := time.NewTicker(learnedTurn)
+	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -125,24 +125,24 @@ func (l *Local) Run(ctx context.Context, changed <-chan struct{}) error {
 			}
 		case <-ticker.C:
 		}
-		l.look()
+		l.check()
 	}
 }
 
 // check drops expired keys and restores missing ones.
-func (l *Local) look() {
+func (l *Local) check() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expireLocked(time.Now())
-	l.lookLocked()
+	l.checkLocked()
 }
 
 func (l *Local) expireLocked(now time.Time) {
-	maps.DeleteFunc(l.learned, func(_ string, k *learned) bool { return now.After(k.until) || k.back >= maxBack })
+	maps.DeleteFunc(l.learned, func(_ string, k *learned) bool { return now.After(k.until) || k.restores >= maxRestores })
 }
 
 // checkLocked restores missing keys if the file has changed since we last saw it.
-func (l *Local) lookLocked() {
+func (l *Local) checkLocked() {
 	if len(l.learned) == 0 {
 		return
 	}
@@ -151,14 +151,14 @@ func (l *Local) lookLocked() {
 		return
 	}
 	if err == nil {
-		err = l.putBackLocked()
+		err = l.restoreLocked()
 	}
 	if err != nil && l.Log != nil {
 		l.failing.Fail(l.Log, slog.LevelWarn, "New keys cannot be put back into client.keys. Their agents wait for the master's file.", slog.Any("error", err))
 	}
 }
 
-func (l *Local) putBackLocked() error {
+func (l *Local) restoreLocked() error {
 	file := keysFile{root: l.root}
 	text, err := file.read()
 	if err != nil {
@@ -167,11 +167,11 @@ func (l *Local) putBackLocked() error {
 	newest := l.arrivedLocked(text, file.seen)
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
-		if number(id) < newest {
+		if numericID(id) < newest {
 			delete(l.learned, id) // the file is newer than the key, so the agent was removed
 			continue
 		}
-		l.learned[id].back++
+		l.learned[id].restores++
 		missing = append(missing, l.learned[id].entry)
 	}
 	before, after, err := l.appendLocked(missing)
@@ -185,7 +185,7 @@ func (l *Local) putBackLocked() error {
 // in text. Ids are assigned in ascending order, so that id shows how recent the file
 // is. Lines that we may have appended ourselves don't count towards it.
 func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
-	ours := l.ours != nil && info != nil && os.SameFile(l.ours, info)
+	ours := l.appendedTo != nil && info != nil && os.SameFile(l.appendedTo, info)
 	var arrived []string
 	for line := range agent.KeyLines(text) {
 		id := line.Key.Text // empty for a line without a key
@@ -194,7 +194,7 @@ func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
 			arrived = append(arrived, id)
 		}
 		if !learnt || !ours {
-			newest = max(newest, number(id))
+			newest = max(newest, numericID(id))
 		}
 	}
 	for _, id := range arrived {
@@ -235,14 +235,14 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 	if err != nil {
 		return nil, nil, err
 	}
-	data, err := lacking(f, before.Size(), entries)
+	data, err := missingLines(f, before.Size(), entries)
 	if err != nil {
 		return nil, nil, err
 	}
 	if n, err := f.Write(data); err != nil {
 		return nil, nil, errors.Join(err, cutFile(l.root, keysPath, before.Size(), before.Size()+int64(n)))
 	}
-	l.ours = before
+	l.appendedTo = before
 	after, err = l.root.Stat(keysPath)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(before, after) {
 		err = errMoved
@@ -252,7 +252,7 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 
 // missingLines returns the bytes to append to f for the entries that aren't in its last
 // localTail bytes.
-func lacking(f *os.File, size int64, entries []Entry) ([]byte, error) {
+func missingLines(f *os.File, size int64, entries []Entry) ([]byte, error) {
 	tail := make([]byte, 1+min(size, localTail))
 	tail[0] = '\n'
 	if _, err := f.ReadAt(tail[1:], size-int64(len(tail)-1)); err != nil && !errors.Is(err, io.EOF) {

@@ -15,7 +15,7 @@ import (
 )
 
 // receiveFile replaces client.keys by a rename, as file synchronisation does.
-func arrives(t *testing.T, dir, content string) {
+func receiveFile(t *testing.T, dir, content string) {
 	t.Helper()
 	write(t, dir, "etc/from-master", content)
 	if err := os.Rename(filepath.Join(dir, "etc/from-master"), filepath.Join(dir, keysPath)); err != nil {
@@ -57,16 +57,16 @@ const old = "001 a any aa\n"
 
 // newLocal returns a Local whose client.keys contains old, and a function that runs one
 // check.
-func local(t *testing.T) (dir string, l *Local, looked func()) {
+func newLocal(t *testing.T) (dir string, l *Local, looked func()) {
 	t.Helper()
 	root, dir := newHome(t)
 	write(t, dir, keysPath, old)
 	l = OpenLocal(root)
-	return dir, l, l.look
+	return dir, l, l.check
 }
 
 func TestLocal_Expected(t *testing.T) {
-	dir, l, looked := local(t)
+	dir, l, looked := newLocal(t)
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
 	learn(t, l, "004", "d")
@@ -78,68 +78,68 @@ func TestLocal_Expected(t *testing.T) {
 		}
 	}
 	expect(2, 3)
-	arrives(t, dir, old+text(two))
+	receiveFile(t, dir, old+lineText(two))
 	looked()
 	expect(3)
 }
 
-func TestLocal_LearnsAndPutsBack(t *testing.T) {
-	dir, l, _ := local(t)
+func TestLocal_LearnsAndRestores(t *testing.T) {
+	dir, l, _ := newLocal(t)
 	looked := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	three := learn(t, l, "003", "c")
-	holds(t, dir, keysPath, old+text(two)+text(three))
+	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
 	learn(t, l, "003", "c")
-	holds(t, dir, keysPath, old+text(two)+text(three)) // no duplicate line
+	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three)) // no duplicate line
 
 	// The master's old file arrives, then one with only the first of the new keys.
-	arrives(t, dir, old)
+	receiveFile(t, dir, old)
 	looked()
-	holds(t, dir, keysPath, old+text(two)+text(three))
-	arrives(t, dir, old+text(two))
+	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
+	receiveFile(t, dir, old+lineText(two))
 	looked()
-	holds(t, dir, keysPath, old+text(two)+text(three))
+	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
 
 	// A key that has arrived from the master isn't restored if it is removed later.
-	arrives(t, dir, old)
+	receiveFile(t, dir, old)
 	looked()
-	holds(t, dir, keysPath, old+text(three))
+	wantFile(t, dir, keysPath, old+lineText(three))
 	// A key is restored at most maxRestores times.
-	for range maxBack {
-		arrives(t, dir, old)
+	for range maxRestores {
+		receiveFile(t, dir, old)
 		looked()
 	}
-	holds(t, dir, keysPath, old)
+	wantFile(t, dir, keysPath, old)
 }
 
 // A learned key isn't restored to a file that has a higher id: its agent was removed.
 func TestLocal_RemovedBeforeItArrived(t *testing.T) {
-	dir, l, looked := local(t)
+	dir, l, looked := newLocal(t)
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
 	five := learn(t, l, "005", "e")
 	for _, later := range []string{"004 d any dd\n", "004 !d any dd\n"} {
-		arrives(t, dir, old+text(two)+later)
+		receiveFile(t, dir, old+lineText(two)+later)
 		looked()
-		holds(t, dir, keysPath, old+text(two)+later+text(five)) // 005 is newer than the file
+		wantFile(t, dir, keysPath, old+lineText(two)+later+lineText(five)) // 005 is newer than the file
 	}
 }
 
 // A line that the worker appended itself doesn't make the file count as newer.
 func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
-	dir, l, looked := local(t)
+	dir, l, looked := newLocal(t)
 	two := learn(t, l, "002", "b")
 	three := newcomer("c", "any").Entry
 	three.ID = "003"
 	l.mu.Lock()
-	arrives(t, dir, old) // just before a key is appended
+	receiveFile(t, dir, old) // just before a key is appended
 	if _, _, err := l.appendLocked([]Entry{three}); err != nil {
 		t.Error(err)
 	}
 	l.learned["003"] = &learned{entry: three, until: time.Now().Add(learnedTime)}
 	l.mu.Unlock()
 	looked()
-	holds(t, dir, keysPath, old+text(three)+text(two))
+	wantFile(t, dir, keysPath, old+lineText(three)+lineText(two))
 }
 
 func TestLocal_Forget(t *testing.T) {
@@ -150,9 +150,9 @@ func TestLocal_Forget(t *testing.T) {
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
 	l.Forget("003")
-	arrives(t, dir, old)
+	receiveFile(t, dir, old)
 	looked()
-	holds(t, dir, keysPath, old+text(two))
+	wantFile(t, dir, keysPath, old+lineText(two))
 }
 
 // If there is no client.keys yet, a learned key is added when the file arrives.
@@ -161,20 +161,20 @@ func TestLocal_NoFileYet(t *testing.T) {
 	l := OpenLocal(root)
 	looked := runLocal(t, l)
 	two := learn(t, l, "002", "b")
-	arrives(t, dir, "001 a any aa")
+	receiveFile(t, dir, "001 a any aa")
 	looked()
-	holds(t, dir, keysPath, old+text(two))
+	wantFile(t, dir, keysPath, old+lineText(two))
 }
 
 // No learned key is lost if the file is replaced while keys are being learned.
 func TestLocal_ManyAtOnce(t *testing.T) {
-	dir, l, _ := local(t)
+	dir, l, _ := newLocal(t)
 	looked := runLocal(t, l)
 	var wg sync.WaitGroup
 	for n := range 8 {
 		wg.Go(func() { learn(t, l, fmt.Sprintf("%03d", n+2), fmt.Sprint("agent-", n)) })
 	}
-	arrives(t, dir, old)
+	receiveFile(t, dir, old)
 	wg.Wait()
 	looked()
 	if got := liveLines(t, dir); len(got) != 9 {
@@ -195,7 +195,7 @@ func TestLocal_Bound(t *testing.T) {
 
 // Ahead is true only while learned keys are the sole difference from the master's file.
 func TestLocal_Ahead(t *testing.T) {
-	dir, l, looked := local(t)
+	dir, l, looked := newLocal(t)
 	check := func(what string, want bool) {
 		t.Helper()
 		if l.Ahead() != want {
@@ -205,11 +205,11 @@ func TestLocal_Ahead(t *testing.T) {
 	check("at first", false)
 	two := learn(t, l, "002", "b")
 	check("with a key", true)
-	arrives(t, dir, old)
+	receiveFile(t, dir, old)
 	check("replaced", false)
 	looked()
 	check("put back", true)
-	arrives(t, dir, old+newLine(two, live).text+"\n")
+	receiveFile(t, dir, old+newLine(two, live).text+"\n")
 	looked()
 	check("the master's file has it", false)
 	learn(t, l, "003", "c")

@@ -20,8 +20,8 @@ const (
 	// can lock it exclusively knows that an open mark was left by a crash.
 	openPath = "var/run/testudo-keys.open"
 
-	lockTurn = 5 * time.Millisecond // time between attempts to get the lock
-	lockTime = 10 * time.Second     // time after which lock gives up
+	lockRetry   = 5 * time.Millisecond // time between attempts to get the lock
+	lockTimeout = 10 * time.Second     // time after which lock gives up
 )
 
 // ErrLocked is returned when another program holds the keys lock for too long.
@@ -64,7 +64,7 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 	}
 	for began := time.Now(); ; {
 		held, err := flock(f, unix.LOCK_EX)
-		if err == nil && !held && time.Since(began) > lockTime {
+		if err == nil && !held && time.Since(began) > lockTimeout {
 			err = ErrLocked
 		}
 		if err != nil {
@@ -78,7 +78,7 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 		case <-ctx.Done():
 			f.Close()
 			return nil, context.Cause(ctx)
-		case <-time.After(lockTurn):
+		case <-time.After(lockRetry):
 		}
 	}
 }
@@ -87,7 +87,7 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 // process holds one, and must be called under the keys lock.
 type presence struct{ f *os.File }
 
-func (o *Options) present(root confine.Dir) (p presence, alone bool, err error) {
+func (o *Options) openPresence(root confine.Dir) (p presence, alone bool, err error) {
 	f, err := o.lockFile(root, openPath)
 	if err != nil {
 		return p, false, fmt.Errorf("open client.keys: %w", err)

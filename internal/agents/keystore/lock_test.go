@@ -14,7 +14,7 @@ import (
 // meanwhile, the addition has no effect.
 func TestAdd_WaitsForTheLock(t *testing.T) {
 	root, dir := newHome(t)
-	s, err := Open(root, Options{Look: -1})
+	s, err := Open(root, Options{CheckInterval: -1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,10 +61,10 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	holds(t, dir, keysPath, "005 other any k\n"+text(first.result))
+	wantFile(t, dir, keysPath, "005 other any k\n"+lineText(first.result))
 }
 
-func TestOwnerOfWhatIsMade(t *testing.T) {
+func TestStore_OwnerOfNewFiles(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")
 	}

@@ -45,7 +45,7 @@ func liveLines(t rapid.TB, dir string) []string {
 }
 
 // model pairs a store with the entries that it should contain.
-type world struct {
+type model struct {
 	*testing.T
 	root    *os.Root
 	dir     string
@@ -56,9 +56,9 @@ type world struct {
 	given   map[string]bool  // ids given so far
 }
 
-func (w *world) start() { w.s, w.stop = start(w.T, w.root, w.o) }
+func (w *model) start() { w.s, w.stop = start(w.T, w.root, w.o) }
 
-func (w *world) conflicts(a Addition) bool {
+func (w *model) conflicts(a Addition) bool {
 	for _, e := range w.entries {
 		if slices.ContainsFunc(a.Replace, e.Same) {
 			continue
@@ -71,18 +71,18 @@ func (w *world) conflicts(a Addition) bool {
 }
 
 // randomEntry returns a random entry, or a non-existent one if there are none.
-func (w *world) some(rt *rapid.T) Entry {
+func (w *model) randomEntry(rt *rapid.T) Entry {
 	if len(w.entries) == 0 {
 		return Entry{ID: "none"}
 	}
 	return w.entries[rapid.SampledFrom(slices.Sorted(maps.Keys(w.entries))).Draw(rt, "which")]
 }
 
-func (w *world) add(rt *rapid.T) {
+func (w *model) add(rt *rapid.T) {
 	name := rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(rt, "name")
 	a := newcomer(name, rapid.SampledFrom([]string{"any", "10.0.0.1", "10.0.0.2", "10.0.0.0/24"}).Draw(rt, "address"))
 	if rapid.Bool().Draw(rt, "replace") {
-		a.Replace = []Entry{w.some(rt)}
+		a.Replace = []Entry{w.randomEntry(rt)}
 	}
 	e, err := w.s.Add(w.Context(), a)
 	if conflict := w.conflicts(a); conflict != (err != nil) {
@@ -101,8 +101,8 @@ func (w *world) add(rt *rapid.T) {
 	w.entries[e.ID] = e
 }
 
-func (w *world) remove(rt *rapid.T) {
-	e := w.some(rt)
+func (w *model) remove(rt *rapid.T) {
+	e := w.randomEntry(rt)
 	_, err := w.s.Remove(w.Context(), e.ID, rapid.Bool().Draw(rt, "purge"))
 	if _, there := w.entries[e.ID]; there != (err == nil) {
 		rt.Fatal(err)
@@ -110,13 +110,13 @@ func (w *world) remove(rt *rapid.T) {
 	delete(w.entries, e.ID)
 }
 
-func (w *world) reopen(*rapid.T) {
+func (w *model) reopen(*rapid.T) {
 	w.stop()
 	w.start()
 }
 
 // crash restarts the store with the mark that it had while open, as after a crash.
-func (w *world) die(rt *rapid.T) {
+func (w *model) crash(rt *rapid.T) {
 	before, err := readMark(w.root)
 	if err != nil {
 		rt.Fatal(err)
@@ -129,7 +129,7 @@ func (w *world) die(rt *rapid.T) {
 }
 
 // edit appends a comment to the file, as an editor would.
-func (w *world) edit(rt *rapid.T) {
+func (w *model) edit(rt *rapid.T) {
 	f, err := os.OpenFile(filepath.Join(w.dir, keysPath), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
 	if err != nil {
 		rt.Fatal(err)
@@ -140,13 +140,13 @@ func (w *world) edit(rt *rapid.T) {
 	}
 }
 
-func (w *world) check(rt *rapid.T) {
+func (w *model) check(rt *rapid.T) {
 	if w.s.Len() != len(w.entries) {
 		rt.Fatalf("%d entries, want %d", w.s.Len(), len(w.entries))
 	}
 	var want []string
 	for id, e := range w.entries {
-		want = append(want, strings.TrimSuffix(text(e), "\n"))
+		want = append(want, strings.TrimSuffix(lineText(e), "\n"))
 		if got, ok := w.s.ByID(id); !ok || !got.Same(e) || !got.Added.Equal(e.Added) {
 			rt.Fatalf("%s is %v, want %v", id, got, e)
 		}
@@ -164,15 +164,15 @@ func (w *world) check(rt *rapid.T) {
 
 // After any sequence of additions, removals, restarts, crashes and edits, the store and
 // the file contain exactly the acknowledged entries, and no id is reused.
-func TestStore_AsTheModel(t *testing.T) {
+func TestStore_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w := &world{T: t, entries: map[string]Entry{}, given: map[string]bool{}}
+		w := &model{T: t, entries: map[string]Entry{}, given: map[string]bool{}}
 		w.root, w.dir = homeInMemory(t)
 		w.o = Options{Purge: rapid.Bool().Draw(rt, "purge configured"), NoSync: true}
 		w.start()
 		defer func() { w.stop() }()
 		rt.Repeat(map[string]func(*rapid.T){
-			"add": w.add, "remove": w.remove, "close": w.reopen, "die": w.die, "edit": w.edit, "": w.check,
+			"add": w.add, "remove": w.remove, "close": w.reopen, "die": w.crash, "edit": w.edit, "": w.check,
 		})
 	})
 }
@@ -198,7 +198,7 @@ func TestStore_ManyAtOnce(t *testing.T) {
 				if _, twice := want[e.ID]; err != nil || twice {
 					t.Error(e, err, twice)
 				}
-				want[e.ID] = strings.TrimSuffix(text(e), "\n")
+				want[e.ID] = strings.TrimSuffix(lineText(e), "\n")
 				names[e.Name]++
 				mu.Unlock()
 				if n%10 != 0 {

@@ -31,12 +31,12 @@ func (o *op) run(p *plan, purge bool) {
 	done := o.result
 	o.result, o.err = Entry{}, nil
 	switch {
-	case o.add != nil && p.holds(done):
+	case o.add != nil && p.contains(done):
 		o.result = done
 	case o.refresh:
 	case o.add != nil:
 		o.result, o.err = p.add(o.add, purge)
-	case o.only != nil && !p.holds(*o.only):
+	case o.only != nil && !p.contains(*o.only):
 		o.err = ErrUnknown
 	default:
 		o.result, o.err = p.remove(o.remove, purge || o.purge)

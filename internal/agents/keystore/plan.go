@@ -23,12 +23,12 @@ func newPlan(base *table, highest int, now time.Time) *plan {
 }
 
 // position identifies a live line in a plan's base or fresh table.
-type place struct {
+type position struct {
 	fresh bool
 	at    int
 }
 
-func (p *plan) line(at place) *line {
+func (p *plan) line(at position) *line {
 	if at.fresh {
 		return &p.fresh.lines[at.at]
 	}
@@ -36,12 +36,12 @@ func (p *plan) line(at place) *line {
 }
 
 // find looks up key in the index that of selects, ignoring removed lines.
-func (p *plan) find(of func(*table) *index, key string) (place, bool) {
+func (p *plan) find(of func(*table) *index, key string) (position, bool) {
 	if at := of(p.base).find(p.base.lines, key, p.gone); at >= 0 {
-		return place{false, at}, true
+		return position{false, at}, true
 	}
 	at := of(p.fresh).find(p.fresh.lines, key, p.dropped)
-	return place{true, at}, at >= 0
+	return position{true, at}, at >= 0
 }
 
 func byID(t *table) *index      { return &t.ids }
@@ -49,7 +49,7 @@ func byName(t *table) *index    { return &t.names }
 func byAddress(t *table) *index { return &t.addresses }
 
 // drop marks a line as removed and returns a function that undoes this.
-func (p *plan) drop(at place, purge bool) (undo func()) {
+func (p *plan) drop(at position, purge bool) (undo func()) {
 	list := p.gone
 	if at.fresh {
 		list = p.dropped
@@ -59,10 +59,10 @@ func (p *plan) drop(at place, purge bool) (undo func()) {
 }
 
 // needsRewrite reports whether the file must be rewritten instead of appended to.
-func (p *plan) rewrites() bool { return len(p.gone) > 0 || len(p.dropped) > 0 }
+func (p *plan) needsRewrite() bool { return len(p.gone) > 0 || len(p.dropped) > 0 }
 
 // contains reports whether the plan has exactly this entry.
-func (p *plan) holds(e Entry) bool {
+func (p *plan) contains(e Entry) bool {
 	at, ok := p.find(byID, e.ID)
 	return ok && p.line(at).entry().Same(e)
 }

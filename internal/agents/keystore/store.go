@@ -16,25 +16,25 @@ import (
 
 // Options configures a Store.
 type Options struct {
-	Purge    bool // delete the lines of removed agents instead of marking them
-	UID, GID int  // owner of new files; 0 or less keeps the process's
-	Log      *slog.Logger
-	Brief    bool             // for tools: leave a crash recorded for the next store (see Unclean)
-	NoSync   bool             // don't sync writes to disk
-	Waiting  int              // most queued operations; default 16,384
-	Look     time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
-	Now      func() time.Time // default time.Now
+	Purge         bool // delete the lines of removed agents instead of marking them
+	UID, GID      int  // owner of new files; 0 or less keeps the process's
+	Log           *slog.Logger
+	ShortLived    bool             // for tools: leave a crash recorded for the next store (see Unclean)
+	NoSync        bool             // don't sync writes to disk
+	MaxQueued     int              // most queued operations; default 16,384
+	CheckInterval time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
+	Now           func() time.Time // default time.Now
 }
 
 func (o Options) withDefaults() Options {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.Waiting <= 0 {
-		o.Waiting = 16_384
+	if o.MaxQueued <= 0 {
+		o.MaxQueued = 16_384
 	}
-	if o.Look == 0 {
-		o.Look = 2 * time.Second
+	if o.CheckInterval == 0 {
+		o.CheckInterval = 2 * time.Second
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -58,16 +58,16 @@ type Store struct {
 	t  *table // only the writer changes or replaces it, holding mu
 
 	// After Open, only the writer goroutine uses the remaining fields.
-	file     keysFile
-	presence presence
-	marked   bool // we have marked the store as open on disk
-	highest  int  // highest id ever given
-	noted    int  // highest id in the mark
-	badLines string
-	robbed   bool              // another program emptied the file
-	missing  logging.Recurring // the file doesn't exist
-	times    logging.Recurring // enrolment times can't be written
-	looks    logging.Recurring // the periodic check fails
+	file              keysFile
+	presence          presence
+	marked            bool // we have marked the store as open on disk
+	highest           int  // highest id ever given
+	markedHighest     int  // highest id in the mark
+	badLines          string
+	emptiedByOthers   bool              // another program emptied the file
+	missingFile       logging.Recurring // the file doesn't exist
+	timestampFailures logging.Recurring // enrolment times can't be written
+	checkFailures     logging.Recurring // the periodic check fails
 
 	unreadable error // why the file can't be parsed; while set, nothing is written to it
 	untidy     bool  // agent.CleanKeys would change the file
@@ -79,14 +79,14 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
 	s := &Store{
 		o: o, root: root, file: keysFile{root: root, o: o},
-		ops: commit.New[*op](o.Waiting, ErrClosed, ErrBusy), changed: make(chan struct{}, 1),
+		ops: commit.New[*op](o.MaxQueued, ErrClosed, ErrBusy), changed: make(chan struct{}, 1),
 	}
 	release, err := o.lock(context.Background(), root)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	p, alone, err := o.present(root)
+	p, alone, err := o.openPresence(root)
 	if err != nil {
 		return nil, err
 	}

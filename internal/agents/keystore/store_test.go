@@ -46,8 +46,8 @@ func homeAt(t testing.TB, dir string) (*os.Root, string) {
 // start opens a store and runs it until stop is called or the test ends.
 func start(t testing.TB, root *os.Root, o Options) (s *Store, stop func()) {
 	t.Helper()
-	if o.Look == 0 {
-		o.Look = -1
+	if o.CheckInterval == 0 {
+		o.CheckInterval = -1
 	}
 	s, err := Open(root, o)
 	if err != nil {
@@ -110,7 +110,7 @@ func TestStore_AddFindRemove(t *testing.T) {
 	}
 }
 
-func TestStore_SaysWhoRemovedTheLastAgent(t *testing.T) {
+func TestStore_Emptied(t *testing.T) {
 	root, _ := newHome(t)
 	s, _ := start(t, root, Options{Purge: true})
 	for _, step := range []struct {
@@ -119,11 +119,11 @@ func TestStore_SaysWhoRemovedTheLastAgent(t *testing.T) {
 		want bool
 	}{
 		{"nobody yet", func() error { return nil }, false},
-		{"an agent", func() error { return s.adds(t, newcomer("web-01", "any")) }, false},
+		{"an agent", func() error { return s.commitAdd(t, newcomer("web-01", "any")) }, false},
 		{"removed", func() error { _, err := s.Remove(t.Context(), "001", true); return err }, true},
-		{"another", func() error { return s.adds(t, newcomer("web-02", "any")) }, false},
-		{"emptied by somebody else", func() error { return emptied(t, root, s) }, false},
-		{"a third", func() error { return s.adds(t, newcomer("web-03", "any")) }, false},
+		{"another", func() error { return s.commitAdd(t, newcomer("web-02", "any")) }, false},
+		{"emptied by somebody else", func() error { return emptyFile(t, root, s) }, false},
+		{"a third", func() error { return s.commitAdd(t, newcomer("web-03", "any")) }, false},
 		{"removed after that", func() error { _, err := s.Remove(t.Context(), "003", true); return err }, false},
 		{"keys are back", func() error { return refill(t, root, s) }, false},
 		{"and removed", func() error { _, err := s.Remove(t.Context(), "001", true); return err }, true},
@@ -138,7 +138,7 @@ func TestStore_SaysWhoRemovedTheLastAgent(t *testing.T) {
 }
 
 // emptyFile empties client.keys behind the store's back and makes the store reload it.
-func emptied(t *testing.T, root *os.Root, s *Store) error {
+func emptyFile(t *testing.T, root *os.Root, s *Store) error {
 	t.Helper()
 	return errors.Join(root.WriteFile(keysPath, nil, 0o640), s.Refresh(t.Context()))
 }

@@ -134,7 +134,7 @@ func (t *table) add(l line) {
 		t.live++
 	}
 	if l.kind != comment {
-		t.highest = max(t.highest, number(l.text[:l.idEnd]))
+		t.highest = max(t.highest, numericID(l.text[:l.idEnd]))
 	}
 }
 

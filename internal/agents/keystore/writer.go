@@ -25,8 +25,8 @@ func (s *Store) Run(ctx context.Context) error {
 
 func (s *Store) writeLoop(ctx context.Context) {
 	var looks <-chan time.Time
-	if s.o.Look > 0 {
-		ticker := time.NewTicker(s.o.Look)
+	if s.o.CheckInterval > 0 {
+		ticker := time.NewTicker(s.o.CheckInterval)
 		defer ticker.Stop()
 		looks = ticker.C
 	}
@@ -64,11 +64,11 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 		}
 		switch {
 		case errors.Is(err, errMoved) && tries < maxTries:
-		case p != nil && p.rewrites():
+		case p != nil && p.needsRewrite():
 			// The disk may be too full for a second copy of the file but not for a few
 			// more lines, so retry the plain additions alone.
 			var additions []*op
-			if additions, batch = divide(batch); len(additions) == 0 {
+			if additions, batch = splitAdditions(batch); len(additions) == 0 {
 				answer(batch, err)
 				return
 			}
@@ -82,7 +82,7 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 }
 
 // splitAdditions separates the operations that only append from the others.
-func divide(batch []*op) (additions, others []*op) {
+func splitAdditions(batch []*op) (additions, others []*op) {
 	for _, o := range batch {
 		if o.add != nil && len(o.add.Replace) == 0 {
 			additions = append(additions, o)
@@ -95,7 +95,7 @@ func divide(batch []*op) (additions, others []*op) {
 
 // try reloads the file, applies the batch to it and writes the result.
 func (s *Store) try(batch []*op) (*plan, error) {
-	if err := s.look(); err != nil {
+	if err := s.reload(); err != nil {
 		return nil, err
 	}
 	p := newPlan(s.t, s.highest, s.o.Now())
@@ -111,15 +111,15 @@ func (s *Store) try(batch []*op) (*plan, error) {
 
 // write applies a plan, first on disk and then in memory.
 func (s *Store) write(p *plan) error {
-	if len(p.fresh.lines) == 0 && !p.rewrites() {
+	if len(p.fresh.lines) == 0 && !p.needsRewrite() {
 		return nil
 	}
-	if err := s.begin(); err != nil {
+	if err := s.markOpen(); err != nil {
 		return err
 	}
 	undo, err := s.o.appendTimestamps(s.root, p.fresh.lines)
 	s.noteTimes(err)
-	if p.rewrites() || s.file.missing || s.file.seen == nil {
+	if p.needsRewrite() || s.file.missing || s.file.seen == nil {
 		err = s.rewrite(p)
 	} else {
 		err = s.append(p)
@@ -133,7 +133,7 @@ func (s *Store) write(p *plan) error {
 // markOpen marks the store as open before its first write. It first terminates an
 // unfinished last line: that line comes from another program, and after a crash it
 // would be mistaken for a partial line of ours and removed.
-func (s *Store) begin() error {
+func (s *Store) markOpen() error {
 	if s.marked {
 		return nil
 	}
@@ -147,10 +147,10 @@ func (s *Store) begin() error {
 // operation.
 func (s *Store) noteTimes(err error) {
 	if err != nil {
-		s.times.Fail(s.o.Log, slog.LevelWarn, "The times of enrolment cannot be written.", slog.Any("error", err))
+		s.timestampFailures.Fail(s.o.Log, slog.LevelWarn, "The times of enrolment cannot be written.", slog.Any("error", err))
 		return
 	}
-	s.times.Recovered(s.o.Log, "The times of enrolment are written again.")
+	s.timestampFailures.Recovered(s.o.Log, "The times of enrolment are written again.")
 }
 
 func (s *Store) append(p *plan) error {
@@ -182,8 +182,8 @@ func (s *Store) rewrite(p *plan) error {
 			return err
 		}
 	}
-	s.emptied.Store(t.live == 0 && !s.robbed) // set before the new file becomes visible
-	if s.o.Brief && s.Emptied() {             // a tool's store: tell the master that this is intended
+	s.emptied.Store(t.live == 0 && !s.emptiedByOthers) // set before the new file becomes visible
+	if s.o.ShortLived && s.Emptied() {                 // a tool's store: tell the master that this is intended
 		removal.Announce(s.root, keysPath)
 	}
 	if err := s.file.rewrite(t); err != nil {

@@ -59,7 +59,7 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 	if k.root, err = confine.Open(dir); err != nil {
 		return k, fmt.Errorf("open the home: %w", err)
 	}
-	o := keystore.Options{Purge: k.purge, Brief: true, Look: -1}
+	o := keystore.Options{Purge: k.purge, ShortLived: true, CheckInterval: -1}
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
 		o.UID, o.GID = uid, gid
 	}

@@ -26,24 +26,24 @@ type identity struct {
 }
 
 // fingerprint is an order-independent checksum of agents' ids and names.
-type settled struct {
+type fingerprint struct {
 	valid bool
 	count int
 	sum   uint64
 }
 
-func (r *Reconciler) add(s *settled, id agent.ID, name string) {
+func (r *Reconciler) addToFingerprint(s *fingerprint, id agent.ID, name string) {
 	s.count++
 	s.sum += maphash.Comparable(r.seed, identity{id, name})
 }
 
 // mismatches maps each agent that lacks a row or a key to the time this was first seen.
-type amiss map[agent.ID]time.Time
+type mismatches map[agent.ID]time.Time
 
 // due replaces the set with ids, keeping the times already recorded, and returns the
 // ids that have been in it for at least grace.
-func (a *amiss) due(now time.Time, grace time.Duration, ids []agent.ID) (due []agent.ID) {
-	next := make(amiss, len(ids))
+func (a *mismatches) due(now time.Time, grace time.Duration, ids []agent.ID) (due []agent.ID) {
+	next := make(mismatches, len(ids))
 	for _, id := range ids {
 		since, known := (*a)[id]
 		if !known {
@@ -63,41 +63,41 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error 
 	if quiet, err := r.nothingNew(ctx); quiet || err != nil {
 		return err
 	}
-	known, err := r.rows(ctx)
+	known, err := r.readRows(ctx)
 	if err != nil {
 		return err
 	}
-	ring, info, err := r.readKeys(known)
+	diff, info, err := r.readKeys(known)
 	if err != nil {
 		return err
 	}
-	if len(ring.badLines) > 0 {
+	if len(diff.badLines) > 0 {
 		r.badLines.Fail(r.log, slog.LevelWarn, "Lines of client.keys passed over.",
-			slog.Int("lines", len(ring.badLines)), slog.Any("first", ring.badLines[0]))
+			slog.Int("lines", len(diff.badLines)), slog.Any("first", diff.badLines[0]))
 	} else {
 		r.badLines.Recovered(r.log, "All lines of client.keys count again.")
 	}
-	r.file.info, r.settled.valid = info, false
-	err = r.change(ctx, ring, known, result)
+	r.file.info, r.lastMatch.valid = info, false
+	err = r.apply(ctx, diff, known, result)
 	if err == nil && len(r.missing)+len(r.extra) == 0 {
-		r.settled = ring.all
-		r.settled.valid = true
-		r.badBefore = len(ring.badLines)
+		r.lastMatch = diff.all
+		r.lastMatch.valid = true
+		r.badBefore = len(diff.badLines)
 	}
 	return err
 }
 
 // readRows returns the agents in the database, without agent 0, sorted by id.
-func (r *Reconciler) rows(ctx context.Context) (list rows, err error) {
+func (r *Reconciler) readRows(ctx context.Context) (list agentRows, err error) {
 	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string) {
 		if id != agent.Manager {
-			list = append(list, row{id: id, name: name})
+			list = append(list, agentRow{id: id, name: name})
 		}
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read agents of the database: %w", err)
 	}
-	slices.SortFunc(list, func(a, b row) int { return cmp.Compare(a.id, b.id) })
+	slices.SortFunc(list, func(a, b agentRow) int { return cmp.Compare(a.id, b.id) })
 	return list, nil
 }
 
@@ -113,31 +113,31 @@ func (r *Reconciler) keysChanged() bool {
 // nothingNew reports whether client.keys and the rows are both unchanged since they
 // last matched. It doesn't read the file.
 func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
-	if !r.settled.valid {
+	if !r.lastMatch.valid {
 		return false, nil
 	}
 	info, err := r.cfg.Home.Stat(keysPath)
 	if err != nil || !same(info, r.file.info) {
 		return false, nil //nolint:nilerr // reading it will say
 	}
-	var rows settled
+	var rows fingerprint
 	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string) {
 		if id != agent.Manager {
-			r.add(&rows, id, name)
+			r.addToFingerprint(&rows, id, name)
 		}
 	})
 	if err != nil {
 		return false, fmt.Errorf("read agents of the database: %w", err)
 	}
-	return rows.count == r.settled.count && rows.sum == r.settled.sum, nil
+	return rows.count == r.lastMatch.count && rows.sum == r.lastMatch.sum, nil
 }
 
 // apply inserts, renames and deletes rows to match client.keys.
-func (r *Reconciler) change(ctx context.Context, ring *keyring, known rows, result *Result) error {
-	missing := slices.Sorted(maps.Keys(ring.missing)) // id order writes neighbouring rows together
+func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, result *Result) error {
+	missing := slices.Sorted(maps.Keys(diff.missing)) // id order writes neighbouring rows together
 	var extra []agent.ID
 	for i := range known {
-		if !known[i].keyed {
+		if !known[i].hasKey {
 			extra = append(extra, known[i].id)
 		}
 	}
@@ -152,19 +152,19 @@ func (r *Reconciler) change(ctx context.Context, ring *keyring, known rows, resu
 		expected := r.cfg.Expected()
 		gone = slices.DeleteFunc(gone, func(id agent.ID) bool { return expected[id] })
 	}
-	gone = r.release(ring.doubt, gone, len(known), now)
-	added, addErr := r.insert(ctx, ring, missing)
-	named, nameErr := each(ctx, slices.Sorted(maps.Keys(ring.renamed)), func(id agent.ID) error {
-		return r.cfg.Agents.RenameAgent(ctx, id, ring.renamed[id])
+	gone = r.release(diff.damage, gone, len(known), now)
+	added, addErr := r.insert(ctx, diff, missing)
+	named, nameErr := each(ctx, slices.Sorted(maps.Keys(diff.renamed)), func(id agent.ID) error {
+		return r.cfg.Agents.RenameAgent(ctx, id, diff.renamed[id])
 	})
-	removed, removeErr := r.removeAll(ctx, ring, known, gone)
+	removed, removeErr := r.removeAll(ctx, diff, known, gone)
 	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)
 	forget(r.missing, added)
 	forget(r.extra, removed)
 	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("delete agents", removeErr))
 }
 
-func forget(a amiss, ids []agent.ID) {
+func forget(a mismatches, ids []agent.ID) {
 	for _, id := range ids {
 		delete(a, id)
 	}
@@ -177,13 +177,13 @@ func wrap(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-func (r *Reconciler) insert(ctx context.Context, ring *keyring, ids []agent.ID) ([]agent.ID, error) {
+func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, ids []agent.ID) ([]agent.ID, error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
 	times := readTimestamps(r.cfg.Home)
 	return each(ctx, ids, func(id agent.ID) error {
-		key := ring.missing[id]
+		key := diff.missing[id]
 		return r.cfg.Agents.AddAgent(ctx, key, times[identity{id, key.Name}])
 	})
 }
@@ -223,7 +223,7 @@ func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done
 }
 
 // removeAll deletes the agents in gone and returns the ids it deleted.
-func (r *Reconciler) removeAll(ctx context.Context, ring *keyring, known rows, gone []agent.ID) (removed []agent.ID, err error) {
+func (r *Reconciler) removeAll(ctx context.Context, diff *keyDiff, known agentRows, gone []agent.ID) (removed []agent.ID, err error) {
 	if len(gone) == 0 {
 		return nil, nil
 	}
@@ -231,7 +231,7 @@ func (r *Reconciler) removeAll(ctx context.Context, ring *keyring, known rows, g
 	for _, id := range gone {
 		names[known.find(id).name] = true
 	}
-	used := ring.inUse(known, names)
+	used := diff.inUse(known, names)
 	return each(ctx, gone, func(id agent.ID) error {
 		name := known.find(id).name
 		return r.remove(ctx, id, name, used[name])

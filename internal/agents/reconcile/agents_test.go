@@ -16,12 +16,12 @@ import (
 )
 
 func TestWorker_FollowsClientKeys(t *testing.T) {
-	w := newWorld(t, false)
+	w := newFixture(t, false)
 	w.put("etc/client.keys", "001 web-01 any aaaa\n002 db-01 10.0.0.0/24 bbbb\n003 !old any cccc\n")
 	if got, want := w.round(), (Result{AgentsAdded: 2}); got != want {
 		t.Errorf("got %+v", got)
 	}
-	w.wants("start", "001=web-01 002=db-01")
+	w.wantAgents("start", "001=web-01 002=db-01")
 	if k := w.db.keys[2]; k.Address != "10.0.0.0/24" || k.Secret.Reveal() != "bbbb" || w.db.added[2] != 0 {
 		t.Errorf("agent 2 came as %+v, enrolled %d", k, w.db.added[2])
 	}
@@ -32,8 +32,8 @@ func TestWorker_FollowsClientKeys(t *testing.T) {
 	if got, want := w.round(), (Result{AgentsAdded: 1, AgentsRemoved: 1, AgentsRenamed: 1}); got != want {
 		t.Errorf("got %+v", got)
 	}
-	w.wants("change", "001=web-one 004=new")
-	if w.there("queue/rids/002") || w.there("queue/diff/db-01") || !w.there("queue/diff/web-01") || fmt.Sprint(w.gone) != "[002]" {
+	w.wantAgents("change", "001=web-one 004=new")
+	if w.exists("queue/rids/002") || w.exists("queue/diff/db-01") || !w.exists("queue/diff/web-01") || fmt.Sprint(w.gone) != "[002]" {
 		t.Errorf("what belongs to removed agents: %v", w.gone)
 	}
 	if got := w.round(); got != (Result{}) {
@@ -44,34 +44,34 @@ func TestWorker_FollowsClientKeys(t *testing.T) {
 // An agent that the worker has just enrolled keeps its row if an older client.keys
 // arrives from the master.
 func TestWorker_ExpectedAgentsStay(t *testing.T) {
-	w := newWorld(t, false)
+	w := newFixture(t, false)
 	expected := map[agent.ID]bool{2: true}
 	w.cfg.Expected = func() map[agent.ID]bool { return expected }
 	w.put("etc/client.keys", "001 a any aaaa\n002 b any bbbb\n003 c any cccc\n")
 	w.round()
 	w.put("etc/client.keys", "001 a any aaaa\n")
 	w.round()
-	w.wants("not expected any more is the third", "001=a 002=b")
+	w.wantAgents("not expected any more is the third", "001=a 002=b")
 	expected = nil
 	w.round()
-	w.wants("nor the second", "001=a")
+	w.wantAgents("nor the second", "001=a")
 }
 
-func TestAgents_WhatANewAgentOfTheSameNameHas(t *testing.T) {
-	w := newWorld(t, false)
+func TestAgents_NewAgentOfSameNameKeepsFiles(t *testing.T) {
+	w := newFixture(t, false)
 	w.put("etc/client.keys", "001 web any aaaa\n")
 	w.round()
 	w.put("queue/diff/web/x", "")
 	w.put("etc/client.keys", "002 web any bbbb\n")
 	w.round()
-	w.wants("enrolled again", "002=web")
-	if !w.there("queue/diff/web/x") {
+	w.wantAgents("enrolled again", "002=web")
+	if !w.exists("queue/diff/web/x") {
 		t.Error("the new agent's directory is gone")
 	}
 }
 
-func TestAgents_NamesThatLeadElsewhere(t *testing.T) {
-	w := newWorld(t, false)
+func TestAgents_UnsafeNames(t *testing.T) {
+	w := newFixture(t, false)
 	w.db.names[5], w.db.names[6], w.db.names[7] = "..", "../rids", "link"
 	w.put("etc/client.keys", keyLines(1, 20))
 	w.put("queue/rids/keep", "")
@@ -81,13 +81,13 @@ func TestAgents_NamesThatLeadElsewhere(t *testing.T) {
 	}
 	w.put("etc/client.keys", keyLines(10, 20))
 	w.round()
-	if !w.there("queue/rids/keep") || !w.there("precious/x") || w.there("queue/diff/link") {
+	if !w.exists("queue/rids/keep") || !w.exists("precious/x") || w.exists("queue/diff/link") {
 		t.Error("removed something that is not the agents'")
 	}
 }
 
 func TestAgents_DatesOfEnrolment(t *testing.T) {
-	w := newWorld(t, true)
+	w := newFixture(t, true)
 	w.put("etc/client.keys", keyLines(1, 3))
 	w.put("queue/agents-timestamp", "001 agent-1 any 2026-11-20 10:00:00\nbroken\n003 agent-3 any 2026-13-20 10:00:00\n")
 	w.round()
@@ -97,8 +97,8 @@ func TestAgents_DatesOfEnrolment(t *testing.T) {
 	}
 }
 
-func TestAgents_ManyGoInTogether(t *testing.T) {
-	w := newWorld(t, false)
+func TestAgents_BulkInsert(t *testing.T) {
+	w := newFixture(t, false)
 	w.put("etc/client.keys", keyLines(1, 5000))
 	w.db.refuse[17] = true
 	_, err := w.Round(context.Background())
@@ -115,15 +115,15 @@ func TestAgents_ManyGoInTogether(t *testing.T) {
 }
 
 func TestAgents_QuietRoundsDoNotReadTheFile(t *testing.T) {
-	w := newWorld(t, false)
+	w := newFixture(t, false)
 	w.put("etc/client.keys", keyLines(1, 3))
 	w.round()
 	w.round()
 	info := w.file.info
-	looks := w.db.looks
+	looks := w.db.fullReads
 	w.round()
-	if w.db.looks != looks+1 || w.file.info != info {
-		t.Errorf("%d looks at the rows", w.db.looks-looks)
+	if w.db.fullReads != looks+1 || w.file.info != info {
+		t.Errorf("%d looks at the rows", w.db.fullReads-looks)
 	}
 	w.db.names[2] = "changed behind our back"
 	if got := w.round(); got.AgentsRenamed != 1 {
@@ -136,8 +136,8 @@ func TestAgents_QuietRoundsDoNotReadTheFile(t *testing.T) {
 }
 
 // A change is detected even if the file keeps its inode, size and mtime.
-func TestAgents_KeysWithTheirTimePutBack(t *testing.T) {
-	w := newWorld(t, false)
+func TestAgents_ChangeWithRestoredMtime(t *testing.T) {
+	w := newFixture(t, false)
 	when := time.Unix(1_700_000_000, 0)
 	write := func(text string) (changed int64) {
 		t.Helper()
@@ -160,19 +160,19 @@ func TestAgents_KeysWithTheirTimePutBack(t *testing.T) {
 		t.Skip("the system does not tell when a file was changed")
 	}
 	w.round()
-	w.wants("at first", "001=one")
+	w.wantAgents("at first", "001=one")
 	for write("001 two any k\n") == before { // repeat until the coarse ctime changes
 	}
 	w.round()
-	w.wants("written in place", "001=two")
+	w.wantAgents("written in place", "001=two")
 }
 
 // A notification about some other file doesn't cause the agents to be compared.
 func TestAgents_HintsAboutOtherFiles(t *testing.T) {
-	w := newWorld(t, false)
+	w := newFixture(t, false)
 	w.put("etc/client.keys", keyLines(1, 3))
 	w.round()
-	looks := w.db.looks
+	looks := w.db.fullReads
 	hinted := func() Result {
 		t.Helper()
 		result, err := w.Reconciler.round(context.Background(), true)
@@ -182,7 +182,7 @@ func TestAgents_HintsAboutOtherFiles(t *testing.T) {
 		return result
 	}
 	delete(w.db.names, 3)
-	if got := hinted(); got != (Result{}) || w.db.looks != looks {
+	if got := hinted(); got != (Result{}) || w.db.fullReads != looks {
 		t.Errorf("got %+v and looked at all agents for nothing", got)
 	}
 	w.put("etc/client.keys", keyLines(1, 4))
@@ -194,7 +194,7 @@ func TestAgents_HintsAboutOtherFiles(t *testing.T) {
 
 func TestRun_ByTimeByHintAndAfterFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, false)
+		w := newFixture(t, false)
 		w.put("etc/client.keys", keyLines(1, 1))
 		hint := make(chan struct{})
 		w.cfg.Watch = func(ctx context.Context, changed chan<- struct{}) error {
@@ -213,16 +213,16 @@ func TestRun_ByTimeByHintAndAfterFailure(t *testing.T) {
 		done := make(chan error)
 		go func() { done <- w.Run(ctx) }()
 		synctest.Wait()
-		w.wants("at the start", "001=agent-1")
+		w.wantAgents("at the start", "001=agent-1")
 		w.put("etc/client.keys", keyLines(1, 2))
 		hint <- struct{}{}
-		time.Sleep(gather + time.Millisecond)
+		time.Sleep(debounce + time.Millisecond)
 		synctest.Wait()
-		w.wants("after a hint", "001=agent-1 002=agent-2")
+		w.wantAgents("after a hint", "001=agent-1 002=agent-2")
 		w.put("etc/client.keys", keyLines(1, 3))
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		w.wants("after a minute", "001=agent-1 002=agent-2 003=agent-3")
+		w.wantAgents("after a minute", "001=agent-1 002=agent-2 003=agent-3")
 		w.db.mu.Lock()
 		w.db.down = true
 		w.db.mu.Unlock()
@@ -232,15 +232,15 @@ func TestRun_ByTimeByHintAndAfterFailure(t *testing.T) {
 		w.db.mu.Lock()
 		w.db.down = false
 		w.db.mu.Unlock()
-		time.Sleep(retry)
+		time.Sleep(retryDelay)
 		synctest.Wait()
-		w.wants("soon after a failure", "001=agent-1 002=agent-2 003=agent-3 004=agent-4")
+		w.wantAgents("soon after a failure", "001=agent-1 002=agent-2 003=agent-3 004=agent-4")
 		w.db.mu.Lock()
 		w.db.names, w.db.self = map[agent.ID]string{0: "of the backup"}, nil
 		w.db.mu.Unlock()
 		replaced <- struct{}{}
 		synctest.Wait()
-		w.wants("at once in another database", "001=agent-1 002=agent-2 003=agent-3 004=agent-4")
+		w.wantAgents("at once in another database", "001=agent-1 002=agent-2 003=agent-3 004=agent-4")
 		if w.db.self == nil || w.db.names[0] == "of the backup" {
 			t.Error("agent 0 is as it was in the backup")
 		}
@@ -266,7 +266,7 @@ func BenchmarkRound_100000NewAgents(b *testing.B) {
 	text := keyLines(1, 100_000)
 	for b.Loop() {
 		b.StopTimer()
-		w := newWorld(b, false)
+		w := newFixture(b, false)
 		w.put("etc/client.keys", text)
 		b.StartTimer()
 		w.round()
@@ -274,7 +274,7 @@ func BenchmarkRound_100000NewAgents(b *testing.B) {
 }
 
 func BenchmarkRound_100000AgentsNothingNew(b *testing.B) {
-	w := newWorld(b, false)
+	w := newFixture(b, false)
 	w.put("etc/client.keys", keyLines(1, 100_000))
 	w.round()
 	w.round()
@@ -285,8 +285,8 @@ func BenchmarkRound_100000AgentsNothingNew(b *testing.B) {
 }
 
 // Malformed lines are logged once, and again if they reappear after a repair.
-func TestAgents_BrokenLinesAreTold(t *testing.T) {
-	w := newWorld(t, false)
+func TestAgents_BrokenLinesAreLogged(t *testing.T) {
+	w := newFixture(t, false)
 	var lines strings.Builder
 	w.log = slog.New(slog.NewTextHandler(&lines, nil))
 	for _, rubbish := range []string{"rubbish\n", "other rubbish\n", "", "rubbish again\n"} {

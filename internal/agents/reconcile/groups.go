@@ -23,7 +23,7 @@ type stability struct {
 }
 
 // observe records the current list and returns how long it has been unchanged.
-func (s *stability) see(names []string, now time.Time) time.Duration {
+func (s *stability) observe(names []string, now time.Time) time.Duration {
 	if digest := digestOf(names); s.since.IsZero() || s.digest != digest {
 		s.digest, s.since = digest, now
 	}
@@ -56,7 +56,7 @@ func (r *Reconciler) directories() (names []string, err error) {
 // comparison.
 func (r *Reconciler) directoriesChanged() bool {
 	names, err := r.directories()
-	return err != nil || r.groupsHeld.digest != digestOf(names)
+	return err != nil || r.groupDirs.digest != digestOf(names)
 }
 
 // reconcileGroups compares the directories of etc/shared with the group table.

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-func (w *world) groups() string {
+func (w *fixture) groups() string {
 	w.db.mu.Lock()
 	defer w.db.mu.Unlock()
 	names := slices.Clone(w.db.groups)
@@ -22,7 +22,7 @@ func (w *world) groups() string {
 	return fmt.Sprint(names)
 }
 
-func (w *world) mkdir(names ...string) {
+func (w *fixture) mkdir(names ...string) {
 	w.t.Helper()
 	for _, name := range names {
 		if err := os.MkdirAll(filepath.Join(w.dir, "etc/shared", name), 0o770); err != nil {
@@ -33,7 +33,7 @@ func (w *world) mkdir(names ...string) {
 
 func TestGroups_FollowDirectories(t *testing.T) {
 	for _, master := range []bool{true, false} {
-		w := newWorld(t, master)
+		w := newFixture(t, master)
 		w.db.groups = []string{"gone"}
 		w.mkdir("web", "db-1", ".hidden", "bad name", "ümlaut")
 		w.put("etc/shared/ar.conf", "")
@@ -55,7 +55,7 @@ func TestGroups_FollowDirectories(t *testing.T) {
 
 func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, false)
+		w := newFixture(t, false)
 		w.mkdir("web")
 		w.round()
 		shared := filepath.Join(w.dir, "etc/shared")
@@ -88,7 +88,7 @@ func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 // While removals are held back, the log doesn't claim that the database is in step.
 func TestGroups_HeldAreNotInStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, false)
+		w := newFixture(t, false)
 		var lines strings.Builder
 		w.log = slog.New(slog.NewTextHandler(&lines, nil))
 		if err := os.Remove(filepath.Join(w.dir, "etc/shared/default")); err != nil {
@@ -114,7 +114,7 @@ func TestGroups_HeldAreNotInStep(t *testing.T) {
 
 func TestGroups_ManyAtOnceWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, true)
+		w := newFixture(t, true)
 		for i := range 30 {
 			w.mkdir(fmt.Sprint("g", i))
 		}
@@ -137,7 +137,7 @@ func TestGroups_ManyAtOnceWait(t *testing.T) {
 }
 
 func TestSelf_IsThisNode(t *testing.T) {
-	w := newWorld(t, true)
+	w := newFixture(t, true)
 	w.db.down = true
 	if _, err := w.Round(context.Background()); !errors.Is(err, errDown) {
 		t.Errorf("got %v", err)
@@ -202,7 +202,7 @@ func FuzzOSRelease(f *testing.F) {
 
 // Ready becomes true only when all group directories have a row, and then stays true.
 func TestReady_WaitsForTheRowsOfGroups(t *testing.T) {
-	w := newWorld(t, false)
+	w := newFixture(t, false)
 	if w.Ready() {
 		t.Error("ready before anything was compared")
 	}

@@ -20,7 +20,7 @@ const (
 
 	// escalateAfter is how long removals may be held back before the warning becomes an
 	// error. It exceeds Grace, which a master waits in any case.
-	lasting = Grace + Grace/2
+	escalateAfter = Grace + Grace/2
 
 	holdShort = 5 * time.Minute
 	holdLong  = time.Hour
@@ -36,7 +36,7 @@ const (
 // integrity check repairs a worker's damaged copy within seconds. On a master nothing
 // else checks the file. Regular removals there delete the row too, so many rows without
 // a key mean an accident or a manual edit.
-func hold(d doubt, master bool, remove, known int) time.Duration {
+func holdTime(d damage, master bool, remove, known int) time.Duration {
 	var wait time.Duration
 	switch {
 	case remove == 0:
@@ -57,14 +57,14 @@ func hold(d doubt, master bool, remove, known int) time.Duration {
 	return wait
 }
 
-func (d doubt) String() string {
+func (d damage) String() string {
 	return [...]string{"has lost more than half of the agents", "has broken lines or an end cut off", "holds no agent", "is missing", "is unreadable"}[d]
 }
 
 // release returns the agents in gone that may be deleted now. If it holds others back,
 // it logs that and raises a health condition.
-func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
-	wait := hold(d, r.cfg.Master, len(gone), known)
+func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
+	wait := holdTime(d, r.cfg.Master, len(gone), known)
 	longest := time.Duration(0) // longest time that a held agent has been without a key
 	for _, id := range gone {
 		since := now.Sub(r.extra[id])
@@ -90,7 +90,7 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 	severity, level, line := status.Warning, slog.LevelWarn, "Agents without a key are kept for the time being."
 	// An empty file on a worker stays a warning. Otherwise removing all agents would
 	// fail the health checks of all workers.
-	if longest >= lasting && (r.cfg.Master || d != empty) {
+	if longest >= escalateAfter && (r.cfg.Master || d != empty) {
 		severity, level, line = status.Critical, slog.LevelError, "Agents without a key not removed."
 	}
 	r.cfg.Health.Raise(condAgents, severity,
@@ -104,7 +104,7 @@ func (r *Reconciler) release(d doubt, gone []agent.ID, known int, now time.Time)
 // while the default group has no directory, and for holdShort in a mass removal.
 func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	var why string
-	stable := r.groupsHeld.see(directories, time.Now())
+	stable := r.groupDirs.observe(directories, time.Now())
 	switch {
 	case len(remove) == 0:
 	case !slices.Contains(directories, defaultGroup):
@@ -119,7 +119,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 		return false
 	}
 	severity, level, line := status.Warning, slog.LevelWarn, "Groups without a directory are kept for the time being."
-	if stable >= lasting {
+	if stable >= escalateAfter {
 		severity, level, line = status.Critical, slog.LevelError, "Groups without a directory not removed."
 	}
 	r.cfg.Health.Raise(condGroups, severity,

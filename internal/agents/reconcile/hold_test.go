@@ -15,25 +15,25 @@ import (
 func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
-		mends func(w *world) // runs after the first warning
+		mends func(w *fixture) // runs after the first warning
 		worst status.Severity
 		said  []string
 	}{
-		{"their rows go, too", func(w *world) {
+		{"their rows go, too", func(w *fixture) {
 			for id := range agent.ID(40) {
 				if err := w.db.DeleteAgent(t.Context(), id+1); err != nil {
 					t.Error(err)
 				}
 			}
 		}, 0, []string{"WARN kept for the time being", "INFO removed again"}},
-		{"the file is back", func(w *world) { w.put(keysPath, keyLines(1, 40)) },
+		{"the file is back", func(w *fixture) { w.put(keysPath, keyLines(1, 40)) },
 			0, []string{"WARN kept for the time being", "INFO removed again"}},
-		{"nothing happens", func(*world) {},
+		{"nothing happens", func(*fixture) {},
 			status.Critical, []string{"WARN kept for the time being", "ERROR not removed"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, false)
+				w := newFixture(t, false)
 				var lines strings.Builder
 				w.log = slog.New(slog.NewTextHandler(&lines, nil))
 				w.put(keysPath, keyLines(1, 40))

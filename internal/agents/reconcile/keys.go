@@ -20,7 +20,7 @@ import (
 const (
 	keysPath = home.KeysPath
 	// maxBadLines limits how many malformed lines are counted.
-	mostBad = 100
+	maxBadLines = 100
 )
 
 // keysFile is the state of client.keys at the last comparison.
@@ -29,29 +29,29 @@ type keysFile struct {
 }
 
 // damage is the way in which client.keys looks damaged.
-type doubt int
+type damage int
 
 const (
-	noDoubt    doubt = iota
-	broken           // more malformed lines than at the last match, or a partial last line
-	empty            // no agents
-	absent           // the file doesn't exist
-	unreadable       // see agent.ErrKeysUnreadable
+	intact     damage = iota
+	broken            // more malformed lines than at the last match, or a partial last line
+	empty             // no agents
+	absent            // the file doesn't exist
+	unreadable        // see agent.ErrKeysUnreadable
 )
 
 // agentRow is an agent in the database.
-type row struct {
-	id    agent.ID
-	keyed bool // the agent is in client.keys
-	name  string
+type agentRow struct {
+	id     agent.ID
+	hasKey bool // the agent is in client.keys
+	name   string
 }
 
 // agentRows is a list of agents sorted by id. A slice needs a fraction of a map's
 // memory, which matters because comparisons run when the node is busy.
-type rows []row
+type agentRows []agentRow
 
-func (l rows) find(id agent.ID) *row {
-	i, found := slices.BinarySearchFunc(l, id, func(r row, id agent.ID) int { return cmp.Compare(r.id, id) })
+func (l agentRows) find(id agent.ID) *agentRow {
+	i, found := slices.BinarySearchFunc(l, id, func(r agentRow, id agent.ID) int { return cmp.Compare(r.id, id) })
 	if !found {
 		return nil
 	}
@@ -59,11 +59,11 @@ func (l rows) find(id agent.ID) *row {
 }
 
 // keyDiff holds the differences between client.keys and the database.
-type keyring struct {
+type keyDiff struct {
 	missing  map[agent.ID]agent.Key // keys without a row
 	renamed  map[agent.ID]string    // new names of agents whose row has another name
-	all      settled                // covers all agents but removed ones and agent 0
-	doubt    doubt
+	all      fingerprint            // covers all agents but removed ones and agent 0
+	damage   damage
 	badLines []agent.LineError
 }
 
@@ -80,50 +80,50 @@ func same(a, b fs.FileInfo) bool {
 
 // readKeys compares client.keys with known and sets hasKey in the rows that have a key.
 // A missing file counts as having no keys.
-func (r *Reconciler) readKeys(known rows) (ring *keyring, info fs.FileInfo, err error) {
-	ring = &keyring{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, doubt: absent}
+func (r *Reconciler) readKeys(known agentRows) (diff *keyDiff, info fs.FileInfo, err error) {
+	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, damage: absent}
 	f, info, err := home.OpenKeys(r.cfg.Home)
 	if errors.Is(err, fs.ErrNotExist) {
-		return ring, nil, nil
+		return diff, nil, nil
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	defer f.Close()
 	var last lastByte
-	ring.badLines, err = agent.ReadKeys(io.TeeReader(f, &last), agent.KeyLimits{Bad: mostBad}, func(k agent.Key) {
-		if !k.Removed && k.ID != agent.Manager && ring.take(known, k) {
-			r.add(&ring.all, k.ID, k.Name)
+	diff.badLines, err = agent.ReadKeys(io.TeeReader(f, &last), agent.KeyLimits{Bad: maxBadLines}, func(k agent.Key) {
+		if !k.Removed && k.ID != agent.Manager && diff.add(known, k) {
+			r.addToFingerprint(&diff.all, k.ID, k.Name)
 		}
 	})
 	switch {
 	case errors.Is(err, agent.ErrKeysUnreadable):
-		ring.doubt = unreadable
+		diff.damage = unreadable
 	case err != nil:
 		return nil, nil, fmt.Errorf("read %s: %w", keysPath, err)
-	case ring.all.count == 0:
-		ring.doubt = empty
-	case len(ring.badLines) > min(r.badBefore, mostBad-1) || last.b != '\n' && last.b != '\r':
-		ring.doubt = broken
+	case diff.all.count == 0:
+		diff.damage = empty
+	case len(diff.badLines) > min(r.badBefore, maxBadLines-1) || last.b != '\n' && last.b != '\r':
+		diff.damage = broken
 	default:
-		ring.doubt = noDoubt
+		diff.damage = intact
 	}
-	return ring, info, nil
+	return diff, info, nil
 }
 
 // add records a key. It returns false for a second key with the same numeric id, such
 // as "007" after "7", because the database has only one row for both.
-func (r *keyring) take(known rows, k agent.Key) bool {
+func (r *keyDiff) add(known agentRows, k agent.Key) bool {
 	switch at := known.find(k.ID); {
 	case at == nil:
 		if _, again := r.missing[k.ID]; again {
 			return false
 		}
 		r.missing[k.ID] = k
-	case at.keyed:
+	case at.hasKey:
 		return false
 	default:
-		at.keyed = true
+		at.hasKey = true
 		if at.name != k.Name {
 			r.renamed[k.ID] = k.Name
 		}
@@ -132,10 +132,10 @@ func (r *keyring) take(known rows, k agent.Key) bool {
 }
 
 // inUse reports which of names belong to an agent that has a key.
-func (r *keyring) inUse(known rows, names map[string]bool) map[string]bool {
+func (r *keyDiff) inUse(known agentRows, names map[string]bool) map[string]bool {
 	used := map[string]bool{}
 	for i := range known {
-		if at := &known[i]; at.keyed && names[at.name] && r.renamed[at.id] == "" {
+		if at := &known[i]; at.hasKey && names[at.name] && r.renamed[at.id] == "" {
 			used[at.name] = true
 		}
 	}

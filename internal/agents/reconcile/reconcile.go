@@ -47,11 +47,11 @@ const (
 	// it.
 	Grace = time.Minute
 	// debounce is the delay between a change notification and the comparison.
-	gather = 50 * time.Millisecond
+	debounce = 50 * time.Millisecond
 	// maxCooldown limits how long a slow comparison can delay the next one.
-	maxRest = 5 * time.Second
+	maxCooldown = 5 * time.Second
 	// retryDelay is the time until the next attempt after a failure.
-	retry = 5 * time.Second
+	retryDelay = 5 * time.Second
 	// parallel is the number of concurrent database changes. The database commits
 	// concurrent changes in one transaction.
 	parallel = 256
@@ -90,16 +90,16 @@ type Reconciler struct {
 	log  *slog.Logger
 	seed maphash.Seed
 
-	mu         sync.Mutex // held during a Round
-	self       bool       // agent 0 is up to date
-	started    bool       // agents have been compared at least once
-	file       keysFile   // client.keys at the last comparison
-	settled    settled    // the agents when keys and rows last matched
-	badBefore  int        // malformed lines when keys and rows last matched
-	missing    amiss      // agents without a row
-	extra      amiss      // agents without a key
-	groupsHeld stability  // how long the group directories have been unchanged
-	groupsDone bool       // the last comparison of groups succeeded
+	mu         sync.Mutex  // held during a Round
+	selfDone   bool        // agent 0 is up to date
+	started    bool        // agents have been compared at least once
+	file       keysFile    // client.keys at the last comparison
+	lastMatch  fingerprint // the agents when keys and rows last matched
+	badBefore  int         // malformed lines when keys and rows last matched
+	missing    mismatches  // agents without a row
+	extra      mismatches  // agents without a key
+	groupDirs  stability   // how long the group directories have been unchanged
+	groupsDone bool        // the last comparison of groups succeeded
 
 	ready atomic.Bool // once set, Ready always returns true
 
@@ -140,7 +140,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-			soon := time.Now().Add(gather)
+			soon := time.Now().Add(debounce)
 			if soon.Before(rest) {
 				soon = rest
 			}
@@ -156,7 +156,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		case <-timer.C:
 			start := time.Now()
 			full = r.next(ctx, full)
-			rest = time.Now().Add(min(9*time.Since(start), maxRest))
+			rest = time.Now().Add(min(9*time.Since(start), maxCooldown))
 			due = full
 			timer.Reset(time.Until(due))
 		}
@@ -168,9 +168,9 @@ func (r *Reconciler) Run(ctx context.Context) error {
 func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	hinted := time.Now().Before(full)
 	result, err := r.round(ctx, hinted)
-	r.tell(ctx, hinted, result, err)
+	r.logRound(ctx, hinted, result, err)
 	now := time.Now()
-	switch soon := now.Add(min(retry, r.cfg.Every)); {
+	switch soon := now.Add(min(retryDelay, r.cfg.Every)); {
 	case err != nil && (!hinted || soon.Before(full)):
 		return soon
 	case hinted:
@@ -180,7 +180,7 @@ func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 }
 
 // logRound logs the outcome of a round.
-func (r *Reconciler) tell(ctx context.Context, hinted bool, result Result, err error) {
+func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, err error) {
 	if result != (Result{}) {
 		r.log.Info("Agent database brought in step with the files.", slog.Int("agents_added", result.AgentsAdded),
 			slog.Int("agents_removed", result.AgentsRemoved), slog.Int("agents_renamed", result.AgentsRenamed),

@@ -13,17 +13,17 @@ import (
 // A master waits for Grace before it deletes a row without a key, since the registrar
 // normally does that. It inserts new rows at once, since workers may report the agent
 // soon.
-func TestMaster_LeavesEnrolmentItsTime(t *testing.T) {
+func TestMaster_WaitsForGrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, true)
+		w := newFixture(t, true)
 		w.db.names[9] = "without key"
 		w.put("etc/client.keys", keyLines(1, 2))
 		w.round()
-		w.wants("at the start", "001=agent-1 002=agent-2")
+		w.wantAgents("at the start", "001=agent-1 002=agent-2")
 		w.put("etc/client.keys", keyLines(1, 3))
 		w.db.names[4] = "deleted soon"
 		w.round()
-		w.wants("a new key", "001=agent-1 002=agent-2 003=agent-3 004=deleted soon")
+		w.wantAgents("a new key", "001=agent-1 002=agent-2 003=agent-3 004=deleted soon")
 		for range 3 {
 			time.Sleep(Grace / 4)
 			if got := w.round(); got != (Result{}) {
@@ -35,27 +35,27 @@ func TestMaster_LeavesEnrolmentItsTime(t *testing.T) {
 		w.round()
 		time.Sleep(Grace - time.Second)
 		w.round()
-		w.wants("still its time", "001=agent-1 002=agent-2 003=agent-3 005=left over")
+		w.wantAgents("still its time", "001=agent-1 002=agent-2 003=agent-3 005=left over")
 		time.Sleep(time.Second)
 		w.round()
-		w.wants("after it", "001=agent-1 002=agent-2 003=agent-3")
+		w.wantAgents("after it", "001=agent-1 002=agent-2 003=agent-3")
 	})
 }
 
 func TestHold(t *testing.T) {
 	tests := []struct {
 		name          string
-		doubt         doubt
+		doubt         damage
 		master        bool
 		remove, known int
 		want          time.Duration
 	}{
 		{"nothing to remove", absent, true, 0, 100, 0},
-		{"one", noDoubt, false, 1, 1, 0},
-		{"half", noDoubt, false, 50, 100, 0},
-		{"more than half, worker", noDoubt, false, 51, 100, holdShort},
-		{"more than half, master", noDoubt, true, 51, 100, holdLong},
-		{"most of a few", noDoubt, true, 9, 10, 0},
+		{"one", intact, false, 1, 1, 0},
+		{"half", intact, false, 50, 100, 0},
+		{"more than half, worker", intact, false, 51, 100, holdShort},
+		{"more than half, master", intact, true, 51, 100, holdLong},
+		{"most of a few", intact, true, 9, 10, 0},
 		{"broken line, one agent", broken, false, 1, 100, holdShort},
 		{"broken line on a master, many", broken, true, 90, 100, holdLong},
 		{"empty, worker", empty, false, 2, 2, holdLong},
@@ -64,7 +64,7 @@ func TestHold(t *testing.T) {
 		{"absent, worker", absent, false, 5, 5, never},
 	}
 	for _, test := range tests {
-		if got := hold(test.doubt, test.master, test.remove, test.known); got != test.want {
+		if got := holdTime(test.doubt, test.master, test.remove, test.known); got != test.want {
 			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
 		}
 	}
@@ -75,24 +75,24 @@ func TestAccidents(t *testing.T) {
 	tests := []struct {
 		name    string
 		master  bool
-		damage  func(w *world)
+		damage  func(w *fixture)
 		holds   time.Duration // 0 for indefinitely
 		becomes int
 	}{
-		{"emptied on a worker", false, func(w *world) { w.put("etc/client.keys", "") }, holdLong, 0},
-		{"emptied on a master", true, func(w *world) { w.put("etc/client.keys", "") }, 0, 40},
-		{"removed", false, func(w *world) { _ = os.Remove(filepath.Join(w.dir, "etc/client.keys")) }, 0, 40},
-		{"cut off on a worker", false, func(w *world) { w.put("etc/client.keys", whole[:len(whole)/4]) }, holdShort, 10},
-		{"cut off on a master", true, func(w *world) { w.put("etc/client.keys", whole[:len(whole)/4]) }, holdLong, 10},
-		{"half of it whole lines", false, func(w *world) { w.put("etc/client.keys", keyLines(1, 19)) }, holdShort, 19},
-		{"a broken line", false, func(w *world) {
+		{"emptied on a worker", false, func(w *fixture) { w.put("etc/client.keys", "") }, holdLong, 0},
+		{"emptied on a master", true, func(w *fixture) { w.put("etc/client.keys", "") }, 0, 40},
+		{"removed", false, func(w *fixture) { _ = os.Remove(filepath.Join(w.dir, "etc/client.keys")) }, 0, 40},
+		{"cut off on a worker", false, func(w *fixture) { w.put("etc/client.keys", whole[:len(whole)/4]) }, holdShort, 10},
+		{"cut off on a master", true, func(w *fixture) { w.put("etc/client.keys", whole[:len(whole)/4]) }, holdLong, 10},
+		{"half of it whole lines", false, func(w *fixture) { w.put("etc/client.keys", keyLines(1, 19)) }, holdShort, 19},
+		{"a broken line", false, func(w *fixture) {
 			w.put("etc/client.keys", keyLines(1, 20)+"021 agent-21\n"+keyLines(22, 19))
 		}, holdShort, 39},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, test.master)
+				w := newFixture(t, test.master)
 				w.put("etc/client.keys", whole)
 				w.round()
 				count := func() int { return len(w.db.names) - 1 }
@@ -134,7 +134,7 @@ func TestAccidents(t *testing.T) {
 // does.
 func TestRemoval_BesideABrokenLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, false)
+		w := newFixture(t, false)
 		w.put("etc/client.keys", "by hand\n"+keyLines(1, 3))
 		w.round()
 		w.put("etc/client.keys", "by hand\n"+keyLines(1, 2))
@@ -154,7 +154,7 @@ func TestRemoval_BesideABrokenLine(t *testing.T) {
 // the file don't restart it.
 func TestAccidents_FileThatKeepsChanging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, false)
+		w := newFixture(t, false)
 		w.put("etc/client.keys", keyLines(1, 40))
 		w.round()
 		for i := range 5 {

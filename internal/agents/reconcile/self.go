@@ -11,7 +11,7 @@ import (
 
 // updateSelf writes the row of agent 0, unless it is already up to date.
 func (r *Reconciler) updateSelf(ctx context.Context) error {
-	if r.self {
+	if r.selfDone {
 		return nil
 	}
 	host, err := os.Hostname()
@@ -39,7 +39,7 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 	if err := r.cfg.Self.UpdateSelf(ctx, columns); err != nil {
 		return fmt.Errorf("update agent 0: %w", err)
 	}
-	r.self = true
+	r.selfDone = true
 	return nil
 }
 
@@ -47,7 +47,7 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 func (r *Reconciler) forgetSelf() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.self = false
+	r.selfDone = false
 }
 
 // machine holds the fields of uname(2).

@@ -172,7 +172,7 @@ func openFixture(t testing.TB, dir string, db *fakeDatabase, tweaks ...option) *
 	for _, f := range tweaks {
 		f(&cfg)
 	}
-	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings.Purge, Look: -1}); err != nil {
+	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings.Purge, CheckInterval: -1}); err != nil {
 		t.Fatal(err)
 	}
 	cfg.Keys = w.keys

@@ -23,28 +23,28 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 var errDown = errors.New("database is away")
 
 // fakeDatabase is an in-memory database of agents and groups.
-type store struct {
-	mu      sync.Mutex
-	names   map[agent.ID]string
-	keys    map[agent.ID]agent.Key
-	added   map[agent.ID]int64
-	groups  []string
-	self    map[string]string
-	looks   int // calls of EachAgent
-	down    bool
-	refuse  map[agent.ID]bool
-	busiest int
-	busy    int
+type fakeDatabase struct {
+	mu        sync.Mutex
+	names     map[agent.ID]string
+	keys      map[agent.ID]agent.Key
+	added     map[agent.ID]int64
+	groups    []string
+	self      map[string]string
+	fullReads int // calls of EachAgent
+	down      bool
+	refuse    map[agent.ID]bool
+	busiest   int
+	busy      int
 }
 
-func newStore() *store {
-	return &store{
+func newFakeDatabase() *fakeDatabase {
+	return &fakeDatabase{
 		names: map[agent.ID]string{0: "localhost"}, keys: map[agent.ID]agent.Key{}, added: map[agent.ID]int64{},
 		groups: []string{"default"}, refuse: map[agent.ID]bool{},
 	}
 }
 
-func (s *store) do(f func() error) error {
+func (s *fakeDatabase) do(f func() error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.down {
@@ -53,9 +53,9 @@ func (s *store) do(f func() error) error {
 	return f()
 }
 
-func (s *store) EachAgent(_ context.Context, f func(agent.ID, string)) error {
+func (s *fakeDatabase) EachAgent(_ context.Context, f func(agent.ID, string)) error {
 	return s.do(func() error {
-		s.looks++
+		s.fullReads++
 		for id, name := range s.names {
 			f(id, name)
 		}
@@ -63,7 +63,7 @@ func (s *store) EachAgent(_ context.Context, f func(agent.ID, string)) error {
 	})
 }
 
-func (s *store) AddAgent(_ context.Context, key agent.Key, added int64) error {
+func (s *fakeDatabase) AddAgent(_ context.Context, key agent.Key, added int64) error {
 	s.mu.Lock()
 	s.busy++
 	s.busiest = max(s.busiest, s.busy)
@@ -78,21 +78,21 @@ func (s *store) AddAgent(_ context.Context, key agent.Key, added int64) error {
 	})
 }
 
-func (s *store) RenameAgent(_ context.Context, id agent.ID, name string) error {
+func (s *fakeDatabase) RenameAgent(_ context.Context, id agent.ID, name string) error {
 	return s.do(func() error {
 		s.names[id] = name
 		return nil
 	})
 }
 
-func (s *store) DeleteAgent(_ context.Context, id agent.ID) error {
+func (s *fakeDatabase) DeleteAgent(_ context.Context, id agent.ID) error {
 	return s.do(func() error {
 		delete(s.names, id)
 		return nil
 	})
 }
 
-func (s *store) GroupNames(context.Context) (names []string, err error) {
+func (s *fakeDatabase) GroupNames(context.Context) (names []string, err error) {
 	err = s.do(func() error {
 		names = slices.Clone(s.groups)
 		return nil
@@ -100,21 +100,21 @@ func (s *store) GroupNames(context.Context) (names []string, err error) {
 	return names, err
 }
 
-func (s *store) InsertGroup(_ context.Context, name string) error {
+func (s *fakeDatabase) InsertGroup(_ context.Context, name string) error {
 	return s.do(func() error {
 		s.groups = append(s.groups, name)
 		return nil
 	})
 }
 
-func (s *store) DeleteGroup(_ context.Context, name string) error {
+func (s *fakeDatabase) DeleteGroup(_ context.Context, name string) error {
 	return s.do(func() error {
 		s.groups = slices.DeleteFunc(s.groups, func(have string) bool { return have == name })
 		return nil
 	})
 }
 
-func (s *store) UpdateSelf(_ context.Context, columns map[string]string) error {
+func (s *fakeDatabase) UpdateSelf(_ context.Context, columns map[string]string) error {
 	return s.do(func() error {
 		s.self = maps.Clone(columns)
 		return nil
@@ -122,7 +122,7 @@ func (s *store) UpdateSelf(_ context.Context, columns map[string]string) error {
 }
 
 // agents returns all agents but agent 0 as "ID=NAME ID=NAME".
-func (s *store) agents() string {
+func (s *fakeDatabase) agents() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var words []string
@@ -135,19 +135,19 @@ func (s *store) agents() string {
 }
 
 // fixture is a temporary home with a fake database and a Reconciler.
-type world struct {
+type fixture struct {
 	t     testing.TB
 	dir   string
-	db    *store
+	db    *fakeDatabase
 	board *status.Board
 	gone  []agent.ID
 	mu    sync.Mutex
 	*Reconciler
 }
 
-func newWorld(t testing.TB, master bool) *world {
+func newFixture(t testing.TB, master bool) *fixture {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), db: newStore(), board: status.NewBoard()}
+	w := &fixture{t: t, dir: t.TempDir(), db: newFakeDatabase(), board: status.NewBoard()}
 	for _, dir := range []string{"etc/shared/default", "queue/rids", "queue/diff"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)
@@ -170,7 +170,7 @@ func newWorld(t testing.TB, master bool) *world {
 	return w
 }
 
-func (w *world) put(name, text string) {
+func (w *fixture) put(name, text string) {
 	w.t.Helper()
 	name = filepath.Join(w.dir, name)
 	if err := os.MkdirAll(filepath.Dir(name), 0o770); err != nil {
@@ -185,12 +185,12 @@ func (w *world) put(name, text string) {
 	}
 }
 
-func (w *world) there(name string) bool {
+func (w *fixture) exists(name string) bool {
 	_, err := os.Lstat(filepath.Join(w.dir, name))
 	return err == nil
 }
 
-func (w *world) round() Result {
+func (w *fixture) round() Result {
 	w.t.Helper()
 	result, err := w.Round(context.Background())
 	if err != nil {
@@ -200,14 +200,14 @@ func (w *world) round() Result {
 }
 
 // wantAgents checks the agents in the database against a list "ID=NAME ID=NAME".
-func (w *world) wants(when, agents string) {
+func (w *fixture) wantAgents(when, agents string) {
 	w.t.Helper()
 	if got := w.db.agents(); got != agents {
 		w.t.Errorf("%s: agents are %s, want %s", when, got, agents)
 	}
 }
 
-func (w *world) conditions() (names []string) {
+func (w *fixture) conditions() (names []string) {
 	for _, c := range w.board.All() {
 		names = append(names, c.Name)
 	}
