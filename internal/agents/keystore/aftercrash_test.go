@@ -105,7 +105,7 @@ func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 // crash with its original time, and the store after that doesn't.
 func TestUnclean_SurvivesAChangeByATool(t *testing.T) {
 	for name, change := range map[string]func(*testing.T, *os.Root){
-		"a brief store": func(t *testing.T, root *os.Root) {
+		"a short-lived store": func(t *testing.T, root *os.Root) {
 			for _, agent := range []string{"b", "c"} {
 				s, stop := start(t, root, Options{ShortLived: true})
 				mustAdd(t, s, newcomer(agent, "any"))

@@ -221,6 +221,6 @@ func TestSubmit_Bound(t *testing.T) {
 		t.Error(err)
 	}
 	if s.Len() != 0 {
-		t.Error("what was given up was done")
+		t.Error("a cancelled operation was executed")
 	}
 }

@@ -263,7 +263,7 @@ func TestTwoStoresOfAHome(t *testing.T) {
 	mustAdd(t, node, newcomer("a", "any"))
 	tool, stopTool := start(t, root, Options{})
 	if _, unclean := tool.Unclean(); unclean {
-		t.Error("a mark of one who lives is taken for that of one who died")
+		t.Error("the mark of a running store was taken for a crash")
 	}
 	for n := range 10 {
 		mustAdd(t, tool, newcomer(fmt.Sprint("tool-", n), "any"))

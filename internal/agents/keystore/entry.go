@@ -51,9 +51,9 @@ var (
 	// ErrNoID is returned when the next id would have more than eight digits.
 	ErrNoID = errors.New("no ids are left")
 	// ErrEntry is returned for an entry that would corrupt client.keys.
-	ErrEntry = errors.New("cannot be a line of client.keys")
+	ErrEntry = errors.New("isn't valid in client.keys")
 	// ErrBusy is returned when too many operations are already queued.
-	ErrBusy = errors.New("too many changes of client.keys wait")
+	ErrBusy = errors.New("too many changes of client.keys are queued")
 	// ErrClosed is returned after the store has been closed.
 	ErrClosed = errors.New("key store is closed")
 )
@@ -114,7 +114,7 @@ func (e Entry) check() error {
 		return fmt.Errorf("the key of agent %q %w", e.Name, ErrEntry)
 	}
 	if len(e.ID)+len(e.Name)+len(e.Address)+len(e.Secret.Reveal())+len("12345678   ") > maxLine {
-		return fmt.Errorf("agent name %q... and the rest %w: too long", e.Name[:min(len(e.Name), 32)], ErrEntry)
+		return fmt.Errorf("the entry of agent %q... %w: too long", e.Name[:min(len(e.Name), 32)], ErrEntry)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ const (
 var (
 	// errMoved means that client.keys was replaced during a write, so the write went to
 	// a file that is no longer in use.
-	errMoved = errors.New("another file took the place of client.keys")
+	errMoved = errors.New("client.keys was replaced during the write")
 )
 
 // keysFile reads and writes client.keys. A Store changes the file only under the keys

@@ -81,7 +81,7 @@ func TestStore_Killed(t *testing.T) {
 	}
 	s, stop := start(t, root, Options{})
 	if _, unclean := s.Unclean(); !unclean {
-		t.Error("nobody tells that it was killed")
+		t.Error("the kill wasn't reported as an unclean shutdown")
 	}
 	for id, want := range added {
 		e, there := s.ByID(id)

@@ -55,9 +55,9 @@ func (s *Store) load(alone bool) error {
 func (s *Store) cutTail(text string) (string, error) {
 	whole := text[:strings.LastIndexByte(text, '\n')+1]
 	if err := cutFile(s.root, keysPath, int64(len(whole)), int64(len(text))); err != nil {
-		return "", fmt.Errorf("cut off a line that was not written to its end: %w", err)
+		return "", fmt.Errorf("remove a partial last line: %w", err)
 	}
-	s.o.Log.Warn("A last line of client.keys that was not written to its end is cut off. No agent was told of it.", slog.Int("bytes", len(text)-len(whole)))
+	s.o.Log.Warn("Removed a partial last line that a crash left in client.keys. No agent had received that key.", slog.Int("bytes", len(text)-len(whole)))
 	info, err := s.root.Stat(keysPath)
 	if err != nil {
 		return "", err
@@ -77,7 +77,7 @@ func (s *Store) cleanTemporary() {
 			}
 		}
 		if err != nil {
-			s.o.Log.Warn("What a crash left of client.keys cannot be removed.", slog.Any("error", err))
+			s.o.Log.Warn("Can't delete the temporary copies of client.keys that a crash left.", slog.Any("error", err))
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (s *Store) parse(text string) *table {
 		}
 	}
 	if err := readTimestamps(s.root, t); err != nil {
-		s.o.Log.Warn("The times of enrolment cannot be read.", slog.Any("error", err))
+		s.o.Log.Warn("Can't read the agents' enrolment times.", slog.Any("error", err))
 	}
 	s.logBad(bad)
 	return t
@@ -126,12 +126,12 @@ func (s *Store) logBad(bad []int) {
 func (s *Store) reload() error {
 	touched, err := s.file.modified()
 	if err != nil {
-		return fmt.Errorf("look at %s: %w", keysPath, err)
+		return fmt.Errorf("stat %s: %w", keysPath, err)
 	}
 	if s.file.missing && s.t.live > 0 {
-		s.missingFile.Fail(s.o.Log, slog.LevelWarn, "client.keys is not there. The next change writes it again.")
+		s.missingFile.Fail(s.o.Log, slog.LevelWarn, "client.keys is missing; the next change will recreate it.")
 	} else {
-		s.missingFile.Recovered(s.o.Log, "client.keys is there again.")
+		s.missingFile.Recovered(s.o.Log, "client.keys exists again.")
 	}
 	if s.file.missing {
 		s.unreadable = nil
@@ -167,7 +167,7 @@ func (s *Store) reload() error {
 	if !t.sameEntries(known) {
 		s.emptied.Store(false)
 		s.emptiedByOthers = t.live == 0
-		s.o.Log.Info("client.keys was changed by somebody else and is read again.", slog.Int("agents", t.live), slog.Int("before", known.live))
+		s.o.Log.Info("Reloaded client.keys after another program changed it.", slog.Int("agents", t.live), slog.Int("before", known.live))
 		wakeup.Notify(s.changed)
 	}
 	return nil
@@ -191,11 +191,11 @@ func (s *Store) refresh(ctx context.Context) {
 	}
 	switch {
 	case err == nil:
-		s.checkFailures.Recovered(s.o.Log, "client.keys can be looked at again.")
+		s.checkFailures.Recovered(s.o.Log, "Checking client.keys for changes works again.")
 	case errors.Is(err, agent.ErrKeysUnreadable):
 		s.checkFailures.Fail(s.o.Log, slog.LevelWarn, "Agents can't be added or removed until client.keys is repaired.", slog.Any("error", err))
 	case ctx.Err() == nil:
-		s.checkFailures.Fail(s.o.Log, slog.LevelWarn, "client.keys cannot be looked at.", slog.Any("error", err))
+		s.checkFailures.Fail(s.o.Log, slog.LevelWarn, "Can't check client.keys for changes.", slog.Any("error", err))
 	}
 }
 
@@ -227,7 +227,7 @@ func (s *Store) tidy() error {
 	text, err := s.file.read()
 	if clean := agent.CleanKeys(text); err == nil && unchanged(seen, s.file.seen) && clean != text {
 		if _, err = s.o.replace(s.root, keysPath, strings.NewReader(clean), !s.o.NoSync); err == nil {
-			s.o.Log.Info("client.keys is rewritten without byte-order marks, CRs and extra blanks, which programs of 4.7.5 misread.")
+			s.o.Log.Info("Rewrote client.keys without byte-order marks, CRs and extra blanks, which Wazuh 4.7.5 misreads.")
 		}
 	}
 	s.file.forget()

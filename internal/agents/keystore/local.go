@@ -154,7 +154,7 @@ func (l *Local) checkLocked() {
 		err = l.restoreLocked()
 	}
 	if err != nil && l.Log != nil {
-		l.failing.Fail(l.Log, slog.LevelWarn, "New keys cannot be put back into client.keys. Their agents wait for the master's file.", slog.Any("error", err))
+		l.failing.Fail(l.Log, slog.LevelWarn, "Can't restore new keys in client.keys; their agents can connect once the master's file arrives.", slog.Any("error", err))
 	}
 }
 
@@ -230,7 +230,7 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 	defer f.Close()
 	before, err = f.Stat()
 	if err == nil && !before.Mode().IsRegular() {
-		err = errors.New("is no file")
+		err = errors.New("not a regular file")
 	}
 	if err != nil {
 		return nil, nil, err

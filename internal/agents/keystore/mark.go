@@ -62,10 +62,10 @@ func readMark(root confine.Dir) (m mark, err error) {
 		return m, nil
 	}
 	if err != nil {
-		return m, fmt.Errorf("read the mark of client.keys: %w", err)
+		return m, fmt.Errorf("read the state file of client.keys: %w", err)
 	}
 	if err := json.Unmarshal(data, &m); err != nil || m.Highest < 0 || m.Highest > maxID {
-		return mark{}, fmt.Errorf("%s has no mark of client.keys; remove it if it is damaged", markPath)
+		return mark{}, fmt.Errorf("%s is damaged; delete it", markPath)
 	}
 	return m, nil
 }
@@ -77,7 +77,7 @@ func (o *Options) writeMark(root confine.Dir, m mark) error {
 		return err
 	}
 	if _, err := o.replace(root, markPath, bytes.NewReader(append(data, '\n')), !o.NoSync); err != nil {
-		return fmt.Errorf("write the mark of client.keys: %w", err)
+		return fmt.Errorf("write the state file of client.keys: %w", err)
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func (s *Store) RemoveExactly(ctx context.Context, e Entry, purge bool) error {
 // the store keeps its entries and recreates the file with the next change.
 func (s *Store) Refresh(ctx context.Context) error {
 	if _, err := s.submit(ctx, &op{refresh: true}); err != nil {
-		return fmt.Errorf("look at client.keys: %w", err)
+		return fmt.Errorf("check client.keys: %w", err)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func readTimestamps(root confine.Dir, t *table) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("read times of enrolment: %w", err)
+		return fmt.Errorf("read enrolment times: %w", err)
 	}
 	defer f.Close()
 	b := bufio.NewReaderSize(io.LimitReader(f, maxFile), 1<<16)
@@ -39,7 +39,7 @@ func readTimestamps(root confine.Dir, t *table) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
-			return fmt.Errorf("read times of enrolment: %w", err)
+			return fmt.Errorf("read enrolment times: %w", err)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func timestamp(b []byte, l *line) []byte {
 func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(), err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("write times of enrolment: %w", err)
+			err = fmt.Errorf("write enrolment times: %w", err)
 		}
 	}()
 	_, statErr := root.Stat(timestampsPath)
@@ -140,7 +140,7 @@ func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
 		err = overwrite(root, timestampsPath, &lineReader{lines: t.lines, format: timestamp})
 	}
 	if err != nil {
-		return fmt.Errorf("write times of enrolment: %w", err)
+		return fmt.Errorf("write enrolment times: %w", err)
 	}
 	return nil
 }

@@ -147,10 +147,10 @@ func (s *Store) markOpen() error {
 // operation.
 func (s *Store) noteTimes(err error) {
 	if err != nil {
-		s.timestampFailures.Fail(s.o.Log, slog.LevelWarn, "The times of enrolment cannot be written.", slog.Any("error", err))
+		s.timestampFailures.Fail(s.o.Log, slog.LevelWarn, "Can't write the agents' enrolment times.", slog.Any("error", err))
 		return
 	}
-	s.timestampFailures.Recovered(s.o.Log, "The times of enrolment are written again.")
+	s.timestampFailures.Recovered(s.o.Log, "Writing the agents' enrolment times works again.")
 }
 
 func (s *Store) append(p *plan) error {

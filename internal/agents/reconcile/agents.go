@@ -72,10 +72,10 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error 
 		return err
 	}
 	if len(diff.badLines) > 0 {
-		r.badLines.Fail(r.log, slog.LevelWarn, "Lines of client.keys passed over.",
+		r.badLines.Fail(r.log, slog.LevelWarn, "Skipping malformed lines in client.keys.",
 			slog.Int("lines", len(diff.badLines)), slog.Any("first", diff.badLines[0]))
 	} else {
-		r.badLines.Recovered(r.log, "All lines of client.keys count again.")
+		r.badLines.Recovered(r.log, "All lines of client.keys are valid again.")
 	}
 	r.file.info, r.lastMatch.valid = info, false
 	err = r.apply(ctx, diff, known, result)
@@ -255,7 +255,7 @@ func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used 
 	}
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			r.log.Warn("Something of a removed agent is left.", slog.String("agent", id.String()), slog.Any("error", err))
+			r.log.Warn("Can't delete some files of a removed agent.", slog.String("agent", id.String()), slog.Any("error", err))
 		}
 	}
 	return nil

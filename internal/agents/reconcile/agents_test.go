@@ -51,10 +51,10 @@ func TestWorker_ExpectedAgentsStay(t *testing.T) {
 	w.round()
 	w.put("etc/client.keys", "001 a any aaaa\n")
 	w.round()
-	w.wantAgents("not expected any more is the third", "001=a 002=b")
+	w.wantAgents("agent 3 isn't expected", "001=a 002=b")
 	expected = nil
 	w.round()
-	w.wantAgents("nor the second", "001=a")
+	w.wantAgents("agent 2 is no longer expected", "001=a")
 }
 
 func TestAgents_NewAgentOfSameNameKeepsFiles(t *testing.T) {
@@ -123,7 +123,7 @@ func TestAgents_QuietRoundsDoNotReadTheFile(t *testing.T) {
 	looks := w.db.fullReads
 	w.round()
 	if w.db.fullReads != looks+1 || w.file.info != info {
-		t.Errorf("%d looks at the rows", w.db.fullReads-looks)
+		t.Errorf("the rows were read %d times", w.db.fullReads-looks)
 	}
 	w.db.names[2] = "changed behind our back"
 	if got := w.round(); got.AgentsRenamed != 1 {
@@ -293,7 +293,7 @@ func TestAgents_BrokenLinesAreLogged(t *testing.T) {
 		w.put(keysPath, keyLines(1, 3)+rubbish)
 		w.round()
 	}
-	if got := lines.String(); strings.Count(got, "Lines of client.keys passed over.") != 2 || strings.Count(got, "All lines of client.keys count again.") != 1 {
+	if got := lines.String(); strings.Count(got, "Skipping malformed lines in client.keys.") != 2 || strings.Count(got, "All lines of client.keys are valid again.") != 1 {
 		t.Error(got)
 	}
 }

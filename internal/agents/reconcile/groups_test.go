@@ -106,7 +106,7 @@ func TestGroups_HeldAreNotInStep(t *testing.T) {
 		lines.Reset()
 		w.mkdir("default")
 		w.next(t.Context(), now)
-		if got := lines.String(); !strings.Contains(got, "Groups are removed again.") || w.groups() != "[default]" {
+		if got := lines.String(); !strings.Contains(got, "Removals of groups are no longer held back.") || w.groups() != "[default]" {
 			t.Errorf("groups %s: %s", w.groups(), got)
 		}
 	})

@@ -58,7 +58,7 @@ func holdTime(d damage, master bool, remove, known int) time.Duration {
 }
 
 func (d damage) String() string {
-	return [...]string{"has lost more than half of the agents", "has broken lines or an end cut off", "holds no agent", "is missing", "is unreadable"}[d]
+	return [...]string{"has lost more than half of the agents", "has malformed lines or is truncated", "holds no agent", "is missing", "is unreadable"}[d]
 }
 
 // release returns the agents in gone that may be deleted now. If it holds others back,
@@ -78,12 +78,12 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	r.cfg.Metrics.Set(removalsHeldBack, float64(held), "agents")
 	if held == 0 {
 		r.cfg.Health.Clear(condAgents)
-		r.holding.Recovered(r.log, "Agents are removed again.")
+		r.holding.Recovered(r.log, "Removals of agents are no longer held back.")
 		return released
 	}
-	remedy := "Put the file back; agents that are to go are removed through enrolment."
+	remedy := "Restore the file. To remove agents, use the enrolment service instead of editing the file."
 	if wait != never {
-		remedy = fmt.Sprintf("Put the file back if this is not meant; if it is, the agents go when they have been without a key for %v.", wait)
+		remedy = fmt.Sprintf("Restore the file if this is a mistake. Otherwise the agents are removed once they have been without a key for %v.", wait)
 	}
 	// Start with a warning: the file may be under repair, or a mass removal may have
 	// deleted the keys but not yet the rows.
@@ -115,7 +115,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	if why == "" {
 		r.cfg.Health.Clear(condGroups)
 		r.cfg.Metrics.Set(removalsHeldBack, 0, "groups")
-		r.holdingGroups.Recovered(r.log, "Groups are removed again.")
+		r.holdingGroups.Recovered(r.log, "Removals of groups are no longer held back.")
 		return false
 	}
 	severity, level, line := status.Warning, slog.LevelWarn, "Groups without a directory are kept for the time being."
@@ -124,7 +124,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	}
 	r.cfg.Health.Raise(condGroups, severity,
 		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", sharedPath, why, len(remove), known),
-		"Put the directories back; without the group \"default\" no group is removed, otherwise all of them after "+holdShort.String()+".")
+		"Restore the directories. No group is removed while the directory of \"default\" is missing; otherwise they are removed after "+holdShort.String()+".")
 	r.cfg.Metrics.Set(removalsHeldBack, float64(len(remove)), "groups")
 	r.holdingGroups.Fail(r.log, level, line, slog.String("why", why),
 		slog.Int("remove", len(remove)), slog.Int("known", known))

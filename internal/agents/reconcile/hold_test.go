@@ -25,9 +25,9 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 					t.Error(err)
 				}
 			}
-		}, 0, []string{"WARN kept for the time being", "INFO removed again"}},
+		}, 0, []string{"WARN kept for the time being", "INFO no longer held back"}},
 		{"the file is back", func(w *fixture) { w.put(keysPath, keyLines(1, 40)) },
-			0, []string{"WARN kept for the time being", "INFO removed again"}},
+			0, []string{"WARN kept for the time being", "INFO no longer held back"}},
 		{"nothing happens", func(*fixture) {},
 			status.Critical, []string{"WARN kept for the time being", "ERROR not removed"}},
 	} {
@@ -54,7 +54,7 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				}
 				var said []string
 				for line := range strings.Lines(lines.String()) {
-					for _, end := range []string{"kept for the time being", "removed again", "not removed"} {
+					for _, end := range []string{"kept for the time being", "no longer held back", "not removed"} {
 						if strings.Contains(line, end) {
 							level, _, _ := strings.Cut(line[strings.Index(line, "level=")+len("level="):], " ")
 							said = append(said, level+" "+end)

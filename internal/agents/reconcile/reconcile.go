@@ -126,7 +126,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		defer watching.Wait()
 		watching.Go(func() {
 			if err := r.cfg.Watch(ctx, changed); err != nil && ctx.Err() == nil {
-				r.log.Warn("Agents' files not watched, changes are found by comparing.", slog.Any("error", err))
+				r.log.Warn("Can't watch client.keys and the group directories; changes will be found by periodic comparisons.", slog.Any("error", err))
 			}
 		})
 	}

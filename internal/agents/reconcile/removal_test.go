@@ -27,7 +27,7 @@ func TestMaster_WaitsForGrace(t *testing.T) {
 		for range 3 {
 			time.Sleep(Grace / 4)
 			if got := w.round(); got != (Result{}) {
-				t.Errorf("got in the way: %+v", got)
+				t.Errorf("changed within the grace period: %+v", got)
 			}
 		}
 		delete(w.db.names, 4) // the registrar deletes the row
@@ -35,10 +35,10 @@ func TestMaster_WaitsForGrace(t *testing.T) {
 		w.round()
 		time.Sleep(Grace - time.Second)
 		w.round()
-		w.wantAgents("still its time", "001=agent-1 002=agent-2 003=agent-3 005=left over")
+		w.wantAgents("within the grace period", "001=agent-1 002=agent-2 003=agent-3 005=left over")
 		time.Sleep(time.Second)
 		w.round()
-		w.wantAgents("after it", "001=agent-1 002=agent-2 003=agent-3")
+		w.wantAgents("after the grace period", "001=agent-1 002=agent-2 003=agent-3")
 	})
 }
 
