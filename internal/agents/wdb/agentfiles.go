@@ -11,12 +11,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// cannotOpen answers for an actor whose database is not ours.
+// cannotOpen returns a handler for an actor whose database this node doesn't have.
 func cannotOpen(name string) func(context.Context, string) reply {
 	return func(context.Context, string) reply { return fail("Couldn't open DB " + name) }
 }
 
-// ofOneAgent answers "agent ID VERB ..." (docs/agentdb.md §3).
+// handleAgent answers "agent ID VERB ..." (docs/agentdb.md §3).
 func (s *Server) ofOneAgent(ctx context.Context, rest string) reply {
 	word, rest, found := cut(rest)
 	if !found {
@@ -40,7 +40,8 @@ func (s *Server) ofOneAgent(ctx context.Context, rest string) reply {
 	return s.actors["agent"].answer(ctx, agentID(id), rest)
 }
 
-// strictID reads a whole word as a number; the empty word is 0.
+// strictID parses a whole word as a number. An empty word is 0, and a number that is
+// out of range is clamped.
 func strictID(word string) (int64, bool) {
 	word = strings.TrimLeft(word, " \t\n\v\f\r")
 	if word == "" {
@@ -53,8 +54,8 @@ func strictID(word string) (int64, bool) {
 	return n, err == nil
 }
 
-// settled answers the verbs around the original's transactions. Ours are over
-// when their answer is out.
+// noOp answers the verbs that control Wazuh's transactions. There is nothing to do,
+// because every write is committed before its reply is sent.
 func settled(context.Context, string) reply { return ok() }
 
 func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
@@ -84,7 +85,7 @@ func noDatabase(id agent.ID) reply {
 	return fail(fmt.Sprintf("Couldn't open DB for agent %d", id))
 }
 
-// dbsync is docs/agentdb.md §12.
+// dbsync stores one change to an agent's inventory (docs/agentdb.md §12).
 func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
 	w := strings.SplitN(args, " ", 3)
 	if len(w) < 3 || w[2] == "" {
@@ -105,7 +106,8 @@ func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
 	return okText("")
 }
 
-// rootcheck deletes the results that the original has stored; a node stores none.
+// rootcheck answers "rootcheck delete". It deletes the results that Wazuh may have
+// stored; Testudo itself stores none.
 func (s *Server) rootcheck(ctx context.Context, id agent.ID, args string) reply {
 	switch args {
 	case "delete":
@@ -123,7 +125,7 @@ func (s *Server) rootcheck(ctx context.Context, id agent.ID, args string) reply 
 
 func (s *Server) removeFile(ctx context.Context, id agent.ID, _ string) reply {
 	if s.inv == nil || !s.inv.Exists(id) {
-		return ok() // nothing is left of it
+		return ok() // there is no file to remove
 	}
 	if done := s.inv.Remove(ctx, []agent.ID{id})[id]; done != inventory.Removed {
 		return fail(string(done))
@@ -131,7 +133,7 @@ func (s *Server) removeFile(ctx context.Context, id agent.ID, _ string) reply {
 	return ok()
 }
 
-// ofFiles answers "wazuhdb VERB ..." (docs/agentdb.md §13).
+// handleWazuhDB answers "wazuhdb VERB ..." (docs/agentdb.md §13).
 func (s *Server) ofFiles(ctx context.Context, rest string) reply {
 	if name, _, found := cut(rest); found && name != "remove" {
 		return fail("No agents id provided")
@@ -139,7 +141,8 @@ func (s *Server) ofFiles(ctx context.Context, rest string) reply {
 	return s.actors["wazuhdb"].answer(ctx, 0, rest)
 }
 
-// removeFiles is "wazuhdb remove ID ..." (docs/agentdb.md §13).
+// removeFiles answers "wazuhdb remove ID ...", which deletes the databases of agents
+// (docs/agentdb.md §13).
 func (s *Server) removeFiles(ctx context.Context, args string) reply {
 	const invalid = inventory.Removal("Invalid agent ID")
 	list := words(args)
@@ -171,7 +174,7 @@ func (s *Server) removeFiles(ctx context.Context, args string) reply {
 	return append(r, "}}"...)
 }
 
-// fileID is an id that a file may be named after.
+// fileID parses an agent id and reports whether it is valid in a database's file name.
 func fileID(word string) (agent.ID, bool) {
 	n, valid := strictID(word)
 	return agentID(n), valid && n >= 0 && int64(agentID(n)) == n

@@ -11,10 +11,11 @@ import (
 
 type store = agentdb.Store
 
-// agentID makes an id of a number, the nearest there is.
+// agentID converts n to an agent id, clamping it to 32 bits.
 func agentID(n int64) agent.ID { return agent.ID(min(max(n, math.MinInt32), math.MaxInt32)) }
 
-// ofAgent is a verb whose argument is an id: text reads as 0.
+// byAgentID returns the handler of a query whose only argument is an agent id. An
+// argument that is not a number counts as 0.
 func (s *Server) ofAgent(query func(*store, context.Context, agent.ID) (agentdb.Page, error)) func(context.Context, string) reply {
 	return func(ctx context.Context, args string) reply {
 		id, _ := number(args)
@@ -22,8 +23,8 @@ func (s *Server) ofAgent(query func(*store, context.Context, agent.ID) (agentdb.
 	}
 }
 
-// members reads JSON arguments and keeps, until the last, whether all was as it
-// must be.
+// members reads the members of a JSON argument. A required member that is missing or
+// has the wrong type sets bad, so the caller checks only once, at the end.
 type members struct {
 	value
 	args string
@@ -38,7 +39,7 @@ func object(args string) (*members, reply) {
 	return &members{value: v, args: args}, nil
 }
 
-// id is the mandatory number "id".
+// id returns the required number "id".
 func (m *members) id() agent.ID { return agent.ID(m.number("id")) }
 
 func (m *members) number(name string) int64 {
@@ -55,8 +56,8 @@ func (m *members) string(name string) string {
 
 func (m *members) optional(name string) *string { return m.get(name).optional() }
 
-// update is a verb with a JSON argument: do reads the members and, where they
-// are good, acts.
+// update answers a verb that takes a JSON object and returns no rows. do reads the
+// members and returns the action, which runs only if all members were valid.
 func (s *Server) update(args string, do func(*members) func() error) reply {
 	m, bad := object(args)
 	if bad != nil {
@@ -120,7 +121,7 @@ func (s *Server) updateStatusCode(ctx context.Context, args string) reply {
 		id, code, sync := m.id(), m.number("status_code"), m.string("sync_status")
 		version := m.optional("version")
 		if version == nil && m.get("version").d != nil {
-			m.bad = true // the one optional member whose type is looked at
+			m.bad = true // version is the only optional member whose type is checked
 		}
 		return func() error { return s.store.UpdateStatusCode(ctx, id, code, sync, version) }
 	})
@@ -130,7 +131,7 @@ func (s *Server) deleteAgent(ctx context.Context, args string) reply {
 	const text = "Error deleting agent from agent table in global.db."
 	id, digits := number(args)
 	if !digits {
-		return fail(text) // rather than agent 0
+		return fail(text) // otherwise this would delete agent 0
 	}
 	return s.orText(s.store.DeleteAgent(ctx, agentID(id)), text)
 }

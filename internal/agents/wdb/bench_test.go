@@ -16,7 +16,7 @@ func benchWorld(b *testing.B, agents int) *world {
 	return w
 }
 
-// BenchmarkServer_Keepalive is update-keepalive by 64 clients.
+// BenchmarkServer_Keepalive measures update-keepalive with 32 clients per processor.
 func BenchmarkServer_Keepalive(b *testing.B) {
 	w := benchWorld(b, 10000)
 	b.SetParallelism(32)
@@ -31,7 +31,8 @@ func BenchmarkServer_Keepalive(b *testing.B) {
 	})
 }
 
-// BenchmarkServer_SetGroups is requests as long as may be, of some 1,600 agents.
+// BenchmarkServer_SetGroups measures set-agent-groups requests of the maximum size,
+// about 1,600 agents.
 func BenchmarkServer_SetGroups(b *testing.B) {
 	w := benchWorld(b, 2000)
 	requests := [2]string{groupsRequest(`["default","web"]`), groupsRequest(`["web","default"]`)}
@@ -52,7 +53,8 @@ func groupsRequest(groups string) string {
 	return out + "]}"
 }
 
-// BenchmarkDecode is the reading of such a request.
+// BenchmarkDecode measures parsing the JSON of a set-agent-groups request of the
+// maximum size.
 func BenchmarkDecode(b *testing.B) {
 	request := groupsRequest(`["default","web"]`)
 	request = request[strings.IndexByte(request, '{'):]

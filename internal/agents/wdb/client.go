@@ -11,28 +11,28 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// ErrRequestTooLong is returned when a request is longer than any server takes.
+// ErrRequestTooLong is returned when a request is longer than MaxRequest.
 var ErrRequestTooLong = errors.New("request longer than the database takes")
 
-// ClientOptions bounds a client. Zero values are replaced by those named.
+// ClientOptions configures a Client. A zero field gets the default named in its
+// comment.
 type ClientOptions struct {
-	Connections int           // open at a time; 4
-	Timeout     time.Duration // for one request, where the context has none that is sooner; 30 s
+	Connections int           // size of the connection pool; 4
+	Timeout     time.Duration // timeout of one request; 30 s
 }
 
-// Client speaks to the database of a socket over a few connections, which it
-// makes when they are needed and makes anew after they broke. It is safe for use
-// by many goroutines.
+// Client sends requests to a database socket over a small pool of connections. It
+// connects on demand and replaces broken connections. It is safe for concurrent use.
 type Client struct {
 	path    string
 	timeout time.Duration
-	slots   chan *Conn // one a connection; nil is not connected
+	slots   chan *Conn // the pool; a nil entry is not connected yet
 	closed  chan struct{}
 	closing sync.Once
 }
 
-// Dial makes a client of the socket at path. It connects with the first request,
-// so the database may come later.
+// Dial returns a client for the socket at path. It doesn't connect until the first
+// request, so the server may start later.
 func Dial(path string, o ClientOptions) *Client {
 	if o.Connections == 0 {
 		o.Connections = 4
@@ -50,7 +50,7 @@ func Dial(path string, o ClientOptions) *Client {
 	return c
 }
 
-// Close waits for the requests under way and ends all connections.
+// Close waits for running requests and closes all connections.
 func (c *Client) Close() error {
 	var errs []error
 	c.closing.Do(func() {
@@ -64,10 +64,12 @@ func (c *Client) Close() error {
 	return errors.Join(errs...)
 }
 
-// Call sends a request and returns the first word of the reply and what is behind
-// it. Errors are *fault.Error where they have a number (docs/errors.md): 2003 for
-// the reply "err TEXT", whose TEXT is the extra message, 2005 without a database,
-// 2007 when it broke off, 2009 when the reply was cut.
+// Call sends a request and returns the reply's first word and the rest. Errors with a
+// number are *fault.Error (docs/errors.md):
+//   - 2003: the reply is "err TEXT"; TEXT is the error's extra message
+//   - 2005: the database is unreachable
+//   - 2007: the connection failed or the reply is malformed
+//   - 2009: the reply was truncated
 func (c *Client) Call(ctx context.Context, request string) (Status, []byte, error) {
 	if len(request) > requestBytes {
 		return "", nil, fmt.Errorf("%w: %d bytes, limit %d", ErrRequestTooLong, len(request), requestBytes)
@@ -91,8 +93,8 @@ func (c *Client) Call(ctx context.Context, request string) (Status, []byte, erro
 	return "", nil, fault.New(fault.DatabaseRead, fmt.Sprintf("not a reply: %.32q", text))
 }
 
-// Query sends a request and returns the whole answer. A refusal is an error, as in
-// Call.
+// Query sends a request and returns the whole reply, including its first word. Errors
+// are the same as for Call.
 func (c *Client) Query(ctx context.Context, request string) (answer string, err error) {
 	status, payload, err := c.Call(ctx, request)
 	if err != nil {
@@ -132,7 +134,8 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 		}
 		conn.Close()
 		conn = nil
-		// A database that was started anew has closed the connections of before.
+		// A pooled connection is dead after the server has restarted. Retry on a new
+		// one.
 		if _, unsent := errors.AsType[*unixsock.UnsentError](err); unsent && kept {
 			continue
 		}
@@ -140,13 +143,14 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 	}
 }
 
-// run is Call for requests whose reply says nothing.
+// run sends a request and discards the reply's payload.
 func (c *Client) run(ctx context.Context, request string) error {
 	_, _, err := c.Call(ctx, request)
 	return err
 }
 
-// Refusal is the text with which a database refused a request.
+// Refusal returns the TEXT of an "err TEXT" reply from an error of Client. ok is false
+// for any other error.
 func Refusal(err error) (text string, ok bool) {
 	e, is := errors.AsType[*fault.Error](err)
 	if !is || e.Code != fault.DatabaseRefused {

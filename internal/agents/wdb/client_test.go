@@ -19,7 +19,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// foreign is a database of a test's making.
+// fakeServer is a database socket whose replies the test supplies.
 type foreign struct {
 	t      *testing.T
 	path   string
@@ -29,7 +29,7 @@ type foreign struct {
 	asked []string
 }
 
-// requests returns what was asked since the last call.
+// requests returns the requests received since the last call.
 func (f *foreign) requests() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -46,7 +46,7 @@ func newForeign(t *testing.T, answer func(request string) string) *foreign {
 	return f
 }
 
-// start serves until the function returned is called.
+// start serves the socket until stop is called.
 func (f *foreign) start() (stop func()) {
 	f.t.Helper()
 	ln, err := unixsock.Listen(f.path, 0o600, -1, -1)
@@ -123,7 +123,8 @@ func TestClient_NobodyThereThenSomebody(t *testing.T) {
 	if err := c.run(t.Context(), "x"); err != nil {
 		t.Fatal(err)
 	}
-	// A new process at the same place: the kept connection is dead, which nobody notices.
+	// A second server takes over the path. The client's next request must still
+	// succeed.
 	if err := os.Remove(f.path); err != nil {
 		t.Fatal(err)
 	}
@@ -226,8 +227,8 @@ func TestExternal_Requests(t *testing.T) {
 	}
 }
 
-// The rows of a foreign database are marked by the very read: what was not
-// confirmed is delivered again, before what is newer.
+// wazuh-db marks rows as synced when they are read. So External must return unconfirmed
+// rows again, before newer ones.
 func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
 	pages := []string{`due [{"id":1},{"id":2}]`, `ok [{"id":3}]`, `ok []`, `ok [{"id":1,"x":2}]`}
 	f := newForeign(t, func(string) string {
@@ -323,11 +324,11 @@ func TestExternal_Groups(t *testing.T) {
 	if err != nil || !ok || got != "2196d34b90177314d288df2ea5be4822b7dd8c67" {
 		t.Errorf("%q, %v, %v", got, ok, err)
 	}
-	of, err := e.GroupsOf(t.Context(), []agent.ID{1, 2, 3, 4}) // 2 has none, 4 is unknown
+	of, err := e.GroupsOf(t.Context(), []agent.ID{1, 2, 3, 4}) // agent 2 has no groups, and agent 4 doesn't exist
 	if diff := cmp.Diff(map[agent.ID][]string{1: {"default", "web"}, 2: nil, 3: {"db"}}, of); err != nil || diff != "" {
 		t.Errorf("%v, %s", err, diff)
 	}
-	// Pages that have a hash alone do not pile up.
+	// Pages that contain only a hash don't accumulate.
 	for range 3 {
 		pending, _, err := e.PendingGroups(t.Context())
 		if err != nil || len(pending) != 1 || string(pending[0]) != hash {
@@ -343,7 +344,7 @@ func TestExternal_Groups(t *testing.T) {
 }
 
 func TestExternal_GroupsOfManyAgents(t *testing.T) {
-	// An answer that is too large is asked for in halves.
+	// When a reply is truncated, GroupsOf splits the request in half.
 	f := newForeign(t, func(request string) string {
 		ids := strings.Count(request, ",")
 		if ids > 20 {

@@ -16,8 +16,8 @@ const (
 	// SocketPath is where a node serves its database, relative to its home.
 	SocketPath = "queue/db/wdb"
 
-	// MaxRequest and MaxReply are the longest request and reply in bytes. Servers cut a
-	// longer reply to MaxReply.
+	// MaxRequest and MaxReply limit requests and replies, in bytes. A server truncates
+	// a longer reply to MaxReply.
 	MaxRequest = requestBytes
 	MaxReply   = replyBytes
 
@@ -28,15 +28,15 @@ const (
 var (
 	// ErrNobody is returned when no process serves a node's database.
 	ErrNobody = errors.New("nobody serves the database")
-	// ErrLost is returned when the connection failed, so that it is not known
-	// whether the command was carried out.
+	// ErrLost is returned when the connection fails during a call. The command may or
+	// may not have been carried out.
 	ErrLost = errors.New("lost the database")
 )
 
 // Status is the first word of a reply (docs/agentdb.md §4).
 type Status string
 
-// The words of replies.
+// The statuses of a reply.
 const (
 	StatusOK      Status = "ok"
 	StatusMore    Status = "due"
@@ -56,7 +56,7 @@ func parseReply(reply []byte) (Status, []byte) {
 
 // RefusedError is a reply "err TEXT".
 type RefusedError struct {
-	Command string // the beginning of what was asked, without its data
+	Command string // the actor and verb of the request, without its arguments
 	Text    string
 }
 
@@ -94,8 +94,9 @@ func connect(ctx context.Context, path string) (*Conn, error) {
 	return &Conn{client: client, path: path}, nil
 }
 
-// Call sends a command and returns what follows the reply's first word: of "ok"
-// and of "due", for which more is true. "err" is a *RefusedError.
+// Call sends a command and returns the reply after its first word. more is true if that
+// word is "due", which means that another page follows. An "err" reply is a
+// *RefusedError.
 func (c *Conn) Call(ctx context.Context, command string) (payload []byte, more bool, err error) {
 	reply, err := c.client.Call(ctx, []byte(command))
 	switch {
@@ -113,16 +114,17 @@ func (c *Conn) Call(ctx context.Context, command string) (payload []byte, more b
 	return nil, false, fmt.Errorf("ask the database at %s: the reply begins with %.20q", c.path, reply)
 }
 
-// Do is Call for a command whose payload does not matter.
+// Do sends a command like Call and discards the payload.
 func (c *Conn) Do(ctx context.Context, command string) error {
 	_, _, err := c.Call(ctx, command)
 	return err
 }
 
-// Close ends the connection and a call that is under way.
+// Close closes the connection and aborts a running call.
 func (c *Conn) Close() error { return c.client.Close() }
 
-// firstWords are actor and verb: what follows may hold secrets.
+// firstWords returns a command's actor and verb, for error messages. The arguments may
+// contain secrets.
 func firstWords(command string) string {
 	words := strings.SplitN(command, " ", 3)
 	return strings.Join(words[:min(len(words), 2)], " ")

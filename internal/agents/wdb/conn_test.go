@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Replies nobody should give are errors, not panics; a refusal does not repeat
-// what was asked, which may hold a key.
+// Unexpected replies are errors, not panics. The error for a refusal omits the
+// request's arguments, which may contain a key.
 func TestConn_OddReplies(t *testing.T) {
 	f := newForeign(t, func(request string) string { return strings.TrimPrefix(request, "global x ") })
 	c, err := Connect(t.Context(), f.path)

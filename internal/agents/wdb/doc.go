@@ -1,4 +1,8 @@
-// Package wdb is the language of the socket queue/db/wdb (docs/agentdb.md): the
-// server that answers it from this node's databases, and the client that speaks
-// it to the database daemon of the original when that one has the files.
+// Package wdb implements the text protocol of the socket queue/db/wdb
+// (docs/agentdb.md). Server answers it from this node's databases. Client, Conn and
+// External are its clients; a node uses External when Wazuh's wazuh-db daemon owns the
+// database files.
+//
+// A request starts with an actor, such as "global" or "agent", which selects the
+// database. A verb and its arguments follow.
 package wdb

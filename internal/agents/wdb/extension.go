@@ -11,19 +11,20 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// The bounds of one answer of list-agents.
+// Limits of one list-agents reply.
 const (
-	listBytes = replyBytes - 16 // the rest is around it
+	listBytes = replyBytes - 16 // leaves space for the status word and the closing brackets
 	listRows  = 1024
 
-	// What is told of an agent that is too long for an answer: so many bytes of
-	// each text, and of all groups together. JSON may make six of each.
+	// An agent that doesn't fit into a reply is truncated to cutText bytes per field
+	// and cutGroups bytes of group names. JSON escapes can make each byte six times as
+	// long.
 	cutText   = 1024
 	cutGroups = 4096
 )
 
-// listAgents is our own verb: agents by filter. "due" says that the page is full
-// and more match.
+// listAgents answers list-agents, a Testudo extension that lists the agents that match
+// a filter. The status "due" means that the page is full and more agents match.
 func (s *Server) listAgents(ctx context.Context, args string) reply {
 	f, bad := readFilter(args)
 	if bad != nil {
@@ -34,7 +35,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 		wanted = math.MaxInt
 	}
 	size := min(wanted, listRows)
-	f.Limit = min(size, wanted-1) + 1 // one more tells whether there are more
+	f.Limit = min(size, wanted-1) + 1 // fetch one extra row to learn whether there are more
 	agents, total, err := s.store.Agents(ctx, f)
 	if err != nil {
 		return s.broken(err)
@@ -49,7 +50,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 		body = agents[i].AppendJSON(body)
 		if i == 0 && len(body) > listBytes {
 			shorten(&agents[i])
-			body = agents[i].AppendJSON(body[:before]) // an empty page would never end
+			body = agents[i].AppendJSON(body[:before]) // with an empty page, the client would page forever
 		}
 		if len(body) > listBytes {
 			body, more = body[:before], true
@@ -59,7 +60,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 	return page(agentdb.Page{JSON: append(body, "]}"...), More: more})
 }
 
-// shorten leaves as much of an agent as fits into any answer.
+// shorten truncates an agent's fields so that it fits into a reply.
 func shorten(a *agentdb.Agent) {
 	a.Cut = true
 	for _, text := range []*string{&a.Name, &a.IP, &a.Node, &a.Version} {
@@ -67,14 +68,14 @@ func shorten(a *agentdb.Agent) {
 	}
 	left := cutGroups
 	for i, group := range a.Groups {
-		if left -= len(group) + 3; left < 0 { // with quotes and comma
+		if left -= len(group) + 3; left < 0 { // 3 for the quotes and the comma
 			a.Groups = a.Groups[:i]
 			break
 		}
 	}
 }
 
-// beginning is the whole characters among the first n bytes.
+// truncate returns at most n bytes of text, without splitting a character.
 func beginning(text string, n int) string {
 	if len(text) <= n {
 		return text
@@ -101,7 +102,7 @@ func (s *Server) countAgents(ctx context.Context, _ string) reply {
 	return okText(string(text))
 }
 
-// readFilter reads what is wanted; absent members want all.
+// readFilter parses the argument of list-agents. A missing member matches all agents.
 func readFilter(args string) (agentdb.Filter, reply) {
 	if args == "" {
 		args = "{}"

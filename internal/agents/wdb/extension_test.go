@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// shownAgent is what these tests read of an answer.
+// listedAgent holds the fields of a list-agents row that the tests check.
 type shownAgent struct {
 	ID, Name, IP, Status string
 	Groups               []string
@@ -15,8 +15,8 @@ type shownAgent struct {
 	Cut                  bool
 }
 
-// An agent that is too long for an answer does not keep those behind it from
-// being listed.
+// An agent that is too large for a reply is truncated, and the agents after it are
+// still listed.
 func TestListAgents_OneTooLongForAnAnswer(t *testing.T) {
 	w := newWorld(t, Options{})
 	long := strings.Repeat("<", 15<<10)

@@ -14,12 +14,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ErrBadName is returned for the name of a group that no command may carry.
+// ErrBadName is returned for an invalid group name, which could change the meaning of a
+// command.
 var ErrBadName = errors.New("not the name of a group")
 
-// External is an agent database that another program serves: what a node needs
-// of its own, by the commands of the socket. Methods that agentdb.Store has do
-// the same here, as far as the commands allow.
+// External accesses an agent database that another program serves, through the commands
+// of its socket. Methods with the same name as in agentdb.Store behave the same, as far
+// as the commands allow.
 type External struct {
 	client *Client
 	log    *slog.Logger
@@ -27,7 +28,7 @@ type External struct {
 	groups kept
 }
 
-// NewExternal makes an External of a client; log may be nil.
+// NewExternal returns an External that uses client; log may be nil.
 func NewExternal(client *Client, log *slog.Logger) *External {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -35,7 +36,7 @@ func NewExternal(client *Client, log *slog.Logger) *External {
 	return &External{client: client, log: log, info: newKept(), groups: newKept()}
 }
 
-// page asks for rows.
+// page sends a request and returns one page of rows as JSON.
 func (e *External) page(ctx context.Context, request string) (agentdb.Page, error) {
 	status, payload, err := e.client.Call(ctx, request)
 	if err != nil {
@@ -44,7 +45,7 @@ func (e *External) page(ctx context.Context, request string) (agentdb.Page, erro
 	return agentdb.Page{JSON: payload, More: status == StatusMore}, nil
 }
 
-// rowsOf asks for rows and decodes them.
+// rowsOf sends a request and decodes the rows of the reply.
 func rowsOf[T any](ctx context.Context, e *External, request string) (rows []T, err error) {
 	p, err := e.page(ctx, request)
 	if err != nil {
@@ -56,27 +57,27 @@ func rowsOf[T any](ctx context.Context, e *External, request string) (rows []T, 
 	return rows, nil
 }
 
-// SQL gives the rows of a statement as a JSON array. The error is
-// fault.DatabaseTooLarge for more than an answer holds.
+// SQL returns the rows of a statement as a JSON array. It returns
+// fault.DatabaseTooLarge if they don't fit into one reply.
 func (e *External) SQL(ctx context.Context, statement string) ([]byte, error) {
 	p, err := e.page(ctx, "global sql "+statement)
 	return p.JSON, err
 }
 
-// Tasks is the database of tasks behind the same socket.
+// Tasks returns the task database behind the same socket.
 func (e *External) Tasks() Tasks { return Tasks{e} }
 
-// Tasks is the tasks of the module that upgrades agents.
+// Tasks is the database of Wazuh's task manager, which tracks agent upgrades.
 type Tasks struct{ e *External }
 
-// SQL is External.SQL.
+// SQL runs a statement on the task database, like External.SQL.
 func (t Tasks) SQL(ctx context.Context, statement string) ([]byte, error) {
 	p, err := t.e.page(ctx, "task sql "+statement)
 	return p.JSON, err
 }
 
-// arguments writes a command with a JSON argument of names and values by turns,
-// without values that are nil.
+// globalCommand returns "global VERB {...}". fields alternates member names and values;
+// nil values are omitted.
 func arguments(verb string, fields ...any) string {
 	out := append(append([]byte("global "), verb...), " {"...)
 	first := true
@@ -111,12 +112,12 @@ func (e *External) InsertAgent(ctx context.Context, a agentdb.NewAgent) error {
 		"register_ip", a.RegisterIP, "internal_key", a.InternalKey, "group", a.Group))
 }
 
-// RenameAgent gives an agent another name.
+// RenameAgent changes an agent's name.
 func (e *External) RenameAgent(ctx context.Context, id agent.ID, name string) error {
 	return e.client.run(ctx, arguments("update-agent-name", "id", id, "name", name))
 }
 
-// UpdateData writes all of what an agent tells about itself.
+// UpdateData writes all the data that an agent reports about itself.
 func (e *External) UpdateData(ctx context.Context, d agentdb.Data) error {
 	return e.client.run(ctx, arguments("update-agent-data", "id", d.ID, "os_name", d.OSName, "os_version", d.OSVersion,
 		"os_major", d.OSMajor, "os_minor", d.OSMinor, "os_codename", d.OSCodename, "os_platform", d.OSPlatform,
@@ -126,7 +127,7 @@ func (e *External) UpdateData(ctx context.Context, d agentdb.Data) error {
 		"group_config_status", d.GroupConfigStatus, "labels", d.Labels))
 }
 
-// UpdateKeepalive takes down that an agent is alive.
+// UpdateKeepalive records a keep-alive from an agent.
 func (e *External) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error {
 	return e.client.run(ctx, arguments("update-keepalive", "id", id, "connection_status", status, "sync_status", sync))
 }
@@ -136,9 +137,9 @@ func (e *External) DeleteAgent(ctx context.Context, id agent.ID) error {
 	return e.client.run(ctx, fmt.Sprintf("global delete-agent %d", id))
 }
 
-// RemoveFiles removes the agents' own databases; one that has none is no error.
+// RemoveFiles deletes the agents' own databases. A missing database is not an error.
 func (e *External) RemoveFiles(ctx context.Context, ids []agent.ID) error {
-	const most = 4096 // a request of some 45 kB
+	const most = 4096 // ids per request, about 45 kB
 	for len(ids) > 0 {
 		n := min(len(ids), most)
 		var b strings.Builder
@@ -155,23 +156,24 @@ func (e *External) RemoveFiles(ctx context.Context, ids []agent.ID) error {
 	return nil
 }
 
-// AllAgents is a page of the ids above after.
+// AllAgents returns a page of the agent ids greater than after.
 func (e *External) AllAgents(ctx context.Context, after agent.ID) (agentdb.Page, error) {
 	return e.page(ctx, fmt.Sprintf("global get-all-agents last_id %d", after))
 }
 
-// AgentName is the agent's name as a row.
+// AgentName returns a row with the agent's name.
 func (e *External) AgentName(ctx context.Context, id agent.ID) (agentdb.Page, error) {
 	return e.page(ctx, fmt.Sprintf("global select-agent-name %d", id))
 }
 
-// AgentInfo is the agent's whole row.
+// AgentInfo returns the agent's whole row.
 func (e *External) AgentInfo(ctx context.Context, id agent.ID) (agentdb.Page, error) {
 	return e.page(ctx, fmt.Sprintf("global get-agent-info %d", id))
 }
 
-// DisconnectAgents sets agents above after that were silent since before to
-// disconnected, and gives a page of them; more says that others are left.
+// DisconnectAgents marks agents as disconnected if their id is greater than after and
+// their last keep-alive is older than the Unix time before. It returns a page of their
+// ids; more reports whether other agents remain.
 func (e *External) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (list []byte, more bool, err error) {
 	p, err := e.page(ctx, fmt.Sprintf("global disconnect-agents %d %d %s", after, before, sync))
 	return p.JSON, p.More, err
@@ -182,7 +184,7 @@ func (e *External) ResetConnections(ctx context.Context, sync string) error {
 	return e.client.run(ctx, "global reset-agents-connection "+sync)
 }
 
-// FindGroup is the group's number as a row.
+// FindGroup returns a row with the group's id.
 func (e *External) FindGroup(ctx context.Context, name string) (agentdb.Page, error) {
 	if err := checkName(name); err != nil {
 		return agentdb.Page{}, err
@@ -213,7 +215,8 @@ func checkName(name string) error {
 	return nil
 }
 
-// quote writes a text for use in a statement.
+// quote returns text as an SQL string literal. It drops everything from the first NUL
+// byte.
 func quote(text string) string {
 	text, _, _ = strings.Cut(text, "\x00")
 	return "'" + strings.ReplaceAll(text, "'", "''") + "'"

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// external is an External of a database of our own, or of the original's.
+// external returns an External for a socket of our server or of wazuh-db.
 func external(t *testing.T, socket string) *External {
 	c := Dial(socket, ClientOptions{})
 	t.Cleanup(func() { _ = c.Close() })
@@ -24,7 +24,8 @@ func TestExternal_OverOurOwnServer(t *testing.T) {
 
 func TestReference_External(t *testing.T) { checkExternal(t, external(t, reference(t))) }
 
-// checkExternal is what a node does with a database in its first minutes.
+// checkExternal runs the operations that a node performs on its database after it
+// starts.
 func checkExternal(t *testing.T, e *External) {
 	t.Helper()
 	ctx := t.Context()

@@ -12,13 +12,13 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// setBytes bounds the elements of one change of groups, which have to fit into a
-// request with the rest of it.
+// setBytes limits the "data" list of one set-agent-groups request, so that the whole
+// request stays within MaxRequest.
 const setBytes = 48 << 10
 
-// SetGroups changes the groups of agents as agentdb.Store does, in as many
-// requests as the text needs. What the database refuses, in whole or in part, is
-// agentdb.ErrSetGroups; the other requests are made nevertheless.
+// SetGroups changes the groups of agents like agentdb.Store.SetGroups, split into as
+// many requests as needed. If the database refuses one, SetGroups still sends the
+// others and then returns agentdb.ErrSetGroups.
 func (e *External) SetGroups(ctx context.Context, change agentdb.GroupChange) error {
 	var failed error
 	send := func(elements [][]byte) error {
@@ -56,10 +56,10 @@ func (e *External) SetGroups(ctx context.Context, change agentdb.GroupChange) er
 	return failed
 }
 
-// EachState calls f with the status and the version of those of the agents that
-// exist.
+// EachState calls f with the status and version of each agent in ids. It skips unknown
+// agents.
 func (e *External) EachState(ctx context.Context, ids []agent.ID, f func(id agent.ID, status agent.Status, version string)) error {
-	const most = 100 // agents in one request
+	const most = 100 // agents per request
 	for part := range slices.Chunk(ids, most) {
 		list := make([]string, len(part))
 		for i, id := range part {
@@ -68,7 +68,7 @@ func (e *External) EachState(ctx context.Context, ids []agent.ID, f func(id agen
 		rows, err := rowsOf[struct {
 			ID      agent.ID     `json:"id"`
 			Status  agent.Status `json:"connection_status"`
-			Version string       `json:"version"` // absent when not known
+			Version string       `json:"version"` // absent if unknown
 		}](ctx, e, "global sql SELECT id, connection_status, version FROM agent WHERE id IN ("+strings.Join(list, ",")+")")
 		if err != nil {
 			return fmt.Errorf("read the states of agents: %w", err)

@@ -18,7 +18,7 @@ func TestExternal_SetGroups(t *testing.T) {
 
 func TestReference_SetGroups(t *testing.T) { checkSetGroups(t, external(t, reference(t))) }
 
-// checkSetGroups changes groups of more agents than one request has room for.
+// checkSetGroups changes the groups of more agents than fit into one request.
 func checkSetGroups(t *testing.T, e *External) {
 	t.Helper()
 	const agents = 2500
@@ -44,7 +44,7 @@ func checkSetGroups(t *testing.T, e *External) {
 	if err := e.SetGroups(t.Context(), change); err != nil {
 		t.Error(err)
 	}
-	change.Data[0].Groups = []string{"nope"} // in the first request, which is not the last
+	change.Data[0].Groups = []string{"nope"} // fails the first of several requests
 	if err := e.SetGroups(t.Context(), change); !errors.Is(err, agentdb.ErrSetGroups) {
 		t.Errorf("a group that there is not: %v", err)
 	}

@@ -12,12 +12,12 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// rowsAtOnce is how many rows a request asks for at first. An answer that is cut
-// halves it.
+// rowsAtOnce is the initial page size of eachRow. It is halved whenever a reply is
+// truncated.
 const rowsAtOnce = 500
 
-// eachRow asks for rows by statements, each for so many rows behind those before.
-// next makes the statement; take is told of each row.
+// eachRow pages through a query and calls take for each row. next returns the SQL
+// statement for the next limit rows.
 func eachRow[T any](ctx context.Context, e *External, next func(limit int) string, take func(T)) error {
 	for limit := rowsAtOnce; ; {
 		rows, err := rowsOf[T](ctx, e, "global sql "+next(limit))
@@ -37,7 +37,7 @@ func eachRow[T any](ctx context.Context, e *External, next func(limit int) strin
 	}
 }
 
-// EachAgent calls f with every agent, agent 0 among them, by ascending id.
+// EachAgent calls f for every agent, including agent 0, in order of id.
 func (e *External) EachAgent(ctx context.Context, f func(id agent.ID, name string)) error {
 	type row struct {
 		ID   agent.ID `json:"id"`
@@ -56,8 +56,8 @@ func (e *External) EachAgent(ctx context.Context, f func(id agent.ID, name strin
 	return nil
 }
 
-// AddAgent adds an agent of client.keys, without groups; added is in seconds
-// since 1970.
+// AddAgent adds an agent from client.keys, without groups. added is a Unix time in
+// seconds.
 func (e *External) AddAgent(ctx context.Context, key agent.Key, added int64) error {
 	address, secret := key.Address, key.Secret.Reveal()
 	return e.InsertAgent(ctx, agentdb.NewAgent{
@@ -65,7 +65,7 @@ func (e *External) AddAgent(ctx context.Context, key agent.Key, added int64) err
 	})
 }
 
-// GroupNames is the names of all groups.
+// GroupNames returns the names of all groups.
 func (e *External) GroupNames(ctx context.Context) (names []string, err error) {
 	type row struct {
 		Name string `json:"name"`
@@ -79,8 +79,8 @@ func (e *External) GroupNames(ctx context.Context) (names []string, err error) {
 	return names, nil
 }
 
-// UpdateSelf writes columns of agent 0 by their names in the table; those that
-// are not named become NULL.
+// UpdateSelf writes the row of agent 0, the node itself. columns maps column names to
+// values; omitted columns become NULL.
 func (e *External) UpdateSelf(ctx context.Context, columns map[string]string) error {
 	fields := append(make([]any, 0, 2+2*len(columns)), "id", agent.ID(0))
 	for name, text := range columns {
@@ -89,7 +89,7 @@ func (e *External) UpdateSelf(ctx context.Context, columns map[string]string) er
 	return e.client.run(ctx, arguments("update-agent-data", fields...))
 }
 
-// CountAgents counts the agents but agent 0, by the node they report to.
+// CountAgents counts the agents by node and status, except agent 0.
 func (e *External) CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error) {
 	type row struct {
 		Node   string       `json:"node"`
@@ -113,14 +113,14 @@ func (e *External) CountAgents(ctx context.Context) (map[string]map[agent.Status
 	return counts, nil
 }
 
-// EachNode calls f with the node that agents report to, "" or "unknown" for none,
-// by ascending id: of the agents of ids that exist, or of all, agent 0 among them,
-// when ids is nil.
+// EachNode calls f with the node of each existing agent in ids, in order of id. A nil
+// ids means all agents, including agent 0. The node is "" or "unknown" for an agent
+// that has none.
 func (e *External) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error {
 	if ids == nil {
 		return e.nodesWhere(ctx, "1", f)
 	}
-	const atOnce = 1000 // so that the request is of usual length
+	const atOnce = 1000 // ids per request, to stay well within MaxRequest
 	for piece := range slices.Chunk(ids, atOnce) {
 		list := []byte("id IN (")
 		for i, id := range piece {

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// AgentState returns the groups of an agent. Whether its row is still as it was last
-// written can't be seen from here; UpToDate is true if the agent exists.
+// AgentState returns the groups of an agent. The protocol can't show whether the row
+// has changed since this node wrote it, so UpToDate is true whenever the agent exists.
 func (e *External) AgentState(ctx context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
 	page, err := e.page(ctx, fmt.Sprintf("global select-agent-group %d", id))
 	if err != nil {
@@ -25,7 +25,7 @@ func (e *External) AgentState(ctx context.Context, id agent.ID, _ string) (agent
 	return agentdb.AgentState{Known: true, Groups: rows[0].Group, UpToDate: true}, nil
 }
 
-// UpdateSeen records that active agents have shown themselves again, now.
+// UpdateSeen records a keep-alive for each agent and marks it as active.
 func (e *External) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error {
 	for _, id := range ids {
 		if err := e.UpdateKeepalive(ctx, id, string(agent.Active), sync); err != nil {
@@ -35,25 +35,26 @@ func (e *External) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) 
 	return nil
 }
 
-// UpdateArrival records that an agent has connected. The commands of the socket leave
-// its node to the first keep-alive.
+// UpdateArrival records that an agent has connected. The command can't set the agent's
+// node; its first keep-alive does that.
 func (e *External) UpdateArrival(ctx context.Context, id agent.ID, _, sync string) error {
 	return e.UpdateKeepalive(ctx, id, string(agent.Pending), sync)
 }
 
-// UpdateConnectionStatus records an agent's status and its reason.
+// UpdateConnectionStatus records an agent's connection status and the code for its
+// reason.
 func (e *External) UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error {
 	return e.client.run(ctx, arguments("update-connection-status",
 		"id", id, "connection_status", status, "sync_status", sync, "status_code", code))
 }
 
-// UpdateStatusCode records why an agent has the status it has, and its version.
+// UpdateStatusCode records the reason for an agent's status, and the agent's version.
 func (e *External) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, sync string, version *string) error {
 	return e.client.run(ctx, arguments("update-status-code", "id", id, "status_code", code, "version", version, "sync_status", sync))
 }
 
-// ResetConnectionsAt sets all connected agents to disconnected: the original's database
-// can't tell those of one node apart.
+// ResetConnectionsAt marks all connected agents as disconnected. It ignores the node,
+// because wazuh-db has no command to reset the agents of only one node.
 func (e *External) ResetConnectionsAt(ctx context.Context, _, sync string) error {
 	return e.ResetConnections(ctx, sync)
 }

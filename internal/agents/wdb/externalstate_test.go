@@ -14,7 +14,7 @@ func TestExternal_StatesOfAgents(t *testing.T) {
 
 func TestReference_StatesOfAgents(t *testing.T) { checkStates(t, external(t, reference(t))) }
 
-// checkStates does what a listener does with the database.
+// checkStates runs the status updates that the agent listener performs.
 func checkStates(t *testing.T, e *External) {
 	ctx := t.Context()
 	must := func(err error) {

@@ -10,15 +10,17 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ReportAll marks all agents that report to the node as to be sent.
+// ReportAll marks all agents of the node to be sent to the master.
 func (e *External) ReportAll(ctx context.Context, node string) error {
 	return e.client.run(ctx, "global sql UPDATE agent SET sync_status = 'syncreq' WHERE id > 0 AND node_name = "+quote(node))
 }
 
-// PendingInfo returns what is to be sent of at most some max agents. The database
-// marks rows as sent when it hands them over, so they are kept here until confirm
-// says that they have arrived, and are delivered again before newer ones. When
-// 64 MiB wait, no more are taken out of the database, where they stay marked.
+// PendingInfo returns chunks of agent rows that must be sent to the master. It stops at
+// the chunk that reaches the requested number of agents.
+//
+// The database marks rows as synced as soon as it returns them. So External keeps the
+// chunks until confirm is called, and returns them again before newer ones. While 64
+// MiB are unconfirmed it reads no more, and the other rows stay marked in the database.
 func (e *External) PendingInfo(ctx context.Context, most int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
 	left, err := e.take(ctx, &e.info, "global sync-agent-info-get {}", most)
 	if err != nil {
@@ -28,8 +30,8 @@ func (e *External) PendingInfo(ctx context.Context, most int) (chunks [][]byte, 
 	return chunks, more || left, confirm, nil
 }
 
-// take moves pages from the database into k until most agents wait there. left
-// tells whether the database has more.
+// fetchPages moves pages from the database into k until k is full or holds the
+// requested number of agents. left reports whether the database may have more.
 func (e *External) take(ctx context.Context, k *kept, request string, most int) (left bool, err error) {
 	for {
 		agents, full, first := k.size()
@@ -62,9 +64,9 @@ func (e *External) take(ctx context.Context, k *kept, request string, most int) 
 	}
 }
 
-// countAgents says how many agents a page has. A page of groups is a list of one
-// object with the list "data"; empty are those that the original drops
-// (docs/agentdb.md §10).
+// countAgents returns the number of agents in a page. A page of groups is a list with
+// one object, whose member "data" lists the agents. empty is true for the pages that
+// Wazuh doesn't send on (docs/agentdb.md §10).
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.is(kindList) {
@@ -88,8 +90,9 @@ func (e *External) SetSyncInfo(ctx context.Context, list []byte) error {
 	return e.client.run(ctx, "global sync-agent-info-set "+string(list))
 }
 
-// PendingGroups returns the agents whose groups have changed, with the hash over
-// all in the last chunk. They are kept as PendingInfo says.
+// PendingGroups returns the agents whose groups have changed. The last chunk contains
+// the hash of all agents' groups. Chunks are kept until they are confirmed, as in
+// PendingInfo.
 func (e *External) PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error) {
 	const request = `global sync-agent-groups-get {"condition": "sync_status", "set_synced": true, "get_global_hash": true}`
 	if _, err := e.take(ctx, &e.groups, request, 0); err != nil {
@@ -99,8 +102,7 @@ func (e *External) PendingGroups(ctx context.Context) (chunks [][]byte, confirm 
 	return chunks, confirm, nil
 }
 
-// AllGroups returns the groups of all agents, after the texts and hashes of all
-// were made anew.
+// AllGroups recalculates the group hashes and then returns the groups of all agents.
 func (e *External) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 	if err := e.RecalculateGroupHashes(ctx); err != nil {
 		return nil, err
@@ -129,7 +131,7 @@ func (e *External) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 	}
 }
 
-// lastAgent is the id of the last agent in a page of groups.
+// lastAgent returns the id of the last agent in a page of groups.
 func lastAgent(page []byte) (agent.ID, bool) {
 	v, err := decode(string(page))
 	if err != nil {
@@ -146,19 +148,19 @@ func lastAgent(page []byte) (agent.ID, bool) {
 	return agent.ID(id), found
 }
 
-// SetSyncGroups stores a JSON list of agents with their groups, as they are on
-// the master.
+// SetSyncGroups stores a JSON list of agents and their groups, received from the
+// master.
 func (e *External) SetSyncGroups(ctx context.Context, data []byte) error {
 	return e.client.run(ctx, `global set-agent-groups {"mode":"override","sync_status":"synced","data":`+string(data)+"}")
 }
 
-// RecalculateGroupHashes makes the texts and hashes of all agents anew.
+// RecalculateGroupHashes rebuilds every agent's list of group names and its hash.
 func (e *External) RecalculateGroupHashes(ctx context.Context) error {
 	return e.client.run(ctx, "global recalculate-agent-group-hashes")
 }
 
-// GroupsHash is the hash over the groups of all agents; ok is false when no agent
-// has any.
+// GroupsHash returns the hash of all agents' groups; ok is false if no agent has a
+// group.
 func (e *External) GroupsHash(ctx context.Context) (hash string, ok bool, err error) {
 	rows, err := rowsOf[struct {
 		Hash *string `json:"hash"`
@@ -174,9 +176,10 @@ func (e *External) GroupsHash(ctx context.Context) (hash string, ok bool, err er
 	return *rows[len(rows)-1].Hash, true, nil
 }
 
-// GroupsOf returns the groups, by priority, of those of the agents that exist.
+// GroupsOf returns the groups of each agent in ids, in order of priority. It omits
+// unknown agents.
 func (e *External) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
-	const most = 100 // agents in one request
+	const most = 100 // agents per request
 	out := make(map[agent.ID][]string, len(ids))
 	for start := 0; start < len(ids); start += most {
 		if err := e.groupsOf(ctx, ids[start:min(start+most, len(ids))], out); err != nil {
@@ -186,7 +189,8 @@ func (e *External) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][
 	return out, nil
 }
 
-// groupsOf asks for some agents, and for fewer at a time when the answer is cut.
+// groupsOf adds the groups of ids to out. If the reply is truncated, it asks for each
+// half separately.
 func (e *External) groupsOf(ctx context.Context, ids []agent.ID, out map[agent.ID][]string) error {
 	list := make([]string, len(ids))
 	for i, id := range ids {
@@ -194,7 +198,7 @@ func (e *External) groupsOf(ctx context.Context, ids []agent.ID, out map[agent.I
 	}
 	rows, err := rowsOf[struct {
 		ID   agent.ID `json:"id"`
-		Name *string  `json:"name"` // absent when the agent has none
+		Name *string  `json:"name"` // absent if the agent has no group
 	}](ctx, e, "global sql SELECT a.id AS id, g.name AS name FROM agent a LEFT JOIN belongs b ON b.id_agent = a.id "+
 		"LEFT JOIN `group` g ON g.id = b.id_group WHERE a.id IN ("+strings.Join(list, ",")+") ORDER BY a.id, b.priority")
 	if errors.Is(err, fault.New(fault.DatabaseTooLarge, nil)) && len(ids) > 1 {

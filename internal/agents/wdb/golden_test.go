@@ -17,16 +17,17 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 )
 
-// spoken is one message of a recording.
+// timedMessage is one message of a recording.
 type spoken struct {
-	at     float64 // since 1970
+	at     float64 // Unix time in seconds
 	conn   string
 	toDB   bool
 	text   string
 	closed bool
 }
 
-// conversation reads all connections of a node, in the order of time.
+// conversation returns the recorded messages of all of a node's connections, sorted by
+// time.
 func conversation(t *testing.T, node string) []spoken {
 	t.Helper()
 	var all []spoken
@@ -56,8 +57,8 @@ type recordedMessage struct {
 	Base64 string  `json:"payload_base64"`
 }
 
-// sameAnswer compares field by field. The one time that differs is when agent 0's
-// row was made.
+// sameAnswer compares two replies and returns their difference, or "". It ignores the
+// dateAdd of agent 0, which is the database's creation time.
 func sameAnswer(got, want string) string {
 	gotWord, gotRest, _ := strings.Cut(got, " ")
 	wantWord, wantRest, _ := strings.Cut(want, " ")
@@ -85,8 +86,8 @@ func forgetTimes(v any) {
 	}
 }
 
-// prepare makes the database as the recorded node's was: twelve agents, as its
-// client.keys had them, and four groups.
+// prepare fills the database like that of the recorded node: twelve agents and four
+// groups.
 func prepare(w *world) {
 	for id := 1; id <= 12; id++ {
 		w.want(fmt.Sprintf(`global insert-agent {"id":%d,"name":"agent-%06d","register_ip":"any","internal_key":"%064d","date_add":1700000000}`,
@@ -134,8 +135,8 @@ func TestGolden_Worker(t *testing.T) {
 	all := conversation(t, "w1")
 	w := newWorld(t, Options{SQLWrites: true})
 	prepare(w)
-	// What the agents had told this node before the recording began is in its
-	// first answer.
+	// Restore the agents' data from before the recording. The first recorded list of
+	// rows contains it.
 	for _, m := range all {
 		if _, list, found := strings.Cut(m.text, "ok [{"); found && !m.toDB {
 			w.want("global sync-agent-info-set [{"+list, "ok")
@@ -146,7 +147,7 @@ func TestGolden_Worker(t *testing.T) {
 	replay(t, w, all)
 }
 
-// A file that the original made answers as it is.
+// The server answers queries from an unmodified global.db that Wazuh created.
 func TestGolden_File(t *testing.T) {
 	data := recording.Read(t, "golden/db/global.db")
 	home := shortdir.New(t)

@@ -9,11 +9,11 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// requestBytes is the longest request (docs/agentdb.md §2).
+// requestBytes is the maximum size of a request (docs/agentdb.md §2).
 const requestBytes = 65536
 
-// cleanRequest takes the end off a message: one character 0, or a line feed,
-// which the reply then has as well. The text ends at the next character 0.
+// cleanRequest strips one trailing NUL or line feed from a message, and cuts the rest
+// at its first NUL. line reports a line feed; the reply then ends with one too.
 func cleanRequest(message []byte) (text string, line bool) {
 	switch n := len(message) - 1; message[n] {
 	case 0:
@@ -25,7 +25,7 @@ func cleanRequest(message []byte) (text string, line bool) {
 	return string(message), line
 }
 
-// cut splits a text at the first blank that no backslash takes the meaning from.
+// cut splits text at the first space that isn't escaped by a backslash.
 func cut(text string) (word, rest string, found bool) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -38,7 +38,7 @@ func cut(text string) (word, rest string, found bool) {
 	return text, "", false
 }
 
-// words splits plain arguments at blanks, however many.
+// words splits arguments at runs of spaces.
 func words(args string) []string {
 	return strings.FieldsFunc(args, func(r rune) bool { return r == ' ' })
 }
@@ -46,30 +46,30 @@ func words(args string) []string {
 // verb is one command of an actor.
 type verb struct {
 	name  string
-	group string // what the statistics file it under
+	group string // the verb's category in the getstats reply
 	may   may
 	do    func(ctx context.Context, args string) reply
-	// of, in place of do, is a command about one agent.
+	// doAgent is set instead of do for a verb that needs the agent id of the request.
 	of func(ctx context.Context, id agent.ID, args string) reply
 }
 
-// may is what a verb is allowed.
+// verbFlags are the options of a verb.
 type may uint8
 
 const (
-	bare may = 1 << iota // to come without arguments
-	slow                 // to take slowTimes as long as others
+	bare may = 1 << iota // the verb may be sent without arguments
+	slow                 // the verb's timeout is multiplied by slowTimes
 )
 
 const slowTimes = 20
 
-// actor is the first word of a request, with what may follow it.
+// actor holds the verbs of one database. The first word of a request selects the actor.
 type actor struct {
 	verbs  []verb
 	byName map[string]int
 	stats  *actorStats
-	time   time.Duration // that a request may take
-	// instead answers in its own way what is behind the actor.
+	time   time.Duration // timeout of a request
+	// dispatch, if set, replaces answer. It gets the text after the actor's name.
 	instead func(ctx context.Context, rest string) reply
 }
 
@@ -83,7 +83,8 @@ func (s *Server) newActor(verbs []verb) *actor {
 	return a
 }
 
-// answer runs the verb that text begins with. id is of the agent that it is about.
+// answer runs the verb at the start of text. id is the agent that the request is about,
+// or 0.
 func (a *actor) answer(ctx context.Context, id agent.ID, text string) reply {
 	name, args, found := cut(text)
 	i, known := a.byName[name]
@@ -103,7 +104,8 @@ func (a *actor) answer(ctx context.Context, id agent.ID, text string) reply {
 	return v.do(ctx, args)
 }
 
-// answer is the reply to the text of any request (docs/agentdb.md §3).
+// answer returns the reply to a request, and the actor's name for the metrics
+// (docs/agentdb.md §3).
 func (s *Server) answer(ctx context.Context, text string) (r reply, who string) {
 	if strings.HasPrefix(text, "{") {
 		return s.jsonCommand(text), "json"

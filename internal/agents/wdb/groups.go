@@ -10,13 +10,13 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// hashLength is that of the global hash, in hexadecimal digits.
+// hashLength is the number of hexadecimal digits in the hash of all agents' groups.
 const hashLength = 40
 
 func (s *Server) groups(ctx context.Context, _ string) reply {
 	p, err := s.store.Groups(ctx)
 	if p.More {
-		p.More = false // the verb has no next page (docs/agentdb.md §6)
+		p.More = false // select-groups has no paging (docs/agentdb.md §6)
 		s.groupsCut.Fail(s.o.Log, slog.LevelWarn, "The answer to 'global select-groups' is cut at 64 KiB, "+
 			"so the program that asked misses the newest groups. Remove unused groups, or let it page with 'global sql'.")
 	}
@@ -68,7 +68,8 @@ func (s *Server) recalculate(ctx context.Context, _ string) reply {
 	return s.orText(s.store.RecalculateGroupHashes(ctx), "Error recalculating group hash of agents in global.db")
 }
 
-// setGroups is docs/agentdb.md §9.2.
+// setGroups answers set-agent-groups, which changes the groups of agents
+// (docs/agentdb.md §9.2).
 func (s *Server) setGroups(ctx context.Context, args string) reply {
 	v, err := decode(args)
 	if err != nil {
@@ -91,8 +92,8 @@ func (s *Server) setGroups(ctx context.Context, args string) reply {
 	return s.orText(s.store.SetGroups(ctx, change), "An error occurred during the set of the groups")
 }
 
-// readGroups reads the agents of a change. What is wrong about one is marked and
-// makes the whole reply an error; the rest is done all the same.
+// readGroups parses the "data" list of set-agent-groups. A malformed element is marked
+// Bad: it makes the reply an error, but the other elements are still applied.
 func readGroups(data value) []agentdb.AgentGroups {
 	var all []agentdb.AgentGroups
 	for element := range data.each {
@@ -113,7 +114,8 @@ func readGroups(data value) []agentdb.AgentGroups {
 	return all
 }
 
-// syncGroups is docs/agentdb.md §7.6.
+// syncGroups answers sync-agent-groups-get, which returns a page of agents with their
+// groups (docs/agentdb.md §7.6).
 func (s *Server) syncGroups(ctx context.Context, args string) reply {
 	v, err := decode(args)
 	if err != nil {

@@ -127,14 +127,15 @@ func TestServer_QueryTime(t *testing.T) {
 			}
 		})
 	}
-	// Those that ask little are served meanwhile.
+	// Cheap requests are still answered while the endless queries run.
 	for range 20 {
 		w.want("global select-groups", "ok []")
 	}
 	asking.Wait()
 }
 
-// Statements on agents' databases wait for one another; nobody else waits for them.
+// The AgentQueries limit blocks only "agent ID sql" requests, not other requests for
+// the agent.
 func TestServer_AgentQueriesKeepUpOnlyThemselves(t *testing.T) {
 	w := newWorld(t, Options{QueryTime: time.Second, AgentQueries: 2})
 	const statement, record = "agent 0 sql select count(*) as n from sys_hotfixes", `agent 0 dbsync hotfixes INSERTED {"hotfix":"KB1","checksum":"x"}`
@@ -171,7 +172,8 @@ func TestServer_WritesAreRefusedUnlessConfigured(t *testing.T) {
 	w.want("agent 0 sql delete from sys_osinfo", "err Cannot execute SQL query; statements that write are refused here (setting agentdb.sql_writes)")
 }
 
-// A statement reaches nothing but the database.
+// SQL statements can't access other files, load extensions or change the database's
+// settings.
 func TestServer_StatementsStayInside(t *testing.T) {
 	w := newWorld(t, Options{SQLWrites: true})
 	for _, statement := range []string{
@@ -190,7 +192,7 @@ func TestServer_StatementsStayInside(t *testing.T) {
 	}
 }
 
-// SQL in arguments is a name like any other.
+// SQL in an argument is treated as plain data.
 func TestServer_SQLInArguments(t *testing.T) {
 	w := newWorld(t, Options{})
 	for _, evil := range []string{`x'; drop table agent; --`, `' or '1'='1`, `"; delete from agent; --`, "%", "_", "\x80\xff", "Ω 'x'"} {
@@ -292,7 +294,7 @@ func TestServer_ListAndCount(t *testing.T) {
 	}
 }
 
-// afterArg writes an id as a number.
+// afterArg strips the leading zeros from an id, to make it a JSON number.
 func afterArg(id string) string {
 	if id = strings.TrimLeft(id, "0"); id == "" {
 		return "0"
@@ -300,7 +302,8 @@ func afterArg(id string) string {
 	return id
 }
 
-// Whatever is asked, there is an answer, and the database stays sound.
+// FuzzRequest checks that every request gets a reply without a panic, and that the
+// database stays intact.
 func FuzzRequest(f *testing.F) {
 	for _, c := range readExamples(f) {
 		if !strings.Contains(c.text, "sleep") && !strings.Contains(c.text, "backup") {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The errors of JSON commands (docs/agentdb.md §13).
+// Error codes of the JSON commands (docs/agentdb.md §13).
 const (
 	commandOK = iota
 	commandInvalid
@@ -19,8 +19,8 @@ const (
 
 func commandText(code int) string {
 	return [...]string{
-		"ok", "Invalid JSON input", "Empty command", "Unrecognized command", "Empty parameters", "Empty section", //nolint:misspell // the original's words
-		"Unrecognized or not configured section", //nolint:misspell // the original's words
+		"ok", "Invalid JSON input", "Empty command", "Unrecognized command", "Empty parameters", "Empty section", //nolint:misspell // Wazuh's spelling
+		"Unrecognized or not configured section", //nolint:misspell // Wazuh's spelling
 	}[code]
 }
 
@@ -78,7 +78,8 @@ func (s *Server) internalConfig() string {
 		i.FragmentationLimit, i.FragmentationDelta, i.FreePages, i.MaxFragmentation, int64(i.FragmentationEvery.Seconds()))
 }
 
-// statistics is what came in since the start, and the milliseconds it took.
+// statistics returns the data for getstats: the number of requests since the start and
+// the milliseconds spent on them.
 func (s *Server) statistics() string {
 	out := []byte(`{"uptime":`)
 	out = strconv.AppendInt(out, s.started.Unix(), 10)

@@ -7,23 +7,23 @@ import (
 	"sync"
 )
 
-// keptBytes bounds the chunks of one kind that wait for their confirmation.
+// maxUnconfirmedBytes limits the unconfirmed chunks of one kind.
 const keptBytes = 64 << 20
 
-// errStuck is returned when the database has an agent whose record is larger than
-// a page, so that it never gets past it (docs/agentdb.md §7.3).
+// errStuck is returned when one agent's record is larger than a page, so paging can
+// never get past it (docs/agentdb.md §7.3).
 var errStuck = errors.New("the database has an agent whose record does not fit a page: shorten its labels")
 
-// kept are chunks that a database has handed over and marked as delivered. They
-// are delivered again, before newer ones, until somebody has confirmed them.
+// unconfirmed holds chunks that the database has returned and already marked as synced.
+// They are delivered again, before newer chunks, until their receiver confirms them.
 type kept struct {
 	limit int
 
 	mu     sync.Mutex
 	chunks []keptChunk // oldest first
 	bytes  int
-	last   uint64 // number of the newest
-	warned bool   // that there is no room
+	last   uint64 // sequence number of the newest chunk
+	warned bool   // size has already reported that the buffer is full
 }
 
 type keptChunk struct {
@@ -34,8 +34,8 @@ type keptChunk struct {
 
 func newKept() kept { return kept{limit: keptBytes} }
 
-// add keeps a chunk. One without agents, which has a hash, takes the place of
-// those before.
+// add appends a chunk. A chunk without agents carries only a hash, and replaces earlier
+// chunks of that sort.
 func (k *kept) add(text []byte, agents int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -52,8 +52,8 @@ func (k *kept) add(text []byte, agents int) {
 	k.bytes += len(text)
 }
 
-// size is how many agents wait, and whether there is no room for more. first says
-// that there was room the last time.
+// size returns the number of agents held, and whether another page might exceed the
+// limit. first is true if the buffer has become full since the previous call.
 func (k *kept) size() (agents int, full, first bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -66,8 +66,8 @@ func (k *kept) size() (agents int, full, first bool) {
 	return agents, full, first
 }
 
-// deliver returns the oldest chunks, as many as hold most agents, or all for 0,
-// and what is called when they have arrived.
+// deliver returns the oldest chunks, up to the one that reaches the requested number of
+// agents; 0 means all. Calling confirm drops those chunks.
 func (k *kept) deliver(most int) (texts [][]byte, more bool, confirm func(context.Context) error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -88,7 +88,7 @@ func (k *kept) deliver(most int) (texts [][]byte, more bool, confirm func(contex
 	}
 }
 
-// drop forgets the chunks up to a number.
+// drop removes the chunks with sequence numbers up to and including upTo.
 func (k *kept) drop(upTo uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

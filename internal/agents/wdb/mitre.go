@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// ofMitre answers "mitre VERB ..." (docs/agentdb.md §13). The database is looked
-// for before the verb.
+// handleMitre answers "mitre VERB ..." (docs/agentdb.md §13). A missing database is
+// reported even if the verb is invalid.
 func (s *Server) ofMitre(ctx context.Context, rest string) reply {
 	if _, err := os.Stat(s.o.Mitre); err != nil {
 		return fail("Couldn't open DB mitre")

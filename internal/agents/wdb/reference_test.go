@@ -21,7 +21,7 @@ import (
 type exampleRequest struct {
 	line   int
 	text   string
-	ours   string // where it differs on purpose
+	ours   string // our expected reply, if it deliberately differs from Wazuh's
 	reason string
 }
 
@@ -55,8 +55,7 @@ func readExamples(t testing.TB) []exampleRequest {
 	return all
 }
 
-// reference starts a database daemon of the original in a new home and returns
-// its socket.
+// reference starts Wazuh's wazuh-db in a new home and returns the path of its socket.
 func reference(t *testing.T) string {
 	t.Helper()
 	at := os.Getenv("TESTUDO_REFERENCE_HOME")
@@ -94,7 +93,8 @@ func reference(t *testing.T) string {
 	return ""
 }
 
-// ofNow are the times that a test's own run leaves in the answers.
+// unixTime matches Unix timestamps, so that withoutNow can mask those of the current
+// run.
 var ofNow = regexp.MustCompile(`\b1[0-9]{9}\b`)
 
 func withoutNow(reply string, begun time.Time) string {
@@ -107,8 +107,8 @@ func withoutNow(reply string, begun time.Time) string {
 	})
 }
 
-// Every request of the table gets the original's answer from us, except where
-// the table says why not.
+// For every request in testdata/requests.txt our reply equals Wazuh's, unless the file
+// gives a reason for a difference.
 func TestReference_SameAnswers(t *testing.T) {
 	begun := time.Now()
 	theirs := newAsker(t, reference(t))
@@ -134,7 +134,7 @@ func TestReference_SameAnswers(t *testing.T) {
 	}
 }
 
-// Pages end with the same agent.
+// Our server and Wazuh's split long results into pages at the same agent.
 func TestReference_SamePages(t *testing.T) {
 	theirs := newAsker(t, reference(t))
 	w := newWorld(t, Options{SQLWrites: true})

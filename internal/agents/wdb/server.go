@@ -17,24 +17,23 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Options is where the socket is and what its clients may do. Zero values are
-// replaced by those named.
+// Options configures a Server. A zero field gets the default named in its comment.
 type Options struct {
 	Path     string      // the socket: HOME/queue/db/wdb
-	Mode     fs.FileMode // 0660
-	UID, GID int         // its owner; below 0 stays as it is
+	Mode     fs.FileMode // mode of the socket file; 0660
+	UID, GID int         // owner of the socket file; a negative id is left unchanged
 
-	Connections  int           // open at a time; 1024
-	MessageBytes int           // of one request, at least 65536
-	MessageTime  time.Duration // from a message's first byte to its last, either way; 10 s
-	QueryTime    time.Duration // of one request; those that work on the whole file have 20 times as much; 30 s
-	Requests     int           // under way at a time; 256
-	Queries      int           // of these, statements of "global sql"; 3
-	AgentQueries int           // and of "agent ID sql"; 8
-	SQLWrites    bool          // "sql" may write
+	Connections  int           // limit on open connections; 1024
+	MessageBytes int           // size limit of a request; at least 65536
+	MessageTime  time.Duration // timeout for reading or writing one message; 10 s
+	QueryTime    time.Duration // timeout of a request, 20 times as long for backup and vacuum; 30 s
+	Requests     int           // requests that run at once; 256
+	Queries      int           // "global sql" and "mitre sql" requests that run at once; 3
+	AgentQueries int           // "agent ID sql" requests that run at once; 8
+	SQLWrites    bool          // allow "sql" to modify the database
 	Mitre        string        // the database of "mitre sql": HOME/var/db/mitre.db; "" for none
 
-	// What the JSON commands tell.
+	// The settings that the JSON command getconfig reports.
 	Backup   config.Backup
 	Internal config.DatabaseOptions
 
@@ -74,14 +73,14 @@ type Server struct {
 	socket  *unixsock.Server
 
 	requests     *turns
-	queries      *turns // of these, statements of "global sql"
-	agentQueries *turns // and of "agent ID sql"
+	queries      *turns // an additional limit for "global sql" and "mitre sql"
+	agentQueries *turns // an additional limit for "agent ID sql"
 
 	groupsCut logging.Recurring
 }
 
-// NewServer makes a server over the databases of one node. inv may be nil: then
-// no agent's own database can be opened.
+// NewServer returns a server for a node's databases. If inv is nil, requests for the
+// database of a single agent fail.
 func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	o = o.withDefaults()
 	s := &Server{
@@ -97,7 +96,7 @@ func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	return s
 }
 
-// Run serves the socket until ctx ends and all clients are gone.
+// Run creates the socket and serves it until ctx ends and all connections are closed.
 func (s *Server) Run(ctx context.Context) error {
 	ln, err := s.Listen()
 	if err != nil {
@@ -106,8 +105,7 @@ func (s *Server) Run(ctx context.Context) error {
 	return s.Serve(ctx, ln)
 }
 
-// Listen makes the socket; the error is unixsock.ErrInUse when another process
-// serves it.
+// Listen creates the socket. It returns unixsock.ErrInUse if another process serves it.
 func (s *Server) Listen() (*unixsock.Listener, error) {
 	ln, err := unixsock.Listen(s.o.Path, s.o.Mode, s.o.UID, s.o.GID)
 	if err != nil {
@@ -116,7 +114,7 @@ func (s *Server) Listen() (*unixsock.Listener, error) {
 	return ln, nil
 }
 
-// Serve is Run for a socket that Listen made.
+// Serve serves a socket from Listen until ctx ends and all connections are closed.
 func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	if err := s.socket.Serve(ctx, ln, s.handle); err != nil {
 		return fmt.Errorf("database socket: %w", err)
@@ -124,7 +122,7 @@ func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	return nil
 }
 
-// Stats says what the socket has met.
+// Stats returns the socket's counters.
 func (s *Server) Stats() unixsock.Stats { return s.socket.Stats() }
 
 // handle answers one message.
@@ -147,14 +145,14 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	return r[:min(len(r), replyBytes)]
 }
 
-// Query answers a request of this process, as the socket would. The error is nil,
-// also for an answer "err TEXT".
+// Query answers a request from within this process, as the socket would. The error is
+// always nil; a failure is the answer "err TEXT".
 func (s *Server) Query(ctx context.Context, request string) (answer string, err error) {
 	r, _ := s.attend(ctx, request)
 	return string(r[:min(len(r), replyBytes)]), nil
 }
 
-// attend waits for a turn and answers.
+// execute waits for a slot and answers the request.
 func (s *Server) attend(ctx context.Context, text string) (r reply, who string) {
 	release, err := s.requests.take(ctx)
 	if err != nil {
@@ -162,7 +160,7 @@ func (s *Server) attend(ctx context.Context, text string) (r reply, who string) 
 	}
 	defer func() {
 		release()
-		// The mistake is ours, and costs one client one answer.
+		// A panic is our bug. It fails only this request.
 		if v := recover(); v != nil {
 			s.o.Log.Error("A request on the database socket broke off.", "panic", v, "stack", string(debug.Stack()))
 			r, who = fail("Internal error"), "none"
@@ -171,7 +169,7 @@ func (s *Server) attend(ctx context.Context, text string) (r reply, who string) 
 	return s.answer(ctx, text)
 }
 
-// broken is the reply for an error of the agent database.
+// errorReply returns the reply for an error of the agent database.
 func (s *Server) broken(err error) reply {
 	const what = "Cannot execute Global database query; "
 	if q, is := errors.AsType[*agentdb.QueryError](err); is {
@@ -190,7 +188,7 @@ func (s *Server) broken(err error) reply {
 	return fail(what + err.Error())
 }
 
-// done is the reply for an effect without rows.
+// done returns "ok", or the reply for err.
 func (s *Server) done(err error) reply {
 	if err != nil {
 		return s.broken(err)
@@ -198,7 +196,7 @@ func (s *Server) done(err error) reply {
 	return ok()
 }
 
-// rows is the reply for a query.
+// rows returns the reply with a page of rows, or the reply for err.
 func (s *Server) rows(p agentdb.Page, err error) reply {
 	if err != nil {
 		return s.broken(err)
@@ -206,7 +204,8 @@ func (s *Server) rows(p agentdb.Page, err error) reply {
 	return page(p)
 }
 
-// orText is the reply for an effect whose failure has a text of its own.
+// okOrFail returns "ok" if err is nil. Otherwise it logs err and returns text as the
+// error reply.
 func (s *Server) orText(err error, text string) reply {
 	if err != nil {
 		s.o.Log.Debug("A request on the database socket failed.", "reply", text, "err", err)

@@ -18,7 +18,7 @@ func (s *Server) sql(ctx context.Context, args string) reply {
 	}
 	defer release()
 	p, err := s.store.SQL(ctx, args, s.o.SQLWrites)
-	p.More = false // cut in silence (docs/agentdb.md §6)
+	p.More = false // a truncated result still has the status "ok" (docs/agentdb.md §6)
 	return s.rows(p, err)
 }
 
@@ -38,7 +38,8 @@ func (s *Server) fragmentation(ctx context.Context, _ string) reply {
 	return okText(fmt.Sprintf(`{"fragmentation":%d,"free_pages_percentage":%d}`, fragmentation, free))
 }
 
-// sleep is a test aid of the original; the time of a request bounds it.
+// sleep waits for the given number of milliseconds, at most until the request times
+// out. Wazuh has this verb for testing.
 func sleep(ctx context.Context, args string) reply {
 	ms, _ := number(args)
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(min(max(ms, 0), time.Hour.Milliseconds()))*time.Millisecond)
@@ -47,7 +48,8 @@ func sleep(ctx context.Context, args string) reply {
 	return okText("")
 }
 
-// backup is docs/agentdb.md §14.
+// backup answers "backup create", "backup get" and "backup restore"
+// (docs/agentdb.md §14).
 func (s *Server) backup(ctx context.Context, args string) reply {
 	action, rest, _ := cut(args)
 	switch action {

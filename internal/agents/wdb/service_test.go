@@ -90,7 +90,7 @@ func TestServer_Statistics(t *testing.T) {
 	}
 }
 
-// What no daemon of a node is for gets the answer for an unknown verb.
+// Verbs and databases that Testudo doesn't implement get an error reply.
 func TestServer_NotServed(t *testing.T) {
 	w := newWorld(t, Options{})
 	for _, verb := range []string{

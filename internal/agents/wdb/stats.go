@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// actorStats counts the requests to one actor, and their time.
+// actorStats counts the requests to one actor and the time spent on them.
 type actorStats struct {
 	received atomic.Int64
 	verbs    []verbStats
@@ -18,7 +18,8 @@ type verbStats struct{ received, micros atomic.Int64 }
 
 func newActorStats(verbs int) *actorStats { return &actorStats{verbs: make([]verbStats, verbs)} }
 
-// begin counts a request of verb i; the function returned counts its time.
+// begin starts timing a request for verb i. The returned function records the request
+// and its duration.
 func (a *actorStats) begin(i int) func() {
 	started := time.Now()
 	return func() {
@@ -27,8 +28,8 @@ func (a *actorStats) begin(i int) func() {
 	}
 }
 
-// appendStats writes the figures of all actors under the names of the original:
-// "PREFIX":sum, then "NAME":n and "NAME_breakdown":{...} of each actor.
+// appendStats appends the statistics of all actors in Wazuh's format: "PREFIX":sum,
+// then "NAME":n and "NAME_breakdown":{...} for each actor.
 func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) int64, whole func(*actorStats) int64) []byte {
 	var sum int64
 	var parts []byte

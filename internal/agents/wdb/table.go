@@ -1,7 +1,7 @@
 package wdb
 
-// table is every command of the socket (docs/agentdb.md §7, §12, §13; those of
-// the original that are not here are in its last section).
+// table returns all actors with their verbs (docs/agentdb.md §7, §12, §13). The last
+// section of that page lists the Wazuh commands that aren't implemented.
 func (s *Server) table() map[string]*actor {
 	agents := s.newActor(s.agentVerbs())
 	agents.instead = s.ofOneAgent
@@ -14,20 +14,22 @@ func (s *Server) table() map[string]*actor {
 		"agent":   agents,
 		"wazuhdb": files,
 		"mitre":   mitre,
-		// The database belongs to a daemon that we are not.
+		// The task database belongs to Wazuh's task manager, which Testudo doesn't
+		// implement.
 		"task": {stats: newActorStats(0), instead: cannotOpen("task")},
 	}
 }
 
 func (s *Server) globalVerbs() []verb {
 	return []verb{
-		// §7.7, §14
+		// Maintenance and raw SQL (docs/agentdb.md §7.7, §14).
 		{name: "backup", group: "db", may: slow, do: s.backup},
 		{name: "sql", group: "db", do: s.sql},
 		{name: "vacuum", group: "db", may: bare | slow, do: s.vacuum},
 		{name: "get_fragmentation", group: "db", may: bare, do: s.fragmentation},
 		{name: "sleep", group: "db", do: sleep},
-		// §7.1, §7.3, §7.4
+		// Agents, their status and their synchronisation (docs/agentdb.md §7.1, §7.3,
+		// §7.4).
 		{name: "delete-agent", group: "agent", do: s.deleteAgent},
 		{name: "disconnect-agents", group: "agent", do: s.disconnectAgents},
 		{name: "find-agent", group: "agent", do: s.findAgent},
@@ -50,21 +52,22 @@ func (s *Server) globalVerbs() []verb {
 		{name: "update-connection-status", group: "agent", do: s.updateConnectionStatus},
 		{name: "update-status-code", group: "agent", do: s.updateStatusCode},
 		{name: "update-keepalive", group: "agent", do: s.updateKeepalive},
-		{name: "list-agents", group: "agent", may: bare, do: s.listAgents},   // §21
-		{name: "count-agents", group: "agent", may: bare, do: s.countAgents}, // §21
-		// §7.5
+		{name: "list-agents", group: "agent", may: bare, do: s.listAgents},   // Testudo extension (docs/agentdb.md §21)
+		{name: "count-agents", group: "agent", may: bare, do: s.countAgents}, // Testudo extension (docs/agentdb.md §21)
+		// Groups and their members (docs/agentdb.md §7.5).
 		{name: "get-group-agents", group: "belongs", do: s.agentsOfGroup},
 		{name: "select-group-belong", group: "belongs", do: s.ofAgent((*store).GroupsOfAgent)},
 		{name: "delete-group", group: "group", do: s.deleteGroup},
 		{name: "find-group", group: "group", do: s.findGroup},
 		{name: "insert-agent-group", group: "group", do: s.insertGroup},
 		{name: "select-groups", group: "group", may: bare, do: s.groups},
-		// §7.2
+		// Labels (docs/agentdb.md §7.2).
 		{name: "get-labels", group: "labels", do: s.ofAgent((*store).Labels)},
 	}
 }
 
-// agentVerbs are those of one agent's own database (§12).
+// agentVerbs returns the verbs for the database of a single agent
+// (docs/agentdb.md §12).
 func (s *Server) agentVerbs() []verb {
 	return []verb{
 		{name: "begin", group: "db", may: bare, do: settled},

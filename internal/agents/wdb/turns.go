@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// turns limits the running requests of one kind, in total and per client process. A
+// limiter limits the running requests of one kind, in total and per client process. A
 // process that keeps sending slow requests thus leaves slots for other processes.
 type turns struct {
 	slots   *admit.Slots[int64]         // by process id

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// asking is the request of a process.
+// pidKey is the context key for the process id of a request.
 type asking struct{}
 
 func askingAs(ctx context.Context, pid int32) context.Context {
@@ -21,8 +21,7 @@ func turnsOf(most int, maxWait time.Duration) *turns {
 	return t
 }
 
-// A process that asks for endless statements leaves room for others, however many
-// it asks for.
+// A process gets only its share of the slots, however many requests it sends.
 func TestTurns_OneProcessLeavesRoom(t *testing.T) {
 	for most, share := range map[int]int{1: 1, 2: 1, 3: 2, 8: 6} {
 		synctest.Test(t, func(t *testing.T) {
@@ -59,14 +58,15 @@ func TestTurns_OneProcessLeavesRoom(t *testing.T) {
 	}
 }
 
-// Whoever gets no turn in time is told why, and holds nothing.
+// A request that gets no slot in time returns context.DeadlineExceeded and holds
+// nothing.
 func TestTurns_End(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		turns := turnsOf(2, 2*time.Second)
 		var release [2]func()
 		for pid := range release {
 			var err error
-			if release[pid], err = turns.take(askingAs(t.Context(), int32(pid))); err != nil { // 0: not known
+			if release[pid], err = turns.take(askingAs(t.Context(), int32(pid))); err != nil { // process id 0 means unknown
 				t.Fatal(err)
 			}
 		}

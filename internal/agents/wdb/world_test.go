@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a home with a served database.
+// world is a home with a database, its server and a client.
 type world struct {
 	t      testing.TB
 	home   string
@@ -30,7 +30,7 @@ type world struct {
 	client *Client
 }
 
-// newWorld serves the database of an existing home, or of a new one.
+// newWorld serves an empty database in a new home.
 func newWorld(t testing.TB, o Options) *world {
 	t.Helper()
 	home := shortdir.New(t)
@@ -90,7 +90,7 @@ func worldAt(t testing.TB, home string, o Options) *world {
 	return w
 }
 
-// asker sends requests over one connection and knows nothing of their meaning.
+// rawClient sends requests over one connection without interpreting the replies.
 type asker struct {
 	t    testing.TB
 	conn net.Conn
@@ -107,7 +107,7 @@ func newAsker(t testing.TB, path string) *asker {
 	return a
 }
 
-// ask returns the reply, "(closed)" when there is none.
+// ask returns the reply, or "(closed)" if the server closes the connection.
 func (a *asker) ask(request string) string {
 	a.t.Helper()
 	if a.conn == nil {
@@ -154,7 +154,7 @@ func readFull(conn net.Conn, into []byte) error {
 	return nil
 }
 
-// want asks and compares.
+// want sends a request and checks the reply.
 func (w *world) want(request, reply string) {
 	w.t.Helper()
 	if got := w.ask(request); got != reply {
