@@ -34,7 +34,7 @@ func TestWriteJSON_Bytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `{"etc/rules/a.xml": {"mod_time": 1700000000.1234567, "cluster_item_key": "etc/rules/", "merged": false, "hash": "` +
-		hashOf("") + `"}, "etc/rules/\u00e4\"\\\ud83d\udc22` + "\x7f" + `\t": {"mod_time": 1700000000.0, ` +
+		hashOf("") + `"}, "etc/rules/\u00e4\"\\\ud83d\udc22\u007f\t": {"mod_time": 1700000000.0, ` +
 		`"cluster_item_key": "etc/rules/", "merged": false, "hash": "` + strings.Repeat("0", 128) + `"}}`
 	if b.String() != want {
 		t.Errorf("got  %s\nwant %s", b.String(), want)

@@ -106,6 +106,9 @@ func appendString(b []byte, s string) []byte {
 		if !ascii {
 			n = strings.IndexFunc(s, func(r rune) bool { return r < ' ' || r == '"' || r == '\\' || r >= utf8.RuneSelf })
 		}
+		if i := strings.IndexByte(s[:n], 0x7f); i >= 0 {
+			n = i
+		}
 		b = append(b, s[:n]...)
 		if s = s[n:]; s == "" {
 			return append(b, '"')
