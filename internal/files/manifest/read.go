@@ -16,11 +16,8 @@ import (
 // checked against any item (Items.Check does).
 func Read(r io.Reader, l Limits) (*Manifest, error) {
 	p := newReader(r, l)
-	entries, err := p.entries()
-	if err == nil {
-		err = p.atEnd()
-	}
-	if err != nil {
+	entries := p.entries()
+	if err := p.finish(); err != nil {
 		return nil, fmt.Errorf("reading metadata: %w", err)
 	}
 	m, err := New(entries)
@@ -38,29 +35,20 @@ func ReadDifference(r io.Reader, l Limits) (Difference, error) {
 	p := newReader(r, l)
 	var d Difference
 	seen := map[string]bool{}
-	err := p.object(maxText, func(key []byte) (err error) {
-		var class *[]Entry
-		switch string(key) {
-		case "missing":
-			class = &d.Missing
-		case "extra":
-			class = &d.Extra
-		case "shared":
-			class = &d.Shared
+	classes := map[string]*[]Entry{"missing": &d.Missing, "extra": &d.Extra, "shared": &d.Shared}
+	for p.Enter('{'); p.More('}'); {
+		name := string(p.name())
+		p.Colon()
+		switch class := classes[name]; {
+		case class == nil:
+			p.skip(0)
+		case seen[name]:
+			p.malformed(name + " given twice")
 		default:
-			return p.skip(0)
+			seen[name], *class = true, p.entries()
 		}
-		name := string(key)
-		if seen[name] {
-			return p.syntax(name + " given twice")
-		}
-		seen[name] = true
-		*class, err = p.entries()
-		return err
-	})
-	if err == nil {
-		err = p.atEnd()
 	}
+	err := p.finish()
 	if err == nil && len(seen) < 3 {
 		err = fmt.Errorf("%w: missing, extra and shared are required", ErrMetadata)
 	}
@@ -88,7 +76,7 @@ func (d *Difference) sortAndCheck() error {
 
 // reader reads entries by a scanner, and counts them.
 type reader struct {
-	*scanner
+	scanner
 	limits Limits
 	count  int
 	keys   []string // item keys seen, so that each is kept once
@@ -96,27 +84,28 @@ type reader struct {
 
 func newReader(r io.Reader, l Limits) *reader {
 	l = l.withDefaults()
-	return &reader{scanner: newScanner(r, l.Bytes), limits: l}
+	return &reader{scanner: newScanner(r, l), limits: l}
 }
 
-func (p *reader) entries() ([]Entry, error) {
+func (p *reader) entries() []Entry {
 	var entries []Entry
-	err := p.object(p.limits.PathBytes, func(key []byte) error {
+	for p.Enter('{'); p.More('}'); {
+		path, unicode := p.text(p.limits.PathBytes)
 		if p.count++; p.count > p.limits.Entries {
-			return fmt.Errorf("%w: more than %d entries", ErrLimit, p.limits.Entries)
+			p.Fail(fmt.Errorf("%w: more than %d entries", ErrLimit, p.limits.Entries))
+			break
 		}
 		if len(entries) == cap(entries) {
 			entries = slices.Grow(entries, max(64, len(entries)))
 		}
-		entries = append(entries, Entry{Path: string(key), Size: SizeUnknown})
-		nameless := key == nil
-		err := p.entry(&entries[len(entries)-1])
-		if nameless {
+		entries = append(entries, Entry{Path: string(path), Size: SizeUnknown})
+		p.Colon()
+		p.entry(&entries[len(entries)-1])
+		if !unicode {
 			entries = entries[:len(entries)-1]
 		}
-		return err
-	})
-	return entries, err
+	}
+	return entries
 }
 
 // The keys of an entry that were seen, as bits.
@@ -129,32 +118,31 @@ const (
 )
 
 // entry reads the object of one entry into e.
-func (p *reader) entry(e *Entry) error {
+func (p *reader) entry(e *Entry) {
 	seen := 0
-	err := p.object(maxText, func(key []byte) (err error) {
-		bit := memberBit(key)
+	for p.Enter('{'); p.More('}'); {
+		bit := memberBit(p.name())
+		p.Colon()
 		if seen&bit != 0 {
-			return p.syntax("a key given twice")
+			p.malformed("a key given twice")
 		}
 		seen |= bit
 		switch bit {
 		case seenModTime:
-			e.ModTime, err = p.number()
+			e.ModTime = p.number()
 		case seenItemKey:
-			e.ItemKey, err = p.itemKey()
+			e.ItemKey = p.itemKey()
 		case seenMerged:
-			e.Merged, err = p.boolean()
+			e.Merged = p.boolean()
 		case seenHash:
-			e.Digest, err = p.digest()
+			e.Digest = p.digest()
 		default:
-			return p.skip(0)
+			p.skip(0)
 		}
-		return err
-	})
-	if err == nil && seen&required != required {
-		err = p.syntax("entry without cluster_item_key or hash")
 	}
-	return err
+	if seen&required != required {
+		p.malformed("entry without cluster_item_key or hash")
+	}
 }
 
 // memberBit is the bit of an entry's key, 0 for one that is not read.
@@ -172,34 +160,27 @@ func memberBit(key []byte) int {
 	return 0
 }
 
-func (p *reader) itemKey() (string, error) {
-	text, err := p.text(p.limits.PathBytes)
-	if err != nil {
-		return "", err
-	}
-	if text == nil {
-		return "", p.syntax("cluster_item_key that is not Unicode")
+func (p *reader) itemKey() string {
+	text, unicode := p.text(p.limits.PathBytes)
+	if !unicode {
+		p.malformed("cluster_item_key that is not Unicode")
 	}
 	for _, k := range p.keys {
 		if k == string(text) {
-			return k, nil
+			return k
 		}
 	}
 	key := string(text)
 	if len(p.keys) < 64 {
 		p.keys = append(p.keys, key)
 	}
-	return key, nil
+	return key
 }
 
-func (p *reader) digest() (Digest, error) {
-	text, err := p.text(maxText)
+func (p *reader) digest() Digest {
+	d, err := parseDigest(p.name())
 	if err != nil {
-		return Digest{}, err
+		p.Fail(fmt.Errorf("%w: hash before byte %d: %w", ErrMetadata, p.Offset(), err))
 	}
-	d, err := parseDigest(text)
-	if err != nil {
-		return Digest{}, fmt.Errorf("%w: hash before byte %d: %w", ErrMetadata, p.before+int64(p.pos), err)
-	}
-	return d, nil
+	return d
 }

@@ -5,223 +5,136 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"unicode/utf8"
+
+	"testudo/internal/platform/jsontext"
 )
 
 const (
-	scanBuffer = 64 << 10
-	// maxText bounds strings that are skipped or that no narrower limit holds.
-	maxText = 64 << 10
-	// maxNumber bounds the characters of a number.
-	maxNumber = 512
-	// maxDepth bounds the nesting of values that are skipped.
-	maxDepth = 32
+	maxText   = 64 << 10 // bytes of a decoded string that has no narrower limit
+	maxNumber = 512      // characters of a number
+	maxDepth  = 32       // nesting of a skipped value
+
+	escapeLength = len(`\u0000`) // also the most input that one decoded byte can take
 )
 
-// scanner reads JSON token by token from a stream, by RFC 8259 and no laxer. It
-// keeps one buffer, whatever the length of the stream.
+// scanner reads a stream of strict JSON in UTF-8 and bounds the size of each token.
 type scanner struct {
-	r       io.Reader
-	buf     []byte
-	pos     int // next byte of buf
-	end     int // bytes in buf
-	before  int64
-	limit   int64  // bytes of the stream that may be read
-	scratch []byte // a token that did not fit the buffer, or held escapes
-	err     error  // the reader's error, at the end of buf
+	jsontext.Scanner[[]byte]
+	scratch []byte // the last string that had escapes, decoded
 }
 
-func newScanner(r io.Reader, limit int64) *scanner {
-	return &scanner{r: r, buf: make([]byte, scanBuffer), scratch: make([]byte, 0, maxNumber), limit: limit}
+func newScanner(r io.Reader, l Limits) scanner {
+	maxToken := escapeLength * (max(maxText, l.PathBytes) + 1)
+	return scanner{Scanner: jsontext.NewStream(&limitedReader{r: r, limit: l.Bytes}, maxToken)}
 }
 
-// fill replaces the used-up buffer by the next bytes. At the end of the stream
-// or after an error it returns false and s.err says why.
-func (s *scanner) fill() bool {
-	s.before += int64(s.end)
-	s.pos, s.end = 0, 0
-	for range 100 {
-		if s.err != nil {
-			return false
-		}
-		var n int
-		n, s.err = s.r.Read(s.buf)
-		if s.before+int64(n) > s.limit {
-			s.err = fmt.Errorf("%w: more than %d bytes", ErrLimit, s.limit)
-			return false
-		}
-		if n > 0 {
-			s.end = n
-			return true
-		}
-	}
-	s.err = io.ErrNoProgress
-	return false
+// limitedReader fails with ErrLimit once r has returned more than limit bytes.
+type limitedReader struct {
+	r           io.Reader
+	read, limit int64
 }
 
-func (s *scanner) syntax(what string) error {
-	return fmt.Errorf("%w: %s at byte %d", ErrMetadata, what, s.before+int64(s.pos))
+func (l *limitedReader) Read(p []byte) (int, error) {
+	n, err := l.r.Read(p)
+	if l.read += int64(n); l.read > l.limit {
+		return 0, fmt.Errorf("%w: more than %d bytes", ErrLimit, l.limit)
+	}
+	return n, err
 }
 
-// broken returns the error for a stream that ends in the middle of something.
-func (s *scanner) broken() error {
-	if errors.Is(s.err, io.EOF) {
-		return fmt.Errorf("%w: %w", ErrMetadata, io.ErrUnexpectedEOF)
-	}
-	return s.err
+// malformed stops the scanner with ErrMetadata.
+func (s *scanner) malformed(reason string) {
+	s.Fail(fmt.Errorf("%w: %s at byte %d", ErrMetadata, reason, s.Offset()))
 }
 
-// peek returns the next byte that is no white space, without taking it.
-func (s *scanner) peek() (byte, error) {
-	for {
-		for s.pos < s.end {
-			switch c := s.buf[s.pos]; c {
-			case ' ', '\t', '\n', '\r':
-				s.pos++
-			default:
-				return c, nil
-			}
+// finish checks that the input has ended. It returns the scanner's first error, which
+// wraps ErrMetadata or ErrLimit unless it is a read error.
+func (s *scanner) finish() error {
+	err := s.End()
+	if syntax, ok := errors.AsType[*jsontext.SyntaxError](err); ok {
+		if len(s.Rest()) == 0 {
+			return fmt.Errorf("%w: %w", ErrMetadata, io.ErrUnexpectedEOF)
 		}
-		if !s.fill() {
-			return 0, s.broken()
-		}
+		return fmt.Errorf("%w: expected %s at byte %d", ErrMetadata, syntax.Want, syntax.Offset)
 	}
-}
-
-// expect takes the next byte that is no white space, which must be c.
-func (s *scanner) expect(c byte) error {
-	got, err := s.peek()
-	if err != nil {
-		return err
+	if errors.Is(err, jsontext.ErrTokenTooLong) {
+		return fmt.Errorf("%w: %w", ErrLimit, err)
 	}
-	if got != c {
-		return s.syntax("expected " + strconv.QuoteRune(rune(c)))
-	}
-	s.pos++
-	return nil
-}
-
-// atEnd checks that only white space is left in the stream.
-func (s *scanner) atEnd() error {
-	switch _, err := s.peek(); {
-	case err == nil:
-		return s.syntax("something after the end")
-	case errors.Is(s.err, io.EOF):
-		return nil
-	default:
-		return err
-	}
-}
-
-// object reads an object. For each member it calls member with the key, whose
-// bytes are valid until the next token; member reads the value. Keys longer
-// than maxKey are ErrLimit. A key that is no Unicode text (half of a surrogate
-// pair stands in it) comes as nil.
-func (s *scanner) object(maxKey int, member func(key []byte) error) error {
-	if err := s.expect('{'); err != nil {
-		return err
-	}
-	if c, err := s.peek(); err != nil || c == '}' {
-		s.pos++
-		return err
-	}
-	for {
-		key, err := s.text(maxKey)
-		if err != nil {
-			return err
-		}
-		if key != nil && (s.pos == s.end || s.buf[s.pos] != ':') {
-			key = append(s.scratch[:0], key...) // looking for the colon may replace buf
-		}
-		if err := s.expect(':'); err != nil {
-			return err
-		}
-		if err := member(key); err != nil {
-			return err
-		}
-		if done, err := s.commaOr('}'); done || err != nil {
-			return err
-		}
-	}
-}
-
-// commaOr takes a comma or the closing byte and tells whether it was the latter.
-func (s *scanner) commaOr(closing byte) (bool, error) {
-	c, err := s.peek()
-	if err != nil {
-		return false, err
-	}
-	if c != ',' && c != closing {
-		return false, s.syntax("expected a comma or the end")
-	}
-	s.pos++
-	return c == closing, nil
-}
-
-// boolean reads true or false.
-func (s *scanner) boolean() (bool, error) {
-	c, err := s.peek()
-	if err != nil {
-		return false, err
-	}
-	if c == 't' {
-		return true, s.literal("true")
-	}
-	return false, s.literal("false")
-}
-
-func (s *scanner) literal(word string) error {
-	for i := range len(word) {
-		if s.pos == s.end && !s.fill() {
-			return s.broken()
-		}
-		if s.buf[s.pos] != word[i] {
-			return s.syntax("expected " + word)
-		}
-		s.pos++
-	}
-	return nil
-}
-
-// skip reads any value and forgets it.
-func (s *scanner) skip(depth int) error {
-	if depth > maxDepth {
-		return s.syntax("nested too deep")
-	}
-	c, err := s.peek()
-	if err != nil {
-		return err
-	}
-	switch c {
-	case '{':
-		return s.object(maxText, func([]byte) error { return s.skip(depth + 1) })
-	case '[':
-		return s.skipArray(depth)
-	case '"':
-		_, err = s.text(maxText)
-		return err
-	case 't':
-		return s.literal("true")
-	case 'f':
-		return s.literal("false")
-	case 'n':
-		return s.literal("null")
-	}
-	_, err = s.digits()
 	return err
 }
 
-func (s *scanner) skipArray(depth int) error {
-	s.pos++ // the bracket that skip has seen
-	if c, err := s.peek(); err != nil || c == ']' {
-		s.pos++
-		return err
+// text reads a string of at most limit decoded bytes. The result is valid until the next
+// token. unicode is false if the string contains an unpaired surrogate.
+func (s *scanner) text(limit int) (text []byte, unicode bool) {
+	text, escaped := s.RawString()
+	if unicode = true; escaped {
+		var rest []byte
+		for s.scratch, rest = jsontext.Unescape(s.scratch[:0], text); len(rest) > 0; unicode = false {
+			s.scratch, rest = jsontext.Unescape(s.scratch, rest[escapeLength:])
+		}
+		text = s.scratch
 	}
-	for {
-		if err := s.skip(depth + 1); err != nil {
-			return err
+	if len(text) > limit {
+		s.Fail(fmt.Errorf("%w: a string of more than %d bytes", ErrLimit, limit))
+	} else if !utf8.Valid(text) {
+		s.malformed("invalid UTF-8 in a string")
+	}
+	return text, unicode
+}
+
+// name reads an ASCII identifier such as a member name or a hash. It returns nil for a
+// string with an unpaired surrogate, so that such a string matches nothing.
+func (s *scanner) name() []byte {
+	if name, unicode := s.text(maxText); unicode {
+		return name
+	}
+	return nil
+}
+
+// bounded returns a number or other literal, and fails if it exceeds maxNumber.
+func (s *scanner) bounded(literal []byte) []byte {
+	if len(literal) > maxNumber {
+		s.malformed("number too long")
+	}
+	return literal
+}
+
+// number reads a number within the range of a float64.
+func (s *scanner) number() float64 {
+	f, err := strconv.ParseFloat(string(s.bounded(s.Number())), 64)
+	if err != nil {
+		s.malformed("number out of range")
+	}
+	return f
+}
+
+func (s *scanner) boolean() bool {
+	value := s.Accept("true")
+	if !value && !s.Accept("false") {
+		s.Expected("true or false")
+	}
+	return value
+}
+
+// skip discards a value. Unlike Skip, it applies the limits and the UTF-8 check.
+func (s *scanner) skip(depth int) {
+	switch c := s.Peek(); {
+	case depth > maxDepth:
+		s.malformed("nested too deep")
+	case c == '{':
+		for s.Enter('{'); s.More('}'); {
+			s.name()
+			s.Colon()
+			s.skip(depth + 1)
 		}
-		if done, err := s.commaOr(']'); done || err != nil {
-			return err
+	case c == '[':
+		for s.Enter('['); s.More(']'); {
+			s.skip(depth + 1)
 		}
+	case c == '"':
+		s.text(maxText)
+	default:
+		s.bounded(s.Literal())
 	}
 }

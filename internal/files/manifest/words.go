@@ -1,43 +1,7 @@
 package manifest
 
-import "math/bits"
-
-// A byte of a word that is 1, or has only its highest bit.
-const (
-	ones  = 0x0101010101010101
-	highs = 0x80 * ones
-)
-
-// plainRun returns how many bytes stand before the next quote, backslash or
-// control character, and whether all of them are ASCII.
-//
-// It looks at eight bytes at a time: a byte of (w ^ c) - 1 has its high bit set
-// when w holds c there. Only bytes above the first hit can be marked wrongly.
-func plainRun[T string | []byte](s T) (n int, ascii bool) {
-	ascii = true
-	for len(s)-n >= 8 {
-		w := load8(s[n : n+8])
-		marks := (w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones) | w
-		if marks &= highs; marks == 0 {
-			n += 8
-			continue
-		}
-		n += bits.TrailingZeros64(marks) / 8
-		if s[n] < 0x80 {
-			return n, ascii
-		}
-		ascii = false
-		n++
-	}
-	for ; n < len(s); n++ {
-		c := s[n]
-		if c == '"' || c == '\\' || c < ' ' {
-			break
-		}
-		ascii = ascii && c < 0x80
-	}
-	return n, ascii
-}
+// ones has a 1 in each byte.
+const ones = 0x0101010101010101
 
 // load8 returns eight bytes as one little-endian word.
 func load8[T string | []byte](s T) uint64 {

@@ -7,23 +7,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestPlainRun_StopsWhereTheFirstSpecialByteIs(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		s := rapid.SliceOfN(rapid.SampledFrom([]byte{'a', '!', '[', 0x1f, '"', '\\', 0x7f, 0x80, 0xff, 0x20, 'z', 'a', 'a', 'a', 'a', 'a'}), 0, 40).Draw(t, "s")
-		want, wantASCII := len(s), true
-		for i, c := range s {
-			if c == '"' || c == '\\' || c < ' ' {
-				want = i
-				break
-			}
-			wantASCII = wantASCII && c < 0x80
-		}
-		if n, ascii := plainRun(s); n != want || ascii != wantASCII {
-			t.Fatalf("%q: %d %v, want %d %v", s, n, ascii, want, wantASCII)
-		}
-	})
-}
-
 func TestDigest_HexIsThatOfTheStandardLibrary(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var d Digest

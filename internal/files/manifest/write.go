@@ -4,15 +4,12 @@ import (
 	"io"
 	"math"
 	"strconv"
-	"strings"
-	"unicode/utf8"
+
+	"testudo/internal/platform/jsontext"
 )
 
-const (
-	hexDigits = "0123456789abcdef"
-	// flushAt is how much text is gathered before it is written.
-	flushAt = 32 << 10
-)
+// flushAt is how much text is gathered before it is written.
+const flushAt = 32 << 10
 
 // WriteJSON writes the manifest as files_metadata.json of a worker: one object
 // of path to entry, in the very bytes that the original would write (ASCII
@@ -70,11 +67,11 @@ func (a *appender) object(entries []Entry) {
 // appendEntry appends one member of the object. Merged is always false: the
 // original can do nothing useful with true (docs/integrity.md §3).
 func appendEntry(b []byte, e *Entry) []byte {
-	b = appendString(b, e.Path)
+	b = jsontext.AppendASCII(b, e.Path)
 	b = append(b, `: {"mod_time": `...)
 	b = appendFloat(b, e.ModTime)
 	b = append(b, `, "cluster_item_key": `...)
-	b = appendString(b, e.ItemKey)
+	b = jsontext.AppendASCII(b, e.ItemKey)
 	b = append(b, `, "merged": false, "hash": "`...)
 	b = e.Digest.appendHex(b)
 	return append(b, `"}`...)
@@ -97,51 +94,4 @@ func appendFloat(b []byte, f float64) []byte {
 		}
 	}
 	return append(b, ".0"...)
-}
-
-func appendString(b []byte, s string) []byte {
-	b = append(b, '"')
-	for {
-		n, ascii := plainRun(s)
-		if !ascii {
-			n = strings.IndexFunc(s, func(r rune) bool { return r < ' ' || r == '"' || r == '\\' || r >= utf8.RuneSelf })
-		}
-		if i := strings.IndexByte(s[:n], 0x7f); i >= 0 {
-			n = i
-		}
-		b = append(b, s[:n]...)
-		if s = s[n:]; s == "" {
-			return append(b, '"')
-		}
-		r, size := utf8.DecodeRuneInString(s)
-		b = appendEscaped(b, r)
-		s = s[size:]
-	}
-}
-
-func appendEscaped(b []byte, r rune) []byte {
-	switch r {
-	case '"', '\\':
-		return append(b, '\\', byte(r))
-	case '\n':
-		return append(b, `\n`...)
-	case '\r':
-		return append(b, `\r`...)
-	case '\t':
-		return append(b, `\t`...)
-	case '\b':
-		return append(b, `\b`...)
-	case '\f':
-		return append(b, `\f`...)
-	}
-	if r > 0xffff {
-		r -= 0x10000
-		b = appendUnit(b, 0xd800+r>>10)
-		return appendUnit(b, 0xdc00+r&0x3ff)
-	}
-	return appendUnit(b, r)
-}
-
-func appendUnit(b []byte, u rune) []byte {
-	return append(b, '\\', 'u', hexDigits[u>>12&0xf], hexDigits[u>>8&0xf], hexDigits[u>>4&0xf], hexDigits[u&0xf])
 }
