@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
 )
 
@@ -216,7 +217,7 @@ func Store(ctx context.Context, log *slog.Logger, what string, chunks [][]byte, 
 // textOf is what is told of a chunk's error. What the database refuses has a
 // number; what is no JSON is told as it is.
 func textOf(err error) string {
-	var syntax *SyntaxError
+	var syntax *jsontext.SyntaxError
 	if errors.As(err, &syntax) || errors.Is(err, errNoData) {
 		return err.Error()
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
 )
 
@@ -39,18 +40,13 @@ type resultJSON struct {
 
 // JSON is the result as the original writes it.
 func (r Result) JSON() []byte {
-	b := fmt.Appendf(nil, `{"updated_chunks": %d, "error_messages": [`, r.Chunks)
-	for i, e := range r.Errors {
-		if i > 0 {
-			b = append(b, ", "...)
-		}
-		b = appendQuoted(b, []byte(e))
-	}
-	b = append(b, `], "time_spent": `...)
+	b := fmt.Appendf(nil, `{"updated_chunks": %d, "error_messages": `, r.Chunks)
+	b = jsontext.AppendArray(b, r.Errors, jsontext.AppendASCII)
+	b = append(b, `, "time_spent": `...)
 	b = strconv.AppendFloat(b, r.Took.Seconds(), 'f', -1, 64)
 	if r.String != "" {
 		b = append(b, `, "string": `...)
-		b = appendQuoted(b, []byte(r.String))
+		b = jsontext.AppendASCII(b, r.String)
 	}
 	for i, id := range r.Whole {
 		if i == 0 {

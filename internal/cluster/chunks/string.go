@@ -1,15 +1,21 @@
 package chunks
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
-	"unicode/utf8"
+	"slices"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // MaxChunks is how many chunks one string may hold. A chunk has about 64 kB, so
 // this is more than any database has; without it a peer could make each byte of
 // a string cost 24 of ours.
 const MaxChunks = 100_000
+
+// maxDepth bounds the levels of objects and arrays around a skipped value.
+const maxDepth = 65
 
 var (
 	// ErrNoChunks is returned when a string is an object, but has no chunks.
@@ -27,32 +33,29 @@ type String struct {
 }
 
 // Decode reads a string of chunks. The chunks are parts of data, which is
-// changed: it belongs to the result. It returns a *SyntaxError, ErrNoChunks or
-// ErrTooMany.
+// changed: it belongs to the result. It returns a *jsontext.SyntaxError,
+// ErrNoChunks or ErrTooMany.
 func Decode(data []byte) (String, error) {
 	var out String
 	found := false
-	s := scanner{data: data}
-	err := s.object(func(key []byte) error {
-		switch string(key) {
-		case "set_data_command":
-			return s.command(&out)
-		case "chunks":
+	s := jsontext.NewScanner(data, jsontext.Shallow)
+	for s.Enter('{'); s.More('}'); {
+		switch key := string(s.Key()); {
+		case key == "set_data_command" && s.Peek() == '"':
+			out.Command = readShort(&s, 256)
+		case key == "chunks":
 			found, out.Chunks = true, nil
-			return s.list(func(i int) error {
-				if i == MaxChunks {
-					return ErrTooMany
+			for s.Enter('['); s.More(']'); {
+				if len(out.Chunks) == MaxChunks {
+					return String{}, ErrTooMany
 				}
-				chunk, err := s.text()
-				out.Chunks = append(out.Chunks, chunk)
-				return err
-			})
+				out.Chunks = append(out.Chunks, readInPlace(&s))
+			}
+		default:
+			s.Skip(maxDepth - 1)
 		}
-		return s.skip(1)
-	})
-	if err == nil {
-		err = s.end()
 	}
+	err := s.End()
 	if err == nil && !found {
 		err = ErrNoChunks
 	}
@@ -62,96 +65,30 @@ func Decode(data []byte) (String, error) {
 	return out, nil
 }
 
-// command takes the sender's command; one that is no text counts as none.
-func (s *scanner) command(out *String) error {
-	if s.peek() != '"' {
-		return s.skip(1)
-	}
-	text, err := s.text()
-	out.Command = string(text[:min(len(text), 256)])
-	return err
+// readInPlace decodes the next JSON string over its own bytes. Chunks make up nearly all
+// of the input, so a copy would double the memory.
+func readInPlace(s *jsontext.Scanner[[]byte]) []byte {
+	return slices.Clip(s.AppendString(s.Rest()[:0]))
+}
+
+// readShort decodes the next JSON string and returns at most limit bytes of it.
+func readShort(s *jsontext.Scanner[[]byte], limit int) string {
+	text := readInPlace(s)
+	return string(text[:min(len(text), limit)])
 }
 
 // Encode writes a string of chunks as the original does, to the byte. payload
-// is a JSON object.
+// is a JSON object. Invalid UTF-8 becomes U+FFFD, because a 4.7.5 node would
+// refuse the whole string.
 func Encode(command, payload string, chunks [][]byte) []byte {
-	head := `{"set_data_command": "` + command + `", "payload": ` + payload + `, "chunks": [`
-	size := len(head) + 2
+	head := `{"set_data_command": "` + command + `", "payload": ` + payload + `, "chunks": `
+	size := len(head) + len("[]}")
 	for _, c := range chunks {
-		size += quotedSize(c) + 2
+		// Count the quotes, and leave a little room for the rarer escapes.
+		size += len(c) + bytes.Count(c, []byte{'"'}) + len(c)/64 + len(`"", `)
 	}
 	dst := append(make([]byte, 0, size), head...)
-	for i, c := range chunks {
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = appendQuoted(dst, c)
-	}
-	return append(dst, "]}"...)
-}
-
-// plain tells the bytes that stand for themselves in a text.
-func plain(c byte) bool { return c >= ' ' && c <= '~' && c != '"' && c != '\\' }
-
-// quotedSize is the length of appendQuoted's text, or a little more.
-func quotedSize(text []byte) int {
-	size := len(text) + 2
-	for _, c := range text {
-		switch {
-		case plain(c):
-		case c == '"' || c == '\\':
-			size++
-		default:
-			size += 5
-		}
-	}
-	return size
-}
-
-// appendQuoted writes a JSON text of ASCII characters. What is no UTF-8 becomes
-// U+FFFD: a 4.7.5 node would refuse the whole string for it.
-func appendQuoted(dst, text []byte) []byte {
-	dst = append(dst, '"')
-	for i := 0; i < len(text); {
-		switch c := text[i]; {
-		case plain(c):
-			dst = append(dst, c)
-			i++
-		case c == '"' || c == '\\':
-			dst = append(dst, '\\', c)
-			i++
-		default:
-			r, n := utf8.DecodeRune(text[i:])
-			dst = appendEscape(dst, r)
-			i += n
-		}
-	}
-	return append(dst, '"')
-}
-
-func appendEscape(dst []byte, r rune) []byte {
-	switch r {
-	case '\b':
-		return append(dst, `\b`...)
-	case '\f':
-		return append(dst, `\f`...)
-	case '\n':
-		return append(dst, `\n`...)
-	case '\r':
-		return append(dst, `\r`...)
-	case '\t':
-		return append(dst, `\t`...)
-	}
-	if r > 0xffff {
-		r -= 0x10000
-		return appendHex(appendHex(dst, 0xd800+r>>10), 0xdc00+r&0x3ff)
-	}
-	return appendHex(dst, r)
-}
-
-func appendHex(dst []byte, r rune) []byte {
-	const digits = "0123456789abcdef"
-	return append(dst, '\\', 'u', digits[r>>12&15], digits[r>>8&15], digits[r>>4&15], digits[r&15])
+	return append(jsontext.AppendArray(dst, chunks, jsontext.AppendASCII), '}')
 }
 
 // Groups is the content of a chunk of agent-groups.
@@ -166,28 +103,14 @@ type Groups struct {
 // of the chunk are written over themselves.
 func ParseGroups(chunk []byte) (Groups, error) {
 	var out Groups
-	s := scanner{data: chunk}
-	err := s.list(func(i int) error {
-		if i > 0 {
-			return s.skip(1)
+	s := jsontext.NewScanner(chunk, jsontext.Shallow)
+	if s.Enter('['); s.More(']') {
+		out.read(&s)
+		for s.More(']') {
+			s.Skip(maxDepth - 1)
 		}
-		return s.object(func(key []byte) (err error) {
-			switch string(key) {
-			case "data":
-				if s.peek() != '[' {
-					return s.wrong("a list")
-				}
-				out.Data, err = s.raw()
-				return err
-			case "hash":
-				return s.hash(&out)
-			}
-			return s.skip(2)
-		})
-	})
-	if err == nil {
-		err = s.end()
 	}
+	err := s.End()
 	if err == nil && out.Data == nil {
 		err = errNoData
 	}
@@ -199,12 +122,21 @@ func ParseGroups(chunk []byte) (Groups, error) {
 
 var errNoData = errors.New("the chunk has no 'data'")
 
-func (s *scanner) hash(out *Groups) error {
-	out.HasHash, out.Hash = true, ""
-	if s.peek() != '"' {
-		return s.skip(2)
+// read reads the first element of a chunk into g.
+func (g *Groups) read(s *jsontext.Scanner[[]byte]) {
+	for s.Enter('{'); s.More('}'); {
+		switch key := string(s.Key()); {
+		case key == "data" && s.Peek() != '[':
+			s.Expected("a list")
+		case key == "data":
+			g.Data = s.Value(maxDepth)
+		case key == "hash" && s.Peek() == '"':
+			g.HasHash, g.Hash = true, readShort(s, 64)
+		case key == "hash":
+			g.HasHash, g.Hash = true, ""
+			fallthrough
+		default:
+			s.Skip(maxDepth - 2)
+		}
 	}
-	text, err := s.text()
-	out.Hash = string(text[:min(len(text), 64)])
-	return err
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"testudo/internal/platform/jsontext"
 )
 
 func bytesOf(texts ...string) [][]byte {
@@ -66,7 +68,7 @@ func TestDecode_Refused(t *testing.T) {
 		`{"a":tru,"chunks":[]}`, `{"a":-,"chunks":[]}`, `{"a":,"chunks":[]}`, `{"a":"\`, `{a:1}`, `{"a" 1}`,
 		`{"a":` + strings.Repeat("[", 1000) + strings.Repeat("]", 1000) + `,"chunks":[]}`,
 	} {
-		var syntax *SyntaxError
+		var syntax *jsontext.SyntaxError
 		if _, err := Decode([]byte(text)); !errors.As(err, &syntax) {
 			t.Errorf("%.40s: %v", text, err)
 		}
@@ -141,7 +143,7 @@ func FuzzDecode(f *testing.F) {
 		var texts []*string
 		strictErr := json.Unmarshal(other["chunks"], &texts)
 		if err != nil {
-			var syntax *SyntaxError
+			var syntax *jsontext.SyntaxError
 			if strictErr == nil && texts != nil && !errors.As(err, &syntax) {
 				t.Errorf("%v for %q", err, data)
 			}
