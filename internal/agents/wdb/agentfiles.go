@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/inventory"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
 )
 
 // cannotOpen returns a handler for an actor whose database this node doesn't have.
@@ -168,8 +169,8 @@ func (s *Server) removeFiles(ctx context.Context, args string) reply {
 		if i > 0 {
 			r = append(r, ',')
 		}
-		r = append(appendString(r, name), ':')
-		r = appendString(r, string(what))
+		r = append(jsontext.AppendRaw(r, name), ':')
+		r = jsontext.AppendRaw(r, string(what))
 	}
 	return append(r, "}}"...)
 }

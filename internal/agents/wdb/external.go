@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // ErrBadName is returned for an invalid group name, which could change the meaning of a
@@ -93,10 +94,10 @@ func arguments(verb string, fields ...any) string {
 			out = append(out, ',')
 		}
 		first = false
-		out = append(appendString(out, name), ':')
+		out = append(jsontext.AppendRaw(out, name), ':')
 		switch v := value.(type) {
 		case string:
-			out = appendString(out, v)
+			out = jsontext.AppendRaw(out, v)
 		case agent.ID:
 			out = strconv.AppendInt(out, int64(v), 10)
 		case int64:

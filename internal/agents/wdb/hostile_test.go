@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"testudo/internal/platform/jsontext"
 )
 
 func (w *world) raw() *net.UnixConn {
@@ -196,18 +198,18 @@ func TestServer_StatementsStayInside(t *testing.T) {
 func TestServer_SQLInArguments(t *testing.T) {
 	w := newWorld(t, Options{})
 	for _, evil := range []string{`x'; drop table agent; --`, `' or '1'='1`, `"; delete from agent; --`, "%", "_", "\x80\xff", "Ω 'x'"} {
-		w.want(`global insert-agent {"id":1,"name":`+string(appendString(nil, evil))+`,"date_add":1,"register_ip":"1.1.1.1"}`, "ok")
-		w.want(`global select-agent-name 1`, `ok [{"name":`+string(appendString(nil, evil))+`}]`)
-		w.want(`global find-agent {"name":`+string(appendString(nil, evil))+`,"ip":"1.1.1.1"}`, `ok [{"id":1}]`)
-		w.want(`global find-agent {"name":"other","ip":`+string(appendString(nil, evil))+`}`, `ok []`)
+		w.want(`global insert-agent {"id":1,"name":`+string(jsontext.AppendRaw(nil, evil))+`,"date_add":1,"register_ip":"1.1.1.1"}`, "ok")
+		w.want(`global select-agent-name 1`, `ok [{"name":`+string(jsontext.AppendRaw(nil, evil))+`}]`)
+		w.want(`global find-agent {"name":`+string(jsontext.AppendRaw(nil, evil))+`,"ip":"1.1.1.1"}`, `ok [{"id":1}]`)
+		w.want(`global find-agent {"name":"other","ip":`+string(jsontext.AppendRaw(nil, evil))+`}`, `ok []`)
 		for _, request := range []string{
 			"global get-agents-by-connection-status 0 " + evil, "global get-agent-info " + evil, "global find-group " + evil,
 			"global insert-agent-group " + evil, "global delete-group " + evil, "global get-group-agents " + evil + " last_id 0",
 			"global get-distinct-groups " + evil, "global disconnect-agents 0 1 " + evil, "global reset-agents-connection " + evil,
 			"global select-group-belong " + evil, "global sync-agent-info-get " + evil, "global backup " + evil,
-			`global update-keepalive {"id":1,"connection_status":` + string(appendString(nil, evil)) + `,"sync_status":"synced"}`,
-			`global set-agent-groups {"mode":"override","data":[{"id":1,"groups":[` + string(appendString(nil, evil)) + `]}]}`,
-			`global list-agents {"name":` + string(appendString(nil, evil)) + `}`, "wazuhdb remove " + evil, "agent " + evil + " sql select 1",
+			`global update-keepalive {"id":1,"connection_status":` + string(jsontext.AppendRaw(nil, evil)) + `,"sync_status":"synced"}`,
+			`global set-agent-groups {"mode":"override","data":[{"id":1,"groups":[` + string(jsontext.AppendRaw(nil, evil)) + `]}]}`,
+			`global list-agents {"name":` + string(jsontext.AppendRaw(nil, evil)) + `}`, "wazuhdb remove " + evil, "agent " + evil + " sql select 1",
 		} {
 			if got := w.ask(request); got == "(closed)" {
 				t.Errorf("%q closed the connection", request)

@@ -5,10 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 
-	"testudo/internal/platform/jsonescape"
+	"testudo/internal/platform/jsontext"
 )
 
 // errJSON is returned for a text that is not the JSON of docs/agentdb.md §5.
@@ -68,25 +66,21 @@ func newDocument(text string) *document {
 // leading zeros, control characters and bytes that are no UTF-8 in strings, any
 // control character as white space (docs/agentdb.md §5).
 func decode(text string) (value, error) {
-	v, rest, err := decodePrefix(text)
-	if err == nil && strings.TrimLeftFunc(rest, isBlank) != "" {
+	p := newParser(text)
+	if p.value(0); p.End() != nil {
 		return value{}, errJSON
 	}
-	return v, err
+	return value{p.document, 0}, nil
 }
 
-// decodePrefix reads a value and returns the text behind it.
-func decodePrefix(text string) (value, string, error) {
-	d := newDocument(text)
-	p := parser{document: d, text: strings.TrimPrefix(text, "\ufeff")}
-	p.blanks()
-	if _, err := p.value(0); err != nil {
-		return value{}, "", err
+// decodePrefix is decode, but ignores any text after the first value.
+func decodePrefix(text string) (value, error) {
+	p := newParser(text)
+	if p.value(0); !p.OK() {
+		return value{}, errJSON
 	}
-	return value{d, 0}, p.text[p.at:], nil
+	return value{p.document, 0}, nil
 }
-
-func isBlank(r rune) bool { return r <= ' ' }
 
 func (v value) node() *node { return &v.d.nodes[v.n] }
 
@@ -139,14 +133,7 @@ func (v value) int() (int32, bool) {
 	if !v.is(kindNumber) {
 		return 0, false
 	}
-	switch f := v.node().number; {
-	case f >= math.MaxInt32:
-		return math.MaxInt32, true
-	case f <= math.MinInt32:
-		return math.MinInt32, true
-	default:
-		return int32(f), true
-	}
+	return int32(min(max(v.node().number, math.MinInt32), math.MaxInt32)), true
 }
 
 func equalFold(a, b string) bool {
@@ -168,25 +155,14 @@ func lower(c byte) byte {
 	return c
 }
 
+// parser builds a document.
 type parser struct {
 	*document
-	text string
-	at   int
+	jsontext.Scanner[string]
 }
 
-func (p *parser) blanks() {
-	for p.at < len(p.text) && p.text[p.at] <= ' ' {
-		p.at++
-	}
-}
-
-// take skips c, if it is next.
-func (p *parser) take(c byte) bool {
-	if p.at < len(p.text) && p.text[p.at] == c {
-		p.at++
-		return true
-	}
-	return false
+func newParser(text string) parser {
+	return parser{newDocument(text), jsontext.NewScanner(text, jsontext.Lenient)}
 }
 
 func (p *parser) add(k kind) int32 {
@@ -197,195 +173,62 @@ func (p *parser) add(k kind) int32 {
 	return int32(len(p.nodes) - 1)
 }
 
-func (p *parser) value(depth int) (int32, error) {
-	if p.at == len(p.text) {
-		return 0, errJSON
-	}
-	switch c := p.text[p.at]; {
+// value reads a value that is depth levels deep, and returns the index of its node.
+func (p *parser) value(depth int) int32 {
+	n := p.add(kindNumber)
+	switch c, v := p.Peek(), &p.nodes[n]; {
 	case c == '"':
-		n := p.add(kindString)
-		s, err := p.string()
-		p.nodes[n].text = s
-		return n, err
-	case c == '-' || c >= '0' && c <= '9':
-		n := p.add(kindNumber)
-		f, err := p.number()
-		p.nodes[n].number = f
-		return n, err
-	case c == '[' || c == '{':
-		if depth == maxDepth {
-			return 0, errJSON
-		}
-		return p.members(depth + 1)
-	}
-	for i, word := range [...]string{"null", "false", "true"} {
-		if strings.HasPrefix(p.text[p.at:], word) {
-			p.at += len(word)
-			return p.add(kindNull + kind(i)), nil
+		v.kind, v.text = kindString, p.string()
+	case c == 'n' && p.Accept("null"):
+		v.kind = kindNull
+	case c == 'f' && p.Accept("false"):
+		v.kind = kindFalse
+	case c == 't' && p.Accept("true"):
+		v.kind = kindTrue
+	case c == '[' && depth < maxDepth:
+		v.kind = kindList
+		p.members(n, '[', ']', depth+1)
+	case c == '{' && depth < maxDepth:
+		v.kind = kindObject
+		p.members(n, '{', '}', depth+1)
+	default:
+		if number := p.Number(); p.OK() {
+			v.number, _ = strconv.ParseFloat(number, 64) // infinite if out of range
 		}
 	}
-	return 0, errJSON
+	return n
 }
 
-// members reads a list or an object.
-func (p *parser) members(depth int) (int32, error) {
-	object, end := p.text[p.at] == '{', byte(']')
-	n := p.add(kindList)
-	if object {
-		p.nodes[n].kind, end = kindObject, '}'
-	}
-	p.at++
-	p.blanks()
-	if p.take(end) {
-		return n, nil
-	}
-	for last := int32(0); ; {
-		m, err := p.member(object, depth)
-		if err != nil {
-			return 0, err
+// members reads a list or an object and links its members to the node parent.
+func (p *parser) members(parent int32, opening, closing byte, depth int) {
+	last := parent
+	for p.Enter(opening); p.More(closing); {
+		key := ""
+		if opening == '{' {
+			key = p.string()
+			p.Colon()
 		}
-		if last == 0 {
-			p.nodes[n].child = m
-		} else {
-			p.nodes[last].next = m
-		}
-		last = m
-		p.blanks()
-		if p.take(end) {
-			return n, nil
-		}
-		if !p.take(',') {
-			return 0, errJSON
-		}
-		p.blanks()
-	}
-}
-
-func (p *parser) member(object bool, depth int) (int32, error) {
-	if !object {
-		return p.value(depth)
-	}
-	if p.at == len(p.text) || p.text[p.at] != '"' {
-		return 0, errJSON
-	}
-	key, err := p.string()
-	if err != nil {
-		return 0, err
-	}
-	p.blanks()
-	if !p.take(':') {
-		return 0, errJSON
-	}
-	p.blanks()
-	n, err := p.value(depth)
-	if err == nil {
+		n := p.value(depth)
 		p.nodes[n].key = key
+		if last == parent {
+			p.nodes[parent].child = n
+		} else {
+			p.nodes[last].next = n
+		}
+		last = n
 	}
-	return n, err
 }
 
-// number reads as much as makes sense as one.
-func (p *parser) number() (float64, error) {
-	digits := func(i int) int {
-		for i < len(p.text) && p.text[i] >= '0' && p.text[i] <= '9' {
-			i++
-		}
-		return i
+// string reads a string. As in C, \u0000 ends it. An unpaired surrogate is an error.
+func (p *parser) string() string {
+	raw, escaped := p.RawString()
+	if !escaped {
+		return raw
 	}
-	start := p.at
-	i := start
-	if p.text[i] == '-' {
-		i++
+	decoded, rest := jsontext.Unescape(make([]byte, 0, len(raw)), raw)
+	if rest != "" {
+		p.Fail(errJSON)
 	}
-	whole := digits(i)
-	count := whole - i
-	i = whole
-	if i < len(p.text) && p.text[i] == '.' {
-		fraction := digits(i + 1)
-		count += fraction - i - 1
-		i = fraction
-	}
-	if count == 0 {
-		return 0, errJSON
-	}
-	if i < len(p.text) && lower(p.text[i]) == 'e' {
-		e := i + 1
-		if e < len(p.text) && (p.text[e] == '+' || p.text[e] == '-') {
-			e++
-		}
-		if last := digits(e); last > e {
-			i = last
-		}
-	}
-	p.at = i
-	f, err := strconv.ParseFloat(p.text[start:i], 64)
-	if err != nil && !errors.Is(err, strconv.ErrRange) {
-		return 0, errJSON
-	}
-	return f, nil
-}
-
-// string reads a string, which ends at a character 0 in it.
-func (p *parser) string() (string, error) {
-	p.at++
-	start := p.at
-	for ; p.at < len(p.text); p.at++ {
-		switch p.text[p.at] {
-		case '"':
-			p.at++
-			return p.text[start : p.at-1], nil
-		case '\\':
-			return p.escaped(start)
-		}
-	}
-	return "", errJSON
-}
-
-// escaped goes on with a string that began at start and has an escape here.
-func (p *parser) escaped(start int) (string, error) {
-	out := append(make([]byte, 0, 2*(p.at-start)+16), p.text[start:p.at]...)
-	for p.at < len(p.text) {
-		switch c := p.text[p.at]; c {
-		case '"':
-			p.at++
-			s, _, _ := strings.Cut(string(out), "\x00")
-			return s, nil
-		case '\\':
-			var err error
-			if out, err = p.escape(out); err != nil {
-				return "", err
-			}
-		default:
-			out = append(out, c)
-			p.at++
-		}
-	}
-	return "", errJSON
-}
-
-func (p *parser) escape(out []byte) ([]byte, error) {
-	if p.at+1 == len(p.text) {
-		return nil, errJSON
-	}
-	c := p.text[p.at+1]
-	if i := strings.IndexByte(`"\/bfnrt`, c); i >= 0 {
-		p.at += 2
-		return append(out, "\"\\/\b\f\n\r\t"[i]), nil
-	}
-	r, ok := jsonescape.Unit(p.text[p.at:])
-	if !ok {
-		return nil, errJSON
-	}
-	p.at += jsonescape.Size
-	if utf16.IsSurrogate(r) {
-		low, ok := jsonescape.Unit(p.text[p.at:])
-		if !ok {
-			return nil, errJSON
-		}
-		if r = utf16.DecodeRune(r, low); r == utf8.RuneError {
-			return nil, errJSON
-		}
-		p.at += jsonescape.Size
-	}
-	return utf8.AppendRune(out, r), nil
+	s, _, _ := strings.Cut(string(decoded), "\x00")
+	return s
 }

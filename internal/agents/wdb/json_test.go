@@ -148,8 +148,8 @@ func TestDecode_RoomFollowsTheValues(t *testing.T) {
 		"few of many signs":  {`[1,"` + strings.Repeat("[", 700) + `"]`, 16 + 100 + 1},
 		"as many as fit":     {"[" + strings.Repeat("1,", length/2) + "1]", length/2 + 2},
 	} {
-		p := parser{document: newDocument(c.text), text: c.text}
-		_, _ = p.value(0) // that some are not JSON is not the point
+		p := newParser(c.text)
+		p.value(0) // that some are not JSON is not the point
 		if got := cap(p.nodes); got > c.most {
 			t.Errorf("%s: room for %d values, want at most %d", name, got, c.most)
 		}

@@ -34,7 +34,7 @@ func (s *Server) jsonCommand(text string) reply {
 }
 
 func (s *Server) runCommand(text string) (code int, data string) {
-	request, _, err := decodePrefix(text)
+	request, err := decodePrefix(text)
 	if err != nil {
 		return commandInvalid, ""
 	}

@@ -42,33 +42,6 @@ func badData(text string) reply { return near("Invalid JSON data", text) }
 // failed tells whether the answer says that something went wrong.
 func (r reply) failed() bool { return len(r) >= 3 && string(r[:3]) == "err" }
 
-// appendString adds s as a JSON string in the form of docs/agentdb.md §5.
-func appendString(dst []byte, s string) []byte {
-	const hex = "0123456789abcdef"
-	dst = append(dst, '"')
-	for i := range len(s) {
-		switch c := s[i]; {
-		case c == '"' || c == '\\':
-			dst = append(dst, '\\', c)
-		case c >= ' ':
-			dst = append(dst, c)
-		case c == '\b':
-			dst = append(dst, '\\', 'b')
-		case c == '\f':
-			dst = append(dst, '\\', 'f')
-		case c == '\n':
-			dst = append(dst, '\\', 'n')
-		case c == '\r':
-			dst = append(dst, '\\', 'r')
-		case c == '\t':
-			dst = append(dst, '\\', 't')
-		default:
-			dst = append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
-		}
-	}
-	return append(dst, '"')
-}
-
 // number is a plain number of an argument: leading digits, 0 for anything else
 // (docs/agentdb.md §7.1). digits is false when there are none.
 func number(text string) (n int64, digits bool) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/agentdb"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -60,7 +61,7 @@ func (s *Server) backup(ctx context.Context, args string) reply {
 		if err != nil {
 			return s.orText(err, "Creating Global DB snapshot on demand failed")
 		}
-		return append(append(appendString(reply("ok ["), path), ']'), ""...)
+		return append(append(jsontext.AppendRaw(reply("ok ["), path), ']'), ""...)
 	case "get":
 		return s.backups()
 	case "restore":
@@ -79,7 +80,7 @@ func (s *Server) backups() reply {
 		if i > 0 {
 			r = append(r, ',')
 		}
-		r = appendString(r, name)
+		r = jsontext.AppendRaw(r, name)
 	}
 	return append(r, ']')
 }
