@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"testudo/internal/platform/jsonobject"
+	"testudo/internal/platform/jsontext"
 )
 
 // commonNames gives all verbs the same field names (docs/cli.md). Many reports have
@@ -70,7 +70,7 @@ func withCommonNames(dec *json.Decoder) (any, error) {
 	if _, err := dec.Token(); err != nil || token == json.Delim('[') {
 		return items, err
 	}
-	object, has := new(jsonobject.Object), map[any]bool{}
+	object, has := new(jsontext.Object), map[any]bool{}
 	for i := 0; i < len(items); i += 2 {
 		object.Add(items[i].(string), items[i+1])
 		has[items[i]] = true

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/jsontext"
 )
 
 // Options are what all alerts of a node have in common.
@@ -51,13 +51,13 @@ func New(options Options) *Renderer {
 	}
 	r := &Renderer{
 		options: options,
-		name:    cjson.AppendString(nil, options.Manager),
+		name:    jsontext.AppendRaw(nil, options.Manager),
 		custom:  parseCustom(options.Custom),
 	}
 	r.manager = append(append([]byte(`"manager":{"name":`), r.name...), `},"id":"`...)
 	if c := options.Cluster; c != nil {
-		r.cluster = cjson.AppendString([]byte(`,"cluster":{"name":`), c.Name)
-		r.cluster = append(cjson.AppendString(append(r.cluster, `,"node":`...), c.Node), '}')
+		r.cluster = jsontext.AppendRaw([]byte(`,"cluster":{"name":`), c.Name)
+		r.cluster = append(jsontext.AppendRaw(append(r.cluster, `,"node":`...), c.Node), '}')
 	}
 	return r
 }

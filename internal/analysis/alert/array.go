@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/cjson"
+	"testudo/internal/platform/jsontext"
 )
 
 // appendValue appends a decoded field: as the array that it holds, if it is one
@@ -16,5 +17,5 @@ func appendValue(dst []byte, s string) []byte {
 			return p.Printed
 		}
 	}
-	return cjson.AppendString(dst, s)
+	return jsontext.AppendRaw(dst, s)
 }

@@ -3,8 +3,8 @@ package alert
 import (
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/jsontext"
 )
 
 // staticNames are the fields with a slot of their own, as alerts name them.
@@ -39,7 +39,7 @@ func appendData(dst []byte, e *event.Event) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(append(append(dst, '"'), name...), `":`...)
-		dst = cjson.AppendString(dst, value)
+		dst = jsontext.AppendRaw(dst, value)
 	}
 	if len(e.Dynamic) > 0 {
 		dst = appendNested(dst, e.Dynamic, &e.Static)
@@ -144,7 +144,7 @@ func (t tree) append(dst []byte, i int32) []byte {
 		if dst[len(dst)-1] != '{' {
 			dst = append(dst, ',')
 		}
-		dst = append(cjson.AppendString(dst, t[i].name), ':')
+		dst = append(jsontext.AppendRaw(dst, t[i].name), ':')
 		if t[i].isField {
 			dst = appendValue(dst, t[i].value)
 		} else {

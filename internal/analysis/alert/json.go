@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/jsontext"
 )
 
 // Form says which object of an event is wanted. They differ in little.
@@ -86,7 +86,7 @@ func InsertPosition(text []byte, gap int, position int64) []byte {
 
 // appendMember appends a name, given with its punctuation, and a string.
 func appendMember(dst []byte, name, value string) []byte {
-	return cjson.AppendString(append(dst, name...), value)
+	return jsontext.AppendRaw(append(dst, name...), value)
 }
 
 func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form Form) []byte {
@@ -94,7 +94,7 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 	if v.Description == t.description {
 		dst = append(dst, t.described...)
 	} else {
-		dst = cjson.AppendEscaped(append(dst, t.open...), v.Description)
+		dst = jsontext.AppendRawContent(append(dst, t.open...), v.Description)
 	}
 	dst = append(dst, t.middle...)
 	if t.counter && v.Fired > 0 {
@@ -143,7 +143,7 @@ func appendEarlier(dst []byte, v *event.Verdict) []byte {
 		if i > 0 {
 			dst = append(dst, `\n`...)
 		}
-		dst = cjson.AppendEscaped(dst, text)
+		dst = jsontext.AppendRawContent(dst, text)
 	}
 	return append(dst, '"')
 }

@@ -1,8 +1,9 @@
 package cjson
 
 import (
-	"math"
 	"strconv"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // Print reads a value and appends its text to Printed, without blanks. Numbers get
@@ -24,14 +25,14 @@ func (p *Parser) print(indent int) bool {
 		return p.printObject(indent)
 	case '"':
 		text, ok := p.quoted()
-		p.Printed = AppendString(p.Printed, text)
+		p.Printed = jsontext.AppendRaw(p.Printed, text)
 		return ok
 	case 't', 'f', 'n':
 		word, kind := p.Scalar()
 		p.Printed = append(p.Printed, word...)
 		return kind != 0
 	}
-	literal := p.number()
+	literal := p.scan.Number()
 	p.printNumber(literal)
 	return literal != ""
 }
@@ -72,7 +73,7 @@ func (p *Parser) printObject(indent int) bool {
 			p.startLine(indent)
 		}
 		name, ok := p.Key()
-		p.Printed = append(AppendString(p.Printed, name), colon...)
+		p.Printed = append(jsontext.AppendRaw(p.Printed, name), colon...)
 		return ok && p.print(indent)
 	})
 	if formatted {
@@ -96,14 +97,5 @@ func (p *Parser) printNumber(literal string) {
 		return
 	}
 	value, _ := strconv.ParseFloat(literal, 64)
-	if math.IsInf(value, 0) {
-		p.Printed = append(p.Printed, "null"...)
-		return
-	}
-	const epsilon = 0x1p-52
-	text := strconv.FormatFloat(value, 'g', 15, 64)
-	if again, _ := strconv.ParseFloat(text, 64); math.Abs(again-value) > epsilon*max(math.Abs(again), math.Abs(value)) {
-		text = strconv.FormatFloat(value, 'g', 17, 64)
-	}
-	p.Printed = append(p.Printed, text...)
+	p.Printed = jsontext.AppendFloat(p.Printed, value)
 }

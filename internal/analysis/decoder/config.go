@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/match"
-	"testudo/internal/platform/jsonobject"
+	"testudo/internal/platform/jsontext"
 )
 
 // Numbers returns the id that Wazuh assigns to each decoder name: the name's position
@@ -37,8 +37,8 @@ func configs(nodes []*node, numbers map[string]int) []any {
 }
 
 // config returns the getconfig object of one decoder, including its children.
-func (n *node) config(numbers map[string]int) *jsonobject.Object {
-	o := new(jsonobject.Object)
+func (n *node) config(numbers map[string]int) *jsontext.Object {
+	o := new(jsontext.Object)
 	o.Add("id", numbers[n.info.Name])
 	o.Add("name", n.info.Name)
 	if n.info.Parent != "" {
@@ -86,8 +86,8 @@ func (n *node) config(numbers map[string]int) *jsonobject.Object {
 	return o
 }
 
-func patternConfig(p *match.Pattern) *jsonobject.Object {
-	o := new(jsonobject.Object)
+func patternConfig(p *match.Pattern) *jsontext.Object {
+	o := new(jsontext.Object)
 	o.Add("pattern", p.String())
 	o.Add("type", p.Language().String())
 	return o

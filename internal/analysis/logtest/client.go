@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/explain"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -74,9 +74,9 @@ func (c *Client) Try(ctx context.Context, location, line string, q explain.Quest
 	}
 	// Build the JSON by hand: encoding/json would replace bytes that aren't UTF-8.
 	request := fmt.Appendf(nil, `{"command":"log_processing","parameters":{"log_format":"syslog","location":%s,"event":%s,"options":{"explain":%s}`,
-		cjson.AppendString(nil, location), cjson.AppendString(nil, line), option)
+		jsontext.AppendRaw(nil, location), jsontext.AppendRaw(nil, line), option)
 	if c.token != "" {
-		request = cjson.AppendString(append(request, `,"token":`...), c.token)
+		request = jsontext.AppendRaw(append(request, `,"token":`...), c.token)
 	}
 	text, err := c.call(ctx, append(request, "}}"...))
 	if err != nil {
@@ -99,7 +99,7 @@ func (c *Client) Reset(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	request := fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, cjson.AppendString(nil, c.token))
+	request := fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, jsontext.AppendRaw(nil, c.token))
 	_, _ = c.call(ctx, request) // if this fails, the session times out
 	c.token = ""
 }

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/match"
-	"testudo/internal/platform/jsonobject"
+	"testudo/internal/platform/jsontext"
 )
 
 // Config returns the rules in the format of Wazuh's getconfig reply, ready for
@@ -17,7 +17,7 @@ import (
 func (t *Tree) Config(numbers map[string]int) []any { return configs(t.Roots, numbers) }
 
 // object is the JSON object of one rule.
-type object struct{ jsonobject.Object }
+type object struct{ jsontext.Object }
 
 func configs(nodes []*Node, numbers map[string]int) []any {
 	all := make([]any, len(nodes))
@@ -90,7 +90,7 @@ func (o *object) addPatterns(d *draft) {
 			if t.text == nil || textElements[i].name != name {
 				continue
 			}
-			p := new(jsonobject.Object)
+			p := new(jsontext.Object)
 			p.Add("pattern", *t.text)
 			if t.plain {
 				p.Add("type", "string")
@@ -107,7 +107,7 @@ func (o *object) addFields(d *draft) {
 	var fields []any
 	for _, c := range d.conditions {
 		if c.Test == Fits && len(fields) < len(d.fieldNames) { // <field> conditions come before the other patterns
-			field := new(jsonobject.Object)
+			field := new(jsontext.Object)
 			field.Add("name", d.fieldNames[len(fields)])
 			field.Add("pattern", c.Pattern.String())
 			field.Add("type", c.Pattern.Language().String())
@@ -126,7 +126,7 @@ func (o *object) addAddresses(name string, a addresses) {
 	}
 	list := make([]any, len(a.texts))
 	for i, text := range a.texts {
-		address := new(jsonobject.Object)
+		address := new(jsontext.Object)
 		address.Add("ip", shownAddress(text))
 		address.Add("negate", a.negate)
 		list[i] = address

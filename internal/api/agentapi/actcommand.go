@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // commandsFile lists the commands that agents have, a line each: name, program,
@@ -81,15 +82,15 @@ func commandText(a commandArgs, node string) (string, error) {
 	case alerted[0] != '{' || json.Compact(alert, alerted) != nil:
 		return "", &dapi.ArgumentError{Function: "run_command", Reason: "argument \"alert\" is no object"}
 	}
-	text := fault.AppendText([]byte(`{"version": 1, "origin": {"name": `), node)
+	text := jsontext.AppendASCII([]byte(`{"version": 1, "origin": {"name": `), node)
 	text = append(text, `, "module": "API"}, "command": `...)
-	text = fault.AppendText(text, a.Command)
+	text = jsontext.AppendASCII(text, a.Command)
 	text = append(text, `, "parameters": {"extra_args": [`...)
 	for i, argument := range a.Arguments {
 		if i > 0 {
 			text = append(text, ", "...)
 		}
-		text = fault.AppendText(text, argument)
+		text = jsontext.AppendASCII(text, argument)
 	}
 	text = append(text, `], "alert": `...)
 	text = append(text, alert.Bytes()...)

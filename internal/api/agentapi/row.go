@@ -2,13 +2,12 @@ package agentapi
 
 import (
 	"bytes"
-	"encoding/binary"
-	"encoding/json"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"testudo/internal/api/query"
+	"testudo/internal/platform/jsontext"
 )
 
 // lastMoment is the last second of the year 9999: what lies behind it has no
@@ -131,23 +130,7 @@ func (w *rowWriter) none(dst []byte) []byte {
 
 // plain tells whether a text stands in JSON as it is.
 func plain(text []byte) bool {
-	const each, high = 0x0101010101010101, 0x8080808080808080
-	rest := text
-	for ; len(rest) >= 8; rest = rest[8:] {
-		w := binary.LittleEndian.Uint64(rest)
-		quote, slash := w^'"'*each, w^'\\'*each
-		if (w|(w-' '*each)|(quote-each)|(slash-each))&high != 0 { // something else than letters and the like
-			break
-		}
-	}
-	ascii := true
-	for _, c := range rest {
-		if c < ' ' || c == '"' || c == '\\' {
-			return false
-		}
-		ascii = ascii && c < utf8.RuneSelf
-	}
-	return ascii || utf8.Valid(rest)
+	return jsontext.IsPlainASCII(text) || jsontext.IsPlain(text) && utf8.Valid(text)
 }
 
 // appendText appends a text in quotes.
@@ -155,13 +138,7 @@ func appendText(dst, text []byte) []byte {
 	if plain(text) {
 		return append(append(append(dst, '"'), text...), '"')
 	}
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(string(text)); err != nil {
-		return append(dst, `""`...) // cannot be: any text can be encoded
-	}
-	return append(dst, bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
+	return jsontext.AppendUTF8(dst, text)
 }
 
 // appendNames appends a list of the names in a text.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -41,7 +42,7 @@ func (a *API) AnswerAsExecutor(ctx context.Context, _ *unixsock.Conn, request []
 		if fault.Has(err, fault.ValidationFound) { // the API adds this number itself
 			finding = fmt.Sprint(fault.From(err).Extra)
 		}
-		return append(fault.AppendText([]byte(`{"error":1,"message":`), "ERROR: "+finding), '}')
+		return append(jsontext.AppendASCII([]byte(`{"error":1,"message":`), "ERROR: "+finding), '}')
 	}
 	return []byte("err " + executorDaemon + " is not installed")
 }

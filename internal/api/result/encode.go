@@ -3,6 +3,8 @@ package result
 import (
 	"encoding/json"
 	"strconv"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // Names of the classes of results on the wire.
@@ -102,7 +104,7 @@ const listOfItems = `{"affected_items": `
 
 func (a *Affected) append(dst []byte) []byte {
 	dst = append(dst, listOfItems...)
-	dst = appendList(dst, a.Items, func(dst []byte, v json.RawMessage) []byte { return append(dst, v...) })
+	dst = jsontext.AppendArray(dst, a.Items, func(dst []byte, v json.RawMessage) []byte { return append(dst, v...) })
 	return a.appendRest(dst)
 }
 
@@ -113,7 +115,7 @@ func (a *Affected) appendRest(dst []byte) []byte {
 	dst = append(dst, `, "sort_casting": `...)
 	dst = appendTexts(dst, a.casting())
 	dst = append(dst, `, "sort_ascending": `...)
-	dst = appendList(dst, a.ascending(), strconv.AppendBool)
+	dst = jsontext.AppendArray(dst, a.ascending(), strconv.AppendBool)
 	dst = append(dst, `, "total_affected_items": `...)
 	dst = strconv.AppendInt(dst, int64(a.Total), 10)
 	dst = append(dst, `, "total_failed_items": `...)
@@ -121,15 +123,15 @@ func (a *Affected) appendRest(dst []byte) []byte {
 	dst = append(dst, `, "dikt": `...)
 	dst = a.Extra.append(dst)
 	dst = append(dst, `, "all_msg": `...)
-	dst = appendText(dst, a.AllMsg)
+	dst = jsontext.AppendUTF8(dst, a.AllMsg)
 	dst = append(dst, `, "some_msg": `...)
-	dst = appendText(dst, a.SomeMsg)
+	dst = jsontext.AppendUTF8(dst, a.SomeMsg)
 	dst = append(dst, `, "none_msg": `...)
-	dst = appendText(dst, a.NoneMsg)
+	dst = jsontext.AppendUTF8(dst, a.NoneMsg)
 	dst = append(dst, `, "failed_items_keys": `...)
-	dst = appendList(dst, a.Failed, func(dst []byte, f Failure) []byte { return append(dst, f.Err.Bare()...) })
+	dst = jsontext.AppendArray(dst, a.Failed, func(dst []byte, f Failure) []byte { return append(dst, f.Err.Bare()...) })
 	dst = append(dst, `, "failed_items_values": `...)
-	dst = appendList(dst, a.Failed, func(dst []byte, f Failure) []byte { return appendList(dst, distinct(f.IDs), appendID) })
+	dst = jsontext.AppendArray(dst, a.Failed, func(dst []byte, f Failure) []byte { return jsontext.AppendArray(dst, distinct(f.IDs), appendID) })
 	return append(dst, '}')
 }
 
@@ -153,44 +155,12 @@ func appendTexts(dst []byte, list []string) []byte {
 	if list == nil {
 		return append(dst, "null"...)
 	}
-	return appendList(dst, list, appendText)
-}
-
-func appendText(dst []byte, s string) []byte {
-	if isSimple(s) {
-		return append(append(append(dst, '"'), s...), '"')
-	}
-	text, err := encode(s)
-	if err != nil {
-		return append(dst, `""`...) // cannot be: any string can be encoded
-	}
-	return append(dst, text...)
-}
-
-// isSimple tells whether s stands in JSON as it is.
-func isSimple(s string) bool {
-	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return false
-		}
-	}
-	return true
+	return jsontext.AppendArray(dst, list, jsontext.AppendUTF8)
 }
 
 func appendID(dst []byte, id ID) []byte {
 	if id.IsNumber() {
 		return append(dst, id.String()...)
 	}
-	return appendText(dst, id.String())
-}
-
-func appendList[T any](dst []byte, list []T, element func([]byte, T) []byte) []byte {
-	dst = append(dst, '[')
-	for i, v := range list {
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = element(dst, v)
-	}
-	return append(dst, ']')
+	return jsontext.AppendUTF8(dst, id.String())
 }

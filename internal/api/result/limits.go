@@ -1,11 +1,11 @@
 package result
 
 import (
-	"encoding/json"
 	"fmt"
 	"unicode/utf8"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // Limits bound what is decoded from a peer. A zero field takes the default.
@@ -43,13 +43,14 @@ func (l Limits) check(data []byte) error {
 	if len(data) > l.Bytes {
 		return undecodable("%d bytes, at most %d", len(data), l.Bytes)
 	}
-	if deeper(data, l.Depth) {
+	valid := jsontext.Validate(data, l.Depth) == nil
+	if !valid && jsontext.IsDeeper(data, l.Depth) {
 		return undecodable("nested deeper than %d", l.Depth)
 	}
 	if !utf8.Valid(data) {
 		return &fault.Error{Code: fault.NotJSON, Class: fault.ClassInternal, Extra: "not UTF-8"}
 	}
-	if !json.Valid(data) {
+	if !valid {
 		return &fault.Error{Code: fault.NotJSON, Class: fault.ClassInternal}
 	}
 	return nil
@@ -59,25 +60,4 @@ func (l Limits) check(data []byte) error {
 // with the reason.
 func undecodable(format string, a ...any) *fault.Error {
 	return fault.New(fault.Unspecified, "result: "+fmt.Sprintf(format, a...))
-}
-
-// deeper counts brackets outside texts.
-func deeper(data []byte, limit int) bool {
-	depth, inText := 0, false
-	for i := 0; i < len(data); i++ {
-		switch c := data[i]; {
-		case inText && c == '\\':
-			i++
-		case c == '"':
-			inText = !inText
-		case inText:
-		case c == '{' || c == '[':
-			if depth++; depth > limit {
-				return true
-			}
-		case c == '}' || c == ']':
-			depth--
-		}
-	}
-	return false
 }

@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"slices"
 	"strconv"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // values merges the values of two objects, member by member.
@@ -109,7 +111,7 @@ func (v values) twoTexts(a, b json.RawMessage) (json.RawMessage, error) {
 			return b, nil
 		}
 	}
-	return appendText(nil, left+"|"+right), nil
+	return jsontext.AppendUTF8(nil, left+"|"+right), nil
 }
 
 // twoLists appends the elements of b that a does not have.
@@ -133,7 +135,7 @@ func twoLists(a, b json.RawMessage) (json.RawMessage, error) {
 		seen[key] = struct{}{}
 		merged = append(merged, element)
 	}
-	return appendList(nil, merged, func(dst []byte, e json.RawMessage) []byte { return append(dst, e...) }), nil
+	return jsontext.AppendArray(nil, merged, func(dst []byte, e json.RawMessage) []byte { return append(dst, e...) }), nil
 }
 
 // canonical is equal for values that are equal as JSON, whatever their spaces,

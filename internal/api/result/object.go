@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // Object is a JSON object whose members keep their order.
@@ -58,7 +60,7 @@ func (o Object) append(dst []byte) []byte {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
-		dst = appendText(dst, m.Name)
+		dst = jsontext.AppendUTF8(dst, m.Name)
 		dst = append(dst, ": "...)
 		dst = append(dst, m.Value...)
 	}

@@ -3,7 +3,14 @@ package result
 import (
 	"encoding/json"
 	"slices"
+	"unicode/utf8"
+
+	"testudo/internal/platform/jsontext"
 )
+
+// anyDepth is the nesting limit for JSON that was validated or produced before. It is
+// the limit of encoding/json.
+const anyDepth = 10_000
 
 // fewMembers is how many members are searched one by one for a name.
 const fewMembers = 16
@@ -12,14 +19,12 @@ const fewMembers = 16
 func members(data []byte) (Object, error) {
 	out := make(Object, 0, 8)
 	var places map[string]int // by name, once there are many
-	err := eachMember(data, func(name, value json.RawMessage) error {
-		decoded, err := text(name)
-		if err != nil {
-			return err
-		}
+	s := jsontext.NewScanner(data, jsontext.Shallow)
+	for s.Enter('{'); s.More('}'); {
+		decoded, value := validUTF8(s.Key()), slices.Clip(s.Value(anyDepth))
 		if i := out.place(decoded, places); i >= 0 {
 			out[i].Value = value
-			return nil
+			continue
 		}
 		if len(out) == fewMembers {
 			places = make(map[string]int, 2*fewMembers)
@@ -31,12 +36,14 @@ func members(data []byte) (Object, error) {
 			places[decoded] = len(out)
 		}
 		out = append(out, Member{decoded, value})
-		return nil
-	})
-	if len(out) == 0 {
-		return nil, err
 	}
-	return out, err
+	if !s.OK() {
+		return nil, undecodable("no object")
+	}
+	if len(out) == 0 {
+		return nil, nil
+	}
+	return out, nil
 }
 
 // place finds a member, in places if there is one; -1 for none.
@@ -55,127 +62,48 @@ func (o Object) place(name string, places map[string]int) int {
 func lookUp(item json.RawMessage, path []string) json.RawMessage {
 	for _, step := range path {
 		var found json.RawMessage
-		err := eachMember(item, func(name, value json.RawMessage) error {
-			if decoded, err := text(name); err == nil && decoded == step {
-				found = value
+		s := jsontext.NewScanner([]byte(item), jsontext.Shallow)
+		for s.Enter('{'); s.More('}'); {
+			if name, value := s.Key(), s.Value(anyDepth); string(name) == step {
+				found = slices.Clip(value)
 			}
-			return nil
-		})
-		if err != nil {
-			return nil
 		}
 		item = found
 	}
 	return item
 }
 
-// eachMember gives the members of a JSON object that is known to be valid, the
-// names as JSON texts.
-func eachMember(data []byte, f func(name, value json.RawMessage) error) error {
-	s := splitter{data: data}
-	if s.next() != '{' {
-		return undecodable("no object")
-	}
-	for s.next() != '}' {
-		name := s.value()
-		s.next()
-		s.at++ // ':'
-		s.next()
-		if err := f(name, s.value()); err != nil {
-			return err
-		}
-		s.comma()
-	}
-	return nil
-}
-
 // elements splits a JSON list that is known to be valid into at most limit
 // elements.
 func elements(data []byte, limit int, what string) ([]json.RawMessage, error) {
-	s := splitter{data: data}
-	if s.next() != '[' {
-		return nil, undecodable("%s: no list", what)
-	}
 	var out []json.RawMessage
-	for s.next() != ']' {
+	s := jsontext.NewScanner(data, jsontext.Shallow)
+	for s.Enter('['); s.More(']'); {
 		if len(out) == limit {
 			return nil, undecodable("%s: more than %d", what, limit)
 		}
-		out = append(out, s.value())
-		s.comma()
+		out = append(out, slices.Clip(s.Value(anyDepth)))
+	}
+	if !s.OK() {
+		return nil, undecodable("%s: no list", what)
 	}
 	return out, nil
 }
 
-// splitter walks over JSON that is known to be valid.
-type splitter struct {
-	data   []byte
-	at     int
-	opened bool
-}
-
-// next gives the next byte that is no white space. The first call steps behind
-// the bracket it finds.
-func (s *splitter) next() byte {
-	for s.at < len(s.data) {
-		switch c := s.data[s.at]; c {
-		case ' ', '\t', '\n', '\r':
-			s.at++
-		default:
-			if !s.opened {
-				s.opened = true
-				s.at++
-			}
-			return c
-		}
-	}
-	return 0
-}
-
-// comma steps over a comma, if one comes next.
-func (s *splitter) comma() {
-	if s.next() == ',' {
-		s.at++
-	}
-}
-
-// value steps over one value that begins here.
-func (s *splitter) value() json.RawMessage {
-	start, depth, inText := s.at, 0, false
-	for ; s.at < len(s.data); s.at++ {
-		c := s.data[s.at]
-		switch {
-		case inText:
-			switch c {
-			case '\\':
-				s.at++
-			case '"':
-				inText = false
-			}
-		case c == '"':
-			inText = true
-		case c == '{' || c == '[':
-			depth++
-		case c == '}' || c == ']':
-			if depth == 0 {
-				return s.data[start:s.at:s.at]
-			}
-			depth--
-		case depth == 0 && (c == ',' || c == ':' || c == ' ' || c == '\t' || c == '\n' || c == '\r'):
-			return s.data[start:s.at:s.at]
-		}
-	}
-	return s.data[start:s.at:s.at]
-}
-
 // text decodes a JSON text.
-func text(raw json.RawMessage) (string, error) {
-	if n := len(raw); n >= 2 && raw[0] == '"' && isSimple(string(raw[1:n-1])) {
-		return string(raw[1 : n-1]), nil
-	}
-	var s string
-	if len(raw) == 0 || raw[0] != '"' || json.Unmarshal(raw, &s) != nil {
+func text(raw []byte) (string, error) {
+	s := jsontext.NewScanner(raw, jsontext.Strict)
+	decoded := s.String()
+	if s.End() != nil {
 		return "", undecodable("%.40q is no text", raw)
 	}
-	return s, nil
+	return validUTF8(decoded), nil
+}
+
+// validUTF8 replaces each byte of invalid UTF-8 with U+FFFD, as encoding/json does.
+func validUTF8(b []byte) string {
+	if utf8.Valid(b) {
+		return string(b)
+	}
+	return string([]rune(string(b)))
 }

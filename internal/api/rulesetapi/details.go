@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/jsontext"
 )
 
 // details is what a rule or decoder says beside its own fields: text, pattern
@@ -122,12 +123,5 @@ func (d *details) appendAttrs(dst []byte, attrs []ossecxml.Attr) []byte {
 
 // appendTexts writes a list of texts.
 func appendTexts(dst []byte, list []string) []byte {
-	dst = append(dst, '[')
-	for i, s := range list {
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = appendText(dst, s)
-	}
-	return append(dst, ']')
+	return jsontext.AppendArray(dst, list, appendText)
 }

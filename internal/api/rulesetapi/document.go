@@ -6,8 +6,8 @@ import (
 
 	"testudo/internal/analysis/rulexml"
 	"testudo/internal/api/ossecjson"
-	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/textfile"
 )
 
@@ -39,7 +39,7 @@ func lowerAttributes(elements []*ossecxml.Element) {
 
 // appendText writes s as a JSON string; what is no UTF-8 is replaced.
 func appendText(dst []byte, s string) []byte {
-	return fault.AppendText(dst, strings.ToValidUTF8(s, "\uFFFD"))
+	return jsontext.AppendASCII(dst, strings.ToValidUTF8(s, "\uFFFD"))
 }
 
 // document writes elements as one JSON object, as files are shown that are not

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // notYet is the date that get_health shows for an event that hasn't happened.
@@ -167,4 +167,4 @@ func appendDigits(dst []byte, n, digits int) []byte {
 
 func appendInt(dst []byte, n int) []byte { return strconv.AppendInt(dst, int64(n), 10) }
 
-func appendText(dst []byte, s string) []byte { return fault.AppendText(dst, s) }
+func appendText(dst []byte, s string) []byte { return jsontext.AppendASCII(dst, s) }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // maxDepth bounds the nesting of an extra message, both ways.
@@ -73,7 +75,7 @@ func appendJSON(dst []byte, v any, depth int) []byte {
 	case bool:
 		return strconv.AppendBool(dst, v)
 	case string:
-		return appendString(dst, v)
+		return jsontext.AppendASCII(dst, v)
 	case json.Number:
 		return appendNumber(dst, v)
 	case int:
@@ -81,7 +83,7 @@ func appendJSON(dst []byte, v any, depth int) []byte {
 	case int64:
 		return strconv.AppendInt(dst, v, 10)
 	case error:
-		return appendString(dst, v.Error())
+		return jsontext.AppendASCII(dst, v.Error())
 	case object:
 		return appendMembers(dst, v, depth)
 	case map[string]any:
@@ -102,14 +104,14 @@ func appendJSON(dst []byte, v any, depth int) []byte {
 	if text, err := json.Marshal(v); err == nil {
 		return append(dst, text...)
 	}
-	return appendString(dst, fmt.Sprint(v))
+	return jsontext.AppendASCII(dst, fmt.Sprint(v))
 }
 
 // appendNumber writes a number as it came. A json.Number made by hand may hold
 // anything, so what is no number is written as text.
 func appendNumber(dst []byte, n json.Number) []byte {
 	if _, err := strconv.ParseFloat(string(n), 64); err != nil || !json.Valid([]byte(n)) {
-		return appendString(dst, string(n))
+		return jsontext.AppendASCII(dst, string(n))
 	}
 	return append(dst, n...)
 }
@@ -120,7 +122,7 @@ func appendMembers(dst []byte, members object, depth int) []byte {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
-		dst = appendString(dst, m.key)
+		dst = jsontext.AppendASCII(dst, m.key)
 		dst = append(dst, ": "...)
 		dst = appendJSON(dst, m.value, depth+1)
 	}
@@ -128,49 +130,5 @@ func appendMembers(dst []byte, members object, depth int) []byte {
 }
 
 func appendList[T any](dst []byte, list []T, depth int) []byte {
-	dst = append(dst, '[')
-	for i, v := range list {
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = appendJSON(dst, v, depth+1)
-	}
-	return append(dst, ']')
-}
-
-// AppendText writes s to dst as a JSON string in the byte form of the reference.
-func AppendText(dst []byte, s string) []byte { return appendString(dst, s) }
-
-// appendString writes s as an ASCII JSON string: two-letter escapes where JSON
-// has them, \uXXXX (with surrogate pairs) for the rest.
-func appendString(dst []byte, s string) []byte {
-	const hex = "0123456789abcdef"
-	unit := func(dst []byte, u rune) []byte {
-		return append(dst, '\\', 'u', hex[u>>12&15], hex[u>>8&15], hex[u>>4&15], hex[u&15])
-	}
-	dst = append(dst, '"')
-	for _, r := range s {
-		switch {
-		case r == '"' || r == '\\':
-			dst = append(dst, '\\', byte(r))
-		case r == '\n':
-			dst = append(dst, `\n`...)
-		case r == '\r':
-			dst = append(dst, `\r`...)
-		case r == '\t':
-			dst = append(dst, `\t`...)
-		case r == '\b':
-			dst = append(dst, `\b`...)
-		case r == '\f':
-			dst = append(dst, `\f`...)
-		case r >= ' ' && r <= '~':
-			dst = append(dst, byte(r))
-		case r > 0xffff:
-			r -= 0x10000
-			dst = unit(unit(dst, 0xd800+r>>10), 0xdc00+r&0x3ff)
-		default:
-			dst = unit(dst, r)
-		}
-	}
-	return append(dst, '"')
+	return jsontext.AppendArray(dst, list, func(dst []byte, v T) []byte { return appendJSON(dst, v, depth+1) })
 }

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // ID names one resource that an error concerns: a text such as an agent's
@@ -59,7 +61,7 @@ func (id ID) append(dst []byte) []byte {
 	if id.number {
 		return append(dst, id.text...)
 	}
-	return appendString(dst, id.text)
+	return jsontext.AppendASCII(dst, id.text)
 }
 
 // UnmarshalJSON takes a JSON text or number. A number that is not a whole one

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // Bounds of what Parse takes from a peer. A larger JSON is kept as text; a
@@ -140,22 +142,4 @@ func toIDs(list []any) []ID {
 
 // tooDeep counts brackets outside strings, so that nesting is refused before
 // anything is decoded. The envelope itself takes two levels.
-func tooDeep(payload []byte) bool {
-	depth, inString := 0, false
-	for i := 0; i < len(payload); i++ {
-		switch c := payload[i]; {
-		case inString && c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case inString:
-		case c == '{' || c == '[':
-			if depth++; depth > maxDepth {
-				return true
-			}
-		case c == '}' || c == ']':
-			depth--
-		}
-	}
-	return false
-}
+func tooDeep(payload []byte) bool { return jsontext.IsDeeper(payload, maxDepth) }

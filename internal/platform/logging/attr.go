@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
-	"strings"
 	"time"
+
+	"testudo/internal/platform/jsontext"
 )
 
 const timeFormat = "2006-01-02T15:04:05.000Z07:00"
@@ -108,10 +109,8 @@ func appendJSONText(dst []byte, s string, limit int) []byte {
 	if left > 0 {
 		s += string(appendLeft(nil, left))
 	}
-	if plain(s) && !strings.ContainsAny(s, `"\`) {
-		dst = append(dst, '"')
-		dst = append(dst, s...)
-		return append(dst, '"')
+	if jsontext.IsPlainASCII(s) {
+		return jsontext.AppendRaw(dst, s)
 	}
 	quoted, err := json.Marshal(s)
 	if err != nil { // does not happen for strings

@@ -1,4 +1,4 @@
-package jsonobject
+package jsontext
 
 import (
 	"encoding/json"

@@ -1,13 +1,12 @@
-// Package jsonobject builds JSON objects whose members stay in the order in which
-// they are added. Structs do this, too, when all names are known.
-package jsonobject
+package jsontext
 
 import (
 	"bytes"
 	"encoding/json"
 )
 
-// Object is a JSON object. The zero value is empty.
+// Object builds a JSON object for encoding/json whose members keep the order in which
+// they were added. Use a struct instead if all names are known. The zero value is empty.
 type Object struct {
 	members []member
 }
@@ -17,7 +16,7 @@ type member struct {
 	value any
 }
 
-// Add adds a member. Values are for encoding/json.
+// Add appends a member. The value is encoded by encoding/json.
 func (o *Object) Add(name string, value any) { o.members = append(o.members, member{name, value}) }
 
 // MarshalJSON writes the members in their order. It leaves <, > and & as they are.
