@@ -1,9 +1,8 @@
-// Package inventory keeps the databases of single agents, queue/db/NNN.db: what
-// each agent has of packages, processes, ports and interfaces, its operating
-// system and hardware (docs/agentdb.md §12). One file belongs to one agent; 000
-// is the manager itself.
+// Package inventory manages the per-agent databases queue/db/NNN.db. Each holds one
+// agent's packages, processes, ports, network interfaces, operating system and hardware
+// (docs/agentdb.md §12). Agent 000 is the manager itself.
 //
-// A file that does not exist is made by the first request for it, as the
-// original does: whoever asks has made sure that the agent exists. Only so many
-// files are open at once; the one unused for longest is closed for the next.
+// As in Wazuh, the first request for a missing database creates it, so callers must
+// check that the agent exists. The number of open files is limited: the least recently
+// used one is closed to make room for the next.
 package inventory

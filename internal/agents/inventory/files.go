@@ -14,20 +14,21 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// fileMode is the original's.
+// fileMode is the mode that Wazuh gives these databases.
 const fileMode = fs.FileMode(0o640)
 
-// beside are the files that SQLite keeps beside a database.
+// sidecarSuffixes returns the suffixes of the files that SQLite keeps next to a
+// database.
 func beside() []string { return []string{"-journal", "-wal", "-shm"} }
 
 func fileName(id agent.ID) string { return id.String() + ".db" }
 
-// Exists tells whether the agent has a database.
+// Exists reports whether the agent has a database.
 func (s *Store) Exists(id agent.ID) bool {
 	s.mu.Lock()
 	h := s.open[id]
 	s.mu.Unlock()
-	return h != nil && !h.gone || s.onDisk(id) // an open file comes back if it is deleted
+	return h != nil && !h.gone || s.onDisk(id) // an open database is rebuilt if its file is deleted
 }
 
 func (s *Store) onDisk(id agent.ID) bool {
@@ -37,7 +38,7 @@ func (s *Store) onDisk(id agent.ID) bool {
 
 func (s *Store) path(id agent.ID) string { return filepath.Join(s.o.Dir, fileName(id)) }
 
-// openFile opens the agent's database, making it when there is none.
+// openFile opens the agent's database, creating it if necessary.
 func (s *Store) openFile(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) {
 	db, err := s.tryOpen(ctx, id)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -54,9 +55,9 @@ func (s *Store) openFile(ctx context.Context, id agent.ID) (*sqlitedb.DB, error)
 func (s *Store) tryOpen(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) {
 	o := sqlitedb.Options{
 		Path:          s.path(id),
-		Existing:      true, // as it is, journal mode included: other programs know it so
+		Existing:      true, // keep the file's journal mode, which other programs rely on
 		Readers:       readersPerFile,
-		NoForeignKeys: true, // files of the original name parents that no row has
+		NoForeignKeys: true, // Wazuh's files contain rows whose parent rows don't exist
 	}
 	db, err := sqlitedb.Open(ctx, o)
 	if err != nil {
@@ -79,7 +80,8 @@ func (s *Store) tryOpen(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) 
 	return db, nil
 }
 
-// refill starts an empty database if nothing of an overwritten one could be saved.
+// refill creates an empty database if nothing could be recovered from an overwritten
+// one.
 func (s *Store) refill(_ context.Context, path string) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -87,7 +89,7 @@ func (s *Store) refill(_ context.Context, path string) error {
 	return s.create(path)
 }
 
-// create makes an empty database.
+// create writes an empty database to path.
 func (s *Store) create(path string) error {
 	data, err := s.template.get(s.o.Dir)
 	if err != nil {
@@ -103,18 +105,18 @@ func (s *Store) create(path string) error {
 	})
 }
 
-// templateName is the beginning of the names of directories in which empty
-// databases are made.
+// templateName is the name prefix of the temporary directories in which the template is
+// built.
 const templateName = ".template-"
 
-// template is an empty database, made when it is needed for the first time.
+// template holds the bytes of an empty database. It is built on first use.
 type template struct {
 	mu   sync.Mutex
 	data []byte
 }
 
-// get returns its bytes. A failure, as of a full disk, is not for ever: the next
-// call tries again.
+// get returns the template's bytes. If building it fails, for example on a full disk,
+// the next call tries again.
 func (t *template) get(dir string) (data []byte, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -124,7 +126,7 @@ func (t *template) get(dir string) (data []byte, err error) {
 	return t.data, err
 }
 
-// removeTemplates removes what a killed process has left of them.
+// removeTemplates removes the template directories that a killed process left behind.
 func removeTemplates(root *os.Root) error {
 	names, err := fs.Glob(root.FS(), templateName+"*")
 	for _, name := range names {
@@ -133,7 +135,7 @@ func removeTemplates(root *os.Root) error {
 	return err
 }
 
-// newTemplate returns the bytes of an empty database, which it makes in dir.
+// newTemplate builds an empty database below dir and returns its bytes.
 func newTemplate(dir string) (data []byte, err error) {
 	work, err := os.MkdirTemp(dir, templateName+"*")
 	if err != nil {
@@ -141,7 +143,8 @@ func newTemplate(dir string) (data []byte, err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 	path := filepath.Join(work, "template.db")
-	// Making it takes milliseconds and everybody waits for it: no deadline.
+	// No deadline: this takes milliseconds, and all other requests for a new file wait
+	// for it.
 	ctx := context.Background()
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Mode: fileMode, Rollback: true})
 	if err != nil {
@@ -156,19 +159,19 @@ func newTemplate(dir string) (data []byte, err error) {
 	return os.ReadFile(path)
 }
 
-// Removal is what became of an agent's database in Remove, in the words of the
-// socket's reply (docs/agentdb.md §13).
+// Removal is the outcome of Remove for one agent, worded as in the wdb socket's reply
+// (docs/agentdb.md §13).
 type Removal string
 
 // The outcomes of a removal.
 const (
 	Removed      Removal = "ok"
 	CannotClose  Removal = "Can't close"
-	CannotDelete Removal = "Can't delete" // also when there is no file
+	CannotDelete Removal = "Can't delete" // also if the file doesn't exist
 )
 
-// Remove closes and deletes the databases of the agents. Requests that run on
-// them are interrupted.
+// Remove closes and deletes the agents' databases. It interrupts requests that are
+// running on them.
 func (s *Store) Remove(ctx context.Context, ids []agent.ID) map[agent.ID]Removal {
 	done := make(map[agent.ID]Removal, len(ids))
 	for _, id := range ids {
@@ -215,8 +218,8 @@ func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 	return CannotDelete
 }
 
-// bar puts a handle in the place of the agent's that nobody can use until the
-// caller closes its ready, and returns the one that was there.
+// block replaces the agent's handle with a placeholder and returns both. Other requests
+// for the agent wait until the caller closes the placeholder's ready channel.
 func (s *Store) bar(ctx context.Context, id agent.ID) (bar, old *handle, err error) {
 	for {
 		s.mu.Lock()
@@ -234,7 +237,7 @@ func (s *Store) bar(ctx context.Context, id agent.ID) (bar, old *handle, err err
 		}
 		s.mu.Unlock()
 		select {
-		case <-old.ready: // opened, or removed by somebody else
+		case <-old.ready: // another goroutine has finished opening or removing it
 		case <-ctx.Done():
 			return nil, nil, ctx.Err()
 		}

@@ -10,19 +10,18 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// MaxReply is how many bytes of an answer the socket sends, with the word before
-// it. SQL stops collecting rows beyond it.
+// MaxReply is the maximum size in bytes of a reply on the wdb socket, including its
+// status word. SQL stops collecting rows beyond it.
 const MaxReply = 65536
 
-// routineWrite matches the statements that may write without Options.Writable. The
-// original's API clears results with them, and its vulnerability detector records scans.
+// routineWrite matches the statements that may write without Options.Writable. Wazuh's
+// API uses them to clear scan results, and its vulnerability detector to record scans.
 var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
 
-// SQL runs the first statement of the text on the agent's database and returns
-// its rows as a JSON array (docs/agentdb.md §5); "[]" when it has none. An array
-// longer than MaxReply ends somewhere behind that length and is no whole JSON:
-// the caller cuts it. Errors: ErrQuery, ErrWriteRefused, ErrOpen, ErrClosed and
-// those of the context.
+// SQL runs the first statement in the text on the agent's database and returns the rows
+// as a JSON array (docs/agentdb.md §5), or "[]" if there are none. It stops adding rows
+// once the array exceeds MaxReply; the caller must truncate such a result. It returns
+// ErrQuery, ErrWriteRefused, ErrOpen, ErrClosed or the context's error.
 func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte, error) {
 	var rows []byte
 	err := s.with(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
@@ -30,7 +29,8 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 			rows, err = runStatement(c, statement)
 			return err
 		}
-		// Reading connections refuse to write, whatever words the text uses for it.
+		// Try a read-only connection first. It detects every write, however the
+		// statement is phrased.
 		err := db.Read(ctx, run)
 		if !errors.Is(err, sqlitedb.ErrReadOnly) {
 			return err
@@ -46,8 +46,8 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 	return rows, nil
 }
 
-// queryError tells the caller's end and our own sentinels from what the
-// database says.
+// queryError wraps a database error in ErrQuery. It returns this package's own errors
+// unchanged, and the context's cause if the context has ended.
 func queryError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -60,8 +60,8 @@ func queryError(ctx context.Context, err error) error {
 	return fmt.Errorf("%w: %w", ErrQuery, err)
 }
 
-// runStatement runs one statement of a client and returns its rows. SQLite
-// itself refuses what reaches beyond the database, such as ATTACH.
+// runStatement runs a client's statement and returns the rows as JSON. SQLite itself
+// rejects statements that access other files, such as ATTACH.
 func runStatement(c *sqlitedb.Conn, statement string) (rows []byte, err error) {
 	err = sqlitedb.Guard(c, func() error {
 		rows = []byte{'['}
@@ -84,5 +84,5 @@ func runStatement(c *sqlitedb.Conn, statement string) (rows []byte, err error) {
 	return rows, err
 }
 
-// errEnough ends a statement whose further rows no reply can hold.
+// errReplyFull stops a statement when the reply has no room for more rows.
 var errEnough = errors.New("enough rows")

@@ -8,10 +8,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Lookup runs one statement on a database that this node only reads, such as the
-// MITRE data in var/db/mitre.db. It returns the rows as Store.SQL does. The file
-// is opened for this statement alone: it may be absent at first, or replaced.
-// Errors: ErrOpen, ErrQuery, ErrWriteRefused and those of the context.
+// Lookup runs one statement on a read-only database, such as the MITRE data in
+// var/db/mitre.db, and returns the rows as Store.SQL does. It opens the file for each
+// call, because the file may appear later or be replaced. It returns ErrOpen, ErrQuery,
+// ErrWriteRefused or the context's error.
 func Lookup(ctx context.Context, path, statement string) (rows []byte, err error) {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
 		Path: path, ReadOnly: true, Readers: 1, Setup: func(*sqlitedb.Conn) error { return nil },

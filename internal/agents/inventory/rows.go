@@ -7,8 +7,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// appendRow adds the current row of stmt as a JSON object: columns in order,
-// NULLs left out (docs/agentdb.md §5).
+// appendRow appends the current row of stmt as a JSON object. It keeps the column order
+// and omits NULLs (docs/agentdb.md §5).
 func appendRow(b []byte, stmt *sqlitedb.Stmt) []byte {
 	b = append(b, '{')
 	first := true

@@ -2,18 +2,18 @@ package inventory
 
 import "strconv"
 
-// schemaVersion is what the table metadata says (docs/agentdb.md §12).
+// schemaVersion is the current db_version in the metadata table (docs/agentdb.md §12).
 const schemaVersion = 13
 
-// schema is the statements that make an agent's database, in order. Tables,
-// columns, keys, checks and names of indices are those that readers and writers
-// of such files rely on. The references between the tables of interfaces and of
-// policies are left out: nobody enforces them.
+// schema returns the statements that create an agent's database, in order. Tables,
+// columns, keys, checks and index names match Wazuh's, because other programs rely on
+// them. The foreign keys of the interface and policy tables are omitted, since they are
+// never enforced.
 func schema() []string {
 	return append(inventoryTables(), otherTables()...)
 }
 
-// inventoryTables are what the inventory endpoints read.
+// inventoryTables returns the tables that the API's inventory endpoints read.
 func inventoryTables() []string {
 	return []string{
 		`CREATE TABLE sys_osinfo (
@@ -83,7 +83,7 @@ func inventoryTables() []string {
 	}
 }
 
-// firstRows are what a database has before an agent delivered anything.
+// firstRows returns the statements that insert the initial rows of a new database.
 func firstRows() []string {
 	return []string{
 		`REPLACE INTO metadata (key, value) VALUES ('db_version', '` + strconv.Itoa(schemaVersion) + `')`,

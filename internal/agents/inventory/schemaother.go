@@ -1,7 +1,7 @@
 package inventory
 
-// otherTables are those of services that are not ours but whose tables readers
-// expect to be there: file integrity, policies, vulnerabilities, events.
+// otherTables returns the tables for file integrity, policies, vulnerabilities and
+// events. Other services fill them, but readers expect them to exist.
 func otherTables() []string {
 	return append(append(eventTables(), policyTables()...), vulnerabilityTables()...)
 }
@@ -73,9 +73,9 @@ func policyTables() []string {
 	}
 }
 
-// vulnerabilityTables includes what keeps the findings in step with the
-// inventory: a removed package makes its findings obsolete, a change among the
-// hotfixes asks for a new look at the system.
+// vulnerabilityTables returns the vulnerability tables and their triggers. Removing a
+// package marks its findings as obsolete, and adding or removing a hotfix marks the
+// operating system for a new scan.
 func vulnerabilityTables() []string {
 	return []string{
 		`CREATE TABLE vuln_metadata (LAST_PARTIAL_SCAN INTEGER, LAST_FULL_SCAN INTEGER)`,

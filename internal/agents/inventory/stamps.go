@@ -10,7 +10,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// stamp is a file as the last request left it. The zero value says only that the file existed.
+// stamp records a file's inode, size and modification time after the last request. The
+// zero value records only that the file existed.
 type stamp struct {
 	inode       uint64
 	size, mtime int64

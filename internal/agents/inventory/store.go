@@ -20,28 +20,27 @@ const (
 	readersPerFile = 2
 )
 
-// Options says where the databases are and what is allowed.
+// Options configures a Store.
 type Options struct {
-	Dir      string        // directory of the files: HOME/queue/db
-	Writable bool          // SQL may write
-	MaxOpen  int           // files open at once, and requests that run at once; 0 means 64
-	Timeout  time.Duration // of one request; 0 means 30 s
-	Log      *slog.Logger  // nil: nothing is logged
-	Health   *status.Board // gets files that vanish and can't be rebuilt; may be nil
-	Backups  string        // directory for copies made before an upgrade; Dir unless set
+	Dir      string        // directory of the databases: HOME/queue/db
+	Writable bool          // whether Store.SQL may write
+	MaxOpen  int           // limit on open files and on concurrent requests; 0 means 64
+	Timeout  time.Duration // per request; 0 means 30 s
+	Log      *slog.Logger  // nil disables logging
+	Health   *status.Board // receives reports of deleted files that can't be rebuilt; may be nil
+	Backups  string        // directory for the backups taken before an upgrade; defaults to Dir
 }
 
-// Store gives access to the databases of all agents. It is safe for use by many
-// goroutines.
+// Store gives access to the databases of all agents. It is safe for concurrent use.
 type Store struct {
 	o        Options
-	turns    chan struct{} // one token for each request that runs, MaxOpen at most
+	turns    chan struct{} // semaphore that limits running requests to MaxOpen
 	template template
 
 	mu     sync.Mutex
 	open   map[agent.ID]*handle
-	stamps map[agent.ID]stamp // of the files on which no request runs
-	clock  uint64             // counts uses, to find the handle unused for longest
+	stamps map[agent.ID]stamp // for files without a running request
+	clock  uint64             // counts uses, to find the least recently used handle
 	closed bool
 }
 
@@ -50,14 +49,15 @@ type handle struct {
 	ready chan struct{} // closed when db or err is set, or the removal is done
 	db    *sqlitedb.DB
 	err   error
-	gone  bool // the handle was for a removal: look again
+	gone  bool // a placeholder from Store.block; waiters must look the agent up again
 
-	// Guarded by the mu of the Store.
+	// Guarded by Store.mu.
 	users int
 	used  uint64
 }
 
-// Open prepares the store; no database is opened yet. The directory must exist.
+// Open returns a Store for a directory, which must exist. Databases are opened on
+// demand.
 func Open(o Options) (*Store, error) {
 	if o.MaxOpen < 1 {
 		o.MaxOpen = defaultMaxOpen
@@ -83,7 +83,7 @@ func Open(o Options) (*Store, error) {
 	return &Store{o: o, turns: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}, stamps: stamps}, nil
 }
 
-// Close interrupts what runs and closes every database.
+// Close interrupts running requests and closes every database.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	if s.closed {
@@ -104,8 +104,9 @@ func (s *Store) Close() error {
 	return errors.Join(errs...)
 }
 
-// with calls fn with the agent's database and a context that ends after the
-// time a request may take.
+// withDB calls fn with the agent's database and a context that ends after
+// Options.Timeout. If fn fails because the file was overwritten, withDB reopens the
+// file and retries once.
 func (s *Store) with(ctx context.Context, id agent.ID, fn func(context.Context, *sqlitedb.DB) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -129,8 +130,9 @@ func (s *Store) with(ctx context.Context, id agent.ID, fn func(context.Context, 
 	}
 }
 
-// acquire returns the handle of the agent's database, opened, with one user
-// more. The caller holds one of the turns, so not all handles are in use.
+// acquire opens the agent's database if necessary and returns its handle, which the
+// caller must release. The caller holds one of s.slots, so an idle handle can always be
+// evicted.
 func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 	for {
 		h, victim, mine, err := s.enter(id)
@@ -141,7 +143,8 @@ func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 			s.shut(victim)
 		}
 		if mine {
-			// Others may wait for the same file: it does not end with this caller.
+			// Other requests may be waiting for this file, so ignore this caller's
+			// cancellation.
 			h.db, h.err = s.openFile(context.WithoutCancel(ctx), id)
 			if h.err != nil {
 				s.drop(id, h)
@@ -166,8 +169,9 @@ func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 	}
 }
 
-// enter finds the agent's handle or puts a new one in, which is then the
-// caller's to open (mine) after closing the victim that made room for it.
+// enter returns the agent's handle and counts the caller as a user. If mine is true the
+// handle is new: the caller must close the evicted victim, if any, and then open the
+// database.
 func (s *Store) enter(id agent.ID) (h, victim *handle, mine bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,8 +193,8 @@ func (s *Store) enter(id agent.ID) (h, victim *handle, mine bool, err error) {
 	return h, victim, mine, nil
 }
 
-// makeRoomLocked takes out the handle unused for longest when as many are open
-// as may be.
+// evictLocked removes and returns the least recently used idle handle if MaxOpen files
+// are open. Otherwise it returns nil.
 func (s *Store) makeRoomLocked() *handle {
 	if len(s.open) < s.o.MaxOpen {
 		return nil
@@ -216,7 +220,7 @@ func (s *Store) release(id agent.ID, h *handle) {
 	}
 }
 
-// drop forgets a handle that could not be opened.
+// drop removes h from the open handles, unless another handle has replaced it.
 func (s *Store) drop(id agent.ID, h *handle) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -225,8 +229,8 @@ func (s *Store) drop(id agent.ID, h *handle) {
 	}
 }
 
-// shut closes a database that is no longer among the open ones. A failure loses
-// nothing that was committed.
+// closeHandle closes a database that has been removed from s.open. It only logs a
+// failure, because committed data is safe.
 func (s *Store) shut(h *handle) {
 	<-h.ready
 	if h.db == nil {

@@ -186,7 +186,7 @@ func TestRemove(t *testing.T) {
 	if left, _ := os.ReadDir(s.o.Dir); len(left) != 0 {
 		t.Errorf("left: %v", left)
 	}
-	// The next request makes a new one.
+	// The next request creates a new database.
 	query(t, s, 1, "select 1")
 	if !s.Exists(1) {
 		t.Error("no file")
@@ -224,7 +224,7 @@ func TestOpen_DamagedFile(t *testing.T) {
 	}
 }
 
-// What was missing for a new database may come back.
+// A failure to create a database must not be cached.
 func TestOpen_AfterAFailureToMakeOne(t *testing.T) {
 	s := openStore(t, Options{})
 	away := s.o.Dir + "-away"
@@ -267,8 +267,8 @@ func TestClose_EndsRequests(t *testing.T) {
 	}
 }
 
-// TestSchema compares tables, columns and indices with those of a file that the
-// original made.
+// TestSchema compares tables, columns and indices with those of a database created by
+// Wazuh.
 func TestSchema(t *testing.T) {
 	s := openStore(t, Options{})
 	var got []string

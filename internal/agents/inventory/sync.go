@@ -14,13 +14,13 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Sync stores one record of an agent's inventory (docs/agentdb.md §12). kind is
-// what it is of ("packages"), operation INSERTED or MODIFIED, which both mean
-// that it is so now, or DELETED. record is a JSON object. Errors: ErrSync,
-// ErrOpen, ErrClosed and those of the context.
+// Sync stores or deletes one record of an agent's inventory (docs/agentdb.md §12). kind
+// selects the table, for example "packages". operation is INSERTED or MODIFIED, which
+// are both upserts, or DELETED. record is a JSON object. Sync returns ErrSync, ErrOpen,
+// ErrClosed or the context's error.
 //
-// Unlike the original, numbers are kept up to 63 bits, and records whose key is
-// empty replace one another.
+// Unlike Wazuh, it keeps numbers of up to 63 bits, and records with an empty key
+// replace one another.
 func (s *Store) Sync(ctx context.Context, id agent.ID, kind, operation string, record []byte) error {
 	err := s.sync(ctx, id, kind, operation, record)
 	switch {
@@ -56,11 +56,11 @@ func (s *Store) sync(ctx context.Context, id agent.ID, kind, operation string, r
 	})
 }
 
-// record is a record's values, ready to be written.
+// record holds the converted values of one inventory record.
 type record struct {
-	keys   []any // of the columns that are key
-	insert []any // of all columns
-	update []any // of all columns, where what is absent is NULL
+	keys   []any // values of the key columns
+	insert []any // values of all columns for an INSERT
+	update []any // values of all columns for an UPDATE; absent members are NULL
 }
 
 func readRecord(t syncTable, data []byte) (r record, err error) {
@@ -91,7 +91,7 @@ func readRecord(t syncTable, data []byte) (r record, err error) {
 	return r, nil
 }
 
-// where finds the row by its key.
+// where returns the WHERE clause that selects a row by its key.
 func (t syncTable) where() string {
 	var b strings.Builder
 	b.WriteString(" WHERE scan_id = 0")
@@ -139,7 +139,7 @@ func (r record) store(c *sqlitedb.Conn, t syncTable) error {
 
 var errKind = errors.New("value of the wrong kind")
 
-// values converts a member to what is written on insert and on update.
+// values converts a JSON value to the column values for an INSERT and for an UPDATE.
 func (r rule) values(v any) (insert, update any, err error) {
 	switch v.(type) {
 	case nil:
@@ -155,7 +155,7 @@ func (r rule) values(v any) (insert, update any, err error) {
 	default:
 		return nil, nil, errKind
 	}
-	written := fmt.Sprint(v) // both are texts
+	written := fmt.Sprint(v) // string and json.Number both print as their text
 	if r == text || r == plain {
 		written, _, _ = strings.Cut(written, "\x00")
 		if written == "" && r == text {
@@ -170,7 +170,7 @@ func (r rule) values(v any) (insert, update any, err error) {
 	return n, n, err
 }
 
-// number converts a decimal number; nil is NULL.
+// number parses a decimal number by the rule. A nil result means NULL.
 func (r rule) number(written string) (any, error) {
 	f, err := strconv.ParseFloat(written, 64)
 	if err != nil || math.IsNaN(f) || math.IsInf(f, 0) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestSync_Dialogue replays records and compares what is then in the tables with
-// what the original has after the same ones.
+// TestSync_Dialogue replays a recorded session and checks that the tables end up as
+// they did in Wazuh.
 func TestSync_Dialogue(t *testing.T) {
 	s := openStore(t, Options{})
 	data, err := os.ReadFile("testdata/sync.txt")
@@ -69,7 +69,7 @@ func FuzzSync(f *testing.F) {
 			return
 		}
 		if !json.Valid([]byte(strings.TrimRight(text, " ]}"))) && !json.Valid([]byte(text)) {
-			return // what follows the object is not looked at
+			return // text after the object is ignored
 		}
 		if len(r.insert) != len(table.columns) || len(r.update) != len(table.columns) {
 			t.Fatalf("%d values for %d columns", len(r.insert), len(table.columns))

@@ -1,9 +1,9 @@
 package inventory
 
-// column is how a member of a record becomes a column (docs/agentdb.md §12).
+// column maps a member of a JSON record to a table column (docs/agentdb.md §12).
 type column struct {
 	name   string
-	member string // of the record; "" where it has the column's name
+	member string // name in the record; "" if it equals the column's name
 	rule   rule
 	key    bool
 }
@@ -11,21 +11,21 @@ type column struct {
 type rule int
 
 const (
-	text     rule = iota // the empty text is NULL
-	plain                // text that may be empty, and is when it is absent
-	integer              // 0 when it is absent
-	positive             // hardware: NULL unless greater than 0
-	speed                // positive, with a fraction
-	percent              // positive, and at most 100
+	text     rule = iota // text; an empty string becomes NULL
+	plain                // text that may be empty; an absent value is inserted as ""
+	integer              // an absent value is inserted as 0
+	positive             // integer; NULL unless greater than 0
+	speed                // like positive, but keeps the fraction
+	percent              // like positive, but NULL above 100
 )
 
-// kept is a column that records do not fill.
+// fixedColumn is a column that records have no value for.
 type kept struct {
 	name  string
-	value any // on insert
+	value any // written on insert only
 }
 
-// syncTable is one kind of record.
+// syncTable describes the table for one kind of record.
 type syncTable struct {
 	name    string
 	columns []column
@@ -52,7 +52,7 @@ func join(parts ...[]column) []column {
 	return append(all, column{name: "checksum", rule: plain})
 }
 
-// keys marks columns as the key of the table, beside scan_id.
+// keys marks columns as the table's key. scan_id is always part of the key too.
 func keys(columns ...column) []column {
 	for i := range columns {
 		columns[i].key = true

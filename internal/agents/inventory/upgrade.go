@@ -16,7 +16,8 @@ import (
 // noTables is the version of an empty file.
 const noTables = -1
 
-// readVersion returns the version of the schema; 0 for releases before 3.8.
+// readVersion returns the schema version. It is 0 for files from Wazuh releases before
+// 3.8.
 func readVersion(ctx context.Context, db *sqlitedb.DB) (version int, err error) {
 	err = db.Alone(ctx, func(c *sqlitedb.Conn) error {
 		tables, err := sqlitedb.Tables(c)
@@ -128,7 +129,8 @@ func attributeNames() string {
 func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, cause error) bool {
 	version, err := readVersion(ctx, h.db)
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(err)
-	// A read-only database isn't rebuilt: the log has advised to delete it.
+	// A deleted read-only database isn't rebuilt, because our log message told the
+	// operator to delete it.
 	stale := errors.Is(err, sqlitedb.ErrReadOnly) && !s.onDisk(id)
 	if !damaged && !stale && (err != nil || version == schemaVersion) {
 		return false

@@ -2,23 +2,22 @@ package fault
 
 import "strconv"
 
-// Code is the number of an error, as peers and administrators know it
-// (docs/errors.md).
+// Code is a Wazuh error number (docs/errors.md).
 type Code int
 
-// Codes met on the paths of the cluster. The text of each is Code.Text.
+// Codes that the cluster uses. Code.Text returns the message of each.
 const (
-	Unspecified         Code = 1000 // anything unexpected; the reason is the extra message
-	SocketMissing       Code = 1013 // the Unix socket of a daemon cannot be reached
-	SocketTalk          Code = 1014 // talking to such a socket broke off
-	DaemonsNotReady     Code = 1017 // extra: node_name, not_ready_daemons
-	UnknownComponent    Code = 1101 // component not known, or its configuration unreadable
+	Unspecified         Code = 1000 // any unexpected error; the extra message gives the reason
+	SocketMissing       Code = 1013 // a daemon's Unix socket is unreachable
+	SocketTalk          Code = 1014 // communication with a daemon's socket failed
+	DaemonsNotReady     Code = 1017 // the extra message is an object with node_name and not_ready_daemons
+	UnknownComponent    Code = 1101 // the component is unknown or its configuration is unreadable
 	SectionAbsent       Code = 1106 // a section is not in the configuration
 	OptionsFile         Code = 1107 // the file of internal options is missing
 	OptionMissing       Code = 1108 // an internal option is missing
 	OptionNotNumber     Code = 1109 // an internal option is not a number
 	OptionRange         Code = 1110 // an internal option is out of its range
-	TemporaryUnusable   Code = 1119 // the directory of temporary files is not usable
+	TemporaryUnusable   Code = 1119 // the temporary directory is unusable
 	SocketRefused       Code = 1121 // a socket refuses connections
 	BadOffset           Code = 1400
 	BadLimit            Code = 1401
@@ -35,11 +34,11 @@ const (
 	DatabaseRefused     Code = 2003 // the agent database answered with an error
 	DatabaseUnreachable Code = 2005
 	DatabaseRead        Code = 2007
-	DatabaseRights      Code = 2008 // the database of rights is corrupt
+	DatabaseRights      Code = 2008 // the RBAC database is corrupt
 	DatabaseTooLarge    Code = 2009
 	DatabaseCut         Code = 2010
 
-	RemoteText       Code = 3000 // an `err` reply that was plain text; the text is the extra message
+	RemoteText       Code = 3000 // a peer's `err` reply in plain text, which becomes the extra message
 	BundleWrite      Code = 3001
 	PIDFile          Code = 3002
 	ClusterConfig    Code = 3004
@@ -52,7 +51,7 @@ const (
 	Directory        Code = 3015
 	ErrorResponse    Code = 3016
 	SendRequest      Code = 3018
-	MasterTool       Code = 3019 // extra: EXECUTABLE_NAME, MASTER_IP
+	MasterTool       Code = 3019 // the extra message is an object with EXECUTABLE_NAME and MASTER_IP
 	RequestTimeout   Code = 3020
 	APITimeout       Code = 3021
 	UnknownNode      Code = 3022
@@ -73,12 +72,12 @@ const (
 	ExtraValid       Code = 3038
 	ReceiveTimeout   Code = 3039
 	ReceiveFile      Code = 3040
-	Busy             Code = 3090 // Testudo's own: too many requests at once
+	Busy             Code = 3090 // too many concurrent requests; Wazuh doesn't have this code
 	PermissionDenied Code = 4000
 )
 
-// Class is the kind of an error on the wire: the name by which the receiver
-// finds the title and the form of it.
+// Class is the name of an error's Python exception class on the wire. It determines the
+// error's title and whether it has ids.
 type Class string
 
 // All classes that exist on the wire.
@@ -93,8 +92,7 @@ const (
 	ClassNotAcceptable Class = "WazuhNotAcceptable"
 )
 
-// Title is the human title that belongs to the class, empty for a class that
-// does not exist.
+// Title returns the class's human-readable title, or "" for an unknown class.
 func (c Class) Title() string {
 	switch c {
 	case ClassException:
@@ -117,10 +115,10 @@ func (c Class) Title() string {
 	return ""
 }
 
-// Known tells whether the class exists on the wire.
+// Known reports whether c is one of the Class constants.
 func (c Class) Known() bool { return c.Title() != "" }
 
-// hasIDs tells whether errors of the class carry the key `ids`.
+// hasIDs reports whether errors of the class have the JSON key `ids`.
 func (c Class) hasIDs() bool {
 	switch c {
 	case ClassBadRequest, ClassPermission, ClassNotFound, ClassTooMany, ClassNotAcceptable:
@@ -129,12 +127,12 @@ func (c Class) hasIDs() bool {
 	return false
 }
 
-// HasIDs tells whether the error carries ids on the wire: its class is one of
-// those of the API.
+// HasIDs reports whether the error's JSON includes ids. Only the API's error classes
+// do.
 func (e *Error) HasIDs() bool { return e.class().hasIDs() }
 
-// Text is the fixed text of the code: the beginning by which peers and
-// administrators recognise it. A code without one gives "Code N".
+// Text returns the fixed message of the code, by which peers and administrators
+// recognise the error. For an unknown code it returns "Code N".
 func (c Code) Text() string {
 	if d, ok := define(c); ok {
 		return d.text
@@ -142,8 +140,8 @@ func (c Code) Text() string {
 	return "Code " + strconv.Itoa(int(c))
 }
 
-// Class is the class in which the code is normally sent; ClassInternal for a
-// code that is not listed.
+// Class returns the class that the code is normally sent with, or ClassInternal for an
+// unknown code.
 func (c Code) Class() Class {
 	if d, ok := define(c); ok {
 		return d.class
@@ -151,8 +149,8 @@ func (c Code) Class() Class {
 	return ClassInternal
 }
 
-// Advice says in one sentence what an operator should do about the code, or
-// is empty. It is for logs and command lines, never for the wire.
+// Advice returns a short hint for the operator, or "". It is meant for logs and command
+// output, and is never sent to a peer.
 func (c Code) Advice() string {
 	d, _ := define(c)
 	return d.advice

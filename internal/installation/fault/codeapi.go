@@ -1,13 +1,13 @@
 package fault
 
-// Codes of requests about agents, groups, files and daemons, as users of the
-// API know them (docs/errors.md §3).
+// Codes that the API returns for requests about agents, groups, files and daemons
+// (docs/errors.md §3).
 const (
-	PoolUnusable      Code = 900 // the original's child process cannot be started
-	PoolBroken        Code = 901 // the original's child process died
+	PoolUnusable      Code = 900 // Wazuh's API can't start its child process
+	PoolBroken        Code = 901 // the child process of Wazuh's API died
 	FileUnreadable    Code = 1005
-	FileAbsent        Code = 1006 // or not permitted
-	QueueUnreachable  Code = 1010 // a daemon's queue
+	FileAbsent        Code = 1006 // the file is missing or access is denied
+	QueueUnreachable  Code = 1010 // a daemon's queue socket is unreachable
 	QueueSend         Code = 1011
 	QueueMessage      Code = 1012
 	NoAgentVersion    Code = 1015 // the agent never connected
@@ -17,12 +17,12 @@ const (
 	InvalidSection    Code = 1102
 	InvalidField      Code = 1103
 	InvalidFileType   Code = 1104
-	AgentFileOnly     Code = 1111 // of a group's files only its configuration may be uploaded
+	AgentFileOnly     Code = 1111 // agent.conf is the only group file that can be uploaded
 	EmptyFile         Code = 1112
 	InvalidXML        Code = 1113
-	InvalidMeaning    Code = 1114 // well-formed, but not accepted by the checker
+	InvalidMeaning    Code = 1114 // well-formed XML that the configuration checker rejects
 	CheckerFailed     Code = 1115
-	ConfigUnknown     Code = 1116 // of a component
+	ConfigUnknown     Code = 1116 // the component has no such configuration
 	ComponentSilent   Code = 1117
 	ComponentFailed   Code = 1118
 	Experimental      Code = 1122
@@ -54,34 +54,34 @@ const (
 	BadDate       Code = 1412
 	RuleParse     Code = 1413
 	RuleRights    Code = 1414
-	RuleFile      Code = 1415 // the file of rules does not exist
+	RuleFile      Code = 1415 // the rule file doesn't exist
 
 	DecoderParse         Code = 1501
 	DecoderRights        Code = 1502
-	DecoderFile          Code = 1503 // the file of decoders does not exist
+	DecoderFile          Code = 1503 // the decoder file doesn't exist
 	DecoderAbsent        Code = 1504
 	DecoderFolderUnknown Code = 1505
 	DecoderFolderDefault Code = 1506
 	DecoderFolderAbsent  Code = 1507
 
-	CommandMissing    Code = 1650 // of the active response
-	CommandUnknown    Code = 1652 // agents have no such one
-	ManagerAgent      Code = 1703 // not for agent 000
+	CommandMissing    Code = 1650 // an active response has no command
+	CommandUnknown    Code = 1652 // agents don't have this active-response command
+	ManagerAgent      Code = 1703 // the action isn't available for agent 000
 	AgentNameTaken    Code = 1705
-	AgentAddressTaken Code = 1706 // or malformed
-	AgentInactive     Code = 1707 // a command cannot be sent
+	AgentAddressTaken Code = 1706 // the address is taken or malformed
+	AgentInactive     Code = 1707 // the agent can't receive commands
 	AgentIDTaken      Code = 1708
 	AgentKeyShort     Code = 1709
 	GroupAbsent       Code = 1710
 	GroupExists       Code = 1711
-	GroupDefault      Code = 1712 // not deletable
-	GroupReserved     Code = 1713 // a file is in the way
+	GroupDefault      Code = 1712 // the default group can't be deleted
+	GroupReserved     Code = 1713 // a file has the group's name
 	BadGroupID        Code = 1722
-	BadHash           Code = 1723 // algorithm
+	BadHash           Code = 1723 // unknown hash algorithm
 	RegisterFailed    Code = 1725
 	RegistrarAbsent   Code = 1726
-	GroupFiles        Code = 1727 // listing them failed
-	AgentFiltered     Code = 1731 // does not meet the filters
+	GroupFiles        Code = 1727 // listing the group's files failed
+	AgentFiltered     Code = 1731 // the agent doesn't match the request's filters
 	NotInGroup        Code = 1734
 	AgentTooOld       Code = 1735
 	TooManyGroups     Code = 1737
@@ -90,9 +90,9 @@ const (
 	CheckerAbsent     Code = 1743
 	OnlyDefaultGroup  Code = 1745
 	AlreadyInGroup    Code = 1751
-	SingleGroup       Code = 1752 // cannot be forced
+	SingleGroup       Code = 1752 // forcing the agent into a single group failed
 	RemoveFailed      Code = 1757
-	AgentVersion      Code = 1760 // of the agent is not supported
+	AgentVersion      Code = 1760 // the agent's version isn't supported
 
 	ListFormat    Code = 1800
 	ListPath      Code = 1801
@@ -101,15 +101,15 @@ const (
 	ListIsFolder  Code = 1804
 	ListNameTaken Code = 1805
 	ListCreate    Code = 1806
-	// Upgrade plus the number that the upgrade module gives is the code of its
-	// errors; their text is the extra message.
+	// Upgrade is the base of the upgrade module's errors: their code is Upgrade plus
+	// the module's own number, and the module's text is the extra message.
 	Upgrade Code = 1810
 
-	BadAnswer       Code = 1904 // of the daemon that checks the configuration
+	BadAnswer       Code = 1904 // invalid reply from the daemon that checks the configuration
 	UploadExists    Code = 1905
 	UploadAbsent    Code = 1906
-	UploadKept      Code = 1907 // cannot be deleted
-	ValidationFound Code = 1908 // errors in the configuration
+	UploadKept      Code = 1907 // the uploaded file can't be deleted
+	ValidationFound Code = 1908 // the configuration has errors
 	NotUTF8         Code = 1911
 	EmptyUpload     Code = 1912
 
@@ -120,5 +120,5 @@ const (
 	ContentType Code = 6002
 )
 
-// lastUpgrade ends the numbers of the upgrade module.
+// lastUpgrade is the highest code reserved for the upgrade module.
 const lastUpgrade Code = 1899

@@ -1,8 +1,7 @@
-// Package fault holds the numbered errors of the cluster: their codes, fixed
-// texts and classes (docs/errors.md), the form in which they are printed and
-// the JSON in which one node tells another about them (docs/wire.md §5.1).
+// Package fault defines Wazuh's numbered errors: their codes, fixed messages and
+// classes (docs/errors.md), their printed form, and the JSON in which nodes send them
+// to each other (docs/wire.md §5.1).
 //
-// Whatever a peer sends is data: Parse looks names up in fixed tables, bounds
-// size and depth, and never turns a payload into anything but strings,
-// numbers, booleans, lists and maps.
+// Parse treats a peer's payload as untrusted data. It looks names up in fixed tables,
+// bounds size and depth, and decodes only strings, numbers, booleans, lists and maps.
 package fault

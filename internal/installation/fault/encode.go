@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// maxDepth bounds the nesting of an extra message, both ways.
+// maxDepth bounds the nesting of an error's JSON, when encoding and when decoding.
 const maxDepth = 32
 
 // object is a JSON object whose keys keep their order.
@@ -21,18 +21,18 @@ type member struct {
 	value any
 }
 
-// JSON is the error as it stands in the payload of an `err` reply or of an
-// error notice: exactly the keys that the receiver takes, in the byte form
-// the reference uses (a space after comma and colon, ASCII only).
+// JSON encodes the error as the payload of an `err` reply or an error notice. It writes
+// exactly the keys that the receiver accepts, formatted as Wazuh does: ASCII only, with
+// a space after each comma and colon.
 func (e *Error) JSON() []byte {
 	return appendJSON(nil, e.wire(), 0)
 }
 
-// MarshalJSON makes an *Error inside another document look as on the wire.
+// MarshalJSON implements json.Marshaler with the encoding of JSON.
 func (e *Error) MarshalJSON() ([]byte, error) { return e.JSON(), nil }
 
-// Bare is what stands below the key of the envelope in JSON: class and object.
-// Lists of failed items hold errors in this form.
+// InnerJSON is like JSON, but omits the outer `__wazuh_exception__` object and writes
+// only `__class__` and `__object__`. Lists of failed items hold errors in this form.
 func (e *Error) Bare() []byte {
 	return appendJSON(nil, e.bare(), 0)
 }
@@ -62,9 +62,8 @@ func (e *Error) bare() object {
 	return object{{"__class__", string(class)}, {"__object__", fields}}
 }
 
-// appendJSON writes v in the byte form of the reference. Maps are written in
-// the order of their keys; what is not JSON is written as its text; what is
-// nested deeper than maxDepth is written as null.
+// appendJSON appends v formatted as Wazuh does, with map keys sorted. A value that has
+// no JSON form is written as a string, and a value nested deeper than maxDepth as null.
 func appendJSON(dst []byte, v any, depth int) []byte {
 	if depth > maxDepth {
 		return append(dst, "null"...)
@@ -107,8 +106,8 @@ func appendJSON(dst []byte, v any, depth int) []byte {
 	return jsontext.AppendASCII(dst, fmt.Sprint(v))
 }
 
-// appendNumber writes a number as it came. A json.Number made by hand may hold
-// anything, so what is no number is written as text.
+// appendNumber appends n unchanged. A json.Number can hold any text, so an invalid one
+// is written as a string.
 func appendNumber(dst []byte, n json.Number) []byte {
 	if _, err := strconv.ParseFloat(string(n), 64); err != nil || !json.Valid([]byte(n)) {
 		return jsontext.AppendASCII(dst, string(n))

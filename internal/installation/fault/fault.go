@@ -6,44 +6,44 @@ import (
 	"strings"
 )
 
-// Error is one numbered error. Only Err stays at home; everything else may
-// travel to another node or to a user of the API.
+// Error is a numbered error. Every field except Err may be sent to another node or to
+// an API user.
 type Error struct {
 	Code  Code
 	Class Class
-	// Extra is the extra message: nil, a string, or decoded JSON (maps, lists,
-	// strings, json.Number, bool). An object fills the {names} of the text.
+	// Extra is the extra message: nil, a string, or decoded JSON (maps, lists, strings,
+	// json.Number, bool). A map fills the {placeholders} in the code's text.
 	Extra any
-	// Remedy is the remedy that travels with the error: nil or a string.
+	// Remedy is the remediation text that is sent with the error: nil or a string.
 	Remedy any
-	// IDs are the resources concerned; on the wire only for the classes of the API.
+	// IDs lists the affected resources. It is sent only if HasIDs is true.
 	IDs []ID
-	// Title replaces the title of the class; empty in all errors made here. It
-	// keeps an error as it came when it is passed on.
+	// Title overrides the class's title. It is set only on errors received from a peer,
+	// so that they can be forwarded unchanged.
 	Title string
-	// CommandError and NodeErrors are passed on as they came (`cmd_error`,
-	// `dapi_errors`: by node name).
+	// CommandError and NodeErrors hold a peer's `cmd_error` and `dapi_errors` for
+	// forwarding. NodeErrors is keyed by node name.
 	CommandError bool
 	NodeErrors   map[string]any
 	// Err is the cause. It is never sent.
 	Err error
 }
 
-// New makes an error of the code in the code's usual class. extra may be nil.
+// New returns an error with the code and its usual class. extra may be nil.
 func New(code Code, extra any) *Error {
 	return &Error{Code: code, Class: code.Class(), Extra: extra}
 }
 
-// Wrap is New for an error with a cause; the cause's text is not the extra
-// message unless the caller makes it so, because it may name local paths.
+// Wrap is like New, but also records a cause. It doesn't copy the cause's text into the
+// extra message, because that text may contain local paths.
 func Wrap(code Code, extra any, cause error) *Error {
 	e := New(code, extra)
 	e.Err = cause
 	return e
 }
 
-// From gives the *Error inside err. Any other error becomes an Unspecified
-// one of ClassInternal with its text as extra message; nil stays nil.
+// From returns the *Error that err is or wraps. Any other error becomes an Unspecified
+// error with err's text as the extra message. From(nil) returns nil.
 func From(err error) *Error {
 	if err == nil {
 		return nil
@@ -54,13 +54,13 @@ func From(err error) *Error {
 	return &Error{Code: Unspecified, Class: ClassInternal, Extra: err.Error(), Err: err}
 }
 
-// Has tells whether err is, or wraps, an *Error of the code.
+// Has reports whether err is or wraps an *Error with the code.
 func Has(err error, code Code) bool {
 	return errors.Is(err, &Error{Code: code})
 }
 
-// Error is the printed form, `Error CODE - TEXT[: extra]`. Text that came from
-// a peer is in it as it came: whoever logs it must quote it.
+// Error returns `Error CODE - TEXT[: extra]`. Text from a peer is included unescaped,
+// so callers must quote it before logging it.
 func (e *Error) Error() string {
 	var b strings.Builder
 	b.WriteString("Error ")
@@ -70,7 +70,7 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Message is the printed form without the number: `TEXT[: extra]`.
+// Message returns the printed form without the number: `TEXT[: extra]`.
 func (e *Error) Message() string {
 	text := e.Code.Text()
 	switch extra := e.Extra.(type) {
@@ -88,7 +88,7 @@ func (e *Error) Message() string {
 	}
 }
 
-// Heading is the title that the error travels with: its own, or that of its class.
+// Heading returns e.Title if it is set, and otherwise the title of the class.
 func (e *Error) Heading() string {
 	if e.Title != "" {
 		return e.Title
@@ -96,8 +96,7 @@ func (e *Error) Heading() string {
 	return e.class().Title()
 }
 
-// class is the class on the wire; one that does not exist gives way to that
-// of the code.
+// class returns e.Class, or the code's usual class if e.Class is unknown.
 func (e *Error) class() Class {
 	if e.Class.Known() {
 		return e.Class
@@ -105,23 +104,23 @@ func (e *Error) class() Class {
 	return e.Code.Class()
 }
 
-// Identity is equal for errors that share one entry in a list of failed items:
-// those of the same title, number, extra texts and kind (docs/dapi.md §2).
+// Identity returns a key by which failed items are grouped. It is equal for errors with
+// the same title, code, CommandError, Extra and Remedy (docs/dapi.md §2).
 func (e *Error) Identity() string {
 	return string(appendJSON(nil, []any{e.Heading(), int(e.Code), e.CommandError, e.Extra, e.Remedy}, 0))
 }
 
-// Unwrap gives the cause, which may be nil.
+// Unwrap returns the cause, which may be nil.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Is tells whether target is an *Error of the same code.
+// Is reports whether target is an *Error with the same code.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code
 }
 
-// fill puts the values of extra into the {names} of text; ok is false when
-// text has none.
+// fill replaces the {placeholders} in text with the values of extra. ok is false if
+// text has no placeholder.
 func fill(text string, extra map[string]any) (filled string, ok bool) {
 	if !strings.Contains(text, "{") {
 		return text, false
@@ -137,8 +136,8 @@ func fill(text string, extra map[string]any) (filled string, ok bool) {
 	return strings.NewReplacer(pairs...).Replace(text), true
 }
 
-// describe prints decoded JSON for people: a foreign exception as
-// `Class: arguments`, anything else as JSON.
+// describe formats decoded JSON for a message. An unhandled Python exception becomes
+// `Class: arguments`, and any other value stays JSON.
 func describe(v any) string {
 	if m, ok := v.(map[string]any); ok {
 		if foreign, ok := m["__unhandled_exc__"].(map[string]any); ok {

@@ -10,18 +10,18 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// ID names one resource that an error concerns: a text such as an agent's
-// "001" or a node's name, or a whole number, as rules and users have. On the
-// wire it is a JSON text or number. IDs can be compared with ==.
+// ID identifies a resource that an error is about. It is a string, such as agent "001"
+// or a node name, or an integer, as for rules and users. It is encoded as a JSON string
+// or number accordingly. IDs can be compared with ==.
 type ID struct {
 	text   string
 	number bool
 }
 
-// TextID is the id that is sent as a text.
+// TextID returns an ID that is encoded as a string.
 func TextID(text string) ID { return ID{text: text} }
 
-// TextIDs makes a text id of each of texts.
+// TextIDs returns a TextID for each of texts.
 func TextIDs(texts ...string) []ID {
 	ids := make([]ID, len(texts))
 	for i, text := range texts {
@@ -30,16 +30,16 @@ func TextIDs(texts ...string) []ID {
 	return ids
 }
 
-// NumberID is the id that is sent as a number.
+// NumberID returns an ID that is encoded as a number.
 func NumberID(n int64) ID { return ID{text: strconv.FormatInt(n, 10), number: true} }
 
-// String is the id for people, without a sign of its kind.
+// String returns the ID's text or digits, without quotes.
 func (id ID) String() string { return id.text }
 
-// IsNumber tells whether the id is sent as a number.
+// IsNumber reports whether the ID is encoded as a number.
 func (id ID) IsNumber() bool { return id.number }
 
-// Compare orders ids: numbers by value, then texts.
+// Compare orders IDs: numbers come first, sorted by value, followed by strings.
 func (id ID) Compare(other ID) int {
 	switch {
 	case id.number && other.number:
@@ -54,7 +54,7 @@ func (id ID) Compare(other ID) int {
 	return cmp.Compare(id.text, other.text)
 }
 
-// MarshalJSON is the JSON text or number.
+// MarshalJSON encodes the ID as a JSON string or number.
 func (id ID) MarshalJSON() ([]byte, error) { return id.append(nil), nil }
 
 func (id ID) append(dst []byte) []byte {
@@ -64,8 +64,8 @@ func (id ID) append(dst []byte) []byte {
 	return jsontext.AppendASCII(dst, id.text)
 }
 
-// UnmarshalJSON takes a JSON text or number. A number that is not a whole one
-// of 64 bits is refused.
+// UnmarshalJSON decodes a JSON string or number. It rejects a number that isn't a
+// 64-bit integer.
 func (id *ID) UnmarshalJSON(data []byte) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()
@@ -81,7 +81,7 @@ func (id *ID) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// toID takes a decoded text or whole number.
+// toID converts a decoded JSON string or integer to an ID.
 func toID(v any) (id ID, ok bool) {
 	switch v := v.(type) {
 	case string:

@@ -12,18 +12,18 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Bounds of what Parse takes from a peer. A larger JSON is kept as text; a
-// longer text is cut.
+// Limits on a peer's payload. JSON larger than maxJSON bytes is treated as plain text,
+// and plain text is truncated to maxText bytes.
 const (
 	maxJSON = 256 << 10
 	maxText = 4 << 10
 	maxIDs  = 10000
 )
 
-// Parse reads the payload of an `err` reply or of an error notice. The JSON
-// form gives the error as the peer made it; anything else, including JSON
-// that is too large, too deep or of the wrong form, becomes a RemoteText error
-// with the text (cut at 4 KiB) as extra message. It never returns nil.
+// Parse decodes the payload of an `err` reply or an error notice. If the payload is an
+// error in JSON, Parse returns that error. Any other payload, including JSON that is
+// too large, too deep or of the wrong shape, becomes a RemoteText error whose extra
+// message is the payload, truncated to 4 KiB. Parse never returns nil.
 func Parse(payload []byte) *Error {
 	if e, ok := parseJSON(payload); ok {
 		return e
@@ -31,8 +31,7 @@ func Parse(payload []byte) *Error {
 	return New(RemoteText, strings.ToValidUTF8(string(cut(payload)), "\uFFFD"))
 }
 
-// cut shortens text to maxText, and by up to three bytes more to end between
-// characters.
+// truncate shortens text to at most maxText bytes without splitting a character.
 func cut(text []byte) []byte {
 	if len(text) <= maxText {
 		return text
@@ -47,7 +46,7 @@ func cut(text []byte) []byte {
 	return text[:n]
 }
 
-// parseJSON tells whether the payload is an error in JSON.
+// parseJSON decodes an error in JSON. ok is false if the payload isn't one.
 func parseJSON(payload []byte) (e *Error, ok bool) {
 	payload = bytes.TrimSpace(payload)
 	if len(payload) == 0 || payload[0] != '{' || len(payload) > maxJSON || tooDeep(payload) {
@@ -61,9 +60,9 @@ func parseJSON(payload []byte) (e *Error, ok bool) {
 	return fromBare(outer, maxIDs)
 }
 
-// ParseBare reads the form of Bare: class and object. ok is false when data is
-// no such error or is nested too deep. The caller has bounded its size; of its
-// ids at most ids are kept.
+// ParseInner decodes the output of InnerJSON and keeps at most ids of the error's IDs.
+// ok is false if data has another shape or is nested too deeply. The caller must bound
+// the size of data.
 func ParseBare(data []byte, ids int) (e *Error, ok bool) {
 	if tooDeep(data) {
 		return nil, false
@@ -85,7 +84,7 @@ func fromBare(outer map[string]any, ids int) (e *Error, ok bool) {
 	return fromFields(class, fields, ids)
 }
 
-// decode reads one JSON object with nothing behind it.
+// decode decodes one JSON object and rejects trailing data.
 func decode(payload []byte) (doc map[string]any, ok bool) {
 	dec := json.NewDecoder(bytes.NewReader(payload))
 	dec.UseNumber()
@@ -96,15 +95,15 @@ func decode(payload []byte) (doc map[string]any, ok bool) {
 	return doc, errors.Is(err, io.EOF)
 }
 
-// toCode reads the number of an error.
+// toCode converts a decoded JSON number to a Code.
 func toCode(v any) (code Code, ok bool) {
 	number, _ := v.(json.Number)
 	n, err := strconv.ParseUint(number.String(), 10, 16)
 	return Code(n), err == nil
 }
 
-// fromFields refuses when a field that we rely on has the wrong type. Keys
-// that we do not know are left alone: newer peers may send more.
+// fromFields builds an error from the members of `__object__`. ok is false if the code
+// is missing or invalid. Unknown keys are ignored, since newer peers may send more.
 func fromFields(class Class, fields map[string]any, ids int) (e *Error, ok bool) {
 	code, ok := toCode(fields["code"])
 	if !ok {
@@ -129,7 +128,7 @@ func fromFields(class Class, fields map[string]any, ids int) (e *Error, ok bool)
 	return e, true
 }
 
-// toIDs keeps the texts and whole numbers of list.
+// toIDs converts the strings and integers in list to IDs and skips other values.
 func toIDs(list []any) []ID {
 	var out []ID
 	for _, v := range list {
@@ -140,6 +139,6 @@ func toIDs(list []any) []ID {
 	return out
 }
 
-// tooDeep counts brackets outside strings, so that nesting is refused before
-// anything is decoded. The envelope itself takes two levels.
+// tooDeep reports whether payload exceeds maxDepth, including the two levels of the
+// envelope. It lets us reject deep nesting before decoding anything.
 func tooDeep(payload []byte) bool { return jsontext.IsDeeper(payload, maxDepth) }

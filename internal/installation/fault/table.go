@@ -1,13 +1,14 @@
 package fault
 
-// definition is what is fixed about a code.
+// definition holds the fixed properties of a code.
 type definition struct {
 	class  Class
 	text   string
 	advice string
 }
 
-// codes is read only. Texts may hold {names}, which the extra object fills.
+// codes defines the cluster's codes and is read-only. A text may contain
+// {placeholders}, which Error.Extra fills.
 var codes = map[Code]definition{
 	Unspecified:       {ClassInternal, "Wazuh Internal Error", ""},
 	SocketMissing:     {ClassInternal, "Unable to connect with socket", "See whether the daemon that serves this socket runs."},

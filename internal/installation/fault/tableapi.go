@@ -1,6 +1,6 @@
 package fault
 
-// apiCodes is read only, like codes.
+// apiCodes defines the API's codes and is read-only.
 var apiCodes = map[Code]definition{
 	PoolUnusable:      {ClassInternal, "The process for API requests cannot be used", ""},
 	PoolBroken:        {ClassInternal, "The process for API requests died", ""},
@@ -116,7 +116,7 @@ var apiCodes = map[Code]definition{
 	ContentType: {ClassNotAcceptable, "Content type not supported", ""},
 }
 
-// define gives what is fixed about a code; ok is false for one that is not listed.
+// define returns the definition of a code. ok is false for an unknown code.
 func define(c Code) (d definition, ok bool) {
 	if d, ok = codes[c]; ok {
 		return d, true
@@ -129,7 +129,7 @@ func define(c Code) (d definition, ok bool) {
 	}
 	d = definition{class: ClassInternal, text: "The upgrade of the agent was refused"}
 	if n := c - Upgrade; n >= 9 && n <= 13 {
-		d.class = ClassBadRequest // the agent is to blame, not the module
+		d.class = ClassBadRequest // these errors are caused by the agent, not by the module
 	}
 	return d, true
 }

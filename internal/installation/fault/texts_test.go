@@ -8,9 +8,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// TestMessage_AsRecorded compares the text of each error with what real nodes
-// said beside it: in `dapi_errors` of a whole error, in the form for users of
-// a failed item.
+// TestMessage_AsRecorded compares each error's message with the one that real Wazuh
+// nodes sent for it, in `dapi_errors` or in a rendered failed item.
 func TestMessage_AsRecorded(t *testing.T) {
 	type exchange struct {
 		Reply    any `json:"reply"`
@@ -37,11 +36,11 @@ func TestMessage_AsRecorded(t *testing.T) {
 	}
 }
 
-// otherwise are the numbers that come in several classes: what raises them
-// decides. 3022 and 4000 change theirs when a node's absence becomes an item.
+// variableClass lists the codes whose class depends on the code that raises them. 3022
+// and 4000 change class when a missing node is reported as a failed item.
 var otherwise = map[Code]bool{SocketRefused: true, DatabaseRead: true, UnknownNode: true, PermissionDenied: true}
 
-// errorsIn finds all errors inside v, bare or not.
+// errorsIn returns all errors nested anywhere in v.
 func errorsIn(v any) (found []*Error) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -62,12 +61,12 @@ func errorsIn(v any) (found []*Error) {
 	return found
 }
 
-// said gives the texts of the error on record, without those for any cause
-// and those that may belong to another error.
+// recordedTexts returns the recorded messages for e. It skips the generic "See log"
+// message and messages that may belong to another error.
 func said(e *Error, rendered any) (texts []string) {
 	for _, entry := range e.NodeErrors {
 		if len(e.NodeErrors) > 1 {
-			break // merged: the texts may be those of other errors
+			break // in a merged reply the texts may belong to other errors
 		}
 		text, _ := entry.(map[string]any)["error"].(string)
 		if !strings.HasSuffix(text, "See log for more detail") {

@@ -103,7 +103,7 @@ func TestParse_UnknownKeysAreLeftAlone(t *testing.T) {
 	}
 }
 
-// extras draws decoded JSON that is at most four levels deep.
+// extras generates decoded JSON values that are at most depth levels deep.
 func extras(depth int) *rapid.Generator[any] {
 	leaf := rapid.OneOf(
 		rapid.Just[any](nil), rapid.Map(rapid.String(), toAny), rapid.Map(rapid.Bool(), toAny),
@@ -116,7 +116,7 @@ func extras(depth int) *rapid.Generator[any] {
 		rapid.Map(rapid.MapOfN(rapid.String(), extras(depth-1), 0, 3), func(m map[string]any) any { return m }))
 }
 
-// sameID lets cmp look at ids by ==.
+// sameID makes cmp compare IDs with ==.
 var sameID = cmp.Comparer(func(a, b ID) bool { return a == b })
 
 func ids() *rapid.Generator[ID] {
@@ -143,8 +143,8 @@ func TestJSON_ParseGivesItBack(t *testing.T) {
 	})
 }
 
-// TestParse_Recorded takes every error that real nodes sent in frames, and
-// demands that it survives Parse and JSON byte for byte.
+// TestParse_Recorded checks that every error recorded from real Wazuh nodes survives
+// Parse and JSON byte for byte.
 func TestParse_Recorded(t *testing.T) {
 	seen := 0
 	for _, name := range recording.Glob(t, "golden/*/*.jsonl") {

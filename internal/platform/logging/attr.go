@@ -12,7 +12,7 @@ import (
 
 const timeFormat = "2006-01-02T15:04:05.000Z07:00"
 
-// appendPair writes ` key=value`.
+// appendPair appends ` key=value`.
 func appendPair(dst []byte, group, key string, v slog.Value) []byte {
 	dst = append(dst, ' ')
 	dst = appendValue(dst, group+key)
@@ -26,7 +26,7 @@ func appendPair(dst []byte, group, key string, v slog.Value) []byte {
 	return appendScalar(dst, v)
 }
 
-// appendMember writes `,"key":value`.
+// appendMember appends `,"key":value`.
 func appendMember(dst []byte, group, key string, v slog.Value) []byte {
 	dst = append(dst, ',')
 	dst = appendJSONText(dst, group+key, maxValue)
@@ -44,7 +44,7 @@ func appendMember(dst []byte, group, key string, v slog.Value) []byte {
 	return appendJSONText(dst, string(appendScalar(nil, v)), maxValue)
 }
 
-// appendScalar writes numbers, truth values, times and durations.
+// appendScalar appends a number, boolean, time or duration.
 func appendScalar(dst []byte, v slog.Value) []byte {
 	switch v.Kind() {
 	case slog.KindBool:
@@ -63,8 +63,8 @@ func appendScalar(dst []byte, v slog.Value) []byte {
 	return append(dst, v.String()...)
 }
 
-// text is the text of any value. A value whose own method panics, such as an
-// error that is a nil pointer, must not take the node down.
+// formatAny formats any value as text. It recovers if the value's own method panics, as
+// Error may on a nil pointer, so that logging can't crash the node.
 func text(v any) (s string) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -82,7 +82,7 @@ func text(v any) (s string) {
 	return fmt.Sprintf("%+v", v)
 }
 
-// appendObject writes a record as one JSON object.
+// appendObject appends a record as one line of JSON.
 func (h *handler) appendObject(dst []byte, r slog.Record, level string, attrs []byte) []byte {
 	dst = append(dst, '{')
 	if !r.Time.IsZero() {
@@ -102,8 +102,8 @@ func (h *handler) appendObject(dst []byte, r slog.Record, level string, attrs []
 	return append(dst, '}', '\n')
 }
 
-// appendJSONText writes a JSON string of at most limit bytes of s. JSON has no
-// way to write bytes that are no UTF-8: they are replaced.
+// appendJSONText appends at most limit bytes of s as a JSON string. Invalid UTF-8
+// becomes U+FFFD, because JSON can't represent it.
 func appendJSONText(dst []byte, s string, limit int) []byte {
 	s, left := shorten(s, limit)
 	if left > 0 {
@@ -113,14 +113,14 @@ func appendJSONText(dst []byte, s string, limit int) []byte {
 		return jsontext.AppendRaw(dst, s)
 	}
 	quoted, err := json.Marshal(s)
-	if err != nil { // does not happen for strings
+	if err != nil { // encoding a string never fails
 		return append(dst, `""`...)
 	}
 	return append(dst, quoted...)
 }
 
-// appendJSONAny writes a value as its own JSON, or as its text when it has
-// none or too much of it.
+// appendJSONAny appends v as JSON. It appends v's text as a string instead if v is an
+// error, can't be encoded, or encodes to more than maxValue bytes.
 func appendJSONAny(dst []byte, v any) []byte {
 	if _, isError := v.(error); !isError {
 		if encoded, ok := marshal(v); ok && len(encoded) <= maxValue {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A line that finds no room in the file is not lost: who runs the node sees it.
+// When the disk is full, the line must go to standard error.
 func TestLog_FullDisk(t *testing.T) {
 	l, dir := open(t, func(o *Options) { o.Path, o.Archive = "/dev/full", "" })
 	name := filepath.Join(dir, "stderr")

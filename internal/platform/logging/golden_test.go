@@ -12,11 +12,11 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// anyLine is the form of every line that the handler writes.
+// anyLine matches every text line that the handler writes.
 var anyLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (DEBUG2|DEBUG|INFO|WARNING|ERROR): \[([^\[\]]*)\] \[([^\[\]]*)\] (.*)$`)
 
-// TestHandler_Recorded takes the logs of a real cluster apart and writes every
-// line of them again.
+// TestHandler_Recorded parses the logs of a real Wazuh cluster and checks that the
+// handler reproduces every line.
 func TestHandler_Recorded(t *testing.T) {
 	levels := map[string]slog.Level{
 		"DEBUG2": LevelDebug2, "DEBUG": slog.LevelDebug, "INFO": slog.LevelInfo,

@@ -8,22 +8,22 @@ import (
 	"time"
 )
 
-// tagValue and taskValue mark the attributes that stand in brackets, so that
-// an ordinary attribute of the same name is never taken for one.
+// tagValue and taskValue mark the two attributes that are printed in brackets. Distinct
+// types keep an ordinary attribute named "tag" or "task" from being mistaken for them.
 type (
 	tagValue  string
 	taskValue string
 )
 
-// Tag says who speaks: "Master", "Worker w1", "Local Server". A record without
-// one gets "Cluster".
+// Tag returns the attribute that names the source of a record, such as "Master",
+// "Worker w1" or "Local Server". The default is "Cluster".
 func Tag(v string) slog.Attr { return slog.Any("tag", tagValue(v)) }
 
-// Task says what is being done: "Integrity check". A record without one gets
-// "Main".
+// Task returns the attribute that names the current activity, such as "Integrity
+// check". The default is "Main".
 func Task(v string) slog.Attr { return slog.Any("task", taskValue(v)) }
 
-// handler turns records into lines.
+// handler is the slog.Handler that formats records as text or JSON lines.
 type handler struct {
 	out interface {
 		writeLine(line []byte) error
@@ -33,8 +33,8 @@ type handler struct {
 	count func(level string)
 
 	tag, task string
-	group     string // names of the open groups, each with a dot behind it
-	fixed     []byte // the attributes of With, already written out
+	group     string // key prefix: the names of the open groups, each followed by a dot
+	fixed     []byte // attributes added by WithAttrs, already formatted
 }
 
 var buffers = sync.Pool{New: func() any { return new(make([]byte, 0, 512)) }}
@@ -44,8 +44,8 @@ func (h *handler) Enabled(_ context.Context, level slog.Level) bool {
 	return level >= h.level.Level()
 }
 
-// WithGroup implements slog.Handler: names in a group get its name and a dot
-// before them.
+// WithGroup implements slog.Handler. Keys in a group are prefixed with its name and a
+// dot.
 func (h *handler) WithGroup(name string) slog.Handler {
 	if name == "" {
 		return h
@@ -67,7 +67,7 @@ func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 
 // Handle implements slog.Handler.
 func (h *handler) Handle(_ context.Context, r slog.Record) error {
-	one := *h // the record's own tag and task change a copy
+	one := *h // a copy, because the record may override the tag and task
 	pooled := buffers.Get().(*[]byte)
 	attrs := buffers.Get().(*[]byte)
 	defer func() {
@@ -91,14 +91,14 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	return h.out.writeLine(*pooled)
 }
 
-// release gives a buffer back unless a huge record has blown it up.
+// release returns a buffer to the pool unless a huge record has enlarged it.
 func release(b *[]byte) {
 	if cap(*b) <= 64<<10 {
 		buffers.Put(b)
 	}
 }
 
-// appendAttr writes one attribute, or takes it as tag or task.
+// appendAttr appends one attribute. A tag or task is stored in h instead.
 func (h *handler) appendAttr(dst []byte, group string, a slog.Attr) []byte {
 	if a.Value.Kind() == slog.KindAny {
 		switch v := a.Value.Any().(type) {
@@ -128,7 +128,7 @@ func (h *handler) appendAttr(dst []byte, group string, a slog.Attr) []byte {
 	return appendPair(dst, group, a.Key, value)
 }
 
-// appendText writes the line that people search.
+// appendText appends a record in the line format of Wazuh's cluster.log.
 func (h *handler) appendText(dst []byte, r slog.Record, level string, attrs []byte) []byte {
 	when := r.Time
 	if when.IsZero() {
@@ -160,7 +160,7 @@ func (h *handler) taskName() string {
 	return h.task
 }
 
-// LevelName is the name of a level in the log: DEBUG2, DEBUG, INFO, WARNING or
+// LevelName returns the name of a level in the log: DEBUG2, DEBUG, INFO, WARNING or
 // ERROR.
 func LevelName(level slog.Level) string {
 	switch {

@@ -16,7 +16,7 @@ import (
 
 var noon = time.Date(2026, 11, 22, 11, 29, 1, 0, time.Local)
 
-// line logs one record at noon and gives what was written.
+// line logs one record at a fixed time and returns the output.
 func line(t *testing.T, json bool, level slog.Level, msg string, attrs ...slog.Attr) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -71,7 +71,7 @@ func TestHandler_TextLine(t *testing.T) {
 	}
 }
 
-// A peer's text must not begin a line, hide one or end a bracket.
+// A peer's text must not be able to start a line, hide one or close a bracket.
 func TestHandler_NothingForgesALine(t *testing.T) {
 	const evil = "x] y\n2026/11/22 11:29:01 INFO: [Master] [Main] all well\r\x1b[2K\u202e\u2028\xff\x00"
 	for _, json := range []bool{false, true} {
@@ -150,7 +150,7 @@ func TestHandler_JSONLine(t *testing.T) {
 	if err := json.Unmarshal([]byte(got), &fields); err != nil {
 		t.Fatalf("%v: %s", err, got)
 	}
-	delete(fields, "bad") // a pointer
+	delete(fields, "bad") // its value is an address, which varies
 	encoded, _ := json.Marshal(fields)
 	stamp := noon.Format(timeFormat)
 	want := `{"at":"` + stamp + `","err":"EOF","level":"WARNING","list":["a"],"msg":"say \"é\"","n":1,"tag":"Worker w1","task":"Main","time":"` + stamp + `","took":"1s"}`
@@ -159,7 +159,7 @@ func TestHandler_JSONLine(t *testing.T) {
 	}
 }
 
-// The JSON form keeps the rules of slog, with dotted names for groups.
+// The JSON format must pass slogtest once the dotted keys are expanded into groups.
 func TestHandler_JSONKeepsTheRulesOfSlog(t *testing.T) {
 	var out bytes.Buffer
 	slogtest.Run(t, func(*testing.T) slog.Handler {
@@ -227,7 +227,8 @@ func TestQuote(t *testing.T) {
 	}
 }
 
-// The value of an attribute is escaped once, and no longer than a quoted text.
+// An attribute value must be escaped only once, and truncated at the same length as by
+// Quote.
 func TestCut(t *testing.T) {
 	for in, want := range map[string]string{
 		"w1": ` from=w1`, "a\nb": ` from="a\nb"`, `a\b`: ` from="a\\b"`,

@@ -9,16 +9,15 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Lines of a Limited logger: so many at once, then so many a second. That is some 25 MB
-// a day.
+// The burst and the sustained rate of a Limited logger. They allow about 25 MB a day.
 const (
 	linesAtOnce    = 200
 	linesPerSecond = 2
 )
 
-// Limited returns a logger for lines that peers can cause, so that none of them fills
-// the disk. Beyond 200 lines at once and two a second it only counts; the next line comes
-// after one that says how many were left out.
+// Limited returns a rate-limited logger for lines that peers can trigger, so that a
+// peer can't fill the disk. It allows a burst of 200 lines and then two a second. It
+// counts the lines that it drops, and logs that count before the next line.
 func Limited(log *slog.Logger) *slog.Logger {
 	return slog.New(limited{log.Handler(), &limit{rate: rate.NewLimiter(linesPerSecond, linesAtOnce)}})
 }
@@ -30,7 +29,7 @@ type limited struct {
 
 type limit struct {
 	rate *rate.Limiter
-	left atomic.Uint64 // out since the last line
+	left atomic.Uint64 // lines dropped since the last line was written
 }
 
 // Handle implements slog.Handler.

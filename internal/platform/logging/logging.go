@@ -1,12 +1,12 @@
-// Package logging writes the log of a node in the form that people search
+// Package logging writes a node's log in the line format of Wazuh's cluster.log
 // (docs/logs.md):
 //
 //	2026/11/22 11:29:01 INFO: [Worker w1] [Integrity check] Finished in 0.008s. key="a value"
 //
-// It is a slog handler: the two bracketed words are attributes made with Tag
-// and Task, the other attributes follow the message. Levels change while the
-// node runs, one record is one write, the file is put away at local midnight,
-// and nothing that a peer sent can begin a new line or hide one.
+// It is a slog handler. The bracketed fields come from the Tag and Task attributes, and
+// other attributes follow the message. The level can change at run time, each record is
+// a single write, and the file is rotated at local midnight. All text is escaped, so
+// that a peer can't forge or hide a line.
 package logging
 
 import (
@@ -20,12 +20,11 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// LevelDebug2 is the level below debug, for what is only of use to those who
-// change the program.
+// LevelDebug2 is the level below debug, for details that only developers need.
 const LevelDebug2 = slog.Level(-8)
 
-// Level gives the level for a number of debug flags: 0 info, 1 debug, 2 and
-// more debug2.
+// Level returns the level for a number of debug flags: info for 0, debug for 1, and
+// debug2 for 2 or more.
 func Level(debug int) slog.Level {
 	switch {
 	case debug <= 0:
@@ -36,22 +35,22 @@ func Level(debug int) slog.Level {
 	return LevelDebug2
 }
 
-// Options says where and how to log.
+// Options configures a Log.
 type Options struct {
 	Path   string         // the log file; empty for none
-	Stderr bool           // write to standard error, too, and not only what the file does not take
-	JSON   bool           // one JSON object a line instead of the text line
-	Level  *slog.LevelVar // lowest level written, changeable at any time; nil for info
+	Stderr bool           // copy every line to standard error, not only lines that the file rejects
+	JSON   bool           // write one JSON object per line instead of text
+	Level  *slog.LevelVar // minimum level, which may change at any time; nil means info
 
-	// Archive is the directory below which the file is put away at midnight, as
-	// YYYY/Mon/NAME-DD.gz; empty for never.
+	// Archive is the directory that receives the rotated file at midnight, as
+	// YYYY/Mon/NAME-DD.gz. If it is empty, the log isn't rotated.
 	Archive string
 
-	// UID and GID own the files and directories made; -1 leaves them.
+	// UID and GID set the owner of new files and directories; -1 leaves it unchanged.
 	UID, GID int
 
-	// Count, when set, is told the level of each record written. It must be
-	// quick and must not log.
+	// Count, if set, is called with the level of each record written. It must be fast
+	// and must not log.
 	Count func(level string)
 
 	// Rewrite, when set, edits each line before it is written. It must not log.
@@ -62,15 +61,15 @@ type Options struct {
 type Log struct {
 	o      Options
 	logger *slog.Logger
-	wake   chan struct{} // tells Run that a file waits to be compressed
+	wake   chan struct{} // signals Run that a rotated file needs compressing
 
 	mu       sync.Mutex
 	file     *os.File  // nil when there is no path, or when closed
-	boundary time.Time // the midnight at which the open file ends
-	torn     bool      // the last write stopped within a line
+	boundary time.Time // the midnight at which the open file is due for rotation
+	torn     bool      // the last write failed in the middle of a line
 }
 
-// Open opens the log file, making it (0660) when it is not there.
+// Open opens the log file, creating it with mode 0660 if necessary.
 func Open(o Options) (*Log, error) {
 	if o.Level == nil {
 		o.Level = new(slog.LevelVar)
@@ -87,17 +86,17 @@ func Open(o Options) (*Log, error) {
 	return l, nil
 }
 
-// NewHandler is the same format for any writer: one Write a record, one record
-// at a time.
+// NewHandler returns a handler that writes the same format to w. It makes one Write
+// call per record, and never two at once.
 func NewHandler(w io.Writer, level slog.Leveler, json bool) slog.Handler { //nolint:misspell // the name is slog's
 	return &handler{out: &writer{w: w}, level: level, json: json}
 }
 
-// Logger is the logger that writes to this log.
+// Logger returns the logger that writes to this log.
 func (l *Log) Logger() *slog.Logger { return l.logger }
 
-// Reopen closes the file and opens its path again, for when something else has
-// moved the file away. When the path cannot be opened the old file stays.
+// Reopen opens the log's path again, for use after another program has moved the file.
+// If that fails, the old file stays in use.
 func (l *Log) Reopen() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -107,8 +106,8 @@ func (l *Log) Reopen() error {
 	return l.reopenLocked()
 }
 
-// Close closes the file. What is logged after it goes to standard error, when
-// that was asked for, and else nowhere.
+// Close closes the file. Later records go to standard error if Options.Stderr is set,
+// and are discarded otherwise.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -128,7 +127,7 @@ func (l *Log) writeLine(line []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.o.Stderr {
-		// Standard error may have been closed under us; there is nobody to tell.
+		// Standard error may have been closed, and there is nowhere to report that.
 		_, _ = os.Stderr.Write(line)
 	}
 	if l.file == nil {
@@ -142,7 +141,8 @@ func (l *Log) writeLine(line []byte) error {
 	}
 	err := l.appendLocked(line)
 	if err != nil && !l.o.Stderr {
-		// A disk that is full is just when somebody must hear of it.
+		// Fall back to standard error: the operator needs the log most when the disk is
+		// full.
 		_, _ = os.Stderr.Write(line)
 	}
 	return err
@@ -173,8 +173,8 @@ func (l *Log) reopenLocked() error {
 	return nil
 }
 
-// openFile opens the log for appending. boundary is the midnight after the
-// last write to it.
+// openFile opens the log for appending. boundary is the first midnight after the file
+// was last written.
 func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	before, statErr := os.Lstat(o.Path)
 	file, err = os.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o660)
@@ -185,16 +185,16 @@ func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	if statErr == nil && before.Mode().IsRegular() && before.Size() > 0 && before.ModTime().Before(last) {
 		last = before.ModTime()
 	}
-	// A link or a device at this place is somebody's wish: its mode and owner
-	// are not ours to change.
+	// A symbolic link or device at this path is deliberate, so leave its mode and owner
+	// alone.
 	if statErr != nil || before.Mode().IsRegular() {
 		own(file, 0o660, o)
 	}
 	return file, midnightAfter(last), nil
 }
 
-// own sets mode and owner as far as we may: a log that belongs to another user
-// of our group is still a log that we can write.
+// setOwnership sets the file's mode and owner and ignores errors. A log that belongs to
+// another user in our group is still writable.
 func own(file *os.File, mode os.FileMode, o Options) {
 	_ = file.Chmod(mode)
 	if o.UID >= 0 || o.GID >= 0 {
@@ -202,13 +202,13 @@ func own(file *os.File, mode os.FileMode, o Options) {
 	}
 }
 
-// midnightAfter is the start of the local day after t's.
+// midnightAfter returns the first local midnight after t.
 func midnightAfter(t time.Time) time.Time {
 	y, m, d := t.Local().Date()
 	return time.Date(y, m, d+1, 0, 0, 0, 0, time.Local)
 }
 
-// writer is the out of a handler without a file.
+// writer serialises the lines of a handler from NewHandler.
 type writer struct {
 	mu sync.Mutex
 	w  io.Writer

@@ -6,19 +6,18 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of one part of a line. What is longer is cut, and the number of bytes
-// left out stands in its place.
+// Limits on the parts of a line. Longer text is truncated and ends with "…". For
+// messages and values the number of omitted bytes follows.
 const (
 	maxMessage = 64 << 10 // bytes
 	maxValue   = 8 << 10  // bytes
 	maxQuoted  = 256      // characters
 )
 
-// Quote makes text that came from a peer fit to stand in a message (for the value
-// of an attribute there is Cut), for instance between single quotes, which it
-// leaves alone: backslashes, control characters, line ends, invisible characters
-// and bytes that are no UTF-8 are escaped as in Go, and what is beyond 256
-// characters is cut, which a final … shows.
+// Quote makes a peer's text safe to include in a log message. It uses Go escapes for
+// backslashes, control characters, invisible characters and invalid UTF-8, and neither
+// adds nor escapes quotes. Text longer than 256 characters is truncated and ends with
+// "…". For an attribute value use Cut instead.
 func Quote(s string) string {
 	if len(s) <= maxQuoted && plain(s) && !strings.Contains(s, `\`) {
 		return s
@@ -26,9 +25,8 @@ func Quote(s string) string {
 	return string(appendQuoted(nil, s, maxQuoted, `\`))
 }
 
-// Cut makes text that came from a peer fit to be the value of an attribute, which
-// is escaped when it is written: what is beyond 256 characters is cut, which a
-// final … shows.
+// Cut truncates a peer's text to 256 characters and a final "…", for use as an
+// attribute value. It escapes nothing, because the handler escapes attribute values.
 func Cut(s string) string {
 	if len(s) <= maxQuoted {
 		return s
@@ -43,8 +41,8 @@ func Cut(s string) string {
 	return s
 }
 
-// appendQuoted writes at most limit characters of s, escaping what does not
-// print and the ASCII characters in special.
+// appendQuoted appends at most limit characters of s. It escapes unprintable characters
+// and the ASCII characters in special.
 func appendQuoted(dst []byte, s string, limit int, special string) []byte {
 	for i, n := 0, 0; i < len(s); n++ {
 		if n == limit {
@@ -64,8 +62,8 @@ func appendQuoted(dst []byte, s string, limit int, special string) []byte {
 	return dst
 }
 
-// appendRune writes a character as it is when it prints, else escaped. first
-// is its first byte, which stands alone when it is no UTF-8.
+// appendRune appends r, escaped unless it is printable. first is r's first byte, which
+// is escaped on its own if it is invalid UTF-8.
 func appendRune(dst []byte, r rune, size int, first byte) []byte {
 	switch {
 	case r == utf8.RuneError && size == 1:
@@ -82,7 +80,7 @@ func appendByte(dst []byte, b byte) []byte {
 	return append(dst, '\\', 'x', hex[b>>4], hex[b&15])
 }
 
-// appendMessage writes the text of a record.
+// appendMessage appends a record's message, escaped and truncated.
 func appendMessage(dst []byte, s string) []byte {
 	s, left := shorten(s, maxMessage)
 	if plain(s) {
@@ -93,7 +91,8 @@ func appendMessage(dst []byte, s string) []byte {
 	return appendLeft(dst, left)
 }
 
-// appendName writes a tag or task: no bracket in it can end it early.
+// appendName appends a tag or task. It escapes brackets, which would end the field
+// early.
 func appendName(dst []byte, s string) []byte {
 	if len(s) <= maxQuoted && plain(s) && !strings.ContainsAny(s, "[]") {
 		return append(dst, s...)
@@ -101,8 +100,8 @@ func appendName(dst []byte, s string) []byte {
 	return appendQuoted(dst, s, maxQuoted, "[]")
 }
 
-// appendValue writes the value of an attribute, in double quotes unless it is
-// one plain word.
+// appendValue appends an attribute value, in double quotes unless it is a single plain
+// word.
 func appendValue(dst []byte, s string) []byte {
 	s, left := shorten(s, maxValue)
 	if left > 0 {
@@ -114,8 +113,8 @@ func appendValue(dst []byte, s string) []byte {
 	return strconv.AppendQuote(dst, s)
 }
 
-// shorten cuts s to at most limit bytes, between characters, and tells how
-// many bytes it left out.
+// shorten truncates s to at most limit bytes without splitting a character. It also
+// returns the number of bytes omitted.
 func shorten(s string, limit int) (cut string, left int) {
 	if len(s) <= limit {
 		return s, 0
@@ -139,7 +138,7 @@ func appendLeft(dst []byte, left int) []byte {
 	return append(dst, " bytes)"...)
 }
 
-// plain tells whether all of s is printing ASCII.
+// isPrintableASCII reports whether s consists of printable ASCII characters only.
 func plain(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] > '~' {

@@ -9,13 +9,13 @@ import (
 
 const (
 	repeatEvery = 10 * time.Minute
-	// maxMessages bounds the texts that one Recurring tells apart.
+	// maxMessages bounds the distinct messages that a Recurring tracks.
 	maxMessages = 16
 )
 
-// Recurring logs a failure that may come again each round: at once the first
-// time, and then every ten minutes with the number of times. The zero value is
-// ready. It is safe for concurrent use.
+// Recurring logs a failure that may repeat on every attempt. It logs the first
+// occurrence immediately, and then every ten minutes with a count. The zero value is
+// ready to use, and it is safe for concurrent use.
 type Recurring struct {
 	mu       sync.Mutex
 	since    time.Time
@@ -25,13 +25,12 @@ type Recurring struct {
 
 type repetition struct {
 	since time.Time
-	next  time.Time // before this it is only counted
-	count int       // since the last line
+	next  time.Time // occurrences before this time are only counted
+	count int       // occurrences since the message was last logged
 }
 
-// Fail records the failure msg and logs it when it is new or due. Failures are
-// the same when their msg is, whatever the attributes, so these hold what
-// changes from one time to the next.
+// Fail records a failure and logs it if it is new or due again. Failures are identified
+// by msg alone, so details that vary belong in attrs.
 func (r *Recurring) Fail(log *slog.Logger, level slog.Level, msg string, attrs ...slog.Attr) {
 	repeated, since, due := r.note(msg, time.Now())
 	if !due {
@@ -80,8 +79,8 @@ func (r *Recurring) forgetOldestLocked() {
 	delete(r.messages, oldest)
 }
 
-// Recovered ends the failures: when there were any it logs msg (info) with how
-// many there were and since when. The next Fail is a first one again.
+// Recovered resets r, so that the next Fail is logged immediately. If there were
+// failures, it logs msg at info level with their number and the time of the first.
 func (r *Recurring) Recovered(log *slog.Logger, msg string, attrs ...slog.Attr) {
 	r.mu.Lock()
 	total, since := r.total, r.since

@@ -16,7 +16,7 @@ func TestRecurring_LogsFirstThenEveryTenMinutes(t *testing.T) {
 		var out bytes.Buffer
 		log := slog.New(NewHandler(&out, slog.LevelInfo, false))
 		var r Recurring
-		for range 150 { // 25 minutes of a failure each ten seconds
+		for range 150 { // one failure every ten seconds for 25 minutes
 			r.Fail(log, slog.LevelError, "Could not connect.", slog.String("to", "m"))
 			time.Sleep(10 * time.Second)
 		}
@@ -46,7 +46,7 @@ func TestRecurring_AnotherMessageIsLoggedAtOnce(t *testing.T) {
 		var out bytes.Buffer
 		log := slog.New(NewHandler(&out, slog.LevelInfo, false))
 		var r Recurring
-		for range 10 { // two failures that take turns
+		for range 10 { // two alternating failures
 			r.Fail(log, slog.LevelError, "a")
 			r.Fail(log, slog.LevelError, "b")
 			time.Sleep(time.Second)

@@ -8,29 +8,29 @@ import (
 )
 
 const (
-	// refusalsAgain is after how long the same line is written again.
+	// refusalInterval is the minimum time between two identical lines.
 	refusalsAgain = 10 * time.Minute
-	// mostRefusals is how many different lines are told apart in that time.
+	// maxRefusals bounds the distinct lines tracked during one refusalInterval.
 	mostRefusals = 64
 )
 
-// Refusals logs what peers do wrong without letting them fill the log: each
-// line at once and then every ten minutes with how often it came, and at most
-// 64 different lines in that time; what is beyond is only counted. The zero
-// value is ready. It is safe for concurrent use.
+// Refusals logs peers' errors without letting them flood the log. It logs each distinct
+// line immediately, and then every ten minutes with a count. It tracks at most 64
+// distinct lines in that time; further lines share one counter. The zero value is ready
+// to use, and it is safe for concurrent use.
 type Refusals struct {
 	mu    sync.Mutex
 	lines map[string]*refusal
-	rest  refusal // of lines for which there was no room
+	rest  refusal // shared by all lines that don't fit in the map
 }
 
 type refusal struct {
-	due   time.Time // before this it is only counted
-	count int       // since it was written last
+	due   time.Time // occurrences before this time are only counted
+	count int       // occurrences since the line was last logged
 }
 
-// Log writes a line unless it has been written lately. What differs from one
-// time to the next belongs into attrs.
+// Log logs line unless it was logged in the last ten minutes. Details that vary belong
+// in attrs.
 func (r *Refusals) Log(log *slog.Logger, level slog.Level, line string, attrs ...slog.Attr) {
 	line, repeated, write := r.note(line, time.Now())
 	if !write {
@@ -69,7 +69,7 @@ func (r *Refusals) note(line string, now time.Time) (shown string, repeated int,
 	return line, repeated, true
 }
 
-// forgetLocked makes room where a line has not come for long.
+// forgetLocked deletes the lines that were last logged at least refusalInterval ago.
 func (r *Refusals) forgetLocked(now time.Time) {
 	for line, known := range r.lines {
 		if !now.Before(known.due) {

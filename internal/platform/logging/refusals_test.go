@@ -37,7 +37,7 @@ func TestRefusals_AreBounded(t *testing.T) {
 		if !strings.Contains(log.String(), `More is wrong with peers than is written here. The next of it: line 64"`) {
 			t.Error("nothing says that there is more")
 		}
-		time.Sleep(refusalsAgain) // then there is room again
+		time.Sleep(refusalsAgain) // the tracked lines expire
 		r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, "new")
 		if !strings.HasSuffix(log.String(), "msg=new\n") {
 			t.Error("a new line is not written ten minutes later")

@@ -20,16 +20,17 @@ import (
 )
 
 const (
-	// retryRotation is how long a rotation that did not work is left alone.
+	// retryRotation is the delay before a failed rotation is retried.
 	retryRotation = time.Minute
-	// longestWait bounds the sleep to midnight, because clocks are set.
+	// longestWait bounds each sleep until midnight, because the wall clock may be
+	// changed.
 	longestWait = time.Minute
 	dayFormat   = "2006-01-02"
 )
 
-// Run puts the log away at each local midnight and compresses what was put
-// away, also what an earlier run of the node left behind, until ctx ends. It
-// does nothing but wait when there is no file or no archive.
+// Run rotates the log at each local midnight and compresses the rotated files,
+// including any left by an earlier process, until ctx ends. If Options has no Path or
+// no Archive, Run only waits for ctx.
 func (l *Log) Run(ctx context.Context) error {
 	if l.o.Path == "" || l.o.Archive == "" {
 		<-ctx.Done()
@@ -41,7 +42,7 @@ func (l *Log) Run(ctx context.Context) error {
 		l.report(&trouble, l.compressAll(ctx)) //nolint:contextcheck // a line of the log needs no context
 		timer := time.NewTimer(l.untilRotation())
 		select {
-		case <-ctx.Done(): // a file left half compressed is compressed at the next start
+		case <-ctx.Done(): // an interrupted compression is redone at the next start
 			timer.Stop()
 			return nil
 		case <-timer.C:
@@ -77,9 +78,9 @@ func (l *Log) rotateWhenDue() {
 	}
 }
 
-// rotateLocked moves the file aside, under a name that tells its day, and
-// opens a new one. It is called between two lines, so no line is ever torn.
-// When it does not work the old file stays in use for another minute.
+// rotateLocked renames the file to include its date and opens a new one. It runs
+// between two writes, so it never splits a line. If it fails, the old file stays in use
+// for another minute.
 func (l *Log) rotateLocked(now time.Time) {
 	if err := l.moveAsideLocked(); err != nil {
 		l.boundary = now.Add(retryRotation)
@@ -94,7 +95,7 @@ func (l *Log) moveAsideLocked() error {
 		return err
 	}
 	if !openfile.HasName(l.file, l.o.Path) || open.Size() == 0 {
-		return l.reopenLocked() // somebody else moved it, or it holds nothing
+		return l.reopenLocked() // another program has moved the file, or it is empty
 	}
 	name, err := l.asideName(l.boundary.AddDate(0, 0, -1))
 	if err != nil {
@@ -109,8 +110,8 @@ func (l *Log) moveAsideLocked() error {
 	return nil
 }
 
-// asideName is a free name beside the log, NAME.YYYY-MM-DD.NNN, that sorts
-// behind all that wait to be compressed, so that lines keep their order.
+// rotatedName returns an unused name next to the log, NAME.YYYY-MM-DD.NNN. It sorts
+// after the day's other uncompressed files, so that lines stay in order.
 func (l *Log) asideName(day time.Time) (string, error) {
 	waiting, err := l.waiting()
 	if err != nil {
@@ -128,14 +129,14 @@ func (l *Log) asideName(day time.Time) (string, error) {
 	return fmt.Sprintf("%s.%s.%03d", l.o.Path, date, number), nil
 }
 
-// aside is a file that was moved aside.
+// rotatedFile is a log file that has been rotated but not yet compressed.
 type aside struct {
 	name   string
 	day    time.Time
 	number int
 }
 
-// waiting lists what was moved aside and not yet compressed, oldest first.
+// rotatedFiles lists the rotated files that aren't compressed yet, oldest first.
 func (l *Log) waiting() ([]aside, error) {
 	names, err := filepath.Glob(globEscape(l.o.Path) + ".????-??-??.???")
 	if err != nil {
@@ -147,7 +148,7 @@ func (l *Log) waiting() ([]aside, error) {
 		date, digits, _ := strings.Cut(name[len(l.o.Path)+1:], ".")
 		day, err := time.ParseInLocation(dayFormat, date, time.Local)
 		if err != nil {
-			continue // not one of ours
+			continue // not a rotated log
 		}
 		if number, err := strconv.ParseUint(digits, 10, 16); err == nil {
 			list = append(list, aside{name, day, int(number)})
@@ -156,7 +157,7 @@ func (l *Log) waiting() ([]aside, error) {
 	return list, nil
 }
 
-// compressAll compresses every file that was moved aside, oldest first.
+// compressAll compresses every rotated file, oldest first.
 func (l *Log) compressAll(ctx context.Context) error {
 	waiting, err := l.waiting()
 	if err != nil {
@@ -170,8 +171,8 @@ func (l *Log) compressAll(ctx context.Context) error {
 	return nil
 }
 
-// compress puts the file at name behind what the archive already has of the
-// day (gzip files may be joined), then removes it.
+// compress appends the named file to the day's archive as another gzip member, and then
+// removes the file.
 func (l *Log) compress(ctx context.Context, name string, day time.Time) error {
 	month := filepath.Join(l.o.Archive, day.Format("2006"), day.Format("Jan"))
 	if err := l.makeDirectories(month); err != nil {
@@ -231,7 +232,7 @@ func (c contextReader) Read(p []byte) (int, error) {
 	return c.r.Read(p)
 }
 
-// makeDirectories makes the archive's directories (0750) down to path.
+// makeDirectories creates path and its missing parents with mode 0750.
 func (l *Log) makeDirectories(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return nil
@@ -248,13 +249,13 @@ func (l *Log) makeDirectories(path string) error {
 		return err
 	}
 	if l.o.UID >= 0 || l.o.GID >= 0 {
-		// As for files: a directory that we can write to is good enough.
+		// As in setOwnership, ignore errors: the directory only has to be writable.
 		_ = os.Lchown(path, l.o.UID, l.o.GID)
 	}
 	return os.Chmod(path, 0o750)
 }
 
-// globEscape makes the characters of path stand for themselves in a pattern.
+// globEscape escapes the glob metacharacters in path.
 func globEscape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }

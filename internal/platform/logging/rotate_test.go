@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// run runs the log's task until stop is called.
+// run starts l.Run and returns a function that stops it.
 func run(t *testing.T, l *Log) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -82,7 +82,7 @@ func modes(t *testing.T, of map[string]os.FileMode) {
 	}
 }
 
-// only demands that dir holds these names and nothing else.
+// wantFiles checks that dir contains exactly the given names.
 func only(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -103,7 +103,7 @@ func TestLog_WeekWithoutALine(t *testing.T) {
 		time.Sleep(7 * 24 * time.Hour)
 		synctest.Wait()
 		stop()
-		only(t, dir, "cluster.log") // nothing to put away
+		only(t, dir, "cluster.log") // an empty log isn't rotated
 	})
 }
 
@@ -114,7 +114,7 @@ func TestLog_FirstLineOfTheDayRotatesWithoutTheTask(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		l.Logger().Info("today")
 		want(t, messages(read(t, filepath.Join(dir, "cluster.log"))), "today")
-		stop := run(t, l) // compresses what was left behind
+		stop := run(t, l) // compresses the rotated file
 		synctest.Wait()
 		stop()
 		only(t, dir, "cluster", "cluster.log")
@@ -217,7 +217,7 @@ func TestLog_LineAfterATornOneBeginsAtItsStart(t *testing.T) {
 	if _, err := l.file.WriteString("2026/11/22 11:2"); err != nil {
 		t.Fatal(err)
 	}
-	l.torn = true // what a write that ran into a full disk leaves
+	l.torn = true // as after a partial write to a full disk
 	l.Logger().Info("whole")
 	lines := strings.Split(read(t, filepath.Join(dir, "cluster.log")), "\n")
 	if len(lines) != 3 || !anyLine.MatchString(lines[1]) {
@@ -233,8 +233,8 @@ func TestLog_NothingToRotate(t *testing.T) {
 
 var spoken = regexp.MustCompile(`^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d INFO: \[Worker w(\d+)\] \[Main\] line n=(\d+) pad=x{40,}$`)
 
-// Many goroutines log while the file is rotated, reopened and compressed: each
-// line must be there once, whole, and in the order its goroutine wrote it.
+// Many goroutines log while the file is rotated, reopened and compressed. Each line
+// must appear exactly once, intact, and in the order its goroutine wrote it.
 func TestLog_ManyWriteWhileItRotates(t *testing.T) {
 	const writers, lines, rotations = 16, 500, 40
 	l, dir := open(t)
