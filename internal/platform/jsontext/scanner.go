@@ -108,35 +108,50 @@ func (s *Scanner[T]) Rest() T { return s.text[s.pos:] }
 
 // Peek returns the first byte of the next token without consuming it, or 0 at the end.
 func (s *Scanner[T]) Peek() byte {
-	for s.pos < len(s.text) || s.fill() {
+	if s.pos < len(s.text) && s.text[s.pos] > ' ' {
+		return s.text[s.pos]
+	}
+	return s.skipSpace()
+}
+
+func (s *Scanner[T]) skipSpace() byte {
+	for ; s.pos < len(s.text) || s.fill(); s.pos++ {
 		c := s.text[s.pos]
 		if c > ' ' || c != ' ' && c != '\n' && c != '\t' && c != '\r' && s.dialect != Lenient {
 			return c
 		}
-		s.pos++
 	}
 	return 0
 }
 
-// accept consumes the byte c if it comes next, and reports whether it did.
-func (s *Scanner[T]) accept(c byte) bool {
-	if (s.pos >= len(s.text) || s.text[s.pos] != c) && s.Peek() != c {
-		return false
+// take consumes the very next byte if it is c, and reports whether it did. Unlike accept
+// it can be inlined, so hot paths try it first.
+func (s *Scanner[T]) take(c byte) bool {
+	if s.pos < len(s.text) && s.text[s.pos] == c {
+		s.pos++
+		return true
 	}
-	s.pos++
-	return true
+	return false
+}
+
+// accept is like take, but skips white space first.
+func (s *Scanner[T]) accept(c byte) bool {
+	s.skipSpace()
+	return s.take(c)
 }
 
 // Accept consumes literal if it comes next, and reports whether it did.
 func (s *Scanner[T]) Accept(literal string) bool {
-	s.Peek()
-	for len(s.text)-s.pos < len(literal) {
-		if !s.fill() {
+	if !hasPrefix(s.Rest(), literal) {
+		s.skipSpace()
+		for len(s.Rest()) < len(literal) {
+			if !s.fill() {
+				return false
+			}
+		}
+		if !hasPrefix(s.Rest(), literal) {
 			return false
 		}
-	}
-	if !hasPrefix(s.text[s.pos:], literal) {
-		return false
 	}
 	s.pos += len(literal)
 	return true
@@ -146,7 +161,7 @@ func (s *Scanner[T]) Accept(literal string) bool {
 func (s *Scanner[T]) Enter(opening byte) {
 	s.first = true
 	switch {
-	case s.accept(opening):
+	case s.take(opening) || s.accept(opening):
 	case opening == '{':
 		s.Expected("an object")
 	default:
@@ -162,10 +177,12 @@ func (s *Scanner[T]) More(closing byte) bool {
 	switch {
 	case s.failed:
 	case first:
-		return !s.accept(closing)
-	case s.accept(','):
+		return s.Peek() != closing || !s.take(closing)
+	case s.take(','):
 		return true
-	case s.accept(closing):
+	case s.take(closing) || s.accept(closing):
+	case s.take(','): // after the white space that accept skipped
+		return true
 	case closing == '}':
 		s.Expected("',' or '}'")
 	default:
@@ -186,7 +203,7 @@ func (s *Scanner[T]) Key() T {
 
 // Colon consumes the colon after the name of an object member.
 func (s *Scanner[T]) Colon() {
-	if !s.accept(':') {
+	if !s.take(':') && !s.accept(':') {
 		s.Expected("':'")
 	}
 }

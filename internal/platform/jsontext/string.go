@@ -1,6 +1,7 @@
 package jsontext
 
 import (
+	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -11,7 +12,7 @@ const unitLength = 6
 // RawString consumes a string. It returns the undecoded text between the quotes, and
 // whether that text contains an escape.
 func (s *Scanner[T]) RawString() (raw T, escaped bool) {
-	if !s.accept('"') {
+	if !s.take('"') && !s.accept('"') {
 		s.Expected("a text")
 		return raw, false
 	}
@@ -106,26 +107,42 @@ func Unescape[T Text](dst []byte, raw T) (out []byte, rest T) { return unescape(
 var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
 
 func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest T) {
-	for i := 0; i < len(text); {
-		switch c := text[i]; {
-		case c == '"' || c < ' ' && stopAtControl:
-			return dst, text[i:]
-		case c != '\\':
-			dst = append(dst, c)
-			i++
-		case i+1 < len(text) && unescaped[text[i+1]] != 0:
-			dst = append(dst, unescaped[text[i+1]])
-			i += 2
+	for {
+		read, written := unescapeSimple(dst[len(dst):cap(dst)], text)
+		if dst, text = dst[:len(dst)+written], text[read:]; len(text) == 0 || text[0] == '"' {
+			return dst, text
+		}
+		switch r, size := escapedRune(text); {
+		case size > 0:
+			dst, text = utf8.AppendRune(dst, r), text[size:]
+		case text[0] < ' ' && !stopAtControl:
+			dst, text = append(dst, text[0]), text[1:]
+		case len(dst) == cap(dst):
+			dst = slices.Grow(dst, 1)
 		default:
-			r, size := escapedRune(text[i:])
-			if size == 0 {
-				return dst, text[i:]
-			}
-			dst = utf8.AppendRune(dst, r)
-			i += size
+			return dst, text
 		}
 	}
-	return dst, rest
+}
+
+// unescapeSimple decodes plain bytes and two-character escapes into dst, until it meets
+// anything else or dst is full. A loop without calls is much faster; see BenchmarkDecode
+// in package chunks.
+func unescapeSimple[T Text](dst []byte, text T) (read, written int) {
+	for ; read < len(text) && written < len(dst); read, written = read+1, written+1 {
+		c := text[read]
+		if c == '\\' {
+			if read+1 == len(text) || unescaped[text[read+1]] == 0 {
+				break
+			}
+			read++
+			c = unescaped[text[read]]
+		} else if c < ' ' || c == '"' {
+			break
+		}
+		dst[written] = c
+	}
+	return read, written
 }
 
 // isEscape reports whether text, a backslash and at least one more byte, starts with a
