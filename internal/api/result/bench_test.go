@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// manyAgents is the answer of a node with n agents, each second one among n
-// ids of the same kind.
+// manyAgents returns one node's answer with n agents, whose IDs are first, first+2 and
+// so on.
 func manyAgents(b *testing.B, n, first int) *Affected {
 	a := &Affected{SortFields: []string{"id"}, AllMsg: "all", SomeMsg: "some", NoneMsg: "none"}
 	for i := range n {

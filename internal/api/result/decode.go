@@ -7,11 +7,11 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Decode reads the answer to a request: the wire form of a result or an error.
-// What it returns refers to data, which must not be changed afterwards.
+// Decode decodes the JSON answer to a request, which is a result or an error. The
+// Outcome refers to data, so the caller must not change data afterwards.
 //
-// The error is number 3036 for what is no JSON, else 1000: not a result, a
-// class that does not exist, a missing key, more than the limits allow.
+// Invalid JSON gives error 3036. An unknown class, a missing key, an exceeded limit or
+// any other shape gives error 1000.
 func Decode(data []byte, l Limits) (Outcome, error) {
 	if err := l.check(data); err != nil {
 		return Outcome{}, err
@@ -38,7 +38,7 @@ func Decode(data []byte, l Limits) (Outcome, error) {
 	return Outcome{}, undecodable("neither a result nor an error")
 }
 
-// decoder reads values that are known to be valid JSON and not too deep.
+// decoder decodes values that Limits.check has already accepted.
 type decoder struct{ Limits }
 
 func (d decoder) result(data json.RawMessage) (Result, error) {
@@ -105,7 +105,7 @@ func (d decoder) sorting(a *Affected, o Object) (err error) {
 	return err
 }
 
-// maxSort bounds the fields by which items are sorted.
+// maxSort bounds the number of sort fields.
 const maxSort = 64
 
 func (d decoder) numbers(a *Affected, o Object) error {
@@ -173,7 +173,7 @@ func readIDs(data json.RawMessage, limit int) ([]ID, error) {
 	return ids, nil
 }
 
-// texts reads a list of texts, which may be null: nil.
+// texts decodes the named member of o as a list of strings. It returns nil for null.
 func (d decoder) texts(o Object, name string) ([]string, error) {
 	raw := o.Get(name)
 	if string(raw) == "null" {
@@ -192,8 +192,8 @@ func (d decoder) texts(o Object, name string) ([]string, error) {
 	return out, nil
 }
 
-// isTrue takes a direction as the original does: a text that is not empty and
-// a number that is not 0 count as true.
+// isTrue evaluates a sort direction by Python's truth rules, as Wazuh does: false,
+// null, zero and empty values are false.
 func isTrue(v json.RawMessage) bool {
 	switch string(v) {
 	case "false", "null", `""`, "[]", "{}":

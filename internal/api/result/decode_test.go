@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// listed is an AffectedItemsWazuhResult with some members replaced: those with
-// an empty value are left out.
+// listed returns the JSON of an empty AffectedItemsWazuhResult with some members
+// replaced. An empty replacement omits the member.
 func listed(replace map[string]string) string {
 	o := Object{}
 	for _, m := range [][2]string{
@@ -121,7 +121,7 @@ func TestDecode_Bounds(t *testing.T) {
 		want    string
 	}{
 		{"bytes", Limits{Bytes: len(listed(nil))}, listed(nil), listed(nil) + " ", "bytes, at most"},
-		// The envelope takes four levels, the list of items one of them.
+		// The items start at level four: three levels of envelope plus their list.
 		{"depth", Limits{Depth: 10}, listed(map[string]string{"affected_items": nested(7)}), listed(map[string]string{"affected_items": nested(8)}), "nested deeper than 10"},
 		{"items", Limits{Items: 3}, listed(map[string]string{"affected_items": many(3, "1")}), listed(map[string]string{"affected_items": many(4, "1")}), "affected_items: more than 3"},
 		{"failures", Limits{Failures: 3},

@@ -1,10 +1,9 @@
-// Package result holds the typed objects that travel in requests and answers
-// of the distributed API, and the merging of the answers of several nodes
-// (docs/dapi.md §2 to §3): results, errors, moments of time and the names of
-// functions, each a JSON object recognised by one key.
+// Package result defines the typed JSON objects in requests and answers of the
+// distributed API: results, errors, timestamps and function names. One special key
+// identifies each type. The package also merges the answers of several nodes
+// (docs/dapi.md §2 to §3).
 //
-// What a peer sends is data. Decode looks classes up by name in a fixed table
-// and bounds size, depth and numbers of things; nothing in a payload becomes
-// code. What need not be understood, such as affected items, is kept as it
-// came.
+// Decode treats a peer's payload as untrusted data. It looks class names up in a fixed
+// table, bounds size, depth and counts, and executes nothing. Parts that it doesn't
+// need to interpret, such as affected items, stay raw JSON.
 package result

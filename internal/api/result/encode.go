@@ -7,14 +7,14 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Names of the classes of results on the wire.
+// The Python class names that identify result types on the wire.
 const (
 	classPlain    = "WazuhResult"
 	classAffected = "AffectedItemsWazuhResult"
 )
 
-// JSON is the wire form, `__wazuh_result__` or `__wazuh_exception__`
-// (docs/dapi.md §2). An outcome with neither is sent as error 1000.
+// JSON encodes the outcome as `__wazuh_result__` or `__wazuh_exception__`
+// (docs/dapi.md §2). An empty outcome is encoded as error 1000.
 func (o Outcome) JSON() []byte {
 	switch r := o.Result.(type) {
 	case *Plain:
@@ -28,11 +28,12 @@ func (o Outcome) JSON() []byte {
 	return o.Err.JSON()
 }
 
-// inOnePiece is the longest list of items, or object, that Pieces copies.
+// maxCopy is the size in bytes of the largest item list or body that Pieces copies.
 const inOnePiece = 64 << 10
 
-// Pieces is JSON in one or more pieces. Those of a long result are the outcome's
-// own, which must not be changed afterwards: nothing long is copied.
+// Pieces returns the same bytes as JSON, split into slices so that a large result isn't
+// copied. The slices may share memory with the outcome, which must not be changed
+// afterwards.
 func (o Outcome) Pieces() [][]byte {
 	switch r := o.Result.(type) {
 	case *Plain:
@@ -67,16 +68,18 @@ func itemBytes(items []json.RawMessage) (size int) {
 	return size
 }
 
-// begin writes what stands before the object of a class.
+// appendEnvelopeStart appends the start of a result's envelope, up to the value of
+// `__object__`.
 func begin(dst []byte, class string) []byte {
 	dst = append(dst, `{"__wazuh_result__": {"__class__": "`...)
 	dst = append(dst, class...)
 	return append(dst, `", "__object__": `...)
 }
 
-// envelope writes a result; size is that of its larger part.
+// envelope encodes a result of the class, calling object to append its content. size
+// estimates the length of the items or the body.
 func envelope(class string, size int, object func([]byte) []byte) []byte {
-	const others = 1 << 10 // bytes, for most results
+	const others = 1 << 10 // bytes; enough for the other members of most results
 	dst := object(begin(make([]byte, 0, size+others), class))
 	return append(dst, "}}"...)
 }
@@ -85,14 +88,14 @@ func (p *Plain) append(dst []byte) []byte {
 	return append(append(p.appendHead(dst), p.body()...), '}')
 }
 
-// appendHead writes what stands before the object.
+// appendHead appends the members that precede the body.
 func (p *Plain) appendHead(dst []byte) []byte {
 	dst = append(dst, `{"str_priority": `...)
 	dst = appendTexts(dst, p.StrPriority)
 	return append(dst, `, "result": `...)
 }
 
-// body is the object, the empty one if there is none.
+// body returns p.Body, or an empty object if it isn't set.
 func (p *Plain) body() json.RawMessage {
 	if len(p.Body) == 0 {
 		return json.RawMessage("{}")
@@ -108,7 +111,7 @@ func (a *Affected) append(dst []byte) []byte {
 	return a.appendRest(dst)
 }
 
-// appendRest writes what comes behind the items.
+// appendRest appends the members that follow the items.
 func (a *Affected) appendRest(dst []byte) []byte {
 	dst = append(dst, `, "sort_fields": `...)
 	dst = appendTexts(dst, a.SortFields)
@@ -135,7 +138,7 @@ func (a *Affected) appendRest(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// casting and ascending are the lists with their defaults.
+// casting returns a.SortCasting or its default.
 func (a *Affected) casting() []string {
 	if a.SortCasting == nil {
 		return []string{"int"}
@@ -150,7 +153,7 @@ func (a *Affected) ascending() []bool {
 	return a.SortAscending
 }
 
-// appendTexts writes a list of texts, or null for nil.
+// appendTexts appends a list of strings, or null if list is nil.
 func appendTexts(dst []byte, list []string) []byte {
 	if list == nil {
 		return append(dst, "null"...)

@@ -6,14 +6,14 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Failure is an error and the ids that failed with it. They have no order, and
-// one that stands twice counts once.
+// Failure is an error and the IDs that failed with it. The order of the IDs doesn't
+// matter, and duplicates count once.
 type Failure struct {
 	Err *fault.Error
 	IDs []ID
 }
 
-// Fail adds ids that failed with err. Equal errors (fault.Error.Identity)
+// Fail records that ids failed with err. Errors with the same fault.Error.Identity
 // share one entry.
 func (a *Affected) Fail(err *fault.Error, ids ...ID) {
 	i := slices.IndexFunc(a.Failed, func(f Failure) bool { return f.Err == err })
@@ -29,7 +29,7 @@ func (a *Affected) Fail(err *fault.Error, ids ...ID) {
 	a.Failed[i].IDs = append(a.Failed[i].IDs, ids...)
 }
 
-// TotalFailed counts the ids that failed.
+// TotalFailed returns the number of failed IDs, counting each once per error.
 func (a *Affected) TotalFailed() int {
 	n := 0
 	for _, f := range a.Failed {
@@ -38,8 +38,7 @@ func (a *Affected) TotalFailed() int {
 	return n
 }
 
-// failures unites lists of failures. It costs little however many errors and
-// ids there are, and changes none of the lists.
+// failures merges lists of failures in linear time, without modifying them.
 type failures struct {
 	list   []Failure
 	places map[string]int
@@ -66,7 +65,8 @@ func (u *failures) add(f Failure) {
 	u.list[i].IDs = append(u.list[i].IDs, f.IDs...)
 }
 
-// distinct gives the united list, each id once in its entry; nil for none.
+// distinct returns the merged list with duplicate IDs removed from each entry, or nil
+// if it is empty.
 func (u *failures) distinct() []Failure {
 	for i := range u.list {
 		u.list[i].IDs = distinct(u.list[i].IDs)
@@ -74,7 +74,8 @@ func (u *failures) distinct() []Failure {
 	return u.list
 }
 
-// distinct gives each id once, in the order of the first time; nil for none.
+// distinct returns ids without duplicates, in order of first occurrence. It returns nil
+// if ids is empty.
 func distinct(ids []ID) []ID {
 	set := make(map[ID]struct{}, len(ids))
 	var once []ID

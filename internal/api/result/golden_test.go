@@ -12,7 +12,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recorded is one request to a real node and its answer.
+// recorded is one request to a real Wazuh node and its answer.
 type recorded struct {
 	Name     string          `json:"-"`
 	Function string          `json:"function"`
@@ -31,14 +31,14 @@ type recorded struct {
 	} `json:"options"`
 }
 
-// firstOnly tells that the original gives the first node's answer only
-// (docs/dapi.md, the quirk of requests for all nodes that name none).
+// firstOnly reports whether Wazuh returns only the first node's answer. It does so for
+// a broadcast that names no nodes or agents (docs/dapi.md).
 func (r recorded) firstOnly() bool {
 	return r.Options.Broadcasting && r.Arguments["node_list"] == nil && r.Arguments["agent_list"] == nil
 }
 
-// recordings reads the requests and answers of real nodes. The test is skipped
-// where they are absent.
+// recordings loads the requests and answers recorded from Wazuh. It skips the test if
+// the recordings are missing.
 func recordings(t testing.TB) (all []recorded) {
 	t.Helper()
 	for _, name := range recording.Glob(t, "golden/dapi/*.jsonl") {
@@ -50,8 +50,8 @@ func recordings(t testing.TB) (all []recorded) {
 	return all
 }
 
-// answers are all typed answers among the recordings: those to the asker, and
-// those of single nodes on the way.
+// answers returns every typed answer in the recordings, both the final ones and those
+// from individual nodes.
 func answers(t testing.TB) (all []json.RawMessage) {
 	t.Helper()
 	isTyped := func(reply json.RawMessage) bool {
@@ -70,14 +70,14 @@ func answers(t testing.TB) (all []json.RawMessage) {
 	return all
 }
 
-// fataler is a test, of testing or of rapid.
+// fataler is implemented by *testing.T and *rapid.T.
 type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// document is JSON with what has no order put in order: ids of failed items.
-// Directions are taken as the truth values they count as.
+// document decodes an answer and normalises it for comparison: it sorts the IDs of
+// failed items and converts sort directions to booleans.
 func document(t fataler, data []byte) (doc any) {
 	t.Helper()
 	dec := json.NewDecoder(bytes.NewReader(data))
@@ -116,7 +116,7 @@ func TestDecode_RecordedAnswersSurvive(t *testing.T) {
 			continue
 		}
 		if bytes.Count(reply, []byte("HOME/queue/sockets/remote")) > 1 {
-			continue // errors that differ in the folder of their node, which the recording calls HOME in all
+			continue // these errors differed only in each node's directory, which the recording replaced with HOME
 		}
 		if want, got := document(t, reply), document(t, o.JSON()); !reflect.DeepEqual(want, got) {
 			t.Errorf("want %v\ngot  %v", want, got)
@@ -124,9 +124,9 @@ func TestDecode_RecordedAnswersSurvive(t *testing.T) {
 	}
 }
 
-// TestMerge_Recorded folds the answers that the nodes gave into the answer
-// that the master made of them, as far as all parts are on record: its own
-// part is not, so only what the others gave must be in it.
+// TestMerge_Recorded merges the recorded answers of the workers and compares the result
+// with the master's final answer. The master's own part wasn't recorded, so the merged
+// items only have to be a subsequence.
 func TestMerge_Recorded(t *testing.T) {
 	merged := 0
 	for _, r := range recordings(t) {
@@ -232,7 +232,7 @@ func TestTime_RecordedTimes(t *testing.T) {
 	}
 }
 
-// each gives every object inside v to f.
+// eachObject calls f for every object nested in v.
 func each(v any, f func(map[string]any)) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -247,8 +247,8 @@ func each(v any, f func(map[string]any)) {
 	}
 }
 
-// TestBlame_Recorded takes the errors with which daemons answered, takes their
-// `dapi_errors` away, and demands that Blame gives them back.
+// TestBlame_Recorded strips `dapi_errors` from the recorded errors and checks that
+// Blame restores it.
 func TestBlame_Recorded(t *testing.T) {
 	var replies []json.RawMessage
 	for _, r := range recordings(t) {

@@ -8,17 +8,19 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Limits bound what is decoded from a peer. A zero field takes the default.
+// Limits bounds a payload from a peer. A zero field selects the default.
 type Limits struct {
-	// Bytes bounds the text; 256 MiB.
+	// Bytes bounds the size of the JSON. The default is 256 MiB.
 	Bytes int
-	// Depth bounds the nesting of objects and lists; 64.
+	// Depth bounds the nesting of objects and lists. The default is 64.
 	Depth int
-	// Items bounds the affected items; 1,048,576.
+	// Items bounds the number of affected items. The default is 1,048,576.
 	Items int
-	// Failures bounds the distinct errors among failed items; 10,000.
+	// Failures bounds the number of distinct errors among failed items. The default is
+	// 10,000.
 	Failures int
-	// IDs bounds the failed ids of a result, and the ids of an error; 1,048,576.
+	// IDs bounds the failed IDs of a result, and the IDs of an error. The default is
+	// 1,048,576.
 	IDs int
 }
 
@@ -36,8 +38,8 @@ func (l Limits) orDefault() Limits {
 	return l
 }
 
-// check demands that data is one JSON value in UTF-8 within the limits of size
-// and depth. Nothing is decoded for it.
+// check returns an error unless data is one JSON value in UTF-8 within the size and
+// depth limits. It doesn't decode data.
 func (l Limits) check(data []byte) error {
 	l = l.orDefault()
 	if len(data) > l.Bytes {
@@ -56,8 +58,8 @@ func (l Limits) check(data []byte) error {
 	return nil
 }
 
-// undecodable is the error of a typed object that cannot be used: number 1000
-// with the reason.
+// undecodable returns error 1000 with the formatted reason why a typed object is
+// invalid.
 func undecodable(format string, a ...any) *fault.Error {
 	return fault.New(fault.Unspecified, "result: "+fmt.Sprintf(format, a...))
 }

@@ -8,9 +8,9 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Merge makes one outcome of those of two nodes (docs/dapi.md §3). Neither is
-// changed. Answers of several nodes are folded from left to right; where the
-// rules prefer one side it is a.
+// Merge combines the outcomes of two nodes without modifying either (docs/dapi.md §3).
+// Where the merge rules prefer one side, a wins. To merge more nodes, fold their
+// outcomes from left to right.
 func Merge(a, b Outcome) Outcome {
 	switch {
 	case a.Err != nil && b.Err != nil:
@@ -48,7 +48,7 @@ func unlike(a, b Result) Outcome {
 	return Outcome{Err: undecodable("%T and %T cannot be merged", a, b)}
 }
 
-// mergeErrors keeps a and unites what both say of nodes and ids.
+// mergeErrors returns a copy of a with the node errors and IDs of b added.
 func mergeErrors(a, b *fault.Error) *fault.Error {
 	merged := *a
 	if len(b.NodeErrors) > 0 {
@@ -60,8 +60,8 @@ func mergeErrors(a, b *fault.Error) *fault.Error {
 	return &merged
 }
 
-// mergeFailure joins a result and an error: an error about ids becomes a
-// failed item, any other is the outcome.
+// mergeFailure merges a result with an error. If r is an *Affected and e has IDs, e
+// becomes a failed item of r. Otherwise e is the outcome.
 func mergeFailure(r Result, e *fault.Error) Outcome {
 	a, lists := r.(*Affected)
 	if !lists || len(e.IDs) == 0 || !e.HasIDs() {
@@ -86,7 +86,7 @@ func mergeAffected(a, b *Affected) (*Affected, error) {
 	return &merged, nil
 }
 
-// sum adds numbers of items, and stays at the highest number there is.
+// saturatingAdd adds two item counts, stopping at math.MaxInt.
 func sum(a, b int) int {
 	if a > math.MaxInt-b {
 		return math.MaxInt

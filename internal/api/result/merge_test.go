@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// itemsOf makes items of JSON texts.
+// itemsOf converts JSON texts to items.
 func itemsOf(texts ...string) []json.RawMessage {
 	var items []json.RawMessage
 	for _, text := range texts {
@@ -26,7 +26,7 @@ func itemsOf(texts ...string) []json.RawMessage {
 func TestMerge_Items(t *testing.T) {
 	tests := []struct {
 		name string
-		by   Affected // its lists say how
+		by   Affected // supplies the sort settings
 		a, b []json.RawMessage
 		want []json.RawMessage
 	}{
@@ -159,7 +159,7 @@ func TestMerge_Errors(t *testing.T) {
 	forbidden.NodeErrors = map[string]any{"w3": "a", "w4": "a"}
 	internal := fault.New(fault.ExecQueueMissing, nil)
 	internal.NodeErrors = map[string]any{"w4": "b"}
-	internal.IDs = fault.TextIDs("011") // never on the wire of this class
+	internal.IDs = fault.TextIDs("011") // this error class never sends its IDs
 	bare := fault.New(fault.UnknownAgent, nil)
 	listed := &Affected{Items: itemsOf(`"001"`), Total: 1, AllMsg: "all"}
 	plain := &Plain{Body: json.RawMessage(`{}`)}
@@ -206,8 +206,8 @@ func TestMerge_TotalsStayNumbers(t *testing.T) {
 	}
 }
 
-// nodeAnswers draws the answers of a few nodes: items sorted by number, and
-// failures under a few errors.
+// nodeAnswers generates the answers of up to five nodes, each with numerically sorted
+// items and a few failures.
 func nodeAnswers() *rapid.Generator[[]*Affected] {
 	ids := rapid.OneOf(rapid.Map(rapid.StringMatching(`00[0-9]`), TextID), rapid.Map(rapid.Int64Range(0, 9), NumberID))
 	answer := rapid.Custom(func(t *rapid.T) *Affected {
@@ -236,7 +236,7 @@ func fold(answers []*Affected) Outcome {
 	return o
 }
 
-// failed gives error and id of each failure, in order.
+// failed returns the distinct pairs of error code and ID, sorted.
 func failed(list []Failure) []string {
 	var out []string
 	for _, f := range list {

@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// ordering compares affected items as the lists of a result say.
+// ordering compares affected items by a result's sort fields, castings and directions.
 type ordering struct {
 	fields []sortField
-	whole  bool // the item itself is compared, not its members
+	whole  bool // compare the item itself instead of its members
 }
 
 type sortField struct {
@@ -22,7 +22,7 @@ type sortField struct {
 	ascending bool
 }
 
-// newOrdering reads the lists of a; the shortest counts.
+// newOrdering builds the ordering from a's three sort lists, truncated to the shortest.
 func newOrdering(a *Affected) ordering {
 	names := a.SortFields
 	o := ordering{whole: names == nil}
@@ -36,8 +36,8 @@ func newOrdering(a *Affected) ordering {
 	return o
 }
 
-// merge joins two lists that are each sorted. Of equal items that of a comes
-// first. The error is that of an item that cannot be compared.
+// merge merges two sorted lists. If items are equal, a's comes first. It returns an
+// error if an item can't be compared.
 func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 	merged := make([]json.RawMessage, 0, len(a)+len(b))
 	left, right := head{list: a}, head{list: b}
@@ -59,7 +59,7 @@ func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 	return append(append(merged, left.list...), right.list...), nil
 }
 
-// head is a list of which the first item's keys are kept.
+// cursor holds the remaining items of a list and caches the sort keys of the first.
 type head struct {
 	list []json.RawMessage
 	keys []sortKey
@@ -78,15 +78,15 @@ func (h *head) take() json.RawMessage {
 	return first
 }
 
-// sortKey is one value to compare by: nothing, a number or a text.
+// sortKey is the value of one sort field: null, a number or a string.
 type sortKey struct {
 	null   bool
-	number *big.Float // nil for a number that small holds exactly
+	number *big.Float // set only if small can't hold the number exactly
 	small  float64
 	text   string
 }
 
-// float is the number.
+// float returns the key's number.
 func (k sortKey) float() *big.Float {
 	if k.number == nil {
 		return big.NewFloat(k.small)
@@ -109,8 +109,8 @@ func (o ordering) keys(item json.RawMessage) ([]sortKey, error) {
 	return keys, nil
 }
 
-// cast takes a value as the type that is compared. The original takes the name
-// of any of its types; here it is one of three.
+// cast converts v to a sort key of the field's type. Wazuh accepts any Python type name
+// here; we support "int", "float" and "str".
 func (f sortField) cast(v json.RawMessage) (sortKey, error) {
 	k := kind(v)
 	switch {
@@ -131,7 +131,7 @@ func (f sortField) cast(v json.RawMessage) (sortKey, error) {
 	return key, nil
 }
 
-// compact is JSON text without spaces.
+// compact returns v without insignificant white space.
 func compact(v json.RawMessage) string {
 	var b bytes.Buffer
 	if json.Compact(&b, v) != nil {
@@ -140,7 +140,7 @@ func compact(v json.RawMessage) string {
 	return b.String()
 }
 
-// number takes a number, a truth value or a text of a number.
+// number converts a number, a boolean or a numeric string to a sort key. k is kind(v).
 func number(v json.RawMessage, k byte, whole bool) (key sortKey, ok bool) {
 	switch k {
 	case 't':
@@ -157,8 +157,8 @@ func number(v json.RawMessage, k byte, whole bool) (key sortKey, ok bool) {
 	return sortKey{}, false
 }
 
-// parseNumber reads a number. As a whole one, a number loses its fraction, a
-// text must not have one.
+// parseNumber parses s as a sort key. If whole is set it behaves like Python's int: it
+// truncates the fraction of a JSON number, and rejects a fraction in a string.
 func parseNumber(s string, whole, isText bool) (key sortKey, ok bool) {
 	if whole {
 		if key, ok = wholeNumber(s); ok || isText {
@@ -175,8 +175,8 @@ func parseNumber(s string, whole, isText bool) (key sortKey, ok bool) {
 	return sortKey{small: f}, true
 }
 
-// maxNumber bounds the digits of a whole number that is compared, maxSmall
-// those of one that a float64 holds exactly.
+// maxNumber bounds the digits of an integer sort key. A float64 holds any integer of up
+// to maxSmall digits exactly.
 const (
 	maxNumber = 4300
 	maxSmall  = 15
@@ -206,7 +206,7 @@ func (o ordering) compare(a, b []sortKey) int {
 	return 0
 }
 
-// compare puts null first in either direction.
+// compare orders two keys. Null comes first in both directions.
 func (f sortField) compare(a, b sortKey) int {
 	switch {
 	case a.null && b.null:

@@ -10,17 +10,17 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// values merges the values of two objects, member by member.
+// valueMerger merges JSON values recursively.
 type values struct {
-	// priority is the order in which texts win over each other.
+	// priority lists the strings that win a conflict, highest priority first.
 	priority []string
 }
 
-// older is the member whose text is not joined: the time span that was asked
-// for, which is the same for all nodes.
+// olderThan names the one member whose strings are never joined. It repeats the
+// request's time span, which is the same for all nodes.
 const older = "older_than"
 
-// objects gives a with the members of b: missing ones are taken, the others
+// objects returns a copy of a with b's members added. Members present in both are
 // merged.
 func (v values) objects(a, b Object) (Object, error) {
 	merged := slices.Clone(a)
@@ -44,7 +44,8 @@ func (v values) objects(a, b Object) (Object, error) {
 	return merged, nil
 }
 
-// kind is what a JSON value is, told by its first byte.
+// kind returns the first byte of a JSON value, which identifies its type. It returns
+// '0' for any number and 'n' for empty input.
 func kind(v json.RawMessage) byte {
 	v = bytes.TrimLeft(v, " \t\r\n")
 	if len(v) == 0 {
@@ -56,8 +57,8 @@ func kind(v json.RawMessage) byte {
 	return v[0]
 }
 
-// two merges the values that two objects have under one name. Where the values
-// are of different kinds, or can only be one, a's stays; null gives way.
+// mergeValues merges the two values of the member name. If a is null, b wins. If the
+// types differ or can't be combined, a wins.
 func (v values) two(name string, a, b json.RawMessage) (json.RawMessage, error) {
 	ka, kb := kind(a), kind(b)
 	switch {
@@ -90,7 +91,8 @@ func (v values) twoObjects(a, b json.RawMessage) (json.RawMessage, error) {
 	return merged.append(nil), err
 }
 
-// twoTexts gives the text that wins by priority, else both with a bar between.
+// mergeStrings returns the string with the higher priority. If the strings differ and
+// neither has a priority, it joins them with "|".
 func (v values) twoTexts(a, b json.RawMessage) (json.RawMessage, error) {
 	left, err := text(a)
 	if err != nil {
@@ -114,7 +116,7 @@ func (v values) twoTexts(a, b json.RawMessage) (json.RawMessage, error) {
 	return jsontext.AppendUTF8(nil, left+"|"+right), nil
 }
 
-// twoLists appends the elements of b that a does not have.
+// mergeLists concatenates a and b and removes duplicates.
 func twoLists(a, b json.RawMessage) (json.RawMessage, error) {
 	limit := len(a) + len(b)
 	left, err := elements(a, limit, "list")
@@ -138,8 +140,8 @@ func twoLists(a, b json.RawMessage) (json.RawMessage, error) {
 	return jsontext.AppendArray(nil, merged, func(dst []byte, e json.RawMessage) []byte { return append(dst, e...) }), nil
 }
 
-// canonical is equal for values that are equal as JSON, whatever their spaces,
-// escapes and order of members.
+// canonical returns a normal form of v that ignores white space, escapes and member
+// order.
 func canonical(v json.RawMessage) string {
 	dec := json.NewDecoder(bytes.NewReader(v))
 	dec.UseNumber()
@@ -154,11 +156,11 @@ func canonical(v json.RawMessage) string {
 	return string(text)
 }
 
-// maxDigits bounds the whole numbers that are added exactly.
+// maxDigits bounds the length of the integers that add sums exactly.
 const maxDigits = 64
 
-// add adds two JSON numbers: whole ones exactly, others as floating point. A
-// sum that has no form in JSON stays at a.
+// add sums two JSON numbers: integers exactly, others in floating point. It returns a
+// if the sum overflows a float64.
 func add(a, b json.RawMessage) json.RawMessage {
 	if len(a) <= maxDigits && len(b) <= maxDigits {
 		x, wholeA := new(big.Int).SetString(string(a), 10)

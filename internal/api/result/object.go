@@ -17,7 +17,7 @@ type Member struct {
 	Value json.RawMessage
 }
 
-// Get is the value of the member, nil when there is none of the name.
+// Get returns the value of the named member, or nil if there is none.
 func (o Object) Get(name string) json.RawMessage {
 	for _, m := range o {
 		if m.Name == name {
@@ -27,12 +27,12 @@ func (o Object) Get(name string) json.RawMessage {
 	return nil
 }
 
-// Has tells whether there is a member of the name.
+// Has reports whether the object has the named member.
 func (o Object) Has(name string) bool {
 	return slices.ContainsFunc(o, func(m Member) bool { return m.Name == name })
 }
 
-// Set encodes v as the value of the member, in place or at the end.
+// Set encodes v and stores it as the named member. A new member is added at the end.
 func (o *Object) Set(name string, v any) error {
 	text, err := encode(v)
 	if err != nil {
@@ -48,10 +48,10 @@ func (o *Object) Set(name string, v any) error {
 	return nil
 }
 
-// JSON writes the members in their order.
+// JSON encodes the object with its members in order.
 func (o Object) JSON() json.RawMessage { return o.append(nil) }
 
-// MarshalJSON is JSON.
+// MarshalJSON implements json.Marshaler.
 func (o Object) MarshalJSON() ([]byte, error) { return o.append(nil), nil }
 
 func (o Object) append(dst []byte) []byte {
@@ -67,9 +67,9 @@ func (o Object) append(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// UnmarshalJSON reads an object within the default limits.
+// UnmarshalJSON decodes an object within the default Limits.
 func (o *Object) UnmarshalJSON(data []byte) error {
-	got, err := ReadObject(bytes.Clone(data), Limits{}) // the decoder's, who goes on to use it
+	got, err := ReadObject(bytes.Clone(data), Limits{}) // the caller may reuse data
 	if err != nil {
 		return err
 	}
@@ -77,9 +77,8 @@ func (o *Object) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// ReadObject reads one JSON object. When a name comes more than once the last
-// value counts, at the place of the first. The values are parts of data, which
-// must not be changed afterwards.
+// ReadObject decodes one JSON object. A repeated name keeps its first position and its
+// last value. The values refer to data, so the caller must not change data afterwards.
 func ReadObject(data []byte, l Limits) (Object, error) {
 	if err := l.check(data); err != nil {
 		return nil, err
@@ -87,6 +86,6 @@ func ReadObject(data []byte, l Limits) (Object, error) {
 	return members(data)
 }
 
-// SplitObject is ReadObject for what is known to be JSON within the limits: a
-// part of what was read before.
+// SplitObject is like ReadObject, but skips validation. Use it for a part of JSON that
+// has already been validated.
 func SplitObject(data []byte) (Object, error) { return members(data) }

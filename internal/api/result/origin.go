@@ -6,26 +6,28 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Origin is where a function ran, as the errors of its answer name it.
+// Origin identifies the node on which a function ran, for use in error answers.
 type Origin struct {
 	// Node is the name of the node.
 	Node string
-	// Readable tells whether the user may know it: has `cluster:read` on it.
+	// Readable reports whether the user may see the name, which takes the
+	// `cluster:read` permission on the node.
 	Readable bool
 }
 
-// UnknownNode stands for the name of a node that the user may not know.
+// UnknownNode replaces the name of a node that the user may not see.
 const UnknownNode = "unknown-node"
 
-// logFile is where the original tells the reader to look, in its own words.
+// logFile is the log path in Wazuh's error answers. WAZUH_HOME is literal text.
 const logFile = "WAZUH_HOME/logs/cluster.log"
 
-// Blame turns the error with which a function ended into the error of the
-// answer (docs/dapi.md §3). A numbered error keeps its class and number; any
-// other becomes number 1000 and tells nothing of itself, because it may name
-// what a user must not see, like a 1000 without an extra message.
-// `dapi_errors` then says which node it was; an error that came from another
-// node already does.
+// Blame converts a function's error into the error of the answer, and names this node
+// in its `dapi_errors` (docs/dapi.md §3). An error forwarded from another node keeps
+// its own `dapi_errors`.
+//
+// A numbered error keeps its class and code. Any other error, and error 1000 without an
+// extra message, becomes a generic error 1000, because its text may contain details
+// that the user must not see.
 func (o Origin) Blame(err error) *fault.Error {
 	node := UnknownNode
 	if o.Readable {

@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Pieces are JSON, and nothing long in them is copied.
+// The pieces must add up to the output of JSON, and large values must be separate
+// pieces.
 func TestOutcome_Pieces(t *testing.T) {
 	long := `"` + strings.Repeat("x", inOnePiece) + `"`
 	list := func(items ...string) *Affected {
@@ -48,7 +49,7 @@ func TestOutcome_Pieces(t *testing.T) {
 	}
 }
 
-// Of several values of one name the last counts, however many members there are.
+// The last value of a repeated name must win, in both small and large objects.
 func TestReadObject_NameTwice(t *testing.T) {
 	for _, n := range []int{1, 2, fewMembers - 1, fewMembers, fewMembers + 1, 3 * fewMembers} {
 		var text strings.Builder

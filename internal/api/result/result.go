@@ -11,28 +11,28 @@ import (
 // ID names one resource, such as an agent or a rule.
 type ID = fault.ID
 
-// TextID is the id that is sent as a text, such as an agent's "001".
+// TextID returns an ID that is encoded as a string, such as agent "001".
 func TextID(text string) ID { return fault.TextID(text) }
 
-// NumberID is the id that is sent as a number, such as a rule's.
+// NumberID returns an ID that is encoded as a number, such as a rule's ID.
 func NumberID(n int64) ID { return fault.NumberID(n) }
 
-// Result is what a function gives: *Plain or *Affected.
+// Result is the successful return value of an API function: *Plain or *Affected.
 type Result interface{ isResult() }
 
-// Plain is a result that is one object (`WazuhResult`).
+// Plain is a result that consists of one JSON object (`WazuhResult`).
 type Plain struct {
-	// StrPriority is the order in which texts win over each other when results
-	// are merged; nil sends null.
+	// StrPriority lists the strings that win a conflict when results are merged,
+	// highest priority first. Nil is encoded as null.
 	StrPriority []string
-	// Body is the object.
+	// Body is the result's JSON object.
 	Body json.RawMessage
 }
 
 func (*Plain) isResult() {}
 
-// NewPlain makes a result of a value that encodes to a JSON object. Anything
-// else is an error.
+// NewPlain returns a result with the given body. It returns an error unless body
+// encodes to a JSON object.
 func NewPlain(body any) (*Plain, error) {
 	text, err := encode(body)
 	if err != nil {
@@ -44,34 +44,34 @@ func NewPlain(body any) (*Plain, error) {
 	return &Plain{Body: text}, nil
 }
 
-// Affected is a result that lists what an operation was about
-// (`AffectedItemsWazuhResult`): the items, and the ids that failed and why.
+// Affected is a result that lists the items that an operation affected, and the IDs for
+// which it failed (`AffectedItemsWazuhResult`).
 type Affected struct {
-	// Items are the items, sorted as the three lists below say.
+	// Items must be sorted according to SortFields, SortCasting and SortAscending.
 	Items []json.RawMessage
-	// SortFields are the members of an item by which the items of several
-	// nodes are merged, dots lead into objects; nil (null on the wire) is the
-	// item itself.
+	// SortFields names the members by which the items of several nodes are merged. A
+	// dot selects a nested member. Nil (null on the wire) compares the items
+	// themselves.
 	SortFields []string
-	// SortCasting says for each field as what it is compared, "int", "float"
-	// or "str"; nil is ["int"].
+	// SortCasting gives the type as which each field is compared: "int", "float" or
+	// "str". Nil means ["int"].
 	SortCasting []string
-	// SortAscending is the direction of each field; nil is [true].
+	// SortAscending gives the direction of each field. Nil means [true].
 	SortAscending []bool
-	// Total counts all items there are, which may be more than Items.
+	// Total is the number of matching items, which may exceed len(Items).
 	Total int
 	// Failed holds one entry for each distinct error.
 	Failed []Failure
-	// Extra are further members of the answer (`dikt`).
+	// Extra holds additional members of the answer (`dikt`).
 	Extra Object
-	// The message of the answer when all, some or none succeeded.
+	// The answer's message if all, some or none of the items succeeded.
 	AllMsg, SomeMsg, NoneMsg string
 }
 
 func (*Affected) isResult() {}
 
-// Add appends one item and counts it. The error is that of an item that
-// cannot be encoded.
+// Add encodes item, appends it to Items and increments Total. It returns an error if
+// item can't be encoded.
 func (a *Affected) Add(item any) error {
 	text, err := encode(item)
 	if err != nil {
@@ -82,13 +82,13 @@ func (a *Affected) Add(item any) error {
 	return nil
 }
 
-// Outcome is what became of a request: a result or an error, never both.
+// Outcome is the answer to a request: a result or an error, never both.
 type Outcome struct {
 	Result Result
 	Err    *fault.Error
 }
 
-// encode is json.Marshal without the escapes that only matter inside HTML.
+// encode is json.Marshal without HTML escaping.
 func encode(v any) (json.RawMessage, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// sameID lets cmp look at ids by ==.
+// sameID makes cmp compare IDs with ==.
 var sameID = cmp.Comparer(func(a, b ID) bool { return a == b })
 
 func TestAffected_AsOnTheWire(t *testing.T) {

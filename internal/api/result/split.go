@@ -8,17 +8,17 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// anyDepth is the nesting limit for JSON that was validated or produced before. It is
+// anyDepth is the nesting limit for JSON that is already known to be valid. It equals
 // the limit of encoding/json.
 const anyDepth = 10_000
 
-// fewMembers is how many members are searched one by one for a name.
+// fewMembers is the object size up to which names are found by linear search.
 const fewMembers = 16
 
 // members splits a JSON object that is known to be valid into its members.
 func members(data []byte) (Object, error) {
 	out := make(Object, 0, 8)
-	var places map[string]int // by name, once there are many
+	var places map[string]int // index by name; built once there are more than fewMembers
 	s := jsontext.NewScanner(data, jsontext.Shallow)
 	for s.Enter('{'); s.More('}'); {
 		decoded, value := validUTF8(s.Key()), slices.Clip(s.Value(anyDepth))
@@ -46,7 +46,8 @@ func members(data []byte) (Object, error) {
 	return out, nil
 }
 
-// place finds a member, in places if there is one; -1 for none.
+// index returns the position of the named member, or -1. It uses the map if there is
+// one.
 func (o Object) place(name string, places map[string]int) int {
 	if places != nil {
 		if i, there := places[name]; there {
@@ -57,8 +58,8 @@ func (o Object) place(name string, places map[string]int) int {
 	return slices.IndexFunc(o, func(m Member) bool { return m.Name == name })
 }
 
-// lookUp follows a path into objects; what is not there is null. The last of
-// several members of a name counts.
+// lookUp returns the value at a path of member names, or nil if there is none. If a
+// name is repeated, its last value is used.
 func lookUp(item json.RawMessage, path []string) json.RawMessage {
 	for _, step := range path {
 		var found json.RawMessage
@@ -90,7 +91,7 @@ func elements(data []byte, limit int, what string) ([]json.RawMessage, error) {
 	return out, nil
 }
 
-// text decodes a JSON text.
+// decodeString decodes a JSON string.
 func text(raw []byte) (string, error) {
 	s := jsontext.NewScanner(raw, jsontext.Strict)
 	decoded := s.String()

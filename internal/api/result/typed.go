@@ -9,18 +9,19 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Time is a moment as `__wazuh_datetime__`, down to the microsecond. A time in
-// NoZone is sent without a zone, any other with its offset.
+// Time is a timestamp with microsecond precision that is encoded as
+// `__wazuh_datetime__`. The encoding includes the UTC offset unless the location is
+// NoZone.
 type Time time.Time
 
-// NoZone is the zone of a time that came without one. Such a time reckons as
-// UTC.
+// NoZone is the location of a time that was received without a time zone. It behaves
+// like UTC.
 var NoZone = time.FixedZone("no zone", 0)
 
-// maxTime bounds the text of a moment.
+// maxTime bounds the length of a timestamp, in bytes.
 const maxTime = 64
 
-// String is the ISO 8601 text.
+// String returns the time in ISO 8601 format.
 func (t Time) String() string {
 	at := time.Time(t)
 	layout := "2006-01-02T15:04:05"
@@ -33,7 +34,8 @@ func (t Time) String() string {
 	return at.Format(layout)
 }
 
-// MarshalJSON is the typed object. Years before 1 and after 9999 are an error.
+// MarshalJSON encodes t as a `__wazuh_datetime__` object. It returns an error for years
+// outside 1 to 9999.
 func (t Time) MarshalJSON() ([]byte, error) {
 	if year := time.Time(t).Year(); year < 1 || year > 9999 {
 		return nil, fmt.Errorf("encode time: the year %d has no form in JSON", year)
@@ -41,7 +43,7 @@ func (t Time) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]string{"__wazuh_datetime__": t.String()})
 }
 
-// UnmarshalJSON reads the typed object.
+// UnmarshalJSON decodes a `__wazuh_datetime__` object.
 func (t *Time) UnmarshalJSON(data []byte) error {
 	object, err := ReadObject(data, Limits{Bytes: 4 * maxTime, Depth: 2})
 	if err != nil {
@@ -59,8 +61,8 @@ func (t *Time) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// ParseTime reads ISO 8601 text: a date, and optionally behind a 'T' or a
-// space hours, minutes, seconds, a fraction and a zone.
+// ParseTime parses an ISO 8601 date. A 'T' or a space may follow, with hours and
+// optionally minutes, seconds, a fraction and a zone.
 func ParseTime(s string) (Time, error) {
 	if len(s) > maxTime {
 		return Time{}, undecodable("a time of %d bytes", len(s))
@@ -80,7 +82,8 @@ func ParseTime(s string) (Time, error) {
 	return Time{}, undecodable("%q is no date or time", s)
 }
 
-// checked cuts to microseconds and refuses years that could not be sent on.
+// checkTime truncates at to microseconds. It rejects the year 0, which MarshalJSON
+// can't encode.
 func checked(at time.Time, s string) (Time, error) {
 	if at.Year() < 1 {
 		return Time{}, undecodable("%q is no date or time", s)
@@ -88,7 +91,7 @@ func checked(at time.Time, s string) (Time, error) {
 	return Time(at.Truncate(time.Microsecond)), nil
 }
 
-// Callable is the name of a function as `__callable__`.
+// Callable names a Python function. It is encoded as a `__callable__` object.
 type Callable struct {
 	Name     string `json:"__name__"`
 	Module   string `json:"__module__"`
@@ -96,21 +99,21 @@ type Callable struct {
 	Type     string `json:"__type__"`
 }
 
-// maxCallable bounds each part of the name of a function.
+// maxCallable bounds the length of each field of a Callable, in bytes.
 const maxCallable = 256
 
-// Key is the name by which a function is found: module and qualified name.
+// Key returns "module.qualname", by which the function is looked up.
 func (c Callable) Key() string { return c.Module + "." + c.Qualname }
 
-// MarshalJSON is the typed object.
+// MarshalJSON encodes c as a `__callable__` object.
 func (c Callable) MarshalJSON() ([]byte, error) {
 	type parts Callable
 	return json.Marshal(map[string]parts{"__callable__": parts(c)})
 }
 
-// UnmarshalJSON reads the typed object. All four parts must be there, of
-// letters, digits and the signs of names. A method's `__wazuh__` is left out:
-// which function is meant the other parts say.
+// UnmarshalJSON decodes a `__callable__` object. All four fields are required and may
+// contain only letters, digits and the characters "_.<>". A method's `__wazuh__` member
+// is ignored, since the other fields identify the function.
 func (c *Callable) UnmarshalJSON(data []byte) error {
 	if err := (Limits{Bytes: 64 << 10, Depth: 16}).check(data); err != nil {
 		return err
@@ -118,8 +121,8 @@ func (c *Callable) UnmarshalJSON(data []byte) error {
 	return c.Split(data)
 }
 
-// Split is UnmarshalJSON for what is known to be JSON: a part of what was read
-// before.
+// Split is like UnmarshalJSON, but skips JSON validation. Use it for a part of JSON
+// that has already been validated.
 func (c *Callable) Split(data []byte) error {
 	object, err := members(data)
 	if err != nil {
@@ -155,9 +158,10 @@ func isName(s string) bool {
 	return s != "" && len(s) <= maxCallable
 }
 
-// Of makes an outcome of whatever a function gives: a Result, an *fault.Error,
-// an object, or a text, which is read as JSON and else becomes the message of
-// an object. Anything else is error 1000 that names the type.
+// Of converts a function's return value to an Outcome. It accepts a Result, a
+// *fault.Error, a value that encodes to a JSON object, or a string. A string is used as
+// the body if it holds a JSON object, and becomes {"message": …} if it isn't JSON.
+// Anything else gives error 1000.
 func Of(v any) Outcome {
 	switch v := v.(type) {
 	case Result:

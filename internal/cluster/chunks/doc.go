@@ -1,9 +1,9 @@
-// Package chunks is what agent-info and agent-groups have in common
-// (docs/agentsync.md): a long string that holds chunks of agents' data, texts
-// of JSON inside JSON, the command that names the string, and the result that
-// the receiver reports for it.
+// Package chunks implements the transfer that the agent-info and agent-groups exchanges
+// share (docs/agentsync.md). The sender uploads a "string", which is Wazuh's term for a
+// large payload kept in memory. It holds a JSON list of chunks, and each chunk is
+// itself JSON with agent data. The sender then announces the string's ID with a
+// command, and the receiver stores the chunks and reports a Result.
 //
-// string.go and scan.go are the text of such a string, result.go that of a
-// result; inbox.go is the receiving end of a session, outbox.go the sending
-// end. What is done with the chunks is up to the exchanges.
+// Outbox is the sending end and Inbox the receiving end. Each exchange decides how its
+// chunks are stored.
 package chunks

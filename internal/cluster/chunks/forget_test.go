@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A result that never comes must not make each later one that of the string
-// before.
+// A result that never arrives must not cause later results to be matched to the wrong
+// strings.
 func TestOutbox_ForgetsWhatIsNotAnswered(t *testing.T) {
 	var box Outbox
 	send := func() *Sent {

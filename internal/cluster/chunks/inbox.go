@@ -14,37 +14,36 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// ErrBusy is returned when a peer sends more strings than may wait.
+// ErrBusy is returned when a peer sends a string while the Inbox is full.
 var ErrBusy = errors.New("too many strings wait already")
 
-// Kind is one sort of string that a session receives.
+// Kind describes how to process the strings of one exchange.
 type Kind struct {
-	What    string // "agent-info" or "agent-groups", for texts
-	Task    string // tag of the log lines
-	Command string // what the original would run; another in a string is logged
+	What    string // "agent-info" or "agent-groups", for messages
+	Task    string // task name in log lines
+	Command string // the database command that Wazuh would run; a string with another one causes a warning
 	Done    string // command that reports the result
-	Failed  string // command that reports that nothing could be done
+	Failed  string // command that reports a complete failure
 
-	// Store works on the chunks of one string. An error says that nothing was
-	// done at all.
+	// Store stores the chunks of one string. It returns an error only if it stored
+	// nothing.
 	Store func(ctx context.Context, log *slog.Logger, chunks [][]byte) (Result, error)
-	// After runs when the result has been reported, before the log line. It may
-	// be nil.
+	// After, if set, runs after the result is reported and before it is logged.
 	After func(ctx context.Context, log *slog.Logger, began time.Time, chunks [][]byte, r Result)
-	// Finally runs after the log line. It may be nil.
+	// Finally, if set, runs after the result is logged.
 	Finally func(ctx context.Context, log *slog.Logger, r Result)
 }
 
-// Inbox takes the strings of one session and works on them one after the
-// other, in the order in which they were named.
+// Inbox queues the strings of one session and processes them one at a time, in the
+// order in which the peer announced them.
 type Inbox struct {
-	Most int // strings that may be worked on or wait
+	Most int // maximum number of strings queued or in progress
 
 	mu      sync.Mutex
 	waiting []job
-	open    int   // waiting or being worked on
-	bytes   int64 // of these
-	refused int   // in all
+	open    int   // strings queued or in progress
+	bytes   int64 // total size of the open strings
+	refused int   // strings rejected with ErrBusy so far
 }
 
 type job struct {
@@ -54,25 +53,25 @@ type job struct {
 	err  error
 }
 
-// Open is how many strings wait or are being worked on, and their bytes.
+// Open returns the number and total size of the strings that are queued or in progress.
 func (in *Inbox) Open() (strings int, bytes int64) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.open, in.bytes
 }
 
-// Refused is how many strings found no room.
+// Refused returns the number of strings rejected because the Inbox was full.
 func (in *Inbox) Refused() int {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.refused
 }
 
-// Handle answers the command that names a string of the kind.
+// Handle returns the handler for the command that announces a string of this kind.
 func (in *Inbox) Handle(kind Kind) session.Handler {
 	return func(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 		j := job{kind: kind, id: string(payload[:min(len(payload), 32)])}
-		j.data, j.err = s.TakeString(j.id) // at once: what is refused must not stay
+		j.data, j.err = s.TakeString(j.id) // take it first, so that a rejected string is freed too
 		first, err := in.add(j)
 		if err != nil {
 			return session.Reply{}, err
@@ -84,7 +83,8 @@ func (in *Inbox) Handle(kind Kind) session.Handler {
 	}
 }
 
-// add enters a string and says whether nobody is at work.
+// add queues a job. first is true if the Inbox was idle, in which case the caller must
+// start work.
 func (in *Inbox) add(j job) (first bool, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -98,12 +98,12 @@ func (in *Inbox) add(j job) (first bool, err error) {
 	return in.open == 1, nil
 }
 
-// work is the task that empties the inbox.
+// work processes jobs until the Inbox is empty.
 func (in *Inbox) work(ctx context.Context, s *session.Session) {
 	for {
 		in.mu.Lock()
 		j := in.waiting[0]
-		in.waiting[0] = job{} // it may hold much
+		in.waiting[0] = job{} // don't keep the large string reachable
 		in.waiting = in.waiting[1:]
 		in.mu.Unlock()
 		if ctx.Err() == nil {
@@ -120,7 +120,7 @@ func (in *Inbox) work(ctx context.Context, s *session.Session) {
 	}
 }
 
-// run works on one string and reports what became of it.
+// run processes one string and reports the outcome to the peer.
 func (j job) run(ctx context.Context, s *session.Session) {
 	log := s.Log().With(logging.Task(j.kind.Task))
 	log.Info("Starting.")
@@ -150,8 +150,8 @@ func (j job) run(ctx context.Context, s *session.Session) {
 	}
 }
 
-// do reads the string and stores its chunks. report is what the peer is told
-// when nothing was done, in the original's words.
+// do decodes the string and stores its chunks. If nothing could be stored, report is
+// the error text for the peer, in Wazuh's wording.
 func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Result, report string) {
 	fail := func(code fault.Code, format string, args ...any) string {
 		report := fmt.Sprintf(format, args...)
@@ -181,9 +181,9 @@ func tell(ctx context.Context, s *session.Session, log *slog.Logger, command str
 	}
 }
 
-// Store hands chunk after chunk to put, until ctx ends: what is left then
-// counts as not stored. It returns an error when nothing can be stored at all,
-// because the database cannot be reached.
+// Store calls put for each chunk until ctx ends; the remaining chunks count as not
+// stored. Errors of single chunks are collected in the Result. Store returns an error
+// only if the database is unreachable for the first chunk.
 func Store(ctx context.Context, log *slog.Logger, what string, chunks [][]byte, put func(ctx context.Context, chunk []byte) error) (Result, error) {
 	began := time.Now()
 	var r Result
@@ -214,8 +214,8 @@ func Store(ctx context.Context, log *slog.Logger, what string, chunks [][]byte, 
 	return r, nil
 }
 
-// textOf is what is told of a chunk's error. What the database refuses has a
-// number; what is no JSON is told as it is.
+// errorText returns the message that reports a chunk's error to the peer. Database
+// errors get an error number, but malformed chunks don't.
 func textOf(err error) string {
 	var syntax *jsontext.SyntaxError
 	if errors.As(err, &syntax) || errors.Is(err, errNoData) {

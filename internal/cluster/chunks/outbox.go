@@ -20,41 +20,41 @@ var (
 	ErrFewer = errors.New("not all chunks are stored")
 )
 
-// PeerError is the peer's report that nothing could be done.
+// PeerError is the peer's report that it couldn't process a string at all.
 type PeerError struct{ Text string }
 
 func (e *PeerError) Error() string { return e.Text }
 
-// maxUnanswered is how many strings without a result are remembered.
+// maxUnanswered bounds the strings that an Outbox tracks while they await a result.
 const maxUnanswered = 8
 
-// Outbox sends strings of one kind on one session and finds out what became of
-// them. A 4.7.5 node does not say which string a result is about: it is the
-// oldest that has none.
+// Outbox sends one exchange's strings on one session and matches the peer's results to
+// them. A Wazuh 4.7.5 node doesn't say which string a result belongs to, so such a
+// result goes to the oldest unanswered string.
 type Outbox struct {
-	Command string // that names a string
+	Command string // the command that announces a string
 
 	mu   sync.Mutex
-	sent []*Sent // without a result
+	sent []*Sent // strings awaiting a result, oldest first
 }
 
-// Sent is a string on its way.
+// Sent is a string that has been sent and awaits its result.
 type Sent struct {
 	id    string
 	began time.Time
-	done  chan struct{} // closed when result and err are what they will be
+	done  chan struct{} // closed once result and err are final
 
 	result Result // guarded by Outbox.mu until done is closed
 	err    error
 }
 
-// Send sends a string and names it. The error is fault.ErrorResponse when the
-// string was not taken, as the original puts it.
+// Send uploads a string and announces it with o.Command. If the peer rejects the
+// upload, the error is fault.ErrorResponse with Wazuh's wording.
 func (o *Outbox) Send(ctx context.Context, s *session.Session, text []byte) (*Sent, error) {
 	return o.SendAs(ctx, s, o.Command, text)
 }
 
-// SendAs is Send with another command that names the string.
+// SendAs is like Send, but announces the string with the given command.
 func (o *Outbox) SendAs(ctx context.Context, s *session.Session, command string, text []byte) (*Sent, error) {
 	began := time.Now()
 	id, err := s.SendString(ctx, text)
@@ -67,7 +67,7 @@ func (o *Outbox) SendAs(ctx context.Context, s *session.Session, command string,
 	}
 	sent := &Sent{id: id, began: began, done: make(chan struct{})}
 	o.mu.Lock()
-	o.sent = append(o.sent, sent) // before the peer can report it
+	o.sent = append(o.sent, sent) // register it before the peer can report a result
 	if len(o.sent) > maxUnanswered {
 		o.sent[0].settle(Result{}, ErrNoResult)
 		o.sent = slices.Delete(o.sent, 0, 1)
@@ -76,20 +76,21 @@ func (o *Outbox) SendAs(ctx context.Context, s *session.Session, command string,
 	if _, err := s.Request(ctx, command, []byte(id)); err != nil {
 		var remote *session.RemoteError
 		if errors.As(err, &remote) {
-			o.take(func(other *Sent) bool { return other == sent }) // no result will come
+			o.take(func(other *Sent) bool { return other == sent }) // the peer rejected it, so no result will follow
 		}
 		return nil, err
 	}
 	return sent, nil
 }
 
-// settle is called once, with Outbox.mu held.
+// settle sets the final result. It must be called once, with Outbox.mu held.
 func (t *Sent) settle(r Result, err error) {
 	t.result, t.err = r, err
 	close(t.done)
 }
 
-// Wait returns the result of a string.
+// Wait waits for the string's result. It returns ErrNoResult after limit, and a
+// *PeerError if the peer reports a complete failure.
 func (t *Sent) Wait(ctx context.Context, limit time.Duration) (Result, error) {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
@@ -103,9 +104,9 @@ func (t *Sent) Wait(ctx context.Context, limit time.Duration) (Result, error) {
 	}
 }
 
-// Forget gives up all strings without a result. Without it the late result of
-// one, which a 4.7.5 node may still send or never does, would be taken for that
-// of the next, and so on for as long as the session lives.
+// Forget abandons all strings that await a result. A Wazuh 4.7.5 node may never send a
+// result for a string. If that string stayed queued, every later result of the session
+// would be matched to the wrong string.
 func (o *Outbox) Forget() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -115,10 +116,10 @@ func (o *Outbox) Forget() {
 	o.sent = nil
 }
 
-// Began is when the string was begun to be sent.
+// Began returns the time at which the upload started.
 func (t *Sent) Began() time.Time { return t.began }
 
-// take removes the oldest string that fits and returns it, or nil.
+// take removes and returns the oldest string for which fits is true, or nil.
 func (o *Outbox) take(fits func(*Sent) bool) *Sent {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -131,7 +132,7 @@ func (o *Outbox) take(fits func(*Sent) bool) *Sent {
 	return sent
 }
 
-// HandleDone answers the peer's report of a result.
+// HandleDone handles the command by which the peer reports a Result.
 func (o *Outbox) HandleDone(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	r, err := ParseResult(payload)
 	if err != nil {
@@ -141,7 +142,7 @@ func (o *Outbox) HandleDone(_ context.Context, s *session.Session, payload []byt
 	return session.OK("Thanks"), nil
 }
 
-// HandleFailed answers the peer's report that nothing could be done.
+// HandleFailed handles the command by which the peer reports a complete failure.
 func (o *Outbox) HandleFailed(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	o.settle(s, Result{}, &PeerError{string(payload[:min(len(payload), maxErrorText)])})
 	return session.OK("Thanks"), nil

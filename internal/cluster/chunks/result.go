@@ -12,24 +12,24 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Bounds of what is told of failed chunks.
+// Limits on results and their error messages.
 const (
-	maxErrors    = 100 // messages of a result
-	maxErrorText = 512 // bytes of one
+	maxErrors    = 100 // error messages per result
+	maxErrorText = 512 // bytes per error message
 	maxResult    = 1 << 20
-	shownErrors  = 5 // in a log line
+	shownErrors  = 5 // error messages per log line
 )
 
-// Result is what became of a string of chunks.
+// Result is the receiver's report on one string of chunks.
 type Result struct {
-	Chunks int      // stored
-	Errors []string // of those that were not, as far as they are told
+	Chunks int      // number of chunks stored
+	Errors []string // messages for the chunks that failed; at most maxErrors
 	Took   time.Duration
-	String string     // id of the string; told between Testudo nodes only
-	Whole  []agent.ID // agents that are wanted whole; between Testudo nodes only
+	String string     // ID of the string; sent only between Testudo nodes
+	Whole  []agent.ID // agents whose full record the receiver needs; sent only between Testudo nodes
 }
 
-// resultJSON is a result on the wire (docs/agentsync.md §7).
+// resultJSON is the wire form of a Result (docs/agentsync.md §7).
 type resultJSON struct {
 	Chunks  int        `json:"updated_chunks"`
 	Errors  []string   `json:"error_messages"`
@@ -38,7 +38,7 @@ type resultJSON struct {
 	Whole   []agent.ID `json:"whole,omitempty"`
 }
 
-// JSON is the result as the original writes it.
+// JSON encodes the result in Wazuh's format.
 func (r Result) JSON() []byte {
 	b := fmt.Appendf(nil, `{"updated_chunks": %d, "error_messages": `, r.Chunks)
 	b = jsontext.AppendArray(b, r.Errors, jsontext.AppendASCII)
@@ -62,7 +62,7 @@ func (r Result) JSON() []byte {
 	return append(b, '}')
 }
 
-// ParseResult reads a peer's result.
+// ParseResult decodes a peer's result. It rejects a payload larger than 1 MiB.
 func ParseResult(payload []byte) (Result, error) {
 	if len(payload) > maxResult {
 		return Result{}, fmt.Errorf("result of %d bytes", len(payload))
@@ -77,17 +77,17 @@ func ParseResult(payload []byte) (Result, error) {
 	}, nil
 }
 
-// All says whether n chunks, and that was all of them, have been stored.
+// All reports whether all n chunks were stored without errors.
 func (r Result) All(n int) bool { return r.Chunks >= n && len(r.Errors) == 0 }
 
-// failed takes down the error of a chunk.
+// addError records the error message of one chunk, within the limits.
 func (r *Result) failed(text string) {
 	if len(r.Errors) < maxErrors {
 		r.Errors = append(r.Errors, text[:min(len(text), maxErrorText)])
 	}
 }
 
-// Line is the end of an exchange in the log, and whether it is an error.
+// Line returns the log line that ends an exchange, and whether to log it as an error.
 func (r Result) Line(took time.Duration) (line string, bad bool) {
 	line = fmt.Sprintf("Finished in %.3fs. Updated %d chunks.", took.Seconds(), r.Chunks)
 	if len(r.Errors) == 0 {

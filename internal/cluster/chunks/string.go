@@ -9,16 +9,17 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// MaxChunks is how many chunks one string may hold. A chunk has about 64 kB, so
-// this is more than any database has; without it a peer could make each byte of
-// a string cost 24 of ours.
+// MaxChunks bounds the chunks in one string. At about 64 kB a chunk, no real database
+// comes near it. The bound stops a peer from sending tiny chunks that each cost us a
+// 24-byte slice header.
 const MaxChunks = 100_000
 
-// maxDepth bounds the levels of objects and arrays around a skipped value.
+// maxDepth bounds the nesting of objects and arrays in a string or a chunk.
 const maxDepth = 65
 
 var (
-	// ErrNoChunks is returned when a string is an object, but has no chunks.
+	// ErrNoChunks is returned when a string is a JSON object without the member
+	// "chunks".
 	ErrNoChunks = errors.New("the object has no 'chunks'")
 	// ErrTooMany is returned when a string holds more than MaxChunks.
 	ErrTooMany = fmt.Errorf("more than %d chunks", MaxChunks)
@@ -26,15 +27,14 @@ var (
 
 // String is a decoded string of chunks.
 type String struct {
-	// Command is what the sender would have run against the receiver's
-	// database. The receiver has its own.
+	// Command is the database command that the sender asks the receiver to run. We
+	// never run it; the receiver uses Kind.Store instead.
 	Command string
 	Chunks  [][]byte
 }
 
-// Decode reads a string of chunks. The chunks are parts of data, which is
-// changed: it belongs to the result. It returns a *jsontext.SyntaxError,
-// ErrNoChunks or ErrTooMany.
+// Decode decodes a string of chunks in place: it overwrites data, and the returned
+// chunks refer to it. It returns a *jsontext.SyntaxError, ErrNoChunks or ErrTooMany.
 func Decode(data []byte) (String, error) {
 	var out String
 	found := false
@@ -77,9 +77,9 @@ func readShort(s *jsontext.Scanner[[]byte], limit int) string {
 	return string(text[:min(len(text), limit)])
 }
 
-// Encode writes a string of chunks as the original does, to the byte. payload
-// is a JSON object. Invalid UTF-8 becomes U+FFFD, because a 4.7.5 node would
-// refuse the whole string.
+// Encode encodes a string of chunks byte for byte as Wazuh does. payload must be a JSON
+// object. Invalid UTF-8 becomes U+FFFD, because a Wazuh 4.7.5 node would otherwise
+// reject the whole string.
 func Encode(command, payload string, chunks [][]byte) []byte {
 	head := `{"set_data_command": "` + command + `", "payload": ` + payload + `, "chunks": `
 	size := len(head) + len("[]}")
@@ -91,16 +91,15 @@ func Encode(command, payload string, chunks [][]byte) []byte {
 	return append(jsontext.AppendArray(dst, chunks, jsontext.AppendASCII), '}')
 }
 
-// Groups is the content of a chunk of agent-groups.
+// Groups is a decoded agent-groups chunk.
 type Groups struct {
-	Data    []byte // the JSON list of agents, a part of the chunk
-	HasHash bool   // the last chunk of a periodic message has the hash
-	Hash    string // of all groups of all agents; empty for null
+	Data    []byte // JSON list of agents; refers to the chunk's memory
+	HasHash bool   // true in the last chunk of a periodic message
+	Hash    string // hash over the groups of all agents; empty if it was null
 }
 
-// ParseGroups reads a chunk of agent-groups: `[{"data":[…],"hash":"…"}]`. What
-// follows the first element is passed over, as the original does. Decoded texts
-// of the chunk are written over themselves.
+// ParseGroups decodes an agent-groups chunk: `[{"data":[…],"hash":"…"}]`. Like Wazuh,
+// it ignores all elements after the first. It may overwrite parts of chunk.
 func ParseGroups(chunk []byte) (Groups, error) {
 	var out Groups
 	s := jsontext.NewScanner(chunk, jsontext.Shallow)

@@ -129,7 +129,7 @@ func TestParseGroups(t *testing.T) {
 	}
 }
 
-// Whatever comes, what we take is what another reader takes.
+// FuzzDecode checks that Decode returns the same chunks as encoding/json.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"set_data_command": "c", "payload": {}, "chunks": ["[{\"id\":1}]", "\ud83d\ude00\u00e4"]}`))
 	f.Add([]byte(`{"chunks":["a"],"x":[{"y":"\""}],"chunks":["b","c"]}`))
@@ -138,7 +138,7 @@ func FuzzDecode(f *testing.F) {
 		otherErr := json.Unmarshal(data, &other)
 		got, err := Decode(bytes.Clone(data))
 		if otherErr != nil || !utf8.Valid(data) {
-			return // numbers are not checked, nor is what is no UTF-8
+			return // Decode doesn't validate skipped numbers or UTF-8
 		}
 		var texts []*string
 		strictErr := json.Unmarshal(other["chunks"], &texts)
@@ -184,7 +184,7 @@ func FuzzParseResult(f *testing.F) {
 	})
 }
 
-// agentInfo is n agents as they are sent, in chunks of some 64 kB.
+// agentInfo returns agent-info data for n agents, in chunks of about 64 kB.
 func agentInfo(n int) (list [][]byte) {
 	const row = `{"id":1,"name":"agent-000001","ip":"10.0.0.1","os_name":"Debian GNU/Linux","os_version":"12","os_major":"12","os_minor":"5","os_codename":"bookworm","os_platform":"debian","os_uname":"Linux |agent-1 |6.1.0-18-amd64 |#1 SMP PREEMPT_DYNAMIC Debian 6.1.76-1 (2024-02-01) |x86_64","os_arch":"x86_64","version":"Wazuh v4.7.5","config_sum":"ab73af41699f13fdd81903b5f23d8d00","merged_sum":"4a8724b20dee0124ff9656783c490c4e","manager_host":"manager01","node_name":"w1","last_keepalive":1795347345,"connection_status":"active","disconnection_time":0,"group_config_status":"synced","status_code":0}`
 	const rows = 65_000 / len(row)
@@ -216,7 +216,7 @@ func BenchmarkDecode(b *testing.B) {
 	}
 }
 
-// The same by encoding/json, to compare.
+// BenchmarkDecodeByEncodingJSON is the encoding/json baseline for BenchmarkDecode.
 func BenchmarkDecodeByEncodingJSON(b *testing.B) {
 	text := Encode("c", "{}", agentInfo(100_000))
 	b.SetBytes(int64(len(text)))

@@ -5,27 +5,26 @@ import (
 	"strings"
 )
 
-// Difference is what a worker has to change to equal its master
-// (docs/integrity.md §4.3). Each class is sorted by path.
+// Difference lists the changes that make a worker's tree equal to its master's
+// (docs/integrity.md §4.3). Each list is sorted by path.
 type Difference struct {
 	// Missing are the master's entries that the worker lacks.
 	Missing []Entry
 	// Extra are the worker's entries that the master lacks.
 	Extra []Entry
-	// Shared are the master's entries whose content differs at the worker.
+	// Shared are the master's entries whose content differs on the worker.
 	Shared []Entry
 }
 
-// Empty tells whether nothing is to be changed.
+// Empty reports whether the difference has no entries.
 func (d Difference) Empty() bool { return d.Len() == 0 }
 
-// Len returns the number of entries in the three classes.
+// Len returns the total number of entries.
 func (d Difference) Len() int { return len(d.Missing) + len(d.Extra) + len(d.Shared) }
 
-// Compare returns what the worker lacks, has too much and has differently.
-// Only paths and digests count. Entries of extra-valid items are not treated
-// specially (SpareItems does). The difference may share its memory with the
-// manifests: its entries must not be changed.
+// Compare returns the difference between two manifests, by path and digest only. It
+// doesn't exempt the files of ExtraValid items; use SpareItems for that. The result may
+// share memory with the manifests, so its entries must not be modified.
 func Compare(master, worker *Manifest) Difference {
 	m, w := master.entries, worker.entries
 	missing, extra, shared := picked{from: m}, picked{from: w}, picked{from: m}
@@ -50,16 +49,16 @@ func Compare(master, worker *Manifest) Difference {
 	return Difference{Missing: missing.entries(), Extra: extra.entries(), Shared: shared.entries()}
 }
 
-// picked are some of a manifest's entries. Those that follow one another there,
-// as for a worker that has nothing yet, are not copied: ten workers that come
-// at once would need ten copies of all entries.
+// selection collects a subset of a manifest's entries. A single contiguous run, as for
+// a worker with an empty tree, is not copied. Otherwise ten new workers would need ten
+// copies of all entries.
 type picked struct {
 	from       []Entry
-	start, end int     // the one run of entries, while there is only one
-	list       []Entry // all of them, when there are several runs
+	start, end int     // the selected range, while it is contiguous
+	list       []Entry // a copy of the selected entries, once there is a gap
 }
 
-// add picks the entries from i to before j, which come after those picked.
+// add selects from[i:j], which must follow the entries already selected.
 func (p *picked) add(i, j int) {
 	switch {
 	case i == j:
@@ -81,10 +80,9 @@ func (p *picked) entries() []Entry {
 	return p.from[p.start:p.end:p.end]
 }
 
-// Spare returns the difference without those extra entries whose path is in
-// paths or lies below a directory in directories (both relative to the home).
-// It keeps what a master cannot read at the moment from being deleted at its
-// workers.
+// Spare returns d without the Extra entries that are listed in paths or are below one
+// of directories. Both are relative to the home. A master uses it so that workers don't
+// delete files that the master temporarily can't read.
 func (d Difference) Spare(paths, directories []string) Difference {
 	if len(d.Extra) == 0 || len(paths)+len(directories) == 0 {
 		return d
@@ -101,8 +99,8 @@ func (d Difference) Spare(paths, directories []string) Difference {
 	})
 }
 
-// SpareItems returns the difference without the extra entries of extra-valid
-// items: those files belong to the worker.
+// SpareItems returns d without the Extra entries of ExtraValid items, because those
+// files belong to the worker.
 func (d Difference) SpareItems(it Items) Difference {
 	var keys []string
 	for i := range it.List {

@@ -8,54 +8,54 @@ import (
 	"golang.org/x/crypto/blake2b"
 )
 
-// ErrDigest is returned when a text is not a digest: 128 lower-case
-// hexadecimal characters.
+// ErrDigest is returned when a string isn't 128 lower-case hexadecimal characters.
 var ErrDigest = errors.New("not a digest of 128 lower-case hexadecimal characters")
 
 // DigestSize is the length of a digest in bytes.
 const DigestSize = blake2b.Size
 
-// Digest is the BLAKE2b-512 of a content, without key.
+// Digest is the unkeyed BLAKE2b-512 hash of a file's content.
 type Digest [DigestSize]byte
 
-// ParseDigest reads the form that String writes. Anything else is ErrDigest.
+// ParseDigest parses the output of Digest.String. It returns ErrDigest for anything
+// else.
 func ParseDigest(s string) (Digest, error) { return parseDigest([]byte(s)) }
 
 // String returns the digest as 128 lower-case hexadecimal characters.
 func (d Digest) String() string { return string(d.appendHex(make([]byte, 0, 2*DigestSize))) }
 
-// IsZero tells the digest that no content has: the one of a Digest never set.
+// IsZero reports whether d is the zero value, which stands for "not set".
 func (d Digest) IsZero() bool { return d == Digest{} }
 
-// DigestOf returns the digest of a content that is in memory.
+// DigestOf returns the digest of content.
 func DigestOf(content []byte) Digest { return blake2b.Sum512(content) }
 
-// Hasher computes the digest of a content that comes in pieces. It is an
-// io.Writer whose Write never fails. One goroutine at a time may use it.
+// Hasher computes a digest incrementally. It is an io.Writer whose Write never fails.
+// It is not safe for concurrent use.
 type Hasher struct {
 	hash    hash.Hash
 	scratch [DigestSize]byte
 }
 
-// NewHasher returns a Hasher that has seen nothing.
+// NewHasher returns an empty Hasher.
 func NewHasher() *Hasher {
-	// The error is for keys of a wrong size; there is no key.
+	// New512 fails only for a key of the wrong size, and we pass no key.
 	h, _ := blake2b.New512(nil)
 	return &Hasher{hash: h}
 }
 
-// Write adds a piece of the content.
+// Write adds p to the hashed content.
 func (h *Hasher) Write(p []byte) (int, error) { return h.hash.Write(p) }
 
-// Digest returns the digest of what was written since New or Reset; more may
-// be written afterwards.
+// Digest returns the digest of everything written since NewHasher or Reset. Writing may
+// continue afterwards.
 func (h *Hasher) Digest() Digest { return Digest(h.hash.Sum(h.scratch[:0])) }
 
-// Reset forgets what was written.
+// Reset discards everything written so far.
 func (h *Hasher) Reset() { h.hash.Reset() }
 
-// parseDigest decodes eight characters at a time. That they were lower-case
-// hexadecimal shows when they come out again by encoding.
+// parseDigest decodes eight characters at a time. It validates them by encoding the
+// result again and comparing.
 func parseDigest(s []byte) (Digest, error) {
 	var d Digest
 	if len(s) != 2*DigestSize {
@@ -74,7 +74,7 @@ func parseDigest(s []byte) (Digest, error) {
 	return d, nil
 }
 
-// appendHex appends the text of the digest.
+// appendHex appends the digest in hexadecimal.
 func (d *Digest) appendHex(b []byte) []byte {
 	for i := 0; i < DigestSize; i += 4 {
 		b = binary.LittleEndian.AppendUint64(b, toHex(binary.LittleEndian.Uint32(d[i:])))

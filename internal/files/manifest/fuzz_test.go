@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// oracle reads a manifest by encoding/json. ok is false when it is not what
-// Read takes.
+// oracle is a reference for Read that uses encoding/json. ok is false for input that
+// Read must reject.
 func oracle(data []byte) (map[string]Entry, bool) {
 	if !json.Valid(data) {
 		return nil, false
@@ -47,8 +47,8 @@ func oracle(data []byte) (map[string]Entry, bool) {
 	return out, true
 }
 
-// members reads an object; ok is false for what is none, or has a key twice
-// that Read reads.
+// members decodes an object. ok is false if the value isn't an object or repeats one of
+// an entry's known keys.
 func members(dec *json.Decoder) (fields map[string]json.RawMessage, ok bool) {
 	if tok, err := dec.Token(); err != nil || tok != json.Delim('{') {
 		return nil, false
@@ -87,7 +87,8 @@ func FuzzRead(f *testing.F) {
 		}
 		want, ok := oracle(data)
 		if err != nil {
-			// Stricter than the oracle: duplicates, invalid UTF-8, depth, length.
+			// Read is stricter than the oracle about duplicates, invalid UTF-8, depth
+			// and length.
 			plain := bytes.IndexByte(data, '\\') < 0 && bytes.IndexFunc(data, func(r rune) bool { return r > 126 }) < 0
 			if ok && plain && len(data) < 4000 && !strings.Contains(err.Error(), "twice") && !strings.Contains(err.Error(), "deep") &&
 				!strings.Contains(err.Error(), "out of range") {

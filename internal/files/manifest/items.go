@@ -6,46 +6,43 @@ import (
 	"strings"
 )
 
-// AllFiles is the one element of Item.Files that stands for every name.
+// AllFiles, as the only element of Item.Files, matches every file name.
 const AllFiles = "all"
 
-// Item is one synchronised directory: an object of "files" in cluster.json
+// Item is one synchronised directory, as configured under "files" in cluster.json
 // (docs/integrity.md §3).
 type Item struct {
-	// Key is the directory relative to the home, with a slash at the end:
-	// "etc/rules/".
+	// Key is the directory relative to the home, with a trailing slash: "etc/rules/".
 	Key string
-	// Mode holds the permission bits that a received file gets.
+	// Mode holds the permission bits for received files.
 	Mode fs.FileMode
-	// Source, Restart and Description stand in cluster.json and have no effect.
+	// Source, Restart and Description are read from cluster.json but have no effect.
 	Source      string
 	Restart     bool
 	Description string
 	// Files lists the file names that are synchronised; [AllFiles] means any.
 	Files []string
-	// Recursive says whether directories below belong to the item.
+	// Recursive includes subdirectories.
 	Recursive bool
-	// RemoveEmpty says that directories emptied by a removal go too.
+	// RemoveEmpty removes a subdirectory once its last file has been deleted.
 	RemoveEmpty bool
-	// ExtraValid says that files only a worker has are left alone.
+	// ExtraValid keeps files that exist only on a worker.
 	ExtraValid bool
 }
 
-// Dir returns the item's directory, relative to the home and without the slash
-// at the end.
+// Dir returns the item's directory relative to the home, without the trailing slash.
 func (i Item) Dir() string { return strings.TrimSuffix(i.Key, "/") }
 
-// Items is the table of what is synchronised.
+// Items defines which files are synchronised.
 type Items struct {
 	List []Item
 	// ExcludedFiles are file names that are never synchronised.
 	ExcludedFiles []string
-	// ExcludedExtensions are endings of file names that are never synchronised.
+	// ExcludedExtensions are file name suffixes that are never synchronised.
 	ExcludedExtensions []string
 }
 
-// DefaultItems returns the built-in table of docs/integrity.md §3. The caller
-// may change what it gets.
+// DefaultItems returns a new copy of the built-in table (docs/integrity.md §3).
 func DefaultItems() Items {
 	all := func(key string, removeEmpty bool, description string) Item {
 		return Item{
@@ -72,7 +69,7 @@ func DefaultItems() Items {
 	}
 }
 
-// Lookup returns the item of a key, given as in cluster_item_key.
+// Lookup returns the item with the given key, as found in cluster_item_key.
 func (it Items) Lookup(key string) (Item, bool) {
 	for i := range it.List {
 		if it.List[i].Key == key {
@@ -82,8 +79,8 @@ func (it Items) Lookup(key string) (Item, bool) {
 	return Item{}, false
 }
 
-// Excluded tells whether a file name is never synchronised, in whichever
-// directory it is.
+// Excluded reports whether a file name is excluded from synchronisation in every
+// directory.
 func (it Items) Excluded(name string) bool {
 	if slices.Contains(it.ExcludedFiles, name) {
 		return true
@@ -93,9 +90,8 @@ func (it Items) Excluded(name string) bool {
 	})
 }
 
-// Accepts tells whether a file of this name, in a directory of the item, is
-// synchronised. It looks at the item's list and the exclusions only, not at
-// the form of the name (CheckPath does).
+// Accepts reports whether item synchronises files with this name. It checks only
+// item.Files and the exclusions; CheckPath validates the name itself.
 func (it Items) Accepts(item Item, name string) bool {
 	return item.lists(name) && !it.Excluded(name)
 }
@@ -104,6 +100,6 @@ func (i *Item) lists(name string) bool {
 	return slices.Contains(i.Files, name) || (len(i.Files) == 1 && i.Files[0] == AllFiles)
 }
 
-// IsEditorLock returns whether a link of this name is a lock of Emacs. Such a link leads
-// nowhere, and lies beside a file while somebody edits it.
+// IsEditorLock reports whether a symbolic link with this name is an Emacs lock. Emacs
+// keeps such a dangling link next to a file while it is being edited.
 func IsEditorLock(name string) bool { return strings.HasPrefix(name, ".#") }

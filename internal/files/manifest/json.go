@@ -2,19 +2,18 @@ package manifest
 
 import "errors"
 
-// ErrMetadata is returned when metadata are not what docs/integrity.md §3 and
-// §5.1 describe.
+// ErrMetadata is returned when the JSON doesn't have the format described in
+// docs/integrity.md §3 and §5.1.
 var ErrMetadata = errors.New("malformed metadata")
 
-// ErrLimit is returned when metadata exceed a limit of the reader.
+// ErrLimit is returned when the JSON exceeds a size limit.
 var ErrLimit = errors.New("metadata too large")
 
-// Limits bounds what Read and ReadDifference accept. A value of 0 stands for
-// the default.
+// Limits bounds the input of Read and ReadDifference. A zero field selects the default.
 type Limits struct {
-	Entries   int   // entries in all, default 1,000,000
-	PathBytes int   // bytes of a path, default MaxPath
-	Bytes     int64 // bytes of the JSON, default 1 GiB
+	Entries   int   // total number of entries; default 1,000,000
+	PathBytes int   // bytes per path; default MaxPath
+	Bytes     int64 // bytes of JSON; default 1 GiB
 }
 
 func (l Limits) withDefaults() Limits {

@@ -20,7 +20,7 @@ import (
 
 func hashOf(content string) string { return DigestOf([]byte(content)).String() }
 
-// meta is the JSON of one entry.
+// entryJSON returns the JSON member for one file.
 func meta(path, content string) string {
 	return fmt.Sprintf(`%q: {"mod_time": 1700000000.5, "cluster_item_key": "etc/rules/", "merged": false, "hash": %q}`,
 		path, hashOf(content))
@@ -190,7 +190,7 @@ func TestRead_Limits(t *testing.T) {
 	}
 }
 
-// endless gives a path without end, or entries without end.
+// Read must fail instead of consuming an endless string, white space, number or array.
 func TestRead_StopsAtTheLimitOfAnEndlessStream(t *testing.T) {
 	for name, part := range map[string]string{"string": "x", "white space": " ", "number": "1", "array": "["} {
 		start := map[string]string{"string": `{"`, "white space": `{`, "number": `{"a":{"mod_time":`, "array": `{"a":{"x":`}[name]
@@ -279,7 +279,8 @@ func TestJSON_ThereAndBack(t *testing.T) {
 	})
 }
 
-// What real nodes sent is read, and each entry is written as they wrote it.
+// Read must accept the metadata recorded from Wazuh nodes, and appendEntry must
+// reproduce each entry byte for byte.
 func TestJSON_Recordings(t *testing.T) {
 	type content struct {
 		Dir     string
@@ -340,7 +341,7 @@ func TestReadDifference_WhereverTheBufferEnds(t *testing.T) {
 	}
 }
 
-// shortReader gives at most step bytes a time.
+// shortReader returns at most step bytes per Read.
 type shortReader struct {
 	rest []byte
 	step int

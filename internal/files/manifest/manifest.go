@@ -1,10 +1,9 @@
-// Package manifest holds the words of the file synchronisation: what a tree of
-// synchronised files contains (entries and their digests), which directories
-// are synchronised at all (items), and how two trees differ. It is pure: it
-// reads and writes no file, and every value it hands out may be shared.
+// Package manifest defines the data types of file synchronisation: the files in a tree
+// (entries and their digests), the synchronised directories (items), and the difference
+// between two trees. It accesses no files, and every value that it returns may be
+// shared.
 //
-// The JSON shapes are those of files_metadata.json (docs/integrity.md §3 and
-// §5.1).
+// Its JSON is the format of files_metadata.json (docs/integrity.md §3 and §5.1).
 package manifest
 
 import (
@@ -16,42 +15,41 @@ import (
 	"sync"
 )
 
-// ErrDuplicatePath is returned when a manifest would hold one path twice.
+// ErrDuplicatePath is returned when two entries of a manifest have the same path.
 var ErrDuplicatePath = errors.New("path given twice")
 
-// SizeUnknown is the Size of an entry that came over the wire, where sizes do
-// not travel.
+// SizeUnknown is the Size of an entry received from a peer, since the JSON has no
+// sizes.
 const SizeUnknown int64 = -1
 
-// Entry says what one synchronised file is at one node.
+// Entry describes one synchronised file on one node.
 type Entry struct {
 	// Path is relative to the home, clean and slash-separated:
 	// "etc/rules/local_rules.xml".
 	Path string
 	// ItemKey is the key of the item that the file belongs to: "etc/rules/".
 	ItemKey string
-	// ModTime is the modification time in Unix seconds. It informs only and is
-	// never compared between nodes.
+	// ModTime is the modification time in Unix seconds. It is informational and never
+	// compared between nodes.
 	ModTime float64
 	// Digest is the BLAKE2b-512 of the content.
 	Digest Digest
-	// Merged is what a peer said of the file (docs/integrity.md §3). This node
-	// treats merged files as ordinary ones and never writes true.
+	// Merged is the "merged" flag received from a peer (docs/integrity.md §3). We treat
+	// merged files as ordinary ones and always write false.
 	Merged bool
-	// Size is the length of the content in bytes, SizeUnknown when the entry
-	// came from a peer.
+	// Size is the file's length in bytes, or SizeUnknown if the entry came from a peer.
 	Size int64
 }
 
-// Manifest is the content of one tree: entries sorted by path, each path once.
-// It never changes after New and may be read by many goroutines.
+// Manifest lists the files of one tree, sorted by path and without duplicates. It is
+// immutable and safe for concurrent use.
 type Manifest struct {
 	entries []Entry
 	sum     func() Digest
 }
 
-// New makes a manifest of the entries, which it takes over and sorts by path
-// (byte order). A path given twice is ErrDuplicatePath.
+// New returns a manifest of entries. It takes ownership of the slice and sorts it by
+// path, in byte order. It returns ErrDuplicatePath if a path occurs twice.
 func New(entries []Entry) (*Manifest, error) {
 	if !slices.IsSortedFunc(entries, byPath) {
 		slices.SortFunc(entries, byPath)
@@ -76,11 +74,10 @@ func Empty() *Manifest {
 // Len returns the number of entries.
 func (m *Manifest) Len() int { return len(m.entries) }
 
-// Entries returns all entries, sorted by path. The slice is shared: it must not
-// be changed.
+// Entries returns all entries, sorted by path. The caller must not modify the slice.
 func (m *Manifest) Entries() []Entry { return m.entries }
 
-// Lookup returns the entry of a path.
+// Lookup returns the entry with the given path.
 func (m *Manifest) Lookup(path string) (Entry, bool) {
 	i, found := m.index(path)
 	if !found {
@@ -89,9 +86,9 @@ func (m *Manifest) Lookup(path string) (Entry, bool) {
 	return m.entries[i], true
 }
 
-// Sum returns one digest of the whole tree: over path, item key and digest of
-// each entry, not over modification times or sizes. Two manifests with equal
-// sums need no synchronisation. It is computed at the first call only.
+// Sum returns a digest of the whole tree. It covers each entry's path, item key and
+// digest, but not its modification time or size. Trees with equal sums need no
+// synchronisation. The sum is computed once and cached.
 func (m *Manifest) Sum() Digest { return m.sum() }
 
 func (m *Manifest) computeSum() Digest {

@@ -157,8 +157,7 @@ func TestCompare_SharedCarriesTheMastersEntry(t *testing.T) {
 	}
 }
 
-// Applying the difference to the worker's tree gives the master's, whatever
-// the trees.
+// For any two trees, applying the difference to the worker's must give the master's.
 func TestCompare_DifferenceLeadsToTheMaster(t *testing.T) {
 	tree := rapid.Custom(func(t *rapid.T) map[string]string {
 		return rapid.MapOf(rapid.StringMatching(`[ab/]{1,3}`), rapid.SampledFrom([]string{"1", "2"})).Draw(t, "tree")
@@ -238,7 +237,7 @@ func TestDifference_SpareItemsKeepsExtraValid(t *testing.T) {
 	}
 }
 
-// many returns n entries as a large tree has them.
+// manyEntries returns n entries typical of a large tree.
 func many(n int) []Entry {
 	entries := make([]Entry, n)
 	for i := range entries {

@@ -7,26 +7,27 @@ import (
 	"unicode/utf8"
 )
 
-// MaxPath and MaxName bound a path and each name in it, in bytes. They are
-// those of Linux, less what a temporary name beside the file needs.
+// MaxPath and MaxName bound a path and each of its components, in bytes. They are
+// Linux's limits, except that MaxPath leaves room for a temporary name next to the
+// file.
 const (
 	MaxPath = 4000
 	MaxName = 255
 )
 
-// PathError says why a path may not be synchronised.
+// PathError reports why a path may not be synchronised.
 type PathError struct {
 	Path   string
-	Reason string // fixed words, never a part of the path
+	Reason string // a fixed phrase that never includes the path
 }
 
-// Error quotes the path, which may come from a peer.
+// Error returns the message. It quotes and truncates the path, which may come from a
+// peer.
 func (e *PathError) Error() string { return fmt.Sprintf("path %.256q: %s", e.Path, e.Reason) }
 
-// CheckPath tells whether a path has the form of a synchronised path, whatever
-// the items are: relative, clean, slash-separated valid UTF-8 without control
-// characters, bounded by MaxPath and MaxName. Otherwise it returns a
-// *PathError.
+// CheckPath returns a *PathError unless path is well-formed: relative, clean,
+// slash-separated, valid UTF-8, free of control characters, and within MaxPath and
+// MaxName. It doesn't check the path against any item.
 func CheckPath(path string) error {
 	if reason := formReason(path); reason != "" {
 		return &PathError{Path: path, Reason: reason}
@@ -34,9 +35,8 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// Match returns the item that a file belongs to: the one with the longest key
-// that accepts it. A path that no item accepts, or that is no good path, is a
-// *PathError.
+// Match returns the item with the longest key that accepts path. It returns a
+// *PathError if the path is malformed or no item accepts it.
 func (it Items) Match(path string) (Item, error) {
 	if err := CheckPath(path); err != nil {
 		return Item{}, err
@@ -57,9 +57,8 @@ func (it Items) Match(path string) (Item, error) {
 	return it.List[best], nil
 }
 
-// Check tells whether an entry of a peer may be acted upon: its path is a good
-// one and the item that it names exists and accepts it. Otherwise it returns a
-// *PathError.
+// Check validates an entry received from a peer. It returns a *PathError unless the
+// path is well-formed and the entry's item exists and accepts that path.
 func (it Items) Check(e Entry) error {
 	if err := CheckPath(e.Path); err != nil {
 		return err
@@ -80,8 +79,8 @@ func (it Items) Check(e Entry) error {
 	return &PathError{Path: e.Path, Reason: "unknown cluster_item_key"}
 }
 
-// refusal tells whether the path is inside the item's directory, and if it is,
-// why the item does not accept it ("" = it does).
+// refusal reports whether path is inside the item's directory. If it is, reason
+// explains why the item rejects it, or is empty if the item accepts it.
 func (it Items) refusal(item *Item, path string) (inside bool, reason string) {
 	dir := item.Dir()
 	if len(path) <= len(dir)+1 || path[len(dir)] != '/' || path[:len(dir)] != dir {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Read reads files_metadata.json of a worker entry by entry: one object of path
-// to entry. Memory grows with the entries only, never beyond the limits.
+// Read decodes a worker's files_metadata.json, an object that maps paths to entries. It
+// streams the input, so memory grows only with the number of entries.
 //
-// What is not of the described shape is ErrMetadata (and ErrDuplicatePath for a
-// path given twice), what exceeds a limit is ErrLimit. Unknown keys of an entry
-// are ignored. Entries whose path is not Unicode text are left out: the
-// original writes such names in a form that leads to no file. Paths are not
-// checked against any item (Items.Check does).
+// It returns ErrMetadata for malformed input, wrapping ErrDuplicatePath if a path
+// occurs twice, and ErrLimit for input beyond the limits. It ignores unknown keys in an
+// entry. It omits entries whose path contains an unpaired surrogate, which is how Wazuh
+// writes file names that aren't UTF-8. It doesn't validate paths; use Items.Check for
+// that.
 func Read(r io.Reader, l Limits) (*Manifest, error) {
 	p := newReader(r, l)
 	entries := p.entries()
@@ -27,10 +27,10 @@ func Read(r io.Reader, l Limits) (*Manifest, error) {
 	return m, nil
 }
 
-// ReadDifference reads files_metadata.json of a master: an object with the keys
-// missing, extra and shared, each of the shape that Read takes. All three are
-// required, other keys are ignored, no path may occur twice. Errors are those
-// of Read.
+// ReadDifference decodes a master's files_metadata.json: an object with the keys
+// missing, extra and shared, each in the format that Read accepts. All three keys are
+// required, other keys are ignored, and no path may occur twice. It returns the same
+// errors as Read.
 func ReadDifference(r io.Reader, l Limits) (Difference, error) {
 	p := newReader(r, l)
 	var d Difference
@@ -61,7 +61,8 @@ func ReadDifference(r io.Reader, l Limits) (Difference, error) {
 	return d, nil
 }
 
-// sortAndCheck sorts each class and refuses a path that occurs twice.
+// sortAndCheck sorts the three lists, and returns an error if a path occurs twice in
+// them.
 func (d *Difference) sortAndCheck() error {
 	for _, class := range [][]Entry{d.Missing, d.Extra, d.Shared} {
 		if !slices.IsSortedFunc(class, byPath) {
@@ -74,12 +75,12 @@ func (d *Difference) sortAndCheck() error {
 	return nil
 }
 
-// reader reads entries by a scanner, and counts them.
+// reader decodes entries and counts them against the limit.
 type reader struct {
 	scanner
 	limits Limits
 	count  int
-	keys   []string // item keys seen, so that each is kept once
+	keys   []string // interned item keys
 }
 
 func newReader(r io.Reader, l Limits) *reader {
@@ -108,7 +109,7 @@ func (p *reader) entries() []Entry {
 	return entries
 }
 
-// The keys of an entry that were seen, as bits.
+// Bits that record which keys of an entry have been read.
 const (
 	seenModTime = 1 << iota
 	seenItemKey
@@ -117,7 +118,7 @@ const (
 	required = seenItemKey | seenHash
 )
 
-// entry reads the object of one entry into e.
+// entry decodes one entry's JSON object into e.
 func (p *reader) entry(e *Entry) {
 	seen := 0
 	for p.Enter('{'); p.More('}'); {
@@ -145,7 +146,7 @@ func (p *reader) entry(e *Entry) {
 	}
 }
 
-// memberBit is the bit of an entry's key, 0 for one that is not read.
+// memberBit returns the bit for a key of an entry, or 0 for an unknown key.
 func memberBit(key []byte) int {
 	switch string(key) {
 	case "mod_time":

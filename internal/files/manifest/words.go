@@ -3,14 +3,15 @@ package manifest
 // ones has a 1 in each byte.
 const ones = 0x0101010101010101
 
-// load8 returns eight bytes as one little-endian word.
+// load8 returns the first eight bytes of s as a little-endian word.
 func load8[T string | []byte](s T) uint64 {
 	_ = s[7]
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
 		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
 }
 
-// toHex returns the eight hexadecimal characters of four bytes, all little-endian.
+// toHex encodes four bytes as eight hexadecimal characters. Input and output are
+// little-endian words.
 func toHex(four uint32) uint64 {
 	b := uint64(four)
 	b = (b | b<<16) & 0x0000ffff0000ffff
@@ -20,8 +21,8 @@ func toHex(four uint32) uint64 {
 	return nibbles + '0'*ones + letters*('a'-'0'-10)
 }
 
-// fromHex returns the four bytes that eight lower-case hexadecimal characters
-// stand for. Of other characters it returns something.
+// fromHex is the inverse of toHex. Its result is unspecified unless all eight
+// characters are lower-case hexadecimal.
 func fromHex(chars uint64) uint32 {
 	letters := chars >> 6 & ones
 	nibbles := (chars&(0xf*ones) + letters*9) & (0xf * ones)

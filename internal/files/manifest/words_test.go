@@ -18,7 +18,8 @@ func TestDigest_HexIsThatOfTheStandardLibrary(t *testing.T) {
 		if back, err := ParseDigest(text); err != nil || back != d {
 			t.Fatalf("%s: %v", text, err)
 		}
-		// Any other character at any place is refused.
+		// Replacing any character with one that isn't lower-case hexadecimal must cause
+		// an error.
 		place, char := rapid.IntRange(0, len(text)-1).Draw(t, "place"), rapid.Byte().Draw(t, "char")
 		changed := []byte(text)
 		changed[place] = char

@@ -8,20 +8,20 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// flushAt is how much text is gathered before it is written.
+// flushAt is the number of buffered bytes that triggers a write.
 const flushAt = 32 << 10
 
-// WriteJSON writes the manifest as files_metadata.json of a worker: one object
-// of path to entry, in the very bytes that the original would write (ASCII
-// only, a space after each colon and comma).
+// WriteJSON writes the manifest as a worker's files_metadata.json, an object that maps
+// paths to entries. The output matches Wazuh's byte for byte: ASCII only, with a space
+// after each colon and comma.
 func (m *Manifest) WriteJSON(w io.Writer) error {
 	a := appender{w: w, buf: make([]byte, 0, flushAt+4096)}
 	a.object(m.entries)
 	return a.flush()
 }
 
-// WriteJSON writes the difference as files_metadata.json of a master: an object
-// with the keys missing, extra and shared, in this order.
+// WriteJSON writes the difference as a master's files_metadata.json: an object with the
+// keys missing, extra and shared, in that order.
 func (d Difference) WriteJSON(w io.Writer) error {
 	a := appender{w: w, buf: make([]byte, 0, flushAt+4096)}
 	a.buf = append(a.buf, `{"missing": `...)
@@ -34,8 +34,8 @@ func (d Difference) WriteJSON(w io.Writer) error {
 	return a.flush()
 }
 
-// appender gathers text and writes it in large pieces. After the first error
-// it writes nothing more; flush returns it.
+// appender buffers JSON and writes it in large blocks. After an error it writes nothing
+// more, and flush returns that error.
 type appender struct {
 	w   io.Writer
 	buf []byte
@@ -64,8 +64,8 @@ func (a *appender) object(entries []Entry) {
 	a.buf = append(a.buf, '}')
 }
 
-// appendEntry appends one member of the object. Merged is always false: the
-// original can do nothing useful with true (docs/integrity.md §3).
+// appendEntry appends `"path": {…}` for one entry. It always writes merged as false,
+// because Wazuh can't do anything useful with true (docs/integrity.md §3).
 func appendEntry(b []byte, e *Entry) []byte {
 	b = jsontext.AppendASCII(b, e.Path)
 	b = append(b, `: {"mod_time": `...)
@@ -77,8 +77,8 @@ func appendEntry(b []byte, e *Entry) []byte {
 	return append(b, `"}`...)
 }
 
-// appendFloat appends the shortest text that reads back as f, with a decimal
-// point as the original's language has it. What JSON cannot say becomes 0.0.
+// appendFloat appends f the way Python does: the shortest text that parses back to f,
+// with a decimal point or an exponent. NaN and infinity become 0.0.
 func appendFloat(b []byte, f float64) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		f = 0
