@@ -165,17 +165,19 @@ func newParser(text string) parser {
 	return parser{newDocument(text), jsontext.NewScanner(text, jsontext.Lenient)}
 }
 
-func (p *parser) add(k kind) int32 {
-	if n := len(p.nodes); n == cap(p.nodes) {
+// add appends a zero node and returns its index.
+func (p *parser) add() int32 {
+	n := len(p.nodes)
+	if n == cap(p.nodes) {
 		p.nodes = append(make([]node, 0, max(min(2*n, p.most), n+1)), p.nodes...)
 	}
-	p.nodes = append(p.nodes, node{kind: k})
-	return int32(len(p.nodes) - 1)
+	p.nodes = p.nodes[:n+1]
+	return int32(n)
 }
 
 // value reads a value that is depth levels deep, and returns the index of its node.
 func (p *parser) value(depth int) int32 {
-	n := p.add(kindNumber)
+	n := p.add()
 	switch c, v := p.Peek(), &p.nodes[n]; {
 	case c == '"':
 		v.kind, v.text = kindString, p.string()
@@ -192,6 +194,7 @@ func (p *parser) value(depth int) int32 {
 		v.kind = kindObject
 		p.members(n, '{', '}', depth+1)
 	default:
+		v.kind = kindNumber
 		if number := p.Number(); p.OK() {
 			v.number, _ = strconv.ParseFloat(number, 64) // infinite if out of range
 		}
@@ -209,7 +212,9 @@ func (p *parser) members(parent int32, opening, closing byte, depth int) {
 			p.Colon()
 		}
 		n := p.value(depth)
-		p.nodes[n].key = key
+		if key != "" {
+			p.nodes[n].key = key
+		}
 		if last == parent {
 			p.nodes[parent].child = n
 		} else {

@@ -15,27 +15,60 @@ const maxNesting = 1000
 
 // Parser reads a JSON text value by value. It is more lenient than the standard:
 // control characters can stand in strings, and numbers such as 01 and 1. are valid.
+//
+// It has its own cursor instead of a jsontext.Scanner, whose methods aren't inlined:
+// BenchmarkDecode/json in package decoder would take a third longer.
 type Parser struct {
 	Printed []byte // what Print has written
 
-	scan  jsontext.Scanner[string]
+	text  string
+	pos   int
 	depth int
 	plain []byte // memory for a string without its escapes
 }
 
+// byteOrderMark can stand in front of a text.
+const byteOrderMark = "\xef\xbb\xbf"
+
 // Reset prepares p for another text. It keeps the memory of p.
 func (p *Parser) Reset(text string) {
-	p.scan, p.depth, p.Printed = jsontext.NewScanner(text, jsontext.Lenient), 0, p.Printed[:0]
+	p.text, p.pos, p.depth, p.Printed = text, 0, 0, p.Printed[:0]
+	if strings.HasPrefix(text, byteOrderMark) {
+		p.pos = len(byteOrderMark)
+	}
 }
 
 // AtEnd returns whether all of the text has been read.
-func (p *Parser) AtEnd() bool { return p.scan.Rest() == "" }
+func (p *Parser) AtEnd() bool { return p.pos == len(p.text) }
 
 // Peek skips blanks and returns the next character, 0 at the end.
-func (p *Parser) Peek() byte { return p.scan.Peek() }
+func (p *Parser) Peek() byte {
+	for ; p.pos < len(p.text); p.pos++ {
+		if c := p.text[p.pos]; c > ' ' {
+			return c
+		}
+	}
+	return 0
+}
+
+// accept moves over c if it is the next character.
+func (p *Parser) accept(c byte) bool {
+	if p.Peek() != c {
+		return false
+	}
+	p.pos++
+	return true
+}
 
 // Skip moves over text if that comes next, behind blanks.
-func (p *Parser) Skip(text string) bool { return p.scan.Accept(text) }
+func (p *Parser) Skip(text string) bool {
+	p.Peek()
+	if !strings.HasPrefix(p.text[p.pos:], text) {
+		return false
+	}
+	p.pos += len(text)
+	return true
+}
 
 // List reads an object or array up to its last character. It calls item where
 // each item starts.
@@ -44,20 +77,31 @@ func (p *Parser) List(end byte, item func() bool) bool {
 		return false
 	}
 	p.depth++
-	for p.scan.Enter(p.Peek()); p.scan.More(end); {
-		if !item() {
-			return false
+	p.pos++
+	if !p.accept(end) {
+		for {
+			if !item() {
+				return false
+			}
+			if p.accept(end) {
+				break
+			}
+			if !p.accept(',') {
+				return false
+			}
 		}
 	}
 	p.depth--
-	return p.scan.OK()
+	return true
 }
 
 // Key reads the name of a member and the colon behind it.
 func (p *Parser) Key() (string, bool) {
+	if p.Peek() != '"' {
+		return "", false
+	}
 	name, ok := p.quoted()
-	p.scan.Colon()
-	return name, ok && p.scan.OK()
+	return name, ok && p.accept(':')
 }
 
 // Scalar reads a plain value. Kind is its first character, 't', 'f' or 'n' for
@@ -71,14 +115,23 @@ func (p *Parser) Scalar() (text string, kind byte) {
 		}
 		return text, c
 	}
-	switch literal := p.scan.Literal(); {
-	case literal == "":
-		return "", 0
-	case c == '-' || isDigit(c):
+	if literal := p.number(); literal != "" {
 		return numberField(literal), '0'
-	default:
-		return literal, c
 	}
+	for _, word := range [...]string{"true", "false", "null"} {
+		if strings.HasPrefix(p.text[p.pos:], word) {
+			p.pos += len(word)
+			return word, c
+		}
+	}
+	return "", 0
+}
+
+// number reads a number as C's strtod does.
+func (p *Parser) number() string {
+	literal := jsontext.LenientNumber(p.text[p.pos:])
+	p.pos += len(literal)
+	return literal
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -120,10 +173,27 @@ func numberField(literal string) string {
 // quoted reads a string that starts at the position. A zero character ends its
 // text.
 func (p *Parser) quoted() (string, bool) {
-	raw, escaped := p.scan.RawString()
-	if !escaped {
-		return raw, p.scan.OK()
+	rest := p.text[p.pos+1:]
+	end := jsontext.PlainPrefix(rest)
+	if end < len(rest) && rest[end] == '"' {
+		p.pos += end + 2
+		return rest[:end], true
 	}
+	escaped := false
+	for ; end < len(rest) && rest[end] != '"'; end++ {
+		if rest[end] == '\\' {
+			end++
+			escaped = true
+		}
+	}
+	if end >= len(rest) {
+		return "", false
+	}
+	p.pos += end + 2
+	if !escaped {
+		return rest[:end], true
+	}
+	raw := rest[:end]
 	const length = len(`\u0000`)
 	for p.plain, raw = jsontext.Unescape(p.plain[:0], raw); raw != ""; p.plain, raw = jsontext.Unescape(p.plain, raw) {
 		switch {

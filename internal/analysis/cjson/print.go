@@ -32,7 +32,7 @@ func (p *Parser) print(indent int) bool {
 		p.Printed = append(p.Printed, word...)
 		return kind != 0
 	}
-	literal := p.scan.Number()
+	literal := p.number()
 	p.printNumber(literal)
 	return literal != ""
 }

@@ -2,7 +2,6 @@ package jsontext
 
 import (
 	"math"
-	"math/bits"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -17,7 +16,7 @@ func AppendRaw[T Text](dst []byte, s T) []byte {
 // AppendRawContent is AppendRaw without the enclosing quotes.
 func AppendRawContent[T Text](dst []byte, s T) []byte {
 	for {
-		n := plainPrefix(s, anyByte)
+		n := PlainPrefix(s)
 		dst = append(dst, s[:n]...)
 		if n == len(s) {
 			return dst
@@ -29,7 +28,7 @@ func AppendRawContent[T Text](dst []byte, s T) []byte {
 // AppendCString is AppendRaw for a C string: it drops the first NUL byte of s and
 // everything after it.
 func AppendCString[T Text](dst []byte, s T) []byte {
-	for i := plainPrefix(s, anyByte); i < len(s); i++ {
+	for i := PlainPrefix(s); i < len(s); i++ {
 		if s[i] == 0 {
 			return AppendRaw(dst, s[:i])
 		}
@@ -42,7 +41,7 @@ func AppendCString[T Text](dst []byte, s T) []byte {
 func AppendASCII[T Text](dst []byte, s T) []byte {
 	dst = append(dst, '"')
 	for {
-		n := plainPrefix(s, onlyASCII)
+		n := asciiPrefix(s)
 		dst = append(dst, s[:n]...)
 		if s = s[n:]; len(s) == 0 {
 			return append(dst, '"')
@@ -62,7 +61,7 @@ func AppendASCII[T Text](dst []byte, s T) []byte {
 func AppendUTF8[T Text](dst []byte, s T) []byte {
 	dst = append(dst, '"')
 	for {
-		n := plainPrefix(s, onlyASCII)
+		n := asciiPrefix(s)
 		dst = append(dst, s[:n]...)
 		if s = s[n:]; len(s) == 0 {
 			return append(dst, '"')
@@ -106,47 +105,6 @@ func AppendArray[E any](dst []byte, list []E, element func([]byte, E) []byte) []
 		dst = element(dst, e)
 	}
 	return append(dst, ']')
-}
-
-// IsPlain reports whether s is free of quotes, backslashes and control characters, so
-// that AppendRaw would copy it unchanged.
-func IsPlain[T Text](s T) bool { return plainPrefix(s, anyByte) == len(s) }
-
-// IsPlainASCII reports whether s is printable ASCII without quotes and backslashes, so
-// that every Append function would copy it unchanged.
-func IsPlainASCII[T Text](s T) bool { return plainPrefix(s, onlyASCII) == len(s) }
-
-const (
-	del   = 0x7f
-	ones  = 0x0101010101010101 // 1 in each byte of a word
-	highs = 0x80 * ones        // the high bit of each byte
-
-	// Masks for plainPrefix.
-	anyByte   = 0
-	onlyASCII = highs
-)
-
-// plainPrefix returns the number of bytes in s before the first quote, backslash or
-// control character. With the mask onlyASCII it also stops at DEL and higher bytes.
-func plainPrefix[T Text](s T, mask uint64) int {
-	i := 0
-	for ; i+8 <= len(s); i += 8 {
-		b := s[i : i+8]
-		w := uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |
-			uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
-		// Test eight bytes at once: each term sets the high bit of the bytes that it
-		// matches. A carry can also mark a wrong byte, but only above a true match.
-		hits := ((w-ones*' ')|((w^ones*'"')-ones)|((w^ones*'\\')-ones))&^w&highs | (w|(w+ones))&mask
-		if hits != 0 {
-			return i + bits.TrailingZeros64(hits)/8
-		}
-	}
-	for ; i < len(s); i++ {
-		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c >= del && mask != 0 {
-			break
-		}
-	}
-	return i
 }
 
 func decodeRune[T Text](s T) (r rune, size int) {

@@ -64,11 +64,14 @@ func TestPlainPrefix_EveryByteAtEveryOffset(t *testing.T) {
 			for c := range 256 {
 				text := bytes.Repeat([]byte{filler}, length)
 				text[offset] = byte(c)
-				special := c < ' ' || c == '"' || c == '\\'
-				for mask, stops := range map[uint64]bool{anyByte: special, onlyASCII: special || c >= del} {
-					if got := plainPrefix(text, mask); stops && got != offset || !stops && got != length {
-						t.Fatalf("%q with mask %x: got %d", text, mask, got)
-					}
+				plain, ascii := length, length
+				if c < ' ' || c == '"' || c == '\\' {
+					plain, ascii = offset, offset
+				} else if c >= del {
+					ascii = offset
+				}
+				if PlainPrefix(text) != plain || asciiPrefix(text) != ascii {
+					t.Fatalf("%q: got %d and %d, want %d and %d", text, PlainPrefix(text), asciiPrefix(text), plain, ascii)
 				}
 			}
 		}

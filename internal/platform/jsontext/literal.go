@@ -29,13 +29,13 @@ func (s *Scanner[T]) Literal() T {
 func (s *Scanner[T]) Number() T {
 	s.Peek()
 	n := 0
-	if s.dialect == Shallow || s.refill != nil {
-		n = s.numberRun() // on a stream, this buffers the whole number
+	if s.dialect == Shallow {
+		n = s.numberRun()
+	} else if n = numberLength(s.Rest(), s.dialect == Strict); s.refill != nil && len(s.Rest())-n <= len("e+") {
+		s.numberRun() // the number may continue beyond the stream's buffer, so read all of it
+		n = numberLength(s.Rest(), true)
 	}
-	rest := s.text[s.pos:]
-	if s.dialect != Shallow {
-		n = numberLength(rest, s.dialect == Strict)
-	}
+	rest := s.Rest()
 	if n == 0 {
 		s.Expected("a value")
 	}
@@ -59,6 +59,9 @@ func (s *Scanner[T]) numberRun() int {
 	}
 	return n
 }
+
+// LenientNumber returns the number at the start of text in the Lenient dialect, or "".
+func LenientNumber(text string) string { return text[:numberLength(text, false)] }
 
 // numberLength returns the length of the longest number at the start of text, or 0. It
 // follows RFC 8259 if strict is set. Otherwise it follows C's strtod, except that a

@@ -136,8 +136,10 @@ func (s *Scanner[T]) take(c byte) bool {
 
 // accept is like take, but skips white space first.
 func (s *Scanner[T]) accept(c byte) bool {
-	s.skipSpace()
-	return s.take(c)
+	if s.take(' ') && s.take(c) { // Python writes one space after a comma or colon
+		return true
+	}
+	return s.skipSpace() == c && s.take(c)
 }
 
 // Accept consumes literal if it comes next, and reports whether it did.

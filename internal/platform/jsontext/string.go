@@ -18,7 +18,7 @@ func (s *Scanner[T]) RawString() (raw T, escaped bool) {
 	}
 	for n := 0; ; {
 		rest := s.text[s.pos:]
-		n += plainPrefix(rest[n:], anyByte)
+		n += PlainPrefix(rest[n:])
 		if n < len(rest) && rest[n] == '"' {
 			s.pos += n + 1
 			return rest[:n], escaped
@@ -129,18 +129,15 @@ func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest 
 // anything else or dst is full. A loop without calls is much faster; see BenchmarkDecode
 // in package chunks.
 func unescapeSimple[T Text](dst []byte, text T) (read, written int) {
-	for ; read < len(text) && written < len(dst); read, written = read+1, written+1 {
-		c := text[read]
-		if c == '\\' {
-			if read+1 == len(text) || unescaped[text[read+1]] == 0 {
-				break
-			}
+	for ; uint(read) < uint(len(text)) && uint(written) < uint(len(dst)); read, written = read+1, written+1 {
+		if c := text[read]; !special[c] {
+			dst[written] = c
+		} else if c == '\\' && read+1 < len(text) && unescaped[text[read+1]] != 0 {
 			read++
-			c = unescaped[text[read]]
-		} else if c < ' ' || c == '"' {
+			dst[written] = unescaped[text[read]]
+		} else {
 			break
 		}
-		dst[written] = c
 	}
 	return read, written
 }
