@@ -52,7 +52,7 @@ type expression struct {
 // reports the problem and clears w.
 func (d *draft) add(w *joinedText, text string) {
 	if len(w.text)+len(text) > maxText {
-		d.fault("(1104): Maximum string size reached for: %s.", text)
+		d.Fault("(1104): Maximum string size reached for: %s.", text)
 		*w = joinedText{}
 		d.incomplete = true
 		return
@@ -94,7 +94,7 @@ func (d *draft) element(e *rulexml.Element) error {
 		if e.Name == "type" {
 			return d.setType(e.Text)
 		}
-		return d.refuse(fmt.Sprintf("Invalid element '%s' for decoder 'decoder'", e.Name))
+		return d.Refuse(fmt.Sprintf("Invalid element '%s' for decoder 'decoder'", e.Name))
 	}
 	return nil
 }
@@ -103,15 +103,15 @@ func (d *draft) element(e *rulexml.Element) error {
 func (d *draft) expression(x *expression, name string, e *rulexml.Element) error {
 	from, known := offsetOf(e)
 	if !known {
-		note := d.warn
+		note := d.Warn
 		if x == &d.prematch {
-			note = d.fault
+			note = d.Fault
 		}
 		note("(7601): Invalid value for attribute 'offset' in '%s' option (decoder `%s`). Default value will be used.", name, d.name)
 	}
 	if from != wholeLog {
 		if x.present {
-			return d.refuse(fmt.Sprintf("(2109): Duplicated offsets for same regex: '%s'.", d.name), d.misconfigured())
+			return d.Refuse(fmt.Sprintf("(2109): Duplicated offsets for same regex: '%s'.", d.name), d.misconfigured())
 		}
 		x.from = from
 	}
@@ -145,7 +145,7 @@ func (d *draft) language(e *rulexml.Element, normal match.Language) match.Langua
 	}
 	language, known := match.ParseLanguage(word)
 	if !known || language == match.OSMatch && normal != match.OSMatch {
-		d.warn("(7601): Invalid value for attribute 'type' in '%s' option (decoder `%s`). Default value will be used.", strings.ToLower(e.Name), d.name)
+		d.Warn("(7601): Invalid value for attribute 'type' in '%s' option (decoder `%s`). Default value will be used.", strings.ToLower(e.Name), d.name)
 		return normal
 	}
 	return language
@@ -154,13 +154,13 @@ func (d *draft) language(e *rulexml.Element, normal match.Language) match.Langua
 func (d *draft) setPlugin(e *rulexml.Element) error {
 	run, known := plugins[e.Text]
 	if !known && d.plugin == nil {
-		return d.refuse(fmt.Sprintf("(2110): Invalid decoder argument for %s: '%s'.", e.Name, e.Text))
+		return d.Refuse(fmt.Sprintf("(2110): Invalid decoder argument for %s: '%s'.", e.Name, e.Text))
 	}
 	if known {
 		d.plugin, d.pluginName = run, e.Text
 	}
 	if d.from, known = offsetOf(e); !known {
-		return d.refuse(d.misconfigured())
+		return d.Refuse(d.misconfigured())
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ var types = map[string]bool{
 
 func (d *draft) setType(text string) error {
 	if !types[text] {
-		return d.refuse(fmt.Sprintf("Invalid decoder type '%s'.", text))
+		return d.Refuse(fmt.Sprintf("Invalid decoder type '%s'.", text))
 	}
 	d.kind = text
 	return nil
@@ -194,9 +194,9 @@ func (d *draft) checkOption(text, element, first, second string) {
 	switch {
 	case strings.EqualFold(text, first) || strings.EqualFold(text, second):
 	case element == "json_null_field" && strings.EqualFold(text, "empty"):
-		d.warn("(7603): Deprecated value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
+		d.Warn("(7603): Deprecated value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
 	default:
-		d.warn("(7602): Invalid value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
+		d.Warn("(7602): Invalid value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
 	}
 }
 

@@ -26,13 +26,13 @@ var ftsFields = map[string]event.Field{
 // setOrder parses <order>, which names the field for each capture group of the regex.
 func (d *draft) setOrder(text string) error {
 	if strings.Count(text, ",") >= d.options.MaxFields {
-		return d.refuse("Order has too many fields.")
+		return d.Refuse("Order has too many fields.")
 	}
 	d.order = nil
 	for item := range strings.SplitSeq(text, ",") {
 		name := firstWord(item)
 		if name == "" {
-			return d.refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the order of decoder '%s'", item, d.name))
+			return d.Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the order of decoder '%s'", item, d.name))
 		}
 		if static, ok := staticFields[name]; ok {
 			d.order = append(d.order, target{static: static})
@@ -86,7 +86,7 @@ func (d *draft) setFTS(text string) error {
 func (d *draft) wrongFTS(item string) error {
 	blanks := len(item) - len(strings.TrimLeft(item, " "))
 	item = item[:blanks+len(firstWord(item))]
-	return d.refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
+	return d.Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
 }
 
 // leadingDynamic looks up name, ignoring case, among the dynamic fields at the start of

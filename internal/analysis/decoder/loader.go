@@ -1,7 +1,6 @@
 package decoder
 
 import (
-	"errors"
 	"fmt"
 
 	"testudo/internal/analysis/match"
@@ -52,28 +51,18 @@ func NewLoader(o Options) *Loader {
 // Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
 
-// errRefused signals that a file was rejected. The details are in Loader.problems.
-var errRefused = errors.New("refused")
-
 // file is a decoder file being read.
 type file struct {
 	*Loader
-	name string
-	line int // of the element being read
+	rulexml.Reporter
 }
 
 // Read adds the decoders in a file. It returns false if the file is rejected, after
 // which the loader must not be used to build a Set.
 func (l *Loader) Read(name string, text []byte) bool {
-	f := &file{Loader: l, name: name}
-	roots, warnings, err := rulexml.Read(name, text)
-	l.problems = append(l.problems, warnings...)
-	if err != nil {
-		var problem *rulexml.Problem
-		if !errors.As(err, &problem) {
-			problem = &rulexml.Problem{File: name, Text: err.Error()}
-		}
-		l.problems = append(l.problems, problem)
+	f := &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+	roots, ok := f.Parse(text)
+	if !ok {
 		return false
 	}
 	if len(roots) == 0 {
@@ -81,10 +70,10 @@ func (l *Loader) Read(name string, text []byte) bool {
 		case name == localFile:
 			return true
 		case len(text) == 0:
-			l.problems = append(l.problems, &rulexml.Problem{File: name, Text: "the decoder file is empty", OwnText: true})
+			_ = f.RefuseWithOwnText("the decoder file is empty")
 		default:
-			_ = f.refuse("(1231): Invalid NULL element in the configuration.")
-			l.problems = append(l.problems, &rulexml.Problem{File: name, Text: "The file has no element, only blank lines, comments or text; add a <decoder>, or delete the file", OwnText: true})
+			_ = f.Refuse("(1231): Invalid NULL element in the configuration.")
+			_ = f.RefuseWithOwnText("The file has no element, only blank lines, comments or text; add a <decoder>, or delete the file")
 		}
 		return false
 	}
@@ -116,44 +105,24 @@ func (l *Loader) Set() *Set {
 	return s
 }
 
-// warn records a warning about a value that is ignored.
-func (f *file) warn(format string, args ...any) {
-	f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: fmt.Sprintf(format, args...), Warning: true})
-}
-
-// fault records a problem that Wazuh logs as an error but that doesn't stop it from
-// starting.
-func (f *file) fault(format string, args ...any) {
-	f.warn(format, args...)
-	f.problems[len(f.problems)-1].FailsLogtest = true
-}
-
-// refuse records Wazuh's messages for a rejected file and returns errRefused.
-func (f *file) refuse(texts ...string) error {
-	for _, text := range texts {
-		f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: text})
-	}
-	return errRefused
-}
-
 // decoder parses one <decoder> and inserts it into the tree.
 func (f *file) decoder(e *rulexml.Element) error {
-	f.line = e.Line
+	f.Line = e.Line
 	if !e.Is("decoder") || !hasDecoderAttributes(e.Attrs) {
-		return f.refuse(fmt.Sprintf("(1230): Invalid element in the configuration: '%s'.", e.Name))
+		return f.Refuse(fmt.Sprintf("(1230): Invalid element in the configuration: '%s'.", e.Name))
 	}
 	if len(e.Children) == 0 {
-		return f.refuse("(1231): Invalid NULL element in the configuration.")
+		return f.Refuse("(1231): Invalid NULL element in the configuration.")
 	}
 	d := &draft{file: f, name: e.Attrs[0].Value}
 	f.set.names[d.name] = true
 	for _, child := range e.Children {
-		f.line = child.Line
+		f.Line = child.Line
 		if err := d.element(child); err != nil {
 			return err
 		}
 	}
-	f.line = e.Line
+	f.Line = e.Line
 	n, err := d.node()
 	if err != nil || d.incomplete { // skip an incomplete decoder; Wazuh uses what is left of it
 		return err

@@ -26,8 +26,8 @@ func (d *draft) node() (*node, error) {
 	}
 	n := &node{
 		name:    d.name,
-		file:    d.file.name,
-		line:    d.line,
+		file:    d.File,
+		line:    d.Line,
 		ownName: d.ownName,
 		offset:  d.prematch.from,
 		json:    d.json,
@@ -63,7 +63,7 @@ func (d *draft) node() (*node, error) {
 		}
 	}
 	if d.plugin != nil && (d.regex.present || d.order != nil) {
-		return nil, d.refuse(fmt.Sprintf("(2111): Additional data to plugin decoder: '%s'.", d.name))
+		return nil, d.Refuse(fmt.Sprintf("(2111): Additional data to plugin decoder: '%s'.", d.name))
 	}
 	return n, nil
 }
@@ -71,9 +71,9 @@ func (d *draft) node() (*node, error) {
 func (d *draft) checkElements() error {
 	switch {
 	case !d.prematch.present && !d.parent.present && !d.program.present:
-		return d.refuse(fmt.Sprintf("(2108): No 'prematch' found in decoder: '%s'.", d.name), d.misconfigured())
+		return d.Refuse(fmt.Sprintf("(2108): No 'prematch' found in decoder: '%s'.", d.name), d.misconfigured())
 	case !d.regex.present && (d.fts != nil || d.order != nil), d.regex.present && d.order == nil:
-		return d.refuse(d.misconfigured())
+		return d.Refuse(d.misconfigured())
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func (d *draft) checkOffsets() error {
 	case d.prematch.from == afterParent && !hasParent:
 		return d.wrongOffset("after_parent")
 	case d.prematch.from == afterPrematch, d.prematch.from == afterRegex:
-		return d.refuse(d.misconfigured())
+		return d.Refuse(d.misconfigured())
 	}
 	if d.from == afterRegex {
 		return nil // the JSON plugin then reads nothing
@@ -111,11 +111,11 @@ func (d *draft) checkOffset(from offset) error {
 }
 
 func (d *draft) wrongOffset(word string) error {
-	return d.refuse(fmt.Sprintf("(2120): Invalid offset value: '%s'", word), d.misconfigured())
+	return d.Refuse(fmt.Sprintf("(2120): Invalid offset value: '%s'", word), d.misconfigured())
 }
 
 func (d *draft) wrongPattern(text string) error {
-	return d.refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", text), d.misconfigured())
+	return d.Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", text), d.misconfigured())
 }
 
 // compile compiles a pattern, or takes it from the cache, and numbers its literals.
@@ -162,7 +162,7 @@ func (f *file) insert(n *node, isChild bool) error {
 		}
 	}
 	if !found {
-		return f.refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), cannotAdd)
+		return f.Refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), cannotAdd)
 	}
 	return nil
 }
@@ -196,5 +196,5 @@ func (f *file) chain(siblings []*node, n *node) error {
 }
 
 func (f *file) refuseChain(format string, n *node) error {
-	return f.refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", cannotAdd)
+	return f.Refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", cannotAdd)
 }

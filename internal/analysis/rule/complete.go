@@ -13,10 +13,10 @@ import (
 // complete checks a rule whose elements have been read and compiles its patterns.
 func (f *file) complete(d *draft) error {
 	if d.description == nil {
-		return f.refuse(noDescription(d.id))
+		return f.Refuse(noDescription(d.id))
 	}
 	if !d.context && (d.frequency > 0 || d.global || len(d.same)+len(d.different) > 0) {
-		return f.refuse(fmt.Sprintf("Invalid use of frequency/context options. Missing if_matched on rule '%d'.", d.id))
+		return f.Refuse(fmt.Sprintf("Invalid use of frequency/context options. Missing if_matched on rule '%d'.", d.id))
 	}
 	if d.category == "" {
 		d.category = "syslog"
@@ -58,7 +58,7 @@ func (f *file) patternConditions(d *draft) error {
 				if tag == "protocol" {
 					tag = *t.text // Wazuh quotes the pattern instead of the tag here
 				}
-				return f.refuse(syntaxError(tag, d.id))
+				return f.Refuse(syntaxError(tag, d.id))
 			}
 		}
 		d.conditions = append(d.conditions, c)
@@ -66,12 +66,12 @@ func (f *file) patternConditions(d *draft) error {
 	var err error
 	if d.matchedGroup != nil {
 		if d.group, err = f.compile(match.OSMatch, *d.matchedGroup); err != nil {
-			return f.refuse(compileError(*d.matchedGroup))
+			return f.Refuse(compileError(*d.matchedGroup))
 		}
 	}
 	if d.matchedRegex != nil {
 		if d.regex, err = f.compile(match.OSRegex, *d.matchedRegex); err != nil {
-			return f.refuse(compileError(*d.matchedRegex))
+			return f.Refuse(compileError(*d.matchedRegex))
 		}
 	}
 	return nil

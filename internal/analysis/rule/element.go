@@ -60,9 +60,9 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 	use = true
 	for i := 0; i < len(elements) && use; i++ {
 		e := elements[i]
-		f.line = e.Line
+		f.Line = e.Line
 		if e.Is("mitre") && len(e.Children) == 0 {
-			f.warn("Empty Mitre information for rule '%d'", d.id)
+			f.Warn("Empty Mitre information for rule '%d'", d.id)
 			i++ // Wazuh also skips the element that follows
 			continue
 		}
@@ -71,7 +71,7 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 		}
 	}
 	if d.ifSID != nil && !isIDList(strings.TrimSuffix(*d.ifSID, "\n")) {
-		f.warn("(7618): Invalid 'if_sid' value: '%s'. Rule '%d' will be ignored.", *d.ifSID, d.id)
+		f.Warn("(7618): Invalid 'if_sid' value: '%s'. Rule '%d' will be ignored.", *d.ifSID, d.id)
 		use = false
 	}
 	return use, nil
@@ -91,7 +91,7 @@ func (f *file) element(d *draft, e *rulexml.Element) (use bool, err error) {
 	}
 	if c, ok := comparisons[name]; ok {
 		if c.exact && name != e.Name {
-			f.warn("%q is read as %q, but a 4.7.5 node refuses the file; write it in lower case.", e.Name, name)
+			f.Warn("%q is read as %q, but a 4.7.5 node refuses the file; write it in lower case.", e.Name, name)
 		}
 		d.compare(c)
 		return true, nil
@@ -132,7 +132,7 @@ func (f *file) join(to **string, text string) {
 		before, limit = **to, maxText+1
 	}
 	if len(text) > limit || len(before) > limit {
-		f.fault("(1104): Maximum string size reached for: %s.", text)
+		f.Fault("(1104): Maximum string size reached for: %s.", text)
 		*to = nil
 		return
 	}
@@ -143,7 +143,7 @@ func (f *file) join(to **string, text string) {
 func (f *file) negate(d *draft, e *rulexml.Element) bool {
 	value, ok := e.Attr("negate")
 	if ok && !strings.EqualFold(value, "yes") && !strings.EqualFold(value, "no") {
-		f.warn("(7600): Invalid value '%s' for attribute 'negate' in rule %d.", value, d.id)
+		f.Warn("(7600): Invalid value '%s' for attribute 'negate' in rule %d.", value, d.id)
 	}
 	return strings.EqualFold(value, "yes")
 }
@@ -155,7 +155,7 @@ func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (la
 		return normal, true
 	}
 	if language, ok = match.ParseLanguage(value); !ok {
-		f.warn("(7600): Invalid value '%s' for attribute 'type' in rule %d.", value, d.id)
+		f.Warn("(7600): Invalid value '%s' for attribute 'type' in rule %d.", value, d.id)
 		return normal, true
 	}
 	return language, false
@@ -171,7 +171,7 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 		f.join(&d.description, strings.Replace(e.Text, "\n", " ", 1))
 	case "group":
 		if len(e.Text) > maxText+1 || len(d.groups) > maxText+1 {
-			return f.refuse(fmt.Sprintf("(1104): Maximum string size reached for: %s.", e.Text))
+			return f.Refuse(fmt.Sprintf("(1104): Maximum string size reached for: %s.", e.Text))
 		}
 		d.groups += e.Text
 	case "cve":
@@ -180,9 +180,9 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 		if len(e.Attrs) > 0 {
 			a := e.Attrs[0]
 			if !strings.EqualFold(a.Name, "type") {
-				f.fault("rules_op: Element info has invalid attribute \"%s\"", a.Name)
+				f.Fault("rules_op: Element info has invalid attribute \"%s\"", a.Name)
 			} else if !slices.Contains(infoTypes, a.Value) {
-				f.fault("rules_op: Element info attribute \"%s\" has invalid value \"%s\"", a.Name, a.Value)
+				f.Fault("rules_op: Element info attribute \"%s\" has invalid value \"%s\"", a.Name, a.Value)
 			}
 		}
 		f.join(&d.info, e.Text)
@@ -190,18 +190,18 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 		f.mitre(d, e)
 	case "category":
 		if !slices.Contains(categories, e.Text) {
-			return f.refuseSilently(fmt.Sprintf("(1273): Invalid category '%s' chosen.", e.Text))
+			return f.RefuseWithOwnText(fmt.Sprintf("(1273): Invalid category '%s' chosen.", e.Text))
 		}
 		d.category = e.Text
 	case "options":
 		if !d.option(e.Text) {
-			return f.refuse(fmt.Sprintf("(1235): Invalid value for element 'options': %s.", e.Text),
+			return f.Refuse(fmt.Sprintf("(1235): Invalid value for element 'options': %s.", e.Text),
 				fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
 		}
 	case "ignore", "check_if_ignored":
 		return f.ignore(name, e)
 	default:
-		return f.refuse(fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
+		return f.Refuse(fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (d *draft) option(name string) bool {
 func (f *file) ignore(name string, e *rulexml.Element) error {
 	for word := range strings.SplitSeq(e.Text, ",") {
 		if strings.Trim(word, " ") == "" {
-			return f.refuse(fmt.Sprintf("Wrong %s option: '%s'", name, e.Text))
+			return f.Refuse(fmt.Sprintf("Wrong %s option: '%s'", name, e.Text))
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package rule
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -63,26 +62,18 @@ func NewLoader(o Options) *Loader {
 // Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
 
-// refusal signals that a file was rejected. The details are in Loader.problems.
-type refusal struct{}
-
-func (refusal) Error() string { return "refused" }
-
 // file is a rule file being read.
 type file struct {
 	*Loader
-	name string
-	line int // of the element being read
+	rulexml.Reporter
 }
 
 // Read adds the rules in a file. It returns false if the file is rejected, after which
 // the tree must not be used.
 func (l *Loader) Read(name string, text []byte) bool {
-	f := &file{Loader: l, name: name}
-	roots, warnings, err := rulexml.Read(name, text)
-	f.problems = append(f.problems, warnings...)
-	if err != nil {
-		f.problems = append(f.problems, asProblem(name, err))
+	f := &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+	roots, ok := f.Parse(text)
+	if !ok {
 		return false
 	}
 	if len(text) == 0 {
@@ -91,55 +82,28 @@ func (l *Loader) Read(name string, text []byte) bool {
 	return f.groups(roots) == nil
 }
 
-// warn records a warning about a rule or value that is ignored.
-func (f *file) warn(format string, args ...any) {
-	f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: fmt.Sprintf(format, args...), Warning: true})
-}
-
-// fault records a problem that Wazuh logs as an error but that doesn't stop it from
-// starting.
-func (f *file) fault(format string, args ...any) {
-	f.warn(format, args...)
-	f.problems[len(f.problems)-1].FailsLogtest = true
-}
-
-// refuse records Wazuh's messages for a rejected file and returns a refusal.
-func (f *file) refuse(texts ...string) error {
-	for _, text := range texts {
-		f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: text})
-	}
-	return refusal{}
-}
-
-// refuseSilently is like refuse for cases in which Wazuh has no message, so the text is
-// our own.
-func (f *file) refuseSilently(text string) error {
-	f.problems = append(f.problems, &rulexml.Problem{File: f.name, Line: f.line, Text: text, OwnText: true})
-	return refusal{}
-}
-
 // groups reads the root elements of a file.
 func (f *file) groups(roots []*rulexml.Element) error {
 	if len(roots) == 0 {
-		_ = f.refuse(fmt.Sprintf("(1202): Configuration error at '%s'.", f.name))
-		return f.refuseSilently("The file has no element, only blank lines, comments or text; add a <group> with a rule, or delete the file")
+		_ = f.Refuse(fmt.Sprintf("(1202): Configuration error at '%s'.", f.File))
+		return f.RefuseWithOwnText("The file has no element, only blank lines, comments or text; add a <group> with a rule, or delete the file")
 	}
 	for _, group := range roots {
-		f.line = group.Line
+		f.Line = group.Line
 		if !group.Is("group") {
-			return f.refuse(fmt.Sprintf("rules_op: Invalid root element \"%s\".Only \"group\" is allowed", group.Name))
+			return f.Refuse(fmt.Sprintf("rules_op: Invalid root element \"%s\".Only \"group\" is allowed", group.Name))
 		}
 		if len(group.Attrs) != 1 || !strings.EqualFold(group.Attrs[0].Name, "name") {
-			return f.refuse(fmt.Sprintf("rules_op: Invalid root element '%s'.Only the group name is allowed", group.Name))
+			return f.Refuse(fmt.Sprintf("rules_op: Invalid root element '%s'.Only the group name is allowed", group.Name))
 		}
 	}
 	for _, group := range roots {
-		f.line = group.Line
+		f.Line = group.Line
 		if len(group.Children) == 0 {
-			return f.refuse(fmt.Sprintf("Group '%s' without any rule.", group.Name))
+			return f.Refuse(fmt.Sprintf("Group '%s' without any rule.", group.Name))
 		}
 		for i, element := range group.Children {
-			f.line = element.Line
+			f.Line = element.Line
 			if err := f.rule(group.Attrs[0].Value, i, element); err != nil {
 				return err
 			}
@@ -151,32 +115,32 @@ func (f *file) groups(roots []*rulexml.Element) error {
 // rule reads one rule and puts it into the tree.
 func (f *file) rule(group string, position int, element *rulexml.Element) error {
 	if !element.Is("rule") {
-		return f.refuse(fmt.Sprintf("Invalid configuration. '%s' is not a valid element.", element.Name))
+		return f.Refuse(fmt.Sprintf("Invalid configuration. '%s' is not a valid element.", element.Name))
 	}
 	if len(element.Attrs) == 0 {
-		return f.refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
+		return f.Refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
 	}
-	d := &draft{groups: group, file: f.name, line: element.Line}
+	d := &draft{groups: group, file: f.File, line: element.Line}
 	if err := f.attributes(d, position, element.Attrs); err != nil {
 		return err
 	}
 	known := f.byID[d.id]
 	switch {
 	case known != nil && !d.overwrite:
-		f.warn("(7612): Rule ID '%d' is duplicated. Only the first occurrence will be considered.", d.id)
+		f.Warn("(7612): Rule ID '%d' is duplicated. Only the first occurrence will be considered.", d.id)
 		return nil
 	case known == nil && d.overwrite:
-		f.warn("(7613): Rule ID '%d' does not exist but 'overwrite' is set to 'yes'. Still, the rule will be loaded.", d.id)
+		f.Warn("(7613): Rule ID '%d' does not exist but 'overwrite' is set to 'yes'. Still, the rule will be loaded.", d.id)
 		d.overwrite = false
 	}
 	if len(element.Children) == 0 {
-		return f.refuse(fmt.Sprintf("Rule '%d' without any option. It may lead to false positives and some other problems for the system. Exiting.", d.id))
+		return f.Refuse(fmt.Sprintf("Rule '%d' without any option. It may lead to false positives and some other problems for the system. Exiting.", d.id))
 	}
 	use, err := f.elements(d, element.Children)
 	if err != nil || !use {
 		return err
 	}
-	f.line = element.Line
+	f.Line = element.Line
 	if err := f.complete(d); err != nil {
 		return err
 	}
@@ -189,7 +153,7 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	}
 	inserted := f.insert(d)
 	if f.places > maxPlaces {
-		return f.refuseSilently(fmt.Sprintf("Rule '%d' stands below so many rules that the tree has more than %d places; name fewer parents", d.id, maxPlaces))
+		return f.RefuseWithOwnText(fmt.Sprintf("Rule '%d' stands below so many rules that the tree has more than %d places; name fewer parents", d.id, maxPlaces))
 	}
 	if inserted {
 		f.byID[d.id] = d
@@ -208,12 +172,4 @@ func (l *Loader) compile(language match.Language, text string) (*match.Pattern, 
 		l.patterns[key] = c
 	}
 	return c.pattern, c.err
-}
-
-func asProblem(name string, err error) *rulexml.Problem {
-	var p *rulexml.Problem
-	if errors.As(err, &p) {
-		return p
-	}
-	return &rulexml.Problem{File: name, Text: err.Error()}
 }

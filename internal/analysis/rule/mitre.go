@@ -18,12 +18,12 @@ func (f *file) mitre(d *draft, e *rulexml.Element) {
 		name := strings.ToLower(child.Name)
 		what, ok := map[string]string{"id": "Technique", "tacticid": "Tactic", "techniqueid": "Technique"}[name]
 		if !ok {
-			f.fault("Invalid option '%s' for rule '%d'", child.Name, d.id)
+			f.Fault("Invalid option '%s' for rule '%d'", child.Name, d.id)
 			complete = false
 			continue
 		}
 		if child.Text == "" {
-			f.warn("No Mitre %s ID found for rule '%d'", what, d.id)
+			f.Warn("No Mitre %s ID found for rule '%d'", what, d.id)
 			complete = false
 		}
 		texts[name] = append(texts[name], child.Text)
@@ -36,22 +36,22 @@ func (f *file) mitre(d *draft, e *rulexml.Element) {
 	const mixed = "Rule '%d' combined old and new Mitre formats, the old Mitre Technique format will be discarded."
 	switch {
 	case len(ids) > 0 && len(tactics)+len(techniques) > 0:
-		f.warn("Rule '%d' combined old and new Mitre formats in the same block. The Mitre block will be discarded.", d.id)
+		f.Warn("Rule '%d' combined old and new Mitre formats in the same block. The Mitre block will be discarded.", d.id)
 	case len(ids) > 0 && hasPairs:
-		f.warn(mixed, d.id)
+		f.Warn(mixed, d.id)
 	case len(ids) > 0:
 		for _, id := range ids {
 			d.technique(event.Technique{ID: id})
 		}
 	case len(tactics) == 0:
-		f.warn("Mitre tacticID should be defined in rule '%d'", d.id)
+		f.Warn("Mitre tacticID should be defined in rule '%d'", d.id)
 	case len(techniques) == 0:
-		f.warn("Mitre techniqueID should be defined in rule '%d'", d.id)
+		f.Warn("Mitre techniqueID should be defined in rule '%d'", d.id)
 	case len(tactics) > 1 || len(techniques) > 1:
-		f.warn("In rule '%d' is not allowed to join more than one Mitre techniqueID or tacticID in the same block. The Mitre block will be discarded.", d.id)
+		f.Warn("In rule '%d' is not allowed to join more than one Mitre techniqueID or tacticID in the same block. The Mitre block will be discarded.", d.id)
 	default:
 		if !hasPairs && len(d.shown.Mitre) > 0 {
-			f.warn(mixed, d.id)
+			f.Warn(mixed, d.id)
 			d.shown.Mitre = nil
 		}
 		d.technique(event.Technique{ID: techniques[0], Tactic: tactics[0]})

@@ -4,7 +4,7 @@ package rule
 // events that it counts.
 func (f *file) overwrite(old, d *draft) {
 	retained := func(element string) {
-		f.warn("(7605): It is not possible to overwrite '%s' value in rule '%d'. The original value is retained.", element, old.id)
+		f.Warn("(7605): It is not possible to overwrite '%s' value in rule '%d'. The original value is retained.", element, old.id)
 	}
 	if d.ifSID != nil && d.matchedSID == 0 && !equal(old.ifSID, d.ifSID) {
 		retained("if_sid")

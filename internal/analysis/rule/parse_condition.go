@@ -14,7 +14,7 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 	switch name {
 	case "decoded_as":
 		if f.options.HasDecoder != nil && !f.options.HasDecoder(e.Text) {
-			return false, f.refuse(fmt.Sprintf("Invalid decoder name: '%s'.", e.Text))
+			return false, f.Refuse(fmt.Sprintf("Invalid decoder name: '%s'.", e.Text))
 		}
 		d.replace(Condition{Test: DecodedAs, Text: e.Text})
 	case "field":
@@ -26,19 +26,19 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 	case "time":
 		hours, ok := parseHours(e.Text)
 		if !ok {
-			return false, f.refuse(invalidElement(e))
+			return false, f.Refuse(invalidElement(e))
 		}
 		d.replace(Condition{Test: AtTime, Hours: hours, Text: e.Text})
 	case "weekday":
 		days, ok := parseDays(e.Text)
 		if !ok {
-			return false, f.refuse(fmt.Sprintf("(1241): Invalid day format: '%s'.", e.Text), invalidElement(e))
+			return false, f.Refuse(fmt.Sprintf("(1241): Invalid day format: '%s'.", e.Text), invalidElement(e))
 		}
 		d.replace(Condition{Test: OnWeekday, Days: days, Text: e.Text})
 	case "compiled_rule":
 		check, ok := compiledRules[e.Text]
 		if !ok {
-			return false, f.refuse(fmt.Sprintf("Compiled rule not found: '%s'", e.Text), invalidElement(e))
+			return false, f.Refuse(fmt.Sprintf("Compiled rule not found: '%s'", e.Text), invalidElement(e))
 		}
 		d.replace(Condition{Test: Compiled, Check: check, Text: e.Text})
 	case "list":
@@ -69,24 +69,24 @@ func invalidElement(e *rulexml.Element) string {
 // field reads a condition on a dynamic field.
 func (f *file) field(d *draft, e *rulexml.Element) error {
 	if len(d.fieldNames) == f.options.MaxFields {
-		return f.refuse(fmt.Sprintf("Rule %d has exceeded the maximum number of allowed fields", d.id))
+		return f.Refuse(fmt.Sprintf("Rule %d has exceeded the maximum number of allowed fields", d.id))
 	}
 	name, ok := e.Attr("name")
 	if len(e.Attrs) == 0 {
-		return f.refuseSilently(fmt.Sprintf("A field of rule %d has no name; write <field name=\"...\">", d.id))
+		return f.RefuseWithOwnText(fmt.Sprintf("A field of rule %d has no name; write <field name=\"...\">", d.id))
 	}
 	if !ok {
-		return f.refuse(fmt.Sprintf("Failure to read rule %d. No such attribute 'name' for field.", d.id))
+		return f.Refuse(fmt.Sprintf("Failure to read rule %d. No such attribute 'name' for field.", d.id))
 	}
 	if _, static := staticFields[strings.ToLower(name)]; static || strings.EqualFold(name, "user") ||
 		strings.EqualFold(name, "srcgeoip") || strings.EqualFold(name, "dstgeoip") {
-		return f.refuse(fmt.Sprintf("Failure to read rule %d. Field '%s' is static.", d.id, name))
+		return f.Refuse(fmt.Sprintf("Failure to read rule %d. Field '%s' is static.", d.id, name))
 	}
 	language, _ := f.language(d, e, match.OSRegex)
 	negate := f.negate(d, e)
 	pattern, err := f.compile(language, e.Text)
 	if err != nil {
-		return f.refuse(syntaxError(name, d.id))
+		return f.Refuse(syntaxError(name, d.id))
 	}
 	c := Condition{Test: Fits, Subject: f.subjects.dynamic(name), Pattern: pattern, Negate: negate}
 	d.conditions = append(d.conditions, c)
@@ -101,7 +101,7 @@ func syntaxError(tag string, id int) string {
 // address reads a srcip or dstip element.
 func (f *file) address(d *draft, a *addresses, e *rulexml.Element) error {
 	if _, err := match.ParseNetworks(e.Text); err != nil {
-		return f.refuse(fmt.Sprintf("(1237): Invalid ip address: '%s'.", e.Text))
+		return f.Refuse(fmt.Sprintf("(1237): Invalid ip address: '%s'.", e.Text))
 	}
 	a.texts = append(a.texts, e.Text)
 	a.negate = f.negate(d, e)
@@ -111,7 +111,7 @@ func (f *file) address(d *draft, a *addresses, e *rulexml.Element) error {
 // list reads a condition on a CDB list.
 func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 	if len(e.Attrs) == 0 {
-		return false, f.refuse("List must have a correctly formatted field attribute", invalidElement(e))
+		return false, f.Refuse("List must have a correctly formatted field attribute", invalidElement(e))
 	}
 	c := Condition{Test: InList, Subject: -1, Text: e.Text}
 	for _, a := range e.Attrs {
@@ -119,23 +119,23 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 		case "lookup":
 			var ok bool
 			if c.Lookup, ok = lookups[strings.ToLower(a.Value)]; !ok {
-				return false, f.refuse(invalidElement(e), fmt.Sprintf("List match lookup=\"%s\" is not valid.", a.Value))
+				return false, f.Refuse(invalidElement(e), fmt.Sprintf("List match lookup=\"%s\" is not valid.", a.Value))
 			}
 		case "field":
 			c.Subject = f.listSubject(a.Value)
 		case "check_value":
 			if c.Pattern, err = f.compile(match.OSMatch, a.Value); err != nil {
-				return false, f.refuse(invalidElement(e), compileError(a.Value))
+				return false, f.Refuse(invalidElement(e), compileError(a.Value))
 			}
 		default:
-			return false, f.refuse(fmt.Sprintf("List field=\"%s\" is not valid", a.Value), invalidElement(e))
+			return false, f.Refuse(fmt.Sprintf("List field=\"%s\" is not valid", a.Value), invalidElement(e))
 		}
 	}
 	if c.Subject < 0 {
-		return false, f.refuse("List requires the field=\"\" attribute", invalidElement(e))
+		return false, f.Refuse("List requires the field=\"\" attribute", invalidElement(e))
 	}
 	if c.List = f.options.Lists[e.Text]; c.List == nil {
-		f.warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
+		f.Warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
 		return false, nil
 	}
 	// Wazuh tests only the last two lists of a rule.

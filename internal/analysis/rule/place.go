@@ -31,22 +31,22 @@ func (f *file) insert(d *draft) bool {
 	case d.ifLevel != nil:
 		level, _ := digits(*d.ifLevel)
 		if level == 0 {
-			f.warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", *d.ifLevel, d.id)
+			f.Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", *d.ifLevel, d.id)
 			return false
 		}
 		parents := slices.DeleteFunc(slices.Clone(f.drafts), func(p *draft) bool { return p.rank < level*100 })
 		if !f.addUnderAll(d, parents) {
-			f.warn("(7608): Level ID '%d' was not found. Invalid 'if_level'. Rule '%d' will be ignored.", level*100, d.id)
+			f.Warn("(7608): Level ID '%d' was not found. Invalid 'if_level'. Rule '%d' will be ignored.", level*100, d.id)
 			return false
 		}
 	case d.ifGroup != nil:
 		if !f.addUnderAll(d, f.inGroup(*d.ifGroup)) {
-			f.warn("(7610): Group '%s' was not found. Invalid 'if_group'. Rule '%d' will be ignored.", *d.ifGroup, d.id)
+			f.Warn("(7610): Group '%s' was not found. Invalid 'if_group'. Rule '%d' will be ignored.", *d.ifGroup, d.id)
 			return false
 		}
 	default:
 		if !f.addUnderRoot(d) {
-			f.warn("(7611): Category was not found. Invalid 'category'. Rule '%d' will be ignored.", d.id)
+			f.Warn("(7611): Category was not found. Invalid 'category'. Rule '%d' will be ignored.", d.id)
 			return false
 		}
 	}
@@ -62,7 +62,7 @@ func (f *file) insertBySID(d *draft) bool {
 	words := strings.FieldsFunc(list, separated)
 	for _, word := range words {
 		if id, _ := digits(word); d.matchedSID != 0 && id != 0 && f.byID[id] == nil {
-			f.warn("(7620): Signature ID '%d' was not found. Invalid 'if_matched_sid'.Rule '%d' will be ignored.", id, d.id)
+			f.Warn("(7620): Signature ID '%d' was not found. Invalid 'if_matched_sid'.Rule '%d' will be ignored.", id, d.id)
 			return false
 		}
 	}
@@ -71,7 +71,7 @@ func (f *file) insertBySID(d *draft) bool {
 		if id == 0 && f.addUnderRoot(d) || id != 0 && f.addUnderRule(d, id) {
 			found = true
 		} else {
-			f.warn("(7617): Signature ID '%d' was not found and will be ignored in the 'if_sid' option of rule '%d'.", id, d.id)
+			f.Warn("(7617): Signature ID '%d' was not found and will be ignored in the 'if_sid' option of rule '%d'.", id, d.id)
 		}
 	}
 	switch {
@@ -80,13 +80,13 @@ func (f *file) insertBySID(d *draft) bool {
 		if d.matchedSID != 0 {
 			element = "if_matched_sid"
 		}
-		f.warn("(7607): Invalid '%s'. Signature ID must be an integer. Rule '%d' will be ignored.", element, d.id)
+		f.Warn("(7607): Invalid '%s'. Signature ID must be an integer. Rule '%d' will be ignored.", element, d.id)
 		return found
 	case separated(rune(list[len(list)-1])) && f.addUnderRoot(d):
 		found = true
 	}
 	if !found {
-		f.warn("(7619): Empty 'if_sid' value. Rule '%d' will be ignored.", d.id)
+		f.Warn("(7619): Empty 'if_sid' value. Rule '%d' will be ignored.", d.id)
 	}
 	return found
 }

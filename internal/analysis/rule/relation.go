@@ -16,7 +16,7 @@ func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, er
 		f.require(d, &d.ifGroup, e.Text)
 	case "if_level":
 		if _, ok := digits(e.Text); !ok {
-			f.warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
+			f.Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
 			return false, nil
 		}
 		f.require(d, &d.ifLevel, e.Text)
@@ -24,7 +24,7 @@ func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, er
 		id, ok := digits(e.Text)
 		d.context = true
 		if !ok {
-			f.warn("(7615): Invalid 'if_matched_sid' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
+			f.Warn("(7615): Invalid 'if_matched_sid' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
 			return false, nil
 		}
 		d.matchedSID = id
@@ -37,7 +37,7 @@ func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, er
 	case "global_frequency":
 		d.global = true
 	case "same_agent", "not_same_agent":
-		f.warn("Detected a deprecated field option for rule, %s is not longer available.", name)
+		f.Warn("Detected a deprecated field option for rule, %s is not longer available.", name)
 	case "same_field":
 		d.same = append(d.same, f.subjects.dynamic(e.Text))
 		d.sameFields = append(d.sameFields, e.Text)

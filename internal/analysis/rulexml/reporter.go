@@ -1,0 +1,67 @@
+package rulexml
+
+import (
+	"errors"
+	"fmt"
+)
+
+// errRefused signals that a file was rejected. The details are in the recorded problems.
+var errRefused = errors.New("refused")
+
+// Reporter records the problems that a loader finds in one file.
+type Reporter struct {
+	File string
+	Line int // line of the element being read; the loader keeps it up to date
+
+	problems *Problems
+}
+
+// NewReporter returns a Reporter that appends the problems of a file to problems.
+func NewReporter(file string, problems *Problems) Reporter {
+	return Reporter{File: file, problems: problems}
+}
+
+// Parse parses the file's content like [Read] and records the warnings and the error. It
+// returns false if the file is rejected.
+func (r *Reporter) Parse(data []byte) (roots []*Element, ok bool) {
+	roots, warnings, err := Read(r.File, data)
+	*r.problems = append(*r.problems, warnings...)
+	if err != nil {
+		problem, isProblem := errors.AsType[*Problem](err)
+		if !isProblem {
+			problem = &Problem{File: r.File, Text: err.Error()}
+		}
+		*r.problems = append(*r.problems, problem)
+	}
+	return roots, err == nil
+}
+
+// Warn records a warning about a rule or value that is ignored.
+func (r *Reporter) Warn(format string, args ...any) {
+	r.add(Problem{Text: fmt.Sprintf(format, args...), Warning: true})
+}
+
+// Fault records a problem that Wazuh logs as an error but that doesn't stop it from
+// starting.
+func (r *Reporter) Fault(format string, args ...any) {
+	r.add(Problem{Text: fmt.Sprintf(format, args...), Warning: true, FailsLogtest: true})
+}
+
+// Refuse records Wazuh's messages for a rejected file. It always returns an error.
+func (r *Reporter) Refuse(texts ...string) error {
+	for _, text := range texts {
+		r.add(Problem{Text: text})
+	}
+	return errRefused
+}
+
+// RefuseWithOwnText is like Refuse for cases in which Wazuh has no message.
+func (r *Reporter) RefuseWithOwnText(text string) error {
+	r.add(Problem{Text: text, OwnText: true})
+	return errRefused
+}
+
+func (r *Reporter) add(p Problem) {
+	p.File, p.Line = r.File, r.Line
+	*r.problems = append(*r.problems, &p)
+}
