@@ -28,7 +28,7 @@ func (s *Store) SetHeld(ctx context.Context, h *Held) error {
 		return sqlitedb.Exec(c, `REPLACE INTO held_back VALUES(?1, ?2, ?3)`, shrink, h.Since.UnixMilli(), h.Detail)
 	})
 	if err != nil {
-		return fmt.Errorf("record what is held back in %s: %w", s.path, err)
+		return fmt.Errorf("record held-back files in %s: %w", s.path, err)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func TestNodeLimit(t *testing.T) {
 		return out
 	}
 	rows := snapshotOf(Row{File: "f", State: Pending})
-	t.Run("the longest absent makes room", func(t *testing.T) {
+	t.Run("the longest absent node is evicted", func(t *testing.T) {
 		path := newPath(t)
 		s := mustOpen(t, path, WithNodeLimit(3))
 		for i, connected := range []bool{true, false, false} {
@@ -59,7 +59,7 @@ func TestNodeLimit(t *testing.T) {
 			t.Errorf("log: %s", buf)
 		}
 	})
-	t.Run("what waits is bounded", func(t *testing.T) {
+	t.Run("pending updates are bounded", func(t *testing.T) {
 		path := newPath(t)
 		log, buf := logged()
 		s := mustOpenLogged(t, path, log, WithNodeLimit(2))

@@ -19,7 +19,7 @@ type change struct {
 }
 
 // errDeferred means that a snapshot should be written later.
-var errDeferred = errors.New("picture is held back")
+var errDeferred = errors.New("snapshot is deferred")
 
 // mergeSnapshot makes the rows of a node equal to a snapshot. Both are sorted by file
 // and compared page by page, so memory use is constant. If the snapshot is young, large

@@ -191,7 +191,7 @@ func TestShrinkDecision(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Run("nobody decided", func(t *testing.T) { take(t, false) })
+	t.Run("no decision", func(t *testing.T) { take(t, false) })
 	t.Run("good once", func(t *testing.T) {
 		accept(t, time.Now().Add(time.Hour))
 		take(t, true)

@@ -156,7 +156,7 @@ func TestStore_RetriesFailedWrites(t *testing.T) {
 		}
 	}
 	if s.Waiting() != 1 {
-		t.Error("what could not be written was dropped")
+		t.Error("the unwritten update was dropped")
 	}
 	s.Set("w1", tree(20, Pending, "a")) // replaces the snapshot that failed
 	mkdir()

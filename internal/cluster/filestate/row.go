@@ -39,7 +39,7 @@ func (s State) Valid() bool {
 // ErrSnapshot is logged, and returned by Flush, if the rows given to Set are not
 // strictly ascending by file or have an unknown state. The snapshot is dropped, and the
 // node keeps its previous rows.
-var ErrSnapshot = errors.New("unusable picture of a node's files")
+var ErrSnapshot = errors.New("invalid snapshot of a node's files")
 
 // maxReasonBytes limits the length of Row.Reason; longer reasons are truncated.
 const maxReasonBytes = 1024

@@ -255,7 +255,7 @@ func TestSet_NewestSnapshotWins(t *testing.T) {
 		t.Error(rows)
 	}
 	if walked > 2 {
-		t.Errorf("%d pictures were looked at", walked)
+		t.Errorf("%d snapshots were read", walked)
 	}
 }
 
@@ -286,7 +286,7 @@ func TestSet_InvalidSnapshotIsRefused(t *testing.T) {
 				}
 			}
 			if s.Waiting() != 0 {
-				t.Error("the picture is tried again")
+				t.Error("the invalid snapshot is retried")
 			}
 			s.Set("w1", nil)
 			mustFlush(t, s)
@@ -379,6 +379,6 @@ func TestRun_ClosesWhenItsContextEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := len(mustQuery(t, path, Filter{})); n != 1 {
-		t.Errorf("%d rows, want 1: Close writes what waits", n)
+		t.Errorf("%d rows, want 1: Close writes pending changes", n)
 	}
 }

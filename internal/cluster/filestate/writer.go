@@ -21,9 +21,9 @@ func (s *Store) write(ctx context.Context) {
 		err := s.attempt(ctx, hurried)
 		switch {
 		case err != nil && !failing && ctx.Err() == nil:
-			s.log.Error("File states cannot be written; trying again.", slog.String("file", s.path), slog.Any("error", err))
+			s.log.Error("Can't write file states; retrying in 5 s.", slog.String("file", s.path), slog.Any("error", err))
 		case err == nil && failing:
-			s.log.Info("File states are written again.", slog.String("file", s.path))
+			s.log.Info("Writing file states works again.", slog.String("file", s.path))
 		}
 		failing = err != nil
 	}
@@ -31,7 +31,7 @@ func (s *Store) write(ctx context.Context) {
 	defer cancel()
 	s.disconnectAll()
 	if err := s.attempt(grace, true); err != nil {
-		s.log.Warn("The last file states were not written.", slog.String("file", s.path), slog.Any("error", err))
+		s.log.Warn("Can't write the final file states.", slog.String("file", s.path), slog.Any("error", err))
 	}
 }
 
@@ -199,7 +199,7 @@ func (s *Store) writeBatch(ctx context.Context, batch map[string]*update, all bo
 			continue
 		}
 		if errors.Is(err, ErrSnapshot) {
-			s.log.Error("File states dropped.", slog.String("node", name), slog.Any("error", err))
+			s.log.Error("Ignoring invalid file states.", slog.String("node", name), slog.Any("error", err))
 			bad = errors.Join(bad, err)
 		} else if err != nil {
 			return bad, err

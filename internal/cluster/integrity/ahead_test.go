@@ -41,11 +41,11 @@ func TestAhead(t *testing.T) {
 	a.inStep(first)
 	check("a key was added", more, first)
 	if once := a.forComparison(more); once != a.forComparison(more) {
-		t.Error("the same tree is compared as two")
+		t.Error("the result is not cached")
 	}
 	check("a rule was changed as well", manifestWith(t, "other rule", "1, 2"), manifestWith(t, "other rule", "1"))
 	added = false
-	check("somebody else has changed it", more, more)
+	check("another program has changed it", more, more)
 	added = true
 	check("it is as the master's", first, first)
 
@@ -63,6 +63,6 @@ func TestAhead_NoSuchFile(t *testing.T) {
 	m := manifestWith(t, "rule", "1")
 	a.inStep(m)
 	if got := a.forComparison(manifestWith(t, "rule", "1, 2")); got.Sum() == m.Sum() {
-		t.Error("a change is not seen")
+		t.Error("a change was hidden")
 	}
 }

@@ -37,7 +37,7 @@ func (c *workerSession) apply(ctx context.Context, log *slog.Logger, u *session.
 	stage, diff, err := early.take(u.Path())
 	if err != nil {
 		if !errors.Is(err, session.ErrGivenUp) { // ErrGivenUp means that the package arrived in one piece
-			log.Debug("The package is unpacked now that it is whole", "reason", err)
+			log.Debug("Unpacking the package after its arrival", "reason", err)
 		}
 		stage, diff, err = c.stage(ctx, u.Path(), u.Reader())
 	}
@@ -205,7 +205,7 @@ func (c *workerSession) sendFailures(ctx context.Context, log *slog.Logger, prob
 		_, err = c.s.Request(ctx, cmdFailed, payload)
 	}
 	if err != nil && !errors.Is(err, session.ErrClosed) {
-		log.Debug("report of failures not taken", "error", err)
+		log.Debug("sending the failure report failed", "error", err)
 	}
 }
 

@@ -26,7 +26,7 @@ type earlyStage struct {
 	err   error
 }
 
-var errOtherPackage = errors.New("another file than the one that was followed")
+var errOtherPackage = errors.New("the package is not the upload that was being unpacked")
 
 // unpackEarly starts unpacking the peer's next upload. The caller must call discard on
 // the result.

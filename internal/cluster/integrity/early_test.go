@@ -46,8 +46,8 @@ func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 			}
 			return ""
 		})
-		if !worker.Log.Has(`DEBUG .*The package is unpacked now that it is whole`) {
-			t.Error("the other file was taken for the package")
+		if !worker.Log.Has(`DEBUG .*Unpacking the package after its arrival`) {
+			t.Error("the decoy was used as the package")
 		}
 	})
 }
@@ -91,7 +91,7 @@ func TestEarly_StagedWhileArriving(t *testing.T) {
 			}
 			return ""
 		})
-		if worker.Log.Has(`The package is unpacked now that it is whole`) {
+		if worker.Log.Has(`Unpacking the package after its arrival`) {
 			t.Error("it was unpacked once more")
 		}
 	})

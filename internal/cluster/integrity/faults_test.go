@@ -216,7 +216,7 @@ func TestCluster_CancelInTheMiddle(t *testing.T) {
 		p.ask("cancel_task", "the-task "+cancel)
 		c.Wait(5*time.Second, func() string { return mismatch("True", p.ask("syn_i_w_m_p", "")) })
 		if p.received(5<<20) == "" {
-			t.Error("the whole file came all the same")
+			t.Error("the whole file arrived despite the cancellation")
 		}
 		for _, line := range []string{`no task_id was received`, `was canceled due to`, `cancelled by the receiver`} {
 			if !master.Log.Has(line) {

@@ -38,8 +38,8 @@ func TestFollow(t *testing.T) {
 		low, high   int
 	}{
 		{"files copied at once", time.Millisecond, 200 * time.Millisecond, 1, 1},
-		{"changes with rests", time.Second, 10 * time.Second, 9, 10},
-		{"never at rest", 10 * time.Millisecond, 20 * time.Second, 9, 11},
+		{"changes with pauses", time.Second, 10 * time.Second, 9, 10},
+		{"continuous changes", 10 * time.Millisecond, 20 * time.Second, 9, 11},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

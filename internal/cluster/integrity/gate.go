@@ -27,7 +27,7 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 		guard: shrinkGuard{ratio: cfg.ShrinkRatio, home: cfg.Home, keysRemoved: cfg.KeysRemoved, members: cfg.Members, log: log},
 	}
 	if err := g.guard.load(); err != nil {
-		log.Warn("The last accepted state of the files is not readable; starting without it", "error", err)
+		log.Warn("Can't read the last accepted state of the files; starting without it", "error", err)
 	}
 	g.copies.load(g.guard.accepted)
 	if keys, ok := g.copies.lookup(keysFile); ok { // the saved state has no sizes

@@ -17,7 +17,7 @@ const (
 	condShrink     = "shrink-held"
 	condUnreadable = "files-unreadable"
 
-	remedyShrink = "bring the files back, or run 'testudo files --accept-shrink' when this is meant"
+	remedyShrink = "bring the files back, or run 'testudo files --accept-shrink' if this is intended"
 	remedyBroken = "repair the file, or run 'testudo files --accept-shrink' to send it as it is"
 )
 
@@ -53,12 +53,12 @@ func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[st
 	}
 	accepted, err := r.cfg.Decision(ctx)
 	if err != nil {
-		r.log.Error("Decision about held back files is not readable", "error", err)
+		r.log.Error("Can't read the operator's decision on held-back files", "error", err)
 	}
 	// A decision made in advance applies to a loss, but not to a file that broke later.
 	accepted = accepted && (len(lost) > 0 || maps.Equal(broken, r.broken))
 	if accepted {
-		r.log.Warn("Held back files are accepted by the operator: " + summary(lost, broken))
+		r.log.Warn("The operator has accepted the held-back files: " + summary(lost, broken))
 	}
 	return accepted
 }
@@ -108,7 +108,7 @@ func (r *holdReport) record(ctx context.Context, why string) {
 		h = &filestate.Held{Since: time.Now(), Detail: why}
 	}
 	if err := r.cfg.Held(ctx, h); err != nil {
-		r.log.Debug("what is held back is not recorded", "error", err)
+		r.log.Debug("recording the held-back files failed", "error", err)
 		return
 	}
 	r.recorded = &why

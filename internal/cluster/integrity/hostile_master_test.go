@@ -40,7 +40,7 @@ func TestHostile_Row13_BombFromTheMaster(t *testing.T) {
 		worker, _ := afterAttack(t, c, sends(zeros("etc/lists/bomb", bombBytes()),
 			metadata([]string{entry("etc/lists/bomb", "etc/lists/", "")}, nil, nil)))
 		if !worker.Log.Has(`ERROR .*Error synchronizing files: .*etc/lists/bomb`) {
-			t.Error("nothing is said of the bomb")
+			t.Error("the zip bomb was not logged")
 		}
 		if got := worker.Read("etc/lists/bomb"); !strings.Contains(got, "no such file") {
 			t.Errorf("the bomb is there: %d bytes", len(got))

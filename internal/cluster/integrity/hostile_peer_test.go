@@ -253,7 +253,7 @@ func (h *hostileMaster) wait() {
 	select {
 	case <-h.finished:
 	case <-time.After(10 * time.Minute):
-		h.t.Fatal("the worker asks no more")
+		h.t.Fatal("the worker has stopped checking")
 	}
 }
 

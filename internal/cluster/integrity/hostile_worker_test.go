@@ -83,7 +83,7 @@ func TestHostile_Row13_BombFromAWorker(t *testing.T) {
 		p.check(member{"files_metadata.json", io.MultiReader(strings.NewReader("{"), io.LimitReader(spaceReader{}, bombBytes()))})
 	})
 	if !master.Log.Has(`ERROR .*Error in synchronization process: .*files_metadata.json`) {
-		t.Error("nothing is said of the bomb")
+		t.Error("the zip bomb was not logged")
 	}
 }
 

@@ -24,12 +24,12 @@ func TestLastScan_CurrentWhileTheWatchIsQuiet(t *testing.T) {
 		after   time.Duration
 		want    bool
 	}{
-		"at once, whatever was found": {age: 8 * time.Second, after: 7 * time.Second, want: true},
-		"later":                       {age: 8 * time.Second, after: 9 * time.Second},
-		"later, and all is watched":   {steady: true, after: 59 * time.Second, want: true},
-		"after a minute":              {steady: true, after: time.Minute},
-		"after a change":              {steady: true, changed: true, age: 8 * time.Second, after: 5 * time.Second},
-		"never for the master else":   {after: time.Millisecond},
+		"younger than age":          {age: 8 * time.Second, after: 7 * time.Second, want: true},
+		"later":                     {age: 8 * time.Second, after: 9 * time.Second},
+		"older than age but steady": {steady: true, after: 59 * time.Second, want: true},
+		"after a minute":            {steady: true, after: time.Minute},
+		"after a change":            {steady: true, changed: true, age: 8 * time.Second, after: 5 * time.Second},
+		"age zero and not steady":   {after: time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -47,6 +47,6 @@ func TestLastScan_CurrentWhileTheWatchIsQuiet(t *testing.T) {
 		})
 	}
 	if (lastScan{}).isCurrent(changedAt{}, time.Hour) {
-		t.Error("no scan at all holds")
+		t.Error("a missing scan counts as current")
 	}
 }

@@ -208,7 +208,7 @@ func (c *masterSession) check(ctx context.Context, d *session.Delivery) {
 	defer upload.Close()
 	g := c.m.local.latest()
 	if g == nil {
-		log.Debug("The tree has not been read yet.")
+		log.Debug("The master hasn't scanned its files yet.")
 		return
 	}
 	diff, files, err := c.compare(ctx, upload, g)
@@ -377,7 +377,7 @@ const maxUnsteady = 10
 func (c *masterSession) warn(log *slog.Logger, p *outgoing) {
 	if len(p.leftOut) == 0 {
 		c.unsteady.Store(0)
-		c.leftOut.Recovered(log, "No file is left out any more.")
+		c.leftOut.Recovered(log, "All files can be sent again.")
 		return
 	}
 	paths := slices.Collect(maps.Keys(p.leftOut))

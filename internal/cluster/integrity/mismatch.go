@@ -39,7 +39,7 @@ func (c *workerSession) acceptMismatches(log *slog.Logger, stage *filetree.Stage
 			now[e.Path] = true
 			if before[e.Path] {
 				if taken++; taken == 1 {
-					c.w.mismatches.Fail(log, slog.LevelWarn, "The master sends files each round, for what it holds to be their digest is not. Saving them there once more helps.",
+					c.w.mismatches.Fail(log, slog.LevelWarn, "The master has outdated digests for some files and sends them in every round. Save these files again on the master.",
 						slog.String("first", e.Path))
 				}
 				e.Digest = digest
@@ -70,7 +70,7 @@ func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Pro
 	if c.s.PeerIsTestudo() || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return !errors.Is(p.Err, filetree.ErrDigest) }) {
 		return false
 	}
-	log.Info("Files have changed on the master while they were sent; they come with the next round.",
+	log.Info("Files have changed on the master while they were sent; the next round fetches them again.",
 		"files", len(problems), "first", problems[0].Path)
 	return true
 }

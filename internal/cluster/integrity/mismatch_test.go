@@ -41,7 +41,7 @@ func TestMismatch_AcceptedTheSecondTime(t *testing.T) {
 		if n := worker.Log.Count("INFO .*Files have changed on the master while they were sent"); n != 1 {
 			t.Errorf("left for the next round %d times", n)
 		}
-		if n := worker.Log.Count("WARN .*The master sends files each round"); n != 1 {
+		if n := worker.Log.Count("WARN .*The master has outdated digests"); n != 1 {
 			t.Errorf("warned %d times", n)
 		}
 		if bad := worker.Log.Errors(); len(bad) > 0 {

@@ -19,8 +19,8 @@ import (
 // Reasons for leaving a file out of a package, as shown to operators.
 const (
 	reasonTooLarge = "too large: %d bytes, the package limit is %d"
-	reasonName     = "its name cannot stand in a package"
-	reasonChanged  = "changed while it was read; it goes with the next round"
+	reasonName     = "its name is not allowed in a package"
+	reasonChanged  = "changed while it was read; the next round sends it"
 )
 
 // A batch of up to batchFiles files or batchBytes bytes is compressed while the

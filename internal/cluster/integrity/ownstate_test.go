@@ -38,7 +38,7 @@ func TestWorker_OwnStateStaysCorrect(t *testing.T) {
 		shown(true, false)
 		c.Wait(time.Minute, func() string {
 			if row := worker.Store.File("1", "etc/rules/dir"); row.State != filestate.Failed {
-				return fmt.Sprintf("the file in whose place a directory stands is %q", row.State)
+				return fmt.Sprintf("the file that a directory blocks is %q", row.State)
 			}
 			return ""
 		})

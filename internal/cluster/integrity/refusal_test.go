@@ -23,7 +23,7 @@ func TestRefusal(t *testing.T) {
 		{other, other},
 	} {
 		if got := refusal(c.err); got != c.want { //nolint:errorlint // the error must be returned unwrapped
-			t.Errorf("%v is told as %v", c.err, got)
+			t.Errorf("%v is reported as %v", c.err, got)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestWithoutFileName(t *testing.T) {
 		{syscall.EROFS, syscall.EROFS.Error()},
 	} {
 		if got := withoutFileName(c.err).Error(); got != c.want {
-			t.Errorf("%v is told as %s, want %s", c.err, got, c.want)
+			t.Errorf("%v is reported as %s, want %s", c.err, got, c.want)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestMaster_WorkerThatCannotBeCheckedIsBehind(t *testing.T) {
 		c.WaitEqual(time.Minute)
 		time.Sleep(inStep)
 		if n := master.Store.NodeState("1"); n.InStepSince.IsZero() {
-			t.Error("in step again, and not shown so")
+			t.Error("not shown as in step after recovering")
 		}
 		c.Verify(`.`)
 	})

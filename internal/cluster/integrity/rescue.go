@@ -60,7 +60,7 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 		return nil
 	}
 	w.rescued = d.files.Sum()
-	text := fmt.Sprintf("The master takes data from this node (agent keys: %d, files deleted: %d, replaced: %d). The old versions are saved in %s",
+	text := fmt.Sprintf("The master removes data from this node (agent keys: %d, files deleted: %d, replaced: %d). The old versions are saved in %s",
 		d.keys, d.deleted, d.files.Len()-d.deleted, name)
 	if tooLarge > 0 {
 		text += fmt.Sprintf(", except for the %d largest", tooLarge)

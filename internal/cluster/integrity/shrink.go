@@ -183,9 +183,9 @@ func (g *shrinkGuard) save() {
 		}
 	}
 	if err != nil {
-		g.unsaved.Fail(g.log, slog.LevelError, "The accepted state of the files is not saved: "+err.Error())
+		g.unsaved.Fail(g.log, slog.LevelError, "Can't save the accepted state of the files: "+err.Error())
 		return
 	}
-	g.unsaved.Recovered(g.log, "The accepted state of the files is saved again.")
+	g.unsaved.Recovered(g.log, "Saving the accepted state of the files works again.")
 	g.saved = g.accepted.Sum()
 }

@@ -149,7 +149,7 @@ func (c *masterSession) refused(err error, p *outgoing) {
 	if errors.As(err, &cancelled) || !errors.As(err, &remote) {
 		return
 	}
-	why := "not taken by the worker: " + logging.Quote(remote.Error())
+	why := "refused by the worker: " + logging.Quote(remote.Error())
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	d := p.difference

@@ -16,7 +16,7 @@ func TestMaster_Status(t *testing.T) {
 		master.Write("etc/rules/b.xml", "b")
 		c.StartMaster()
 		if _, known := master.Master.Status("1"); known {
-			t.Error("a worker that was never here has a status")
+			t.Error("an unknown worker has a status")
 		}
 		began := time.Now()
 		c.Node("1").Write("etc/rules/b.xml", "another b")

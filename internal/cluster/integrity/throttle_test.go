@@ -61,7 +61,7 @@ func TestLocalTree_ThrottlesLargeChanges(t *testing.T) {
 					t.Fatal(err)
 				}
 				if tree.scans < c.scans*9/10 || tree.scans > c.scans*11/10+1 {
-					t.Errorf("looked %d times in ten seconds, want about %d", tree.scans, c.scans)
+					t.Errorf("scanned %d times in ten seconds, want about %d", tree.scans, c.scans)
 				}
 			})
 		})

@@ -278,7 +278,7 @@ func (c *workerSession) recordInStep(log *slog.Logger, own *manifest.Manifest, b
 	w := c.w
 	log.Info(fmt.Sprintf("Finished in %.3fs. Sync not required.", time.Since(began).Seconds()))
 	w.failed.Recovered(log, "Integrity is synchronized again.")
-	w.mismatches.Recovered(log, "The master knows the digests of its files again.")
+	w.mismatches.Recovered(log, "The master's digests are correct again.")
 	w.cfg.Health.Clear(condApply)
 	recordRound(w.cfg.Metrics, "in_step", time.Since(began))
 	w.ready.Store(true)

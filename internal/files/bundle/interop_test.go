@@ -84,7 +84,7 @@ json.dump(out, sys.stdout)
 
 func TestPython_ReadsOurPackages(t *testing.T) {
 	if testing.Short() {
-		t.Skip("large files for another program: not with -short")
+		t.Skip("slow; skipped with -short")
 	}
 	python, err := exec.LookPath("python3")
 	if err != nil {

@@ -23,12 +23,12 @@ const (
 var (
 	// ErrPath is returned for a member path that is not clean and relative, is not
 	// UTF-8, or contains a separator.
-	ErrPath = errors.New("no path of a member")
+	ErrPath = errors.New("invalid member path")
 	// ErrMalformed is returned for a package that is empty or truncated, or has a
 	// member without a path or with an invalid zlib stream.
 	ErrMalformed = errors.New("malformed package")
 	// ErrDuplicate is returned when two members have the same path.
-	ErrDuplicate = errors.New("two members of one path")
+	ErrDuplicate = errors.New("duplicate member path")
 )
 
 // MemberSize returns the bytes that a member counts towards the package limit
@@ -47,7 +47,7 @@ func CheckPath(path string) error {
 	// path and end in the real separator.
 	whole := path + pathSeparator
 	if strings.Index(whole, pathSeparator) != len(path) || strings.Contains(whole, fileSeparator) {
-		return fmt.Errorf("%w, it holds a separator: %q", ErrPath, path)
+		return fmt.Errorf("%w, it contains a separator: %q", ErrPath, path)
 	}
 	return nil
 }

@@ -118,7 +118,7 @@ func checkPacked(t testing.TB, packed, content []byte) {
 // Compressed output never contains the file separator (row 30 of docs/wire.md §11).
 func TestPacker_NeverASeparator(t *testing.T) {
 	if testing.Short() {
-		t.Skip("many bytes for one goroutine: not with -short")
+		t.Skip("slow; skipped with -short")
 	}
 	for name, content := range adversarial() {
 		t.Run(name, func(t *testing.T) {

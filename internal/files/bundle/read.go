@@ -40,7 +40,7 @@ func Read(ctx context.Context, r io.Reader, l Limits, each func(path string, con
 			return fmt.Errorf("member %q: %w", path, err)
 		}
 		if more, err = p.next(); err != nil {
-			return fmt.Errorf("reading behind member %q: %w", path, err)
+			return fmt.Errorf("reading after member %q: %w", path, err)
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func (p *parser) malformed(why error) error {
 }
 
 var (
-	errEnd       = errors.New("it ends too early")
+	errEnd       = errors.New("unexpected end")
 	errSeparator = errors.New("path is cut by a file separator")
 )
 
@@ -172,7 +172,7 @@ func (p *parser) next() (bool, error) {
 }
 
 // errStale is returned when a member's content is read after the callback has returned.
-var errStale = errors.New("content read after its turn")
+var errStale = errors.New("content read after the callback returned")
 
 // content reads a member's uncompressed content and enforces the limits.
 type content struct {

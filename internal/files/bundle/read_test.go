@@ -90,7 +90,7 @@ func TestRead_WorkedExample(t *testing.T) {
 
 func TestRead_WhatWriterWrites(t *testing.T) {
 	if testing.Short() {
-		t.Skip("many bytes for one goroutine: not with -short")
+		t.Skip("slow; skipped with -short")
 	}
 	var files []file
 	for name, content := range adversarial() {
@@ -297,7 +297,7 @@ func TestRead_ContentIsNotKept(t *testing.T) {
 		return stop
 	})
 	if b, err := io.ReadAll(kept); err == nil || len(b) > 0 {
-		t.Errorf("%q, %v after its turn", b, err)
+		t.Errorf("%q, %v after the callback returned", b, err)
 	}
 }
 

@@ -26,7 +26,7 @@ const (
 
 var (
 	// ErrChanged is returned when a file's content doesn't match the requested digest.
-	ErrChanged = errors.New("content has another digest")
+	ErrChanged = errors.New("content doesn't match its digest")
 	// ErrSpoolClosed is returned when a closed Spool is used.
 	ErrSpoolClosed = errors.New("spool of compressed files is closed")
 	// ErrReleased is returned when a released Packed is read.

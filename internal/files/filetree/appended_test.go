@@ -32,10 +32,10 @@ func TestScan_FileThatIsAppendedToWhileRead(t *testing.T) {
 			h.must(err)
 			wantProblems(t, s.Unreadable)
 			if e, _ := s.Manifest.Lookup("etc/client.keys"); e.Digest != manifest.DigestOf([]byte(began)) || int(e.Size) != len(began) {
-				t.Errorf("%d bytes, not the %d of the beginning", e.Size, len(began))
+				t.Errorf("%d bytes, want the initial %d", e.Size, len(began))
 			}
 			if s.Steady {
-				t.Error("it is taken for what it will stay")
+				t.Error("the scan is steady although the file is growing")
 			}
 			s = scan(t, tree)
 			if e, _ := s.Manifest.Lookup("etc/client.keys"); e.Digest != manifest.DigestOf([]byte(content)) {

@@ -92,7 +92,7 @@ func (a *applier) run(d manifest.Difference) error {
 	shared := a.verify(ClassShared, d.Shared)
 	a.verifyExtra()
 	if err := a.syncStage(missing, shared); err != nil {
-		return fmt.Errorf("making it durable: %w", err)
+		return fmt.Errorf("syncing the staged files: %w", err)
 	}
 	if err := a.stopped(); err != nil {
 		return err

@@ -253,11 +253,11 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 		t.Errorf("%+v", done)
 	}
 	wantProblems(t, done.Problems,
-		"etc/rules/absent: content did not come", "etc/rules/key: outside the directory", "etc/rules/key: unknown cluster_item_key",
+		"etc/rules/absent: missing from the package", "etc/rules/key: outside the directory", "etc/rules/key: unknown cluster_item_key",
 		"../outside: upwards", "/etc/passwd: absolute", "etc/ossec.conf: outside the directory", "etc/rules/../../x: upwards",
 		`etc/rules/a\x00b: control`, "etc/rules/x.tmp: excluded", "etc/rules/new: twice",
 		"bin/x: outside", "etc/ossec.conf: not among", "etc/rules/twice: twice", "etc/rules/../../queue/db: upwards",
-		"etc/rules/changed: not the one announced")
+		"etc/rules/changed: match the announced digest")
 	if h.content("etc/rules/changed") != "old" || h.content("etc/ossec.conf") != "secret" || h.content("etc/rules/twice") != "2" || h.content("bin/x") != "1" {
 		t.Error("something was changed")
 	}
@@ -318,12 +318,12 @@ func TestApply_IsApplying(t *testing.T) {
 	for last := false; !last; {
 		first, applying := h.exists("etc/rules/000"), tree.IsApplying()
 		if last = h.exists("etc/rules/999"); first && !last && !applying {
-			t.Fatal("half of the files are there")
+			t.Fatal("IsApplying is false while only some files are in place")
 		}
 	}
 	h.must(<-ended)
 	if tree.IsApplying() {
-		t.Error("applying without an end")
+		t.Error("IsApplying is still true after Apply")
 	}
 }
 

@@ -39,7 +39,7 @@ func (t *Tree) loadCache() map[stamp]manifest.Digest {
 	}
 	known, err := t.readCacheFile()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.log.Warn("Digest cache not usable, every file is hashed anew.", "file", t.opts.CacheFile, "error", err)
+		t.log.Warn("Can't read the digest cache; hashing every file again.", "file", t.opts.CacheFile, "error", err)
 	}
 	return known
 }
@@ -79,7 +79,7 @@ func (t *Tree) saveCache() {
 	}
 	err := t.replaceCache()
 	if err != nil && !t.cacheBroken {
-		t.log.Warn("Digest cache not written, a restart will hash every file.", "file", t.opts.CacheFile, "error", err)
+		t.log.Warn("Can't write the digest cache; the next start will hash every file.", "file", t.opts.CacheFile, "error", err)
 	}
 	t.cacheBroken = err != nil
 	if t.cacheBroken {

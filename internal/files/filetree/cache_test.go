@@ -71,12 +71,12 @@ func TestCache_DamagedIsIgnoredAndRewritten(t *testing.T) {
 			if s := scan(t, tree); s.Hashed != 1 {
 				t.Errorf("hashed %d", s.Hashed)
 			}
-			if !strings.Contains(log.String(), "Digest cache not usable") {
+			if !strings.Contains(log.String(), "Can't read the digest cache") {
 				t.Errorf("log: %s", log.String())
 			}
 			h.must(tree.Close())
 			if s := scan(t, h.open()); s.Hashed != 0 {
-				t.Errorf("not written anew: hashed %d", s.Hashed)
+				t.Errorf("not rewritten: hashed %d", s.Hashed)
 			}
 		})
 	}
@@ -91,8 +91,8 @@ func TestCache_WriteFailureIsLoggedOnce(t *testing.T) {
 		tree.saved = time.Time{}
 		scan(t, tree)
 	}
-	if n := strings.Count(log.String(), "Digest cache not written"); n != 1 {
-		t.Errorf("told %d times: %s", n, log.String())
+	if n := strings.Count(log.String(), "Can't write the digest cache"); n != 1 {
+		t.Errorf("notified %d times: %s", n, log.String())
 	}
 }
 

@@ -29,7 +29,7 @@ func TestIdentity_RestoredMtime(t *testing.T) {
 	}
 	inode, before := write("one")
 	if before == 0 {
-		t.Skip("the system does not tell")
+		t.Skip("no ctime on this system")
 	}
 	for again, after := write("two"); ; again, after = write("two") {
 		if again != inode {

@@ -71,7 +71,7 @@ func TestOpen_HomeMustExist(t *testing.T) {
 	}
 	h := home{t, t.TempDir()}.write("file", "")
 	if _, err := Open(h.path("file"), Options{}); err == nil {
-		t.Error("a file was taken for a home")
+		t.Error("a file was accepted as a home")
 	}
 	t.Chdir(h.dir)
 	h.must(os.MkdirAll("etc/rules", 0o770))

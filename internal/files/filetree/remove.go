@@ -93,7 +93,7 @@ func (a *applier) removeEmpty(item manifest.Item, dir string) bool {
 	}
 	err = a.removeDisposable(parent.Root, lastName(dir), true, 0)
 	if err != nil && !errors.Is(err, ErrInTheWay) && !isErrno(err, syscall.ENOTEMPTY, syscall.EEXIST, syscall.ENOENT, syscall.ENOTDIR) {
-		a.log.Warn("An emptied directory stays.", "directory", dir, "error", err)
+		a.log.Warn("Can't remove an emptied directory.", "directory", dir, "error", err)
 	}
 	return err == nil
 }

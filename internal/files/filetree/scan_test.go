@@ -104,7 +104,7 @@ func TestScan_Changes(t *testing.T) {
 		}, "a c dir2/d", 1, false, true},
 		{"a file becomes a directory", func() { h.remove("etc/rules/c"); h.write("etc/rules/c/e", "7") }, "a c/e dir2/d", 1, false, false},
 		{"a directory becomes a file", func() { h.remove("etc/rules/c"); h.write("etc/rules/c", "7") }, "a c dir2/d", 1, false, false},
-		{"the item's directory is gone", func() { h.remove("etc/rules") }, "", 0, false, false},
+		{"the item's directory is removed", func() { h.remove("etc/rules") }, "", 0, false, false},
 		{"and comes back", func() { h.write("etc/rules/a", "1") }, "a", 1, false, false},
 		{"nothing", func() {}, "a", 0, true, true},
 	}
@@ -215,7 +215,7 @@ func TestScan_WithoutPermission(t *testing.T) {
 		wantProblems(t, s.Directories, "etc/shared/g: permission denied", "etc/lists: permission denied")
 		// A worker must not delete the files that the master can't read.
 		if d := s.Spare(manifest.Compare(s.Manifest, before.Manifest)); !d.Empty() {
-			t.Errorf("the worker would be told %+v", d)
+			t.Errorf("the worker would get %+v", d)
 		}
 	}
 	h.must(os.Chmod(h.path("etc/rules/closed"), 0o600))
@@ -228,7 +228,7 @@ func TestScan_TooDeep(t *testing.T) {
 	h.write(deep+"/x", "1", filepath.Dir(deep)+"/y", "2")
 	s := scan(t, h.open())
 	wantFiles(t, s.Manifest, "etc/rules/a", filepath.Dir(deep)+"/y")
-	wantProblems(t, s.Directories, deep+": too many directories")
+	wantProblems(t, s.Directories, deep+": nested too deeply")
 }
 
 func TestScan_NestedItems(t *testing.T) {

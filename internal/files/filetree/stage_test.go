@@ -39,7 +39,7 @@ func TestStage_Put(t *testing.T) {
 		}
 	}
 	if _, err := stage.Put("etc/rules/a", emptyReader{}); !errors.Is(err, io.ErrNoProgress) {
-		t.Errorf("a reader that gives nothing: %v", err)
+		t.Errorf("a reader that returns no data: %v", err)
 	}
 	for _, content := range []string{"first", "second", strings.Repeat("z", 2*blockSize)} {
 		r := iotest.OneByteReader(strings.NewReader(content))

@@ -32,11 +32,11 @@ var (
 	// ErrChanging is returned when a file changed each time it was read.
 	ErrChanging = errors.New("changes while it is being read")
 	// ErrTooDeep is returned for a directory more than 100 levels below its item.
-	ErrTooDeep = errors.New("too many directories above it")
+	ErrTooDeep = errors.New("directory is nested too deeply")
 	// ErrNotStaged is returned for a file that Apply should write but the stage lacks.
-	ErrNotStaged = errors.New("its content did not come")
+	ErrNotStaged = errors.New("missing from the package")
 	// ErrDigest is returned for a staged file whose digest differs from its entry.
-	ErrDigest = errors.New("its content is not the one announced")
+	ErrDigest = errors.New("its content doesn't match the announced digest")
 	// ErrInTheWay is returned when an unsynchronised file or directory occupies a path
 	// that Apply needs.
 	ErrInTheWay = errors.New("something that is not synchronised is in the way")

@@ -28,7 +28,7 @@ const retryLinks = time.Second
 func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	w, err := t.newWatch()
 	if err != nil {
-		t.warnOnce("Synchronised directories not watched, changes are found by the periodic scan.", "error", err)
+		t.warnOnce("The synchronised directories are not watched; the periodic scan finds their changes.", "error", err)
 		wakeup.Notify(changed)
 		<-ctx.Done()
 		return nil
@@ -104,7 +104,7 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 			// Events were lost, and with them perhaps new directories.
 			// EINVAL only means that a renamed directory was deleted before its watch.
 			if !errors.Is(err, syscall.EINVAL) {
-				w.log.Warn("Events of synchronised directories lost, watching all anew.", "error", err)
+				w.log.Warn("File system events were lost; renewing all watches.", "error", err)
 			}
 			w.moved = true
 			start()

@@ -54,7 +54,7 @@ func watching(h home, tree *Tree) (notified, quiet func() bool) {
 		case <-changed:
 			h.remove("etc/rules/ready")
 			if !notified() {
-				h.t.Fatal("the removal was not told")
+				h.t.Fatal("the removal was not reported")
 			}
 			quiet()
 			return notified, quiet
@@ -114,7 +114,7 @@ func TestWatch_ReportsChanges(t *testing.T) {
 	} {
 		step.change()
 		if !notified() {
-			t.Errorf("%s: not told", step.name)
+			t.Errorf("%s: no notification", step.name)
 		}
 		quiet()
 	}
@@ -129,14 +129,14 @@ func TestWatch_IsSilentAboutOtherFiles(t *testing.T) {
 	h.remove("etc/rules/a.swp")
 	h.must(os.Chmod(h.path("etc/rules/a"), 0o600))
 	if !quiet() {
-		t.Error("told of files that are not synchronised")
+		t.Error("notified of files that are not synchronised")
 	}
 	if tree.Quiet(began) {
-		t.Error("a file may not be readable any more, and the last scan still counts")
+		t.Error("still quiet after a chmod")
 	}
 	h.write("etc/rules/a", "2")
 	if !notified() {
-		t.Error("not told of one that is")
+		t.Error("no notification for a synchronised file")
 	}
 }
 
@@ -146,12 +146,12 @@ func TestWatch_DirectoriesThatComeLater(t *testing.T) {
 	for _, path := range []string{"etc/lists/a", "var/multigroups/g/merged.mg"} {
 		h.must(os.MkdirAll(h.path(path[:strings.LastIndexByte(path, '/')]), 0o770))
 		if !notified() {
-			t.Fatalf("directory of %s: not told", path)
+			t.Fatalf("directory of %s: no notification", path)
 		}
 		quiet()
 		h.write(path, "1")
 		if !notified() {
-			t.Fatalf("%s: not told", path)
+			t.Fatalf("%s: no notification", path)
 		}
 		quiet()
 	}
@@ -230,7 +230,7 @@ func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	}
 	h.must(os.Chmod(h.path("etc/rules/dir"), 0o770))
 	if !notified() {
-		t.Error("not told that a directory can be read")
+		t.Error("no notification for a directory that became readable")
 	}
 	quiet()
 	if !tree.Quiet(time.Now().Add(time.Hour)) {
@@ -238,7 +238,7 @@ func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	}
 	h.write("etc/rules/dir/below/a", "2")
 	if !notified() {
-		t.Error("a file in it: not told")
+		t.Error("a file in it: no notification")
 	}
 	for _, line := range []string{"etc/rules/dir ", "watched again"} {
 		if n := strings.Count(log.String(), line); n != 1 {
@@ -283,7 +283,7 @@ func TestWatch_QuietUntilChange(t *testing.T) {
 	}
 	defer tree.Close()
 	if tree.Quiet(time.Now()) {
-		t.Error("quiet, but nobody watches")
+		t.Error("quiet, but Watch is not running")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -298,7 +298,7 @@ func TestWatch_QuietUntilChange(t *testing.T) {
 	}
 	before := time.Now()
 	if tree.Quiet(earlier) {
-		t.Error("quiet at a time when nobody watched")
+		t.Error("quiet for a time before Watch started")
 	}
 	if err := os.WriteFile(filepath.Join(home, "etc/rules/a.xml"), []byte("a"), 0o660); err != nil {
 		t.Fatal(err)
@@ -315,7 +315,7 @@ func TestWatch_QuietUntilChange(t *testing.T) {
 		t.Error(err)
 	}
 	if tree.Quiet(time.Now()) {
-		t.Error("quiet, but nobody watches any more")
+		t.Error("quiet, but Watch has ended")
 	}
 }
 

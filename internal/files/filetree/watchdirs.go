@@ -137,7 +137,7 @@ func (w *watch) complete() bool { return len(w.failed) == 0 && !w.failedOverflow
 // fail records that a directory can't be watched. Only the first failure is logged: the
 // usual cause is the inotify limit, which makes all further directories fail too.
 func (w *watch) fail(rel string, err error) {
-	w.warnOnce("A synchronised directory is not watched, its changes are found by the periodic scan.", "directory", rel, "error", err)
+	w.warnOnce("A synchronised directory is not watched; the periodic scan finds its changes.", "directory", rel, "error", err)
 	if len(w.failed) < maxFailed {
 		w.failed[rel] = struct{}{}
 	} else {

@@ -176,7 +176,7 @@ func TestWrite_FailuresAreAlike(t *testing.T) {
 		}
 	}
 	if err := error(&fs.PathError{Op: "read", Path: "source", Err: syscall.EIO}); withoutTempName(err, "f.tmp~") != err { //nolint:errorlint // the error must be returned unwrapped
-		t.Error("the name of what is read is lost")
+		t.Error("the name of the source file was removed")
 	}
 }
 
@@ -249,12 +249,12 @@ func must(data []byte, err error) []byte {
 func TestIsTemporary(t *testing.T) {
 	for _, base := range []string{"client.keys", "x", strings.Repeat("y", 300), ".hidden"} {
 		if name := temporaryName(base); !IsTemporary(name) || len(name) > maxName {
-			t.Errorf("%q is not known as temporary", name)
+			t.Errorf("%q is not recognised as temporary", name)
 		}
 	}
 	for _, base := range []string{"", ".", "client.keys", ".tmp~", ".x.tmp~", "x.ABCDEFGHIJKL.tmp~", ".x.ABCDEFGHIJK1.tmp~", ".x.ABCDEFGHIJKL.tmp"} {
 		if IsTemporary(base) {
-			t.Errorf("%q is taken for temporary", base)
+			t.Errorf("%q is recognised as temporary", base)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func newSignUp(c *cluster) *signUp {
 		explanation{"our", `WARNING: .*client\.keys.*changed while it was read`, "agents enrol all the time"},
 		explanation{"our", `WARNING: .* \[Agent-groups recv full\] .*the checksums differ`, "agents come and go meanwhile"},
 		explanation{"our worker", `WARNING: .* Groups of \d+ agents differed from the master's: `, "a real master tells of the groups of new agents a little later"},
-		explanation{"our worker", `WARNING: .* The master sends files each round, .*client\.keys`, "a real master hashes the keys, and sends what they have become since"},
+		explanation{"our worker", `WARNING: .* The master has outdated digests .*client\.keys`, "a real master hashes the keys, and sends what they have become since"},
 		explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|has not stored all of it|does not store what it is sent)`, missingRows},
 		explanation{theirs.node(), `wazuh-db: (WARNING|ERROR): (Unable to find the id of the group|There was an error assigning the groups|The groups were empty right after)`, missingRows},
 	)

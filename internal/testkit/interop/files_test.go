@@ -50,10 +50,10 @@ func testFiles(t *testing.T, p plan) {
 	}
 	c.master.remove(shared + "default/x.tmp") // not left behind by anybody
 	c.explain(mergedAnew(), explanation{
-		who: "our master", line: `Changes are held back from all workers: |Held back files are accepted by the operator`,
+		who: "our master", line: `Changes are held back from all workers: |The operator has accepted the held-back files`,
 		why: "a thousand of its files have gone at once, which an operator has to confirm",
 	}, explanation{
-		who: "our worker", line: `The master takes data from this node \(agent keys: 0,`,
+		who: "our worker", line: `The master removes data from this node \(agent keys: 0,`,
 		why: "it saves the thousand files before it deletes them",
 	})
 	c.verify()
@@ -62,7 +62,7 @@ func testFiles(t *testing.T, p plan) {
 // mergedAnew explains a line of our master where the files of groups change.
 func mergedAnew() explanation {
 	return explanation{
-		who: "our master", line: `'etc/shared/[^']+/merged\.mg': \['changed while it was read; it goes with the next round'\]`,
+		who: "our master", line: `'etc/shared/[^']+/merged\.mg': \['changed while it was read; the next round sends it'\]`,
 		why: "it makes the merged file of a group anew while it packs the old one",
 	}
 }

@@ -66,7 +66,7 @@ func TestOldDigest(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		const file = lists + "old"
 		c := newCluster(t, p)
-		c.explain(explanation{"our worker", `The master sends files each round`, "the master announces another digest than the file has"})
+		c.explain(explanation{"our worker", `The master has outdated digests`, "the master announces another digest than the file has"})
 		c.master.write(file, "first\n")
 		c.start()
 		c.waitInStep()
@@ -81,7 +81,7 @@ func TestOldDigest(t *testing.T) {
 		}
 		c.workers[0].write(file, "a worker's own")
 		c.waitEqual()
-		c.workers[0].waitFor(0, `The master sends files each round`)
+		c.workers[0].waitFor(0, `The master has outdated digests`)
 		c.master.write(file, "other\n")
 		c.waitInStep()
 		c.verify()
