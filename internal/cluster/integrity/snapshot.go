@@ -106,10 +106,10 @@ func rowsAfter(node string, own *manifest.Manifest, diff manifest.Difference, pr
 	for _, e := range diff.Extra {
 		gone[e.Path] = why[e.Path] == ""
 	}
-	picture := make(map[string]filestate.Row, own.Len())
+	byPath := make(map[string]filestate.Row, own.Len())
 	for _, e := range own.Entries() {
 		if !gone[e.Path] {
-			picture[e.Path] = filestate.Row{Node: node, File: e.Path, State: filestate.Synchronized, Digest: e.Digest}
+			byPath[e.Path] = filestate.Row{Node: node, File: e.Path, State: filestate.Synchronized, Digest: e.Digest}
 		}
 	}
 	for _, entries := range [][]manifest.Entry{diff.Missing, diff.Shared} {
@@ -118,16 +118,16 @@ func rowsAfter(node string, own *manifest.Manifest, diff manifest.Difference, pr
 			if reason, failed := why[e.Path]; failed {
 				row.State, row.Reason = filestate.Failed, reason
 			}
-			picture[e.Path] = row
+			byPath[e.Path] = row
 		}
 	}
 	for path, reason := range why {
-		if row, ok := picture[path]; ok && row.State == filestate.Synchronized {
+		if row, ok := byPath[path]; ok && row.State == filestate.Synchronized {
 			row.State, row.Reason = filestate.ToBeDeleted, reason
-			picture[path] = row
+			byPath[path] = row
 		}
 	}
-	rows := slices.Collect(maps.Values(picture))
+	rows := slices.Collect(maps.Values(byPath))
 	slices.SortFunc(rows, func(a, b filestate.Row) int { return cmp.Compare(a.File, b.File) })
 	return rows
 }

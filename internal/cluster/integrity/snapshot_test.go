@@ -19,10 +19,10 @@ func TestSnapshot_ListsChangingFileOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := &generation{number: 1, manifest: m, withheld: map[string]string{"etc/rules/a": "changing", "etc/rules/aa": "denied"}}
-	for name, picture := range map[string]iter.Seq[filestate.Row]{
+	for name, snapshot := range map[string]iter.Seq[filestate.Row]{
 		"own": ownRows("n", g), "a worker's": snapshotOf("n", g, manifest.Difference{}, nil),
 	} {
-		rows := slices.Collect(picture)
+		rows := slices.Collect(snapshot)
 		if len(rows) != 3 {
 			t.Errorf("%s: %d rows, want 3", name, len(rows))
 		}
@@ -47,7 +47,7 @@ func TestSnapshot_OfADifference(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := &generation{number: 1, manifest: ours, withheld: map[string]string{"e": "denied"}}
-	picture := snapshotOf("w", g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
+	snapshot := snapshotOf("w", g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
 	want := []filestate.Row{
 		{Node: "w", File: "a", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
 		{Node: "w", File: "b", State: filestate.Synchronized, Digest: manifest.Digest{1}},
@@ -59,10 +59,10 @@ func TestSnapshot_OfADifference(t *testing.T) {
 		{Node: "w", File: "i", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
 	}
 	for range 2 { // a snapshot may be iterated repeatedly or partly
-		for range picture {
+		for range snapshot {
 			break
 		}
-		if diff := cmp.Diff(want, slices.Collect(picture)); diff != "" {
+		if diff := cmp.Diff(want, slices.Collect(snapshot)); diff != "" {
 			t.Error(diff)
 		}
 	}
