@@ -1,0 +1,32 @@
+package filetree
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"testudo/internal/files/manifest"
+)
+
+// os.Root alone would follow a link that stays inside it, block on a FIFO, and remove an
+// empty directory in place of a file. Apply does none of these.
+func TestApply_IsStricterThanRoot(t *testing.T) {
+	h := newHome(t).write("etc/rules/real/a", "1").remove("etc/lists")
+	h.link("real", "etc/rules/link")
+	h.fifo("etc/lists")
+	h.must(os.Mkdir(h.path("etc/rules/empty"), 0o770))
+	stage, err := h.open().NewStage("queue/cluster/x")
+	h.must(err)
+	defer stage.Close()
+	_, err = stage.Put("etc/lists/l", strings.NewReader(""))
+	h.must(err)
+	done, err := stage.Apply(t.Context(), manifest.Difference{
+		Missing: []manifest.Entry{{Path: "etc/lists/l", ItemKey: "etc/lists/", Digest: manifest.DigestOf(nil)}},
+		Extra:   []manifest.Entry{{Path: "etc/rules/empty", ItemKey: "etc/rules/"}, {Path: "etc/rules/link/a", ItemKey: "etc/rules/"}},
+	})
+	h.must(err)
+	wantProblems(t, done.Problems, "etc/lists/l: not a directory")
+	if done.Removed != 0 || !h.exists("etc/rules/real/a") || !h.exists("etc/rules/empty") {
+		t.Errorf("removed too much: %+v", done)
+	}
+}
