@@ -5,9 +5,9 @@ package filetree
 import "golang.org/x/sys/unix"
 
 // beneathOpener always fails here, because only Linux has openat2.
-type noBeneath struct{}
+type beneathOpener struct{}
 
-func (*noBeneath) openBeneath(int, string, int) (fd int, ok bool) { return -1, false }
+func (*beneathOpener) openBeneath(int, string, int) (fd int, ok bool) { return -1, false }
 
 // syncFileSystem makes all writes to all file systems durable.
 func syncFileSystem(int) error { return unix.Sync() }
