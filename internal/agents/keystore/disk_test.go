@@ -178,13 +178,7 @@ func TestAdd_Replace(t *testing.T) {
 	if _, err := s.Add(t.Context(), a); !errors.Is(err, ErrDuplicateName) {
 		t.Error(err)
 	}
-	if err := s.RemoveExactly(t.Context(), Entry{ID: "003", Name: "else"}, true); !errors.Is(err, ErrUnknown) {
-		t.Error(err)
-	}
 	wantFile(t, dir, keysPath, want)
-	if err := s.RemoveExactly(t.Context(), three, true); err != nil {
-		t.Error(err)
-	}
 }
 
 func TestAdd_InvalidEntries(t *testing.T) {
@@ -221,11 +215,6 @@ func TestOutsideEdits(t *testing.T) {
 		t.Error(e.ID)
 	}
 	wantFile(t, dir, keysPath, "001 a any aa\n050 hand any hh\n051 c any key-of-c\n")
-	select {
-	case <-s.Changed():
-	default:
-		t.Error("no hint")
-	}
 	if _, ok := s.ByName("b"); ok {
 		t.Error("b is still there")
 	}

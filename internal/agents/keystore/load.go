@@ -12,7 +12,6 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/wakeup"
 )
 
 // load reads client.keys when the store is opened, and repairs it after a crash. alone
@@ -168,7 +167,6 @@ func (s *Store) reload() error {
 		s.emptied.Store(false)
 		s.emptiedByOthers = t.live == 0
 		s.o.Log.Info("Reloaded client.keys after another program changed it.", slog.Int("agents", t.live), slog.Int("before", known.live))
-		wakeup.Notify(s.changed)
 	}
 	return nil
 }

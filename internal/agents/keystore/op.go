@@ -12,7 +12,6 @@ type op struct {
 	commit.Ticket
 	add     *Addition
 	remove  string // id to remove, if add is nil
-	only    *Entry // if set, remove the id only if it still has this entry
 	purge   bool
 	refresh bool // only reload the file; the fields above are unused
 
@@ -36,8 +35,6 @@ func (o *op) run(p *plan, purge bool) {
 	case o.refresh:
 	case o.add != nil:
 		o.result, o.err = p.add(o.add, purge)
-	case o.only != nil && !p.contains(*o.only):
-		o.err = ErrUnknown
 	default:
 		o.result, o.err = p.remove(o.remove, purge || o.purge)
 	}

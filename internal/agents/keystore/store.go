@@ -47,7 +47,6 @@ type Store struct {
 	o         Options
 	root      confine.Dir
 	ops       *commit.Queue[*op]
-	changed   chan struct{}
 	closeOnce sync.Once
 	closeErr  error
 	emptied   atomic.Bool // this store removed the last agent
@@ -79,7 +78,7 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
 	s := &Store{
 		o: o, root: root, file: keysFile{root: root, o: o},
-		ops: commit.New[*op](o.MaxQueued, ErrClosed, ErrBusy), changed: make(chan struct{}, 1),
+		ops: commit.New[*op](o.MaxQueued, ErrClosed, ErrBusy),
 	}
 	release, err := o.lock(context.Background(), root)
 	if err != nil {
@@ -136,15 +135,6 @@ func (s *Store) Remove(ctx context.Context, id string, purge bool) (Entry, error
 	return e, nil
 }
 
-// RemoveExactly is like Remove, but returns ErrUnknown unless the stored entry is the
-// same as e.
-func (s *Store) RemoveExactly(ctx context.Context, e Entry, purge bool) error {
-	if _, err := s.submit(ctx, &op{remove: e.ID, only: &e, purge: purge}); err != nil {
-		return fmt.Errorf("remove agent %q: %w", e.ID, err)
-	}
-	return nil
-}
-
 // Refresh rereads the file if another program has changed it. If the file is missing,
 // the store keeps its entries and recreates the file with the next change.
 func (s *Store) Refresh(ctx context.Context) error {
@@ -157,10 +147,6 @@ func (s *Store) Refresh(ctx context.Context) error {
 // Emptied reports whether the last agent was removed through this store, as opposed to
 // another program emptying the file.
 func (s *Store) Emptied() bool { return s.emptied.Load() }
-
-// Changed returns a channel that receives a value after another program has changed the
-// entries. It supports one receiver.
-func (s *Store) Changed() <-chan struct{} { return s.changed }
 
 // ByID returns the entry with the given id, compared as a string.
 func (s *Store) ByID(id string) (Entry, bool) { return s.find(byID, id) }
