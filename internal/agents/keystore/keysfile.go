@@ -50,18 +50,7 @@ func (k *keysFile) modified() (bool, error) {
 		return false, err
 	}
 	k.missing = false
-	return !unchanged(k.seen, info), nil
-}
-
-// unchanged reports whether a and b describe the same, unmodified file.
-func unchanged(a, b fs.FileInfo) bool {
-	if a == nil || b == nil {
-		return false
-	}
-	// Compare ctime too: a program may write in place and restore mtime.
-	_, changedA := filetree.Identity(a)
-	_, changedB := filetree.Identity(b)
-	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) && changedA == changedB
+	return !filetree.Unchanged(k.seen, info), nil
 }
 
 // read returns the content of the file, or "" if it doesn't exist.

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
 )
@@ -223,7 +224,7 @@ func (s *Store) endLine() error {
 func (s *Store) tidy() error {
 	seen := s.file.seen
 	text, err := s.file.read()
-	if clean := agent.CleanKeys(text); err == nil && unchanged(seen, s.file.seen) && clean != text {
+	if clean := agent.CleanKeys(text); err == nil && filetree.Unchanged(seen, s.file.seen) && clean != text {
 		if _, err = s.o.replace(s.root, keysPath, strings.NewReader(clean), !s.o.NoSync); err == nil {
 			s.o.Log.Info("Rewrote client.keys without byte-order marks, CRs and extra blanks, which Wazuh 4.7.5 misreads.")
 		}

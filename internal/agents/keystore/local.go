@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -68,7 +69,7 @@ func (l *Local) Learn(e Entry) error {
 	if err != nil {
 		return err
 	}
-	if len(l.learned) == 0 || unchanged(l.seen, before) {
+	if len(l.learned) == 0 || filetree.Unchanged(l.seen, before) {
 		l.seen = after // otherwise the next check must look for missing keys
 	}
 	if len(l.learned) < maxLearned {
@@ -107,7 +108,7 @@ func (l *Local) Ahead() bool {
 		return false
 	}
 	info, err := l.root.Stat(keysPath)
-	return err == nil && unchanged(l.seen, info)
+	return err == nil && filetree.Unchanged(l.seen, info)
 }
 
 // Run restores learned keys whenever the file is replaced, until ctx ends. A value on
@@ -147,7 +148,7 @@ func (l *Local) checkLocked() {
 		return
 	}
 	info, err := l.root.Stat(keysPath)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && unchanged(l.seen, info) {
+	if errors.Is(err, fs.ErrNotExist) || err == nil && filetree.Unchanged(l.seen, info) {
 		return
 	}
 	if err == nil {
@@ -175,7 +176,7 @@ func (l *Local) restoreLocked() error {
 		missing = append(missing, l.learned[id].entry)
 	}
 	before, after, err := l.appendLocked(missing)
-	if err == nil && unchanged(file.seen, before) {
+	if err == nil && filetree.Unchanged(file.seen, before) {
 		l.seen = after
 	}
 	return err

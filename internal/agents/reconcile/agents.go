@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 )
 
@@ -107,7 +108,7 @@ func (r *Reconciler) keysChanged() bool {
 	if err != nil {
 		return r.file.info != nil || !r.started
 	}
-	return !same(info, r.file.info)
+	return !filetree.Unchanged(info, r.file.info)
 }
 
 // nothingNew reports whether client.keys and the rows are both unchanged since they
@@ -117,7 +118,7 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	info, err := r.cfg.Home.Stat(keysPath)
-	if err != nil || !same(info, r.file.info) {
+	if err != nil || !filetree.Unchanged(info, r.file.info) {
 		return false, nil //nolint:nilerr // reading it will say
 	}
 	var rows fingerprint

@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"slices"
 	"time"
 
-	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
@@ -65,17 +63,6 @@ type keyDiff struct {
 	all      fingerprint            // covers all agents but removed ones and agent 0
 	damage   damage
 	badLines []agent.LineError
-}
-
-// same reports whether a and b describe the same, unmodified file.
-func same(a, b fs.FileInfo) bool {
-	if a == nil || b == nil {
-		return false
-	}
-	// Compare ctime too: a program may write in place and restore mtime.
-	_, changedA := filetree.Identity(a)
-	_, changedB := filetree.Identity(b)
-	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) && changedA == changedB
 }
 
 // readKeys compares client.keys with known and sets hasKey in the rows that have a key.
