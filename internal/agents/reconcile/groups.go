@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/agents/groups"
 	"testudo/internal/installation/agent"
 )
 
@@ -32,38 +33,18 @@ func (s *stability) observe(names []string, now time.Time) time.Duration {
 
 func digestOf(names []string) [sha256.Size]byte { return sha256.Sum256(fmt.Append(nil, names)) }
 
-// directories lists the directories of etc/shared whose names a group can have.
-// Hidden ones are no groups.
-func (r *Reconciler) directories() (names []string, err error) {
-	dir, err := r.cfg.Home.Open(sharedPath)
-	if err != nil {
-		return nil, err
-	}
-	entries, err := dir.ReadDir(-1)
-	if err := errors.Join(err, dir.Close()); err != nil {
-		return nil, err
-	}
-	for _, e := range entries {
-		if name := e.Name(); e.IsDir() && agent.IsGroupDirectory(name) {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names, nil
-}
-
 // directoriesChanged reports whether the group directories have changed since the last
 // comparison.
 func (r *Reconciler) directoriesChanged() bool {
-	names, err := r.directories()
+	names, err := groups.List(r.cfg.Home)
 	return err != nil || r.groupDirs.digest != digestOf(names)
 }
 
 // reconcileGroups compares the directories of etc/shared with the group table.
 func (r *Reconciler) reconcileGroups(ctx context.Context, result *Result) error {
-	directories, err := r.directories()
+	directories, err := groups.List(r.cfg.Home)
 	if err != nil {
-		return fmt.Errorf("list groups: %w", err)
+		return err
 	}
 	rows, err := r.cfg.Groups.GroupNames(ctx)
 	if err != nil {
