@@ -38,7 +38,7 @@ func ParseInterval(text string) (time.Duration, error) {
 	}
 	n, err := strconv.ParseInt(number[:size], base, 64)
 	if err != nil || n > int64(maxInterval/unit) {
-		return maxInterval, nil //nolint:nilerr // too large a number means for ever
+		return maxInterval, nil //nolint:nilerr // an overflow is clamped, not an error
 	}
 	return time.Duration(n) * unit, nil
 }

@@ -2,7 +2,7 @@ package enrolment
 
 import (
 	"crypto/rand"
-	"crypto/sha1" //nolint:gosec // what the protocol compares keys with
+	"crypto/sha1" //nolint:gosec // the protocol identifies keys by SHA-1
 	"encoding/hex"
 	"fmt"
 
@@ -25,6 +25,6 @@ func NewKey() (agent.Secret, error) {
 // lower-case hexadecimal digits (docs/enrolment.md §3). id must be spelt as in
 // client.keys.
 func KeyHash(id, name string, key agent.Secret) string {
-	sum := sha1.Sum([]byte(id + name + key.Reveal())) //nolint:gosec // as above
+	sum := sha1.Sum([]byte(id + name + key.Reveal())) //nolint:gosec // the protocol requires SHA-1
 	return hex.EncodeToString(sum[:])
 }

@@ -28,7 +28,7 @@ func TestSettings_JSON(t *testing.T) {
 }
 
 func TestSettings_Answer(t *testing.T) {
-	const unknown = "err Unrecognized command" //nolint:misspell // the original's spelling
+	const unknown = "err Unrecognized command" //nolint:misspell // Wazuh's spelling
 	s := DefaultSettings()
 	for command, want := range map[string]string{
 		"getconfig auth":     "ok " + string(s.JSON()),

@@ -1,7 +1,7 @@
 package groups
 
 import (
-	"crypto/md5" //nolint:gosec // agents know the file by it
+	"crypto/md5" //nolint:gosec // agents identify merged.mg by its MD5
 	"errors"
 	"fmt"
 	"hash"
@@ -22,7 +22,7 @@ type output struct {
 // sum is the MD5 of a merged.mg. Agents use it to identify their version.
 type sum [md5.Size]byte
 
-func newSum() hash.Hash { return md5.New() } //nolint:gosec // as above
+func newSum() hash.Hash { return md5.New() } //nolint:gosec // the protocol requires MD5
 
 // update writes the merged.mg at name, relative to the home, if its content differs
 // from the plan. key is a digest of all inputs; while neither key nor the file changes,

@@ -162,7 +162,7 @@ func (w *walker) file(name string, link bool) error {
 	var err error
 	if link {
 		if info, err = w.shared.Stat(path.Join(w.group, name)); err != nil {
-			return nil //nolint:nilerr // it leads nowhere, or out of here
+			return nil //nolint:nilerr // skip a link that dangles or leaves etc/shared
 		}
 	} else if info, err = w.root.Lstat(name); err != nil {
 		return err

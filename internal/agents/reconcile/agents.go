@@ -119,7 +119,7 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 	}
 	info, err := r.cfg.Home.Stat(keysPath)
 	if err != nil || !filetree.Unchanged(info, r.file.info) {
-		return false, nil //nolint:nilerr // reading it will say
+		return false, nil //nolint:nilerr // readKeys will report the error
 	}
 	var rows fingerprint
 	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string) {

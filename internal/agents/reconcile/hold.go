@@ -43,7 +43,7 @@ func holdTime(d damage, master bool, remove, known int) time.Duration {
 		return 0
 	case d == absent, d == unreadable, d == empty && master:
 		return never
-	case d == empty && known > 1: // removing the last agent is ordinary
+	case d == empty && known > 1: // an empty file is normal after removing the only agent
 		return holdLong
 	case d == broken:
 		wait = holdShort

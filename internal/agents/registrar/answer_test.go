@@ -225,7 +225,7 @@ func TestAnswer(t *testing.T) {
 		{`{"function":"confirm","arguments":{"id":"500,501"}}`, problem(9011)},
 		{"getconfig", "err AUTHCOM getconfig needs arguments"},
 		{"getconfig auths", "err Could not get requested section"},
-		{"restart", "err Unrecognized command"}, //nolint:misspell // the original's
+		{"restart", "err Unrecognized command"}, //nolint:misspell // Wazuh's spelling
 		{"getconfig auth", "ok " + string(enrolment.DefaultSettings().JSON())},
 	} {
 		if got := w.send(t, tt.message); got != tt.want {

@@ -178,7 +178,7 @@ func runHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	restarted := s.simulate()
 	s.rows.failing.Store(0)
 	if !restarted { // after a restart, package reconcile repairs the database; it doesn't run here
-		time.Sleep(time.Minute) //nolint:forbidigo // time stands still here
+		time.Sleep(time.Minute) //nolint:forbidigo // simulated time in a synctest bubble
 	}
 	for _, w := range s.workers {
 		w.end()

@@ -41,7 +41,7 @@ func (c *random) below(n int) int {
 }
 
 // sleepUpTo sleeps for a random time below most.
-func (c *random) sleepUpTo(most time.Duration) { time.Sleep(time.Duration(c.below(int(most)))) } //nolint:forbidigo // time stands still here
+func (c *random) sleepUpTo(most time.Duration) { time.Sleep(time.Duration(c.below(int(most)))) } //nolint:forbidigo // simulated time in a synctest bubble
 
 // flakyDatabase is an in-memory agent database whose writes fail at random.
 type flakyDatabase struct {
@@ -96,7 +96,7 @@ type process struct {
 	*registrar.Master
 	store      *keystore.Store
 	root       *os.Root
-	life       context.Context //nolint:containedctx // it is the life
+	life       context.Context //nolint:containedctx // ends when the process stops
 	end        context.CancelFunc
 	endRunning context.CancelFunc
 	runs       sync.WaitGroup // the Run calls of the store and the master
