@@ -91,8 +91,8 @@ func New(cfg Config) *Census {
 func (c *Census) Run(ctx context.Context) error {
 	count := time.NewTicker(countInterval)
 	defer count.Stop()
-	look := time.NewTimer(c.cfg.Silence)
-	defer look.Stop()
+	sweepTimer := time.NewTimer(c.cfg.Silence)
+	defer sweepTimer.Stop()
 	c.count(ctx)
 	c.fillTimes(ctx)
 	for {
@@ -101,10 +101,10 @@ func (c *Census) Run(ctx context.Context) error {
 			return nil
 		case <-count.C:
 			c.count(ctx)
-		case <-look.C:
+		case <-sweepTimer.C:
 			c.sweep(ctx)
 			c.fillTimes(ctx)
-			look.Reset(min(c.cfg.Silence, maxSweepInterval))
+			sweepTimer.Reset(min(c.cfg.Silence, maxSweepInterval))
 		}
 	}
 }

@@ -44,9 +44,9 @@ func TestParseAddress(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		again, err := ParseAddress(got.Stored)
-		if err != nil || again.Stored != got.Stored || again.Bare != got.Bare {
-			t.Errorf("%q is stored as %q and read as %+v, %v", tc.text, got.Stored, again, err)
+		reparsed, err := ParseAddress(got.Stored)
+		if err != nil || reparsed.Stored != got.Stored || reparsed.Bare != got.Bare {
+			t.Errorf("%q is stored as %q and read as %+v, %v", tc.text, got.Stored, reparsed, err)
 		}
 	}
 }
@@ -82,13 +82,13 @@ func FuzzParseAddress(f *testing.F) {
 			if len(form) > maxAddress || !storable(form) || strings.ContainsAny(form, "!'") {
 				t.Fatalf("%q becomes %q", text, form)
 			}
-			again, err := ParseAddress(form)
-			if err != nil || again.Bare != a.Bare {
-				t.Fatalf("%q becomes %q, which is %+v, %v", text, form, again, err)
+			reparsed, err := ParseAddress(form)
+			if err != nil || reparsed.Bare != a.Bare {
+				t.Fatalf("%q becomes %q, which is %+v, %v", text, form, reparsed, err)
 			}
 		}
-		if again, _ := ParseAddress(a.Stored); again.Stored != a.Stored {
-			t.Fatalf("%q is stored as %q, and that as %q", text, a.Stored, again.Stored)
+		if reparsed, _ := ParseAddress(a.Stored); reparsed.Stored != a.Stored {
+			t.Fatalf("%q is stored as %q, and that as %q", text, a.Stored, reparsed.Stored)
 		}
 		if a.Bare == AnyAddress {
 			return

@@ -68,15 +68,15 @@ func ParseAnswer(data []byte) (Answer, error) {
 	}
 	if number, _ := wholeNumber(code); number > 0 {
 		message, _ := o.get("message")
-		said, ok := text(message)
+		reply, ok := text(message)
 		if !ok {
-			said = "(undefined)" // the text that Wazuh's workers use
+			reply = "(undefined)" // the text that Wazuh's workers use
 		}
-		return Answer{Refusal: &Refusal{Code: int(number), Text: said}}, nil
+		return Answer{Refusal: &Refusal{Code: int(number), Text: reply}}, nil
 	}
 	value, _ := o.get("data")
-	if said, ok := text(value); ok {
-		return Answer{Text: said}, nil
+	if reply, ok := text(value); ok {
+		return Answer{Text: reply}, nil
 	}
 	return readAgent(value)
 }

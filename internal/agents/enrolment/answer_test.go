@@ -25,8 +25,8 @@ func TestAnswer_JSON(t *testing.T) {
 		if got, want := string(a.JSON()), fmt.Sprintf(`{"error":%d,"message":"%s"}`, code, text); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
-		again, err := ParseAnswer(a.JSON())
-		if d := cmp.Diff(a, again, showSecrets); d != "" || err != nil {
+		reparsed, err := ParseAnswer(a.JSON())
+		if d := cmp.Diff(a, reparsed, showSecrets); d != "" || err != nil {
 			t.Error(err, d)
 		}
 	}
@@ -40,8 +40,8 @@ func TestAnswer_JSON(t *testing.T) {
 		if got := string(a.JSON()); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
-		again, err := ParseAnswer(a.JSON())
-		if d := cmp.Diff(a, again, showSecrets); d != "" || err != nil {
+		reparsed, err := ParseAnswer(a.JSON())
+		if d := cmp.Diff(a, reparsed, showSecrets); d != "" || err != nil {
 			t.Error(err, d)
 		}
 	}
@@ -103,8 +103,8 @@ func FuzzParseAnswer(f *testing.F) {
 			}
 			return
 		}
-		again, err := ParseAnswer(a.JSON())
-		if d := cmp.Diff(a, again, showSecrets); d != "" || err != nil {
+		reparsed, err := ParseAnswer(a.JSON())
+		if d := cmp.Diff(a, reparsed, showSecrets); d != "" || err != nil {
 			t.Fatal(err, d)
 		}
 	})

@@ -77,7 +77,7 @@ func (l *lineReader) name() (string, error) {
 // part consumes an optional quoted field such as V:'4.7.5'. The value ends before the
 // first character in ends, or after size bytes. If no closing quote follows, part
 // returns a refusal that calls the field word.
-func (l *lineReader) part(prefix, word string, size int, ends string) (value string, some bool, err error) {
+func (l *lineReader) part(prefix, word string, size int, ends string) (value string, present bool, err error) {
 	if !strings.HasPrefix(l.rest, prefix) {
 		return "", false, nil
 	}
@@ -100,29 +100,29 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 }
 
 func (l *lineReader) version(o LineOptions) (string, error) {
-	version, some, err := l.part(" V:", "version", maxVersion, "'")
-	if err == nil && some && !o.AllowHigher && Newer(version, o.Version) {
+	version, present, err := l.part(" V:", "version", maxVersion, "'")
+	if err == nil && present && !o.AllowHigher && Newer(version, o.Version) {
 		err = refusal("Agent version must be lower or equal to manager version")
 	}
 	return version, err
 }
 
 func (l *lineReader) groups() ([]string, error) {
-	text, some, err := l.part(" G:", "group", maxGroups, "'")
-	if err != nil || !some {
+	text, present, err := l.part(" G:", "group", maxGroups, "'")
+	if err != nil || !present {
 		return nil, err
 	}
 	return CheckGroups(text)
 }
 
 func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
-	text, some, err := l.part(" IP:", "IP", maxAddress, "' ")
+	text, present, err := l.part(" IP:", "IP", maxAddress, "' ")
 	switch {
 	case err != nil:
 		return "", err
-	case !some && !ofPeer:
+	case !present && !ofPeer:
 		return AnyAddress, nil
-	case !some, strings.HasPrefix(text, AddressOfPeer):
+	case !present, strings.HasPrefix(text, AddressOfPeer):
 		return PeerAddress(peer), nil
 	}
 	a, err := ParseAddress(text)

@@ -278,12 +278,12 @@ func FuzzParseLine(f *testing.F) {
 		if err := r.Check(); err != nil {
 			t.Fatalf("%v: %v", r, err)
 		}
-		again, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password, Version: "4.7.5"})
+		reparsed, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password, Version: "4.7.5"})
 		if bytes.Count(line, []byte(",")) >= agent.MaxGroups-1 {
-			again.Groups = r.Groups // a second pass may remove more duplicates: see SplitGroups
+			reparsed.Groups = r.Groups // a second pass may remove more duplicates: see SplitGroups
 		}
-		if err != nil || !cmp.Equal(r, again) {
-			t.Fatalf("%+v is read back as %+v, %v", r, again, err)
+		if err != nil || !cmp.Equal(r, reparsed) {
+			t.Fatalf("%+v is read back as %+v, %v", r, reparsed, err)
 		}
 	})
 }

@@ -153,8 +153,8 @@ func TestMessage_JSON(t *testing.T) {
 		if got := string(tc.message.JSON()); got != tc.want {
 			t.Errorf("%s\nwant\n%s", got, tc.want)
 		}
-		again, err := ParseMessage(tc.message.JSON())
-		if d := cmp.Diff(tc.message, again, showSecrets); d != "" || err != nil {
+		reparsed, err := ParseMessage(tc.message.JSON())
+		if d := cmp.Diff(tc.message, reparsed, showSecrets); d != "" || err != nil {
 			t.Error(err, d)
 		}
 	}
@@ -205,9 +205,9 @@ func FuzzParseMessage(f *testing.F) {
 			refusalText(t, err)
 			return
 		}
-		again, err := ParseMessage(m.JSON())
+		reparsed, err := ParseMessage(m.JSON())
 		if n := len(m.Arguments.Groups); n >= agent.MaxGroups {
-			again.Arguments.Groups = m.Arguments.Groups // see SplitGroups
+			reparsed.Arguments.Groups = m.Arguments.Groups // see SplitGroups
 		}
 		if m.Arguments.IP == "" && m.Function == FunctionAdd {
 			var r *Refusal
@@ -216,7 +216,7 @@ func FuzzParseMessage(f *testing.F) {
 			}
 			return
 		}
-		if d := cmp.Diff(m, again, showSecrets); d != "" || err != nil {
+		if d := cmp.Diff(m, reparsed, showSecrets); d != "" || err != nil {
 			t.Fatal(err, d)
 		}
 	})

@@ -74,9 +74,9 @@ func FuzzParseAccepted(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := ParseAccepted(Accepted(key.Text, key.Name, key.Address, key.Secret))
-		if err != nil || !reflect.DeepEqual(again, key) {
-			t.Fatalf("%+v is read back as %+v, %v", key, again, err)
+		reparsed, err := ParseAccepted(Accepted(key.Text, key.Name, key.Address, key.Secret))
+		if err != nil || !reflect.DeepEqual(reparsed, key) {
+			t.Fatalf("%+v is read back as %+v, %v", key, reparsed, err)
 		}
 	})
 }

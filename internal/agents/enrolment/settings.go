@@ -135,11 +135,11 @@ func (s Settings) JSON() []byte {
 // command is "getconfig auth".
 func (s Settings) Answer(command string) []byte {
 	command, _, _ = strings.Cut(command, "\x00")
-	word, section, some := strings.Cut(command, " ")
+	word, section, hasArgument := strings.Cut(command, " ")
 	switch {
 	case word != "getconfig":
 		return []byte("err Unrecognized command") //nolint:misspell // Wazuh's spelling
-	case !some:
+	case !hasArgument:
 		return []byte("err AUTHCOM getconfig needs arguments")
 	case section != "auth":
 		return []byte("err Could not get requested section")

@@ -292,7 +292,7 @@ func BenchmarkScan_NothingChanged(b *testing.B) {
 // consecutive scans.
 func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 	w := newFixture(t)
-	look := func(errs ...error) scan {
+	scanOnce := func(errs ...error) scan {
 		s := scan{Builder: w.Builder, unstable: map[string]int{}}
 		for _, err := range errs {
 			s.fail("group web", fmt.Errorf("read x: %w", err))
@@ -302,7 +302,7 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 	}
 	for _, errs := range [][]error{{errChanged}, {os.ErrNotExist}, {}, {errNotRegular}, {}} {
 		for n := 1; n <= maxUnstableScans+1; n++ {
-			s := look(errs...)
+			s := scanOnce(errs...)
 			failed := len(errs) > 0 && (n > maxUnstableScans || errors.Is(errs[0], errNotRegular))
 			if waits := len(errs) > 0 && !failed; s.result.postponed != waits || len(s.errs) > 0 != failed {
 				t.Errorf("%v, look %d: waiting %v, failures %v", errs, n, s.result.postponed, s.errs)
@@ -311,7 +311,7 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 				break
 			}
 		}
-		look() // a scan without changes resets the count
+		scanOnce() // a scan without changes resets the count
 	}
 	if len(w.unstable) > 0 {
 		t.Errorf("still remembered: %v", w.unstable)
@@ -326,23 +326,23 @@ func TestBuilder_TrustsAQuietWatch(t *testing.T) {
 		quiet := true
 		w.cfg.Quiet = func(time.Time) bool { return quiet }
 		w.put(sharedDir+"/web/a", "1")
-		look := func(want Result) {
+		scanOnce := func(want Result) {
 			t.Helper()
 			got, err := w.Scan(t.Context())
 			if err != nil || got != want {
 				t.Errorf("%+v, %v; want %+v", got, err, want)
 			}
 		}
-		look(Result{Groups: 2, Written: 2})
+		scanOnce(Result{Groups: 2, Written: 2})
 		w.put(sharedDir+"/web/b", "2")
-		look(Result{Groups: 2})
+		scanOnce(Result{Groups: 2})
 		w.source.texts = []string{"default,web"}
-		look(Result{Groups: 2, Multigroups: 1, Written: 1})
+		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 1})
 		quiet = false
-		look(Result{Groups: 2, Multigroups: 1, Written: 2})
+		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 2})
 		quiet = true
 		w.put(sharedDir+"/web/c", "3")
 		time.Sleep(maxQuietSkip)
-		look(Result{Groups: 2, Multigroups: 1, Written: 2})
+		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 2})
 	})
 }

@@ -18,7 +18,7 @@ func TestBuilder_LeavesADirectoryAloneThatShrinks(t *testing.T) {
 		for i := range 3 {
 			w.put(fmt.Sprintf("%s/file%d", group, i), "text")
 		}
-		look := func() Result {
+		scanOnce := func() Result {
 			t.Helper()
 			r, err := w.Scan(t.Context())
 			if err != nil {
@@ -32,23 +32,23 @@ func TestBuilder_LeavesADirectoryAloneThatShrinks(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		look()
+		scanOnce()
 		for _, name := range []string{"merged.mg", "file0", "file1"} {
 			remove(group + "/" + name)
 			time.Sleep(shrinkWait - time.Millisecond)
-			if r := look(); r.Written > 0 || !r.postponed {
+			if r := scanOnce(); r.Written > 0 || !r.postponed {
 				t.Fatalf("%s has gone: %+v", name, r)
 			}
 		}
 		time.Sleep(shrinkWait)
-		if r := look(); r.Written != 1 || r.postponed {
+		if r := scanOnce(); r.Written != 1 || r.postponed {
 			t.Errorf("one file is left for good: %+v", r)
 		}
 		remove(group + "/merged.mg")
 		remove(group + "/file2")
-		look()
+		scanOnce()
 		remove(group)
-		if r := look(); r.Groups != 1 || r.postponed {
+		if r := scanOnce(); r.Groups != 1 || r.postponed {
 			t.Errorf("the group is gone: %+v", r)
 		}
 	})

@@ -84,9 +84,9 @@ func TestStore_Killed(t *testing.T) {
 		t.Error("the kill wasn't reported as an unclean shutdown")
 	}
 	for id, want := range added {
-		e, there := s.ByID(id)
-		if gone[id] && there || !there && !leaving[id] || there && lineText(e) != want+"\n" {
-			t.Errorf("%s: %v, there %v, removed %v", id, e, there, gone[id])
+		e, exists := s.ByID(id)
+		if gone[id] && exists || !exists && !leaving[id] || exists && lineText(e) != want+"\n" {
+			t.Errorf("%s: %v, there %v, removed %v", id, e, exists, gone[id])
 		}
 	}
 	if e := mustAdd(t, s, newcomer("after", "any")); added[e.ID] != "" {

@@ -35,7 +35,7 @@ func learn(t *testing.T, l *Local, id, name string) Entry {
 
 // runLocal runs l until the test ends. The returned function triggers a check and waits
 // for it.
-func runLocal(t *testing.T, l *Local) (looked func()) {
+func runLocal(t *testing.T, l *Local) (runCheck func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	changed, ended := make(chan struct{}), make(chan error, 1)
@@ -57,7 +57,7 @@ const old = "001 a any aa\n"
 
 // newLocal returns a Local whose client.keys contains old, and a function that runs one
 // check.
-func newLocal(t *testing.T) (dir string, l *Local, looked func()) {
+func newLocal(t *testing.T) (dir string, l *Local, runCheck func()) {
 	t.Helper()
 	root, dir := newHome(t)
 	write(t, dir, keysPath, old)
@@ -66,7 +66,7 @@ func newLocal(t *testing.T) (dir string, l *Local, looked func()) {
 }
 
 func TestLocal_Expected(t *testing.T) {
-	dir, l, looked := newLocal(t)
+	dir, l, runCheck := newLocal(t)
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
 	learn(t, l, "004", "d")
@@ -79,13 +79,13 @@ func TestLocal_Expected(t *testing.T) {
 	}
 	expect(2, 3)
 	receiveFile(t, dir, old+lineText(two))
-	looked()
+	runCheck()
 	expect(3)
 }
 
 func TestLocal_LearnsAndRestores(t *testing.T) {
 	dir, l, _ := newLocal(t)
-	looked := runLocal(t, l)
+	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	three := learn(t, l, "003", "c")
 	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
@@ -94,40 +94,40 @@ func TestLocal_LearnsAndRestores(t *testing.T) {
 
 	// The master's old file arrives, then one with only the first of the new keys.
 	receiveFile(t, dir, old)
-	looked()
+	runCheck()
 	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
 	receiveFile(t, dir, old+lineText(two))
-	looked()
+	runCheck()
 	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
 
 	// A key that has arrived from the master isn't restored if it is removed later.
 	receiveFile(t, dir, old)
-	looked()
+	runCheck()
 	wantFile(t, dir, keysPath, old+lineText(three))
 	// A key is restored at most maxRestores times.
 	for range maxRestores {
 		receiveFile(t, dir, old)
-		looked()
+		runCheck()
 	}
 	wantFile(t, dir, keysPath, old)
 }
 
 // A learned key isn't restored to a file that has a higher id: its agent was removed.
 func TestLocal_RemovedBeforeItArrived(t *testing.T) {
-	dir, l, looked := newLocal(t)
+	dir, l, runCheck := newLocal(t)
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
 	five := learn(t, l, "005", "e")
 	for _, later := range []string{"004 d any dd\n", "004 !d any dd\n"} {
 		receiveFile(t, dir, old+lineText(two)+later)
-		looked()
+		runCheck()
 		wantFile(t, dir, keysPath, old+lineText(two)+later+lineText(five)) // 005 is newer than the file
 	}
 }
 
 // A line that the worker appended itself doesn't make the file count as newer.
 func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
-	dir, l, looked := newLocal(t)
+	dir, l, runCheck := newLocal(t)
 	two := learn(t, l, "002", "b")
 	three := newcomer("c", "any").Entry
 	three.ID = "003"
@@ -138,7 +138,7 @@ func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 	}
 	l.learned["003"] = &learned{entry: three, until: time.Now().Add(learnedTime)}
 	l.mu.Unlock()
-	looked()
+	runCheck()
 	wantFile(t, dir, keysPath, old+lineText(three)+lineText(two))
 }
 
@@ -146,12 +146,12 @@ func TestLocal_Forget(t *testing.T) {
 	root, dir := newHome(t)
 	write(t, dir, keysPath, "")
 	l := OpenLocal(root)
-	looked := runLocal(t, l)
+	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
 	l.Forget("003")
 	receiveFile(t, dir, old)
-	looked()
+	runCheck()
 	wantFile(t, dir, keysPath, old+lineText(two))
 }
 
@@ -159,24 +159,24 @@ func TestLocal_Forget(t *testing.T) {
 func TestLocal_NoFileYet(t *testing.T) {
 	root, dir := newHome(t)
 	l := OpenLocal(root)
-	looked := runLocal(t, l)
+	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	receiveFile(t, dir, "001 a any aa")
-	looked()
+	runCheck()
 	wantFile(t, dir, keysPath, old+lineText(two))
 }
 
 // No learned key is lost if the file is replaced while keys are being learned.
 func TestLocal_ManyAtOnce(t *testing.T) {
 	dir, l, _ := newLocal(t)
-	looked := runLocal(t, l)
+	runCheck := runLocal(t, l)
 	var wg sync.WaitGroup
 	for n := range 8 {
 		wg.Go(func() { learn(t, l, fmt.Sprintf("%03d", n+2), fmt.Sprint("agent-", n)) })
 	}
 	receiveFile(t, dir, old)
 	wg.Wait()
-	looked()
+	runCheck()
 	if got := liveLines(t, dir); len(got) != 9 {
 		t.Errorf("%q", got)
 	}
@@ -195,7 +195,7 @@ func TestLocal_Bound(t *testing.T) {
 
 // Ahead is true only while learned keys are the sole difference from the master's file.
 func TestLocal_Ahead(t *testing.T) {
-	dir, l, looked := newLocal(t)
+	dir, l, runCheck := newLocal(t)
 	check := func(what string, want bool) {
 		t.Helper()
 		if l.Ahead() != want {
@@ -207,10 +207,10 @@ func TestLocal_Ahead(t *testing.T) {
 	check("with a key", true)
 	receiveFile(t, dir, old)
 	check("replaced", false)
-	looked()
+	runCheck()
 	check("put back", true)
 	receiveFile(t, dir, old+newLine(two, live).text+"\n")
-	looked()
+	runCheck()
 	check("the master's file has it", false)
 	learn(t, l, "003", "c")
 	write(t, dir, keysPath, "001 a any forged\n")

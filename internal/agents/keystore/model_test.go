@@ -104,7 +104,7 @@ func (w *model) add(rt *rapid.T) {
 func (w *model) remove(rt *rapid.T) {
 	e := w.randomEntry(rt)
 	_, err := w.s.Remove(w.Context(), e.ID, rapid.Bool().Draw(rt, "purge"))
-	if _, there := w.entries[e.ID]; there != (err == nil) {
+	if _, exists := w.entries[e.ID]; exists != (err == nil) {
 		rt.Fatal(err)
 	}
 	delete(w.entries, e.ID)

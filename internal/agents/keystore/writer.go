@@ -24,11 +24,11 @@ func (s *Store) Run(ctx context.Context) error {
 }
 
 func (s *Store) writeLoop(ctx context.Context) {
-	var looks <-chan time.Time
+	var checks <-chan time.Time
 	if s.o.CheckInterval > 0 {
 		ticker := time.NewTicker(s.o.CheckInterval)
 		defer ticker.Stop()
-		looks = ticker.C
+		checks = ticker.C
 	}
 	for {
 		select {
@@ -36,7 +36,7 @@ func (s *Store) writeLoop(ctx context.Context) {
 			return
 		case <-s.ops.Closing():
 			return
-		case <-looks:
+		case <-checks:
 			s.refresh(ctx)
 		case o := <-s.ops.Ops():
 			s.commit(ctx, s.ops.Fill([]*op{o}))

@@ -70,7 +70,7 @@ func (s *fakeDatabase) AddAgent(_ context.Context, key agent.Key, added int64) e
 	s.mu.Unlock()
 	return s.do(func() error {
 		s.busy--
-		if _, there := s.names[key.ID]; there || s.refuse[key.ID] {
+		if _, exists := s.names[key.ID]; exists || s.refuse[key.ID] {
 			return fmt.Errorf("constraint of %v", key.ID)
 		}
 		s.names[key.ID], s.keys[key.ID], s.added[key.ID] = key.Name, key, added

@@ -14,10 +14,10 @@ import (
 // Held-back removals start as a warning and become an error only if they persist.
 func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	for _, tc := range []struct {
-		name  string
-		mends func(w *fixture) // runs after the first warning
-		worst status.Severity
-		said  []string
+		name   string
+		mends  func(w *fixture) // runs after the first warning
+		worst  status.Severity
+		logged []string
 	}{
 		{"their rows go, too", func(w *fixture) {
 			for id := range agent.ID(40) {
@@ -52,17 +52,17 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				if got := w.board.Worst(); got != tc.worst {
 					t.Errorf("in the end: %v, want %v", got, tc.worst)
 				}
-				var said []string
+				var logged []string
 				for line := range strings.Lines(lines.String()) {
 					for _, end := range []string{"kept for the time being", "no longer held back", "not removed"} {
 						if strings.Contains(line, end) {
 							level, _, _ := strings.Cut(line[strings.Index(line, "level=")+len("level="):], " ")
-							said = append(said, level+" "+end)
+							logged = append(logged, level+" "+end)
 						}
 					}
 				}
-				if strings.Join(said, "; ") != strings.Join(tc.said, "; ") {
-					t.Errorf("said %q, want %q", said, tc.said)
+				if strings.Join(logged, "; ") != strings.Join(tc.logged, "; ") {
+					t.Errorf("said %q, want %q", logged, tc.logged)
 				}
 			})
 		})

@@ -103,7 +103,7 @@ func (r *Reconciler) readKeys(known agentRows) (diff *keyDiff, info fs.FileInfo,
 func (r *keyDiff) add(known agentRows, k agent.Key) bool {
 	switch at := known.find(k.ID); {
 	case at == nil:
-		if _, again := r.missing[k.ID]; again {
+		if _, duplicate := r.missing[k.ID]; duplicate {
 			return false
 		}
 		r.missing[k.ID] = k

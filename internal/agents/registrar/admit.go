@@ -74,11 +74,11 @@ func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denia
 	}
 	changes := make([]change, 0, 1+len(replaced))
 	for _, old := range replaced {
-		now, there := m.cfg.Keys.ByID(old.ID)
+		now, exists := m.cfg.Keys.ByID(old.ID)
 		switch {
 		case old.ID == entry.ID:
 			m.rows.apply(ctx, deletion(old)) // the old row must go before the new one is inserted
-		case there && !now.Secret.Equal(old.Secret):
+		case exists && !now.Secret.Equal(old.Secret):
 			m.rows.unreserve(1) // another agent has taken over the id and its row
 		default:
 			m.holds.end(old.ID)
@@ -155,8 +155,8 @@ func (m *Master) placeLocked(ctx context.Context, w candidate, patient bool) (en
 // (docs/enrolment.md §5, §9) and returns the agents to replace. If wait isn't nil, the
 // caller must wait for that hold and then call removeWaiter.
 func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replace []keystore.Entry, wait *hold, d *denial) {
-	look := func(old keystore.Entry, there bool, deny func(candidate) *denial) {
-		if !there || wait != nil || d != nil || contains(replace, old) {
+	check := func(old keystore.Entry, exists bool, deny func(candidate) *denial) {
+		if !exists || wait != nil || d != nil || contains(replace, old) {
 			return
 		}
 		v := m.judge(ctx, old, w, patient)
@@ -171,27 +171,27 @@ func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replac
 		}
 	}
 	if w.id != "" {
-		old, there := m.cfg.Keys.ByID(w.id)
-		look(old, there, idTaken)
+		old, exists := m.cfg.Keys.ByID(w.id)
+		check(old, exists, idTaken)
 	}
 	if d == nil && w.badAddress {
 		d = noAddress(w)
 	}
 	if w.checksAddress() {
-		old, there := m.cfg.Keys.ByBareAddress(w.address.Asked)
-		look(old, there, addressTaken)
+		old, exists := m.cfg.Keys.ByBareAddress(w.address.Asked)
+		check(old, exists, addressTaken)
 	}
 	if d == nil && wait == nil && w.name == m.cfg.HostName {
 		d = ownName(w)
 	}
-	old, there := m.cfg.Keys.ByName(w.name)
-	look(old, there, nameTaken)
+	old, exists := m.cfg.Keys.ByName(w.name)
+	check(old, exists, nameTaken)
 	return replace, wait, d
 }
 
 func contains(list []keystore.Entry, e keystore.Entry) bool {
-	for _, one := range list {
-		if one.ID == e.ID {
+	for _, other := range list {
+		if other.ID == e.ID {
 			return true
 		}
 	}

@@ -47,8 +47,8 @@ func (m *Master) dispatch(ctx context.Context, data []byte, from string) enrolme
 	case enrolment.FunctionRemove:
 		return m.answerRemove(ctx, id, message.Arguments.Purge, from)
 	case enrolment.FunctionGet:
-		entry, there := m.cfg.Keys.ByID(id)
-		if !there {
+		entry, exists := m.cfg.Keys.ByID(id)
+		if !exists {
 			return refused(enrolment.CodeUnknownID)
 		}
 		return answerOf(entry, entry.Address)
@@ -108,7 +108,7 @@ func (m *Master) remove(ctx context.Context, id string, purge bool, only *keysto
 		return entry, err
 	}
 	defer release()
-	if now, there := m.cfg.Keys.ByID(id); only != nil && (!there || !now.Secret.Equal(only.Secret)) {
+	if now, exists := m.cfg.Keys.ByID(id); only != nil && (!exists || !now.Secret.Equal(only.Secret)) {
 		return entry, keystore.ErrUnknown
 	}
 	if !m.rows.reserve(1) {
@@ -154,7 +154,7 @@ func (m *Master) confirm(ids string) enrolment.Answer {
 	answer := enrolment.Answer{Text: textConfirmed}
 	for id := range strings.SplitSeq(ids, ",") {
 		m.holds.end(id)
-		if _, there := m.cfg.Keys.ByID(id); !there {
+		if _, exists := m.cfg.Keys.ByID(id); !exists {
 			answer = refused(enrolment.CodeUnknownID)
 		}
 	}
@@ -164,8 +164,8 @@ func (m *Master) confirm(ids string) enrolment.Answer {
 
 // answerRenew restarts the hold of an agent whose key a worker is about to deliver.
 func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
-	entry, there := m.cfg.Keys.ByID(id)
-	if !there {
+	entry, exists := m.cfg.Keys.ByID(id)
+	if !exists {
 		return refused(enrolment.CodeUnknownID)
 	}
 	switch kept, err := m.renewHold(ctx, entry); {
@@ -192,8 +192,8 @@ func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, err
 // hold starts to hold entry. It returns false if the entry no longer exists.
 func (m *Master) hold(entry keystore.Entry) bool {
 	m.holds.add(entry, time.Now())
-	now, there := m.cfg.Keys.ByID(entry.ID)
-	if !there || !now.Secret.Equal(entry.Secret) {
+	now, exists := m.cfg.Keys.ByID(entry.ID)
+	if !exists || !now.Secret.Equal(entry.Secret) {
 		m.holds.end(entry.ID)
 		return false
 	}

@@ -320,8 +320,8 @@ func TestForce(t *testing.T) {
 			if !strings.Contains(w.log.String(), tt.logged) {
 				t.Error(w.log)
 			}
-			_, there := w.db.row(1)
-			if live := w.liveKeys(t); len(live) != 1 || there == tt.replaced || w.db.len() != 1 {
+			_, exists := w.db.row(1)
+			if live := w.liveKeys(t); len(live) != 1 || exists == tt.replaced || w.db.len() != 1 {
 				t.Error(live, w.db.rows)
 			}
 		})
@@ -368,8 +368,8 @@ func TestForce_SpecialCases(t *testing.T) {
 		if got := w.send(t, `{"function":"add","arguments":{"name":"web-02","ip":"any","id":"001"}}`); !strings.Contains(got, `"error":0`) {
 			t.Error(got)
 		}
-		if row, there := w.db.row(1); !there || row.Name != "web-02" {
-			t.Error(row, there)
+		if row, exists := w.db.row(1); !exists || row.Name != "web-02" {
+			t.Error(row, exists)
 		}
 	})
 }
@@ -400,7 +400,7 @@ func TestWorker_Retries(t *testing.T) {
 			return nil, errors.New("Error 1013 - Unable to connect with socket: auth")
 		}})
 		r := request(t, line("web-01"))
-		told := func(want string, attempts int, took time.Duration) {
+		wantRefusal := func(want string, attempts int, took time.Duration) {
 			t.Helper()
 			asked = 0
 			start := time.Now()
@@ -410,13 +410,13 @@ func TestWorker_Retries(t *testing.T) {
 				t.Errorf("%v after %d attempts and %v", err, asked, time.Since(start))
 			}
 		}
-		told("Cannot comunicate with master", 10, 9*time.Second)
+		wantRefusal("Cannot comunicate with master", 10, 9*time.Second)
 		for _, answer := range []string{"", "x", `{"data":{}}`, `{"error":0}`, `{"error":0,"data":{"id":"001"}}`} {
 			answers = []string{answer}
-			told("Invalid message format", 4, 3*time.Second)
+			wantRefusal("Invalid message format", 4, 3*time.Second)
 		}
 		answers = []string{`{"error":9008,"message":"Duplicate name"}`}
-		told("Duplicate name", 4, 3*time.Second)
+		wantRefusal("Duplicate name", 4, 3*time.Second)
 		answers = []string{`{"error":0,"data":{"id":"007","key":"0f1e"}}`}
 		reg, err := w.Register(t.Context(), request(t, line("web-01", "IP:'10.0.0.7/32'")), "192.0.2.7")
 		if err != nil || string(reg.Answer()) != "OSSEC K:'007 web-01 10.0.0.7/32 0f1e'" || reg.Entry.Address != "10.0.0.7" {

@@ -156,7 +156,7 @@ func (w *fixture) check(t *testing.T, h *history, kept bool) {
 			t.Errorf("%s and %s have the address %s", before, id, e.Address)
 		}
 		addresses[e.Address] = id
-		if row, there := w.db.row(numericID(e)); !there || row.Name != e.Name || !row.Key.Equal(e.Secret) {
+		if row, exists := w.db.row(numericID(e)); !exists || row.Name != e.Name || !row.Key.Equal(e.Secret) {
 			t.Errorf("agent %s has the row %v", id, row)
 		}
 		if h.removed[id] {
@@ -164,7 +164,7 @@ func (w *fixture) check(t *testing.T, h *history, kept bool) {
 		}
 	}
 	for id := range h.given {
-		if _, there := live[id]; kept && !there && !h.removed[id] {
+		if _, exists := live[id]; kept && !exists && !h.removed[id] {
 			t.Errorf("agent %s has been given a key that is gone", id)
 		}
 	}

@@ -110,8 +110,8 @@ func (d *fakeDatabase) setState(id agent.ID, e enrolment.Existing) {
 func (d *fakeDatabase) row(id agent.ID) (NewAgent, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	a, there := d.rows[id]
-	return a, there
+	a, exists := d.rows[id]
+	return a, exists
 }
 
 func (d *fakeDatabase) len() int {

@@ -47,7 +47,7 @@ func newHoldSet(limit int) *holdSet {
 
 // add starts a hold for entry, replacing any earlier hold of the same id.
 func (h *holdSet) add(entry keystore.Entry, since time.Time) {
-	one := &hold{entry: entry, since: since, ended: make(chan struct{})}
+	held := &hold{entry: entry, since: since, ended: make(chan struct{})}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(h.byID[entry.ID])
@@ -55,7 +55,7 @@ func (h *holdSet) add(entry keystore.Entry, since time.Time) {
 	for h.order.Len() >= h.limit {
 		h.endLocked(h.order.Front())
 	}
-	h.byID[entry.ID] = h.order.PushBack(one)
+	h.byID[entry.ID] = h.order.PushBack(held)
 }
 
 // find returns the hold of entry, or nil if it isn't held.
@@ -64,8 +64,8 @@ func (h *holdSet) find(entry keystore.Entry) *hold {
 	defer h.mu.Unlock()
 	h.expireLocked()
 	if e := h.byID[entry.ID]; e != nil {
-		if one := e.Value.(*hold); one.entry.Secret.Equal(entry.Secret) {
-			return one
+		if held := e.Value.(*hold); held.entry.Secret.Equal(entry.Secret) {
+			return held
 		}
 	}
 	return nil
@@ -80,22 +80,22 @@ func (h *holdSet) end(id string) {
 
 // addWaiter registers a request that will wait for a hold to settle. It returns false
 // if too many requests are waiting already.
-func (h *holdSet) addWaiter(one *hold) bool {
+func (h *holdSet) addWaiter(held *hold) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if one.waiters >= maxWaitersPerHold || h.waiters >= maxWaiters {
+	if held.waiters >= maxWaitersPerHold || h.waiters >= maxWaiters {
 		return false
 	}
-	one.waiters++
+	held.waiters++
 	h.waiters++
 	return true
 }
 
 // removeWaiter undoes a successful addWaiter.
-func (h *holdSet) removeWaiter(one *hold) {
+func (h *holdSet) removeWaiter(held *hold) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	one.waiters--
+	held.waiters--
 	h.waiters--
 }
 
@@ -112,8 +112,8 @@ func (h *holdSet) snapshot() (list []savedHold) {
 	defer h.mu.Unlock()
 	h.expireLocked()
 	for e := h.order.Front(); e != nil; e = e.Next() {
-		one := e.Value.(*hold)
-		list = append(list, savedHold{one.entry.ID, one.since})
+		held := e.Value.(*hold)
+		list = append(list, savedHold{held.entry.ID, held.since})
 	}
 	return list
 }
@@ -128,7 +128,7 @@ func (h *holdSet) endLocked(e *list.Element) {
 	if e == nil {
 		return
 	}
-	one := h.order.Remove(e).(*hold)
-	delete(h.byID, one.entry.ID)
-	close(one.ended)
+	held := h.order.Remove(e).(*hold)
+	delete(h.byID, held.entry.ID)
+	close(held.ended)
 }

@@ -139,7 +139,7 @@ func TestHeld_WithoutDatabase(t *testing.T) {
 		e := w.enrol(t, line("web-01"))
 		w.db.setError(nil)
 		advance(time.Minute)
-		if row, there := w.db.row(numericID(e)); !there || w.db.len() != 1 {
+		if row, exists := w.db.row(numericID(e)); !exists || w.db.len() != 1 {
 			t.Error(row, w.db.rows)
 		}
 	}, noReplacing)

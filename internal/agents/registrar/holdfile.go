@@ -40,9 +40,9 @@ func (m *Master) loadHolds() {
 		m.log.Warn("Can't read the list of unconfirmed registrations; their agents may be refused if they enrol again.", slog.Any("err", err))
 	}
 	settled := time.Now().Add(-settleTime) // no delivery of these keys is in progress any more
-	for _, one := range left {
-		if e, there := m.cfg.Keys.ByID(one.ID); there {
-			m.holds.add(e, earlier(one.Since, settled))
+	for _, saved := range left {
+		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
+			m.holds.add(e, earlier(saved.Since, settled))
 		}
 	}
 }

@@ -42,11 +42,11 @@ type journal struct {
 // groupsOf returns one journal entry for each change.
 func groupsOf(changes []change) (list []journalEntry) {
 	for _, c := range changes {
-		one := journalEntry{ID: c.entry.ID}
+		entry := journalEntry{ID: c.entry.ID}
 		if c.insert != nil {
-			one.Groups = c.insert.Groups
+			entry.Groups = c.insert.Groups
 		}
-		list = append(list, one)
+		list = append(list, entry)
 	}
 	return list
 }
@@ -132,12 +132,12 @@ func (j *journal) compactLocked(waiting []change, sync bool) {
 func finalGroups(changes []change) (list []journalEntry) {
 	all := groupsOf(changes)
 	last := make(map[string]int, len(all))
-	for i, one := range all {
-		last[one.ID] = i
+	for i, entry := range all {
+		last[entry.ID] = i
 	}
-	for i, one := range all {
-		if last[one.ID] == i && len(one.Groups) > 0 {
-			list = append(list, one)
+	for i, entry := range all {
+		if last[entry.ID] == i && len(entry.Groups) > 0 {
+			list = append(list, entry)
 		}
 	}
 	return list
@@ -157,17 +157,17 @@ func (j *journal) read() (list []journalEntry, err error) {
 	defer f.Close()
 	places := map[string]int{}
 	for in := json.NewDecoder(f); err == nil; {
-		var some []journalEntry
-		if err = in.Decode(&some); err != nil {
+		var entries []journalEntry
+		if err = in.Decode(&entries); err != nil {
 			break
 		}
-		for _, one := range some {
-			at, known := places[one.ID]
+		for _, entry := range entries {
+			at, known := places[entry.ID]
 			if !known {
 				at = len(list)
-				places[one.ID], list = at, append(list, one)
+				places[entry.ID], list = at, append(list, entry)
 			}
-			list[at] = one
+			list[at] = entry
 		}
 	}
 	if !errors.Is(err, io.EOF) {
@@ -184,12 +184,12 @@ func (m *Master) loadJournal() {
 		m.log.Warn("Can't read the saved groups of new agents; some agents may have to be assigned to their groups again.", slog.Any("err", err))
 	}
 	var changes []change
-	for _, one := range list {
-		e, there := m.cfg.Keys.ByID(one.ID)
-		if len(one.Groups) == 0 || !there || !m.rows.reserve(1) {
+	for _, entry := range list {
+		e, exists := m.cfg.Keys.ByID(entry.ID)
+		if len(entry.Groups) == 0 || !exists || !m.rows.reserve(1) {
 			continue
 		}
-		w := candidate{groups: one.Groups}
+		w := candidate{groups: entry.Groups}
 		if w.address, err = enrolment.ParseAddress(e.Address); err != nil {
 			w.address.Bare = e.Address // another program wrote this address; use it verbatim
 		}

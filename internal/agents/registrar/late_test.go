@@ -28,7 +28,7 @@ func TestRegister_LateAnswer(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second) // the port is delivering the key
-		if e, there := w.keys.ByID(reg.Entry.ID); !there || !e.Same(reg.Entry) {
+		if e, exists := w.keys.ByID(reg.Entry.ID); !exists || !e.Same(reg.Entry) {
 			t.Error("the key that the agent gets is gone")
 		}
 		reg.Delivered()
@@ -48,7 +48,7 @@ func TestRegister_TooLate(t *testing.T) {
 			w.send(t, `{"function":"remove","arguments":{"id":"001","purge":true}}`)
 		})
 		e := w.enrol(t, line("web-01"))
-		if now, there := w.keys.ByID(e.ID); e.ID != "002" || !there || !now.Same(e) {
+		if now, exists := w.keys.ByID(e.ID); e.ID != "002" || !exists || !now.Same(e) {
 			t.Error(e)
 		}
 	}, noReplacing)
@@ -123,8 +123,8 @@ func TestRegister_IDGivenToAnotherMeanwhile(t *testing.T) {
 	old := w.enrol(t, line("web-01"))
 	w.cfg.Keys = &idStealingKeys{w.cfg.Keys, w}
 	w.enrol(t, line("web-01"))
-	if row, there := w.db.row(numericID(old)); !there || row.Name != "other" {
-		t.Error(row, there)
+	if row, exists := w.db.row(numericID(old)); !exists || row.Name != "other" {
+		t.Error(row, exists)
 	}
 	if got := w.rows.slotsUsed(); got != 0 {
 		t.Errorf("%d queue slots are still in use", got)

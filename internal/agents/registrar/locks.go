@@ -25,18 +25,18 @@ func (l *namedLocks) acquire(ctx context.Context, names ...string) (release func
 	names = slices.Compact(names)
 	taken := make([]*lock, 0, len(names))
 	release = func() {
-		for i, one := range taken {
-			one.token <- struct{}{}
-			l.leave(names[i], one)
+		for i, lk := range taken {
+			lk.token <- struct{}{}
+			l.leave(names[i], lk)
 		}
 	}
 	for _, name := range names {
-		one := l.enter(name)
+		lk := l.enter(name)
 		select {
-		case <-one.token:
-			taken = append(taken, one)
+		case <-lk.token:
+			taken = append(taken, lk)
 		case <-ctx.Done():
-			l.leave(name, one)
+			l.leave(name, lk)
 			release()
 			return nil, context.Cause(ctx)
 		}
@@ -47,23 +47,23 @@ func (l *namedLocks) acquire(ctx context.Context, names ...string) (release func
 func (l *namedLocks) enter(name string) *lock {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	one := l.named[name]
-	if one == nil {
-		one = &lock{token: make(chan struct{}, 1)}
-		one.token <- struct{}{}
+	lk := l.named[name]
+	if lk == nil {
+		lk = &lock{token: make(chan struct{}, 1)}
+		lk.token <- struct{}{}
 		if l.named == nil {
 			l.named = make(map[string]*lock)
 		}
-		l.named[name] = one
+		l.named[name] = lk
 	}
-	one.users++
-	return one
+	lk.users++
+	return lk
 }
 
-func (l *namedLocks) leave(name string, one *lock) {
+func (l *namedLocks) leave(name string, lk *lock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if one.users--; one.users == 0 {
+	if lk.users--; lk.users == 0 {
 		delete(l.named, name)
 	}
 }

@@ -56,9 +56,9 @@ func TestMaster_SavesPendingRows(t *testing.T) {
 		w.db.setError(nil)
 		w = openFixture(t, w.dir, w.db)
 		advance(time.Minute)
-		row, there := w.db.row(1)
-		if !there || row.RegisterIP != "10.0.0.0" || agent.GroupsText(row.Groups) != "web,default" || w.db.len() != 1 {
-			t.Error(row, there, w.db.rows)
+		row, exists := w.db.row(1)
+		if !exists || row.RegisterIP != "10.0.0.0" || agent.GroupsText(row.Groups) != "web,default" || w.db.len() != 1 {
+			t.Error(row, exists, w.db.rows)
 		}
 		w.stop()
 		w = openFixture(t, w.dir, newFakeDatabase())
@@ -114,7 +114,7 @@ func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 				t.Errorf("agent %s is in %v, want %s", id, row.Groups, want)
 			}
 		}
-		if row, there := db.row(2); there {
+		if row, exists := db.row(2); exists {
 			t.Errorf("a removed agent has the groups %v", row.Groups)
 		}
 		if _, err := os.Stat(filepath.Join(w.dir, journalPath)); !errors.Is(err, os.ErrNotExist) {

@@ -121,8 +121,8 @@ func (r *rowWriter) hasBacklog() bool {
 func (r *rowWriter) insertPending(e keystore.Entry) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	its := func(c change) bool { return c.insert != nil && c.entry.ID == e.ID && c.entry.Secret.Equal(e.Secret) }
-	return slices.ContainsFunc(r.waiting, its) || slices.ContainsFunc(r.retrying, its)
+	insertsEntry := func(c change) bool { return c.insert != nil && c.entry.ID == e.ID && c.entry.Secret.Equal(e.Secret) }
+	return slices.ContainsFunc(r.waiting, insertsEntry) || slices.ContainsFunc(r.retrying, insertsEntry)
 }
 
 // postpone moves changes into their reserved queue slots and records them in the
@@ -187,7 +187,7 @@ func (r *rowWriter) applyOne(ctx context.Context, c change) error {
 	}
 	defer done()
 	if c.insert != nil {
-		if now, there := r.keys.ByID(c.entry.ID); !there || !now.Secret.Equal(c.entry.Secret) {
+		if now, exists := r.keys.ByID(c.entry.ID); !exists || !now.Secret.Equal(c.entry.Secret) {
 			return nil // the agent has been removed meanwhile
 		}
 		return r.agents.Insert(ctx, *c.insert)
@@ -207,7 +207,7 @@ func (r *rowWriter) applyOne(ctx context.Context, c change) error {
 func (r *rowWriter) sharesRow(e keystore.Entry) bool {
 	for digits := 1; digits <= maxIDDigits; digits++ {
 		id := fmt.Sprintf("%0*d", digits, numericID(e))
-		if _, there := r.keys.ByID(id); there && id != e.ID {
+		if _, exists := r.keys.ByID(id); exists && id != e.ID {
 			return true
 		}
 	}
@@ -299,13 +299,13 @@ func (r *rowWriter) putBack(failed []change, taken int) {
 	r.mu.Lock()
 	r.reserved -= taken
 	r.retrying = nil
-	again := make(map[string]bool, len(failed))
+	requeued := make(map[string]bool, len(failed))
 	for _, c := range failed {
-		again[c.entry.ID] = true
+		requeued[c.entry.ID] = true
 	}
 	var before, after []change
 	for _, c := range r.waiting {
-		if again[c.entry.ID] {
+		if requeued[c.entry.ID] {
 			after = append(after, c)
 		} else {
 			before = append(before, c)

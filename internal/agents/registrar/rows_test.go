@@ -43,7 +43,7 @@ func TestRows_DatabaseOutage(t *testing.T) {
 			t.Errorf("%d keys, %d rows", len(live), w.db.len())
 		}
 		for _, e := range live {
-			if row, there := w.db.row(numericID(e)); !there || !row.Key.Equal(e.Secret) || row.Groups[0] != "web" {
+			if row, exists := w.db.row(numericID(e)); !exists || !row.Key.Equal(e.Secret) || row.Groups[0] != "web" {
 				t.Errorf("%v: %v", e, row)
 			}
 		}
@@ -121,8 +121,8 @@ func TestRows_Shared(t *testing.T) {
 	}
 	for i, id := range []string{"001", "00000001", "1"} {
 		w.send(t, `{"function":"remove","arguments":{"id":"`+id+`"}}`)
-		if _, there := w.db.row(1); there != (i < 2) {
-			t.Errorf("after the removal of %s the row is there: %t", id, there)
+		if _, exists := w.db.row(1); exists != (i < 2) {
+			t.Errorf("after the removal of %s the row is there: %t", id, exists)
 		}
 	}
 }
