@@ -9,10 +9,11 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// errJSON is returned for a text that is not the JSON of docs/agentdb.md §5.
+// errJSON is returned for text that isn't valid in the socket's JSON dialect
+// (docs/agentdb.md §5).
 var errJSON = errors.New("not JSON")
 
-// maxDepth is how deep lists and objects may be nested.
+// maxDepth limits the nesting of lists and objects.
 const maxDepth = 1000
 
 type kind uint8
@@ -27,15 +28,15 @@ const (
 	kindObject
 )
 
-// bytesPerNode is how short the values of a document are, on average, for which
-// there is room at once. Assignments of agents to groups have 7.6 bytes a value.
+// bytesPerNode is the assumed average length of a value, used to size the first
+// allocation. A set-agent-groups request has 7.6 bytes per value.
 const bytesPerNode = 7
 
-// document is a decoded argument: its values in the order of the text, which
-// makes a few allocations of any document. The first is the root.
+// document is a parsed JSON argument. All its values are in one slice, in text order
+// and with the root first, so parsing needs only a few allocations.
 type document struct {
 	nodes []node
-	most  int // values that there can be
+	most  int // upper bound on the number of values
 }
 
 type node struct {
@@ -53,18 +54,18 @@ type value struct {
 	n int32
 }
 
-// newDocument has room for the values of a text, as many as its punctuation lets
-// expect. Where these would be shorter than values are, there may well be fewer:
-// then more room is made as they come.
+// newDocument returns an empty document with capacity for the values of text, estimated
+// from its punctuation. The estimate is capped by bytesPerNode, so that a text full of
+// commas doesn't cause a large allocation.
 func newDocument(text string) *document {
-	// No value is without one of these before it, save the first.
+	// Every value except the root follows one of these characters.
 	most := 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
 	return &document{nodes: make([]node, 0, min(most, 16+len(text)/bytesPerNode)), most: most}
 }
 
-// decode reads a whole text. It is tolerant where the original is: numbers with
-// leading zeros, control characters and bytes that are no UTF-8 in strings, any
-// control character as white space (docs/agentdb.md §5).
+// decode parses a complete JSON text. Like Wazuh, it accepts numbers with leading
+// zeros, control characters and invalid UTF-8 in strings, and any control character as
+// white space (docs/agentdb.md §5).
 func decode(text string) (value, error) {
 	p := newParser(text)
 	if p.value(0); p.End() != nil {
@@ -86,8 +87,8 @@ func (v value) node() *node { return &v.d.nodes[v.n] }
 
 func (v value) is(k kind) bool { return v.d != nil && v.node().kind == k }
 
-// get is the first member of an object whose name is equal, upper and lower case
-// of the letters A to Z being the same.
+// get returns the first member of an object with the given name, ignoring ASCII case.
+// It returns the zero value if there is none.
 func (v value) get(name string) value {
 	if !v.is(kindObject) {
 		return value{}
@@ -100,7 +101,7 @@ func (v value) get(name string) value {
 	return value{}
 }
 
-// each walks the members of a list or an object.
+// each iterates over the members of a list or an object.
 func (v value) each(yield func(value) bool) {
 	if v.d == nil {
 		return
@@ -112,7 +113,7 @@ func (v value) each(yield func(value) bool) {
 	}
 }
 
-// text is the value of a string.
+// text returns the value of a string, and false for any other kind.
 func (v value) text() (string, bool) {
 	if !v.is(kindString) {
 		return "", false
@@ -120,7 +121,7 @@ func (v value) text() (string, bool) {
 	return v.node().text, true
 }
 
-// optional is the value of a string, nil for all else.
+// optional returns a pointer to the value of a string, or nil for any other kind.
 func (v value) optional() *string {
 	if s, ok := v.text(); ok {
 		return &s
@@ -128,7 +129,8 @@ func (v value) optional() *string {
 	return nil
 }
 
-// int is the value of a number, cut to 32 bits.
+// int returns the integer part of a number, clamped to 32 bits, and false for any other
+// kind.
 func (v value) int() (int32, bool) {
 	if !v.is(kindNumber) {
 		return 0, false

@@ -90,7 +90,7 @@ func TestNumber(t *testing.T) {
 	}
 }
 
-// Whatever strict JSON is, is read alike.
+// FuzzDecode checks that decode agrees with encoding/json on valid JSON.
 func FuzzDecode(f *testing.F) {
 	for _, s := range []string{`{"id":1,"a":[true,null,"\u00e9"]}`, `[1e5,-0.5]`, `"\ud83d\ude00"`, `{"a":{"a":{}}}`, "\xff"} {
 		f.Add(s)
@@ -101,7 +101,7 @@ func FuzzDecode(f *testing.F) {
 		if len(text) > 1000 || json.Unmarshal([]byte(text), &want) != nil {
 			return
 		}
-		if err != nil && !strings.Contains(text, `\u`) { // half a surrogate pair is no mistake there
+		if err != nil && !strings.Contains(text, `\u`) { // unlike decode, encoding/json accepts unpaired surrogates
 			t.Fatalf("refused %q", text)
 		}
 		if err == nil {
@@ -133,13 +133,13 @@ func compare(t *testing.T, v value, want any) {
 	}
 }
 
-// What a text makes us hold follows from the values in it, not from what could
-// be values.
+// The memory for a document depends on the values that it really has, not on its
+// punctuation.
 func TestDecode_RoomFollowsTheValues(t *testing.T) {
 	const length, first = requestBytes, 17 + requestBytes/bytesPerNode
 	for name, c := range map[string]struct {
 		text string
-		most int // values there is room for
+		most int // largest acceptable capacity, in values
 	}{
 		"commas":             {"[" + strings.Repeat(",", length), first},
 		"commas in a string": {`["` + strings.Repeat(",", length) + `"]`, first},
@@ -149,7 +149,7 @@ func TestDecode_RoomFollowsTheValues(t *testing.T) {
 		"as many as fit":     {"[" + strings.Repeat("1,", length/2) + "1]", length/2 + 2},
 	} {
 		p := newParser(c.text)
-		p.value(0) // that some are not JSON is not the point
+		p.value(0) // some of the texts are invalid, which doesn't matter here
 		if got := cap(p.nodes); got > c.most {
 			t.Errorf("%s: room for %d values, want at most %d", name, got, c.most)
 		}

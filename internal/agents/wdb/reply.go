@@ -6,8 +6,8 @@ import (
 	"testudo/internal/agents/agentdb"
 )
 
-// replyBytes is the longest reply; a longer one is cut to it, which clients take
-// as a sign to ask for less (docs/agentdb.md §2).
+// replyBytes is the maximum size of a reply. A longer reply is truncated to it; clients
+// recognise that size and ask for less (docs/agentdb.md §2).
 const replyBytes = 65536
 
 // reply is the text of an answer (docs/agentdb.md §4).
@@ -19,7 +19,7 @@ func okText(payload string) reply { return append(reply("ok "), payload...) }
 
 func fail(text string) reply { return append(reply("err "), text...) }
 
-// page is rows, of which more may wait.
+// page returns the reply for a page of rows: "due" if another page follows, else "ok".
 func page(p agentdb.Page) reply {
 	word := "ok "
 	if p.More {
@@ -28,7 +28,7 @@ func page(p agentdb.Page) reply {
 	return append(append(make(reply, 0, len(word)+len(p.JSON)+1), word...), p.JSON...)
 }
 
-// near is fail with the beginning of the text that is at fault.
+// near returns an error reply that quotes the first 32 bytes of the invalid text.
 func near(what, text string) reply {
 	return fail(what + ", near '" + text[:min(len(text), 32)] + "'")
 }
@@ -39,11 +39,11 @@ func badJSON(text string) reply { return near("Invalid JSON syntax", text) }
 
 func badData(text string) reply { return near("Invalid JSON data", text) }
 
-// failed tells whether the answer says that something went wrong.
+// failed reports whether r is an error reply.
 func (r reply) failed() bool { return len(r) >= 3 && string(r[:3]) == "err" }
 
-// number is a plain number of an argument: leading digits, 0 for anything else
-// (docs/agentdb.md §7.1). digits is false when there are none.
+// number parses the integer at the start of text, like C's atoi (docs/agentdb.md §7.1).
+// If there are no digits, it returns 0 and false.
 func number(text string) (n int64, digits bool) {
 	for len(text) > 0 && (text[0] == ' ' || text[0] >= '\t' && text[0] <= '\r') {
 		text = text[1:]
@@ -59,7 +59,7 @@ func number(text string) (n int64, digits bool) {
 	if end == first {
 		return 0, false
 	}
-	// Out of range gives the nearest number that there is.
+	// ParseInt clamps a number that is out of range.
 	n, err := strconv.ParseInt(text[:end], 10, 64)
 	return n, err == nil || n != 0
 }
