@@ -34,7 +34,7 @@ func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
 
 func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
 	reader, err := nodedb.Open(ctx, dir)
-	if errors.Is(err, wdb.ErrNobody) {
+	if errors.Is(err, wdb.ErrNoServer) {
 		return nil, fmt.Errorf("nothing is known of the agents of %s: %w", dir, err)
 	}
 	return reader, err

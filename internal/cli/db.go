@@ -67,7 +67,7 @@ func (c *dbBackupCmd) Run(e *env) error {
 // makeBackup has whoever serves the database save it, else does it itself.
 func makeBackup(ctx context.Context, dir string) (path string, err error) {
 	conn, err := wdb.ConnectHome(ctx, dir)
-	if errors.Is(err, wdb.ErrNobody) {
+	if errors.Is(err, wdb.ErrNoServer) {
 		return backupFile(ctx, dir)
 	}
 	if err != nil {
@@ -159,7 +159,7 @@ func (c *dbRestoreCmd) choose(dir string) (string, error) {
 // does it itself. What the report says of Saved is what is asked for.
 func restoreBackup(ctx context.Context, dir string, report *restoreReport) error {
 	conn, err := wdb.ConnectHome(ctx, dir)
-	if errors.Is(err, wdb.ErrNobody) {
+	if errors.Is(err, wdb.ErrNoServer) {
 		report.Damaged, err = restoreFile(ctx, dir, report.Restored, report.Saved)
 		report.Saved = report.Saved && report.Damaged == ""
 		return err

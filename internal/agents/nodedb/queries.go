@@ -100,7 +100,7 @@ func (q sqlBackend) counts(ctx context.Context) (c Counts, err error) {
 
 func (q sqlBackend) close() error { return q.conn.Close() }
 
-// ErrNoFile is returned, together with wdb.ErrNobody, for a home without a database.
+// ErrNoFile is returned, together with wdb.ErrNoServer, for a home without a database.
 var ErrNoFile = errors.New("the node has not run")
 
 // fileBackend reads the database file directly.

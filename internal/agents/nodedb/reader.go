@@ -45,13 +45,13 @@ type Reader struct {
 
 // Open returns a Reader for the database in a home. It uses the socket if a process
 // serves it, and the database file otherwise. If neither is available, the error is
-// wdb.ErrNobody.
+// wdb.ErrNoServer.
 func Open(ctx context.Context, home string) (*Reader, error) {
 	conn, err := wdb.ConnectHome(ctx, home)
 	if err == nil {
 		return &Reader{conn: conn, origin: Served}, nil
 	}
-	if !errors.Is(err, wdb.ErrNobody) {
+	if !errors.Is(err, wdb.ErrNoServer) {
 		return nil, err
 	}
 	file, fileErr := openFile(ctx, filepath.Join(home, FilePath))

@@ -18,7 +18,7 @@ func cannotOpen(name string) func(context.Context, string) reply {
 }
 
 // handleAgent answers "agent ID VERB ..." (docs/agentdb.md §3).
-func (s *Server) ofOneAgent(ctx context.Context, rest string) reply {
+func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	word, rest, found := cut(rest)
 	if !found {
 		return badQuery(word)
@@ -32,7 +32,7 @@ func (s *Server) ofOneAgent(ctx context.Context, rest string) reply {
 		defer cancel()
 		p, err := s.store.AgentName(timed, agentID(id))
 		if err != nil {
-			return s.broken(err)
+			return s.errorReply(err)
 		}
 		if int64(agentID(id)) != id || string(p.JSON) == "[]" {
 			return fail("Agent not found")
@@ -57,16 +57,16 @@ func strictID(word string) (int64, bool) {
 
 // noOp answers the verbs that control Wazuh's transactions. There is nothing to do,
 // because every write is committed before its reply is sent.
-func settled(context.Context, string) reply { return ok() }
+func noOp(context.Context, string) reply { return ok() }
 
 func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
 	const text = "Cannot execute SQL query"
 	if s.inv == nil {
 		return noDatabase(id)
 	}
-	release, err := s.agentQueries.take(ctx)
+	release, err := s.agentQueries.acquire(ctx)
 	if err != nil {
-		return s.orText(err, text)
+		return s.okOrFail(err, text)
 	}
 	defer release()
 	rows, err := s.inv.SQL(ctx, id, args)
@@ -79,7 +79,7 @@ func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
 	case errors.Is(err, inventory.ErrWriteRefused):
 		return fail(text + "; statements that write are refused here (setting agentdb.sql_writes)")
 	}
-	return s.orText(err, text)
+	return s.okOrFail(err, text)
 }
 
 func noDatabase(id agent.ID) reply {
@@ -114,7 +114,7 @@ func (s *Server) rootcheck(ctx context.Context, id agent.ID, args string) reply 
 	case "delete":
 		if s.inv != nil && s.inv.Exists(id) {
 			if _, err := s.inv.SQL(ctx, id, "DELETE FROM pm_event"); err != nil {
-				return s.orText(err, "Error deleting rootcheck PM tuple")
+				return s.okOrFail(err, "Error deleting rootcheck PM tuple")
 			}
 		}
 		return okText("0")
@@ -135,7 +135,7 @@ func (s *Server) removeFile(ctx context.Context, id agent.ID, _ string) reply {
 }
 
 // handleWazuhDB answers "wazuhdb VERB ..." (docs/agentdb.md §13).
-func (s *Server) ofFiles(ctx context.Context, rest string) reply {
+func (s *Server) handleWazuhDB(ctx context.Context, rest string) reply {
 	if name, _, found := cut(rest); found && name != "remove" {
 		return fail("No agents id provided")
 	}

@@ -16,7 +16,7 @@ func agentID(n int64) agent.ID { return agent.ID(min(max(n, math.MinInt32), math
 
 // byAgentID returns the handler of a query whose only argument is an agent id. An
 // argument that is not a number counts as 0.
-func (s *Server) ofAgent(query func(*store, context.Context, agent.ID) (agentdb.Page, error)) func(context.Context, string) reply {
+func (s *Server) byAgentID(query func(*store, context.Context, agent.ID) (agentdb.Page, error)) func(context.Context, string) reply {
 	return func(ctx context.Context, args string) reply {
 		id, _ := number(args)
 		return s.rows(query(s.store, ctx, agentID(id)))
@@ -133,7 +133,7 @@ func (s *Server) deleteAgent(ctx context.Context, args string) reply {
 	if !digits {
 		return fail(text) // otherwise this would delete agent 0
 	}
-	return s.orText(s.store.DeleteAgent(ctx, agentID(id)), text)
+	return s.okOrFail(s.store.DeleteAgent(ctx, agentID(id)), text)
 }
 
 func (s *Server) findAgent(ctx context.Context, args string) reply {

@@ -21,7 +21,7 @@ func BenchmarkServer_Keepalive(b *testing.B) {
 	w := benchWorld(b, 10000)
 	b.SetParallelism(32)
 	b.RunParallel(func(p *testing.PB) {
-		a := newAsker(b, w.socket)
+		a := newRawClient(b, w.socket)
 		for n := 1; p.Next(); n++ {
 			request := fmt.Sprintf(`global update-keepalive {"id":%d,"connection_status":"active","sync_status":"syncreq"}`, n%10000+1)
 			if got := a.ask(request); got != "ok" {
@@ -36,7 +36,7 @@ func BenchmarkServer_Keepalive(b *testing.B) {
 func BenchmarkServer_SetGroups(b *testing.B) {
 	w := benchWorld(b, 2000)
 	requests := [2]string{groupsRequest(`["default","web"]`), groupsRequest(`["web","default"]`)}
-	a := newAsker(b, w.socket)
+	a := newRawClient(b, w.socket)
 	for n := 0; b.Loop(); n++ {
 		if got := a.ask(requests[n%2]); got != "ok" {
 			b.Fatalf("got %q", got)

@@ -20,34 +20,34 @@ import (
 )
 
 // fakeServer is a database socket whose replies the test supplies.
-type foreign struct {
+type fakeServer struct {
 	t      *testing.T
 	path   string
 	answer func(request string) string // called with mu held
 
-	mu    sync.Mutex
-	asked []string
+	mu       sync.Mutex
+	received []string
 }
 
 // requests returns the requests received since the last call.
-func (f *foreign) requests() []string {
+func (f *fakeServer) requests() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	asked := f.asked
-	f.asked = nil
+	asked := f.received
+	f.received = nil
 	return asked
 }
 
-func newForeign(t *testing.T, answer func(request string) string) *foreign {
+func newFakeServer(t *testing.T, answer func(request string) string) *fakeServer {
 	t.Helper()
 	dir := shortdir.New(t)
-	f := &foreign{t: t, path: filepath.Join(dir, "s"), answer: answer}
+	f := &fakeServer{t: t, path: filepath.Join(dir, "s"), answer: answer}
 	t.Cleanup(f.start())
 	return f
 }
 
 // start serves the socket until stop is called.
-func (f *foreign) start() (stop func()) {
+func (f *fakeServer) start() (stop func()) {
 	f.t.Helper()
 	ln, err := unixsock.Listen(f.path, 0o600, -1, -1)
 	if err != nil {
@@ -60,7 +60,7 @@ func (f *foreign) start() (stop func()) {
 		ended <- server.Serve(ctx, ln, func(_ context.Context, c *unixsock.Conn, request []byte) []byte {
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			f.asked = append(f.asked, string(request))
+			f.received = append(f.received, string(request))
 			reply := f.answer(string(request))
 			if reply == "(hang up)" {
 				c.Hangup()
@@ -77,14 +77,14 @@ func (f *foreign) start() (stop func()) {
 	})
 }
 
-func (f *foreign) dial(o ClientOptions) *Client {
+func (f *fakeServer) dial(o ClientOptions) *Client {
 	c := Dial(f.path, o)
 	f.t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 
 func TestClient_Replies(t *testing.T) {
-	f := newForeign(t, func(request string) string { return request })
+	f := newFakeServer(t, func(request string) string { return request })
 	c := f.dial(ClientOptions{})
 	for reply, want := range map[string]struct {
 		status  Status
@@ -117,8 +117,8 @@ func TestClient_Replies(t *testing.T) {
 	}
 }
 
-func TestClient_NobodyThereThenSomebody(t *testing.T) {
-	f := newForeign(t, func(string) string { return "ok" })
+func TestClient_ServerReplacedOrAbsent(t *testing.T) {
+	f := newFakeServer(t, func(string) string { return "ok" })
 	c := f.dial(ClientOptions{Connections: 1})
 	if err := c.run(t.Context(), "x"); err != nil {
 		t.Fatal(err)
@@ -140,8 +140,8 @@ func TestClient_NobodyThereThenSomebody(t *testing.T) {
 	}
 }
 
-func TestClient_TakesUpAgainAfterARestart(t *testing.T) {
-	f := newForeign(t, func(string) string { return "ok" })
+func TestClient_ReconnectsAfterRestart(t *testing.T) {
+	f := newFakeServer(t, func(string) string { return "ok" })
 	c := f.dial(ClientOptions{Connections: 1})
 	if err := os.Remove(f.path); err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ func TestClient_TakesUpAgainAfterARestart(t *testing.T) {
 
 func TestClient_Bounds(t *testing.T) {
 	release := make(chan struct{})
-	f := newForeign(t, func(request string) string {
+	f := newFakeServer(t, func(request string) string {
 		if request == "wait" {
 			<-release
 		}
@@ -187,7 +187,7 @@ func TestClient_Bounds(t *testing.T) {
 func text(s string) *string { return &s }
 
 func TestExternal_Requests(t *testing.T) {
-	f := newForeign(t, func(string) string { return "ok []" })
+	f := newFakeServer(t, func(string) string { return "ok []" })
 	e := NewExternal(f.dial(ClientOptions{}), nil)
 	ctx := t.Context()
 	for want, do := range map[string]func() error{
@@ -231,7 +231,7 @@ func TestExternal_Requests(t *testing.T) {
 // rows again, before newer ones.
 func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
 	pages := []string{`due [{"id":1},{"id":2}]`, `ok [{"id":3}]`, `ok []`, `ok [{"id":1,"x":2}]`}
-	f := newForeign(t, func(string) string {
+	f := newFakeServer(t, func(string) string {
 		if len(pages) == 0 {
 			return "ok []"
 		}
@@ -271,9 +271,9 @@ func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
 	pending(100, false)
 }
 
-func TestExternal_KeepsOnlySoMuch(t *testing.T) {
+func TestExternal_LimitsUnconfirmedBytes(t *testing.T) {
 	big := `due [{"id":1,"x":"` + strings.Repeat("x", 50_000) + `"}]`
-	f := newForeign(t, func(string) string { return big })
+	f := newFakeServer(t, func(string) string { return big })
 	e := NewExternal(f.dial(ClientOptions{}), nil)
 	e.info.limit = 1 << 20
 	chunks, more, _, err := e.PendingInfo(t.Context(), 1e6)
@@ -290,7 +290,7 @@ func TestExternal_KeepsOnlySoMuch(t *testing.T) {
 }
 
 func TestExternal_AgentLargerThanAPage(t *testing.T) {
-	f := newForeign(t, func(string) string { return "due []" })
+	f := newFakeServer(t, func(string) string { return "due []" })
 	e := NewExternal(f.dial(ClientOptions{}), nil)
 	if _, _, _, err := e.PendingInfo(t.Context(), 10); !errors.Is(err, errStuck) {
 		t.Errorf("got %v", err)
@@ -302,7 +302,7 @@ func TestExternal_AgentLargerThanAPage(t *testing.T) {
 
 func TestExternal_Groups(t *testing.T) {
 	hash := `[{"data":[],"hash":"2196d34b90177314d288df2ea5be4822b7dd8c67"}]`
-	f := newForeign(t, func(request string) string {
+	f := newFakeServer(t, func(request string) string {
 		switch {
 		case strings.Contains(request, "recalculate"):
 			return "ok"
@@ -345,7 +345,7 @@ func TestExternal_Groups(t *testing.T) {
 
 func TestExternal_GroupsOfManyAgents(t *testing.T) {
 	// When a reply is truncated, GroupsOf splits the request in half.
-	f := newForeign(t, func(request string) string {
+	f := newFakeServer(t, func(request string) string {
 		ids := strings.Count(request, ",")
 		if ids > 20 {
 			return strings.Repeat("x", 65536)

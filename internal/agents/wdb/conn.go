@@ -26,8 +26,8 @@ const (
 )
 
 var (
-	// ErrNobody is returned when no process serves a node's database.
-	ErrNobody = errors.New("nobody serves the database")
+	// ErrNoServer is returned when no process serves a node's database.
+	ErrNoServer = errors.New("nobody serves the database")
 	// ErrLost is returned when the connection fails during a call. The command may or
 	// may not have been carried out.
 	ErrLost = errors.New("lost the database")
@@ -70,12 +70,12 @@ type Conn struct {
 	path   string
 }
 
-// Connect connects to the socket at path. It returns ErrNobody if the socket doesn't
+// Connect connects to the socket at path. It returns ErrNoServer if the socket doesn't
 // exist or no process listens on it.
 func Connect(ctx context.Context, path string) (*Conn, error) {
 	c, err := connect(ctx, path)
 	if unixsock.IsUnserved(err) {
-		return nil, fmt.Errorf("%s: %w", path, ErrNobody)
+		return nil, fmt.Errorf("%s: %w", path, ErrNoServer)
 	}
 	return c, err
 }

@@ -9,7 +9,7 @@ import (
 // Unexpected replies are errors, not panics. The error for a refusal omits the
 // request's arguments, which may contain a key.
 func TestConn_OddReplies(t *testing.T) {
-	f := newForeign(t, func(request string) string { return strings.TrimPrefix(request, "global x ") })
+	f := newFakeServer(t, func(request string) string { return strings.TrimPrefix(request, "global x ") })
 	c, err := Connect(t.Context(), f.path)
 	if err != nil {
 		t.Fatal(err)

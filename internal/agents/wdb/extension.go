@@ -38,7 +38,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 	f.Limit = min(size, wanted-1) + 1 // fetch one extra row to learn whether there are more
 	agents, total, err := s.store.Agents(ctx, f)
 	if err != nil {
-		return s.broken(err)
+		return s.errorReply(err)
 	}
 	body := append(strconv.AppendInt([]byte(`{"total":`), int64(total), 10), `,"agents":[`...)
 	more := len(agents) > size
@@ -64,7 +64,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 func shorten(a *agentdb.Agent) {
 	a.Cut = true
 	for _, text := range []*string{&a.Name, &a.IP, &a.Node, &a.Version} {
-		*text = beginning(*text, cutText)
+		*text = truncate(*text, cutText)
 	}
 	left := cutGroups
 	for i, group := range a.Groups {
@@ -76,7 +76,7 @@ func shorten(a *agentdb.Agent) {
 }
 
 // truncate returns at most n bytes of text, without splitting a character.
-func beginning(text string, n int) string {
+func truncate(text string, n int) string {
 	if len(text) <= n {
 		return text
 	}
@@ -89,7 +89,7 @@ func beginning(text string, n int) string {
 func (s *Server) countAgents(ctx context.Context, _ string) reply {
 	c, err := s.store.Counts(ctx)
 	if err != nil {
-		return s.broken(err)
+		return s.errorReply(err)
 	}
 	text, err := json.Marshal(struct {
 		Total    int                             `json:"total"`

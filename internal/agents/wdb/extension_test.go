@@ -8,7 +8,7 @@ import (
 )
 
 // listedAgent holds the fields of a list-agents row that the tests check.
-type shownAgent struct {
+type listedAgent struct {
 	ID, Name, IP, Status string
 	Groups               []string
 	LastKeepalive        int64 `json:"last_keepalive"`
@@ -35,8 +35,8 @@ func TestListAgents_OneTooLongForAnAnswer(t *testing.T) {
 	for last, pages := "0", 0; ; pages++ {
 		word, payload, _ := strings.Cut(w.ask(`global list-agents {"after":`+afterArg(last)+`}`), " ")
 		var page struct {
-			Total  int          `json:"total"`
-			Agents []shownAgent `json:"agents"`
+			Total  int           `json:"total"`
+			Agents []listedAgent `json:"agents"`
 		}
 		if err := json.Unmarshal([]byte(payload), &page); err != nil || page.Total != 5 || len(page.Agents) == 0 || pages > 5 {
 			t.Fatalf("page %d: %q, %d agents of %d, %v", pages, word, len(page.Agents), page.Total, err)

@@ -25,8 +25,8 @@ var ErrBadName = errors.New("not the name of a group")
 type External struct {
 	client *Client
 	log    *slog.Logger
-	info   kept
-	groups kept
+	info   unconfirmed
+	groups unconfirmed
 }
 
 // NewExternal returns an External that uses client; log may be nil.
@@ -34,7 +34,7 @@ func NewExternal(client *Client, log *slog.Logger) *External {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &External{client: client, log: log, info: newKept(), groups: newKept()}
+	return &External{client: client, log: log, info: newUnconfirmed(), groups: newUnconfirmed()}
 }
 
 // page sends a request and returns one page of rows as JSON.
@@ -79,7 +79,7 @@ func (t Tasks) SQL(ctx context.Context, statement string) ([]byte, error) {
 
 // globalCommand returns "global VERB {...}". fields alternates member names and values;
 // nil values are omitted.
-func arguments(verb string, fields ...any) string {
+func globalCommand(verb string, fields ...any) string {
 	out := append(append([]byte("global "), verb...), " {"...)
 	first := true
 	for i := 1; i < len(fields); i += 2 {
@@ -109,18 +109,18 @@ func arguments(verb string, fields ...any) string {
 
 // InsertAgent adds an agent.
 func (e *External) InsertAgent(ctx context.Context, a agentdb.NewAgent) error {
-	return e.client.run(ctx, arguments("insert-agent", "id", a.ID, "name", a.Name, "date_add", a.DateAdd, "ip", a.IP,
+	return e.client.run(ctx, globalCommand("insert-agent", "id", a.ID, "name", a.Name, "date_add", a.DateAdd, "ip", a.IP,
 		"register_ip", a.RegisterIP, "internal_key", a.InternalKey, "group", a.Group))
 }
 
 // RenameAgent changes an agent's name.
 func (e *External) RenameAgent(ctx context.Context, id agent.ID, name string) error {
-	return e.client.run(ctx, arguments("update-agent-name", "id", id, "name", name))
+	return e.client.run(ctx, globalCommand("update-agent-name", "id", id, "name", name))
 }
 
 // UpdateData writes all the data that an agent reports about itself.
 func (e *External) UpdateData(ctx context.Context, d agentdb.Data) error {
-	return e.client.run(ctx, arguments("update-agent-data", "id", d.ID, "os_name", d.OSName, "os_version", d.OSVersion,
+	return e.client.run(ctx, globalCommand("update-agent-data", "id", d.ID, "os_name", d.OSName, "os_version", d.OSVersion,
 		"os_major", d.OSMajor, "os_minor", d.OSMinor, "os_codename", d.OSCodename, "os_platform", d.OSPlatform,
 		"os_build", d.OSBuild, "os_uname", d.OSUname, "os_arch", d.OSArch, "version", d.Version, "config_sum", d.ConfigSum,
 		"merged_sum", d.MergedSum, "manager_host", d.ManagerHost, "node_name", d.NodeName, "agent_ip", d.AgentIP,
@@ -130,7 +130,7 @@ func (e *External) UpdateData(ctx context.Context, d agentdb.Data) error {
 
 // UpdateKeepalive records a keep-alive from an agent.
 func (e *External) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error {
-	return e.client.run(ctx, arguments("update-keepalive", "id", id, "connection_status", status, "sync_status", sync))
+	return e.client.run(ctx, globalCommand("update-keepalive", "id", id, "connection_status", status, "sync_status", sync))
 }
 
 // DeleteAgent removes an agent.
@@ -140,9 +140,9 @@ func (e *External) DeleteAgent(ctx context.Context, id agent.ID) error {
 
 // RemoveFiles deletes the agents' own databases. A missing database is not an error.
 func (e *External) RemoveFiles(ctx context.Context, ids []agent.ID) error {
-	const most = 4096 // ids per request, about 45 kB
+	const batchSize = 4096 // ids per request, about 45 kB
 	for len(ids) > 0 {
-		n := min(len(ids), most)
+		n := min(len(ids), batchSize)
 		var b strings.Builder
 		b.WriteString("wazuhdb remove")
 		for _, id := range ids[:n] {

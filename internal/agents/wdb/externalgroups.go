@@ -59,8 +59,8 @@ func (e *External) SetGroups(ctx context.Context, change agentdb.GroupChange) er
 // EachState calls f with the status and version of each agent in ids. It skips unknown
 // agents.
 func (e *External) EachState(ctx context.Context, ids []agent.ID, f func(id agent.ID, status agent.Status, version string)) error {
-	const most = 100 // agents per request
-	for part := range slices.Chunk(ids, most) {
+	const batchSize = 100 // agents per request
+	for part := range slices.Chunk(ids, batchSize) {
 		list := make([]string, len(part))
 		for i, id := range part {
 			list[i] = fmt.Sprint(int64(id))

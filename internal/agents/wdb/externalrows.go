@@ -86,7 +86,7 @@ func (e *External) UpdateSelf(ctx context.Context, columns map[string]string) er
 	for name, text := range columns {
 		fields = append(fields, name, text)
 	}
-	return e.client.run(ctx, arguments("update-agent-data", fields...))
+	return e.client.run(ctx, globalCommand("update-agent-data", fields...))
 }
 
 // CountAgents counts the agents by node and status, except agent 0.

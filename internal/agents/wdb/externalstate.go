@@ -44,13 +44,13 @@ func (e *External) UpdateArrival(ctx context.Context, id agent.ID, _, sync strin
 // UpdateConnectionStatus records an agent's connection status and the code for its
 // reason.
 func (e *External) UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error {
-	return e.client.run(ctx, arguments("update-connection-status",
+	return e.client.run(ctx, globalCommand("update-connection-status",
 		"id", id, "connection_status", status, "sync_status", sync, "status_code", code))
 }
 
 // UpdateStatusCode records the reason for an agent's status, and the agent's version.
 func (e *External) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, sync string, version *string) error {
-	return e.client.run(ctx, arguments("update-status-code", "id", id, "status_code", code, "version", version, "sync_status", sync))
+	return e.client.run(ctx, globalCommand("update-status-code", "id", id, "status_code", code, "version", version, "sync_status", sync))
 }
 
 // ResetConnectionsAt marks all connected agents as disconnected. It ignores the node,

@@ -16,23 +16,23 @@ func (e *External) ReportAll(ctx context.Context, node string) error {
 }
 
 // PendingInfo returns chunks of agent rows that must be sent to the master. It stops at
-// the chunk that reaches the requested number of agents.
+// the chunk that reaches maxAgents agents.
 //
 // The database marks rows as synced as soon as it returns them. So External keeps the
 // chunks until confirm is called, and returns them again before newer ones. While 64
 // MiB are unconfirmed it reads no more, and the other rows stay marked in the database.
-func (e *External) PendingInfo(ctx context.Context, most int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
-	left, err := e.take(ctx, &e.info, "global sync-agent-info-get {}", most)
+func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
+	left, err := e.fetchPages(ctx, &e.info, "global sync-agent-info-get {}", maxAgents)
 	if err != nil {
 		return nil, false, nil, fmt.Errorf("read what is to be sent of agents: %w", err)
 	}
-	chunks, more, confirm = e.info.deliver(most)
+	chunks, more, confirm = e.info.deliver(maxAgents)
 	return chunks, more || left, confirm, nil
 }
 
 // fetchPages moves pages from the database into k until k is full or holds the
 // requested number of agents. left reports whether the database may have more.
-func (e *External) take(ctx context.Context, k *kept, request string, most int) (left bool, err error) {
+func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request string, maxAgents int) (left bool, err error) {
 	for {
 		agents, full, first := k.size()
 		if first {
@@ -41,7 +41,7 @@ func (e *External) take(ctx context.Context, k *kept, request string, most int) 
 		if full {
 			return true, nil
 		}
-		if most > 0 && agents >= most {
+		if maxAgents > 0 && agents >= maxAgents {
 			return true, nil
 		}
 		status, page, err := e.client.Call(ctx, request)
@@ -95,7 +95,7 @@ func (e *External) SetSyncInfo(ctx context.Context, list []byte) error {
 // PendingInfo.
 func (e *External) PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error) {
 	const request = `global sync-agent-groups-get {"condition": "sync_status", "set_synced": true, "get_global_hash": true}`
-	if _, err := e.take(ctx, &e.groups, request, 0); err != nil {
+	if _, err := e.fetchPages(ctx, &e.groups, request, 0); err != nil {
 		return nil, nil, fmt.Errorf("read the groups to be sent: %w", err)
 	}
 	chunks, _, confirm = e.groups.deliver(0)
@@ -179,10 +179,10 @@ func (e *External) GroupsHash(ctx context.Context) (hash string, ok bool, err er
 // GroupsOf returns the groups of each agent in ids, in order of priority. It omits
 // unknown agents.
 func (e *External) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
-	const most = 100 // agents per request
+	const batchSize = 100 // agents per request
 	out := make(map[agent.ID][]string, len(ids))
-	for start := 0; start < len(ids); start += most {
-		if err := e.groupsOf(ctx, ids[start:min(start+most, len(ids))], out); err != nil {
+	for start := 0; start < len(ids); start += batchSize {
+		if err := e.groupsOf(ctx, ids[start:min(start+batchSize, len(ids))], out); err != nil {
 			return nil, fmt.Errorf("read the groups of agents: %w", err)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // timedMessage is one message of a recording.
-type spoken struct {
+type timedMessage struct {
 	at     float64 // Unix time in seconds
 	conn   string
 	toDB   bool
@@ -28,9 +28,9 @@ type spoken struct {
 
 // conversation returns the recorded messages of all of a node's connections, sorted by
 // time.
-func conversation(t *testing.T, node string) []spoken {
+func conversation(t *testing.T, node string) []timedMessage {
 	t.Helper()
-	var all []spoken
+	var all []timedMessage
 	for _, name := range recording.Glob(t, "golden/wdb/"+node+"-???.jsonl") {
 		open := recording.Lines[recordedMessage](t, strings.TrimSuffix(name, ".jsonl")+".chunks.jsonl")[0]
 		for _, m := range recording.Lines[recordedMessage](t, name) {
@@ -42,10 +42,10 @@ func conversation(t *testing.T, node string) []spoken {
 				}
 				text = string(raw)
 			}
-			all = append(all, spoken{open.T + m.T, filepath.Base(name), m.Dir == "c2s", text, m.Event == "eof"})
+			all = append(all, timedMessage{open.T + m.T, filepath.Base(name), m.Dir == "c2s", text, m.Event == "eof"})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b spoken) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(all, func(a, b timedMessage) int { return cmp.Compare(a.at, b.at) })
 	return all
 }
 
@@ -98,9 +98,9 @@ func prepare(w *world) {
 	}
 }
 
-func replay(t *testing.T, w *world, all []spoken) {
+func replay(t *testing.T, w *world, all []timedMessage) {
 	t.Helper()
-	askers := map[string]*asker{}
+	askers := map[string]*rawClient{}
 	waiting := map[string]string{}
 	n := 0
 	for _, m := range all {
@@ -108,7 +108,7 @@ func replay(t *testing.T, w *world, all []spoken) {
 		case m.closed || m.text == "":
 		case m.toDB:
 			if askers[m.conn] == nil {
-				askers[m.conn] = newAsker(t, w.socket)
+				askers[m.conn] = newRawClient(t, w.socket)
 			}
 			waiting[m.conn] = m.text
 		default:

@@ -47,35 +47,35 @@ func words(args string) []string {
 type verb struct {
 	name  string
 	group string // the verb's category in the getstats reply
-	may   may
+	flags verbFlags
 	do    func(ctx context.Context, args string) reply
 	// doAgent is set instead of do for a verb that needs the agent id of the request.
-	of func(ctx context.Context, id agent.ID, args string) reply
+	doAgent func(ctx context.Context, id agent.ID, args string) reply
 }
 
 // verbFlags are the options of a verb.
-type may uint8
+type verbFlags uint8
 
 const (
-	bare may = 1 << iota // the verb may be sent without arguments
-	slow                 // the verb's timeout is multiplied by slowTimes
+	argsOptional verbFlags = 1 << iota // the verb may be sent without arguments
+	slow                               // the verb's timeout is multiplied by slowTimes
 )
 
 const slowTimes = 20
 
 // actor holds the verbs of one database. The first word of a request selects the actor.
 type actor struct {
-	verbs  []verb
-	byName map[string]int
-	stats  *actorStats
-	time   time.Duration // timeout of a request
+	verbs   []verb
+	byName  map[string]int
+	stats   *actorStats
+	timeout time.Duration // timeout of a request
 	// dispatch, if set, replaces answer. It gets the text after the actor's name.
-	instead func(ctx context.Context, rest string) reply
+	dispatch func(ctx context.Context, rest string) reply
 }
 
 func (s *Server) newActor(verbs []verb) *actor {
 	a := &actor{
-		verbs: verbs, byName: make(map[string]int, len(verbs)), stats: newActorStats(len(verbs)), time: s.o.QueryTime,
+		verbs: verbs, byName: make(map[string]int, len(verbs)), stats: newActorStats(len(verbs)), timeout: s.o.QueryTime,
 	}
 	for i, v := range verbs {
 		a.byName[v.name] = i
@@ -88,25 +88,25 @@ func (s *Server) newActor(verbs []verb) *actor {
 func (a *actor) answer(ctx context.Context, id agent.ID, text string) reply {
 	name, args, found := cut(text)
 	i, known := a.byName[name]
-	if !known || !found && a.verbs[i].may&bare == 0 {
+	if !known || !found && a.verbs[i].flags&argsOptional == 0 {
 		return badQuery(name)
 	}
-	v, limit := &a.verbs[i], a.time
-	if v.may&slow != 0 {
+	v, limit := &a.verbs[i], a.timeout
+	if v.flags&slow != 0 {
 		limit *= slowTimes
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	defer a.stats.begin(i)()
-	if v.of != nil {
-		return v.of(ctx, id, args)
+	if v.doAgent != nil {
+		return v.doAgent(ctx, id, args)
 	}
 	return v.do(ctx, args)
 }
 
 // answer returns the reply to a request, and the actor's name for the metrics
 // (docs/agentdb.md §3).
-func (s *Server) answer(ctx context.Context, text string) (r reply, who string) {
+func (s *Server) answer(ctx context.Context, text string) (r reply, actorName string) {
 	if strings.HasPrefix(text, "{") {
 		return s.jsonCommand(text), "json"
 	}
@@ -120,8 +120,8 @@ func (s *Server) answer(ctx context.Context, text string) (r reply, who string) 
 		return fail("Invalid DB query actor: '" + word[:min(len(word), 32)] + "'"), "none"
 	}
 	a.stats.received.Add(1)
-	if a.instead != nil {
-		return a.instead(ctx, rest), word
+	if a.dispatch != nil {
+		return a.dispatch(ctx, rest), word
 	}
 	return a.answer(ctx, 0, rest), word
 }

@@ -32,11 +32,11 @@ func (s *Server) insertGroup(ctx context.Context, args string) reply {
 	if agent.CheckNewGroupName(args) != nil {
 		return fail(refused)
 	}
-	return s.orText(s.store.InsertGroup(ctx, args), refused)
+	return s.okOrFail(s.store.InsertGroup(ctx, args), refused)
 }
 
 func (s *Server) deleteGroup(ctx context.Context, args string) reply {
-	return s.orText(s.store.DeleteGroup(ctx, args), "Error deleting group in global.db.")
+	return s.okOrFail(s.store.DeleteGroup(ctx, args), "Error deleting group in global.db.")
 }
 
 func (s *Server) agentsOfGroup(ctx context.Context, args string) reply {
@@ -65,7 +65,7 @@ func (s *Server) groupsIntegrity(ctx context.Context, args string) reply {
 }
 
 func (s *Server) recalculate(ctx context.Context, _ string) reply {
-	return s.orText(s.store.RecalculateGroupHashes(ctx), "Error recalculating group hash of agents in global.db")
+	return s.okOrFail(s.store.RecalculateGroupHashes(ctx), "Error recalculating group hash of agents in global.db")
 }
 
 // setGroups answers set-agent-groups, which changes the groups of agents
@@ -89,7 +89,7 @@ func (s *Server) setGroups(ctx context.Context, args string) reply {
 	if sync := v.get("sync_status").optional(); sync != nil {
 		change.Sync = *sync
 	}
-	return s.orText(s.store.SetGroups(ctx, change), "An error occurred during the set of the groups")
+	return s.okOrFail(s.store.SetGroups(ctx, change), "An error occurred during the set of the groups")
 }
 
 // readGroups parses the "data" list of set-agent-groups. A malformed element is marked

@@ -27,7 +27,7 @@ func (w *world) raw() *net.UnixConn {
 	return c.(*net.UnixConn)
 }
 
-func (w *world) gone(c net.Conn) {
+func (w *world) awaitClosed(c net.Conn) {
 	w.t.Helper()
 	_ = c.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {
@@ -35,9 +35,9 @@ func (w *world) gone(c net.Conn) {
 	}
 }
 
-func TestServer_HostileClientsDisturbNobody(t *testing.T) {
+func TestServer_HostileClientsDoNotAffectOthers(t *testing.T) {
 	w := newWorld(t, Options{MessageTime: 100 * time.Millisecond})
-	good := newAsker(t, w.socket)
+	good := newRawClient(t, w.socket)
 	const question, answer = "global select-groups", "ok []"
 	for name, send := range map[string][]byte{
 		"no message":      {0, 0, 0, 0},
@@ -51,7 +51,7 @@ func TestServer_HostileClientsDisturbNobody(t *testing.T) {
 			if _, err := c.Write(send); err != nil {
 				t.Fatal(err)
 			}
-			w.gone(c)
+			w.awaitClosed(c)
 			if got := good.ask(question); got != answer {
 				t.Errorf("somebody else got %q", got)
 			}
@@ -77,7 +77,7 @@ func TestServer_HostileClientsDisturbNobody(t *testing.T) {
 
 func TestServer_ManyConnections(t *testing.T) {
 	w := newWorld(t, Options{Connections: 200})
-	good := newAsker(t, w.socket)
+	good := newRawClient(t, w.socket)
 	if got := good.ask("global select-groups"); got != "ok []" {
 		t.Fatal(got)
 	}
@@ -123,7 +123,7 @@ func TestServer_QueryTime(t *testing.T) {
 	var asking sync.WaitGroup
 	for range 4 {
 		asking.Go(func() {
-			a := newAsker(t, w.socket)
+			a := newRawClient(t, w.socket)
 			if got := a.ask(endless); !strings.HasPrefix(got, "err Cannot execute Global database query; interrupted") {
 				t.Errorf("got %q", got)
 			}
@@ -138,12 +138,12 @@ func TestServer_QueryTime(t *testing.T) {
 
 // The AgentQueries limit blocks only "agent ID sql" requests, not other requests for
 // the agent.
-func TestServer_AgentQueriesKeepUpOnlyThemselves(t *testing.T) {
+func TestServer_AgentQueriesBlockOnlyEachOther(t *testing.T) {
 	w := newWorld(t, Options{QueryTime: time.Second, AgentQueries: 2})
 	const statement, record = "agent 0 sql select count(*) as n from sys_hotfixes", `agent 0 dbsync hotfixes INSERTED {"hotfix":"KB1","checksum":"x"}`
 	w.want(statement, `ok [{"n":0}]`)
 	occupy := func() (release func()) {
-		release, err := w.server.agentQueries.take(t.Context())
+		release, err := w.server.agentQueries.acquire(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -228,7 +228,7 @@ func TestServer_ListAndCount(t *testing.T) {
 	var inserting sync.WaitGroup
 	for part := range 50 {
 		inserting.Go(func() {
-			a := newAsker(t, w.socket)
+			a := newRawClient(t, w.socket)
 			for id := part*50 + 1; id <= part*50+50; id++ {
 				if got := a.ask(fmt.Sprintf(`global insert-agent {"id":%d,"name":"agent-%d","date_add":1}`, id, id)); got != "ok" {
 					t.Errorf("got %q", got)
@@ -241,7 +241,7 @@ func TestServer_ListAndCount(t *testing.T) {
 	w.want(`global update-keepalive {"id":7,"connection_status":"active","sync_status":"synced"}`, "ok")
 	type list struct {
 		Total  int
-		Agents []shownAgent
+		Agents []listedAgent
 	}
 	ask := func(args string) (l list, more bool) {
 		t.Helper()

@@ -35,8 +35,8 @@ const bytesPerNode = 7
 // document is a parsed JSON argument. All its values are in one slice, in text order
 // and with the root first, so parsing needs only a few allocations.
 type document struct {
-	nodes []node
-	most  int // upper bound on the number of values
+	nodes    []node
+	maxNodes int // upper bound on the number of values
 }
 
 type node struct {
@@ -59,8 +59,8 @@ type value struct {
 // commas doesn't cause a large allocation.
 func newDocument(text string) *document {
 	// Every value except the root follows one of these characters.
-	most := 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
-	return &document{nodes: make([]node, 0, min(most, 16+len(text)/bytesPerNode)), most: most}
+	maxNodes := 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
+	return &document{nodes: make([]node, 0, min(maxNodes, 16+len(text)/bytesPerNode)), maxNodes: maxNodes}
 }
 
 // decode parses a complete JSON text. Like Wazuh, it accepts numbers with leading
@@ -171,7 +171,7 @@ func newParser(text string) parser {
 func (p *parser) add() int32 {
 	n := len(p.nodes)
 	if n == cap(p.nodes) {
-		p.nodes = append(make([]node, 0, max(min(2*n, p.most), n+1)), p.nodes...)
+		p.nodes = append(make([]node, 0, max(min(2*n, p.maxNodes), n+1)), p.nodes...)
 	}
 	p.nodes = p.nodes[:n+1]
 	return int32(n)

@@ -135,7 +135,7 @@ func compare(t *testing.T, v value, want any) {
 
 // The memory for a document depends on the values that it really has, not on its
 // punctuation.
-func TestDecode_RoomFollowsTheValues(t *testing.T) {
+func TestDecode_CapacityFollowsValues(t *testing.T) {
 	const length, first = requestBytes, 17 + requestBytes/bytesPerNode
 	for name, c := range map[string]struct {
 		text string

@@ -11,7 +11,7 @@ import (
 
 // handleMitre answers "mitre VERB ..." (docs/agentdb.md §13). A missing database is
 // reported even if the verb is invalid.
-func (s *Server) ofMitre(ctx context.Context, rest string) reply {
+func (s *Server) handleMitre(ctx context.Context, rest string) reply {
 	if _, err := os.Stat(s.o.Mitre); err != nil {
 		return fail("Couldn't open DB mitre")
 	}
@@ -20,7 +20,7 @@ func (s *Server) ofMitre(ctx context.Context, rest string) reply {
 
 func (s *Server) mitreSQL(ctx context.Context, statement string) reply {
 	const text = "Cannot execute Mitre database query; "
-	release, err := s.queries.take(ctx)
+	release, err := s.queries.acquire(ctx)
 	if err != nil {
 		return fail(text + err.Error())
 	}

@@ -95,10 +95,10 @@ func reference(t *testing.T) string {
 
 // unixTime matches Unix timestamps, so that withoutNow can mask those of the current
 // run.
-var ofNow = regexp.MustCompile(`\b1[0-9]{9}\b`)
+var unixTime = regexp.MustCompile(`\b1[0-9]{9}\b`)
 
 func withoutNow(reply string, begun time.Time) string {
-	return ofNow.ReplaceAllStringFunc(reply, func(text string) string {
+	return unixTime.ReplaceAllStringFunc(reply, func(text string) string {
 		n, _ := strconv.ParseInt(text, 10, 64)
 		if d := n - begun.Unix(); d >= -5 && d < 600 {
 			return "NOW"
@@ -111,9 +111,9 @@ func withoutNow(reply string, begun time.Time) string {
 // gives a reason for a difference.
 func TestReference_SameAnswers(t *testing.T) {
 	begun := time.Now()
-	theirs := newAsker(t, reference(t))
+	theirs := newRawClient(t, reference(t))
 	w := newWorld(t, Options{SQLWrites: true})
-	ours := newAsker(t, w.socket)
+	ours := newRawClient(t, w.socket)
 	for _, c := range readExamples(t) {
 		want, got := theirs.ask(c.text), ours.ask(c.text)
 		if c.ours != "" {
@@ -136,9 +136,9 @@ func TestReference_SameAnswers(t *testing.T) {
 
 // Our server and Wazuh's split long results into pages at the same agent.
 func TestReference_SamePages(t *testing.T) {
-	theirs := newAsker(t, reference(t))
+	theirs := newRawClient(t, reference(t))
 	w := newWorld(t, Options{SQLWrites: true})
-	ours := newAsker(t, w.socket)
+	ours := newRawClient(t, w.socket)
 	both := func(request string) {
 		t.Helper()
 		if got, want := ours.ask(request), theirs.ask(request); got != want {

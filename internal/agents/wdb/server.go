@@ -72,9 +72,9 @@ type Server struct {
 	started time.Time
 	socket  *unixsock.Server
 
-	requests     *turns
-	queries      *turns // an additional limit for "global sql" and "mitre sql"
-	agentQueries *turns // an additional limit for "agent ID sql"
+	requests     *limiter
+	queries      *limiter // an additional limit for "global sql" and "mitre sql"
+	agentQueries *limiter // an additional limit for "agent ID sql"
 
 	groupsCut logging.Recurring
 }
@@ -85,7 +85,7 @@ func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	o = o.withDefaults()
 	s := &Server{
 		o: o, store: store, inv: inv, started: time.Now(),
-		requests: newTurns(o.Requests, o.QueryTime), queries: newTurns(o.Queries, 0), agentQueries: newTurns(o.AgentQueries, 0),
+		requests: newLimiter(o.Requests, o.QueryTime), queries: newLimiter(o.Queries, 0), agentQueries: newLimiter(o.AgentQueries, 0),
 	}
 	s.socket = unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{
 		Message: o.MessageBytes, Reply: replyBytes, Connections: o.Connections,
@@ -133,13 +133,13 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	}
 	started := time.Now()
 	text, line := cleanRequest(message)
-	r, who := s.attend(ctx, text)
+	r, actorName := s.execute(ctx, text)
 	if line && len(r) < replyBytes-1 {
 		r = append(r, '\n')
 	}
-	s.o.Metrics.Inc(requestsTotal, who)
+	s.o.Metrics.Inc(requestsTotal, actorName)
 	if r.failed() {
-		s.o.Metrics.Inc(errorsTotal, who)
+		s.o.Metrics.Inc(errorsTotal, actorName)
 	}
 	s.o.Metrics.Observe(requestSeconds, time.Since(started))
 	return r[:min(len(r), replyBytes)]
@@ -148,13 +148,13 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 // Query answers a request from within this process, as the socket would. The error is
 // always nil; a failure is the answer "err TEXT".
 func (s *Server) Query(ctx context.Context, request string) (answer string, err error) {
-	r, _ := s.attend(ctx, request)
+	r, _ := s.execute(ctx, request)
 	return string(r[:min(len(r), replyBytes)]), nil
 }
 
 // execute waits for a slot and answers the request.
-func (s *Server) attend(ctx context.Context, text string) (r reply, who string) {
-	release, err := s.requests.take(ctx)
+func (s *Server) execute(ctx context.Context, text string) (r reply, actorName string) {
+	release, err := s.requests.acquire(ctx)
 	if err != nil {
 		return fail("Too many requests are under way"), "none"
 	}
@@ -163,14 +163,14 @@ func (s *Server) attend(ctx context.Context, text string) (r reply, who string) 
 		// A panic is our bug. It fails only this request.
 		if v := recover(); v != nil {
 			s.o.Log.Error("A request on the database socket broke off.", "panic", v, "stack", string(debug.Stack()))
-			r, who = fail("Internal error"), "none"
+			r, actorName = fail("Internal error"), "none"
 		}
 	}()
 	return s.answer(ctx, text)
 }
 
 // errorReply returns the reply for an error of the agent database.
-func (s *Server) broken(err error) reply {
+func (s *Server) errorReply(err error) reply {
 	const what = "Cannot execute Global database query; "
 	if q, is := errors.AsType[*agentdb.QueryError](err); is {
 		return fail(what + q.Text)
@@ -191,7 +191,7 @@ func (s *Server) broken(err error) reply {
 // done returns "ok", or the reply for err.
 func (s *Server) done(err error) reply {
 	if err != nil {
-		return s.broken(err)
+		return s.errorReply(err)
 	}
 	return ok()
 }
@@ -199,14 +199,14 @@ func (s *Server) done(err error) reply {
 // rows returns the reply with a page of rows, or the reply for err.
 func (s *Server) rows(p agentdb.Page, err error) reply {
 	if err != nil {
-		return s.broken(err)
+		return s.errorReply(err)
 	}
 	return page(p)
 }
 
 // okOrFail returns "ok" if err is nil. Otherwise it logs err and returns text as the
 // error reply.
-func (s *Server) orText(err error, text string) reply {
+func (s *Server) okOrFail(err error, text string) reply {
 	if err != nil {
 		s.o.Log.Debug("A request on the database socket failed.", "reply", text, "err", err)
 		return fail(text)

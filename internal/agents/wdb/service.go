@@ -13,9 +13,9 @@ import (
 )
 
 func (s *Server) sql(ctx context.Context, args string) reply {
-	release, err := s.queries.take(ctx)
+	release, err := s.queries.acquire(ctx)
 	if err != nil {
-		return s.broken(err)
+		return s.errorReply(err)
 	}
 	defer release()
 	p, err := s.store.SQL(ctx, args, s.o.SQLWrites)
@@ -26,7 +26,7 @@ func (s *Server) sql(ctx context.Context, args string) reply {
 func (s *Server) vacuum(ctx context.Context, _ string) reply {
 	fragmentation, err := s.store.Vacuum(ctx)
 	if err != nil {
-		return s.orText(err, "Cannot vacuum database")
+		return s.okOrFail(err, "Cannot vacuum database")
 	}
 	return okText(`{"fragmentation_after_vacuum":` + strconv.Itoa(fragmentation) + `}`)
 }
@@ -34,7 +34,7 @@ func (s *Server) vacuum(ctx context.Context, _ string) reply {
 func (s *Server) fragmentation(ctx context.Context, _ string) reply {
 	fragmentation, free, err := s.store.Fragmentation(ctx)
 	if err != nil {
-		return s.orText(err, "Cannot get database fragmentation")
+		return s.okOrFail(err, "Cannot get database fragmentation")
 	}
 	return okText(fmt.Sprintf(`{"fragmentation":%d,"free_pages_percentage":%d}`, fragmentation, free))
 }
@@ -59,7 +59,7 @@ func (s *Server) backup(ctx context.Context, args string) reply {
 	case "create":
 		path, err := s.store.Backup(ctx)
 		if err != nil {
-			return s.orText(err, "Creating Global DB snapshot on demand failed")
+			return s.okOrFail(err, "Creating Global DB snapshot on demand failed")
 		}
 		return append(append(jsontext.AppendRaw(reply("ok ["), path), ']'), ""...)
 	case "get":
@@ -73,7 +73,7 @@ func (s *Server) backup(ctx context.Context, args string) reply {
 func (s *Server) backups() reply {
 	names, err := s.store.Backups()
 	if err != nil {
-		return s.orText(err, "Cannot execute backup get command, unable to open 'backup/db' folder")
+		return s.okOrFail(err, "Cannot execute backup get command, unable to open 'backup/db' folder")
 	}
 	r := reply("ok [")
 	for i, name := range names {
@@ -103,5 +103,5 @@ func (s *Server) restore(ctx context.Context, args string) reply {
 	if errors.Is(err, agentdb.ErrNewSchema) || errors.Is(err, agentdb.ErrNotAgents) || sqlitedb.IsBroken(err) {
 		return fail("Cannot " + err.Error())
 	}
-	return s.orText(err, "Failed during backup decompression")
+	return s.okOrFail(err, "Failed during backup decompression")
 }

@@ -91,14 +91,14 @@ func worldAt(t testing.TB, home string, o Options) *world {
 }
 
 // rawClient sends requests over one connection without interpreting the replies.
-type asker struct {
+type rawClient struct {
 	t    testing.TB
 	conn net.Conn
 	path string
 }
 
-func newAsker(t testing.TB, path string) *asker {
-	a := &asker{t: t, path: path}
+func newRawClient(t testing.TB, path string) *rawClient {
+	a := &rawClient{t: t, path: path}
 	t.Cleanup(func() {
 		if a.conn != nil {
 			a.conn.Close()
@@ -108,7 +108,7 @@ func newAsker(t testing.TB, path string) *asker {
 }
 
 // ask returns the reply, or "(closed)" if the server closes the connection.
-func (a *asker) ask(request string) string {
+func (a *rawClient) ask(request string) string {
 	a.t.Helper()
 	if a.conn == nil {
 		conn, err := net.Dial("unix", a.path)
@@ -164,7 +164,7 @@ func (w *world) want(request, reply string) {
 
 func (w *world) ask(request string) string {
 	w.t.Helper()
-	a := asker{t: w.t, path: w.socket}
+	a := rawClient{t: w.t, path: w.socket}
 	defer func() {
 		if a.conn != nil {
 			a.conn.Close()

@@ -160,7 +160,7 @@ func dialDatabase(ctx context.Context, home string) (*wdb.Conn, error) {
 	defer tick.Stop()
 	for {
 		conn, err := wdb.ConnectHome(ctx, home)
-		if !errors.Is(err, wdb.ErrNobody) {
+		if !errors.Is(err, wdb.ErrNoServer) {
 			return conn, err
 		}
 		select {

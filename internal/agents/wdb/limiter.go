@@ -11,32 +11,32 @@ import (
 
 // limiter limits the running requests of one kind, in total and per client process. A
 // process that keeps sending slow requests thus leaves slots for other processes.
-type turns struct {
+type limiter struct {
 	slots   *admit.Slots[int64]         // by process id
 	peer    func(context.Context) int32 // returns the id of the client process; 0 if unknown
 	unknown atomic.Int64                // counts down, to give requests of unknown processes ids of their own
 }
 
-// newTurns allows total requests at once. One process can't take the last quarter of the
+// newLimiter allows total requests at once. One process can't take the last quarter of the
 // slots, or the last slot unless it is the only one. A request waits for at most maxWait;
 // 0 means until its context ends.
-func newTurns(total int, maxWait time.Duration) *turns {
+func newLimiter(total int, maxWait time.Duration) *limiter {
 	cfg := admit.SlotsConfig{Total: total, PerClient: max(total-max(total/4, 1), 1), MaxWait: maxWait}
-	return &turns{slots: admit.NewSlots[int64](cfg), peer: process}
+	return &limiter{slots: admit.NewSlots[int64](cfg), peer: peerPID}
 }
 
-func process(ctx context.Context) int32 {
+func peerPID(ctx context.Context) int32 {
 	if conn := unixsock.ConnOf(ctx); conn != nil {
-		if who, err := conn.Peer(); err == nil {
-			return who.PID
+		if peer, err := conn.Peer(); err == nil {
+			return peer.PID
 		}
 	}
 	return 0
 }
 
-// take waits for a slot and holds it until release is called. Only the total limit applies
+// acquire waits for a slot and holds it until release is called. Only the total limit applies
 // to a request of an unknown process.
-func (t *turns) take(ctx context.Context) (release func(), err error) {
+func (t *limiter) acquire(ctx context.Context) (release func(), err error) {
 	client := int64(t.peer(ctx))
 	if client == 0 {
 		client = t.unknown.Add(-1)

@@ -8,7 +8,7 @@ import (
 )
 
 // maxUnconfirmedBytes limits the unconfirmed chunks of one kind.
-const keptBytes = 64 << 20
+const maxUnconfirmedBytes = 64 << 20
 
 // errStuck is returned when one agent's record is larger than a page, so paging can
 // never get past it (docs/agentdb.md §7.3).
@@ -16,31 +16,31 @@ var errStuck = errors.New("the database has an agent whose record does not fit a
 
 // unconfirmed holds chunks that the database has returned and already marked as synced.
 // They are delivered again, before newer chunks, until their receiver confirms them.
-type kept struct {
+type unconfirmed struct {
 	limit int
 
 	mu     sync.Mutex
-	chunks []keptChunk // oldest first
+	chunks []unconfirmedChunk // oldest first
 	bytes  int
 	last   uint64 // sequence number of the newest chunk
 	warned bool   // size has already reported that the buffer is full
 }
 
-type keptChunk struct {
+type unconfirmedChunk struct {
 	number uint64
 	text   []byte
 	agents int
 }
 
-func newKept() kept { return kept{limit: keptBytes} }
+func newUnconfirmed() unconfirmed { return unconfirmed{limit: maxUnconfirmedBytes} }
 
 // add appends a chunk. A chunk without agents carries only a hash, and replaces earlier
 // chunks of that sort.
-func (k *kept) add(text []byte, agents int) {
+func (k *unconfirmed) add(text []byte, agents int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if agents == 0 {
-		k.chunks = slices.DeleteFunc(k.chunks, func(c keptChunk) bool {
+		k.chunks = slices.DeleteFunc(k.chunks, func(c unconfirmedChunk) bool {
 			if c.agents == 0 {
 				k.bytes -= len(c.text)
 			}
@@ -48,13 +48,13 @@ func (k *kept) add(text []byte, agents int) {
 		})
 	}
 	k.last++
-	k.chunks = append(k.chunks, keptChunk{k.last, text, agents})
+	k.chunks = append(k.chunks, unconfirmedChunk{k.last, text, agents})
 	k.bytes += len(text)
 }
 
 // size returns the number of agents held, and whether another page might exceed the
 // limit. first is true if the buffer has become full since the previous call.
-func (k *kept) size() (agents int, full, first bool) {
+func (k *unconfirmed) size() (agents int, full, first bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range k.chunks {
@@ -68,13 +68,13 @@ func (k *kept) size() (agents int, full, first bool) {
 
 // deliver returns the oldest chunks, up to the one that reaches the requested number of
 // agents; 0 means all. Calling confirm drops those chunks.
-func (k *kept) deliver(most int) (texts [][]byte, more bool, confirm func(context.Context) error) {
+func (k *unconfirmed) deliver(maxAgents int) (texts [][]byte, more bool, confirm func(context.Context) error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	var upTo uint64
 	agents := 0
 	for _, c := range k.chunks {
-		if most > 0 && agents >= most {
+		if maxAgents > 0 && agents >= maxAgents {
 			more = true
 			break
 		}
@@ -89,7 +89,7 @@ func (k *kept) deliver(most int) (texts [][]byte, more bool, confirm func(contex
 }
 
 // drop removes the chunks with sequence numbers up to and including upTo.
-func (k *kept) drop(upTo uint64) {
+func (k *unconfirmed) drop(upTo uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	n := 0
