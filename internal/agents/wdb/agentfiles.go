@@ -101,7 +101,7 @@ func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
 		return noDatabase(id)
 	}
 	if err != nil {
-		s.o.Log.Debug("A record of an inventory was refused.", "err", err)
+		s.o.Log.Debug("Rejected an inventory record.", "err", err)
 		return reply("err")
 	}
 	return okText("")

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrRequestTooLong is returned when a request is longer than MaxRequest.
-var ErrRequestTooLong = errors.New("request longer than the database takes")
+var ErrRequestTooLong = errors.New("request too long for the database socket")
 
 // ClientOptions configures a Client. A zero field gets the default named in its
 // comment.

@@ -30,7 +30,7 @@ var (
 	ErrNoServer = errors.New("nobody serves the database")
 	// ErrLost is returned when the connection fails during a call. The command may or
 	// may not have been carried out.
-	ErrLost = errors.New("lost the database")
+	ErrLost = errors.New("lost the connection to the database")
 )
 
 // Status is the first word of a reply (docs/agentdb.md §4).

@@ -17,7 +17,7 @@ func TestConn_OddReplies(t *testing.T) {
 	defer c.Close()
 	for _, reply := range []string{"okay", "nonsense", "ign x"} {
 		if _, _, err := c.Call(t.Context(), "global x "+reply); err == nil {
-			t.Errorf("%s was taken", reply)
+			t.Errorf("%s was accepted", reply)
 		}
 	}
 	_, _, err = c.Call(t.Context(), "global x err no such thing")

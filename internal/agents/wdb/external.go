@@ -17,7 +17,7 @@ import (
 
 // ErrBadName is returned for an invalid group name, which could change the meaning of a
 // command.
-var ErrBadName = errors.New("not the name of a group")
+var ErrBadName = errors.New("invalid group name")
 
 // External accesses an agent database that another program serves, through the commands
 // of its socket. Methods with the same name as in agentdb.Store behave the same, as far
@@ -53,7 +53,7 @@ func rowsOf[T any](ctx context.Context, e *External, request string) (rows []T, 
 		return nil, err
 	}
 	if err := json.Unmarshal(p.JSON, &rows); err != nil {
-		return nil, fault.Wrap(fault.DatabaseRead, "the answer is no list of rows", err)
+		return nil, fault.Wrap(fault.DatabaseRead, "the reply is not a list of rows", err)
 	}
 	return rows, nil
 }

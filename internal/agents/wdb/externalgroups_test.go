@@ -46,7 +46,7 @@ func checkSetGroups(t *testing.T, e *External) {
 	}
 	change.Data[0].Groups = []string{"nope"} // fails the first of several requests
 	if err := e.SetGroups(t.Context(), change); !errors.Is(err, agentdb.ErrSetGroups) {
-		t.Errorf("a group that there is not: %v", err)
+		t.Errorf("unknown group: %v", err)
 	}
 	if err := e.SetGroups(t.Context(), agentdb.GroupChange{Mode: agentdb.GroupsRemove, Sync: "syncreq",
 		Data: []agentdb.AgentGroups{{ID: 2, Groups: []string{"web"}}}}); err != nil {

@@ -24,7 +24,7 @@ func (e *External) ReportAll(ctx context.Context, node string) error {
 func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
 	left, err := e.fetchPages(ctx, &e.info, "global sync-agent-info-get {}", maxAgents)
 	if err != nil {
-		return nil, false, nil, fmt.Errorf("read what is to be sent of agents: %w", err)
+		return nil, false, nil, fmt.Errorf("read the agent data to be sent: %w", err)
 	}
 	chunks, more, confirm = e.info.deliver(maxAgents)
 	return chunks, more || left, confirm, nil
@@ -36,7 +36,7 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 	for {
 		agents, full, first := k.size()
 		if first {
-			e.log.Warn("Too much waits to be sent, the rest stays in the database.", "request", request, "bytes", k.limit)
+			e.log.Warn("Too much agent data is unconfirmed; the rest stays in the database until it has been sent.", "request", request, "bytes", k.limit)
 		}
 		if full {
 			return true, nil
@@ -70,7 +70,7 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.is(kindList) {
-		return 0, false, fault.New(fault.DatabaseRead, "the answer is no list")
+		return 0, false, fault.New(fault.DatabaseRead, "the reply is not a list")
 	}
 	for element := range v.each {
 		if data := element.get("data"); data.is(kindList) {

@@ -53,7 +53,7 @@ func TestServer_HostileClientsDoNotAffectOthers(t *testing.T) {
 			}
 			w.awaitClosed(c)
 			if got := good.ask(question); got != answer {
-				t.Errorf("somebody else got %q", got)
+				t.Errorf("another client got %q", got)
 			}
 		})
 	}
@@ -70,7 +70,7 @@ func TestServer_HostileClientsDoNotAffectOthers(t *testing.T) {
 			}
 		}
 		if got := good.ask(question); got != answer {
-			t.Errorf("somebody else got %q", got)
+			t.Errorf("another client got %q", got)
 		}
 	})
 }
@@ -95,7 +95,7 @@ func TestServer_ManyConnections(t *testing.T) {
 		conns = append(conns, c)
 	}
 	if got := good.ask("global select-groups"); got != "ok []" {
-		t.Errorf("a client of before got %q", got)
+		t.Errorf("the first client got %q", got)
 	}
 	for _, c := range conns {
 		c.Close()
@@ -323,7 +323,7 @@ func FuzzRequest(f *testing.F) {
 			t.Fatalf("%q: a reply of %d bytes", request, len(r))
 		}
 		if bytes.HasPrefix(r, []byte("err Internal error")) {
-			t.Fatalf("%q broke", request)
+			t.Fatalf("%q caused a panic", request)
 		}
 		if n++; n%512 == 0 {
 			if got := w.server.handle(t.Context(), nil, []byte("global sql pragma integrity_check")); string(got) != `ok [{"integrity_check":"ok"}]` {

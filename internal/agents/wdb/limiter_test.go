@@ -37,7 +37,7 @@ func TestLimiter_SharePerProcess(t *testing.T) {
 			}
 			synctest.Wait()
 			if len(held) != share {
-				t.Errorf("of %d turns one process has %d, not %d", total, len(held), share)
+				t.Errorf("of %d slots one process has %d, want %d", total, len(held), share)
 			}
 			if total > 1 {
 				release, err := l.acquire(withPID(t.Context(), 2))

@@ -40,6 +40,6 @@ func TestServer_Mitre(t *testing.T) {
 		}
 	}
 	if _, err := w.client.Query(t.Context(), "mitre get x"); err == nil {
-		t.Error("a refusal is no error")
+		t.Error("a refusal returned no error")
 	}
 }

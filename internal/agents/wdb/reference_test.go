@@ -89,7 +89,7 @@ func reference(t *testing.T) string {
 			return socket
 		}
 	}
-	t.Fatal("the original did not start")
+	t.Fatal("wazuh-db did not start")
 	return ""
 }
 
@@ -124,7 +124,7 @@ func TestReference_SameAnswers(t *testing.T) {
 				t.Errorf("line %d: no reason for the difference", c.line)
 			}
 			if c.ours == want {
-				t.Errorf("line %d: %.120q is no difference any more", c.line, c.text)
+				t.Errorf("line %d: %.120q no longer differs", c.line, c.text)
 			}
 			continue
 		}

@@ -162,7 +162,7 @@ func (s *Server) execute(ctx context.Context, text string) (r reply, actorName s
 		release()
 		// A panic is our bug. It fails only this request.
 		if v := recover(); v != nil {
-			s.o.Log.Error("A request on the database socket broke off.", "panic", v, "stack", string(debug.Stack()))
+			s.o.Log.Error("Internal error while answering a request on the database socket.", "panic", v, "stack", string(debug.Stack()))
 			r, actorName = fail("Internal error"), "none"
 		}
 	}()

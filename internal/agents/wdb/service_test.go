@@ -130,7 +130,7 @@ func TestServer_RootcheckDelete(t *testing.T) {
 	}
 	defer original.Close()
 	if original.Exists(7) {
-		t.Error("deleting nothing made a database")
+		t.Error("rootcheck delete created a database")
 	}
 	if _, err := original.SQL(t.Context(), 7, "INSERT INTO pm_event (log) VALUES ('finding')"); err != nil {
 		t.Fatal(err)
