@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// maxLocal is the last local counter before the global one is raised.
+// maxLocal is the highest local counter; the next message increments the global one.
 const maxLocal = 9997
 
-// Counter numbers the messages of a sender. The zero value stands before the first.
+// Counter is a sender's message sequence number. The zero value precedes the first
+// message.
 type Counter struct {
 	Global uint32
 	Local  uint32 // 1 to 9997
@@ -22,18 +23,19 @@ func (c Counter) Next() Counter {
 	return Counter{Global: c.Global, Local: c.Local + 1}
 }
 
-// After tells whether c is the counter of a later message than o.
+// After reports whether c is later than o.
 func (c Counter) After(o Counter) bool {
 	return c.Global > o.Global || c.Global == o.Global && c.Local > o.Local
 }
 
-// String is the form of the files in queue/rids: "3:17:".
+// String formats c as it is stored in queue/rids: "3:17:".
 func (c Counter) String() string {
 	return strconv.FormatUint(uint64(c.Global), 10) + ":" + strconv.FormatUint(uint64(c.Local), 10) + ":"
 }
 
-// ParseCounter reads the text of a file in queue/rids. Empty text is the zero
-// Counter; what follows the second colon is ignored. ok is false for anything else.
+// ParseCounter parses the content of a file in queue/rids. Empty text is the zero
+// Counter, and anything after the second colon is ignored. ok is false if the text is
+// malformed.
 func ParseCounter(text string) (c Counter, ok bool) {
 	if text == "" {
 		return Counter{}, true
@@ -57,7 +59,7 @@ func ParseCounter(text string) (c Counter, ok bool) {
 	return Counter{Global: uint32(g), Local: uint32(l)}, true
 }
 
-// number reads decimal digits; ok is false if there is anything else.
+// parseDigits parses a decimal number; ok is false if it contains a non-digit.
 func number(digits []byte) (n uint64, ok bool) {
 	for _, c := range digits {
 		if c < '0' || c > '9' {
@@ -68,7 +70,7 @@ func number(digits []byte) (n uint64, ok bool) {
 	return n, true
 }
 
-// appendDigits appends n with leading zeros; digits beyond width are left out.
+// appendDigits appends the last width decimal digits of n, padded with leading zeros.
 func appendDigits(dst []byte, n uint32, width int) []byte {
 	start := len(dst)
 	for range width {

@@ -1,12 +1,13 @@
-// Package envelope seals and opens the messages between agents and a node: MD5,
-// counters, zlib and AES or Blowfish, as 4.7.5 does it.
+// Package envelope encodes (seals) and decodes (opens) the messages between agents and
+// a node in the format of Wazuh 4.7.5: an MD5 checksum, counters, zlib, and AES or
+// Blowfish.
 //
 //	agent → node    ["!" id "!"] mark ciphertext      mark: "#AES:" or ":" for Blowfish
 //	node → agent    mark ciphertext
 //	plaintext       1 to 8 "!", then zlib(hex(md5(body)) body)
 //	body            5 random digits, 10 digits ":" 4 digits ":" of the counter, message
 //
-// Over TCP, each message follows its length, 4 bytes in little-endian order.
+// Over TCP, each message is prefixed with its length as a little-endian uint32.
 package envelope
 
 import (
@@ -16,38 +17,40 @@ import (
 )
 
 const (
-	// MaxSize is the longest message on the wire, without the length before it,
-	// and the longest text that Open inflates.
+	// MaxSize is the size limit in bytes of a message on the wire, excluding the length
+	// prefix. It also limits the decompressed size in Open.
 	MaxSize = 65536
-	// MaxMessage is the longest message that Seal takes.
+	// MaxMessage is the size limit in bytes of a message passed to Seal.
 	MaxMessage = 65408
 )
 
-// Ping is what anybody may ask a node, in clear; Pong is the answer.
+// Ping is an unencrypted probe that needs no key. A node answers it with Pong.
 const (
 	Ping = "#ping"
 	Pong = "#pong"
 )
 
 var (
-	// ErrFormat is returned for a message that isn't built as the package comment
-	// says: no second "!", letters in the id, or no mark of a cipher.
+	// ErrFormat is returned for a malformed message, for example one without the second
+	// "!", with letters in the id, or without a cipher mark.
 	ErrFormat = errors.New("incorrectly formatted message")
-	// ErrKey is returned for a message that another key sealed.
+	// ErrKey is returned for a message that was encrypted with a different key.
 	ErrKey = errors.New("wrong key or corrupt payload")
-	// ErrPadding is the ErrKey of a message that cannot be decrypted at all.
+	// ErrPadding is returned if the ciphertext has an invalid length or padding. It
+	// wraps ErrKey.
 	ErrPadding = fmt.Errorf("%w: bad padding", ErrKey)
-	// ErrCompression is returned if the decrypted message is no zlib stream, or
-	// one of more than MaxSize bytes.
+	// ErrCompression is returned if the decrypted message isn't a valid zlib stream or
+	// decompresses to more than MaxSize bytes.
 	ErrCompression = errors.New("cannot uncompress the message")
-	// ErrChecksum is returned if the MD5 sum isn't that of the message.
+	// ErrChecksum is returned if the MD5 checksum doesn't match the message.
 	ErrChecksum = errors.New("checksum mismatch")
 )
 
-// Cipher is the encryption of a message.
+// Cipher identifies the encryption algorithm of a message.
 type Cipher uint8
 
-// The ciphers of agents: AES from version 3.5 on, Blowfish before and on demand.
+// Agents use AES by default since Wazuh 3.5. Older agents use Blowfish, which newer
+// ones can still be configured to use.
 const (
 	AES Cipher = iota
 	Blowfish
@@ -58,7 +61,7 @@ const (
 	blowfishMark = ":"
 )
 
-// String is the name of the cipher in an agent's configuration.
+// String returns the cipher's name as written in an agent's configuration.
 func (c Cipher) String() string {
 	if c == Blowfish {
 		return "blowfish"
@@ -66,8 +69,9 @@ func (c Cipher) String() string {
 	return "aes"
 }
 
-// SplitID cuts the prefix "!007!" off a message. id is nil for a message without
-// prefix, whose agent is known by its address. The error is ErrFormat.
+// SplitID splits a message into the agent id from its "!007!" prefix and the rest. id
+// is nil if there is no prefix; such an agent is identified by its address. SplitID
+// returns ErrFormat for a malformed prefix.
 func SplitID(wire []byte) (id, sealed []byte, err error) {
 	if len(wire) == 0 || wire[0] != '!' {
 		return nil, wire, nil
@@ -85,7 +89,7 @@ func SplitID(wire []byte) (id, sealed []byte, err error) {
 	return id, sealed, nil
 }
 
-// splitMark cuts the mark of the cipher off a message.
+// splitMark returns the cipher that a message's mark names, and the ciphertext.
 func splitMark(sealed []byte) (Cipher, []byte, error) {
 	if rest, ok := bytes.CutPrefix(sealed, []byte(aesMark)); ok {
 		return AES, rest, nil

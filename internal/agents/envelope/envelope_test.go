@@ -27,8 +27,8 @@ func TestNewKey(t *testing.T) {
 	}
 }
 
-// example is a message of the specification. packed is its zlib stream there, which
-// another implementation of zlib makes differently.
+// example is a worked example from the protocol specification. packed is the zlib
+// stream given there; Go's zlib compresses the same text to different bytes.
 type example struct {
 	name    string
 	id      string
@@ -36,7 +36,7 @@ type example struct {
 	counter Counter
 	message string
 	packed  string
-	wire    map[Cipher]string // without the length
+	wire    map[Cipher]string // in hex, without the length prefix
 }
 
 var examples = []example{
@@ -145,8 +145,8 @@ func fromHex(t testing.TB, text string) []byte {
 	return b
 }
 
-// TestExamples opens the worked examples of the specification and seals them to the
-// same bytes.
+// TestExamples checks that the specification's examples decrypt correctly and encrypt
+// back to the same bytes.
 func TestExamples(t *testing.T) {
 	k := exampleKey()
 	var o Opener
@@ -237,7 +237,7 @@ func TestSplitID(t *testing.T) {
 	}
 }
 
-// sealPlain encrypts any plaintext.
+// sealPlain encrypts plain with Blowfish, without adding a header or compressing it.
 func sealPlain(k *Key, plain string) []byte {
 	b := append([]byte(blowfishMark), plain...)
 	b = append(b, make([]byte, (8-len(plain)%8)%8)...)
@@ -274,8 +274,8 @@ func TestOpen_LegacyForm(t *testing.T) {
 	}
 }
 
-// TestOpen_Bounds opens messages that inflate to more than a message may have, and
-// garbage of every length.
+// TestOpen_Bounds checks that Open rejects oversized messages and garbage of every
+// short length.
 func TestOpen_Bounds(t *testing.T) {
 	k := exampleKey()
 	var o Opener
@@ -334,7 +334,7 @@ func TestCounter(t *testing.T) {
 	}
 }
 
-// TestOpen_Allocations shows that an Opener with buffers doesn't allocate.
+// TestOpen_Allocations checks that Open doesn't allocate once its buffers exist.
 func TestOpen_Allocations(t *testing.T) {
 	k := exampleKey()
 	var o Opener
@@ -372,7 +372,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// texts are like those that agents send.
+// texts are typical events from agents.
 var texts = map[string]string{
 	"log-line": "1:/var/log/auth.log:Oct  1 12:00:00 web-01 sshd[4711]: Failed password for invalid user admin from 198.51.100.7 port 51000 ssh2",
 	"windows": `f:EventChannel:{"Message":"An account failed to log on.\r\n\r\nSubject:\r\n\tSecurity ID:\t\tS-1-0-0\r\n\tLogon ID:\t\t0x0",` +
@@ -383,7 +383,7 @@ var texts = map[string]string{
 		`<Data Name='TargetUserName'>ADMINISTRATOR</Data><Data Name='Status'>0xc000006d</Data><Data Name='IpAddress'>198.51.100.7</Data></EventData></Event>"}`,
 }
 
-// BenchmarkInflate compares the inflater with the standard one, which is kept too.
+// BenchmarkInflate compares inflater with a reused compress/zlib reader.
 func BenchmarkInflate(b *testing.B) {
 	for name, text := range texts {
 		in := compressed(b, zlib.DefaultCompression, []byte(withSum("218450000000003:0017:"+text)))

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// standard uncompresses a stream with the standard library. More than MaxSize bytes
-// are an error.
+// stdlibInflate decompresses in with compress/zlib. It returns false if the stream is
+// invalid or expands to more than MaxSize bytes.
 func standard(in []byte) ([]byte, bool) {
 	r, err := zlib.NewReader(bytes.NewReader(in))
 	if err != nil {
@@ -34,7 +34,7 @@ func compressed(t testing.TB, level int, text []byte) []byte {
 	return b.Bytes()
 }
 
-// FuzzInflate checks that streams give what the standard library makes of them.
+// FuzzInflate checks that inflater and compress/zlib agree on arbitrary input.
 func FuzzInflate(f *testing.F) {
 	for _, e := range examples {
 		for _, level := range []int{zlib.NoCompression, zlib.BestSpeed, zlib.BestCompression, zlib.HuffmanOnly} {
@@ -59,8 +59,8 @@ func checkInflate(t *testing.T, in, want []byte, wantOK bool) {
 	}
 }
 
-// FuzzDeflated checks texts compressed at all levels, and each stream damaged in one
-// place.
+// FuzzDeflated compresses a text at every level and checks inflater on each stream,
+// both intact and with one corrupted byte.
 func FuzzDeflated(f *testing.F) {
 	for _, e := range examples {
 		f.Add([]byte(e.message), uint16(9), byte(1))
@@ -80,7 +80,7 @@ func FuzzDeflated(f *testing.F) {
 	})
 }
 
-// FuzzOpen opens anything, as it comes from the network.
+// FuzzOpen checks that Open handles arbitrary network input without panicking.
 func FuzzOpen(f *testing.F) {
 	for _, e := range examples {
 		for _, text := range e.wire {
@@ -92,7 +92,7 @@ func FuzzOpen(f *testing.F) {
 	k := exampleKey()
 	var o Opener
 	f.Fuzz(func(t *testing.T, wire []byte, encrypted bool) {
-		if !encrypted { // so that the parser sees more than noise
+		if !encrypted { // encrypt the input so that it reaches the parser intact
 			wire = sealPlain(k, string(wire))
 		}
 		id, sealed, err := SplitID(wire)

@@ -3,8 +3,8 @@ package envelope
 import "math/bits"
 
 const (
-	// lookupBits of the input index the table of a code; longer codes, which are
-	// rare, are decoded bit by bit.
+	// lookupBits is the maximum index width of the lookup table. Longer codes are rare
+	// and are decoded bit by bit.
 	lookupBits = 10
 	maxBits    = 15
 	maxSymbols = 288
@@ -12,25 +12,25 @@ const (
 
 // huffman is a canonical Huffman code (RFC 1951, §3.2.2).
 type huffman struct {
-	// lookup gives symbol<<4 | length for the next bits of the input; 0 if the code
-	// is longer than lookupBits or unused.
+	// lookup maps the next input bits to symbol<<4 | length. An entry is 0 if the code
+	// is unused or longer than lookupBits.
 	lookup [1 << lookupBits]uint16
-	mask   uint64 // of the bits that index lookup
+	mask   uint64 // selects the input bits that index lookup
 
-	ordered [maxSymbols]uint16  // as in lookup, in the order of the codes
-	counts  [maxBits + 1]uint16 // codes by length; valid if long
-	long    bool                // there are codes longer than lookupBits
+	ordered [maxSymbols]uint16  // entries as in lookup, sorted by code
+	counts  [maxBits + 1]uint16 // number of codes of each length; valid if long
+	long    bool                // some codes are longer than lookupBits
 }
 
-// coded is a symbol that has a code.
+// symbolLength is a symbol and the length of its code in bits.
 type coded struct {
 	symbol uint16
 	length uint8
 }
 
-// build makes the code of symbols in ascending order. Like zlib, it refuses a code
-// that is over-subscribed or incomplete, unless the latter has one code of one bit.
-// A code without symbols decodes nothing.
+// build constructs the code from list, which is sorted by symbol. Like zlib, it rejects
+// over-subscribed and incomplete codes, except for a single one-bit code. An empty list
+// is accepted, but the resulting code decodes nothing.
 func (h *huffman) build(list []coded) bool {
 	var counts, next [maxBits + 1]uint16
 	for _, c := range list {
@@ -50,12 +50,12 @@ func (h *huffman) build(list []coded) bool {
 	if unused > 0 && longest > 1 {
 		return false
 	}
-	for _, c := range list { // in the order of their codes
+	for _, c := range list { // sort the symbols by code
 		at := &next[c.length&maxBits]
 		h.ordered[*at%maxSymbols] = c.symbol<<4 | uint16(c.length)
 		*at++
 	}
-	// The table is as wide as the longest code: short messages have short ones.
+	// Size the table for the longest code only; short messages have short codes.
 	width := min(longest, lookupBits)
 	h.mask = 1<<width - 1
 	h.fill(width, &counts, unused > 0)
@@ -65,8 +65,8 @@ func (h *huffman) build(list []coded) bool {
 	return true
 }
 
-// fill fills the lookup table. It doubles the table for each length and then puts the
-// codes of that length into their places.
+// fill populates the lookup table. For each code length it doubles the table and then
+// stores the codes of that length.
 func (h *huffman) fill(width int, counts *[maxBits + 1]uint16, incomplete bool) {
 	if incomplete {
 		h.lookup[0], h.lookup[1] = 0, 0
@@ -84,18 +84,18 @@ func (h *huffman) fill(width int, counts *[maxBits + 1]uint16, incomplete bool) 
 	if incomplete {
 		return
 	}
-	for code >>= 1; code < 1<<width; code++ { // the start of longer ones
+	for code >>= 1; code < 1<<width; code++ { // prefixes of longer codes
 		h.lookup[bits.Reverse16(uint16(code))>>(16-width)&(1<<lookupBits-1)] = 0
 	}
 }
 
-// find returns the entry of lookup for the next bits of the input.
+// find returns the lookup entry for the next bits of the input.
 func (h *huffman) find(input uint64) uint32 {
 	return uint32(h.lookup[input&h.mask&(1<<lookupBits-1)])
 }
 
-// decodeLong decodes the next symbol bit by bit. It returns as lookup does, 0 for
-// bits that are no code.
+// decodeLong decodes the next symbol bit by bit. It returns symbol<<4 | length, or 0 if
+// the bits aren't a valid code.
 func (h *huffman) decodeLong(input uint64) uint32 {
 	if !h.long {
 		return 0

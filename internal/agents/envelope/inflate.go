@@ -6,24 +6,25 @@ import (
 	"sync"
 )
 
-// inflater uncompresses zlib streams (RFC 1950, RFC 1951) that are in memory as a
-// whole and hold at most MaxSize bytes. Messages are short, so most of the time
-// goes into the tables of the Huffman codes: these are small and built from the
-// symbols in use only.
+// inflater decompresses zlib streams (RFC 1950, RFC 1951) that are entirely in memory
+// and expand to at most MaxSize bytes. Messages are short, so building the Huffman
+// tables dominates the cost. The inflater keeps the tables small and builds them only
+// from the symbols in use. BenchmarkInflate compares it with compress/zlib.
 type inflater struct {
 	literals, distances huffman
-	lengths             huffman // the code of the code lengths
+	lengths             huffman // decodes the code lengths of the other two
 	list                [maxSymbols + maxDistances]coded
 
 	in   []byte // the whole stream
-	next int    // first byte of in that isn't in bits
+	next int    // index of the first byte of in not yet loaded into bits
 	bits uint64
-	have uint // valid bits
+	have uint // number of valid bits in bits
 	out  []byte
 	size int // bytes of out in use
 }
 
-// slack is room behind a buffer, so that 8 bytes can be moved at a time.
+// slack is the extra space at the end of the output buffer that allows copying 8 bytes
+// at a time.
 const slack = 8
 
 const (
@@ -32,8 +33,8 @@ const (
 	maxMatch     = 258
 )
 
-// lengthBase, distanceBase and their extra bits are those of RFC 1951, §3.2.5. A
-// base of 0 marks a symbol that may not be used.
+// Base values and extra bits of lengths and distances, from RFC 1951, §3.2.5. A base of
+// 0 marks an invalid symbol.
 var (
 	lengthBase = [32]uint16{3, 4, 5, 6, 7, 8, 9, 10, 11, 13, 15, 17, 19, 23, 27, 31, 35, 43, 51, 59, 67, 83, 99, 115, 131, 163, 195, 227, maxMatch}
 	lengthBits = [32]uint8{8: 1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 5, 0}
@@ -44,7 +45,7 @@ var (
 	lengthOrder = [19]uint8{16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15}
 )
 
-// fixedCodes returns the codes of RFC 1951, §3.2.6.
+// fixedCodes returns the fixed literal and distance codes of RFC 1951, §3.2.6.
 var fixedCodes = sync.OnceValue(func() *[2]huffman {
 	list := make([]coded, 0, maxSymbols)
 	for symbol := range uint16(maxSymbols) {
@@ -67,9 +68,9 @@ var fixedCodes = sync.OnceValue(func() *[2]huffman {
 	return fixed
 })
 
-// inflate uncompresses the zlib stream at the start of in to out and returns its
-// size. out needs slack more bytes than are to be used of it. Bytes after the
-// stream are ignored.
+// inflate decompresses the zlib stream at the start of in into out and returns the
+// decompressed size, which is limited to len(out)-slack. Bytes after the stream are
+// ignored.
 func (f *inflater) inflate(out, in []byte) (size int, ok bool) {
 	if len(in) < 2 || in[0]&0x0f != 8 || in[0]>>4 > 7 || in[1]&0x20 != 0 || (int(in[0])<<8|int(in[1]))%31 != 0 {
 		return 0, false
@@ -104,8 +105,8 @@ func (f *inflater) inflate(out, in []byte) (size int, ok bool) {
 	return f.size, binary.BigEndian.Uint32(in[end:]) == adler32.Checksum(out[:f.size])
 }
 
-// refill makes at least 56 bits valid. After the end of the input, these are zeros:
-// next is then beyond it, which inflate notices at last.
+// refill ensures that at least 56 bits are buffered. Past the end of the input it
+// supplies zeros and still advances next, so inflate detects truncation at the end.
 func (f *inflater) refill() {
 	if f.next+8 <= len(f.in) {
 		f.bits |= binary.LittleEndian.Uint64(f.in[f.next:]) << (f.have & 63)
@@ -126,7 +127,7 @@ func (f *inflater) drop(n uint) {
 	f.have -= n
 }
 
-// stored copies a block that isn't compressed.
+// stored copies an uncompressed block.
 func (f *inflater) stored() bool {
 	at := f.next - int(f.have/8)
 	f.bits, f.have = 0, 0
@@ -147,7 +148,7 @@ func (f *inflater) stored() bool {
 	return true
 }
 
-// readCodes reads the codes of a block (RFC 1951, §3.2.7).
+// readCodes reads the dynamic Huffman codes of a block (RFC 1951, §3.2.7).
 func (f *inflater) readCodes() bool {
 	f.refill()
 	literals := int(f.bits&31) + 257
@@ -184,8 +185,8 @@ func (f *inflater) readCodes() bool {
 	return f.distances.build(used[split:])
 }
 
-// readLengths reads the code lengths of all symbols. It returns those that have a
-// code, and how many of them are literals or lengths.
+// readLengths reads the code lengths of all symbols. It returns the symbols that have a
+// code: used[:split] are literals and lengths, the rest are distances.
 func (f *inflater) readLengths(literals, all int) (split int, used []coded, ok bool) {
 	count := 0
 	previous := uint8(0)
@@ -231,7 +232,7 @@ func (f *inflater) readLengths(literals, all int) (split int, used []coded, ok b
 	return split, used, end >= 0 && used[end].symbol == endOfBlock
 }
 
-// repeat reads how often a code length is repeated.
+// repeat decodes a repeat instruction (16, 17 or 18) into a code length and a count.
 func (f *inflater) repeat(kind, previous uint8) (length uint8, times int) {
 	switch kind {
 	case 16:
@@ -248,14 +249,14 @@ func (f *inflater) repeat(kind, previous uint8) (length uint8, times int) {
 	return 0, times
 }
 
-// compressed decodes the symbols of a block up to its end. It keeps the state of f in
-// variables, which the compiler keeps in registers.
+// compressed decodes a compressed block. It copies the state of f into local variables
+// so that the compiler can keep it in registers.
 func (f *inflater) compressed(literals, distances *huffman) bool {
 	in, next, bits, have := f.in, f.next, f.bits, f.have
 	out, size := f.out, f.size
 	limit := len(out) - slack
 	for {
-		if next+8 <= len(in) { // as refill does
+		if next+8 <= len(in) { // refill, inlined
 			bits |= binary.LittleEndian.Uint64(in[next:]) << (have & 63)
 			next += int(63-have) >> 3
 			have |= 56
@@ -288,8 +289,8 @@ func (f *inflater) compressed(literals, distances *huffman) bool {
 	}
 }
 
-// symbol decodes a symbol that isn't a literal of a short code: a match, the end of the
-// block, or a literal that is rare.
+// symbol handles the cases that the fast loop doesn't: a match, the end of the block,
+// or a literal with a long code.
 func (f *inflater) symbol(entry uint32, literals, distances *huffman) (ended, ok bool) {
 	limit := len(f.out) - slack
 	if entry == 0 {
@@ -322,8 +323,7 @@ func (f *inflater) symbol(entry uint32, literals, distances *huffman) (ended, ok
 	return false, true
 }
 
-// match decodes the rest of a match: the extra bits of its length, and its distance.
-// Either is 0 for bits that mean nothing.
+// match decodes the length and distance of a match. It returns zeros for invalid input.
 func (f *inflater) match(symbol uint32, distances *huffman) (length, distance int) {
 	symbol = (symbol - endOfBlock - 1) & 31
 	extra := uint(lengthBits[symbol])
@@ -350,8 +350,8 @@ func (f *inflater) match(symbol uint32, distances *huffman) (length, distance in
 	return length, distance
 }
 
-// copyMatch repeats length bytes from distance bytes before size. It may write up to
-// slack bytes more.
+// copyMatch copies length bytes from out[size-distance:] to out[size:]. It may write up
+// to slack extra bytes.
 func copyMatch(out []byte, size, distance, length int) {
 	from := size - distance
 	if distance < 8 {

@@ -3,7 +3,7 @@ package envelope
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/md5" //nolint:gosec // the protocol's
+	"crypto/md5" //nolint:gosec // the protocol requires MD5
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
@@ -15,11 +15,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Key is what one agent and its nodes encrypt with. It is safe for concurrent use.
+// Key is the symmetric key that an agent shares with the nodes. It is safe for
+// concurrent use.
 type Key struct {
 	material [47]byte
 
-	// The ciphers are built when the first message needs them: most agents use one.
+	// The ciphers are created on first use, since most agents need only one.
 	aes      atomic.Pointer[cipher.Block]
 	blowfish atomic.Pointer[cipher.Block]
 }
@@ -34,11 +35,11 @@ func NewKey(id, name string, secret agent.Secret) *Key {
 	return k
 }
 
-// Format shows nothing of the key.
+// Format prints "***" to keep the key out of logs.
 func (*Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
 func hexMD5(b []byte) (text [2 * md5.Size]byte) {
-	sum := md5.Sum(b) //nolint:gosec // the protocol's
+	sum := md5.Sum(b) //nolint:gosec // the protocol requires MD5
 	hex.Encode(text[:], sum[:])
 	return text
 }
@@ -49,7 +50,7 @@ func (k *Key) aesBlock() cipher.Block {
 	}
 	b, err := aes.NewCipher(k.material[:32])
 	if err != nil {
-		panic(err) // the key has the length of AES-256
+		panic(err) // can't happen: 32 bytes is a valid AES key size
 	}
 	k.aes.Store(&b)
 	return b
@@ -61,7 +62,7 @@ func (k *Key) blowfishBlock() cipher.Block {
 	}
 	c, err := blowfish.NewCipher(k.material[:])
 	if err != nil {
-		panic(err) // 47 bytes are a valid length
+		panic(err) // can't happen: 47 bytes is a valid Blowfish key size
 	}
 	var b cipher.Block = c
 	k.blowfish.Store(&b)
@@ -75,8 +76,8 @@ const (
 	blowfishIV = 0xfedcba9876543210
 )
 
-// decryptAES decrypts whole blocks from src to dst. It is CBC as in crypto/cipher,
-// which allocates an object for each message.
+// decryptAES decrypts whole blocks from src to dst in CBC mode. Unlike the CBC of
+// crypto/cipher, it doesn't allocate for each message (see BenchmarkOpen).
 func decryptAES(b cipher.Block, dst, src []byte) {
 	high, low := uint64(aesIVHigh), uint64(aesIVLow)
 	for len(src) >= aes.BlockSize && len(dst) >= aes.BlockSize {
@@ -88,7 +89,7 @@ func decryptAES(b cipher.Block, dst, src []byte) {
 	}
 }
 
-// encryptAES encrypts whole blocks in place.
+// encryptAES encrypts whole blocks in place in CBC mode.
 func encryptAES(b cipher.Block, text []byte) {
 	high, low := uint64(aesIVHigh), uint64(aesIVLow)
 	for len(text) >= aes.BlockSize {
@@ -101,7 +102,7 @@ func encryptAES(b cipher.Block, text []byte) {
 	}
 }
 
-// decryptBlowfish decrypts whole blocks from src to dst.
+// decryptBlowfish decrypts whole blocks from src to dst in CBC mode.
 func decryptBlowfish(b cipher.Block, dst, src []byte) {
 	last := uint64(blowfishIV)
 	for len(src) >= blowfish.BlockSize && len(dst) >= blowfish.BlockSize {
@@ -112,7 +113,7 @@ func decryptBlowfish(b cipher.Block, dst, src []byte) {
 	}
 }
 
-// encryptBlowfish encrypts whole blocks in place.
+// encryptBlowfish encrypts whole blocks in place in CBC mode.
 func encryptBlowfish(b cipher.Block, text []byte) {
 	last := uint64(blowfishIV)
 	for len(text) >= blowfish.BlockSize {

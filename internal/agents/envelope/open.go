@@ -8,27 +8,26 @@ import (
 	"golang.org/x/crypto/blowfish" //nolint:staticcheck // old agents use it
 )
 
-// Message is what Open finds in a sealed message.
+// Message is a decrypted message.
 type Message struct {
 	// Text is valid until the Opener opens another message.
 	Text    []byte
 	Cipher  Cipher
 	Counter Counter
-	// Counted is false if the place of the counter holds anything but digits.
+	// HasCounter is false if the counter fields contain non-digits.
 	Counted bool
 }
 
-// IsControl tells whether the message is for the other side itself, and returns its
-// text without the mark "#!-". Anything else is an event or the content of a file.
+// IsControl reports whether m is a control message, and returns its text without the
+// "#!-" prefix. Other messages are events or file content.
 func (m Message) IsControl() (text []byte, ok bool) {
 	return bytes.CutPrefix(m.Text, []byte(controlMark))
 }
 
 const controlMark = "#!-"
 
-// Opener opens messages. It keeps 130 KiB of buffers from one message to the next,
-// and allocates nothing else. It is not safe for concurrent use; the zero value is
-// ready.
+// Opener decrypts messages. It reuses 130 KiB of buffers and allocates nothing else.
+// The zero value is ready to use. An Opener is not safe for concurrent use.
 type Opener struct {
 	inflater inflater
 	plain    []byte
@@ -37,16 +36,17 @@ type Opener struct {
 
 const (
 	sumSize = 2 * md5.Size
-	// headerSize is that of "RRRRRGGGGGGGGGG:LLLL:" before each message.
+	// Sizes of the header "RRRRRGGGGGGGGGG:LLLL:" that precedes each message: a random
+	// number, the global counter and the local counter.
 	randomSize = 5
 	globalSize = 10
 	localSize  = 4
 	headerSize = randomSize + globalSize + 1 + localSize + 1
 )
 
-// Open decrypts, uncompresses and checks a message that begins with the mark of its
-// cipher (see SplitID). Whether the counter is acceptable is left to the caller.
-// The error is ErrFormat, ErrKey, ErrPadding, ErrCompression or ErrChecksum.
+// Open decrypts, decompresses and verifies a message whose id prefix has been removed
+// (see SplitID). The caller is responsible for checking the counter. The error is
+// ErrFormat, ErrKey, ErrPadding, ErrCompression or ErrChecksum.
 func (o *Opener) Open(k *Key, sealed []byte) (Message, error) {
 	m := Message{}
 	var encrypted []byte
@@ -79,7 +79,8 @@ func (o *Opener) Open(k *Key, sealed []byte) (Message, error) {
 	return m, m.read(o.text[:size])
 }
 
-// decrypt returns at least one byte of plaintext.
+// decrypt returns the plaintext, which is never empty. ok is false if the length or
+// padding is invalid.
 func (o *Opener) decrypt(k *Key, c Cipher, encrypted []byte) (plain []byte, ok bool) {
 	plain = o.plain[:len(encrypted)]
 	if c == Blowfish {
@@ -106,7 +107,7 @@ func (o *Opener) decrypt(k *Key, c Cipher, encrypted []byte) (plain []byte, ok b
 	return plain[:end], true
 }
 
-// checked returns what follows the MD5 sum at the start of text.
+// verifySum checks the MD5 checksum at the start of text and returns the rest.
 func checked(text []byte) (body []byte, ok bool) {
 	if len(text) < sumSize {
 		return nil, false
@@ -115,7 +116,8 @@ func checked(text []byte) (body []byte, ok bool) {
 	return body, hexMD5(body) == [sumSize]byte(text)
 }
 
-// read takes text apart: sum, random number, counters, message.
+// read verifies the checksum of the decompressed text and parses its counter and
+// message into m.
 func (m *Message) read(text []byte) error {
 	body, ok := checked(text)
 	if !ok {
@@ -132,15 +134,15 @@ func (m *Message) read(text []byte) error {
 	return nil
 }
 
-// The legacy form has two numbers of fixed width before the message: the time, 10
-// digits and a separator, and a count, 4 digits and a separator.
+// In the legacy format, a 10-digit time and a 4-digit count precede the message, each
+// followed by a separator.
 const (
 	timeSize  = 10
 	countSize = 4
 )
 
-// readLegacy takes an uncompressed message of very old agents apart. It ends at the
-// first NUL.
+// readLegacy parses the uncompressed format of very old agents, which ends at the first
+// NUL.
 func (m *Message) readLegacy(text []byte) error {
 	text, _, _ = bytes.Cut(text, []byte{0})
 	body, ok := checked(text)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recorded is a message as the recordings describe it.
+// recorded is one message in a recording of real agent traffic.
 type recorded struct {
 	Dir         string `json:"dir"`
 	Length      int    `json:"length"`
@@ -27,7 +27,7 @@ type recorded struct {
 	Clear       string `json:"clear"`
 }
 
-// text is the message without random number and counters.
+// text returns the message without its header (random number and counters).
 func (r recorded) text(t *testing.T) string {
 	t.Helper()
 	message := r.Message
@@ -41,7 +41,8 @@ func (r recorded) text(t *testing.T) string {
 	return message[headerSize:]
 }
 
-// keysOf returns the keys of a scenario by id; "" is that of the first agent.
+// keysOf returns the keys of a recorded connection by agent id. The entry "" holds the
+// first agent's key.
 func keysOf(t *testing.T, connection string) map[string]*Key {
 	t.Helper()
 	scenario := connection[:strings.LastIndexByte(connection, '-')]
@@ -70,8 +71,8 @@ func keysOf(t *testing.T, connection string) map[string]*Key {
 	return keys
 }
 
-// TestOpen_Recordings opens every recorded message of both directions, seals it again
-// and opens that.
+// TestOpen_Recordings decrypts every recorded message in both directions and checks
+// that it survives a round trip through SealAs and Open.
 func TestOpen_Recordings(t *testing.T) {
 	for _, name := range recording.Glob(t, "golden/agent/*.c2s.bin") {
 		connection := strings.TrimSuffix(name, ".c2s.bin")
@@ -81,7 +82,7 @@ func TestOpen_Recordings(t *testing.T) {
 			var o Opener
 			for i, r := range recording.Lines[recorded](t, connection+".jsonl") {
 				rest := wire[r.Dir]
-				if len(rest) >= 4 && int(binary.LittleEndian.Uint32(rest)) == r.Length { // TCP
+				if len(rest) >= 4 && int(binary.LittleEndian.Uint32(rest)) == r.Length { // skip the TCP length prefix
 					rest = rest[4:]
 				}
 				message := rest[:r.Length]
@@ -135,7 +136,7 @@ func checkRecorded(t *testing.T, o *Opener, keys map[string]*Key, i int, r recor
 		t.Errorf("message %d: counter %v, want %s", i, got.Counter, r.Numbers)
 	}
 
-	// The same plaintext gives the same bytes.
+	// Encrypting the same plaintext must reproduce the recorded bytes.
 	plain, ok := o.decrypt(key, got.Cipher, sealed[len(map[Cipher]string{AES: aesMark, Blowfish: blowfishMark}[got.Cipher]):])
 	if !ok {
 		t.Fatal("cannot be decrypted again")
@@ -156,7 +157,7 @@ func checkRecorded(t *testing.T, o *Opener, keys map[string]*Key, i int, r recor
 	}
 }
 
-// TestOpen_Refusals opens the recorded messages that the original refused.
+// TestOpen_Refusals checks the errors for recorded messages that Wazuh rejected.
 func TestOpen_Refusals(t *testing.T) {
 	want := map[string]error{
 		"no method":            ErrFormat,

@@ -13,14 +13,15 @@ import (
 // ErrSize is returned for a message that is empty or longer than MaxMessage.
 var ErrSize = errors.New("message is empty or too long")
 
-// Seal appends a message from the node to an agent to dst, as it goes on the wire.
-// Short messages aren't compressed, which costs a few bytes and saves much time.
+// Seal encrypts a message from the node to an agent and appends its wire form to dst.
+// Short messages aren't compressed, which costs a few bytes but is much faster (see
+// BenchmarkSeal).
 func (k *Key) Seal(dst []byte, c Cipher, n Counter, message []byte) ([]byte, error) {
 	return k.seal(dst, c, n, salt(), message, len(message) >= worthCompressing)
 }
 
-// SealAs appends a message from agent id to a node to dst, as it goes on the wire.
-// With id "" it has no prefix: the node knows the agent by its address.
+// SealAs encrypts a message from agent id to a node and appends its wire form to dst.
+// If id is "", the prefix is omitted and the node identifies the agent by its address.
 func (k *Key) SealAs(dst []byte, id string, c Cipher, n Counter, message []byte) ([]byte, error) {
 	if id != "" {
 		dst = append(dst, '!')
@@ -30,20 +31,20 @@ func (k *Key) SealAs(dst []byte, id string, c Cipher, n Counter, message []byte)
 	return k.seal(dst, c, n, salt(), message, true)
 }
 
-// worthCompressing is the size from which on a message to an agent is compressed.
+// minCompressSize is the size in bytes at which Seal starts to compress messages.
 const worthCompressing = 200
 
-// salt is the random number before each message. It isn't a secret.
-func salt() uint32 { return rand.Uint32N(1 << 16) } //nolint:gosec // any number will do
+// salt returns the random number for a message header. It needn't be unpredictable.
+func salt() uint32 { return rand.Uint32N(1 << 16) } //nolint:gosec // not used for security
 
-// sealing is what Seal needs for a moment.
+// sealer holds the reusable buffers and compressor of Seal.
 type sealing struct {
 	text   []byte
 	packed []byte
 	zlib   *zlib.Writer
 }
 
-// Write appends compressed bytes.
+// Write collects the compressor's output in s.packed.
 func (s *sealing) Write(b []byte) (int, error) {
 	s.packed = append(s.packed, b...)
 	return len(b), nil
@@ -68,7 +69,7 @@ func (k *Key) seal(dst []byte, c Cipher, n Counter, random uint32, message []byt
 	return k.encrypt(dst, c, s.packed), nil
 }
 
-// fill makes the text of a message: sum, random number, counters, message.
+// fill sets s.text to the checksum, header and message.
 func (s *sealing) fill(n Counter, random uint32, message []byte) {
 	var room [sumSize]byte
 	s.text = append(s.text[:0], room[:]...)
@@ -82,7 +83,7 @@ func (s *sealing) fill(n Counter, random uint32, message []byte) {
 	copy(s.text, sum[:])
 }
 
-// store makes a zlib stream of one uncompressed block.
+// store wraps s.text in a zlib stream with a single uncompressed block.
 func (s *sealing) store() {
 	size := uint16(len(s.text))
 	s.packed = append(s.packed[:0], 0x78, 0x01, 0x01)
@@ -108,10 +109,11 @@ func (s *sealing) compress() error {
 	return s.zlib.Close()
 }
 
-// paddingSize is what leading "!" fill the plaintext up to.
+// paddingSize is the multiple to which the plaintext is padded with leading "!".
 const paddingSize = 8
 
-// encrypt appends the mark of the cipher, and packed with its padding encrypted.
+// encrypt pads and encrypts packed, and appends the cipher mark and the ciphertext to
+// dst.
 func (k *Key) encrypt(dst []byte, c Cipher, packed []byte) []byte {
 	if c == Blowfish {
 		dst = append(dst, blowfishMark...)

@@ -13,19 +13,19 @@ import (
 	"testudo/internal/platform/steady"
 )
 
-// registration is a line of client.keys. It doesn't change.
+// registration is an agent's entry in client.keys. It is immutable.
 type registration struct {
 	id, name, address string
 
 	secret  agent.Secret
 	key     *envelope.Key
-	network netip.Prefix // where the agent may be; the zero value means anywhere
-	origin  string       // how events name the agent, escaped
+	network netip.Prefix // allowed source addresses; the zero value means any
+	origin  string       // the agent's name in events; see Peer.Origin
 }
 
 var errAddress = errors.New("not \"any\", an address or a network")
 
-// register reads the address of a key and derives what messages need.
+// newRegistration parses the address of k and derives its encryption key.
 func register(k agent.Key) (*registration, error) {
 	r := &registration{id: k.Text, name: k.Name, address: k.Address, secret: k.Secret}
 	if k.Address != anyAddress {
@@ -41,7 +41,8 @@ func register(k agent.Key) (*registration, error) {
 
 const anyAddress = "any"
 
-// parseNetwork reads "10.0.0.7", "10.0.0.0/8", "10.0.0.0/255.0.0.0" and the like of IPv6.
+// parseNetwork parses "10.0.0.7", "10.0.0.0/8", "10.0.0.0/255.0.0.0", or an IPv6
+// address or prefix.
 func parseNetwork(text string) (netip.Prefix, bool) {
 	address, mask, isNetwork := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(address)
@@ -58,7 +59,7 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return p, err == nil
 }
 
-// maskBits turns a mask like 255.255.0.0 into the length of a prefix.
+// maskBits returns the prefix of a for a netmask such as 255.255.0.0.
 func maskBits(a, mask netip.Addr) (netip.Prefix, bool) {
 	for bits := range 33 {
 		p := netip.PrefixFrom(netip.AddrFrom4([4]byte{255, 255, 255, 255}), bits).Masked()
@@ -69,46 +70,47 @@ func maskBits(a, mask netip.Addr) (netip.Prefix, bool) {
 	return netip.Prefix{}, false
 }
 
-// isAt tells whether the agent may speak from an address. The zone of a link-local
-// address doesn't count.
+// allowsAddress reports whether the agent may connect from a. It ignores the zone of a
+// link-local address.
 func (r *registration) isAt(a netip.Addr) bool {
 	return r.address == anyAddress || r.network.Contains(a.WithZone(""))
 }
 
-// hasSingleAddress tells whether the agent can be known by its address alone.
+// hasSingleAddress reports whether the agent is registered with exactly one address,
+// which is then enough to identify it.
 func (r *registration) hasSingleAddress() bool {
 	return r.address != anyAddress && !strings.Contains(r.address, "/")
 }
 
-// link is where messages to an agent go: a TCP connection or an address.
+// link is the return path to an agent: a TCP connection or a UDP address.
 type link struct {
 	conn         *conn // nil for UDP
 	remote       netip.AddrPort
-	registration *registration // when it was made
+	registration *registration // as of the link's creation
 }
 
-// agentState is what the listener knows of an agent while it runs. It stays when the
-// key changes.
+// agentState is the listener's in-memory state of one agent. It survives a change of
+// the agent's key.
 type agentState struct {
 	id           string
 	registration atomic.Pointer[registration] // nil once the agent is removed
-	link         atomic.Pointer[link]         // nil until a control message came
-	heard        steady.Time                  // of the latest valid message
-	first        atomic.Int64                 // of the first one
+	link         atomic.Pointer[link]         // nil until the first control message
+	heard        steady.Time                  // time of the latest valid message
+	first        atomic.Int64                 // time of the first valid message, in Unix nanoseconds
 	cipher       atomic.Uint32                // envelope.Cipher of the latest message
 	events       atomic.Uint64
 
-	linking  sync.Mutex // held while link is decided on
-	handling sync.Mutex // held while the Handler takes a control message
+	linking  sync.Mutex // serialises changes of link
+	handling sync.Mutex // serialises calls of Handler.Control
 	counting sync.Mutex // guards counter
 	counter  envelope.Counter
-	counted  bool // counter was read from queue/rids
+	counted  bool // counter has been loaded from queue/rids
 }
 
-// lastHeard is when the latest valid message came; zero if none.
+// lastHeard returns the time of the latest valid message, or the zero time.
 func (a *agentState) lastHeard() time.Time { return a.heard.Load() }
 
-// hear notes a valid message.
+// markHeard records the time and cipher of a valid message.
 func (a *agentState) hear(now time.Time, c envelope.Cipher) {
 	a.heard.Store(now)
 	if a.first.Load() == 0 {
@@ -119,15 +121,15 @@ func (a *agentState) hear(now time.Time, c envelope.Cipher) {
 	}
 }
 
-// restartCounter forgets the number of the latest message. With a new key an agent may
-// count from the start, and nobody can repeat old messages.
+// resetCounter sets the agent's message counter to zero. An agent with a new key may
+// start counting again, and messages under the old key can't be replayed.
 func (a *agentState) restartCounter() {
 	a.counting.Lock()
 	defer a.counting.Unlock()
 	a.counter, a.counted = envelope.Counter{}, true
 }
 
-// peer describes the agent at the end of a link.
+// peer returns the Peer for agent r on this link.
 func (k *link) peer(r *registration) Peer {
 	p := Peer{ID: r.id, Name: r.name, Address: r.address, Remote: k.remote, UDP: k.conn == nil}
 	if k.conn != nil {

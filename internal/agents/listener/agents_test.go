@@ -28,7 +28,7 @@ func TestClaim_SecondAgentWithOneKey(t *testing.T) {
 	byUDP := n.dial("udp", threeKeys)
 	byUDP.send("#!-agent startup ")
 	byUDP.sendWire([]byte(envelope.Ping))
-	byUDP.expect(envelope.Pong) // and no acknowledgement before
+	byUDP.expect(envelope.Pong) // the start-up got no ack, or it would have come first
 
 	first.send("1:a:still here")
 	if got := next(t, n.events); !strings.HasSuffix(got, "still here") {
@@ -38,8 +38,8 @@ func TestClaim_SecondAgentWithOneKey(t *testing.T) {
 	n.dial("tcp", threeKeys).startUp()
 }
 
-// TestClaim_EndComesLate starts an agent again before the end of its former connection
-// arrives, as it happens behind a load balancer.
+// TestClaim_EndComesLate reconnects an agent before the close of its previous
+// connection arrives, as happens behind a load balancer.
 func TestClaim_EndComesLate(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -83,7 +83,8 @@ func TestKeys_ChangeWhileRunning(t *testing.T) {
 	staying.startUp()
 	leaving.startUp()
 
-	// A new agent is let in at once, whether its line is appended or the file replaced.
+	// A new agent is accepted immediately, both after an added line and after other
+	// changes.
 	keys := threeKeys + "004 new-01 any k4\n"
 	n.writeKeys(keys)
 	fresh := n.dial("tcp", line(keys, 4))
@@ -97,7 +98,7 @@ func TestKeys_ChangeWhileRunning(t *testing.T) {
 		t.Errorf("sent to a removed agent: %v", err)
 	}
 
-	// Those that stay keep their connection, those with a new key use it.
+	// An unchanged agent keeps its connection, and a changed key takes effect.
 	staying.send("1:a:staying")
 	if got := next(t, n.events); !strings.HasSuffix(got, "staying") {
 		t.Errorf("event %q", got)
@@ -112,8 +113,8 @@ func TestKeys_ChangeWhileRunning(t *testing.T) {
 	}
 }
 
-// An agent connects before the key that another node gave it has come, or its new one.
-// It isn't refused meanwhile.
+// TestKeys_ArriveLate checks that an agent isn't refused if it connects shortly before
+// its new key arrives from another node.
 func TestKeys_ArriveLate(t *testing.T) {
 	t.Parallel()
 	queries := make(chan string, 10)
@@ -136,7 +137,8 @@ func TestKeys_ArriveLate(t *testing.T) {
 	}
 }
 
-// An agent that was removed a moment ago goes on trying with an old key.
+// TestKeys_RemovedAgentWithWrongKey checks that a message with a wrong key is refused
+// cleanly when the reload it triggers removes the agent.
 func TestKeys_RemovedAgentWithWrongKey(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.KeyInterval = time.Hour })
@@ -147,7 +149,8 @@ func TestKeys_RemovedAgentWithWrongKey(t *testing.T) {
 	n.dial("tcp", line(threeKeys, 2)).startUp()
 }
 
-// A message that the code can't cope with costs its sender the connection.
+// TestMessage_Panic checks that a panic in the handler only closes the sender's
+// connection.
 func TestMessage_Panic(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -165,8 +168,8 @@ func TestMessage_Panic(t *testing.T) {
 	}
 }
 
-// Agents that enrolled together connect together: each finds its key, whoever of them
-// has it read.
+// TestKeys_ManyNewAgentsAtOnce connects several new agents concurrently. Each must be
+// accepted, whichever connection triggers the reload of the keys.
 func TestKeys_ManyNewAgentsAtOnce(t *testing.T) {
 	n := start(t, threeKeys, nil)
 	for round := range 20 {
@@ -193,7 +196,7 @@ func TestKeys_ManyNewAgentsAtOnce(t *testing.T) {
 func TestKeys_Lines(t *testing.T) {
 	t.Parallel()
 	n := start(t, strings.Join([]string{
-		"001 web-01 10.0.0.7 k", // not here
+		"001 web-01 10.0.0.7 k", // refused: the test connects from 127.0.0.1
 		"002 a|b:c any k",
 		"003 net 127.0.0.0/255.0.0.0 k",
 		"003 twice any other",
@@ -263,7 +266,7 @@ func TestCounters_GoOnAfterRestart(t *testing.T) {
 	}
 }
 
-// TestUnknownKey_Queries checks what an external enrolment is asked for.
+// TestUnknownKey_Queries checks the queries passed to Config.UnknownKey.
 func TestUnknownKey_Queries(t *testing.T) {
 	t.Parallel()
 	queries := make(chan string, 10)
@@ -287,7 +290,8 @@ func TestUnknownKey_Queries(t *testing.T) {
 	}
 }
 
-// TestLookUp_LinkLocal identifies an agent by its id and by its address, which has a zone.
+// TestLookUp_LinkLocal checks that an IPv6 zone is ignored when an agent is identified
+// by id or by address.
 func TestLookUp_LinkLocal(t *testing.T) {
 	t.Parallel()
 	n := start(t, "001 web-01 fe80::1 "+secret+"\n", nil)
@@ -302,7 +306,8 @@ func TestLookUp_LinkLocal(t *testing.T) {
 	}
 }
 
-// TestHear_AfterWait sends messages at once, of which the second one has to wait.
+// TestHear_AfterWait sends three messages in one write and blocks the second. The third
+// must be stamped with the time it was handled, not the time it was read.
 func TestHear_AfterWait(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(n *node, _ *Config) { n.controls = make(chan string) })

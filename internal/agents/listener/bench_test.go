@@ -34,7 +34,7 @@ func (s *sink) Submit(context.Context, []byte) error {
 	return nil
 }
 
-// startSink runs a listener for so many agents with the ids 1 and up.
+// startSink starts a listener with the given number of agents, with ids from 1.
 func startSink(b *testing.B, agents int, s *sink) (address string, lines []string) {
 	b.Helper()
 	dir := b.TempDir()
@@ -78,8 +78,8 @@ func frameOf(b *testing.B, line, message string) []byte {
 	return wire
 }
 
-// BenchmarkEvents takes events from 100 agents, each of which writes four at a time. The
-// time includes that of the agents.
+// BenchmarkEvents measures receiving events from 100 agents that each write four at a
+// time. The result includes the cost of sending.
 func BenchmarkEvents(b *testing.B) {
 	const agents, together = 100, 4
 	s := &sink{wanted: int64(b.N), all: make(chan struct{})}
@@ -109,8 +109,8 @@ func BenchmarkEvents(b *testing.B) {
 	<-s.all
 }
 
-// BenchmarkIdle reports the memory of the process for each agent that is connected and
-// silent. The agents themselves are bare sockets.
+// BenchmarkIdle reports the memory used per idle connection. The agents are raw file
+// descriptors, so they add no heap of their own.
 func BenchmarkIdle(b *testing.B) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
@@ -138,16 +138,16 @@ func BenchmarkIdle(b *testing.B) {
 		}
 	}
 	each := float64(inUse()-before) / float64(agents)
-	for b.Loop() { // its time means nothing
+	for b.Loop() { // only the metrics below matter, not the time
 	}
 	b.ReportMetric(each, "B/agent")
 	b.ReportMetric(float64(agents), "agents")
 }
 
-// inUse returns the bytes of heap and stacks.
+// inUse returns the bytes of heap and stack in use.
 func inUse() int64 {
 	runtime.GC()
-	runtime.GC() // pools keep their content for one collection
+	runtime.GC() // a sync.Pool survives one collection
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapInuse + m.StackInuse)

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// writeUntilHeld sends numbered events until the listener doesn't read any more, and
-// returns how many were sent whole.
+// writeUntilBlocked sends numbered events until the listener stops reading, and returns
+// how many were sent completely.
 func (c *client) writeUntilHeld() (sent int) {
 	c.t.Helper()
 	text := noise(20000)
@@ -26,9 +26,9 @@ func (c *client) writeUntilHeld() (sent int) {
 	}
 }
 
-// TestClaim_FormerConnectionIsHeld connects an agent again while the analysis is behind
-// and its former connection isn't read. The agent is let in, and everything that it sent
-// before arrives first.
+// TestClaim_PreviousConnectionIsThrottled reconnects an agent while the analysis is
+// behind and its previous connection isn't being read. The agent must be accepted, and
+// its earlier events must arrive first.
 func TestClaim_FormerConnectionIsHeld(t *testing.T) {
 	t.Parallel()
 	for name, overtake := range map[string]time.Duration{"living": time.Hour, "silent": time.Millisecond} {
@@ -39,7 +39,8 @@ func TestClaim_FormerConnectionIsHeld(t *testing.T) {
 			former := n.dial("tcp", threeKeys)
 			former.startUp()
 			sent := former.writeUntilHeld()
-			// Closed with an unread message, the socket would drop what it hasn't sent.
+			// Half-close only: Close with unread input would reset the connection and
+			// drop unsent data.
 			if err := former.conn.(*net.TCPConn).CloseWrite(); err != nil {
 				t.Fatal(err)
 			}
@@ -59,17 +60,17 @@ func TestClaim_FormerConnectionIsHeld(t *testing.T) {
 	}
 }
 
-// TestSend_AgentResetsTheConnection has an agent go that hasn't read what it was sent.
-// Its events still count.
+// TestSend_AgentResetsTheConnection checks that an agent's events are still delivered
+// after it resets the connection by closing it with unread data.
 func TestSend_AgentResetsTheConnection(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
 	n := start(t, threeKeys, func(n *node, _ *Config) { n.gate = gate })
 	c := n.dial("tcp", threeKeys)
 	c.startUp()
-	for errors.Is(n.l.Send("001", []byte(noise(20000))), nil) { // until its queue is full
+	for errors.Is(n.l.Send("001", []byte(noise(20000))), nil) { // fill the send queue
 	}
-	const events = 20 // more than wait outside of the system's buffer
+	const events = 20 // more than the backlog holds, so some stay in the socket
 	for i := range events {
 		c.send(fmt.Sprintf("1:a:%d%s", i, noise(8000)))
 	}
@@ -103,7 +104,8 @@ func TestIsCurrent_AgentHasClosed(t *testing.T) {
 	}
 }
 
-// TestPing_AnswersArentRead sends pings and never reads. The answers take no memory.
+// TestPing_AnswersArentRead checks that pongs don't pile up in memory when the peer
+// never reads them.
 func TestPing_AnswersArentRead(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -129,9 +131,9 @@ func TestPing_AnswersArentRead(t *testing.T) {
 	}
 }
 
-// TestRefusals_Many sends a thousand messages with a wrong key, by UDP so that each is
-// looked at, and as many without sense from an agent. All are counted, the log stays
-// short, and others are served.
+// TestRefusals_Many sends 1,000 messages with a wrong key (over UDP, which has no
+// connection to close) and 1,000 malformed events. All must be counted, the log must be
+// rate-limited, and valid events must still arrive.
 func TestRefusals_Many(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -159,8 +161,8 @@ func TestRefusals_Many(t *testing.T) {
 	}
 }
 
-// TestRefusals_GarbageHidesNoOtherReason checks that the log names an agent with a wrong
-// key after garbage has reached the limit of lines.
+// TestRefusals_GarbageHidesNoOtherReason checks that a wrong key is still logged after
+// malformed messages have hit the log's rate limit.
 func TestRefusals_GarbageHidesNoOtherReason(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -187,12 +189,12 @@ func TestKeys_NewKeyTakesTheConnection(t *testing.T) {
 	}
 	keys := "001 web-01 any other\n"
 	n.writeKeys(keys)
-	n.dial("tcp", keys).startUp() // counts from the start
+	n.dial("tcp", keys).startUp() // its counter restarts at 1
 	old.expectClosed()
 }
 
-// TestCounters_AfterKill looks at the files of a listener that wasn't stopped: the next
-// one neither repeats a number nor accepts a message again.
+// TestCounters_AfterKill checks the counter files while the listener runs. After a
+// crash, they must keep the next listener from reusing a number or accepting a replay.
 func TestCounters_AfterKill(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.VerifyCounters = true })
@@ -215,8 +217,8 @@ func TestRun_StopAsksAgentsOnUDP(t *testing.T) {
 	c.expect("#!-force_reconnect")
 }
 
-// TestRun_StopCountsWhatIsLost stops while the analysis hangs for good. Everything that
-// doesn't arrive is counted.
+// TestRun_StopCountsWhatIsLost stops the listener while the analysis is blocked, and
+// checks that all undelivered events are counted.
 func TestRun_StopCountsWhatIsLost(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(n *node, c *Config) { n.gate, c.StopTimeout = make(chan struct{}), turnTime })
@@ -233,19 +235,20 @@ func TestRun_StopCountsWhatIsLost(t *testing.T) {
 	}
 }
 
-// TestListener_BadCompany serves an agent while others misbehave in every way at once.
+// TestListener_MisbehavingPeers checks that an agent is served while other connections
+// are slow, silent or send garbage.
 func TestListener_BadCompany(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
 	good := n.dial("tcp", line(threeKeys, 2))
 	good.startUp()
-	slow := n.dial("tcp", threeKeys) // sends one byte of each frame at a time, and never a whole one
+	slow := n.dial("tcp", threeKeys) // sends a frame byte by byte
 	var conns []net.Conn
 	for i := range 50 {
 		c := n.dial("tcp", threeKeys)
 		conns = append(conns, c.conn)
 		switch i % 4 {
-		case 0: // silent
+		case 0: // sends nothing
 		case 1:
 			c.sendWire([]byte(noise(3000)))
 		case 2:
@@ -273,8 +276,8 @@ func TestListener_BadCompany(t *testing.T) {
 	waitFor(t, "end of the others", func() bool { return n.l.Statistics().Connections == 2 })
 }
 
-// TestStrangers_UnreadMessage has others want the place of a connection whose message a
-// busy node hasn't read yet. It keeps the place until the message is read.
+// TestPending_UnreadMessage checks that an unauthenticated connection isn't evicted
+// while it has data that the node hasn't read.
 func TestStrangers_UnreadMessage(t *testing.T) {
 	t.Parallel()
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Conditions that the listener puts up for operators.
+// Names of the health conditions that the listener raises.
 const (
 	cannotAccept = "agents-not-accepted"
 	manyRefused  = "agents-refused"
@@ -18,20 +18,21 @@ const (
 )
 
 const (
-	// examineTime is the time between two looks at the counters.
+	// healthInterval is how often the health conditions are updated from the counters.
 	examineTime = time.Minute
-	// An agent with a wrong key tries again every 10 s. Ten of them are worth a word
-	// until only five are left.
+	// The manyRefused condition is raised at manyRefusals per minute and cleared below
+	// fewRefusals. An agent with a wrong key retries every 10 s, so these correspond to
+	// ten and five agents.
 	manyRefusals = 60
 	fewRefusals  = 30
 )
 
-// examined are the counters at the latest look.
+// healthCounters holds the counter values at the previous health check.
 type examined struct {
 	acceptFailures, refused uint64
 }
 
-// watch looks at the counters until stop is closed.
+// watchHealth updates the health conditions on every tick until stop is closed.
 func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
 	var last examined
 	losses := status.Losses{Board: l.c.Health, Name: eventsLost}
@@ -47,7 +48,8 @@ func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
 	}
 }
 
-// examine raises and clears conditions by what has happened since the last look.
+// updateConditions raises and clears conditions based on how the counters have changed
+// since last, and returns their current values.
 func (l *Listener) examine(last examined, s *Statistics) examined {
 	next := examined{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey]}
 	if next.acceptFailures == last.acceptFailures {
@@ -76,7 +78,8 @@ func lossRemedy(s *Statistics) string {
 	return "Let these agents connect over TCP, which holds them back instead. For UDP, raise <queue_size> in the section <remote>, and net.core.rmem_max of the system."
 }
 
-// acceptFailed puts up that agents can't connect. A minute without a failure clears it.
+// acceptFailed raises the condition that agents can't connect. updateConditions clears
+// it after a minute without a failure.
 func (l *Listener) acceptFailed(err error) {
 	remedy := "See logs/cluster.log; agents try again by themselves."
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {

@@ -17,7 +17,8 @@ func conditions(b *status.Board) string {
 	return strings.Join(names, " ")
 }
 
-// TestWatch_Refused has agents with a wrong key try again and again.
+// TestWatch_Refused checks the thresholds at which messages with a wrong key raise and
+// clear the health condition.
 func TestWatch_Refused(t *testing.T) {
 	t.Parallel()
 	board := status.NewBoard()

@@ -23,25 +23,27 @@ import (
 )
 
 const (
-	// frameHeader is the length before each message over TCP.
+	// frameHeader is the size of the length prefix of a message over TCP.
 	frameHeader = 4
-	// readSize is how much one system call reads: some hundred events. It is also the
-	// longest message of a stranger; agents begin with a short one.
+	// readSize is the size of one read, enough for a few hundred events. It also limits
+	// a frame on an unauthenticated connection; an agent's first message is short.
 	readSize = 16 << 10
 	maxFrame = frameHeader + envelope.MaxSize
 )
 
-// smallSize is enough for what most agents send at a time.
+// smallSize is a buffer size that fits most reads.
 const smallSize = 1 << 10
 
-// readBuffers are for connections from which something has arrived. What is small moves
-// to a small buffer: on a busy machine thousands of messages are under way.
+// A connection takes a buffer from these pools only when data has arrived. Short reads
+// are copied to a small buffer to save memory, because a busy node has thousands of
+// messages in flight.
 var (
 	readBuffers  = sync.Pool{New: func() any { return new([readSize]byte) }}
 	smallBuffers = sync.Pool{New: func() any { return new([smallSize]byte) }}
 )
 
-// conn is a TCP connection. One goroutine reads and handles what comes.
+// conn is a TCP connection from an agent. A single goroutine reads and handles its
+// messages.
 type conn struct {
 	l      *Listener
 	tcp    *net.TCPConn
@@ -49,41 +51,41 @@ type conn struct {
 	number uint64
 	remote netip.AddrPort
 
-	// These are for the goroutine that reads.
+	// The fields in this group belong to the reading goroutine.
 	sender     sender
-	partial    []byte // start of a frame whose rest hasn't arrived
+	partial    []byte // incomplete frame left from the previous read
 	received   received
-	late       eventqueue.Buffer // events that the analysis hasn't taken yet
-	former     *conn             // its events come before ours
-	hasEvents  bool              // the last read had events
-	lastEvents time.Time         // see gather
-	reassured  time.Time         // see reassure
+	late       eventqueue.Buffer // events that the analysis hasn't accepted yet
+	former     *conn             // the agent's previous connection, whose events go first
+	hasEvents  bool              // the last read contained events
+	lastEvents time.Time         // see coalesce
+	reassured  time.Time         // see ackIfStalled
 
 	agent    atomic.Pointer[agentState] // set by the first authenticated message
-	held     atomic.Bool                // hardly read because the analysis is behind
-	replaced atomic.Bool                // the agent has another connection; what came on this one still counts
-	place    *list.Element              // guarded by strangers
+	held     atomic.Bool                // events are backlogged because the analysis is behind
+	replaced atomic.Bool                // the agent has a newer connection; remaining events are still delivered
+	place    *list.Element              // element of pendingConns.list, guarded by its mutex
 	out      outbox
-	done     chan struct{} // closed when everything that came is handled
+	done     chan struct{} // closed once all received messages are handled
 
-	reading, writable func(fd uintptr) bool // read and tryWrite, as values that are made once
+	reading, writable func(fd uintptr) bool // read and tryWrite, bound once to avoid allocations
 }
 
-// received is the result of one system call.
+// readResult is the state and result of one read system call.
 type received struct {
-	buffer *[readSize]byte // has data, unless small does or the frame is larger
+	buffer *[readSize]byte // backs data, unless small does or the frame exceeds readSize
 	small  *[smallSize]byte
 	data   []byte
-	wait   bool // for data, if there is none
-	closed bool // by the agent
+	wait   bool // block until data arrives
+	closed bool // the agent closed the connection
 	err    error
 }
 
-// errWouldBlock is returned if nothing has arrived.
+// errWouldBlock is returned by a non-blocking receive if no data is available.
 var errWouldBlock = errors.New("nothing to read")
 
-// receive returns what has arrived, after the partial frame of last time. Without wait
-// the error is errWouldBlock if there is nothing.
+// receive reads from the connection and returns c.partial followed by the new data. If
+// wait is false and no data is available, it returns errWouldBlock.
 func (c *conn) receive(wait bool) ([]byte, error) {
 	c.received = received{wait: wait}
 	if err := c.raw.Read(c.reading); err != nil {
@@ -98,8 +100,8 @@ func (c *conn) receive(wait bool) ([]byte, error) {
 	return c.received.data, c.received.err
 }
 
-// read is called when the connection may have data. It takes a buffer only then, so
-// that a connection that waits holds none.
+// read is the callback for syscall.RawConn.Read. It returns its buffer to the pool
+// before waiting, so that idle connections hold no buffer (see BenchmarkIdle).
 func (c *conn) read(fd uintptr) bool {
 	r := &c.received
 	var space []byte
@@ -138,7 +140,7 @@ func (c *conn) release() {
 	}
 }
 
-// keep keeps the start of a frame until the rest arrives.
+// keepPartial saves an incomplete frame until the rest arrives.
 func (c *conn) keep(data []byte) {
 	switch {
 	case len(data) == 0:
@@ -150,8 +152,8 @@ func (c *conn) keep(data []byte) {
 	}
 }
 
-// frameSize returns the size of the frame at the start of b with its header; 0 if b
-// is shorter than the header.
+// frameSize returns the size of the first frame in b, including its header, or 0 if the
+// header is incomplete.
 func frameSize(b []byte) int {
 	if len(b) < frameHeader {
 		return 0
@@ -159,14 +161,14 @@ func frameSize(b []byte) int {
 	return frameHeader + int(binary.LittleEndian.Uint32(b))
 }
 
-// serve handles what comes until the connection ends. Everything that arrived is
-// handed over then, unless the listener's StopTimeout is over.
+// serve reads and handles messages until the connection ends. It returns once all
+// received events are delivered, or when the listener's StopTimeout expires.
 func (c *conn) serve() {
 	defer close(c.done)
 	defer c.cut()
 	for c.late.Size() == 0 || c.catchUp() {
 		if c.replaced.Load() && c.l.serving.Load() {
-			c.replace() // gives it the same time again
+			c.replace() // extend the read deadline
 		}
 		data, err := c.receive(c.late.Size() == 0)
 		if errors.Is(err, errWouldBlock) {
@@ -189,15 +191,14 @@ func (c *conn) serve() {
 	}
 }
 
-// countUnread counts what the agent has sent and the listener hasn't read before its
-// StopTimeout.
+// countUnread records, during shutdown, how many received bytes were never read.
 func (c *conn) countUnread() {
 	if !c.l.serving.Load() {
 		c.l.count.unread.Add(uint64(c.unread()))
 	}
 }
 
-// unread returns how many bytes have arrived and aren't read yet.
+// unread returns the number of bytes waiting in the socket's receive buffer.
 func (c *conn) unread() (bytes int) {
 	_ = c.raw.Control(func(fd uintptr) {
 		if n, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ); err == nil {
@@ -207,8 +208,8 @@ func (c *conn) unread() (bytes int) {
 	return bytes
 }
 
-// frames handles the frames in data. It returns false if the connection is to be
-// closed.
+// handleFrames handles the complete frames in data and saves the rest. It returns false
+// if the connection must be closed.
 func (c *conn) frames(data []byte) bool {
 	for {
 		size := frameSize(data)
@@ -220,7 +221,8 @@ func (c *conn) frames(data []byte) bool {
 			c.keep(data)
 			return true
 		}
-		// The message before may have waited long for the analysis.
+		// Read the clock for each message: the previous one may have blocked on the
+		// analysis.
 		if !c.message(time.Now(), data[frameHeader:size]) {
 			return false
 		}
@@ -228,13 +230,13 @@ func (c *conn) frames(data []byte) bool {
 	}
 }
 
-// message handles one message. It returns false if it is refused, which closes the
-// connection.
+// handleMessage handles one message. It returns false if the message is refused and the
+// connection must be closed.
 func (c *conn) message(now time.Time, wire []byte) (ok bool) {
 	defer c.l.survive(c.remote)
 	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
 		c.l.count.pings.Add(1)
-		if !c.isWriting() { // else it doesn't read the answers
+		if !c.isWriting() { // don't queue pongs for a peer that isn't reading
 			_ = c.write(pongFrame)
 		}
 		return true
@@ -253,14 +255,16 @@ func (c *conn) message(now time.Time, wire []byte) (ok bool) {
 	return err == nil
 }
 
-// mayGetKey tells whether a refused message is the first one of an agent that may have
-// enrolled at another node just now, so that its key is on the way.
+// mayGetKey reports whether it is worth waiting for a key after err. That is the case
+// for a connection's first message, because the agent may have just enrolled at another
+// node.
 func (c *conn) mayGetKey(err error) bool {
 	r, isRefusal := errors.AsType[refusal](err)
 	return isRefusal && r.isForKey() && c.agent.Load() == nil && c.l.serving.Load()
 }
 
-// handle takes an encrypted message. The error is a refusal.
+// handle processes an encrypted message and submits its event, if any. Errors are of
+// type refusal.
 func (c *conn) handle(now time.Time, wire []byte) error {
 	event, err := c.take(now, wire)
 	if event != nil {
@@ -271,8 +275,8 @@ func (c *conn) handle(now time.Time, wire []byte) error {
 	return err
 }
 
-// take decrypts a message and handles it if it is a control message. Of an event it
-// returns what the analysis is to get.
+// decode decrypts a message. It passes a control message to the Handler and returns
+// nil; it returns an event formatted for the analysis.
 func (c *conn) take(now time.Time, wire []byte) (event *[]byte, err error) {
 	text := textBuffers.Get().(*[]byte)
 	defer textBuffers.Put(text)

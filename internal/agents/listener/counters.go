@@ -18,35 +18,36 @@ import (
 const (
 	counterDir     = "queue/rids"
 	counterDirMode = 0o770
-	senderCounter  = "sender_counter" // file of the messages to agents
+	senderCounter  = "sender_counter" // file that holds the counter of outgoing messages
 	counterMode    = 0o640
 	maxCounterFile = 64
 
-	// While the listener runs, the file of sent messages is this far ahead, in global
-	// counters of 9,997 messages each. So no number comes twice after a kill, however many
-	// messages there are in a second.
+	// counterReserve is how far the saved sender counter runs ahead of the real one, in
+	// global steps of 9,997 messages. This prevents reuse of a number after a crash,
+	// even at high message rates.
 	counterReserve = 100
 )
 
-// counters number the messages in both directions and keep the numbers in queue/rids.
+// counters tracks the sequence numbers of incoming and outgoing messages and persists
+// them in queue/rids.
 type counters struct {
 	home   confine.Dir
 	log    *slog.Logger
 	verify bool
 	flush  uint64
 
-	refusals *slog.Logger // of lines that agents cause
+	refusals *slog.Logger // rate-limited, since agents can trigger its lines
 
 	mu   sync.Mutex
 	sent envelope.Counter
 
 	received atomic.Uint64
 	saves    chan savedCounter
-	changed  map[*agentState]struct{} // since the last save, if counters are verified; guarded by mu
+	changed  map[*agentState]struct{} // verified counters not yet saved; guarded by mu
 	failing  logging.Recurring
 }
 
-// savedCounter is the counter of an agent on its way to the disk.
+// savedCounter is an agent's counter, queued for saving.
 type savedCounter struct {
 	id      string
 	counter envelope.Counter
@@ -64,7 +65,8 @@ func newCounters(c Config, refusals *slog.Logger) (*counters, error) {
 	return n, nil
 }
 
-// next returns the counter of the next message to any agent.
+// next returns the counter for the next outgoing message. All agents share one
+// sequence.
 func (n *counters) next() envelope.Counter {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -78,8 +80,9 @@ func (n *counters) latest() envelope.Counter {
 	return n.sent
 }
 
-// accept notes the counter of a message. If counters are verified, one that isn't higher
-// than the latest is refused, and each is saved within a second.
+// accept records the counter of an incoming message. With Config.VerifyCounters, it
+// refuses a counter that isn't higher than the previous one, and accepted counters are
+// saved within a second.
 func (n *counters) accept(s *sender, m envelope.Message) error {
 	a := s.agent
 	if n.verify {
@@ -102,13 +105,14 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 	if n.received.Add(1)%n.flush == 0 && m.Counted {
 		select {
 		case n.saves <- savedCounter{a.id, m.Counter}:
-		default: // the disk is slow; a later one will do
+		default: // the queue is full; a later save makes up for it
 		}
 	}
 	return nil
 }
 
-// run saves counters until stop is closed, and then the one of sent messages.
+// run saves counters until stop is closed. It then flushes pending saves and writes the
+// exact sender counter.
 func (n *counters) run(ticks <-chan time.Time, stop <-chan struct{}) {
 	var reserved uint32
 	reserve := func() {
@@ -137,7 +141,7 @@ func (n *counters) run(ticks <-chan time.Time, stop <-chan struct{}) {
 	}
 }
 
-// saveChanged saves the verified counters of agents that have sent something.
+// saveChanged saves the verified counters that have changed since the last call.
 func (n *counters) saveChanged() {
 	n.mu.Lock()
 	changed := n.changed
@@ -151,7 +155,8 @@ func (n *counters) saveChanged() {
 	}
 }
 
-// load reads a counter. It begins again at zero if there is none.
+// load reads a counter file. It returns the zero counter if the file is missing or
+// unreadable.
 func (n *counters) load(name string) envelope.Counter {
 	f, err := n.home.Open(counterDir + "/" + name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// eventBuffers hold an event while the analysis takes it.
+// eventBuffers pools the buffers in which events are passed to the analysis.
 var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// event puts the agent's name into an event, as the analysis wants it: "1:LOCATION:TEXT"
-// becomes "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for what is no event.
+// formatEvent inserts the agent's origin into an event: "1:LOCATION:TEXT" becomes
+// "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event or a
+// "keepalive" marker.
 func (l *Listener) event(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	l.count.events.Add(1)
 	if end := bytes.IndexByte(text, 0); end >= 0 {
@@ -36,12 +37,12 @@ func (l *Listener) event(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	return b
 }
 
-// gatherTime is how long the events of a busy agent gather in its socket.
+// coalesceDelay is how long a busy agent's events may accumulate in its socket.
 const gatherTime = 10 * time.Millisecond
 
-// gather pauses after a read of this size if events come one by one in quick
-// succession: waking for each costs as much as analysing it. It doesn't pause for an
-// agent that fills the buffer, or that sends events rarely.
+// coalesce sleeps briefly after a read of size bytes if events are arriving one by one
+// in quick succession, because waking up for an event costs as much as analysing it. It
+// doesn't sleep after large reads or for agents that rarely send events.
 func (c *conn) gather(size int) {
 	if !c.hasEvents {
 		return
@@ -52,18 +53,18 @@ func (c *conn) gather(size int) {
 	c.hasEvents, c.lastEvents = false, time.Now()
 }
 
-// turnTime is how long a connection waits for the analysis before it looks for control
-// messages behind the event.
+// submitTimeout is the longest a connection blocks on the analysis before it reads on
+// to find control messages behind the event.
 const turnTime = 250 * time.Millisecond
 
-// turn is the time until connections that wait for the analysis look again. They share
-// one context, which saves a timer for each event.
+// submitWindow is a context that all Submit calls share and that is cancelled every
+// submitTimeout. Sharing it avoids a timer per event.
 type turn struct {
 	ctx context.Context
 	end context.CancelFunc
 }
 
-// takeTurns ends the current turn each turnTime, until l.life is over.
+// rotateWindows cancels and replaces the submitWindow on every tick until l.life ends.
 func (l *Listener) takeTurns(ticks <-chan time.Time) {
 	for {
 		select {
@@ -80,20 +81,20 @@ func (l *Listener) newTurn() *turn {
 	return &turn{ctx, end}
 }
 
-// Events that wait with their connections while the analysis is behind. Beyond these
-// bytes, the listener stops reading from the agent.
+// Limits in bytes on the events that connections buffer while the analysis is behind. A
+// connection that exceeds its limit stops reading from the agent.
 const (
-	maxLate    = 64 << 10 // of one connection
+	maxLate    = 64 << 10 // per connection; maxBacklogTotal is divided among all connections
 	maxLateAll = 256 << 20
 )
 
-// isFull tells whether no more events may wait with the connection.
+// isFull reports whether the connection's backlog has reached its limit.
 func (c *conn) isFull() bool {
 	return c.late.Size() > min(maxLate, maxLateAll/int(max(c.l.count.connections.Load(), 1)))
 }
 
-// submit gives an event to the analysis. While the analysis is behind, the event waits
-// with the connection, so that control messages get through.
+// submit passes an event to the analysis. If the analysis is behind, it adds the event
+// to the backlog so that later control messages aren't blocked.
 func (c *conn) submit(event []byte) {
 	for c.isFull() {
 		if !c.catchUp() {
@@ -106,8 +107,8 @@ func (c *conn) submit(event []byte) {
 	}
 }
 
-// isNext waits for the events of the agent's former connection. It returns false at the
-// end of the turn.
+// awaitPrevious waits until the agent's previous connection has delivered its events.
+// It returns false if the current submitWindow ends first.
 func (c *conn) isNext() bool {
 	if c.former == nil {
 		return true
@@ -121,8 +122,8 @@ func (c *conn) isNext() bool {
 	}
 }
 
-// catchUp gives late events to the analysis, for one turn at most. It returns false if
-// the listener's time is over; the events are lost then.
+// drainBacklog submits backlogged events until none are left or a submit times out. It
+// returns false, and drops the backlog, if the listener's StopTimeout has expired.
 func (c *conn) catchUp() bool {
 	for c.late.Size() > 0 {
 		if c.l.life.Err() != nil {
@@ -140,12 +141,13 @@ func (c *conn) catchUp() bool {
 	return true
 }
 
-// reassureAfter is well below the 60 s after which an agent that hears nothing
-// reconnects.
+// stallAckInterval is the time between unsolicited acks. It is well below the 60 s of
+// silence after which an agent reconnects.
 const reassureAfter = 15 * time.Second
 
-// reassure tells an agent whose events aren't read that the node is alive: its
-// keep-alives may be stuck behind them. For the same reason the agent isn't silent.
+// ackIfStalled sends an unsolicited ack while the backlog is full, because the agent's
+// keep-alives may be stuck behind its unread events. It also marks the agent as heard
+// so that it doesn't time out.
 func (c *conn) reassure() {
 	if !c.isFull() || c.sender.agent == nil || time.Since(c.reassured) < reassureAfter || c.isClosedByPeer() {
 		return
@@ -155,7 +157,8 @@ func (c *conn) reassure() {
 	_ = c.l.sendOn(c.sender.agent, c, []byte("#!-agent ack "))
 }
 
-// submit returns false if the analysis hasn't taken the event at the end of the turn.
+// submit passes an event to the analysis. It returns false if the current submitWindow
+// ends first; the caller must then retry.
 func (l *Listener) submit(event []byte) bool {
 	ctx := l.turn.Load().ctx
 	err := l.events.Submit(ctx, event)
@@ -169,5 +172,5 @@ func (l *Listener) submit(event []byte) bool {
 	return true
 }
 
-// lose counts events that are lost.
+// countLost adds events to the loss counter for the given reason.
 func (l *Listener) lose(why Loss, events int) { l.count.lost[why].Add(uint64(events)) }

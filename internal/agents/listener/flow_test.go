@@ -14,7 +14,7 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// waitFor waits until a condition holds.
+// waitFor polls until holds returns true, and fails the test after testTimeout.
 func waitFor(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
@@ -26,8 +26,8 @@ func waitFor(t testing.TB, what string, holds func() bool) {
 	}
 }
 
-// TestSubmit_AnalysisIsBehind blocks the analysis. Control messages of the agent get
-// through, also behind events, and no event is lost or moves ahead of another.
+// TestSubmit_AnalysisIsBehind blocks the analysis and checks that control messages
+// overtake waiting events, and that no event is lost or reordered.
 func TestSubmit_AnalysisIsBehind(t *testing.T) {
 	t.Parallel()
 	for _, network := range []string{"tcp", "udp"} {
@@ -57,8 +57,8 @@ func TestSubmit_AnalysisIsBehind(t *testing.T) {
 	}
 }
 
-// TestSubmit_AgentReconnectsMeanwhile closes a connection whose events still wait. The
-// agent is let in again, and its new events come after the old ones.
+// TestSubmit_AgentReconnectsMeanwhile reconnects an agent whose events are still
+// backlogged, and checks that its new events follow the old ones.
 func TestSubmit_AgentReconnectsMeanwhile(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
@@ -90,8 +90,8 @@ func noise(size int) string {
 	return string(b)
 }
 
-// TestSubmit_HoldsAgentsBack writes until the listener doesn't read any more, and counts
-// that everything arrives in the end.
+// TestSubmit_HoldsAgentsBack writes until the listener stops reading, then unblocks the
+// analysis and checks that every event arrives.
 func TestSubmit_HoldsAgentsBack(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
@@ -128,8 +128,8 @@ func TestSubmit_HoldsAgentsBack(t *testing.T) {
 	}
 }
 
-// TestSend_SlowAgent fills the queue of an agent that doesn't read; another one gets its
-// messages.
+// TestSend_SlowAgent checks that one agent's full send queue doesn't affect another
+// agent.
 func TestSend_SlowAgent(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -180,7 +180,7 @@ func TestFrames_Refused(t *testing.T) {
 	}
 }
 
-// TestFrames_InPieces sends frames in pieces of every size.
+// TestFrames_InPieces checks that frames are reassembled from writes of various sizes.
 func TestFrames_InPieces(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
@@ -218,7 +218,7 @@ func TestStrangers_AreBounded(t *testing.T) {
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.Strangers = 2 })
 	silent := []*client{n.dial("tcp", threeKeys), n.dial("tcp", threeKeys), n.dial("tcp", threeKeys)}
 	agent := n.dial("tcp", threeKeys)
-	agent.startUp() // after the grace of the others
+	agent.startUp() // succeeds once the others' evictionGrace is over
 	silent[0].expectClosed()
 	silent[1].expectClosed()
 	silent[2].sendWire([]byte(envelope.Ping))
@@ -235,9 +235,9 @@ func TestStrangers_TimeOut(t *testing.T) {
 	next(t, n.events)
 }
 
-// TestRun_StopLosesNothing stops the listener while agents write numbered events. Each
-// that an agent could write arrives, from agents that understand force_reconnect and
-// from those that see the end of the connection only.
+// TestRun_StopLosesNothing stops the listener while an agent writes numbered events.
+// Every written event must arrive, whether the agent obeys force_reconnect or only
+// reacts to the connection closing.
 func TestRun_StopLosesNothing(t *testing.T) {
 	t.Parallel()
 	for _, understands := range []bool{true, false} {
@@ -272,7 +272,7 @@ func TestRun_StopLosesNothing(t *testing.T) {
 					}
 				}
 			}()
-			next(t, n.events) // the first one
+			next(t, n.events) // wait for event 0
 			go n.stop()
 			for last, i := -1, 1; i != last; {
 				select {

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// collector keeps what the listener hands over.
+// collector records the events and control messages that the listener delivers.
 type collector struct{ got []string }
 
 func (c *collector) Control(from Peer, text []byte) {
@@ -25,8 +25,8 @@ func (c *collector) Submit(_ context.Context, message []byte) error {
 	return nil
 }
 
-// FuzzFrames gives a stream to a connection at once and in pieces, and checks that both
-// have the same result and that little is kept.
+// FuzzFrames checks that a stream gives the same result whole and in pieces, and that
+// less than one maximum frame stays buffered.
 func FuzzFrames(f *testing.F) {
 	dir := f.TempDir()
 	if err := os.MkdirAll(dir+"/etc", 0o750); err != nil {
@@ -94,7 +94,7 @@ func FuzzFrames(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte, piece uint16) {
 		if strings.Contains(string(data), envelope.Ping) {
-			return // nobody reads the answers
+			return // skip pings, since the test doesn't read the pongs
 		}
 		want, wantOK := take(t, data, len(data))
 		got, ok := take(t, data, int(piece)+1)

@@ -22,27 +22,27 @@ import (
 
 const keysPath = home.KeysPath
 
-// keyTable is client.keys in memory. Whoever enrols agents, this node or another
-// program, writes the file before the agent gets its key. So the table looks at the
-// file whenever a message has no matching key, and from time to time for agents that
-// were removed.
+// keyTable is an in-memory copy of client.keys. Enrolment, whether by this node or by
+// another program, writes the file before the agent receives its key. The table
+// therefore checks the file whenever a message has no matching key, and also
+// periodically to notice removed agents.
 type keyTable struct {
 	home confine.Dir
 	log  *slog.Logger
 
-	loading sync.Mutex // one load at a time; guards what follows
+	loading sync.Mutex // serialises loads and guards the fields in this group
 	seen    fs.FileInfo
-	tail    []byte // end of the file, to recognise one that only grew
-	grown   bool   // lines were appended since the whole file was read
+	tail    []byte // last bytes of the file, to detect an append-only change
+	grown   bool   // lines were appended since the last full load
 	reload  time.Time
 	failing logging.Recurring
 
-	version atomic.Uint64 // counts the versions of the file that were read
-	looked  steady.Time   // of the latest look at the file
+	version atomic.Uint64 // incremented each time the file is read
+	looked  steady.Time   // when the file was last checked for changes
 
-	mu        sync.RWMutex // held for moments; who has loading may read without it
+	mu        sync.RWMutex // held briefly; the holder of loadMu may read without it
 	agents    map[string]*agentState
-	addresses map[netip.Addr]*agentState // of agents with a single address
+	addresses map[netip.Addr]*agentState // agents registered with a single address
 	reloads   uint64
 }
 
@@ -50,15 +50,15 @@ func newKeyTable(root confine.Dir, log *slog.Logger) *keyTable {
 	return &keyTable{home: root, log: log, agents: map[string]*agentState{}, addresses: map[netip.Addr]*agentState{}}
 }
 
-// byID returns the agent with an id, compared as text; nil if there is none.
+// byID returns the agent with the given id, or nil. Ids are compared as text.
 func (t *keyTable) byID(id []byte) *agentState {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.agents[string(id)]
 }
 
-// byAddress returns the agent that is registered with a single address. The zone of a
-// link-local address doesn't count.
+// byAddress returns the agent registered with exactly the address a, or nil. It ignores
+// the zone of a link-local address.
 func (t *keyTable) byAddress(a netip.Addr) *agentState {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -76,30 +76,29 @@ func (t *keyTable) each(yield func(*agentState, *registration)) {
 	}
 }
 
-// reloadCount returns how often the whole file was read.
+// reloadCount returns the number of full loads of the file.
 func (t *keyTable) reloadCount() uint64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.reloads
 }
 
-// The whole file is read again only after a multiple of the time that this took, so
-// that many enrolments one after the other cost little.
+// reloadPause limits the cost of a burst of enrolments: the full load that follows an
+// append waits for this multiple of the previous load's duration.
 const reloadPause = 20
 
-// newerThan reads the keys if the file has changed, and returns whether the table is
-// newer than a version. Another message may have caused the change.
+// newerThan reloads the file if it has changed, and reports whether the table is newer
+// than version. The reload may have been done by another goroutine.
 func (t *keyTable) newerThan(version uint64) bool {
 	t.refresh()
 	return t.version.Load() != version
 }
 
-// awaitInterval is the time between two looks at the file while agents wait for their
-// keys.
+// awaitInterval is how often the file is checked while agents wait for their keys.
 const awaitInterval = 50 * time.Millisecond
 
-// awaitNewer waits for the table to be newer than a version, which it replaces by the new
-// one. It returns false if that isn't so in time.
+// awaitNewer waits until the table is newer than *version, and updates *version. It
+// returns false if the deadline passes first.
 func (t *keyTable) awaitNewer(version *uint64, until time.Time) bool {
 	for known := *version; time.Now().Before(until); time.Sleep(awaitInterval) {
 		if time.Since(t.looked.Load()) >= awaitInterval {
@@ -119,7 +118,7 @@ func (t *keyTable) refresh() {
 	t.looked.Store(time.Now())
 	f, info, err := home.OpenKeys(t.home)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // between two versions, or before the first
+		return // being replaced, or not created yet
 	}
 	if err != nil {
 		t.fail(err)
@@ -133,7 +132,7 @@ func (t *keyTable) refresh() {
 	if !changed || !t.hasGrown(f, info) || t.append(f, info) != nil {
 		err = t.load(f, info)
 	}
-	if errors.Is(err, agent.ErrKeysUnreadable) { // the keys stay until the file changes
+	if errors.Is(err, agent.ErrKeysUnreadable) { // keep the old keys until the file changes again
 		t.seen, t.tail, t.grown = info, nil, false
 	}
 	if err != nil {
@@ -152,11 +151,11 @@ func (t *keyTable) fail(err error) {
 	t.failing.Fail(t.log, slog.LevelError, text, slog.Any("err", err))
 }
 
-// tailSize is how much of the end of the file must be as it was for the file to
-// count as grown.
+// tailSize is how many of the file's former last bytes must be unchanged for a change
+// to be treated as an append.
 const tailSize = 256
 
-// hasGrown tells whether lines were appended to the file that was read last.
+// hasGrown reports whether f is the file that was last read, with lines appended.
 func (t *keyTable) hasGrown(f *os.File, info fs.FileInfo) bool {
 	if t.seen == nil || !os.SameFile(t.seen, info) || info.Size() <= t.seen.Size() || !bytes.HasSuffix(t.tail, []byte("\n")) {
 		return false
@@ -166,7 +165,7 @@ func (t *keyTable) hasGrown(f *os.File, info fs.FileInfo) bool {
 	return err == nil && bytes.Equal(now, t.tail)
 }
 
-// append reads the lines that the file has grown by.
+// append reads the newly appended lines and adds their agents.
 func (t *keyTable) append(f *os.File, info fs.FileInfo) error {
 	from := t.seen.Size()
 	list, err := t.read(io.NewSectionReader(f, from, info.Size()-from))
@@ -192,7 +191,8 @@ func (t *keyTable) append(f *os.File, info fs.FileInfo) error {
 	return nil
 }
 
-// load reads the whole file. Agents that are in both versions keep their state.
+// load reads the whole file and replaces the table. Agents that remain in the file keep
+// their state.
 func (t *keyTable) load(f *os.File, info fs.FileInfo) error {
 	began := time.Now()
 	if t.seen != nil && !t.grown {
@@ -207,11 +207,11 @@ func (t *keyTable) load(f *os.File, info fs.FileInfo) error {
 	}
 	t.remember(f, info)
 	t.grown = false
-	// Messages go on meanwhile: this can take a second.
+	// Build the new maps without the lock, since this can take a second.
 	old, agents, addresses := t.agents, make(map[string]*agentState, len(list)), make(map[netip.Addr]*agentState)
 	for _, k := range list {
 		if agents[k.Text] != nil {
-			continue // of two lines with an id, the first counts
+			continue // for a duplicate id, the first line wins
 		}
 		if a := t.state(k, old[k.Text]); a != nil {
 			enter(a, agents, addresses)
@@ -231,9 +231,9 @@ func (t *keyTable) load(f *os.File, info fs.FileInfo) error {
 	return nil
 }
 
-// state returns the state of an agent with its key; a is the state if it was known
-// before. Connections needn't check a line again that is as it was. The result is nil if
-// the address makes no sense.
+// applyKey updates a with the key k and returns it, creating a new state if a is nil.
+// An unchanged key keeps its registration, so connections needn't validate it again.
+// applyKey returns nil if the address is invalid.
 func (t *keyTable) state(k agent.Key, a *agentState) *agentState {
 	if a == nil {
 		a = &agentState{id: k.Text}
@@ -254,7 +254,7 @@ func (t *keyTable) state(k agent.Key, a *agentState) *agentState {
 	return a
 }
 
-// enter adds an agent. Of two with an id, or with one address, the first counts.
+// indexAgent adds a to both maps. For a duplicate id or address, the first agent wins.
 func enter(a *agentState, agents map[string]*agentState, addresses map[netip.Addr]*agentState) {
 	if agents[a.id] != nil {
 		return
@@ -266,7 +266,7 @@ func enter(a *agentState, agents map[string]*agentState, addresses map[netip.Add
 	}
 }
 
-// read returns the lines of agents that aren't removed, in their order.
+// read parses keys from r in file order, skipping removed agents and logging bad lines.
 func (t *keyTable) read(r io.Reader) (list []agent.Key, err error) {
 	bad, err := agent.ReadKeys(r, agent.KeyLimits{}, func(k agent.Key) {
 		if !k.Removed {
@@ -279,11 +279,11 @@ func (t *keyTable) read(r io.Reader) (list []agent.Key, err error) {
 	return list, err
 }
 
-// remember notes which version of the file was read.
+// remember records the file's metadata and last bytes for detecting the next change.
 func (t *keyTable) remember(f *os.File, info fs.FileInfo) {
 	t.seen = info
 	t.tail = make([]byte, min(info.Size(), tailSize))
 	if _, err := f.ReadAt(t.tail, info.Size()-int64(len(t.tail))); err != nil {
-		t.tail = nil // the whole file is read next time
+		t.tail = nil // forces a full load next time
 	}
 }

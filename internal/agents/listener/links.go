@@ -7,13 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// endWait is how long a new connection waits for the end of the agent's former one.
-// Behind a load balancer, the end can arrive after the start-up.
+// closeWait is how long a new connection waits for the agent's previous one to close.
+// Behind a load balancer, the close can arrive after the new start-up message.
 const endWait = 500 * time.Millisecond
 
-// claim decides whether an agent may speak on c, or by UDP if c is nil. The connection
-// that a control message comes on becomes the agent's. While it lives, messages from
-// elsewhere are refused, unless the agent has been silent on it for long.
+// claim reports whether the agent may send on c, or over UDP if c is nil. A control
+// message makes its connection the agent's link. While that connection is open,
+// messages from elsewhere are refused, unless the agent has been silent for
+// Config.OvertakeAfter.
 func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.Time, isControl bool) bool {
 	for waited := false; ; waited = true {
 		current := a.link.Load()
@@ -45,15 +46,15 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 	}
 }
 
-// isFrom tells whether a message came over this link.
+// isFrom reports whether k is the connection c or, if c is nil, the UDP address from.
 func (k *link) isFrom(c *conn, from netip.AddrPort) bool {
 	return k.conn == c && (c != nil || k.remote == from)
 }
 
-// isFree tells whether another connection may take the agent, and returns the current
-// one. After waiting for it, one that the agent has closed counts as ended, even if not
-// everything that came on it is handled yet. So does one that isn't read because the
-// analysis is behind: whether the agent has closed it, nobody knows then.
+// isFree reports whether a new connection may take over the agent. It also returns the
+// current connection, unless that has ended. If the caller has already waited, two more
+// kinds of connection can be replaced: one that the agent has closed but that still has
+// unhandled messages, and a throttled one, on which a close can't be detected.
 func (l *Listener) isFree(a *agentState, current *link, now time.Time, waited bool) (former *conn, free bool) {
 	if current == nil || current.conn == nil {
 		return nil, true
@@ -73,25 +74,25 @@ func (l *Listener) isFree(a *agentState, current *link, now time.Time, waited bo
 	return former, true
 }
 
-// isOutdated tells whether the agent has got another key since, so that nothing on this
-// link will be accepted any more.
+// isOutdated reports whether the agent's key has changed since the link was created. No
+// further message on such a link can be accepted.
 func (k *link) isOutdated(a *agentState) bool {
 	r := a.registration.Load()
 	return r != nil && !r.secret.Equal(k.registration.secret)
 }
 
-// replace ends the connection because the agent has another one. What it has sent is
-// handled first, until nothing more comes for a moment.
+// replace marks c as superseded by a newer connection. c goes on handling messages
+// until none has arrived for closeWait.
 func (c *conn) replace() {
 	c.replaced.Store(true)
 	_ = c.tcp.SetReadDeadline(time.Now().Add(endWait))
 }
 
-// isClosedByPeer tells whether the agent has closed the connection, of which there may
-// be data to read.
+// isClosedByPeer reports whether the agent has closed the connection, even if unread
+// data remains.
 func (c *conn) isClosedByPeer() bool {
 	const established = 1
-	closed := true // so is a connection that we have closed
+	closed := true // also the result if we have closed it ourselves
 	_ = c.raw.Control(func(fd uintptr) {
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		closed = err != nil || info.State != established
@@ -99,7 +100,7 @@ func (c *conn) isClosedByPeer() bool {
 	return closed
 }
 
-// hasEnded tells whether everything that came on the connection is handled.
+// hasEnded reports whether the connection is closed and all its messages are handled.
 func (c *conn) hasEnded() bool {
 	select {
 	case <-c.done:

@@ -1,10 +1,11 @@
-// Package listener is the port at which agents connect, 1514 over TCP and UDP. It
-// lets in who has a key in client.keys, gives events to the analysis and control
-// messages to a Handler, and carries messages to agents.
+// Package listener serves the port that agents connect to, 1514 over TCP and UDP. It
+// authenticates agents against client.keys, passes their events to the analysis and
+// their control messages to a Handler, and sends messages to agents.
 //
-// A connection has one goroutine, which holds no buffer while it waits. Events of one
-// agent keep their order. While the analysis is behind, the listener stops reading
-// events, and TCP holds the agents back; control messages still get through.
+// Each connection has one goroutine, which holds no buffer while idle. Each agent's
+// events stay in order. While the analysis is behind, the listener stops reading and
+// TCP flow control slows the agents down; a bounded backlog of events lets control
+// messages through meanwhile.
 package listener
 
 import (
@@ -20,12 +21,12 @@ import (
 )
 
 var (
-	// ErrUnknownAgent is returned if client.keys doesn't have the agent.
+	// ErrUnknownAgent is returned for an agent that isn't in client.keys.
 	ErrUnknownAgent = errors.New("unknown agent")
 	// ErrNotConnected is returned for an agent without a live connection.
 	ErrNotConnected = errors.New("agent is not connected")
-	// ErrQueueFull is returned if an agent reads too slowly: its queue has no room
-	// for the message.
+	// ErrQueueFull is returned if the agent reads too slowly and the message doesn't
+	// fit into its send queue.
 	ErrQueueFull = errors.New("send queue of the agent is full")
 )
 
@@ -40,24 +41,23 @@ type Peer struct {
 	Connection uint64 // number of the TCP connection; 0 for UDP
 }
 
-// Handler takes the control messages of agents.
+// Handler handles the control messages of agents.
 type Handler interface {
-	// Control takes a message without its mark "#!-". Calls for one agent come in
-	// the order of its messages, one at a time. It must return at once; text is
-	// valid until then.
+	// Control handles a message whose "#!-" prefix has been removed. Calls for one
+	// agent are made one at a time, in order. Control must not block or retain text.
 	Control(from Peer, text []byte)
 }
 
-// Events takes the events of agents.
+// Events receives the events of agents.
 type Events interface {
-	// Submit takes an event in the form `1:[007] (web-01) any->LOCATION:TEXT`. It
-	// blocks while the analysis is behind. If ctx ends first, Submit returns its
-	// error and hasn't taken the event: it will come again. message is valid until
-	// Submit returns.
+	// Submit accepts an event of the form `1:[007] (web-01) any->LOCATION:TEXT`. It
+	// blocks while the analysis is behind. If ctx ends first, Submit returns the
+	// context's error without accepting the event, and the listener retries. Submit
+	// must not retain message.
 	Submit(ctx context.Context, message []byte) error
 }
 
-// Config configures a Listener. Zero values mean the defaults of 4.7.5.
+// Config configures a Listener. Zero values select the defaults of Wazuh 4.7.5.
 type Config struct {
 	// Home is the installation directory. The listener reads etc/client.keys and
 	// keeps its counters in queue/rids. The caller closes it after Run.
@@ -70,63 +70,64 @@ type Config struct {
 
 	// OvertakeAfter is how long an agent must be silent before another connection
 	// may take its place (connection_overtake_time); negative means never.
-	OvertakeAfter time.Duration // 60 s
+	OvertakeAfter time.Duration // default 60 s
 	// DisconnectedAfter is how long an agent may be silent before messages to it
 	// are refused (agents_disconnection_time).
-	DisconnectedAfter time.Duration // 10 min
+	DisconnectedAfter time.Duration // default 10 min
 
-	VerifyCounters bool          // refuse repeated messages (remoted.verify_msg_id)
-	CounterFlush   int           // save the counters of every n-th message (remoted.recv_counter_flush); 128
-	KeyInterval    time.Duration // how often client.keys is looked at for removed agents; 1 s
+	VerifyCounters bool          // refuse replayed messages (remoted.verify_msg_id)
+	CounterFlush   int           // save the counter of every n-th message (remoted.recv_counter_flush); default 128
+	KeyInterval    time.Duration // how often client.keys is checked for removed agents; default 1 s
 
-	// KeyWait is how long a connection's first message waits for its key, which another
-	// node may have given a moment ago.
-	KeyWait time.Duration // 1 s
+	// KeyWait is how long a connection's first message waits for a missing key, which
+	// another node may have just issued.
+	KeyWait time.Duration // default 1 s
 
-	SendQueue int                 // bytes that wait for one agent (remoted.send_buffer_size); 131,072
-	QueueSize int                 // events received by UDP that wait for the analysis (queue_size); 131,072
-	KeepAlive net.KeepAliveConfig // of TCP; 30 s, 10 s, 3 probes
+	SendQueue int                 // bytes queued per agent (remoted.send_buffer_size); default 131,072
+	QueueSize int                 // UDP events queued for the analysis (queue_size); default 131,072
+	KeepAlive net.KeepAliveConfig // TCP keep-alive; default 30 s idle, then 3 probes 10 s apart
 
-	// Strangers bounds the connections on which no authenticated message came yet.
-	Strangers int // 4096
-	// StrangerTimeout ends a connection without an authenticated message.
-	StrangerTimeout time.Duration // 30 s
-	// StopTimeout bounds how long Run waits at its end for agents to leave, and for
-	// the analysis to take what was read.
-	StopTimeout time.Duration // 5 s
+	// MaxPending limits the number of connections that haven't authenticated yet.
+	Strangers int // default 4096
+	// AuthTimeout is how long a connection may stay open without sending an
+	// authenticated message.
+	StrangerTimeout time.Duration // default 30 s
+	// StopTimeout limits how long Run waits at shutdown for agents to disconnect and
+	// for the analysis to accept the remaining events.
+	StopTimeout time.Duration // default 5 s
 
-	// UnknownKey, if set, is told of messages without a matching key, as "id:007" or
-	// "ip:192.0.2.1". It must return at once.
+	// UnknownKey, if set, is called for each message without a matching key, with a
+	// query such as "id:007" or "ip:192.0.2.1". It must not block.
 	UnknownKey func(query string)
 
 	Health *status.Board // may be nil
 	Log    *slog.Logger
 }
 
-// Statistics are the counters of a Listener since its start.
+// Statistics holds a Listener's counters since it was created.
 type Statistics struct {
-	ReceivedBytes uint64 // with the headers of frames
+	ReceivedBytes uint64 // including frame headers
 	SentBytes     uint64
-	Events        uint64 // given to the analysis
-	Control       uint64 // control messages of known agents
-	Orphaned      uint64 // control messages of a connection that the agent has replaced
+	Events        uint64 // events received
+	Control       uint64 // control messages from known agents
+	Orphaned      uint64 // control messages dropped because their connection was replaced
 	Pings         uint64
 	Refused       [reasons]uint64 // messages, by Reason
 	Unknown       uint64          // the sum of Refused
 	Lost          [losses]uint64  // events, by Loss
-	Discarded     uint64          // the sum of Lost, without BadEvent: that is the agents' fault
-	Drops         uint64          // datagrams that the system dropped because we read too slowly
-	Unsent        uint64          // messages to agents lost because their queue was full
+	Discarded     uint64          // the sum of Lost, except BadEvent, which agents cause
+	Drops         uint64          // datagrams that the kernel dropped because we read too slowly
+	Unsent        uint64          // outgoing messages dropped because a send queue was full
 	KeyReloads    uint64
 
 	AcceptFailures uint64 // connections that couldn't be accepted
 	Connections    int    // open TCP connections
-	QueueUsed      int    // events that wait for the analysis
+	QueueUsed      int    // UDP events waiting for the analysis
 	QueueSize      int
 }
 
-// AgentStatistics are the counters of one agent.
+// AgentStatistics holds the counters of one agent.
 type AgentStatistics struct {
-	Since  time.Time // first message
+	Since  time.Time // time of the first message
 	Events uint64
 }

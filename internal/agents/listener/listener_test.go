@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience is how long a test waits for what must happen.
+// testTimeout is how long a test waits for an expected result.
 const patience = 20 * time.Second
 
 // node is a running listener with its home. It acknowledges start-ups and keep-alives,
@@ -37,10 +37,10 @@ type node struct {
 
 	events   chan string
 	controls chan string
-	gate     chan struct{} // if set, Submit waits for one value an event
+	gate     chan struct{} // if set, Submit blocks until it can receive from gate
 }
 
-// lines is a log.
+// logBuffer collects log output. It is safe for concurrent use.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -135,7 +135,7 @@ func (n *node) writeKeys(text string) {
 	}
 }
 
-// next returns the next value of a channel.
+// next receives from c, and fails the test after testTimeout.
 func next(t testing.TB, c <-chan string) string {
 	t.Helper()
 	select {
@@ -147,18 +147,18 @@ func next(t testing.TB, c <-chan string) string {
 	}
 }
 
-// client is an agent.
+// client is a minimal agent for tests.
 type client struct {
 	t      testing.TB
 	key    *envelope.Key
-	id     string // "" sends no prefix
+	id     string // "" omits the id prefix
 	cipher envelope.Cipher
 	count  envelope.Counter
 	conn   net.Conn
 	opener envelope.Opener
 }
 
-// dial connects the agent of a line of client.keys.
+// dial connects as the agent in the given client.keys line.
 func (n *node) dial(network, line string) *client {
 	n.t.Helper()
 	line, _, _ = strings.Cut(line, "\n")
@@ -273,7 +273,7 @@ func TestListener_TalksToAgents(t *testing.T) {
 					c := n.dial(network, line(threeKeys, number))
 					c.cipher = cipher
 					if number == 3 {
-						c.id = "" // known by its address
+						c.id = "" // identified by its address
 					}
 					c.startUp()
 					if got := next(t, n.controls); !strings.HasSuffix(got, ` agent startup {"version":"v4.7.5"}`) {
@@ -314,13 +314,14 @@ func keyLine(t testing.TB, line string) agent.Key {
 	return k
 }
 
-// readIfAny returns the content of a file of the home, or "".
+// readIfAny returns the content of a file in the node's home, or "" if it can't be
+// read.
 func (n *node) readIfAny(path string) string {
 	b, _ := os.ReadFile(filepath.Join(n.dir, path))
 	return string(b)
 }
 
-// read returns the content of a file of the home.
+// read returns the content of a file in the node's home.
 func (n *node) read(path string) string {
 	n.t.Helper()
 	b, err := os.ReadFile(filepath.Join(n.dir, path))

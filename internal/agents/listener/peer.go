@@ -7,16 +7,18 @@ import (
 	"time"
 )
 
-// originEscaper lets the analysis split an event at the first colon.
+// originEscaper escapes colons, because the analysis ends an event's location at the
+// first unescaped one.
 var originEscaper = strings.NewReplacer("|", "||", ":", "|:")
 
-// Origin returns how events name the agent: "[007] (web-01) any", with colons escaped.
+// Origin returns the agent's name as it appears in events, "[007] (web-01) any", with
+// colons escaped.
 func (p Peer) Origin() string {
 	return originEscaper.Replace("[" + p.ID + "] (" + p.Name + ") " + p.ShownAddress())
 }
 
-// ShownAddress returns the agent's registered address as events show it: a network
-// without its mask, IPv6 in full.
+// ShownAddress returns the agent's registered address as it appears in events: without
+// a netmask, and with IPv6 fully expanded.
 func (p Peer) ShownAddress() string {
 	shown, _, _ := strings.Cut(p.Address, "/")
 	if a, err := netip.ParseAddr(shown); err == nil && a.Is6() {
@@ -25,7 +27,8 @@ func (p Peer) ShownAddress() string {
 	return shown
 }
 
-// Peer returns where messages to an agent go. The error is as of Send.
+// Peer returns the current connection details of an agent. The error is ErrUnknownAgent
+// or ErrNotConnected.
 func (l *Listener) Peer(id string) (Peer, error) {
 	a := l.keys.byID([]byte(id))
 	if a == nil {
@@ -38,8 +41,9 @@ func (l *Listener) Peer(id string) (Peer, error) {
 	return k.peer(r), nil
 }
 
-// IsCurrent reports whether an agent still has the connection that a control message
-// came on. It hasn't once it has closed it, even if events are left to be handled.
+// IsCurrent reports whether p still describes the agent's connection. It returns false
+// once the agent has closed the connection, even if its events are still being
+// delivered.
 func (l *Listener) IsCurrent(p Peer) bool {
 	now, err := l.Peer(p.ID)
 	if err != nil || now.UDP != p.UDP || now.Connection != p.Connection {
@@ -47,7 +51,7 @@ func (l *Listener) IsCurrent(p Peer) bool {
 	}
 	a := l.keys.byID([]byte(p.ID))
 	if a == nil {
-		return false // removed meanwhile
+		return false // removed since the first lookup
 	}
 	k := a.link.Load()
 	return k == nil || k.conn == nil || !k.conn.held.Load() || !k.conn.isClosedByPeer()

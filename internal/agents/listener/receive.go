@@ -13,22 +13,23 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// sender is who spoke last on a connection. Its address was checked, so the next
-// message needn't look it up.
+// sender caches the agent that sent the previous message on a connection, so that the
+// next message can skip the lookup and the address check.
 type sender struct {
 	agent        *agentState
 	registration *registration
-	byAddress    bool // the messages have no id
+	byAddress    bool // identified by address, since its messages carry no id
 }
 
-// An Opener has large buffers. So it is given back at once, and the message goes on in a
-// buffer of its size: it may have to wait, and thousands of others with it.
+// An Opener has large buffers, so it returns to its pool right after decryption. The
+// text is copied to a right-sized buffer, because thousands of messages may be waiting
+// at once.
 var (
 	openers     = sync.Pool{New: func() any { return new(envelope.Opener) }}
 	textBuffers = sync.Pool{New: func() any { return new([]byte) }}
 )
 
-// open opens a message and puts its text into a buffer.
+// open decrypts a message and copies its text into *text.
 func open(text *[]byte, key *envelope.Key, sealed []byte) (envelope.Message, error) {
 	o := openers.Get().(*envelope.Opener)
 	defer openers.Put(o)
@@ -38,8 +39,8 @@ func open(text *[]byte, key *envelope.Key, sealed []byte) (envelope.Message, err
 	return m, err
 }
 
-// survive keeps the node alive if handling a message panics. Defer it. The mistake is
-// ours, and costs one message and its connection.
+// recoverPanic, when deferred, logs a panic in message handling instead of crashing the
+// node. Only that message and its connection are lost.
 func (l *Listener) survive(from netip.AddrPort) {
 	if v := recover(); v != nil {
 		l.count.refused[Malformed].Add(1)
@@ -52,8 +53,8 @@ func badFormat(id string, a netip.Addr) refusal {
 	return refusal{level: slog.LevelError, text: fmt.Sprintf("(1403): Incorrectly formatted message from agent '%s' (host '%s').", id, a)}
 }
 
-// authenticate finds the agent that a message is from and opens it. The error is a
-// refusal. text is for the text of the message.
+// authenticate identifies the sender of a message and decrypts it into *text. Errors
+// are of type refusal.
 func (l *Listener) authenticate(text *[]byte, s *sender, from netip.Addr, wire []byte) (envelope.Message, error) {
 	id, sealed, err := envelope.SplitID(wire)
 	if err != nil {
@@ -71,7 +72,7 @@ func (l *Listener) authenticate(text *[]byte, s *sender, from netip.Addr, wire [
 		if err := l.identify(s, id, from); err != nil {
 			return envelope.Message{}, err // the agent was removed
 		}
-		m, err = open(text, s.registration.key, sealed) // it may have a new key
+		m, err = open(text, s.registration.key, sealed) // retry, since its key may have changed
 	}
 	if err != nil {
 		r := s.refusal(err, id, from)
@@ -81,7 +82,7 @@ func (l *Listener) authenticate(text *[]byte, s *sender, from netip.Addr, wire [
 	return m, nil
 }
 
-// refusal words the errors of envelope.Open.
+// refusal converts an error of envelope.Open into a refusal with Wazuh's log line.
 func (s *sender) refusal(err error, id []byte, from netip.Addr) refusal {
 	r := s.registration
 	switch {
@@ -103,7 +104,8 @@ func (s *sender) refusal(err error, id []byte, from netip.Addr) refusal {
 	return badFormat(r.id, from)
 }
 
-// identify finds the agent with an id, or at an address if id is nil.
+// identify sets s to the agent with the given id, or to the agent at from if id is nil.
+// It checks client.keys for changes before refusing.
 func (l *Listener) identify(s *sender, id []byte, from netip.Addr) error {
 	if s.agent != nil && s.byAddress == (id == nil) && (id == nil || string(id) == s.agent.id) && s.agent.registration.Load() == s.registration {
 		return nil
@@ -143,8 +145,8 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 		"(1408): Invalid ID %s for the source ip: '%s' (name '%s').", shown, from, name)}
 }
 
-// admit decides whether an authenticated message is accepted: no other connection
-// holds the agent, and its counter is new if that is asked for. The error is a refusal.
+// admit checks that no other connection holds the agent and, if configured, that the
+// message's counter is new. Errors are of type refusal.
 func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) error {
 	_, isControl := m.IsControl()
 	if !l.claim(s.agent, c, from, now, isControl) {
@@ -157,7 +159,7 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 	return nil
 }
 
-// control gives a control message to the handler.
+// control passes a control message to the Handler, unless c has been replaced.
 func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte) {
 	if c != nil && c.replaced.Load() {
 		l.count.orphaned.Add(1)

@@ -13,8 +13,9 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// TestRefusals_Recording sends the messages that the original accepted or refused, one
-// connection each, and compares what becomes of the connection, the log and the events.
+// TestRefusals_Recording replays messages that Wazuh accepted or refused, each on its
+// own connection, and compares the connection's state, the log and the events with the
+// recording.
 func TestRefusals_Recording(t *testing.T) {
 	type step struct {
 		What, Name string
@@ -30,10 +31,10 @@ func TestRefusals_Recording(t *testing.T) {
 	n := start(t, keys, nil)
 	first := n.dial("tcp", keys)
 	first.sendWire([]byte(envelope.Ping))
-	first.expect(envelope.Pong) // the log is quiet from here on
+	first.expect(envelope.Pong) // the start-up log lines are written by now
 	var events []string
 	for _, s := range steps[1:] {
-		if s.Socket == "queue/sockets/queue" && !strings.Contains(s.Datagram, "Agent stopped") { // the control side sends it
+		if s.Socket == "queue/sockets/queue" && !strings.Contains(s.Datagram, "Agent stopped") { // package control sends this event
 			events = append(events, strings.TrimSuffix(s.Datagram, "\x00"))
 		}
 		if s.What != "case" {
@@ -73,8 +74,8 @@ func TestRefusals_Recording(t *testing.T) {
 	}
 }
 
-// checkLog looks for lines of the original, but for those of the control side and the
-// number of the socket.
+// checkLog checks that log contains Wazuh's recorded lines. It ignores socket numbers
+// and the lines that package control writes.
 func checkLog(t *testing.T, log string, want []string) {
 	t.Helper()
 	for _, line := range want {
@@ -94,7 +95,7 @@ func checkLog(t *testing.T, log string, want []string) {
 	}
 }
 
-// message is a message as the recordings describe it.
+// message is one message in a recording of real agent traffic.
 type message struct {
 	Dir, Prefix, Message string
 	Length               int
@@ -103,7 +104,7 @@ type message struct {
 	Undecodable, Clear   string
 }
 
-// text is the message without random number and counters.
+// text returns the message without its header (random number and counters).
 func (m message) text(t *testing.T) string {
 	t.Helper()
 	text := m.Message
@@ -117,7 +118,8 @@ func (m message) text(t *testing.T) string {
 	return text[len("RRRRRGGGGGGGGGG:LLLL:"):]
 }
 
-// TestReplay sends what recorded agents sent, byte by byte, and gives them what they got.
+// TestReplay sends the exact bytes of recorded agents to the listener, and then sends
+// the recorded replies back through it.
 func TestReplay(t *testing.T) {
 	type head struct {
 		Keys        []string
@@ -158,7 +160,7 @@ func replay(t *testing.T, keys, kind, file string) {
 			c.expect(envelope.Pong)
 			continue
 		}
-		if m.Prefix[0] != '!' { // no agent has the address
+		if m.Prefix[0] != '!' { // no id, and no agent is registered with our address
 			c.expectClosed()
 			return
 		}
@@ -184,7 +186,7 @@ func replay(t *testing.T, keys, kind, file string) {
 	}
 }
 
-// checkReceived compares what the listener made of a message.
+// checkReceived checks that text was delivered as a control message or an event.
 func checkReceived(t *testing.T, n *node, c *client, id, text string) {
 	t.Helper()
 	if control, ok := strings.CutPrefix(text, "#!-"); ok {

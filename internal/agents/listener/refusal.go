@@ -10,37 +10,38 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// refusal is why a message isn't accepted.
+// refusal is the error for a refused message.
 type refusal struct {
 	reason Reason
 	level  slog.Level
-	text   string // the line of the log
+	text   string // the log line
 	query  string // for Config.UnknownKey; "" for none
-	// undecrypted refusals over TCP have a second line, which names the connection.
+	// undecrypted is set if decryption failed. Over TCP, this logs a second line that
+	// names the connection.
 	undecrypted bool
 }
 
-// isForKey tells whether the agent has to enrol again.
+// isKeyProblem reports whether the agent's key is unknown or wrong.
 func (r refusal) isForKey() bool { return r.reason == UnknownAgent || r.reason == WrongKey }
 
-// Error is the line of the log.
+// Error returns the log line.
 func (r refusal) Error() string { return r.text }
 
-// Reason is why messages are refused.
+// Reason says why a message was refused.
 type Reason uint8
 
-// Reasons, as Statistics count them.
+// The reasons index Statistics.Refused.
 const (
-	Malformed    Reason = iota // or damaged
-	UnknownAgent               // client.keys doesn't have the id, or the address
-	WrongAddress               // the agent may not connect from there
-	WrongKey                   // the message was encrypted with another key
-	Repeated                   // its counter isn't new, if counters are verified
-	InUse                      // another connection has the agent's key
+	Malformed    Reason = iota // the message is malformed or corrupt
+	UnknownAgent               // the id or address isn't in client.keys
+	WrongAddress               // the agent isn't allowed to connect from this address
+	WrongKey                   // the message was encrypted with a different key
+	Repeated                   // the counter isn't new (Config.VerifyCounters only)
+	InUse                      // another connection is using the agent's key
 	reasons
 )
 
-// String is the reason in lower case.
+// String returns the reason in lower case.
 func (r Reason) String() string {
 	return [...]string{"malformed", "unknown agent", "wrong address", "wrong key", "repeated", "in use"}[r]
 }
@@ -56,14 +57,14 @@ func newRefusalLogs(log *slog.Logger) (logs refusalLogs) {
 	return logs
 }
 
-// requestKey tells Config.UnknownKey of a message without a matching key.
+// requestKey calls Config.UnknownKey if err is about a missing or wrong key.
 func (l *Listener) requestKey(err error) {
 	if r, isRefusal := errors.AsType[refusal](err); isRefusal && r.query != "" && l.c.UnknownKey != nil {
 		l.c.UnknownKey(r.query)
 	}
 }
 
-// refuse counts and reports a message that isn't accepted. connection is 0 for UDP.
+// refuse counts and logs a refused message. connection is 0 for UDP.
 func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	var r refusal
 	known := errors.As(err, &r)

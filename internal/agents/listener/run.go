@@ -19,7 +19,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Listener is the port of a node's agents.
+// Listener serves a node's port for agents.
 type Listener struct {
 	c   Config
 	log *slog.Logger
@@ -33,10 +33,10 @@ type Listener struct {
 	handler   Handler
 	events    Events
 
-	life  context.Context // ends when events can't wait for the analysis any more
+	life  context.Context // cancelled at shutdown to stop waiting for the analysis
 	kill  context.CancelFunc
 	turn  atomic.Pointer[turn]
-	tasks sync.WaitGroup // of connections
+	tasks sync.WaitGroup // goroutines that serve connections
 
 	mu    sync.Mutex
 	conns map[*conn]struct{}
@@ -46,10 +46,10 @@ type Listener struct {
 	failing  logging.Recurring
 	serving  atomic.Bool
 
-	keyRefusal atomic.Pointer[string] // the latest line about an agent that has to enrol again
+	keyRefusal atomic.Pointer[string] // latest log line about an unknown or wrong key
 }
 
-// withDefaults fills in what isn't set.
+// withDefaults returns c with defaults for its zero fields.
 func (c Config) withDefaults() Config {
 	setDefault(&c.Address, ":1514")
 	setDefault(&c.OvertakeAfter, 60*time.Second)
@@ -74,7 +74,7 @@ func setDefault[T comparable](value *T, to T) {
 	}
 }
 
-// New opens the port and reads the keys. Agents wait until Run.
+// New binds the port and reads the keys. Connections aren't served until Run is called.
 func New(c Config) (*Listener, error) {
 	if !c.TCP && !c.UDP {
 		return nil, errors.New("listen for agents: neither TCP nor UDP is set")
@@ -112,7 +112,7 @@ func (l *Listener) listen() error {
 			return err
 		}
 		l.tcp = tcp.(*net.TCPListener)
-		address = l.tcp.Addr().String() // the same port for both, if any will do
+		address = l.tcp.Addr().String() // if port 0 was requested, UDP uses the port that TCP got
 	}
 	if !l.c.UDP {
 		return nil
@@ -125,11 +125,12 @@ func (l *Listener) listen() error {
 	return nil
 }
 
-// socketBuffer is what the system keeps for a connection in each direction. Without a
-// bound it would take megabytes from an agent before it holds it back.
+// socketBuffer is the size of a connection's kernel buffer in each direction. Without a
+// limit, the kernel would buffer megabytes before slowing an agent down.
 const socketBuffer = 128 << 10
 
-// boundBuffers sets the buffers of the port, which its connections inherit.
+// boundBuffers sets the buffer sizes of the listening socket, which accepted
+// connections inherit.
 func boundBuffers(_, _ string, raw syscall.RawConn) error {
 	var err error
 	return errors.Join(raw.Control(func(fd uintptr) {
@@ -139,7 +140,7 @@ func boundBuffers(_, _ string, raw syscall.RawConn) error {
 	}), err)
 }
 
-// Addr returns the address of the port.
+// Addr returns the address that the listener is bound to.
 func (l *Listener) Addr() netip.AddrPort {
 	if l.tcp != nil {
 		return l.tcp.Addr().(*net.TCPAddr).AddrPort()
@@ -147,10 +148,10 @@ func (l *Listener) Addr() netip.AddrPort {
 	return l.udp.conn.LocalAddr().(*net.UDPAddr).AddrPort()
 }
 
-// Serving tells whether agents can connect: from the start of Run until its ctx ends.
+// Serving reports whether Run has started and its context hasn't ended yet.
 func (l *Listener) Serving() bool { return l.serving.Load() }
 
-// protocols names what the port speaks: "TCP,UDP".
+// protocols returns the enabled protocols, such as "TCP,UDP".
 func (l *Listener) protocols() string {
 	var names []string
 	if l.tcp != nil {
@@ -162,7 +163,7 @@ func (l *Listener) protocols() string {
 	return strings.Join(names, ",")
 }
 
-// Close closes the port of a Listener that isn't to be run.
+// Close releases the port. It is only needed if Run is never called.
 func (l *Listener) Close() {
 	l.kill()
 	if l.tcp != nil {
@@ -173,9 +174,9 @@ func (l *Listener) Close() {
 	}
 }
 
-// Run serves agents until ctx ends. Then it asks them to reconnect, which they do at
-// another node, and returns when the events that they sent are handed over. It is
-// called once.
+// Run serves agents until ctx ends. It then asks them to reconnect, so that they move
+// to another node, and returns once their remaining events are delivered. Call it only
+// once.
 func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.handler, l.events = h, e
 	defer l.Close()
@@ -217,7 +218,8 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	return nil
 }
 
-// look reads changed keys and closes connections that stay silent.
+// housekeep, on every tick, reloads changed keys and closes connections that haven't
+// authenticated in time.
 func (l *Listener) look(ticks <-chan time.Time, stop <-chan struct{}) {
 	for {
 		select {
@@ -230,7 +232,7 @@ func (l *Listener) look(ticks <-chan time.Time, stop <-chan struct{}) {
 	}
 }
 
-// acceptPause follows an error such as "too many open files".
+// acceptPause is the delay after an accept error such as "too many open files".
 const acceptPause = 100 * time.Millisecond
 
 func (l *Listener) accept(ctx context.Context) {

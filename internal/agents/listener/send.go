@@ -11,16 +11,16 @@ import (
 	"testudo/internal/platform/nonblock"
 )
 
-// pongFrame answers a ping over TCP.
+// pongFrame is the reply to a ping over TCP.
 var pongFrame = append([]byte{byte(len(envelope.Pong)), 0, 0, 0}, envelope.Pong...)
 
-// sendBuffers hold a message while it is sealed.
+// sendBuffers pools the buffers in which outgoing messages are encrypted.
 var sendBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// Send sends a message to an agent, over the connection of its latest control message.
-// It doesn't wait for the agent. Messages of one caller arrive in order. The error is
-// ErrUnknownAgent, ErrNotConnected, ErrQueueFull, or envelope.ErrSize for a message
-// that is too long.
+// Send sends a message to an agent over the connection of its latest control message.
+// It doesn't block. Messages from one goroutine arrive in order. The error is
+// ErrUnknownAgent, ErrNotConnected, ErrQueueFull, or envelope.ErrSize if the message is
+// too long.
 func (l *Listener) Send(id string, message []byte) error {
 	a := l.keys.byID([]byte(id))
 	if a == nil {
@@ -33,8 +33,8 @@ func (l *Listener) Send(id string, message []byte) error {
 	return l.sendTo(a, k, message)
 }
 
-// Reply sends a message to an agent over the connection that a control message came on.
-// The error is as of Send; it is ErrNotConnected if the agent has another connection.
+// Reply is like Send, but only uses the connection that to describes. It returns
+// ErrNotConnected if the agent has since moved to another connection.
 func (l *Listener) Reply(to Peer, message []byte) error {
 	a := l.keys.byID([]byte(to.ID))
 	if a == nil {
@@ -79,7 +79,7 @@ func (l *Listener) sendUDP(a *agentState, k *link, message []byte) error {
 	return l.writeUDP(*b, k.remote)
 }
 
-// seal appends a message to dst, encrypted as the agent's latest one.
+// seal encrypts message with the cipher that the agent last used and appends it to dst.
 func (l *Listener) seal(dst []byte, a *agentState, message []byte) ([]byte, error) {
 	r := a.registration.Load()
 	if r == nil {
@@ -88,20 +88,20 @@ func (l *Listener) seal(dst []byte, a *agentState, message []byte) ([]byte, erro
 	return r.key.Seal(dst, envelope.Cipher(a.cipher.Load()), l.counters.next(), message)
 }
 
-// outbox is what waits for an agent to read. Most messages are written at once; a
-// goroutine writes the rest while the agent is slow.
+// outbox is a connection's send queue. Most messages are written directly; if the
+// socket is full, a goroutine writes the remainder.
 type outbox struct {
 	mu      sync.Mutex
 	waiting []byte
-	size    int  // bytes that aren't written yet, those of the goroutine included
-	writing bool // the goroutine runs
+	size    int  // unwritten bytes, including those that flush is writing
+	writing bool // flush is running
 	closed  bool
 
-	now []byte // what tryWrite writes
+	now []byte // input of tryWrite; n is its result
 	n   int
 }
 
-// write sends a frame without waiting for the agent. The error is ErrNotConnected or
+// write writes or queues a frame without blocking. The error is ErrNotConnected or
 // ErrQueueFull.
 func (c *conn) write(frame []byte) error {
 	c.out.mu.Lock()
@@ -134,13 +134,13 @@ func (c *conn) write(frame []byte) error {
 	return nil
 }
 
-// tryWrite writes as much as the system takes at once.
+// tryWrite writes as much of c.out.current as the socket accepts without blocking.
 func (c *conn) tryWrite(fd uintptr) bool {
 	c.out.n, _ = nonblock.Write(fd, c.out.now)
-	return true // an error shows when the connection is read
+	return true // the reading goroutine will notice any error
 }
 
-// flush writes what waits until nothing does.
+// flush writes queued data until the outbox is empty.
 func (c *conn) flush() {
 	written := 0
 	for {
@@ -163,21 +163,21 @@ func (c *conn) flush() {
 	}
 }
 
-// isWriting tells whether messages wait for the peer to read.
+// isWriting reports whether the outbox holds data that the peer hasn't accepted yet.
 func (c *conn) isWriting() bool {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
 	return c.out.writing
 }
 
-// shut takes no further messages for the peer. What it has sent is still read.
+// stopWriting makes further writes fail. Reading continues.
 func (c *conn) shut() {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
 	c.out.closed = true
 }
 
-// cut closes the connection at once.
+// closeNow closes the connection without flushing the outbox.
 func (c *conn) cut() {
 	c.shut()
 	_ = c.tcp.Close()

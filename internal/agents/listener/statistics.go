@@ -7,7 +7,7 @@ import (
 	"testudo/internal/platform/udpsock"
 )
 
-// counts are behind Statistics.
+// counts holds the atomic counters that Statistics reads.
 type counts struct {
 	receivedBytes, sentBytes, events, control, orphaned, pings, unsent, unread, acceptFailures atomic.Uint64
 
@@ -17,24 +17,24 @@ type counts struct {
 	lost    [losses]atomic.Uint64
 }
 
-// Loss is why events of agents are lost.
+// Loss says why events were lost.
 type Loss uint8
 
-// Losses, as Statistics count them.
+// The losses index Statistics.Lost.
 const (
-	QueueFull Loss = iota // they came by UDP, faster than the analysis takes them
+	QueueFull Loss = iota // UDP events arrived faster than the analysis accepted them
 	Rejected              // the analysis returned an error
-	Stopped               // the analysis didn't take them before StopTimeout
-	BadEvent              // they had no form that the analysis understands
+	Stopped               // the analysis didn't accept them within StopTimeout
+	BadEvent              // the events were malformed
 	losses
 )
 
-// String is the reason in lower case.
+// String returns the reason in lower case.
 func (l Loss) String() string {
 	return [...]string{"queue full", "rejected", "stopped", "malformed"}[l]
 }
 
-// Statistics returns the counters.
+// Statistics returns the current counters.
 func (l *Listener) Statistics() Statistics {
 	s := Statistics{
 		ReceivedBytes: l.count.receivedBytes.Load(), SentBytes: l.count.sentBytes.Load(),
@@ -58,7 +58,8 @@ func (l *Listener) Statistics() Statistics {
 	return s
 }
 
-// Agent returns the counters of an agent. ok is false if nothing came from it.
+// Agent returns the counters of one agent. ok is false if it hasn't sent a valid
+// message.
 func (l *Listener) Agent(id string) (s AgentStatistics, ok bool) {
 	a := l.keys.byID([]byte(id))
 	if a == nil || a.first.Load() == 0 {
@@ -67,8 +68,8 @@ func (l *Listener) Agent(id string) (s AgentStatistics, ok bool) {
 	return AgentStatistics{Since: time.Unix(0, a.first.Load()), Events: a.events.Load()}, true
 }
 
-// LastHeard returns when the latest valid message of an agent came. ok is false if none
-// did.
+// LastHeard returns the time of an agent's latest valid message. ok is false if there
+// was none.
 func (l *Listener) LastHeard(id string) (at time.Time, ok bool) {
 	a := l.keys.byID([]byte(id))
 	if a == nil {
@@ -78,8 +79,8 @@ func (l *Listener) LastHeard(id string) (at time.Time, ok bool) {
 	return at, !at.IsZero()
 }
 
-// Connected calls yield for each agent that a message can be sent to, in any order,
-// until yield returns false.
+// Connected calls yield for each connected agent, in no particular order, until yield
+// returns false.
 func (l *Listener) Connected(yield func(Peer) bool) {
 	now, more := time.Now(), true
 	l.keys.each(func(a *agentState, r *registration) {

@@ -6,14 +6,15 @@ import (
 	"time"
 )
 
-// leaveTime is how long agents have to leave after they were asked to reconnect. Those
-// before 4.3 don't understand, and are disconnected then.
+// leaveTime is how long agents get to disconnect after being asked to reconnect. Agents
+// older than Wazuh 4.3 ignore the request and are disconnected after this time.
 const leaveTime = time.Second
 
 var reconnectMessage = []byte("#!-force_reconnect")
 
-// stop ends all connections without losing what agents have sent. An agent that closes
-// the connection itself has everything delivered, through a load balancer too.
+// stop closes all connections without losing events. It lets agents close first,
+// because that guarantees delivery of everything they sent, even through a load
+// balancer.
 func (l *Listener) stop(accepting <-chan struct{}) {
 	if l.tcp != nil {
 		_ = l.tcp.Close()
@@ -22,7 +23,7 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	began := time.Now()
 	if l.udp != nil {
 		l.dismissUDP()
-		_ = l.udp.conn.SetReadDeadline(began.Add(leaveTime / 10)) // reads what has arrived
+		_ = l.udp.conn.SetReadDeadline(began.Add(leaveTime / 10)) // time to read queued datagrams
 	}
 	for _, c := range l.connections() {
 		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout))
@@ -44,7 +45,7 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	}
 	l.strangers.cutSilent(time.Now())
 	for _, c := range l.connections() {
-		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout)) // some were too new before
+		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout)) // for connections that the first loop missed
 		_ = c.tcp.CloseWrite()
 	}
 	patience.Reset(l.c.StopTimeout)
@@ -56,8 +57,8 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	}
 }
 
-// dismissUDP asks agents on UDP to reconnect. Otherwise they would send events to nobody
-// until they miss the answers to their keep-alives.
+// dismissUDP asks UDP agents to reconnect. Otherwise they would keep sending events to
+// a closed port until their keep-alives time out.
 func (l *Listener) dismissUDP() {
 	var agents []Peer
 	l.Connected(func(p Peer) bool {

@@ -9,17 +9,17 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// strangerGrace is how long a connection is left alone although others wait for its
-// place: a busy node may need that long to read a start-up.
+// evictionGrace is how long a new connection is safe from eviction. A busy node may
+// need that long to read its start-up message.
 const strangerGrace = 2 * time.Second
 
-// strangers are the connections without an authenticated message. There is no bound for
-// one address: a whole site may come from one.
+// pendingConns limits the connections that haven't authenticated yet. There is no limit
+// per address, because a whole site may share one.
 type strangers struct {
 	limit int
 
 	mu    sync.Mutex
-	list  *list.List // of stranger: the oldest first
+	list  *list.List // of pendingConn, oldest first
 	freed chan struct{}
 }
 
@@ -32,8 +32,8 @@ func newStrangers(limit int) *strangers {
 	return &strangers{limit: limit, list: list.New(), freed: make(chan struct{}, 1)}
 }
 
-// enter adds a connection. If there is no room, it waits for some, and closes the oldest
-// connection after its grace. It returns false if ctx ends first.
+// enter adds a connection. At the limit it waits for a free slot, evicting the oldest
+// connection once its evictionGrace is over. It returns false if ctx ends first.
 func (s *strangers) enter(ctx context.Context, c *conn) bool {
 	for {
 		wait := s.tryEnter(c, time.Now())
@@ -52,11 +52,12 @@ func (s *strangers) enter(ctx context.Context, c *conn) bool {
 	}
 }
 
-// busyPause is the time between two attempts to enter while the node is too busy to read
-// what others have sent.
+// busyPause is the retry delay when the oldest connection can't be evicted because it
+// has data that we haven't read yet.
 const busyPause = 10 * time.Millisecond
 
-// tryEnter adds a connection, or returns how long the oldest one is left alone.
+// tryEnter adds a connection and returns 0, or returns how long to wait before
+// retrying.
 func (s *strangers) tryEnter(c *conn, now time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,13 +79,13 @@ func (s *strangers) tryEnter(c *conn, now time.Time) time.Duration {
 	return 0
 }
 
-// renewLocked gives a connection its time again, because it waits for us.
+// renewLocked restarts the timeout of a connection whose data we haven't read yet.
 func (s *strangers) renewLocked(e *list.Element, now time.Time) {
 	e.Value = stranger{e.Value.(stranger).conn, now}
 	s.list.MoveToBack(e)
 }
 
-// leave removes a connection that has authenticated itself or ended.
+// leave removes a connection that has authenticated or ended.
 func (s *strangers) leave(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,8 +97,8 @@ func (s *strangers) leave(c *conn) {
 	wakeup.Notify(s.freed)
 }
 
-// cutSilent closes the connections that were opened before a time and have sent nothing
-// that isn't read yet.
+// closeIdle closes the connections opened before the given time, except those with
+// unread data.
 func (s *strangers) cutSilent(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,24 +14,24 @@ import (
 	"testudo/internal/agents/eventqueue"
 )
 
-// udpBuffer is what the system keeps of datagrams that aren't read yet.
+// udpBuffer is the requested size of the kernel's receive buffer.
 const udpBuffer = 4 << 20
 
-// maxWaitingBytes bounds the memory of events that came by UDP.
+// maxWaitingBytes limits the total size of queued UDP events.
 const maxWaitingBytes = 64 << 20
 
-// datagrams is the UDP side of the port. UDP can't hold agents back, so events wait in a
-// queue, and are lost when it is full.
+// udpServer is the UDP side of the port. UDP has no flow control, so events are queued,
+// and dropped when the queue is full.
 type datagrams struct {
 	l       *Listener
 	conn    *net.UDPConn
 	waiting *eventqueue.Queue
-	text    []byte // of the latest message
-	full    bool   // the first loss was reported
+	text    []byte // reusable buffer for decrypted messages
+	full    bool   // a full queue has been logged
 }
 
 func newDatagrams(l *Listener, conn *net.UDPConn) *datagrams {
-	_ = conn.SetReadBuffer(udpBuffer) // as much as the system allows
+	_ = conn.SetReadBuffer(udpBuffer) // the kernel may grant less
 	return &datagrams{l: l, conn: conn, waiting: eventqueue.NewQueue(l.c.QueueSize, maxWaitingBytes)}
 }
 
@@ -91,7 +91,8 @@ func (d *datagrams) push(event []byte) {
 	}
 }
 
-// submit gives events to the analysis until the socket is closed and none are left.
+// submit passes queued events to the analysis until the socket is closed and the queue
+// is empty.
 func (d *datagrams) submit() {
 	var event []byte
 	for ok := true; ok; {
