@@ -23,7 +23,7 @@ func benchDB(b *testing.B, sync Synchronous) *DB {
 	return db
 }
 
-// BenchmarkWrite_OneRow is what a commit costs.
+// BenchmarkWrite_OneRow measures the cost of a commit.
 func BenchmarkWrite_OneRow(b *testing.B) {
 	for name, sync := range map[string]Synchronous{"normal": SyncNormal, "full": SyncFull} {
 		b.Run(name, func(b *testing.B) {
@@ -41,7 +41,7 @@ func BenchmarkWrite_OneRow(b *testing.B) {
 	}
 }
 
-// BenchmarkRead_OneRow is what a snapshot costs.
+// BenchmarkRead_OneRow measures the cost of a read transaction.
 func BenchmarkRead_OneRow(b *testing.B) {
 	db := benchDB(b, SyncNormal)
 	b.ReportAllocs()
@@ -55,7 +55,7 @@ func BenchmarkRead_OneRow(b *testing.B) {
 	}
 }
 
-// BenchmarkProtect is what Protect adds to a transaction.
+// BenchmarkProtect measures the overhead that Protect adds to a transaction.
 func BenchmarkProtect(b *testing.B) {
 	db := benchDB(b, SyncNormal)
 	if err := db.Protect(b.Context(), Protection{Log: slog.Default()}); err != nil {

@@ -10,12 +10,12 @@ import (
 	"zombiezen.com/go/sqlite"
 )
 
-// backupPages is how many pages are copied between two looks at the context:
-// 4 MiB of the usual page size.
+// backupPages is the number of pages copied between checks for cancellation: 4 MiB at
+// the default page size.
 const backupPages = 1024
 
-// QuickCheck reads the whole file and returns ErrDamaged, with the first
-// finding, when its structure is not sound. It takes about a second for 100 MB.
+// QuickCheck reads the whole file and returns ErrDamaged, with the first problem found,
+// if it is corrupt. It takes about a second per 100 MB.
 func (db *DB) QuickCheck(ctx context.Context) error {
 	err := db.Read(ctx, func(c *Conn) error { return checkStructure(c, "quick_check") })
 	if err != nil {
@@ -24,7 +24,7 @@ func (db *DB) QuickCheck(ctx context.Context) error {
 	return nil
 }
 
-// checkStructure runs the pragma quick_check or integrity_check.
+// checkStructure runs the pragma check, which is "quick_check" or "integrity_check".
 func checkStructure(c *Conn, check string) error {
 	return SelectOnce(c, "PRAGMA "+check+"(1)", func(s *Stmt) error {
 		if finding := s.ColumnText(0); finding != "ok" {
@@ -34,9 +34,8 @@ func checkStructure(c *Conn, check string) error {
 	})
 }
 
-// Backup writes a copy of the database, as it is at this moment, to the file
-// path, with the database's mode. Writers go on meanwhile. The copy appears
-// whole or not at all and replaces a file that is there.
+// Backup writes a snapshot of the database to path, with the file mode Options.Mode. It
+// doesn't block writers. The copy atomically replaces any existing file.
 func (db *DB) Backup(ctx context.Context, path string) error {
 	if err := db.backup(ctx, path); err != nil {
 		return fmt.Errorf("back up database %s to %s: %w", db.o.Path, path, explain(ctx, err))
@@ -67,19 +66,19 @@ func (db *DB) backup(ctx context.Context, path string) (err error) {
 	if err := os.Rename(temporary, path); err != nil {
 		return err
 	}
-	// The copy is in place: from here on nothing is undone.
+	// The copy is in place now, so a later error can't undo it.
 	return errors.Join(f.Close(), syncDir(filepath.Dir(path)))
 }
 
-// copyInto copies the state that src sees into the empty file at path.
+// copyInto copies the snapshot that src sees into the empty file at path.
 func copyInto(ctx context.Context, path string, src *Conn) (err error) {
 	dst, err := sqlite.OpenConn(path, sqlite.OpenReadWrite)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, dst.Close()) }()
-	// A transaction sees nothing before its first read. With it the copy cannot
-	// be made to start over by a writer.
+	// A transaction takes its snapshot at the first read. Take it now, so that
+	// concurrent writes can't restart the copy.
 	if _, err := pragmaInt(src, "schema_version"); err != nil {
 		return err
 	}

@@ -17,14 +17,13 @@ type Conn = sqlite.Conn
 // Stmt is a prepared statement of one Conn.
 type Stmt = sqlite.Stmt
 
-// Exec runs a single statement with the given values for its parameters ?1, ?2
-// and so on (integers, floats, []byte, string, bool) and drops any rows. The
-// statement stays prepared on c for the next call with the same text.
+// Exec runs a single statement, binding args (integers, floats, []byte, string, bool)
+// to ?1, ?2 and so on, and discards any rows. The prepared statement is cached on c.
 func Exec(c *Conn, query string, args ...any) error {
 	return sqlitex.Execute(c, query, &sqlitex.ExecOptions{Args: args})
 }
 
-// ExecAll runs statements without parameters, up to the first that fails.
+// ExecAll runs statements without parameters, and stops at the first error.
 func ExecAll(c *Conn, statements ...string) error {
 	for _, statement := range statements {
 		if err := sqlitex.ExecuteTransient(c, statement, nil); err != nil {
@@ -34,20 +33,19 @@ func ExecAll(c *Conn, statements ...string) error {
 	return nil
 }
 
-// Select is Exec, handing each row to each. An error of each ends the statement
-// and is returned. The Stmt is valid during the call only.
+// Select is like Exec, but calls each for every row. If each returns an error, Select
+// stops and returns it. The Stmt is only valid during the call.
 func Select(c *Conn, query string, each func(*Stmt) error, args ...any) error {
 	return sqlitex.Execute(c, query, &sqlitex.ExecOptions{Args: args, ResultFunc: each})
 }
 
-// SelectOnce is Select for a statement that is not worth keeping prepared, such
-// as one that a user has shaped.
+// SelectOnce is like Select, but doesn't cache the prepared statement. Use it for
+// one-off queries, such as those built from user input.
 func SelectOnce(c *Conn, query string, each func(*Stmt) error, args ...any) error {
 	return sqlitex.ExecuteTransient(c, query, &sqlitex.ExecOptions{Args: args, ResultFunc: each})
 }
 
-// Blob returns a copy of the bytes in column col of the current row; nil when
-// the column is NULL or empty.
+// Blob returns a copy of column col of the current row, or nil if it is NULL or empty.
 func Blob(s *Stmt, col int) []byte {
 	n := s.ColumnLen(col)
 	if n == 0 {
@@ -57,12 +55,11 @@ func Blob(s *Stmt, col int) []byte {
 	return out[:s.ColumnBytes(col, out)]
 }
 
-// leaveGrace is how long leaving the write-ahead log may wait for a lock.
+// leaveWALTimeout is how long leaveWAL waits for a lock.
 const leaveGrace = time.Second
 
-// leaveWAL folds the write-ahead log into the file and goes back to a rollback
-// journal. Where another process has the database open nothing happens, and
-// nothing is lost: the log is as good a form.
+// leaveWAL checkpoints the write-ahead log and switches back to a rollback journal. If
+// another process has the database open, it stays in WAL mode, which loses no data.
 func leaveWAL(c *Conn) {
 	wait, cancel := context.WithTimeout(context.Background(), leaveGrace)
 	defer cancel()
@@ -71,16 +68,16 @@ func leaveWAL(c *Conn) {
 	_ = sqlitex.ExecuteTransient(c, "PRAGMA journal_mode = DELETE", nil)
 }
 
-// usualText is room for most texts.
+// typicalTextSize is a buffer size that fits most text columns.
 const usualText = 128
 
-// AppendColumn appends the text of column col of the current row to dst, without
-// the detour over a string.
+// AppendColumn appends the text of column col of the current row to dst without
+// allocating a string.
 func AppendColumn(dst []byte, s *Stmt, col int) []byte {
 	dst = slices.Grow(dst, usualText)
 	room := dst[len(dst):cap(dst)]
 	n := s.ColumnBytes(col, room)
-	if n == len(room) { // to ask all texts for their length would take longer
+	if n == len(room) { // possibly truncated; asking for the length only now is faster
 		n = s.ColumnLen(col)
 		dst = slices.Grow(dst, n)
 		s.ColumnBytes(col, dst[len(dst):len(dst)+n])
@@ -88,7 +85,7 @@ func AppendColumn(dst []byte, s *Stmt, col int) []byte {
 	return dst[:len(dst)+n]
 }
 
-// The types of a value in a column.
+// The types of column values.
 const (
 	TypeInteger = sqlite.TypeInteger
 	TypeFloat   = sqlite.TypeFloat
@@ -97,7 +94,7 @@ const (
 	TypeNull    = sqlite.TypeNull
 )
 
-// pragma runs "PRAGMA name = value" without keeping the statement.
+// pragma runs "PRAGMA name = value" without caching the statement.
 func pragma(c *Conn, name, value string) error {
 	if err := sqlitex.ExecuteTransient(c, "PRAGMA "+name+" = "+value, nil); err != nil {
 		return fmt.Errorf("set %s: %w", name, err)
@@ -120,13 +117,12 @@ func pragmaInt(c *Conn, name string) (int64, error) {
 	return v, nil
 }
 
-// harden sets what every connection gets. A database that somebody else wrote to
-// must not be able to run functions or corrupt itself through its schema.
+// harden applies the settings that all connections share. They keep a database written
+// by another program from running functions or corrupting itself through its schema.
 //
-// SQLite's defensive mode is not among it: the library passes one argument where
-// SQLite takes two (v1.4.2, Conn.SetDefensive), so that SQLite writes to wherever
-// the memory behind happens to point. What the mode forbids Guard forbids where
-// statements are not our own.
+// It doesn't enable SQLite's defensive mode, because Conn.SetDefensive (v1.4.2) passes
+// one argument where SQLite expects two, and SQLite then writes through a stray
+// pointer. For untrusted statements, Guard forbids the same operations.
 func harden(c *Conn, cacheKiB int) error {
 	for _, p := range [][2]string{
 		{"trusted_schema", "OFF"},
@@ -141,8 +137,8 @@ func harden(c *Conn, cacheKiB int) error {
 	return nil
 }
 
-// SelectOne is Select for a statement that is not worth keeping prepared. Text
-// after the statement is ignored.
+// SelectOne is like SelectOnce, but takes no arguments and ignores any text after the
+// first statement.
 func SelectOne(c *Conn, query string, each func(*Stmt) error) (err error) {
 	s, _, err := c.PrepareTransient(query)
 	if err != nil {

@@ -12,22 +12,22 @@ import (
 	"zombiezen.com/go/sqlite/sqlitex"
 )
 
-// DB is an open database. It is safe for use by many goroutines.
+// DB is an open database. It is safe for concurrent use.
 type DB struct {
 	o    Options
-	bare bool // read the file alone, without its log; set before the DB is shared
+	bare bool // open the file as immutable, without its log; set before the DB is shared
 
-	// closing ends when Close begins, and with it every read and write that runs.
+	// closing is cancelled when Close begins, which interrupts all reads and writes.
 	closing context.Context
 	stop    context.CancelFunc
 	closed  sync.Once
-	err     error // of Close
+	err     error // result of Close
 
-	writer  chan *Conn  // holds the writing connection while nobody uses it
-	level   Synchronous // of the writing connection; for whoever holds it
-	readers chan *Conn  // one slot a reader; nil is a connection not yet opened
+	writer  chan *Conn  // holds the write connection while it is idle
+	level   Synchronous // current setting of the write connection; guarded by holding it
+	readers chan *Conn  // one slot per reader; nil means not opened yet
 
-	protector atomic.Pointer[protector] // nil without Protect
+	protector atomic.Pointer[protector] // nil unless Protect was called
 	watching  sync.WaitGroup
 }
 
@@ -40,12 +40,12 @@ func newDB(o Options) *DB {
 	return db
 }
 
-// Path is the database file.
+// Path returns the path of the database file.
 func (db *DB) Path() string { return db.o.Path }
 
-// Close interrupts what runs, waits for it and closes the connections. The last
-// process that closes a database folds its log into the file. Later calls return
-// what the first did.
+// Close interrupts running operations, waits for them and closes the connections. The
+// last process to close a database checkpoints its log. Later calls return the result
+// of the first.
 func (db *DB) Close() error {
 	db.closed.Do(func() {
 		db.stop()
@@ -61,8 +61,8 @@ func (db *DB) Close() error {
 			defer p.files.Load().close()
 		}
 		errs := []error{unsaved}
-		// Readers first: the connection that goes last folds in the log, and only
-		// the writer may.
+		// Close the readers first: the last connection checkpoints the log, and only
+		// the writer is allowed to.
 		for range cap(db.readers) {
 			if c := <-db.readers; c != nil {
 				errs = append(errs, c.Close())
@@ -81,14 +81,13 @@ func (db *DB) Close() error {
 	return db.err
 }
 
-// Read calls fn with a connection that sees one unchanging state of the database
-// and cannot write. It waits for a free connection. fn must not keep the
-// connection.
+// Read waits for a free read-only connection and calls fn with it. fn sees a consistent
+// snapshot of the database and must not retain the connection.
 func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 	ctx, done := db.scope(ctx)
 	defer done()
 	c, err := db.takeReader(ctx)
-	for errors.Is(err, errJustHarmed) { // the next attempt rebuilds the file, or fails
+	for errors.Is(err, errJustHarmed) { // the next attempt rebuilds the file or fails
 		c, err = db.takeReader(ctx)
 	}
 	if err != nil {
@@ -98,7 +97,7 @@ func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 	return db.transact(ctx, c, "BEGIN", fn)
 }
 
-// takeReader returns a reading connection, which the caller puts back into db.readers.
+// takeReader returns a read connection, which the caller must send back to db.readers.
 func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
 	harmed := db.checkFiles(ctx)
 	select {
@@ -109,7 +108,7 @@ func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
 	switch {
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case c != nil: // an open connection reaches the data even if the files are gone
+	case c != nil: // an open connection still works after its files are deleted
 	case harmed != nil:
 		err = harmed
 	default:
@@ -122,22 +121,22 @@ func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
 	return c, nil
 }
 
-// Write calls fn with the writing connection inside a transaction, which is
-// committed when fn returns nil and rolled back otherwise. Writes wait for one
-// another, and up to Options.BusyTimeout for those of other processes (ErrBusy).
-// fn must not keep the connection nor end the transaction.
+// Write calls fn in a transaction on the write connection. It commits if fn returns nil
+// and rolls back otherwise. Writes run one at a time. If another process holds the lock
+// for Options.BusyTimeout, Write returns ErrBusy. fn must not retain the connection or
+// end the transaction.
 func (db *DB) Write(ctx context.Context, fn func(*Conn) error) error {
 	return db.WriteSync(ctx, db.o.Synchronous, fn)
 }
 
-// WriteSync is Write with a commit that waits for the disk as much as level says,
-// whatever Options.Synchronous is.
+// WriteSync is like Write, but commits with the given durability level instead of
+// Options.Synchronous.
 func (db *DB) WriteSync(ctx context.Context, level Synchronous, fn func(*Conn) error) error {
 	return db.WriteThen(ctx, level, fn, func(*Conn) {})
 }
 
-// WriteThen is WriteSync that calls committed after the commit, before any other write
-// or Protection.Refill can run. committed may use its connection, but not the DB.
+// WriteThen is like WriteSync, but calls committed after the commit, before any other
+// write or Protection.Refill can run. committed may use its connection, but not the DB.
 func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) error, committed func(*Conn)) error {
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) error {
 		if level != db.level {
@@ -154,9 +153,9 @@ func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) e
 	})
 }
 
-// Alone calls fn with the writing connection outside of any transaction, for
-// statements that cannot run inside one, such as VACUUM. Writes wait meanwhile.
-// fn must not keep the connection nor leave a transaction open.
+// WriteWithoutTx calls fn with the write connection outside a transaction, for
+// statements such as VACUUM. Other writes wait meanwhile. fn must not retain the
+// connection or leave a transaction open.
 func (db *DB) Alone(ctx context.Context, fn func(*Conn) error) error {
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) (err error) {
 		defer func() {
@@ -170,7 +169,7 @@ func (db *DB) Alone(ctx context.Context, fn func(*Conn) error) error {
 	})
 }
 
-// withWriter calls fn while it holds the writing connection.
+// withWriter acquires the write connection and calls fn with it.
 func (db *DB) withWriter(ctx context.Context, fn func(context.Context, *Conn) error) error {
 	if db.o.ReadOnly {
 		return ErrReadOnly
@@ -197,12 +196,12 @@ func (db *DB) withWriter(ctx context.Context, fn func(context.Context, *Conn) er
 	return fn(ctx, c)
 }
 
-// scope joins the caller's context and the life of the database.
+// scope returns a context that ends with ctx or when the database is closed.
 func (db *DB) scope(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	unhook := context.AfterFunc(db.closing, func() { cancel(ErrClosed) })
 	if db.closing.Err() != nil {
-		cancel(ErrClosed) // AfterFunc runs in its own time
+		cancel(ErrClosed) // AfterFunc runs asynchronously, so it may be late
 	}
 	return ctx, func() {
 		unhook()
@@ -210,16 +209,16 @@ func (db *DB) scope(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// transact runs fn between begin and the transaction's end.
+// transact runs fn in a transaction that starts with the statement begin.
 func (db *DB) transact(ctx context.Context, c *Conn, begin string, fn func(*Conn) error) (err error) {
 	if err := db.begin(ctx, c, begin); err != nil {
 		return err
 	}
-	// The end must happen whatever became of the context, and whatever fn did.
+	// Always end the transaction, even if ctx is cancelled or fn panics.
 	committed := false
 	defer func() {
 		c.SetInterrupt(nil)
-		// SQLite ends the transaction by itself after some failures.
+		// After some errors, SQLite has already rolled back.
 		if !committed && !c.AutocommitEnabled() {
 			err = errors.Join(err, sqlitex.ExecuteTransient(c, "ROLLBACK", nil))
 		}
@@ -235,8 +234,8 @@ func (db *DB) transact(ctx context.Context, c *Conn, begin string, fn func(*Conn
 	return nil
 }
 
-// begin starts a transaction. Connections wait for locks until they are
-// interrupted, so the time-out is an interrupt that ends with the statement.
+// begin starts a transaction. Connections wait for locks until interrupted, so
+// BusyTimeout is implemented as an interrupt that covers only this statement.
 func (db *DB) begin(ctx context.Context, c *Conn, begin string) error {
 	wait, cancel := context.WithTimeoutCause(ctx, db.o.BusyTimeout, ErrBusy)
 	defer cancel()

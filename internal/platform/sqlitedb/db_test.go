@@ -189,7 +189,7 @@ func TestContext_StopsAStatement(t *testing.T) {
 			if n := countPets(t, db); n != 0 {
 				t.Errorf("%d pets, want 0", n)
 			}
-			// And the connection works for the next one.
+			// The connection is still usable afterwards.
 			if err := op(t.Context(), func(c *Conn) error { return Exec(c, `SELECT 1`) }); err != nil {
 				t.Error(err)
 			}
@@ -218,10 +218,10 @@ func TestContext_StopsWaitingForAConnection(t *testing.T) {
 
 func TestWrite_WaitsForAnotherProcessButNotForEver(t *testing.T) {
 	o := testOptions(t)
-	o.BusyTimeout = 300 * time.Millisecond // also for opening, on a busy machine
+	o.BusyTimeout = 300 * time.Millisecond // also applies to Open, so allow for a busy machine
 	db := mustOpen(t, o)
 	o.Existing = true
-	other := mustOpen(t, o) // its own connections and locks, as another process has
+	other := mustOpen(t, o) // has its own connections and locks, like another process
 	nothing := func(*Conn) error { return nil }
 	err := other.Write(t.Context(), func(*Conn) error {
 		if err := db.Write(t.Context(), nothing); !errors.Is(err, ErrBusy) {

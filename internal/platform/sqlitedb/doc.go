@@ -1,17 +1,14 @@
-// Package sqlitedb opens SQLite databases the way this house wants them: a
-// write-ahead log, one connection that writes and a few that read, a schema
-// that brings itself up to date, and errors that say what is wrong with the
-// file rather than which number SQLite gave.
+// Package sqlitedb opens SQLite databases with a write-ahead log, one write connection
+// and a pool of read connections. It migrates the schema and maps SQLite's result codes
+// to descriptive errors.
 //
-// Two promises shape the package. A [DB.Write] is one transaction that is either
-// wholly there afterwards or not at all, and only one runs at a time; a
-// [DB.Read] is one snapshot that no writer disturbs. Both stop when their
-// context ends, also in the middle of a statement and while waiting for a lock
-// that another process holds.
+// Each [DB.Write] is one atomic transaction, and only one runs at a time. Each
+// [DB.Read] sees a snapshot that concurrent writes don't affect. Both stop when their
+// context ends, even in the middle of a statement or while waiting for another
+// process's lock.
 //
-// [DB.Protect] rebuilds files that another program deletes or replaces, and [Reshape]
-// upgrades a schema that is not ours to number.
+// [DB.Protect] rebuilds files that another program deletes or replaces. [Reshape]
+// upgrades a schema that has no numbered migrations.
 //
-// The package owns the SQLite library: others see it as [Conn] and [Stmt] and
-// need not import it.
+// Other packages use [Conn] and [Stmt] and needn't import the SQLite library.
 package sqlitedb

@@ -14,23 +14,22 @@ var (
 	// ErrNotDatabase is returned when the file is not an SQLite database.
 	ErrNotDatabase = errors.New("not an SQLite database")
 
-	// ErrDamaged is returned when the file is an SQLite database whose content
-	// contradicts itself.
+	// ErrDamaged is returned when the file is a corrupt SQLite database.
 	ErrDamaged = errors.New("database is damaged")
 
-	// ErrForeign is returned when the database was made by another application.
+	// ErrForeign is returned when the database was created by another application.
 	ErrForeign = errors.New("database belongs to another application")
 
-	// ErrSchema is returned when the schema is newer than the known migrations,
-	// or, for a database opened without the right to migrate, when it is older.
+	// ErrSchema is returned when the schema is newer than the known migrations, or when
+	// it is older and Options.Existing forbids migrating it.
 	ErrSchema = errors.New("database has another schema version")
 
-	// ErrBusy is returned when another process held the database's lock for the
-	// whole of Options.BusyTimeout.
+	// ErrBusy is returned when another process holds the database's lock for longer
+	// than Options.BusyTimeout.
 	ErrBusy = errors.New("database is locked by another process")
 
-	// ErrReadOnly is returned by Write on a database opened for reading only.
-	// It is also a permission error: errors.Is(err, fs.ErrPermission).
+	// ErrReadOnly is returned by Write on a read-only database. It wraps
+	// fs.ErrPermission.
 	ErrReadOnly = fmt.Errorf("database cannot be written: %w", fs.ErrPermission)
 
 	// ErrVanished is returned while the files of a protected database are gone and
@@ -41,20 +40,20 @@ var (
 	ErrClosed = errors.New("database is closed")
 )
 
-// IsBroken reports whether err says that the file itself is unusable, so that
-// trying again without replacing it is in vain.
+// IsBroken reports whether err means that the file is unusable, so that retrying won't
+// help until it is replaced.
 func IsBroken(err error) bool {
 	return errors.Is(err, ErrNotDatabase) || errors.Is(err, ErrDamaged)
 }
 
-// Text returns what is at the bottom of err, without what was put around it and
-// without the name of SQLite's result code: "UNIQUE constraint failed: pet.name".
+// Text returns the message of the innermost error in err, without the name of SQLite's
+// result code: "UNIQUE constraint failed: pet.name".
 func Text(err error) string {
 	code := sqlite.ErrCode(err)
 	for err != nil {
 		inner := errors.Unwrap(err)
 		if joined, ok := err.(interface{ Unwrap() []error }); ok {
-			all := joined.Unwrap() // the first one is our own name for the rest
+			all := joined.Unwrap() // our sentinel comes first, the cause last
 			inner = all[len(all)-1]
 		}
 		if inner == nil {
@@ -65,8 +64,7 @@ func Text(err error) string {
 	return ""
 }
 
-// IsFull reports whether err says that there is no room left for the database or
-// that the disk refuses to be written: an error that may be gone later.
+// IsFull reports whether err is a full disk or an I/O error. Both may be temporary.
 func IsFull(err error) bool {
 	switch sqlite.ErrCode(err).ToPrimary() {
 	case sqlite.ResultFull, sqlite.ResultIOErr:
@@ -76,13 +74,13 @@ func IsFull(err error) bool {
 	}
 }
 
-// IsConstraint reports whether err says that a value breaks a rule of the schema.
+// IsConstraint reports whether err is a constraint violation.
 func IsConstraint(err error) bool {
 	return sqlite.ErrCode(err).ToPrimary() == sqlite.ResultConstraint
 }
 
-// explain gives err the sentinel that belongs to SQLite's result code. An
-// interrupted statement is reported as the end of the context that caused it.
+// classify wraps err in the sentinel error for its SQLite result code. For an
+// interrupted statement it returns the cause of ctx's cancellation.
 func explain(ctx context.Context, err error) error {
 	if err == nil {
 		return nil

@@ -17,25 +17,25 @@ const (
 	shmFile
 )
 
-// harm is what another program did to a file.
+// tampering describes what another program did to a file.
 type harm string
 
 const (
 	unharmed    harm = ""
 	deleted     harm = "deleted"
-	replaced    harm = "replaced"    // the name leads to another file
-	overwritten harm = "overwritten" // in place, so the open descriptors see it too
+	replaced    harm = "replaced"    // the path now names a different file
+	overwritten harm = "overwritten" // changed in place, which open descriptors see too
 )
 
-// fileState is a file as it was last seen. inode is 0 if there was none.
+// fileState is the last known metadata of a file. inode is 0 if the file didn't exist.
 type fileState struct {
 	path          string
 	device, inode uint64
 	size, mtime   int64
 }
 
-// stat returns the file's present state. After an error that doesn't prove its
-// absence, such as a missing permission, it returns the old state.
+// stat returns the file's current state. After an error that doesn't prove the file is
+// missing, such as a permission error, it returns f unchanged.
 func (f fileState) stat() fileState {
 	var st unix.Stat_t
 	switch err := unix.Stat(f.path, &st); {
@@ -49,14 +49,14 @@ func (f fileState) stat() fileState {
 
 func (f fileState) sameFile(g fileState) bool { return f.device == g.device && f.inode == g.inode }
 
-// fileSet holds the files that the connections have open. With a rollback journal
-// that is the main file alone.
+// fileSet describes the files that the connections have open. In rollback journal mode,
+// that is only the main file.
 type fileSet struct {
 	states   [3]fileState
 	position logPosition
 
-	// index is the -shm file, or nil. Close it only after the connections, since that
-	// drops their POSIX locks.
+	// index is the open -shm file, or nil. Close it only after the connections, because
+	// closing it drops their POSIX locks.
 	index *os.File
 }
 
@@ -71,7 +71,7 @@ func statFiles(path string) *fileSet {
 
 func (s *fileSet) close() {
 	if s.hasLog() {
-		_ = s.index.Close() // it was only read
+		_ = s.index.Close() // opened read-only
 	}
 }
 
@@ -87,11 +87,12 @@ func followLink(path string) string {
 
 func (s *fileSet) hasLog() bool { return s.index != nil }
 
-// harms compares the files with the disk; found is false if all are unharmed.
+// detectTampering compares the recorded states with the files on disk. found is false
+// if all files are intact.
 //
-// With a write-ahead log, commits of other SQLite programs only add to the log.
-// Their checkpoints look like harm until advance has recorded them.
-// With a rollback journal they change the main file, so such a change is no harm.
+// In WAL mode, commits by other SQLite programs only append to the log. Their
+// checkpoints look like tampering until advance has recorded them. In rollback journal
+// mode their commits change the main file, so such changes are ignored.
 func (s *fileSet) harms() (harms [3]harm, found bool) {
 	for i, was := range s.states {
 		if was.inode == 0 {
@@ -112,26 +113,29 @@ func (s *fileSet) harms() (harms [3]harm, found bool) {
 	return harms, harms != [3]harm{}
 }
 
-// anyMoved reports whether a name no longer leads to the file that is open.
+// anyMoved reports whether any file was deleted or replaced.
 func anyMoved(harms [3]harm) bool {
 	return slices.Contains(harms[:], deleted) || slices.Contains(harms[:], replaced)
 }
 
-// afterWrite returns the set as a write of ours has left it.
+// afterWrite returns the set updated for a write that this process has just made.
 func (s *fileSet) afterWrite(logPages int) *fileSet {
 	if !s.hasLog() {
 		return s
 	}
 	now := s.readPosition()
-	// The write may have waited for another program's checkpoint and then drawn a random salt.
+	// Any change of salt is a restart: after waiting for another program's checkpoint,
+	// our write may have chosen a random one.
 	restarted := now.salt != s.position.salt
-	// A full log starts a checkpoint, which leaves no trace in the index if it fails half-way.
+	// A full log triggers a checkpoint, which leaves no trace in the index if it fails
+	// halfway.
 	checkpointed := restarted || now.checkpointedSince(s.position) || int(now.frames) >= logPages
 	return s.advance(now, restarted, checkpointed)
 }
 
-// advance returns the set at a later position, with the changes that a restart of the
-// log or a checkpoint explains. Other changes stay visible to harms.
+// advance returns the set at a later log position. It accepts only the file changes
+// that a log restart or a checkpoint explains; detectTampering still reports any
+// others.
 func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet {
 	if to.rewoundSince(s.position) {
 		return s
@@ -151,13 +155,13 @@ func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet
 	} else {
 		accept(walFile, min(s.states[walFile].size, walKeepBytes))
 	}
-	if next.states[walFile].size > s.states[walFile].size { // the index grows with the log only
+	if next.states[walFile].size > s.states[walFile].size { // the index grows only when the log does
 		accept(shmFile, s.states[shmFile].size)
 	}
 	return &next
 }
 
-// Rename renames a closed database together with the files beside it.
+// Rename renames a closed database along with its -wal, -shm and -journal files.
 func Rename(from, to string) error {
 	for _, suffix := range []string{"-wal", "-shm", "-journal", ""} {
 		if err := ignoreMissing(os.Rename(from+suffix, to+suffix)); err != nil {

@@ -28,7 +28,7 @@ func foreignOptions(t *testing.T) Options {
 
 func TestSetup_LeavesAFileAsOthersKnowIt(t *testing.T) {
 	o := foreignOptions(t)
-	for range 2 { // made, then found
+	for range 2 { // first create the database, then reopen it
 		db, err := Open(t.Context(), o)
 		if err != nil {
 			t.Fatal(err)
@@ -101,7 +101,7 @@ func TestAlone(t *testing.T) {
 	if err := db.Alone(t.Context(), func(c *Conn) error { return Exec(c, "BEGIN") }); err != nil {
 		t.Error(err)
 	}
-	addPet(t, db, "cat") // the transaction left open does not matter
+	addPet(t, db, "cat") // the transaction left open was rolled back
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := db.Alone(ctx, func(*Conn) error { return nil }); !errors.Is(err, context.Canceled) {

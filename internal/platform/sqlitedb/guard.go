@@ -6,18 +6,18 @@ import (
 	"zombiezen.com/go/sqlite"
 )
 
-// guardedLength bounds, while Guard holds, one text or row in bytes.
+// guardedLength is the size limit in bytes of a value or row under Guard.
 const guardedLength = 4 << 20
 
-// Guard calls fn while c refuses what a statement of a stranger must not do:
-// reach other files, change the connection's settings, end the transaction, or
-// make values of more than 4 MiB. (Code is never loaded by this build of SQLite.) Such a statement fails with "not
-// authorized". Text may stand in double quotes meanwhile.
+// Guard calls fn with c restricted for untrusted SQL. Statements can't access other
+// files, change the connection's settings or end the transaction; those that try fail
+// with "not authorized". Values are limited to 4 MiB, and this build of SQLite never
+// loads extensions. Double-quoted string literals are allowed.
 func Guard(c *Conn, fn func() error) error { return GuardReads(c, nil, fn) }
 
-// GuardReads is Guard that asks mayRead, unless it is nil, for each column of a table
-// that a statement can read, by itself or through a view. With a false one the
-// statement fails as one that is not authorized.
+// GuardReads is like Guard, but also calls mayRead, if not nil, for each table column
+// that a statement reads directly or through a view. If mayRead returns false, the
+// statement fails as unauthorised.
 func GuardReads(c *Conn, mayRead func(table, column string) bool, fn func() error) error {
 	both := func(a sqlite.Action) sqlite.AuthResult {
 		if mayRead != nil && a.Type() == sqlite.OpRead && !mayRead(a.Table(), a.Column()) {
@@ -28,7 +28,7 @@ func GuardReads(c *Conn, mayRead func(table, column string) bool, fn func() erro
 	if err := allowDoubleQuotes(c, true); err != nil {
 		return err
 	}
-	defer func() { _ = allowDoubleQuotes(c, false) }() // it has just worked
+	defer func() { _ = allowDoubleQuotes(c, false) }() // the same call just succeeded
 	if err := c.SetAuthorizer(sqlite.AuthorizeFunc(both)); err != nil {
 		return err
 	}
@@ -52,7 +52,8 @@ func authorize(a sqlite.Action) sqlite.AuthResult {
 	return sqlite.AuthResultOK
 }
 
-// harmlessPragma reports whether reading the pragma tells of the database alone.
+// harmlessPragma reports whether querying the pragma reveals only facts about this
+// database.
 func harmlessPragma(name string) bool {
 	switch strings.ToLower(name) {
 	case "user_version", "application_id", "schema_version", "page_count", "page_size", "freelist_count",
@@ -63,8 +64,8 @@ func harmlessPragma(name string) bool {
 	}
 }
 
-// takesName reports whether the pragma's argument is the name of what is asked
-// for rather than a value to set.
+// takesName reports whether the pragma's argument names an object to inspect rather
+// than a value to set.
 func takesName(name string) bool {
 	switch strings.ToLower(name) {
 	case "table_info", "table_xinfo", "index_list", "index_info", "index_xinfo", "foreign_key_list", "foreign_key_check":

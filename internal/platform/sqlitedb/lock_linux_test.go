@@ -7,7 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Without our locks, another program would delete the log when it closes the database.
+// TestOpen_SecondOpenKeepsTheLocks checks that opening and closing the database again
+// doesn't drop our POSIX locks. Without them, another program would delete the log when
+// it closes the database.
 func TestOpen_SecondOpenKeepsTheLocks(t *testing.T) {
 	db, _ := protected(t, nil)
 	must(t, mustOpen(t, db.o).Close())

@@ -13,13 +13,14 @@ import (
 	"zombiezen.com/go/sqlite/sqlitex"
 )
 
-// minPageBytes is the size of the smallest database that isn't empty.
+// minPageBytes is SQLite's smallest page size, and so the minimum size of a non-empty
+// database.
 const minPageBytes = 512
 
-// Open opens the database, making the file and bringing its schema up to date
-// unless o.Existing. The directory must exist. Errors: ErrNotDatabase,
-// ErrDamaged, ErrForeign, ErrSchema, ErrBusy, fs.ErrNotExist and other errors of
-// the file system; the context bounds the migrations.
+// Open opens the database. Unless o.Existing is set, it creates the file if necessary
+// and migrates its schema; ctx can cancel the migrations. The directory must exist.
+// Errors include ErrNotDatabase, ErrDamaged, ErrForeign, ErrSchema, ErrBusy and file
+// system errors such as fs.ErrNotExist.
 func Open(ctx context.Context, o Options) (*DB, error) {
 	o = o.withDefaults()
 	db, err := open(ctx, o)
@@ -52,14 +53,14 @@ func open(ctx context.Context, o Options) (*DB, error) {
 	return db, nil
 }
 
-// prepareFile makes the file when it may be made, with the mode that SQLite then
-// copies to the files beside it. It never opens an existing file: closing any
-// descriptor drops the POSIX locks of all connections that this process has to it.
+// prepareFile creates the file, if allowed, with the mode that SQLite later copies to
+// the -wal and -shm files. It never opens an existing file, because closing any
+// descriptor would drop the POSIX locks of all this process's connections to it.
 func prepareFile(o Options) error {
 	if !o.Existing {
 		f, err := os.OpenFile(o.Path, os.O_RDWR|os.O_CREATE|os.O_EXCL, o.Mode)
 		if err == nil {
-			// The umask may have taken bits away.
+			// The umask may have cleared some bits.
 			return errors.Join(f.Chmod(o.Mode), f.Close())
 		}
 		if !errors.Is(err, fs.ErrExist) {
@@ -73,13 +74,13 @@ func prepareFile(o Options) error {
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("%w: not a regular file", ErrNotDatabase)
 	}
-	if size := info.Size(); size > 0 && size < minPageBytes { // SQLite takes one byte for an empty file
+	if size := info.Size(); size > 0 && size < minPageBytes { // SQLite would treat a one-byte file as empty
 		return ErrNotDatabase
 	}
 	return nil
 }
 
-// openWriter makes the one connection that writes.
+// openWriter opens and sets up the write connection.
 func (db *DB) openWriter(ctx context.Context) (*Conn, error) {
 	c, err := sqlite.OpenConn(db.o.Path, sqlite.OpenReadWrite)
 	if err != nil {
@@ -92,7 +93,7 @@ func (db *DB) openWriter(ctx context.Context) (*Conn, error) {
 }
 
 func (db *DB) setUpWriter(ctx context.Context, c *Conn) error {
-	// What follows takes locks: it must not wait for ever for another process.
+	// The following steps take locks, so limit the wait for other processes.
 	wait, cancel := context.WithTimeoutCause(ctx, db.o.BusyTimeout, ErrBusy)
 	defer cancel()
 	c.SetInterrupt(wait.Done())
@@ -111,7 +112,7 @@ func (db *DB) setUpWriter(ctx context.Context, c *Conn) error {
 	if err := db.checkOwner(c); err != nil {
 		return explain(wait, err)
 	}
-	// A migration may take longer than a lock should.
+	// Use ctx, since a migration may take longer than BusyTimeout.
 	schema := sqlitemigration.Schema{Migrations: db.o.Migrations, AppID: db.o.AppID}
 	if err := sqlitemigration.Migrate(ctx, c, schema); err != nil {
 		return explain(ctx, err)
@@ -153,8 +154,8 @@ func (db *DB) setUpJournal(c *Conn) error {
 	return pragma(c, "synchronous", db.level.pragma())
 }
 
-// useWAL switches to the write-ahead log. SQLite answers with the journal mode
-// in force, which differs from the one asked for where the log cannot work.
+// useWAL switches to WAL mode. It checks the mode that SQLite returns, because SQLite
+// silently keeps the old one where WAL isn't supported.
 func useWAL(c *Conn) error {
 	mode := ""
 	err := sqlitex.ExecuteTransient(c, "PRAGMA journal_mode = WAL", &sqlitex.ExecOptions{
@@ -172,8 +173,8 @@ func useWAL(c *Conn) error {
 	return nil
 }
 
-// checkOwner refuses a database of another application or of a later release of
-// this one. An empty database belongs to whoever comes first.
+// checkOwner rejects a database that belongs to another application or to a later
+// release of this one. It accepts an empty database.
 func (db *DB) checkOwner(c *Conn) error {
 	id, err := pragmaInt(c, "application_id")
 	if err != nil {
@@ -196,7 +197,8 @@ func (db *DB) checkOwner(c *Conn) error {
 	return nil
 }
 
-// checkSchema is checkOwner for a database that may not be migrated.
+// checkSchema is like checkOwner, but also rejects an older schema. It is used when
+// migrating isn't allowed.
 func (db *DB) checkSchema(c *Conn) error {
 	if db.o.Setup != nil {
 		return db.o.Setup(c)
@@ -214,15 +216,15 @@ func (db *DB) checkSchema(c *Conn) error {
 	return nil
 }
 
-// openSnapshot opens a database for reading and checks that it is the right one.
+// openSnapshot opens a database read-only and checks its schema.
 func (db *DB) openSnapshot(ctx context.Context) error {
 	err := db.Read(ctx, db.checkSchema)
 	if err == nil || !cannotOpen(err) || hasLog(db.o.Path) {
 		return err
 	}
-	// Nobody has the database open and there is no log, but we may not make the
-	// files that reading through a log needs (another user's directory). Nothing
-	// changes then either: read the bare file.
+	// We lack permission to create the -wal and -shm files, for example in another
+	// user's directory. There is no log, so no process is writing, and it is safe to
+	// open the file as immutable.
 	db.bare = true
 	return db.Read(ctx, db.checkSchema)
 }
@@ -236,7 +238,7 @@ func cannotOpen(err error) bool {
 	}
 }
 
-// hasLog reports whether a write-ahead log lies beside the database.
+// hasLog reports whether the database has a non-empty write-ahead log.
 func hasLog(path string) bool {
 	info, err := os.Stat(path + "-wal")
 	return err == nil && info.Size() > 0

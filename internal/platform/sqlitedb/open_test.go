@@ -195,8 +195,8 @@ func TestReadOnly_ReadsWhileAnotherWrites(t *testing.T) {
 	}
 }
 
-// A member of the home's group may read the database file and enter its
-// directory, and write neither.
+// TestReadOnly_WithoutWritePermission reads the database as a user who can write
+// neither the file nor its directory, like a member of the installation's group.
 func TestReadOnly_WithoutWritePermission(t *testing.T) {
 	const child = "SQLITEDB_READ_AS_NOBODY"
 	if path := os.Getenv(child); path != "" {
@@ -254,7 +254,7 @@ func TestBackup(t *testing.T) {
 	db := mustOpen(t, o)
 	addPet(t, db, "cat")
 	copied := filepath.Join(filepath.Dir(o.Path), "copy.db")
-	for range 2 { // the second replaces the first
+	for range 2 { // the second backup replaces the first
 		if err := db.Backup(t.Context(), copied); err != nil {
 			t.Fatal(err)
 		}

@@ -11,24 +11,24 @@ const (
 	defaultMode        = fs.FileMode(0o640)
 	defaultBusyTimeout = 5 * time.Second
 
-	// writerCacheKiB and readerCacheKiB bound what one connection keeps of the
-	// file in memory. The operating system caches the file as well.
+	// writerCacheKiB and readerCacheKiB limit the page cache of one connection. The
+	// operating system caches the file as well.
 	writerCacheKiB = 4096
 	readerCacheKiB = 1024
 
-	// walKeepBytes is what the write-ahead log is cut back to after a large
-	// transaction made it grow.
+	// walKeepBytes is the size to which the write-ahead log is truncated after a large
+	// transaction.
 	walKeepBytes = 16 << 20
 )
 
-// Synchronous says how much a commit waits for the disk.
+// Synchronous is the durability level of a commit.
 type Synchronous int
 
 const (
-	// SyncNormal survives the death of the process; the last commits before a
-	// power cut may be undone, never torn.
+	// SyncNormal survives a process crash. A power cut may roll back the latest
+	// commits, but never leaves one half-applied.
 	SyncNormal Synchronous = iota
-	// SyncFull survives a power cut too: each commit waits for the disk.
+	// SyncFull also survives a power cut, because each commit syncs to disk.
 	SyncFull
 )
 
@@ -41,64 +41,63 @@ func (s Synchronous) pragma() string {
 
 // Options describes a database to open.
 type Options struct {
-	// Path is the database file. SQLite keeps Path-wal and Path-shm beside it.
+	// Path is the database file. SQLite also creates Path-wal and Path-shm.
 	Path string
 
-	// Readers is how many reads may run at once; further ones wait. 0 means 4.
-	// A connection is opened when it is first needed.
+	// Readers is the maximum number of concurrent reads; further reads wait. 0 means 4.
+	// Connections are opened on first use.
 	Readers int
 
-	// Migrations are SQL scripts. A database at version n has run the first n;
-	// the rest run at Open, each in a transaction of its own. Never change one
-	// that has been released: append.
+	// Migrations are SQL scripts. A database at version n has run the first n, and Open
+	// runs the rest, each in its own transaction. Never change a released migration;
+	// append a new one.
 	Migrations []string
 
-	// AppID marks the file as this application's. A database with another mark
-	// is refused with ErrForeign.
+	// AppID is the SQLite application id of the file. Open rejects a database with a
+	// different id with ErrForeign.
 	AppID int32
 
-	// Setup, when set, takes the place of Migrations and AppID for a file whose
-	// schema is not this package's to number, such as another program's. It runs at
-	// Open on the writing connection inside a transaction, makes the schema when
-	// there is none, and refuses the file with ErrSchema or ErrForeign when it is
-	// not the right one. With Existing or ReadOnly it must not write.
+	// Setup, if set, replaces Migrations and AppID for a schema that this package
+	// doesn't version, such as another program's. Open calls it in a transaction on the
+	// write connection. It should create a missing schema, and return ErrSchema or
+	// ErrForeign for a wrong one. With Existing or ReadOnly it must not write.
 	Setup func(c *Conn) error
 
-	// Rollback leaves the file in rollback journal mode, without files beside it,
-	// when Close finds no other process using it. For a file that other programs
-	// may open when this one has ended.
+	// Rollback makes Close switch the file to rollback journal mode, which removes the
+	// -wal and -shm files, unless another process is using it. Set it for a file that
+	// other programs may open afterwards.
 	Rollback bool
 
-	// NoForeignKeys switches the enforcement of foreign keys off.
+	// NoForeignKeys disables the enforcement of foreign keys.
 	NoForeignKeys bool
 
-	// LogPages is how many pages the write-ahead log may hold before a commit
-	// folds it into the file. 0 means 1000. More makes large writes cheaper.
+	// LogPages is the size of the write-ahead log, in pages, at which a commit runs a
+	// checkpoint. 0 means 1000. Higher values make large writes cheaper.
 	LogPages int
 
-	// Mode is the mode of a newly made file and of the files beside it, whatever
-	// the umask says. 0 means 0640. A file that exists keeps its mode.
+	// Mode is the file mode of a new database and its -wal and -shm files, regardless
+	// of the umask. 0 means 0640. An existing file keeps its mode.
 	Mode fs.FileMode
 
-	// Synchronous is SyncNormal unless said otherwise.
+	// Synchronous is the durability level of Write. The default is SyncNormal.
 	Synchronous Synchronous
 
 	// BusyTimeout is how long a write waits for another process. 0 means 5 s.
 	BusyTimeout time.Duration
 
-	// Existing forbids making and migrating: the file must be there, with the
-	// schema of exactly these migrations. For a second process that works on
-	// what the first one owns.
+	// Existing forbids creating and migrating the database: the file must exist and
+	// have run exactly these migrations. Set it to open a database that another process
+	// owns.
 	Existing bool
 
-	// ReadOnly is Existing, and Write is refused.
+	// ReadOnly implies Existing and makes Write fail with ErrReadOnly.
 	ReadOnly bool
 }
 
 // AnySchema is a Setup that accepts every database.
 func AnySchema(*Conn) error { return nil }
 
-// withDefaults fills in what was left out.
+// withDefaults returns o with defaults for its zero fields.
 func (o Options) withDefaults() Options {
 	if o.Readers < 1 {
 		o.Readers = defaultReaders

@@ -23,17 +23,17 @@ const checkInterval = 250 * time.Millisecond
 // Protection configures [DB.Protect].
 type Protection struct {
 	Log    *slog.Logger
-	Health *status.Board // gets a rebuild that fails; may be nil
+	Health *status.Board // receives a condition while a rebuild fails; may be nil
 
-	// Refill is called if content may be lost, because a file was overwritten in
-	// place. It completes the new database at path before that is used. path is a
-	// sound but perhaps outdated copy, or missing if nothing could be saved. Reads and
-	// writes wait meanwhile.
+	// Refill is called when data may have been lost because a file was overwritten in
+	// place. It should restore that data in the new database at path, which isn't in
+	// use yet. The file is a valid but possibly outdated copy, or missing if nothing
+	// could be saved. Reads and writes wait meanwhile.
 	Refill func(ctx context.Context, path string) error
 }
 
-// protector is the state of Protect. Except for files, it belongs to whoever holds
-// the writing connection.
+// protector holds the state of Protect. All fields except files are guarded by holding
+// the write connection.
 type protector struct {
 	Protection
 	files atomic.Pointer[fileSet]
@@ -45,12 +45,12 @@ type protector struct {
 	lossy    bool // the failed rebuild found overwritten content
 }
 
-// Protect makes the database survive that another program deletes, replaces or
-// overwrites its files or deletes their directory. The files are checked before each
-// read and write, at Close and every 250 ms, and rebuilt from the writing connection.
-// While that fails, writes fail with ErrVanished.
+// Protect lets the database survive when another program deletes, replaces or
+// overwrites its files, or deletes their directory. The files are checked before each
+// read and write, at Close and every 250 ms, and are rebuilt from the write connection
+// if necessary. While the rebuild fails, writes return ErrVanished.
 //
-// Only the process that owns the database calls it, once.
+// Call it once, and only in the process that owns the database.
 func (db *DB) Protect(ctx context.Context, o Protection) error {
 	return db.Alone(ctx, func(c *Conn) error {
 		info, err := os.Stat(db.o.Path)
@@ -67,7 +67,7 @@ func (db *DB) Protect(ctx context.Context, o Protection) error {
 	})
 }
 
-// adopt records the files that the writing connection c has open.
+// adopt records the files that the write connection c has open.
 func (p *protector) adopt(path string, c *Conn) error {
 	if _, err := pragmaInt(c, "schema_version"); err != nil { // the first read creates the log
 		return err
@@ -92,8 +92,9 @@ func (p *protector) adopt(path string, c *Conn) error {
 		files.position = files.readPosition()
 	}
 	if files.hasLog() && files.states[mainFile].size < writerCacheKiB<<10 {
-		// This fills the page cache, which outlives a file that is overwritten.
-		_ = checkStructure(c, "quick_check") // damage shows when the page is needed
+		// Load the database into SQLite's page cache, which keeps the data if the file
+		// is overwritten.
+		_ = checkStructure(c, "quick_check") // any corruption is reported when the page is used
 	}
 	p.files.Store(files)
 	return nil
@@ -107,20 +108,20 @@ func (db *DB) watch() {
 		case <-db.closing.Done():
 			return
 		case <-tick.C:
-			_ = db.checkFiles(db.closing) // repair logs it
+			_ = db.checkFiles(db.closing) // repair logs errors
 		}
 	}
 }
 
-// checkFiles repairs harmed files, for a caller that doesn't hold the writing
-// connection.
+// checkFiles rebuilds the files if they were tampered with. The caller must not hold
+// the write connection.
 func (db *DB) checkFiles(ctx context.Context) error {
 	p := db.protector.Load()
 	if p == nil {
 		return nil
 	}
 	harms, found := p.files.Load().harms()
-	// A write that runs changes the main file and the log itself.
+	// A write in progress changes the main file and the log, which isn't tampering.
 	ownWrite := len(db.writer) == 0 && harms[shmFile] == unharmed && !anyMoved(harms)
 	if !found || ownWrite {
 		return nil
@@ -130,10 +131,11 @@ func (db *DB) checkFiles(ctx context.Context) error {
 	return db.withWriter(ctx, func(context.Context, *Conn) error { return nil })
 }
 
-// errJustHarmed says that a file vanished while a connection was being opened.
+// errJustVanished is returned if a file vanished while a connection was being opened.
 var errJustHarmed = errors.New("database file has just vanished")
 
-// openCheckedReader is openReader that makes sure that the reader has the writer's files.
+// openCheckedReader is like openReader, but verifies that the reader has opened the
+// same files as the writer.
 func (db *DB) openCheckedReader() (*Conn, error) {
 	c, err := db.openReader()
 	if p := db.protector.Load(); p != nil {
@@ -147,7 +149,8 @@ func (db *DB) openCheckedReader() (*Conn, error) {
 	return c, err
 }
 
-// confirmedHarms is fileSet.harms without the effects of other programs' checkpoints.
+// confirmTampering is like fileSet.detectTampering, but ignores changes caused by other
+// programs' checkpoints.
 func (p *protector) confirmedHarms() (harms [3]harm, found bool) {
 	for {
 		files := p.files.Load()
@@ -167,12 +170,12 @@ func (p *protector) confirmedHarms() (harms [3]harm, found bool) {
 	}
 }
 
-// repair rebuilds the files if one is harmed. c is the writing connection; the result
-// takes its place, also after an error.
+// repair rebuilds the files if any was tampered with. c is the write connection. The
+// caller must use the returned connection instead, even after an error.
 func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 	harms, found := p.confirmedHarms()
 	if !found {
-		db.clearFailure(p) // somebody has put the file back
+		db.clearFailure(p) // the original file may have been moved back
 		return c, nil
 	}
 	if p.failure != nil && time.Since(p.failedAt) < checkInterval && db.closing.Err() == nil {

@@ -23,7 +23,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// logLines passes each line of a log on.
+// logLines is an io.Writer that sends each log line to the channel.
 type logLines chan string
 
 func (l logLines) Write(p []byte) (int, error) {
@@ -31,7 +31,8 @@ func (l logLines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// protected opens a database with one pet in the main file and one in the log.
+// protected opens a protected database with one row in the main file and one in the
+// write-ahead log.
 func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 	t.Helper()
 	o := testOptions(t)
@@ -40,7 +41,7 @@ func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 	db := mustOpen(t, o)
 	addPet(t, db, "in the file")
 	must(t, db.Close())
-	must(t, os.Chtimes(o.Path, time.Time{}, time.Unix(1, 0))) // any change gives another time
+	must(t, os.Chtimes(o.Path, time.Time{}, time.Unix(1, 0))) // so that any later write changes the mtime
 	db, log := mustOpen(t, o), make(logLines, 100)
 	must(t, db.Protect(t.Context(), Protection{
 		Log: slog.New(slog.NewTextHandler(log, nil)), Health: board, Refill: func(context.Context, string) error { return nil },
@@ -49,7 +50,7 @@ func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 	return db, log
 }
 
-// petsOnDisk counts the pets that a start after kill -9 would find.
+// petsOnDisk returns the number of rows that a restart after kill -9 would find.
 func petsOnDisk(t *testing.T, db *DB) int {
 	t.Helper()
 	o := testOptions(t)
@@ -110,7 +111,7 @@ func TestProtect_LosesNothing(t *testing.T) {
 func TestProtect_OrdinaryUseIsNoHarm(t *testing.T) {
 	db, log := protected(t, nil)
 	addPet(t, mustOpen(t, db.o), "of another program")
-	for i := range 70 { // some checkpoints
+	for i := range 70 { // enough writes to trigger several checkpoints
 		addPet(t, db, fmt.Sprint(i))
 	}
 	must(t, os.Chmod(db.Path(), 0o600))
@@ -147,7 +148,8 @@ func TestProtect_CheckpointOfAnotherProgram(t *testing.T) {
 	}
 }
 
-// After cp -a of a recent copy, all sizes and the time of the main file are unchanged.
+// TestProtect_LogRewound checks that restoring a recent copy with cp -a is detected,
+// although the file sizes and the main file's mtime don't change.
 func TestProtect_LogRewound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, log := protected(t, nil)

@@ -9,9 +9,10 @@ import (
 	"zombiezen.com/go/sqlite"
 )
 
-// allowDoubleQuotes sets whether "word" is a string literal where no column has that
-// name. This is SQLite's default, and clients rely on it. The library switches it off
-// and has no method for it, so we call SQLite with the connection's handle.
+// allowDoubleQuotes sets whether "word" is a string literal when no column has that
+// name. That is SQLite's default, and clients rely on it. The Go library disables it
+// and has no method to enable it, so we call SQLite directly with the connection's
+// handle.
 func allowDoubleQuotes(c *Conn, allow bool) error {
 	handle := reflect.ValueOf(c).Elem().FieldByName("conn")
 	if handle.Kind() != reflect.Uintptr {

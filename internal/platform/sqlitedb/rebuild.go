@@ -12,28 +12,28 @@ import (
 	"zombiezen.com/go/sqlite"
 )
 
-// dirMode is the mode of a database's directory that is made again.
+// dirMode is the mode of a recreated database directory.
 const dirMode = 0o770
 
-// rebuild is one attempt to replace harmed files by a copy of what the writing
-// connection sees. A deleted file lives on while that connection is open.
+// rebuild is one attempt to replace tampered files with a copy made through the write
+// connection. A deleted file remains readable while that connection is open.
 type rebuild struct {
 	db    *DB
 	p     *protector
 	harms [3]harm
 	path  string // of the main file
 
-	lossy bool   // the copy may lack something
-	aside string // where another program's file was moved
+	lossy bool   // the copy may be missing data
+	aside string // where the other program's file was moved, if anywhere
 }
 
-// run returns a writing connection to the new files and closes old. After an error
-// old is still open.
+// run rebuilds the files, closes old and returns a write connection to the new files.
+// After an error, old is still open.
 func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	r.lossy = r.lossy || slices.Contains(r.harms[:], overwritten)
 	if r.harms[shmFile] == overwritten {
-		// Touching a mapped file beyond its end would kill the process. SQLite restores
-		// an index of zeros from the log.
+		// Restore the file's size, since accessing a mapping beyond the end of its file
+		// kills the process. SQLite recovers a zeroed index from the log.
 		shm := r.p.files.Load().states[shmFile]
 		if err := os.Truncate(shm.path, shm.size); err != nil {
 			return nil, err
@@ -67,18 +67,19 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	if err := r.p.adopt(r.db.o.Path, fresh); err != nil {
 		return nil, errors.Join(err, fresh.Close())
 	}
-	// The old connections see that their file has moved, and leave the new log alone.
+	// Closing is safe: SQLite notices that the old file has moved and doesn't touch the
+	// new log.
 	for _, c := range append([]*Conn{old}, readers...) {
 		if c != nil {
-			_ = c.Close() // the copy has all that they had
+			_ = c.Close() // the copy already has all their data
 		}
 	}
 	clear(readers)
 	return fresh, nil
 }
 
-// takeReaders waits until no read runs. The caller puts the slots back, also after an
-// error.
+// takeReaders takes all reader slots, waiting for running reads to finish. The caller
+// must put the slots back, even after an error.
 func (db *DB) takeReaders() (slots []*Conn, err error) {
 	timeout := time.After(db.o.BusyTimeout)
 	for len(slots) < cap(db.readers) {
@@ -92,8 +93,8 @@ func (db *DB) takeReaders() (slots []*Conn, err error) {
 	return slots, nil
 }
 
-// MakeDir makes a deleted directory of databases again, and its parent. It makes
-// nothing above these: whoever deletes a whole installation means it.
+// MakeDir creates dir and its parent if they are missing. It deliberately goes no
+// higher, so that it never recreates an installation that was deleted on purpose.
 func MakeDir(dir string) error {
 	dir = filepath.Clean(dir)
 	for _, path := range []string{filepath.Dir(dir), dir} {
@@ -129,8 +130,8 @@ func (r *rebuild) copy(ctx context.Context, from *Conn, path string) error {
 	return errors.Join(f.Chmod(r.p.mode), f.Sync(), f.Close())
 }
 
-// verifyCopy also compares indices with their tables, because the pages of an
-// overwritten file can come from two databases.
+// verifyCopy runs a full integrity check on the copy. That includes comparing indexes
+// with their tables, because an overwritten file can mix pages from two databases.
 func verifyCopy(path string) error {
 	c, err := sqlite.OpenConn(path, sqlite.OpenReadWrite)
 	if err != nil {
@@ -147,12 +148,12 @@ func verifyCopy(path string) error {
 	return checkStructure(c, "integrity_check")
 }
 
-// install moves the copy into place. A log that doesn't fit the copy goes first, so that
-// SQLite can't apply it after a crash.
+// install moves the copy into place. It first removes a log that doesn't match the
+// copy, so that SQLite can't apply that log after a crash.
 func (r *rebuild) install(copied string) error {
-	r.harms, _ = r.p.files.Load().harms() // a file may have arrived while the copy was made
+	r.harms, _ = r.p.files.Load().harms() // a file may have appeared during the copy
 	aside := r.path + ".overwritten"
-	if slices.Contains(r.harms[:], replaced) { // perhaps somebody's only copy
+	if slices.Contains(r.harms[:], replaced) { // may be the user's only copy, so use a unique name
 		aside = r.path + time.Now().UTC().Format(".replaced-20060102T150405.000Z")
 	}
 	var err error

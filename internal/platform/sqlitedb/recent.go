@@ -7,22 +7,23 @@ import (
 )
 
 const (
-	// recentStatements is how many statements of a Recent one connection keeps
-	// prepared.
+	// recentStatements is the number of prepared statements that a StmtCache keeps per
+	// connection.
 	recentStatements = 16
-	// recentBytes bounds the text and the values of one that is kept.
+	// recentBytes limits the combined size of a cached statement's text and arguments.
 	recentBytes = 4 << 10
 )
 
-// Recent runs statements that users shape. Most are asked again and again, but
-// nobody knows how many others there will be, so of each connection only the
-// last few stay prepared. The zero value is ready. It is safe for concurrent use.
+// StmtCache is an LRU cache of prepared statements for queries built from user input.
+// Most such queries repeat, but their number is unbounded, so each connection keeps
+// only the most recent ones. The zero value is ready to use. It is safe for concurrent
+// use.
 type Recent struct {
 	mu sync.Mutex
-	of map[weak.Pointer[Conn]][]string // texts, the one used last at the end
+	of map[weak.Pointer[Conn]][]string // queries per connection, most recently used last
 }
 
-// Select is the function Select for such a statement.
+// Select is like the function Select, but limits how many statements stay prepared.
 func (r *Recent) Select(c *Conn, query string, each func(*Stmt) error, args ...any) error {
 	if !keepable(query, args) {
 		return SelectOnce(c, query, each, args...)
@@ -33,7 +34,7 @@ func (r *Recent) Select(c *Conn, query string, each func(*Stmt) error, args ...a
 	return Select(c, query, each, args...)
 }
 
-// keepable tells whether a statement with its values is small.
+// cacheable reports whether a query and its arguments fit within recentBytes.
 func keepable(query string, args []any) bool {
 	size := len(query)
 	for _, a := range args {
@@ -47,8 +48,8 @@ func keepable(query string, args []any) bool {
 	return size <= recentBytes
 }
 
-// used takes down that a connection runs a statement, and gives the one that it
-// need not keep any more, "" for none.
+// touch marks query as the most recently used on c. It returns the query to evict, or
+// "".
 func (r *Recent) used(c *Conn, query string) (old string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,7 +68,7 @@ func (r *Recent) used(c *Conn, query string) (old string) {
 	return old
 }
 
-// forget drops the connections that are no more.
+// prune removes the entries of garbage-collected connections.
 func (r *Recent) forget() {
 	if r.of == nil {
 		r.of = make(map[weak.Pointer[Conn]][]string)
@@ -79,7 +80,7 @@ func (r *Recent) forget() {
 	}
 }
 
-// drop frees a statement. One that could never be prepared is not there.
+// drop frees the prepared statement for query. A query that doesn't compile has none.
 func drop(c *Conn, query string) {
 	if s, err := c.Prepare(query); err == nil {
 		_ = s.Finalize() //nolint:misspell // the library's spelling; the error is that of its last run

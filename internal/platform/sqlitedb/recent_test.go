@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// prepared counts the statements that a connection keeps.
+// prepared returns the number of prepared statements cached on c.
 func prepared(c *Conn) int { return reflect.ValueOf(c).Elem().FieldByName("stmts").Len() }
 
 func TestRecent(t *testing.T) {
@@ -27,7 +27,7 @@ func TestRecent(t *testing.T) {
 		return got, kept, err
 	}
 	most := recentStatements - 1
-	for range 2 { // the transaction's own statements stay as well
+	for range 2 { // measure how many statements BEGIN and COMMIT add to the cache
 		_, kept, err := read(t.Context(), "SELECT 'first'")
 		if err != nil {
 			t.Fatal(err)

@@ -7,20 +7,21 @@ import (
 	"strings"
 )
 
-// oldPrefix marks the old tables while Reshape runs.
+// oldPrefix is prepended to the names of the old tables while Reshape runs.
 const oldPrefix = "before_upgrade_"
 
-// Conversion returns the SQL expression that fills a column, named "table.column",
-// from a row of the old table, which has the columns old. "" stands for the old column
-// of that name, or the default value if there is none.
+// Conversion returns the SQL expression that computes a new column, given as
+// "table.column", from a row of the old table, whose columns are old. Returning ""
+// selects the old column of the same name, or the default value if there is none.
 type Conversion func(column string, old []string) string
 
-// Reshape gives a database of any earlier schema the one that the statements create,
-// and copies the rows over. It returns how many rows it dropped because they violate a
-// new constraint. Tables that the schema doesn't have stay, without their indices and
-// triggers. Call it inside a transaction, with Options.NoForeignKeys.
+// Reshape converts a database with any earlier schema to the schema that statements
+// create, and copies the rows over. It returns the number of rows dropped for violating
+// a new constraint. Tables that aren't in the new schema are kept, without their
+// indexes and triggers. Call it in a transaction, with Options.NoForeignKeys set.
 func Reshape(c *Conn, statements []string, convert Conversion) (dropped int, err error) {
-	// Without this, references and views would follow the old tables to their new names.
+	// Without this, renaming a table would also rewrite the references and views that
+	// name it.
 	if err := pragma(c, "legacy_alter_table", "ON"); err != nil {
 		return 0, err
 	}
@@ -81,8 +82,8 @@ func moveRows(c *Conn, table string, convert Conversion) (dropped int, err error
 	return dropped, errors.Join(err, ExecAll(c, "DROP TABLE "+from))
 }
 
-// Value returns the expression for one column, or "" if the old table has nothing
-// for it.
+// Value returns the SQL expression for one column, or "" if the column gets its
+// default.
 func (convert Conversion) Value(table, column string, old []string) string {
 	value := convert(table+"."+column, old)
 	if value == "" && slices.Contains(old, column) {
@@ -91,12 +92,12 @@ func (convert Conversion) Value(table, column string, old []string) string {
 	return value
 }
 
-// Tables returns the names of the tables, without SQLite's own.
+// Tables returns the names of all tables except SQLite's internal ones.
 func Tables(c *Conn) ([]string, error) {
 	return texts(c, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'sqlite_*'")
 }
 
-// Columns returns the names of a table's columns in lower case; none for a table that
+// Columns returns the names of a table's columns in lower case, or nil if the table
 // doesn't exist.
 func Columns(c *Conn, table string) ([]string, error) {
 	return texts(c, "SELECT lower(name) FROM pragma_table_info(?1)", table)

@@ -15,18 +15,19 @@ const (
 	checkpointLockOffset = 121
 )
 
-// maxRestarts is how often the log can restart between two checks. A salt that is
-// further away belongs to an earlier or unrelated log.
+// maxRestarts is the most log restarts expected between two checks. A salt that differs
+// by more belongs to an earlier or unrelated log.
 const maxRestarts = 1 << 16
 
-// logPosition is the progress of the write-ahead log, whichever process made it.
+// logPosition is a position in the write-ahead log, as shared by all processes.
 type logPosition struct {
-	salt       uint32 // grows by one when the log restarts
+	salt       uint32 // incremented when the log restarts
 	frames     uint32 // committed pages in the log
 	backfilled uint32 // frames that checkpoints have copied into the main file
 }
 
-// readPosition returns the present position, or the recorded one if the index is unreadable.
+// readPosition returns the current position, or the recorded one if the index is
+// unreadable.
 func (s *fileSet) readPosition() logPosition {
 	var head [backfilledOffset + 4]byte
 	if _, err := s.index.ReadAt(head[:], 0); err != nil {
@@ -59,7 +60,8 @@ func (p logPosition) checkpointedSince(was logPosition) bool {
 	return p.restartedSince(was)
 }
 
-// checkpointRuns reports whether another process holds the checkpoint lock of the index.
+// checkpointRunning reports whether another process holds the checkpoint lock of the
+// index.
 func checkpointRuns(index *os.File) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: checkpointLockOffset, Len: 1}
 	return unix.FcntlFlock(index.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK

@@ -14,7 +14,7 @@ func TestDrops(t *testing.T) {
 	if n := Drops(conn); n != 0 {
 		t.Errorf("%d drops before the first datagram", n)
 	}
-	if err := conn.SetReadBuffer(1); err != nil { // the system's minimum
+	if err := conn.SetReadBuffer(1); err != nil { // the kernel raises this to its minimum
 		t.Fatal(err)
 	}
 	sender, err := net.DialUDP("udp4", nil, conn.LocalAddr().(*net.UDPAddr))

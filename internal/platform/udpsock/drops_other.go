@@ -4,5 +4,5 @@ package udpsock
 
 import "net"
 
-// Drops returns 0: this system doesn't tell how many datagrams it has dropped.
+// Drops always returns 0, because the drop count is only available on Linux.
 func Drops(*net.UDPConn) uint64 { return 0 }

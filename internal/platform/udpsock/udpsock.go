@@ -1,2 +1,2 @@
-// Package udpsock tells what the system knows of UDP sockets.
+// Package udpsock reads the kernel's statistics for UDP sockets.
 package udpsock
