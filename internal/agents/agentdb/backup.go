@@ -144,7 +144,7 @@ func compact(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	err = db.Alone(ctx, vacuum)
+	err = db.WriteWithoutTx(ctx, vacuum)
 	return errors.Join(err, db.Close())
 }
 

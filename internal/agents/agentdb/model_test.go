@@ -88,7 +88,7 @@ func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status age
 func (p *model) limitPages(t *rapid.T, n int) {
 	ctx := context.Background()
 	mustRapid(t, p.s.runExclusive(ctx, func(ctx context.Context) error {
-		return p.s.db.Load().Alone(ctx, func(c *sqlitedb.Conn) (err error) {
+		return p.s.db.Load().WriteWithoutTx(ctx, func(c *sqlitedb.Conn) (err error) {
 			pages := 0
 			for _, pragma := range []string{"PRAGMA page_count", "PRAGMA max_page_count = "} {
 				if pages > 0 {

@@ -25,7 +25,7 @@ func TestRefill_AfterTruncation(t *testing.T) {
 		must(t, os.WriteFile(s.homePath("etc/client.keys"), []byte("003 late any abc\n"), 0o600))
 		want := dump(t, s, selectRecord)
 
-		must(t, s.db.Load().Alone(t.Context(), func(c *sqlitedb.Conn) error {
+		must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {
 			must(t, os.Truncate(s.o.Path, 0))
 			must(t, os.Truncate(s.o.Path+"-wal", 0))
 			return sqlitedb.ExecAll(c, "PRAGMA shrink_memory") // empty the page cache, as if the file were too large for it

@@ -84,8 +84,8 @@ type Store struct {
 	journal     *journal
 	hashCache   hashCache // the last result of GroupsHash
 
-	rowPool sync.Pool       // of *[]infoRow, for SetSyncInfo
-	recent  sqlitedb.Recent // prepared statements of Query
+	rowPool sync.Pool          // of *[]infoRow, for SetSyncInfo
+	recent  sqlitedb.StmtCache // prepared statements of Query
 
 	infoSignal, groupsSignal, replacedSignal signal
 

@@ -49,7 +49,7 @@ func vacuum(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, "VACUUM") }
 func (s *Store) Vacuum(ctx context.Context) (fragmentation int, err error) {
 	err = s.runExclusive(ctx, func(ctx context.Context) error {
 		db := s.db.Load()
-		err := db.Alone(ctx, vacuum)
+		err := db.WriteWithoutTx(ctx, vacuum)
 		if err != nil {
 			return asQueryError(err)
 		}

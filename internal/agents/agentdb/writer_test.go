@@ -135,7 +135,7 @@ func TestWriter_Closed(t *testing.T) {
 func limitPages(t *testing.T, s *Store, n int) {
 	t.Helper()
 	err := s.runExclusive(t.Context(), func(ctx context.Context) error {
-		return s.db.Load().Alone(ctx, func(c *sqlitedb.Conn) error {
+		return s.db.Load().WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
 			pages := 0
 			err := sqlitedb.SelectOne(c, "PRAGMA page_count", func(st *sqlitedb.Stmt) error {
 				pages = st.ColumnInt(0)

@@ -60,7 +60,7 @@ func ParseCounter(text string) (c Counter, ok bool) {
 }
 
 // parseDigits parses a decimal number; ok is false if it contains a non-digit.
-func number(digits []byte) (n uint64, ok bool) {
+func parseDigits(digits []byte) (n uint64, ok bool) {
 	for _, c := range digits {
 		if c < '0' || c > '9' {
 			return 0, false

@@ -159,10 +159,10 @@ func TestExamples(t *testing.T) {
 					t.Fatalf("id %q, %v", id, err)
 				}
 				m, err := o.Open(k, sealed)
-				if err != nil || string(m.Text) != e.message || m.Cipher != c || m.Counter != e.counter || !m.Counted {
+				if err != nil || string(m.Text) != e.message || m.Cipher != c || m.Counter != e.counter || !m.HasCounter {
 					t.Errorf("got %+v, %v", m, err)
 				}
-				var s sealing
+				var s sealer
 				s.fill(e.counter, e.random, []byte(e.message))
 				if !bytes.Equal(s.text, o.text[:len(s.text)]) {
 					t.Errorf("the text is %q, want %q", s.text, o.text[:len(s.text)])
@@ -181,7 +181,7 @@ func TestExamples(t *testing.T) {
 func TestSeal(t *testing.T) {
 	k := exampleKey()
 	var o Opener
-	for _, size := range []int{1, 7, 8, 9, 100, worthCompressing, 900, 20000, MaxMessage} {
+	for _, size := range []int{1, 7, 8, 9, 100, minCompressSize, 900, 20000, MaxMessage} {
 		message := make([]byte, size)
 		for i := range message {
 			message[i] = byte(i*i>>3 + i)
@@ -268,7 +268,7 @@ func TestOpen_LegacyForm(t *testing.T) {
 		if !errors.Is(err, tc.err) || string(m.Text) != tc.text {
 			t.Errorf("%s: got %q, %v", tc.name, m.Text, err)
 		}
-		if err == nil && (m.Counter != Counter{1200000000, 42} || !m.Counted) {
+		if err == nil && (m.Counter != Counter{1200000000, 42} || !m.HasCounter) {
 			t.Errorf("%s: counter %v", tc.name, m.Counter)
 		}
 	}
@@ -288,7 +288,7 @@ func TestOpen_Bounds(t *testing.T) {
 		{10 * MaxSize, ErrCompression},
 	} {
 		body := "00001" + "0000000000:0001:" + strings.Repeat("a", tc.size-headerSize)
-		s := sealing{text: []byte(withSum(body))}
+		s := sealer{text: []byte(withSum(body))}
 		if err := s.compress(); err != nil {
 			t.Fatal(err)
 		}

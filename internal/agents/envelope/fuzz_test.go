@@ -9,7 +9,7 @@ import (
 
 // stdlibInflate decompresses in with compress/zlib. It returns false if the stream is
 // invalid or expands to more than MaxSize bytes.
-func standard(in []byte) ([]byte, bool) {
+func stdlibInflate(in []byte) ([]byte, bool) {
 	r, err := zlib.NewReader(bytes.NewReader(in))
 	if err != nil {
 		return nil, false
@@ -44,7 +44,7 @@ func FuzzInflate(f *testing.F) {
 	f.Add(compressed(f, zlib.BestCompression, bytes.Repeat([]byte("abc"), 20000)))
 	f.Add(compressed(f, zlib.BestCompression, bytes.Repeat([]byte("x"), MaxSize+1)))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		want, wantOK := standard(in)
+		want, wantOK := stdlibInflate(in)
 		checkInflate(t, in, want, wantOK)
 	})
 }
@@ -74,7 +74,7 @@ func FuzzDeflated(f *testing.F) {
 			in := compressed(t, level, text)
 			checkInflate(t, in, text, true)
 			in[int(at)%len(in)] ^= flip
-			want, ok := standard(in)
+			want, ok := stdlibInflate(in)
 			checkInflate(t, in, want, ok)
 		}
 	})

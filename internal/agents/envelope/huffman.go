@@ -23,7 +23,7 @@ type huffman struct {
 }
 
 // symbolLength is a symbol and the length of its code in bits.
-type coded struct {
+type symbolLength struct {
 	symbol uint16
 	length uint8
 }
@@ -31,7 +31,7 @@ type coded struct {
 // build constructs the code from list, which is sorted by symbol. Like zlib, it rejects
 // over-subscribed and incomplete codes, except for a single one-bit code. An empty list
 // is accepted, but the resulting code decodes nothing.
-func (h *huffman) build(list []coded) bool {
+func (h *huffman) build(list []symbolLength) bool {
 	var counts, next [maxBits + 1]uint16
 	for _, c := range list {
 		counts[c.length&maxBits]++

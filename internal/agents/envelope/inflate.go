@@ -13,7 +13,7 @@ import (
 type inflater struct {
 	literals, distances huffman
 	lengths             huffman // decodes the code lengths of the other two
-	list                [maxSymbols + maxDistances]coded
+	list                [maxSymbols + maxDistances]symbolLength
 
 	in   []byte // the whole stream
 	next int    // index of the first byte of in not yet loaded into bits
@@ -47,7 +47,7 @@ var (
 
 // fixedCodes returns the fixed literal and distance codes of RFC 1951, §3.2.6.
 var fixedCodes = sync.OnceValue(func() *[2]huffman {
-	list := make([]coded, 0, maxSymbols)
+	list := make([]symbolLength, 0, maxSymbols)
 	for symbol := range uint16(maxSymbols) {
 		length := uint8(8)
 		switch {
@@ -56,13 +56,13 @@ var fixedCodes = sync.OnceValue(func() *[2]huffman {
 		case symbol >= 256 && symbol < 280:
 			length = 7
 		}
-		list = append(list, coded{symbol, length})
+		list = append(list, symbolLength{symbol, length})
 	}
 	fixed := new([2]huffman)
 	fixed[0].build(list)
 	list = list[:0]
 	for symbol := range uint16(maxDistances) {
-		list = append(list, coded{symbol, 5})
+		list = append(list, symbolLength{symbol, 5})
 	}
 	fixed[1].build(list)
 	return fixed
@@ -169,7 +169,7 @@ func (f *inflater) readCodes() bool {
 	used := f.list[:0]
 	for symbol, length := range lengths {
 		if length > 0 {
-			used = append(used, coded{uint16(symbol), length})
+			used = append(used, symbolLength{uint16(symbol), length})
 		}
 	}
 	if !f.lengths.build(used) {
@@ -187,7 +187,7 @@ func (f *inflater) readCodes() bool {
 
 // readLengths reads the code lengths of all symbols. It returns the symbols that have a
 // code: used[:split] are literals and lengths, the rest are distances.
-func (f *inflater) readLengths(literals, all int) (split int, used []coded, ok bool) {
+func (f *inflater) readLengths(literals, all int) (split int, used []symbolLength, ok bool) {
 	count := 0
 	previous := uint8(0)
 	for symbol := 0; symbol < all; {
@@ -215,7 +215,7 @@ func (f *inflater) readLengths(literals, all int) (split int, used []coded, ok b
 			continue
 		}
 		for range repeat {
-			f.list[count%len(f.list)] = coded{uint16(symbol), length}
+			f.list[count%len(f.list)] = symbolLength{uint16(symbol), length}
 			count++
 			symbol++
 		}

@@ -15,7 +15,7 @@ type Message struct {
 	Cipher  Cipher
 	Counter Counter
 	// HasCounter is false if the counter fields contain non-digits.
-	Counted bool
+	HasCounter bool
 }
 
 // IsControl reports whether m is a control message, and returns its text without the
@@ -108,7 +108,7 @@ func (o *Opener) decrypt(k *Key, c Cipher, encrypted []byte) (plain []byte, ok b
 }
 
 // verifySum checks the MD5 checksum at the start of text and returns the rest.
-func checked(text []byte) (body []byte, ok bool) {
+func verifySum(text []byte) (body []byte, ok bool) {
 	if len(text) < sumSize {
 		return nil, false
 	}
@@ -119,16 +119,16 @@ func checked(text []byte) (body []byte, ok bool) {
 // read verifies the checksum of the decompressed text and parses its counter and
 // message into m.
 func (m *Message) read(text []byte) error {
-	body, ok := checked(text)
+	body, ok := verifySum(text)
 	if !ok {
 		return ErrChecksum
 	}
 	if len(body) < headerSize || body[randomSize+globalSize] != ':' {
 		return ErrFormat
 	}
-	global, globalOK := number(body[randomSize : randomSize+globalSize])
-	local, localOK := number(body[randomSize+globalSize+1 : headerSize-1])
-	m.Counted = globalOK && localOK
+	global, globalOK := parseDigits(body[randomSize : randomSize+globalSize])
+	local, localOK := parseDigits(body[randomSize+globalSize+1 : headerSize-1])
+	m.HasCounter = globalOK && localOK
 	m.Counter = Counter{Global: uint32(global), Local: uint32(local)}
 	m.Text = body[headerSize:]
 	return nil
@@ -145,16 +145,16 @@ const (
 // NUL.
 func (m *Message) readLegacy(text []byte) error {
 	text, _, _ = bytes.Cut(text, []byte{0})
-	body, ok := checked(text)
+	body, ok := verifySum(text)
 	if !ok {
 		return ErrChecksum
 	}
 	if len(body) < timeSize+1+countSize+1 {
 		return ErrFormat
 	}
-	global, globalOK := number(body[:timeSize])
-	local, localOK := number(body[timeSize+1 : timeSize+1+countSize])
-	m.Counted = globalOK && localOK
+	global, globalOK := parseDigits(body[:timeSize])
+	local, localOK := parseDigits(body[timeSize+1 : timeSize+1+countSize])
+	m.HasCounter = globalOK && localOK
 	m.Counter = Counter{Global: uint32(global), Local: uint32(local)}
 	_, message, ok := bytes.Cut(body[timeSize+1+countSize+1:], []byte(":"))
 	if !ok {

@@ -132,7 +132,7 @@ func checkRecorded(t *testing.T, o *Opener, keys map[string]*Key, i int, r recor
 	}
 	numbers := appendDigits(nil, got.Counter.Global, globalSize)
 	numbers = appendDigits(append(numbers, ':'), got.Counter.Local, localSize)
-	if !got.Counted || r.Numbers[randomSize:headerSize-1] != string(numbers) {
+	if !got.HasCounter || r.Numbers[randomSize:headerSize-1] != string(numbers) {
 		t.Errorf("message %d: counter %v, want %s", i, got.Counter, r.Numbers)
 	}
 

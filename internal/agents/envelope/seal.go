@@ -17,7 +17,7 @@ var ErrSize = errors.New("message is empty or too long")
 // Short messages aren't compressed, which costs a few bytes but is much faster (see
 // BenchmarkSeal).
 func (k *Key) Seal(dst []byte, c Cipher, n Counter, message []byte) ([]byte, error) {
-	return k.seal(dst, c, n, salt(), message, len(message) >= worthCompressing)
+	return k.seal(dst, c, n, salt(), message, len(message) >= minCompressSize)
 }
 
 // SealAs encrypts a message from agent id to a node and appends its wire form to dst.
@@ -32,32 +32,32 @@ func (k *Key) SealAs(dst []byte, id string, c Cipher, n Counter, message []byte)
 }
 
 // minCompressSize is the size in bytes at which Seal starts to compress messages.
-const worthCompressing = 200
+const minCompressSize = 200
 
 // salt returns the random number for a message header. It needn't be unpredictable.
 func salt() uint32 { return rand.Uint32N(1 << 16) } //nolint:gosec // not used for security
 
 // sealer holds the reusable buffers and compressor of Seal.
-type sealing struct {
+type sealer struct {
 	text   []byte
 	packed []byte
 	zlib   *zlib.Writer
 }
 
 // Write collects the compressor's output in s.packed.
-func (s *sealing) Write(b []byte) (int, error) {
+func (s *sealer) Write(b []byte) (int, error) {
 	s.packed = append(s.packed, b...)
 	return len(b), nil
 }
 
-var sealings = sync.Pool{New: func() any { return new(sealing) }}
+var sealers = sync.Pool{New: func() any { return new(sealer) }}
 
 func (k *Key) seal(dst []byte, c Cipher, n Counter, random uint32, message []byte, compress bool) ([]byte, error) {
 	if len(message) == 0 || len(message) > MaxMessage {
 		return dst, ErrSize
 	}
-	s := sealings.Get().(*sealing)
-	defer sealings.Put(s)
+	s := sealers.Get().(*sealer)
+	defer sealers.Put(s)
 	s.fill(n, random, message)
 	if compress {
 		if err := s.compress(); err != nil {
@@ -70,7 +70,7 @@ func (k *Key) seal(dst []byte, c Cipher, n Counter, random uint32, message []byt
 }
 
 // fill sets s.text to the checksum, header and message.
-func (s *sealing) fill(n Counter, random uint32, message []byte) {
+func (s *sealer) fill(n Counter, random uint32, message []byte) {
 	var room [sumSize]byte
 	s.text = append(s.text[:0], room[:]...)
 	s.text = appendDigits(s.text, random, randomSize)
@@ -84,7 +84,7 @@ func (s *sealing) fill(n Counter, random uint32, message []byte) {
 }
 
 // store wraps s.text in a zlib stream with a single uncompressed block.
-func (s *sealing) store() {
+func (s *sealer) store() {
 	size := uint16(len(s.text))
 	s.packed = append(s.packed[:0], 0x78, 0x01, 0x01)
 	s.packed = binary.LittleEndian.AppendUint16(s.packed, size)
@@ -93,7 +93,7 @@ func (s *sealing) store() {
 	s.packed = binary.BigEndian.AppendUint32(s.packed, adler32.Checksum(s.text))
 }
 
-func (s *sealing) compress() error {
+func (s *sealer) compress() error {
 	s.packed = s.packed[:0]
 	if s.zlib == nil {
 		var err error

@@ -19,7 +19,7 @@ const noTables = -1
 // readVersion returns the schema version. It is 0 for files from Wazuh releases before
 // 3.8.
 func readVersion(ctx context.Context, db *sqlitedb.DB) (version int, err error) {
-	err = db.Alone(ctx, func(c *sqlitedb.Conn) error {
+	err = db.WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
 		tables, err := sqlitedb.Tables(c)
 		if len(tables) == 0 {
 			version = noTables

@@ -26,7 +26,7 @@ type registration struct {
 var errAddress = errors.New("not \"any\", an address or a network")
 
 // newRegistration parses the address of k and derives its encryption key.
-func register(k agent.Key) (*registration, error) {
+func newRegistration(k agent.Key) (*registration, error) {
 	r := &registration{id: k.Text, name: k.Name, address: k.Address, secret: k.Secret}
 	if k.Address != anyAddress {
 		var ok bool
@@ -72,7 +72,7 @@ func maskBits(a, mask netip.Addr) (netip.Prefix, bool) {
 
 // allowsAddress reports whether the agent may connect from a. It ignores the zone of a
 // link-local address.
-func (r *registration) isAt(a netip.Addr) bool {
+func (r *registration) allowsAddress(a netip.Addr) bool {
 	return r.address == anyAddress || r.network.Contains(a.WithZone(""))
 }
 
@@ -96,25 +96,25 @@ type agentState struct {
 	registration atomic.Pointer[registration] // nil once the agent is removed
 	link         atomic.Pointer[link]         // nil until the first control message
 	heard        steady.Time                  // time of the latest valid message
-	first        atomic.Int64                 // time of the first valid message, in Unix nanoseconds
+	firstHeard   atomic.Int64                 // time of the first valid message, in Unix nanoseconds
 	cipher       atomic.Uint32                // envelope.Cipher of the latest message
 	events       atomic.Uint64
 
-	linking  sync.Mutex // serialises changes of link
-	handling sync.Mutex // serialises calls of Handler.Control
-	counting sync.Mutex // guards counter
-	counter  envelope.Counter
-	counted  bool // counter has been loaded from queue/rids
+	linkMu        sync.Mutex // serialises changes of link
+	controlMu     sync.Mutex // serialises calls of Handler.Control
+	counterMu     sync.Mutex // guards counter
+	counter       envelope.Counter
+	counterLoaded bool // counter has been loaded from queue/rids
 }
 
 // lastHeard returns the time of the latest valid message, or the zero time.
 func (a *agentState) lastHeard() time.Time { return a.heard.Load() }
 
 // markHeard records the time and cipher of a valid message.
-func (a *agentState) hear(now time.Time, c envelope.Cipher) {
+func (a *agentState) markHeard(now time.Time, c envelope.Cipher) {
 	a.heard.Store(now)
-	if a.first.Load() == 0 {
-		a.first.Store(now.UnixNano())
+	if a.firstHeard.Load() == 0 {
+		a.firstHeard.Store(now.UnixNano())
 	}
 	if a.cipher.Load() != uint32(c) {
 		a.cipher.Store(uint32(c))
@@ -123,10 +123,10 @@ func (a *agentState) hear(now time.Time, c envelope.Cipher) {
 
 // resetCounter sets the agent's message counter to zero. An agent with a new key may
 // start counting again, and messages under the old key can't be replayed.
-func (a *agentState) restartCounter() {
-	a.counting.Lock()
-	defer a.counting.Unlock()
-	a.counter, a.counted = envelope.Counter{}, true
+func (a *agentState) resetCounter() {
+	a.counterMu.Lock()
+	defer a.counterMu.Unlock()
+	a.counter, a.counterLoaded = envelope.Counter{}, true
 }
 
 // peer returns the Peer for agent r on this link.

@@ -47,7 +47,7 @@ func TestClaim_EndComesLate(t *testing.T) {
 	former.startUp()
 	again := n.dial("tcp", threeKeys)
 	again.send("#!-agent startup ")
-	waiting := time.NewTimer(endWait / 10)
+	waiting := time.NewTimer(closeWait / 10)
 	<-waiting.C
 	former.conn.Close()
 	again.expect("#!-agent ack ")
@@ -119,7 +119,7 @@ func TestKeys_ArriveLate(t *testing.T) {
 	t.Parallel()
 	queries := make(chan string, 10)
 	n := start(t, threeKeys, func(_ *node, c *Config) {
-		c.KeyWait, c.UnknownKey = patience, func(query string) { queries <- query }
+		c.KeyWait, c.UnknownKey = testTimeout, func(query string) { queries <- query }
 	})
 	for _, tc := range []struct{ line, query string }{{"004 new-01 any k4", "id:004"}, {"001 web-01 any other", "id:001"}} {
 		c := n.dial("tcp", tc.line)
@@ -223,7 +223,7 @@ func TestKeys_Lines(t *testing.T) {
 			t.Errorf("the log lacks %q:\n%s", want, log)
 		}
 	}
-	if r, err := register(keyLine(t, "006 six ::1 k")); err != nil || r.origin != "[006] (six) 0000|:0000|:0000|:0000|:0000|:0000|:0000|:0001" {
+	if r, err := newRegistration(keyLine(t, "006 six ::1 k")); err != nil || r.origin != "[006] (six) 0000|:0000|:0000|:0000|:0000|:0000|:0000|:0001" {
 		t.Errorf("got %v, %v", r, err)
 	}
 }

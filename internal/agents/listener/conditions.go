@@ -19,7 +19,7 @@ const (
 
 const (
 	// healthInterval is how often the health conditions are updated from the counters.
-	examineTime = time.Minute
+	healthInterval = time.Minute
 	// The manyRefused condition is raised at manyRefusals per minute and cleared below
 	// fewRefusals. An agent with a wrong key retries every 10 s, so these correspond to
 	// ten and five agents.
@@ -28,13 +28,13 @@ const (
 )
 
 // healthCounters holds the counter values at the previous health check.
-type examined struct {
+type healthCounters struct {
 	acceptFailures, refused uint64
 }
 
 // watchHealth updates the health conditions on every tick until stop is closed.
-func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
-	var last examined
+func (l *Listener) watchHealth(ticks <-chan time.Time, stop <-chan struct{}) {
+	var last healthCounters
 	losses := status.Losses{Board: l.c.Health, Name: eventsLost}
 	for {
 		select {
@@ -42,7 +42,7 @@ func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
 			return
 		case now := <-ticks:
 			s := l.Statistics()
-			last = l.examine(last, &s)
+			last = l.updateConditions(last, &s)
 			losses.Update(now, s.Discarded+s.Drops, func() (detail, remedy string) { return lossText(&s), lossRemedy(&s) })
 		}
 	}
@@ -50,8 +50,8 @@ func (l *Listener) watch(ticks <-chan time.Time, stop <-chan struct{}) {
 
 // updateConditions raises and clears conditions based on how the counters have changed
 // since last, and returns their current values.
-func (l *Listener) examine(last examined, s *Statistics) examined {
-	next := examined{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey]}
+func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCounters {
+	next := healthCounters{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey]}
 	if next.acceptFailures == last.acceptFailures {
 		l.c.Health.Clear(cannotAccept)
 	}

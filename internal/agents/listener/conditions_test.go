@@ -38,7 +38,7 @@ func TestWatch_Refused(t *testing.T) {
 	ticks, stop, ended := make(chan time.Time), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		n.l.watch(ticks, stop)
+		n.l.watchHealth(ticks, stop)
 	}()
 	defer func() { close(stop); <-ended }()
 	for _, step := range []struct {
@@ -66,11 +66,11 @@ func TestWatch_CannotAccept(t *testing.T) {
 	}
 	l.conns, l.keys = map[*conn]struct{}{}, newKeyTable(nil, nil)
 	s := l.Statistics()
-	last := l.examine(examined{}, &s)
+	last := l.updateConditions(healthCounters{}, &s)
 	if got := conditions(l.c.Health); got != cannotAccept {
 		t.Errorf("a failure in the last minute: conditions %q", got)
 	}
-	l.examine(last, &s)
+	l.updateConditions(last, &s)
 	if got := conditions(l.c.Health); got != "" {
 		t.Errorf("none in the last minute: conditions %q", got)
 	}

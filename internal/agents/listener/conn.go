@@ -52,27 +52,27 @@ type conn struct {
 	remote netip.AddrPort
 
 	// The fields in this group belong to the reading goroutine.
-	sender     sender
-	partial    []byte // incomplete frame left from the previous read
-	received   received
-	late       eventqueue.Buffer // events that the analysis hasn't accepted yet
-	former     *conn             // the agent's previous connection, whose events go first
-	hasEvents  bool              // the last read contained events
-	lastEvents time.Time         // see coalesce
-	reassured  time.Time         // see ackIfStalled
+	sender       sender
+	partial      []byte // incomplete frame left from the previous read
+	received     readResult
+	backlog      eventqueue.Buffer // events that the analysis hasn't accepted yet
+	previous     *conn             // the agent's previous connection, whose events go first
+	hasEvents    bool              // the last read contained events
+	lastEvents   time.Time         // see coalesce
+	lastStallAck time.Time         // see ackIfStalled
 
-	agent    atomic.Pointer[agentState] // set by the first authenticated message
-	held     atomic.Bool                // events are backlogged because the analysis is behind
-	replaced atomic.Bool                // the agent has a newer connection; remaining events are still delivered
-	place    *list.Element              // element of pendingConns.list, guarded by its mutex
-	out      outbox
-	done     chan struct{} // closed once all received messages are handled
+	agent        atomic.Pointer[agentState] // set by the first authenticated message
+	throttled    atomic.Bool                // events are backlogged because the analysis is behind
+	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
+	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
+	out          outbox
+	done         chan struct{} // closed once all received messages are handled
 
-	reading, writable func(fd uintptr) bool // read and tryWrite, bound once to avoid allocations
+	readFunc, writeFunc func(fd uintptr) bool // read and tryWrite, bound once to avoid allocations
 }
 
 // readResult is the state and result of one read system call.
-type received struct {
+type readResult struct {
 	buffer *[readSize]byte // backs data, unless small does or the frame exceeds readSize
 	small  *[smallSize]byte
 	data   []byte
@@ -87,8 +87,8 @@ var errWouldBlock = errors.New("nothing to read")
 // receive reads from the connection and returns c.partial followed by the new data. If
 // wait is false and no data is available, it returns errWouldBlock.
 func (c *conn) receive(wait bool) ([]byte, error) {
-	c.received = received{wait: wait}
-	if err := c.raw.Read(c.reading); err != nil {
+	c.received = readResult{wait: wait}
+	if err := c.raw.Read(c.readFunc); err != nil {
 		return nil, err
 	}
 	if r := &c.received; r.buffer != nil && len(r.data) <= smallSize {
@@ -141,7 +141,7 @@ func (c *conn) release() {
 }
 
 // keepPartial saves an incomplete frame until the rest arrives.
-func (c *conn) keep(data []byte) {
+func (c *conn) keepPartial(data []byte) {
 	switch {
 	case len(data) == 0:
 		c.partial = nil
@@ -165,12 +165,12 @@ func frameSize(b []byte) int {
 // received events are delivered, or when the listener's StopTimeout expires.
 func (c *conn) serve() {
 	defer close(c.done)
-	defer c.cut()
-	for c.late.Size() == 0 || c.catchUp() {
+	defer c.closeNow()
+	for c.backlog.Size() == 0 || c.drainBacklog() {
 		if c.replaced.Load() && c.l.serving.Load() {
 			c.replace() // extend the read deadline
 		}
-		data, err := c.receive(c.late.Size() == 0)
+		data, err := c.receive(c.backlog.Size() == 0)
 		if errors.Is(err, errWouldBlock) {
 			continue
 		}
@@ -178,16 +178,16 @@ func (c *conn) serve() {
 			c.release()
 			break
 		}
-		ok := c.frames(data)
+		ok := c.handleFrames(data)
 		c.release()
 		if !ok {
 			break
 		}
-		c.gather(len(data))
+		c.coalesce(len(data))
 	}
 	c.countUnread()
-	c.cut()
-	for c.late.Size() > 0 && c.catchUp() {
+	c.closeNow()
+	for c.backlog.Size() > 0 && c.drainBacklog() {
 	}
 }
 
@@ -210,7 +210,7 @@ func (c *conn) unread() (bytes int) {
 
 // handleFrames handles the complete frames in data and saves the rest. It returns false
 // if the connection must be closed.
-func (c *conn) frames(data []byte) bool {
+func (c *conn) handleFrames(data []byte) bool {
 	for {
 		size := frameSize(data)
 		if size == frameHeader || size > maxFrame || size > readSize && c.agent.Load() == nil {
@@ -218,12 +218,12 @@ func (c *conn) frames(data []byte) bool {
 			return false
 		}
 		if size == 0 || size > len(data) {
-			c.keep(data)
+			c.keepPartial(data)
 			return true
 		}
 		// Read the clock for each message: the previous one may have blocked on the
 		// analysis.
-		if !c.message(time.Now(), data[frameHeader:size]) {
+		if !c.handleMessage(time.Now(), data[frameHeader:size]) {
 			return false
 		}
 		data = data[size:]
@@ -232,8 +232,8 @@ func (c *conn) frames(data []byte) bool {
 
 // handleMessage handles one message. It returns false if the message is refused and the
 // connection must be closed.
-func (c *conn) message(now time.Time, wire []byte) (ok bool) {
-	defer c.l.survive(c.remote)
+func (c *conn) handleMessage(now time.Time, wire []byte) (ok bool) {
+	defer c.l.recoverPanic(c.remote)
 	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
 		c.l.count.pings.Add(1)
 		if !c.isWriting() { // don't queue pongs for a peer that isn't reading
@@ -260,13 +260,13 @@ func (c *conn) message(now time.Time, wire []byte) (ok bool) {
 // node.
 func (c *conn) mayGetKey(err error) bool {
 	r, isRefusal := errors.AsType[refusal](err)
-	return isRefusal && r.isForKey() && c.agent.Load() == nil && c.l.serving.Load()
+	return isRefusal && r.isKeyProblem() && c.agent.Load() == nil && c.l.serving.Load()
 }
 
 // handle processes an encrypted message and submits its event, if any. Errors are of
 // type refusal.
 func (c *conn) handle(now time.Time, wire []byte) error {
-	event, err := c.take(now, wire)
+	event, err := c.decode(now, wire)
 	if event != nil {
 		c.hasEvents = true
 		c.submit(*event)
@@ -277,7 +277,7 @@ func (c *conn) handle(now time.Time, wire []byte) error {
 
 // decode decrypts a message. It passes a control message to the Handler and returns
 // nil; it returns an event formatted for the analysis.
-func (c *conn) take(now time.Time, wire []byte) (event *[]byte, err error) {
+func (c *conn) decode(now time.Time, wire []byte) (event *[]byte, err error) {
 	text := textBuffers.Get().(*[]byte)
 	defer textBuffers.Put(text)
 	m, err := c.l.authenticate(text, &c.sender, c.remote.Addr(), wire)
@@ -289,11 +289,11 @@ func (c *conn) take(now time.Time, wire []byte) (event *[]byte, err error) {
 	}
 	if c.agent.Load() == nil {
 		c.agent.Store(c.sender.agent)
-		c.l.strangers.leave(c)
+		c.l.pending.leave(c)
 	}
 	if text, ok := m.IsControl(); ok {
 		c.l.control(&c.sender, c, c.remote, text)
 		return nil, nil
 	}
-	return c.l.event(&c.sender, c.remote, m.Text), nil
+	return c.l.formatEvent(&c.sender, c.remote, m.Text), nil
 }

@@ -86,12 +86,12 @@ func (n *counters) latest() envelope.Counter {
 func (n *counters) accept(s *sender, m envelope.Message) error {
 	a := s.agent
 	if n.verify {
-		a.counting.Lock()
-		defer a.counting.Unlock()
-		if !a.counted {
-			a.counter, a.counted = n.load(a.id), true
+		a.counterMu.Lock()
+		defer a.counterMu.Unlock()
+		if !a.counterLoaded {
+			a.counter, a.counterLoaded = n.load(a.id), true
 		}
-		if !m.Counted || !m.Counter.After(a.counter) {
+		if !m.HasCounter || !m.Counter.After(a.counter) {
 			n.refusals.Warn(fmt.Sprintf("Duplicate error:  global: %d, local: %d, saved global: %d, saved local: %d",
 				m.Counter.Global, m.Counter.Local, a.counter.Global, a.counter.Local), slog.String("agent", a.id))
 			return refusal{reason: Repeated, level: slog.LevelError, text: fmt.Sprintf("(1407): Duplicated counter for '%s'.", s.registration.name)}
@@ -102,7 +102,7 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 		n.mu.Unlock()
 		return nil
 	}
-	if n.received.Add(1)%n.flush == 0 && m.Counted {
+	if n.received.Add(1)%n.flush == 0 && m.HasCounter {
 		select {
 		case n.saves <- savedCounter{a.id, m.Counter}:
 		default: // the queue is full; a later save makes up for it
@@ -148,9 +148,9 @@ func (n *counters) saveChanged() {
 	n.changed = make(map[*agentState]struct{}, len(changed))
 	n.mu.Unlock()
 	for a := range changed {
-		a.counting.Lock()
+		a.counterMu.Lock()
 		c := a.counter
-		a.counting.Unlock()
+		a.counterMu.Unlock()
 		n.save(a.id, c)
 	}
 }

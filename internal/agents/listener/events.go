@@ -15,13 +15,13 @@ var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // formatEvent inserts the agent's origin into an event: "1:LOCATION:TEXT" becomes
 // "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event or a
 // "keepalive" marker.
-func (l *Listener) event(s *sender, from netip.AddrPort, text []byte) *[]byte {
+func (l *Listener) formatEvent(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	l.count.events.Add(1)
 	if end := bytes.IndexByte(text, 0); end >= 0 {
 		text = text[:end]
 	}
 	if len(text) < 2 || text[1] != ':' {
-		l.lose(BadEvent, 1)
+		l.countLost(BadEvent, 1)
 		l.refusals[Malformed].Error("(1106): String not correctly formatted.", slog.String("from", from.String()))
 		return nil
 	}
@@ -38,139 +38,139 @@ func (l *Listener) event(s *sender, from netip.AddrPort, text []byte) *[]byte {
 }
 
 // coalesceDelay is how long a busy agent's events may accumulate in its socket.
-const gatherTime = 10 * time.Millisecond
+const coalesceDelay = 10 * time.Millisecond
 
 // coalesce sleeps briefly after a read of size bytes if events are arriving one by one
 // in quick succession, because waking up for an event costs as much as analysing it. It
 // doesn't sleep after large reads or for agents that rarely send events.
-func (c *conn) gather(size int) {
+func (c *conn) coalesce(size int) {
 	if !c.hasEvents {
 		return
 	}
-	if size < readSize/4 && time.Since(c.lastEvents) < gatherTime {
-		time.Sleep(gatherTime)
+	if size < readSize/4 && time.Since(c.lastEvents) < coalesceDelay {
+		time.Sleep(coalesceDelay)
 	}
 	c.hasEvents, c.lastEvents = false, time.Now()
 }
 
 // submitTimeout is the longest a connection blocks on the analysis before it reads on
 // to find control messages behind the event.
-const turnTime = 250 * time.Millisecond
+const submitTimeout = 250 * time.Millisecond
 
 // submitWindow is a context that all Submit calls share and that is cancelled every
 // submitTimeout. Sharing it avoids a timer per event.
-type turn struct {
+type submitWindow struct {
 	ctx context.Context
 	end context.CancelFunc
 }
 
 // rotateWindows cancels and replaces the submitWindow on every tick until l.life ends.
-func (l *Listener) takeTurns(ticks <-chan time.Time) {
+func (l *Listener) rotateWindows(ticks <-chan time.Time) {
 	for {
 		select {
 		case <-l.life.Done():
 			return
 		case <-ticks:
 		}
-		l.turn.Swap(l.newTurn()).end()
+		l.window.Swap(l.newWindow()).end()
 	}
 }
 
-func (l *Listener) newTurn() *turn {
+func (l *Listener) newWindow() *submitWindow {
 	ctx, end := context.WithCancel(l.life)
-	return &turn{ctx, end}
+	return &submitWindow{ctx, end}
 }
 
 // Limits in bytes on the events that connections buffer while the analysis is behind. A
 // connection that exceeds its limit stops reading from the agent.
 const (
-	maxLate    = 64 << 10 // per connection; maxBacklogTotal is divided among all connections
-	maxLateAll = 256 << 20
+	maxBacklog      = 64 << 10 // per connection; maxBacklogTotal is divided among all connections
+	maxBacklogTotal = 256 << 20
 )
 
 // isFull reports whether the connection's backlog has reached its limit.
 func (c *conn) isFull() bool {
-	return c.late.Size() > min(maxLate, maxLateAll/int(max(c.l.count.connections.Load(), 1)))
+	return c.backlog.Size() > min(maxBacklog, maxBacklogTotal/int(max(c.l.count.connections.Load(), 1)))
 }
 
 // submit passes an event to the analysis. If the analysis is behind, it adds the event
 // to the backlog so that later control messages aren't blocked.
 func (c *conn) submit(event []byte) {
 	for c.isFull() {
-		if !c.catchUp() {
-			c.l.lose(Stopped, 1)
+		if !c.drainBacklog() {
+			c.l.countLost(Stopped, 1)
 			return
 		}
 	}
-	if c.late.Size() > 0 || !c.isNext() || !c.l.submit(event) {
-		c.late.Push(event)
+	if c.backlog.Size() > 0 || !c.awaitPrevious() || !c.l.submit(event) {
+		c.backlog.Push(event)
 	}
 }
 
 // awaitPrevious waits until the agent's previous connection has delivered its events.
 // It returns false if the current submitWindow ends first.
-func (c *conn) isNext() bool {
-	if c.former == nil {
+func (c *conn) awaitPrevious() bool {
+	if c.previous == nil {
 		return true
 	}
 	select {
-	case <-c.former.done:
-		c.former = nil
+	case <-c.previous.done:
+		c.previous = nil
 		return true
-	case <-c.l.turn.Load().ctx.Done():
+	case <-c.l.window.Load().ctx.Done():
 		return false
 	}
 }
 
 // drainBacklog submits backlogged events until none are left or a submit times out. It
 // returns false, and drops the backlog, if the listener's StopTimeout has expired.
-func (c *conn) catchUp() bool {
-	for c.late.Size() > 0 {
+func (c *conn) drainBacklog() bool {
+	for c.backlog.Size() > 0 {
 		if c.l.life.Err() != nil {
-			c.l.lose(Stopped, c.late.Clear())
+			c.l.countLost(Stopped, c.backlog.Clear())
 			return false
 		}
-		if !c.isNext() || !c.l.submit(c.late.First()) {
-			c.held.Store(true)
-			c.reassure()
+		if !c.awaitPrevious() || !c.l.submit(c.backlog.First()) {
+			c.throttled.Store(true)
+			c.ackIfStalled()
 			return true
 		}
-		c.late.Pop()
+		c.backlog.Pop()
 	}
-	c.held.Store(false)
+	c.throttled.Store(false)
 	return true
 }
 
 // stallAckInterval is the time between unsolicited acks. It is well below the 60 s of
 // silence after which an agent reconnects.
-const reassureAfter = 15 * time.Second
+const stallAckInterval = 15 * time.Second
 
 // ackIfStalled sends an unsolicited ack while the backlog is full, because the agent's
 // keep-alives may be stuck behind its unread events. It also marks the agent as heard
 // so that it doesn't time out.
-func (c *conn) reassure() {
-	if !c.isFull() || c.sender.agent == nil || time.Since(c.reassured) < reassureAfter || c.isClosedByPeer() {
+func (c *conn) ackIfStalled() {
+	if !c.isFull() || c.sender.agent == nil || time.Since(c.lastStallAck) < stallAckInterval || c.isClosedByPeer() {
 		return
 	}
-	c.reassured = time.Now()
-	c.sender.agent.heard.Store(c.reassured)
+	c.lastStallAck = time.Now()
+	c.sender.agent.heard.Store(c.lastStallAck)
 	_ = c.l.sendOn(c.sender.agent, c, []byte("#!-agent ack "))
 }
 
 // submit passes an event to the analysis. It returns false if the current submitWindow
 // ends first; the caller must then retry.
 func (l *Listener) submit(event []byte) bool {
-	ctx := l.turn.Load().ctx
+	ctx := l.window.Load().ctx
 	err := l.events.Submit(ctx, event)
 	if err != nil && ctx.Err() != nil {
 		return false
 	}
 	if err != nil {
-		l.lose(Rejected, 1)
+		l.countLost(Rejected, 1)
 		l.failing.Fail(l.log, slog.LevelError, "The analysis refuses events; they are lost", slog.Any("err", err))
 	}
 	return true
 }
 
 // countLost adds events to the loss counter for the given reason.
-func (l *Listener) lose(why Loss, events int) { l.count.lost[why].Add(uint64(events)) }
+func (l *Listener) countLost(why Loss, events int) { l.count.lost[why].Add(uint64(events)) }

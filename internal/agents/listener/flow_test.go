@@ -19,7 +19,7 @@ func waitFor(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for deadline := time.Now().Add(patience); !holds(); <-tick.C {
+	for deadline := time.Now().Add(testTimeout); !holds(); <-tick.C {
 		if time.Now().After(deadline) {
 			t.Fatalf("no %s", what)
 		}
@@ -102,7 +102,7 @@ func TestSubmit_HoldsAgentsBack(t *testing.T) {
 	sent := 0
 	var rest []byte
 	for ; ; sent++ {
-		if err := c.conn.SetWriteDeadline(time.Now().Add(4 * turnTime)); err != nil {
+		if err := c.conn.SetWriteDeadline(time.Now().Add(4 * submitTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		if size, err := c.conn.Write(wire); err != nil {
@@ -110,7 +110,7 @@ func TestSubmit_HoldsAgentsBack(t *testing.T) {
 			break
 		}
 	}
-	if s := n.l.Statistics(); s.Events > 2*maxLate/20000 {
+	if s := n.l.Statistics(); s.Events > 2*maxBacklog/20000 {
 		t.Errorf("the listener keeps %d events", s.Events)
 	}
 	close(gate)
@@ -213,9 +213,9 @@ func TestFrames_InPieces(t *testing.T) {
 
 const worstCase = envelope.MaxMessage
 
-func TestStrangers_AreBounded(t *testing.T) {
+func TestPending_AreBounded(t *testing.T) {
 	t.Parallel()
-	n := start(t, threeKeys, func(_ *node, c *Config) { c.Strangers = 2 })
+	n := start(t, threeKeys, func(_ *node, c *Config) { c.MaxPending = 2 })
 	silent := []*client{n.dial("tcp", threeKeys), n.dial("tcp", threeKeys), n.dial("tcp", threeKeys)}
 	agent := n.dial("tcp", threeKeys)
 	agent.startUp() // succeeds once the others' evictionGrace is over
@@ -225,9 +225,9 @@ func TestStrangers_AreBounded(t *testing.T) {
 	silent[2].expect(envelope.Pong)
 }
 
-func TestStrangers_TimeOut(t *testing.T) {
+func TestPending_TimeOut(t *testing.T) {
 	t.Parallel()
-	n := start(t, threeKeys, func(_ *node, c *Config) { c.StrangerTimeout = time.Millisecond })
+	n := start(t, threeKeys, func(_ *node, c *Config) { c.AuthTimeout = time.Millisecond })
 	agent := n.dial("tcp", threeKeys)
 	agent.startUp()
 	n.dial("tcp", threeKeys).expectClosed()
@@ -282,7 +282,7 @@ func TestRun_StopLosesNothing(t *testing.T) {
 					}
 					i++
 				case last = <-written:
-				case <-time.After(patience):
+				case <-time.After(testTimeout):
 					t.Fatalf("%d events of %d arrived", i, last)
 				}
 			}

@@ -84,7 +84,7 @@ func FuzzFrames(f *testing.F) {
 		l.handler, l.events = all, all
 		for len(data) > 0 && ok {
 			n := min(piece, len(data), readSize-len(c.partial)%readSize)
-			ok = c.frames(append(slices.Clone(c.partial), data[:n]...))
+			ok = c.handleFrames(append(slices.Clone(c.partial), data[:n]...))
 			data = data[n:]
 			if len(c.partial) >= maxFrame {
 				t.Fatalf("%d bytes are kept", len(c.partial))

@@ -30,15 +30,15 @@ type keyTable struct {
 	home confine.Dir
 	log  *slog.Logger
 
-	loading sync.Mutex // serialises loads and guards the fields in this group
-	seen    fs.FileInfo
-	tail    []byte // last bytes of the file, to detect an append-only change
-	grown   bool   // lines were appended since the last full load
-	reload  time.Time
-	failing logging.Recurring
+	loadMu     sync.Mutex // serialises loads and guards the fields in this group
+	seen       fs.FileInfo
+	tail       []byte // last bytes of the file, to detect an append-only change
+	grown      bool   // lines were appended since the last full load
+	nextReload time.Time
+	failing    logging.Recurring
 
-	version atomic.Uint64 // incremented each time the file is read
-	looked  steady.Time   // when the file was last checked for changes
+	version   atomic.Uint64 // incremented each time the file is read
+	lastCheck steady.Time   // when the file was last checked for changes
 
 	mu        sync.RWMutex // held briefly; the holder of loadMu may read without it
 	agents    map[string]*agentState
@@ -101,7 +101,7 @@ const awaitInterval = 50 * time.Millisecond
 // returns false if the deadline passes first.
 func (t *keyTable) awaitNewer(version *uint64, until time.Time) bool {
 	for known := *version; time.Now().Before(until); time.Sleep(awaitInterval) {
-		if time.Since(t.looked.Load()) >= awaitInterval {
+		if time.Since(t.lastCheck.Load()) >= awaitInterval {
 			t.refresh()
 		}
 		if *version = t.version.Load(); *version != known {
@@ -113,9 +113,9 @@ func (t *keyTable) awaitNewer(version *uint64, until time.Time) bool {
 
 // refresh reads the keys if the file has changed.
 func (t *keyTable) refresh() {
-	t.loading.Lock()
-	defer t.loading.Unlock()
-	t.looked.Store(time.Now())
+	t.loadMu.Lock()
+	defer t.loadMu.Unlock()
+	t.lastCheck.Store(time.Now())
 	f, info, err := home.OpenKeys(t.home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // being replaced, or not created yet
@@ -126,7 +126,7 @@ func (t *keyTable) refresh() {
 	}
 	defer f.Close()
 	changed := t.seen == nil || !os.SameFile(t.seen, info) || t.seen.Size() != info.Size() || !t.seen.ModTime().Equal(info.ModTime())
-	if !changed && (!t.grown || time.Now().Before(t.reload)) {
+	if !changed && (!t.grown || time.Now().Before(t.nextReload)) {
 		return
 	}
 	if !changed || !t.hasGrown(f, info) || t.append(f, info) != nil {
@@ -179,14 +179,14 @@ func (t *keyTable) append(f *os.File, info fs.FileInfo) error {
 		if t.agents[k.Text] != nil {
 			continue
 		}
-		if a := t.state(k, nil); a != nil {
+		if a := t.applyKey(k, nil); a != nil {
 			added = append(added, a)
 		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, a := range added {
-		enter(a, t.agents, t.addresses)
+		indexAgent(a, t.agents, t.addresses)
 	}
 	return nil
 }
@@ -213,8 +213,8 @@ func (t *keyTable) load(f *os.File, info fs.FileInfo) error {
 		if agents[k.Text] != nil {
 			continue // for a duplicate id, the first line wins
 		}
-		if a := t.state(k, old[k.Text]); a != nil {
-			enter(a, agents, addresses)
+		if a := t.applyKey(k, old[k.Text]); a != nil {
+			indexAgent(a, agents, addresses)
 		}
 	}
 	t.mu.Lock()
@@ -224,27 +224,27 @@ func (t *keyTable) load(f *os.File, info fs.FileInfo) error {
 	for id, a := range old {
 		if agents[id] == nil {
 			a.registration.Store(nil)
-			a.restartCounter()
+			a.resetCounter()
 		}
 	}
-	t.reload = time.Now().Add(reloadPause * time.Since(began))
+	t.nextReload = time.Now().Add(reloadPause * time.Since(began))
 	return nil
 }
 
 // applyKey updates a with the key k and returns it, creating a new state if a is nil.
 // An unchanged key keeps its registration, so connections needn't validate it again.
 // applyKey returns nil if the address is invalid.
-func (t *keyTable) state(k agent.Key, a *agentState) *agentState {
+func (t *keyTable) applyKey(k agent.Key, a *agentState) *agentState {
 	if a == nil {
 		a = &agentState{id: k.Text}
 	}
 	r := a.registration.Load()
 	if r != nil && !r.secret.Equal(k.Secret) {
-		a.restartCounter()
+		a.resetCounter()
 	}
 	if r == nil || r.name != k.Name || r.address != k.Address || !r.secret.Equal(k.Secret) {
 		var err error
-		if r, err = register(k); err != nil {
+		if r, err = newRegistration(k); err != nil {
 			t.log.Warn(fmt.Sprintf("(1237): Invalid ip address: '%s'.", logging.Quote(k.Address)),
 				slog.String("agent", k.Text), slog.String("effect", "the agent is refused; correct its line in "+keysPath))
 			return nil
@@ -255,7 +255,7 @@ func (t *keyTable) state(k agent.Key, a *agentState) *agentState {
 }
 
 // indexAgent adds a to both maps. For a duplicate id or address, the first agent wins.
-func enter(a *agentState, agents map[string]*agentState, addresses map[netip.Addr]*agentState) {
+func indexAgent(a *agentState, agents map[string]*agentState, addresses map[netip.Addr]*agentState) {
 	if agents[a.id] != nil {
 		return
 	}

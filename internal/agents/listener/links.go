@@ -9,7 +9,7 @@ import (
 
 // closeWait is how long a new connection waits for the agent's previous one to close.
 // Behind a load balancer, the close can arrive after the new start-up message.
-const endWait = 500 * time.Millisecond
+const closeWait = 500 * time.Millisecond
 
 // claim reports whether the agent may send on c, or over UDP if c is nil. A control
 // message makes its connection the agent's link. While that connection is open,
@@ -21,7 +21,7 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 		if current != nil && current.isFrom(c, from) || c != nil && c.replaced.Load() {
 			return true
 		}
-		a.linking.Lock()
+		a.linkMu.Lock()
 		current = a.link.Load()
 		former, free := l.isFree(a, current, now, waited)
 		if free {
@@ -29,14 +29,14 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 				a.link.Store(&link{c, from, a.registration.Load()})
 			}
 			if c != nil {
-				c.former = former
+				c.previous = former
 			}
 		}
-		a.linking.Unlock()
+		a.linkMu.Unlock()
 		if free || c == nil || waited {
 			return free
 		}
-		timer := time.NewTimer(endWait)
+		timer := time.NewTimer(closeWait)
 		select {
 		case <-former.done:
 		case <-timer.C:
@@ -64,7 +64,7 @@ func (l *Listener) isFree(a *agentState, current *link, now time.Time, waited bo
 	case former.hasEnded():
 		return nil, true
 	case former.replaced.Load():
-	case waited && (former.isClosedByPeer() || former.held.Load()),
+	case waited && (former.isClosedByPeer() || former.throttled.Load()),
 		current.isOutdated(a),
 		l.c.OvertakeAfter > 0 && now.Sub(a.lastHeard()) > l.c.OvertakeAfter:
 		former.replace()
@@ -85,7 +85,7 @@ func (k *link) isOutdated(a *agentState) bool {
 // until none has arrived for closeWait.
 func (c *conn) replace() {
 	c.replaced.Store(true)
-	_ = c.tcp.SetReadDeadline(time.Now().Add(endWait))
+	_ = c.tcp.SetReadDeadline(time.Now().Add(closeWait))
 }
 
 // isClosedByPeer reports whether the agent has closed the connection, even if unread

@@ -88,10 +88,10 @@ type Config struct {
 	KeepAlive net.KeepAliveConfig // TCP keep-alive; default 30 s idle, then 3 probes 10 s apart
 
 	// MaxPending limits the number of connections that haven't authenticated yet.
-	Strangers int // default 4096
+	MaxPending int // default 4096
 	// AuthTimeout is how long a connection may stay open without sending an
 	// authenticated message.
-	StrangerTimeout time.Duration // default 30 s
+	AuthTimeout time.Duration // default 30 s
 	// StopTimeout limits how long Run waits at shutdown for agents to disconnect and
 	// for the analysis to accept the remaining events.
 	StopTimeout time.Duration // default 5 s

@@ -24,7 +24,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // testTimeout is how long a test waits for an expected result.
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
 // node is a running listener with its home. It acknowledges start-ups and keep-alives,
 // and collects events.
@@ -32,7 +32,7 @@ type node struct {
 	t    testing.TB
 	l    *Listener
 	dir  string
-	log  *lines
+	log  *logBuffer
 	stop func()
 
 	events   chan string
@@ -41,18 +41,18 @@ type node struct {
 }
 
 // logBuffer collects log output. It is safe for concurrent use.
-type lines struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *lines) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
@@ -94,7 +94,7 @@ func start(t testing.TB, keys string, configure func(*node, *Config)) *node {
 			t.Fatal(err)
 		}
 	}
-	n := &node{t: t, dir: dir, log: &lines{}, events: make(chan string, 10000), controls: make(chan string, 10000)}
+	n := &node{t: t, dir: dir, log: &logBuffer{}, events: make(chan string, 10000), controls: make(chan string, 10000)}
 	n.writeKeys(keys)
 	home, err := os.OpenRoot(dir)
 	if err != nil {
@@ -141,7 +141,7 @@ func next(t testing.TB, c <-chan string) string {
 	select {
 	case s := <-c:
 		return s
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("nothing comes")
 		return ""
 	}
@@ -211,7 +211,7 @@ func (c *client) sendWire(wire []byte) {
 // connection.
 func (c *client) receive() (string, error) {
 	c.t.Helper()
-	if err := c.conn.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.conn.SetReadDeadline(time.Now().Add(testTimeout)); err != nil {
 		c.t.Fatal(err)
 	}
 	wire := make([]byte, envelope.MaxSize)

@@ -54,5 +54,5 @@ func (l *Listener) IsCurrent(p Peer) bool {
 		return false // removed since the first lookup
 	}
 	k := a.link.Load()
-	return k == nil || k.conn == nil || !k.conn.held.Load() || !k.conn.isClosedByPeer()
+	return k == nil || k.conn == nil || !k.conn.throttled.Load() || !k.conn.isClosedByPeer()
 }

@@ -41,7 +41,7 @@ func open(text *[]byte, key *envelope.Key, sealed []byte) (envelope.Message, err
 
 // recoverPanic, when deferred, logs a panic in message handling instead of crashing the
 // node. Only that message and its connection are lost.
-func (l *Listener) survive(from netip.AddrPort) {
+func (l *Listener) recoverPanic(from netip.AddrPort) {
 	if v := recover(); v != nil {
 		l.count.refused[Malformed].Add(1)
 		l.failing.Fail(l.log, slog.LevelError, "A message of an agent broke off.",
@@ -128,7 +128,7 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 	if s.agent != nil {
 		s.registration = s.agent.registration.Load()
 	}
-	if s.registration != nil && s.registration.isAt(from) {
+	if s.registration != nil && s.registration.allowsAddress(from) {
 		return nil
 	}
 	name, reason := "unknown", UnknownAgent
@@ -155,7 +155,7 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 	if err := l.counters.accept(s, m); err != nil {
 		return err
 	}
-	s.agent.hear(now, m.Cipher)
+	s.agent.markHeard(now, m.Cipher)
 	return nil
 }
 
@@ -167,7 +167,7 @@ func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte)
 	}
 	l.count.control.Add(1)
 	p := (&link{c, from, s.registration}).peer(s.registration)
-	s.agent.handling.Lock()
-	defer s.agent.handling.Unlock()
+	s.agent.controlMu.Lock()
+	defer s.agent.controlMu.Unlock()
 	l.handler.Control(p, text)
 }

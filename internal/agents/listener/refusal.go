@@ -22,7 +22,7 @@ type refusal struct {
 }
 
 // isKeyProblem reports whether the agent's key is unknown or wrong.
-func (r refusal) isForKey() bool { return r.reason == UnknownAgent || r.reason == WrongKey }
+func (r refusal) isKeyProblem() bool { return r.reason == UnknownAgent || r.reason == WrongKey }
 
 // Error returns the log line.
 func (r refusal) Error() string { return r.text }
@@ -68,7 +68,7 @@ func (l *Listener) requestKey(err error) {
 func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	var r refusal
 	known := errors.As(err, &r)
-	if r.isForKey() {
+	if r.isKeyProblem() {
 		l.keyRefusal.Store(&r.text)
 	}
 	l.count.refused[r.reason].Add(1)

@@ -25,18 +25,18 @@ type Listener struct {
 	log *slog.Logger
 
 	tcp *net.TCPListener
-	udp *datagrams
+	udp *udpServer
 
-	keys      *keyTable
-	counters  *counters
-	strangers *strangers
-	handler   Handler
-	events    Events
+	keys     *keyTable
+	counters *counters
+	pending  *pendingConns
+	handler  Handler
+	events   Events
 
-	life  context.Context // cancelled at shutdown to stop waiting for the analysis
-	kill  context.CancelFunc
-	turn  atomic.Pointer[turn]
-	tasks sync.WaitGroup // goroutines that serve connections
+	life   context.Context // cancelled at shutdown to stop waiting for the analysis
+	kill   context.CancelFunc
+	window atomic.Pointer[submitWindow]
+	tasks  sync.WaitGroup // goroutines that serve connections
 
 	mu    sync.Mutex
 	conns map[*conn]struct{}
@@ -60,8 +60,8 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.SendQueue, 128<<10)
 	setDefault(&c.QueueSize, 128<<10)
 	setDefault(&c.KeepAlive, net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 10 * time.Second, Count: 3})
-	setDefault(&c.Strangers, 4096)
-	setDefault(&c.StrangerTimeout, 30*time.Second)
+	setDefault(&c.MaxPending, 4096)
+	setDefault(&c.AuthTimeout, 30*time.Second)
 	setDefault(&c.StopTimeout, 5*time.Second)
 	setDefault(&c.Log, slog.New(slog.DiscardHandler))
 	return c
@@ -86,11 +86,11 @@ func New(c Config) (*Listener, error) {
 		return nil, err
 	}
 	l := &Listener{
-		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, strangers: newStrangers(c.Strangers),
+		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, pending: newPendingConns(c.MaxPending),
 		conns: map[*conn]struct{}{}, refusals: refusals,
 	}
 	l.life, l.kill = context.WithCancel(context.Background())
-	l.turn.Store(l.newTurn())
+	l.window.Store(l.newWindow())
 	if err := l.listen(); err != nil {
 		l.Close()
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
@@ -121,7 +121,7 @@ func (l *Listener) listen() error {
 	if err != nil {
 		return err
 	}
-	l.udp = newDatagrams(l, udp.(*net.UDPConn))
+	l.udp = newUDPServer(l, udp.(*net.UDPConn))
 	return nil
 }
 
@@ -183,15 +183,15 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.log.Info(fmt.Sprintf("Started (pid: %d). Listening on port %d/%s (secure).", os.Getpid(), l.Addr().Port(), l.protocols()))
 	var helpers sync.WaitGroup
 	stopped := make(chan struct{})
-	turns, second, keys, examine := time.NewTicker(turnTime), time.NewTicker(time.Second), time.NewTicker(l.c.KeyInterval), time.NewTicker(examineTime)
+	turns, second, keys, examine := time.NewTicker(submitTimeout), time.NewTicker(time.Second), time.NewTicker(l.c.KeyInterval), time.NewTicker(healthInterval)
 	defer turns.Stop()
 	defer second.Stop()
 	defer keys.Stop()
 	defer examine.Stop()
-	helpers.Go(func() { l.takeTurns(turns.C) })
+	helpers.Go(func() { l.rotateWindows(turns.C) })
 	helpers.Go(func() { l.counters.run(second.C, stopped) })
-	helpers.Go(func() { l.look(keys.C, stopped) })
-	helpers.Go(func() { l.watch(examine.C, stopped) })
+	helpers.Go(func() { l.housekeep(keys.C, stopped) })
+	helpers.Go(func() { l.watchHealth(examine.C, stopped) })
 	if l.udp != nil {
 		l.tasks.Go(l.udp.read)
 		l.tasks.Go(l.udp.submit)
@@ -220,14 +220,14 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 
 // housekeep, on every tick, reloads changed keys and closes connections that haven't
 // authenticated in time.
-func (l *Listener) look(ticks <-chan time.Time, stop <-chan struct{}) {
+func (l *Listener) housekeep(ticks <-chan time.Time, stop <-chan struct{}) {
 	for {
 		select {
 		case <-stop:
 			return
 		case now := <-ticks:
 			l.keys.refresh()
-			l.strangers.cutSilent(now.Add(-l.c.StrangerTimeout))
+			l.pending.closeIdle(now.Add(-l.c.AuthTimeout))
 		}
 	}
 }
@@ -252,7 +252,7 @@ func (l *Listener) accept(ctx context.Context) {
 			}
 			continue
 		}
-		if c, ok := l.wrap(tcp, number); !ok || !l.strangers.enter(ctx, c) {
+		if c, ok := l.wrap(tcp, number); !ok || !l.pending.enter(ctx, c) {
 			_ = tcp.Close()
 		} else {
 			l.tasks.Go(func() { l.serve(c) })
@@ -267,7 +267,7 @@ func (l *Listener) wrap(tcp *net.TCPConn, number uint64) (*conn, bool) {
 	}
 	remote := tcp.RemoteAddr().(*net.TCPAddr).AddrPort()
 	c := &conn{l: l, tcp: tcp, raw: raw, number: number, done: make(chan struct{}), remote: netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())}
-	c.reading, c.writable = c.read, c.tryWrite
+	c.readFunc, c.writeFunc = c.read, c.tryWrite
 	return c, true
 }
 
@@ -279,7 +279,7 @@ func (l *Listener) serve(c *conn) {
 	l.count.connections.Add(1)
 	defer l.count.connections.Add(-1)
 	c.serve()
-	l.strangers.leave(c)
+	l.pending.leave(c)
 	l.mu.Lock()
 	delete(l.conns, c)
 	l.mu.Unlock()

@@ -97,8 +97,8 @@ type outbox struct {
 	writing bool // flush is running
 	closed  bool
 
-	now []byte // input of tryWrite; n is its result
-	n   int
+	current []byte // input of tryWrite; n is its result
+	n       int
 }
 
 // write writes or queues a frame without blocking. The error is ErrNotConnected or
@@ -118,9 +118,9 @@ func (c *conn) write(frame []byte) error {
 		c.out.size += len(frame)
 		return nil
 	}
-	c.out.now, c.out.n = frame, 0
-	err := c.raw.Write(c.writable)
-	c.out.now = nil
+	c.out.current, c.out.n = frame, 0
+	err := c.raw.Write(c.writeFunc)
+	c.out.current = nil
 	c.l.count.sentBytes.Add(uint64(c.out.n))
 	if err != nil {
 		return ErrNotConnected
@@ -136,7 +136,7 @@ func (c *conn) write(frame []byte) error {
 
 // tryWrite writes as much of c.out.current as the socket accepts without blocking.
 func (c *conn) tryWrite(fd uintptr) bool {
-	c.out.n, _ = nonblock.Write(fd, c.out.now)
+	c.out.n, _ = nonblock.Write(fd, c.out.current)
 	return true // the reading goroutine will notice any error
 }
 
@@ -157,7 +157,7 @@ func (c *conn) flush() {
 		n, err := c.tcp.Write(waiting)
 		c.l.count.sentBytes.Add(uint64(n))
 		if err != nil {
-			c.shut()
+			c.stopWriting()
 		}
 		written = len(waiting)
 	}
@@ -171,14 +171,14 @@ func (c *conn) isWriting() bool {
 }
 
 // stopWriting makes further writes fail. Reading continues.
-func (c *conn) shut() {
+func (c *conn) stopWriting() {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
 	c.out.closed = true
 }
 
 // closeNow closes the connection without flushing the outbox.
-func (c *conn) cut() {
-	c.shut()
+func (c *conn) closeNow() {
+	c.stopWriting()
 	_ = c.tcp.Close()
 }

@@ -62,10 +62,10 @@ func (l *Listener) Statistics() Statistics {
 // message.
 func (l *Listener) Agent(id string) (s AgentStatistics, ok bool) {
 	a := l.keys.byID([]byte(id))
-	if a == nil || a.first.Load() == 0 {
+	if a == nil || a.firstHeard.Load() == 0 {
 		return s, false
 	}
-	return AgentStatistics{Since: time.Unix(0, a.first.Load()), Events: a.events.Load()}, true
+	return AgentStatistics{Since: time.Unix(0, a.firstHeard.Load()), Events: a.events.Load()}, true
 }
 
 // LastHeard returns the time of an agent's latest valid message. ok is false if there

@@ -43,7 +43,7 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 		return
 	case <-patience.C:
 	}
-	l.strangers.cutSilent(time.Now())
+	l.pending.closeIdle(time.Now())
 	for _, c := range l.connections() {
 		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout)) // for connections that the first loop missed
 		_ = c.tcp.CloseWrite()

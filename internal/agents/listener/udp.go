@@ -22,7 +22,7 @@ const maxWaitingBytes = 64 << 20
 
 // udpServer is the UDP side of the port. UDP has no flow control, so events are queued,
 // and dropped when the queue is full.
-type datagrams struct {
+type udpServer struct {
 	l       *Listener
 	conn    *net.UDPConn
 	waiting *eventqueue.Queue
@@ -30,13 +30,13 @@ type datagrams struct {
 	full    bool   // a full queue has been logged
 }
 
-func newDatagrams(l *Listener, conn *net.UDPConn) *datagrams {
+func newUDPServer(l *Listener, conn *net.UDPConn) *udpServer {
 	_ = conn.SetReadBuffer(udpBuffer) // the kernel may grant less
-	return &datagrams{l: l, conn: conn, waiting: eventqueue.NewQueue(l.c.QueueSize, maxWaitingBytes)}
+	return &udpServer{l: l, conn: conn, waiting: eventqueue.NewQueue(l.c.QueueSize, maxWaitingBytes)}
 }
 
 // read handles datagrams until the socket is closed.
-func (d *datagrams) read() {
+func (d *udpServer) read() {
 	defer d.waiting.End()
 	buffer := make([]byte, envelope.MaxSize+1)
 	for {
@@ -49,12 +49,12 @@ func (d *datagrams) read() {
 			continue
 		}
 		d.l.count.receivedBytes.Add(uint64(n))
-		d.message(buffer[:n], netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
+		d.handleMessage(buffer[:n], netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
 	}
 }
 
-func (d *datagrams) message(wire []byte, from netip.AddrPort) {
-	defer d.l.survive(from)
+func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
+	defer d.l.recoverPanic(from)
 	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
 		d.l.count.pings.Add(1)
 		_ = d.l.writeUDP([]byte(envelope.Pong), from)
@@ -74,17 +74,17 @@ func (d *datagrams) message(wire []byte, from netip.AddrPort) {
 		d.l.control(&s, nil, from, text)
 		return
 	}
-	if event := d.l.event(&s, from, m.Text); event != nil {
+	if event := d.l.formatEvent(&s, from, m.Text); event != nil {
 		d.push(*event)
 		eventBuffers.Put(event)
 	}
 }
 
-func (d *datagrams) push(event []byte) {
+func (d *udpServer) push(event []byte) {
 	if d.waiting.Push(event) {
 		return
 	}
-	d.l.lose(QueueFull, 1)
+	d.l.countLost(QueueFull, 1)
 	if !d.full {
 		d.full = true
 		d.l.log.Warn(fmt.Sprintf("Message queue is full (%d). Events may be lost.", d.waiting.Len()), slog.String("protocol", "udp"))
@@ -93,7 +93,7 @@ func (d *datagrams) push(event []byte) {
 
 // submit passes queued events to the analysis until the socket is closed and the queue
 // is empty.
-func (d *datagrams) submit() {
+func (d *udpServer) submit() {
 	var event []byte
 	for ok := true; ok; {
 		if event, ok = d.waiting.Next(event[:0]); !ok {
@@ -101,7 +101,7 @@ func (d *datagrams) submit() {
 		}
 		for !d.l.submit(event) {
 			if d.l.life.Err() != nil {
-				d.l.lose(Stopped, 1+d.waiting.Clear())
+				d.l.countLost(Stopped, 1+d.waiting.Clear())
 				break
 			}
 		}

@@ -63,7 +63,7 @@ func BenchmarkProtect(b *testing.B) {
 	}
 	files := db.protector.Load().files.Load()
 	for b.Loop() {
-		files.harms()
+		files.detectTampering()
 		files.afterWrite(defaultLogPages)
 	}
 }

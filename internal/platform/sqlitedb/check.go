@@ -38,7 +38,7 @@ func checkStructure(c *Conn, check string) error {
 // doesn't block writers. The copy atomically replaces any existing file.
 func (db *DB) Backup(ctx context.Context, path string) error {
 	if err := db.backup(ctx, path); err != nil {
-		return fmt.Errorf("back up database %s to %s: %w", db.o.Path, path, explain(ctx, err))
+		return fmt.Errorf("back up database %s to %s: %w", db.o.Path, path, classify(ctx, err))
 	}
 	return nil
 }

@@ -56,12 +56,12 @@ func Blob(s *Stmt, col int) []byte {
 }
 
 // leaveWALTimeout is how long leaveWAL waits for a lock.
-const leaveGrace = time.Second
+const leaveWALTimeout = time.Second
 
 // leaveWAL checkpoints the write-ahead log and switches back to a rollback journal. If
 // another process has the database open, it stays in WAL mode, which loses no data.
 func leaveWAL(c *Conn) {
-	wait, cancel := context.WithTimeout(context.Background(), leaveGrace)
+	wait, cancel := context.WithTimeout(context.Background(), leaveWALTimeout)
 	defer cancel()
 	c.SetInterrupt(wait.Done())
 	defer c.SetInterrupt(nil)
@@ -69,12 +69,12 @@ func leaveWAL(c *Conn) {
 }
 
 // typicalTextSize is a buffer size that fits most text columns.
-const usualText = 128
+const typicalTextSize = 128
 
 // AppendColumn appends the text of column col of the current row to dst without
 // allocating a string.
 func AppendColumn(dst []byte, s *Stmt, col int) []byte {
-	dst = slices.Grow(dst, usualText)
+	dst = slices.Grow(dst, typicalTextSize)
 	room := dst[len(dst):cap(dst)]
 	n := s.ColumnBytes(col, room)
 	if n == len(room) { // possibly truncated; asking for the length only now is faster

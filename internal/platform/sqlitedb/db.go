@@ -14,8 +14,8 @@ import (
 
 // DB is an open database. It is safe for concurrent use.
 type DB struct {
-	o    Options
-	bare bool // open the file as immutable, without its log; set before the DB is shared
+	o         Options
+	immutable bool // open the file as immutable, without its log; set before the DB is shared
 
 	// closing is cancelled when Close begins, which interrupts all reads and writes.
 	closing context.Context
@@ -87,7 +87,7 @@ func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 	ctx, done := db.scope(ctx)
 	defer done()
 	c, err := db.takeReader(ctx)
-	for errors.Is(err, errJustHarmed) { // the next attempt rebuilds the file or fails
+	for errors.Is(err, errJustVanished) { // the next attempt rebuilds the file or fails
 		c, err = db.takeReader(ctx)
 	}
 	if err != nil {
@@ -99,7 +99,7 @@ func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 
 // takeReader returns a read connection, which the caller must send back to db.readers.
 func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
-	harmed := db.checkFiles(ctx)
+	filesErr := db.checkFiles(ctx)
 	select {
 	case c = <-db.readers:
 	case <-ctx.Done():
@@ -109,14 +109,14 @@ func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case c != nil: // an open connection still works after its files are deleted
-	case harmed != nil:
-		err = harmed
+	case filesErr != nil:
+		err = filesErr
 	default:
 		c, err = db.openCheckedReader()
 	}
 	if err != nil {
 		db.readers <- c
-		return nil, explain(ctx, err)
+		return nil, classify(ctx, err)
 	}
 	return c, nil
 }
@@ -141,7 +141,7 @@ func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) e
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) error {
 		if level != db.level {
 			if err := pragma(c, "synchronous", level.pragma()); err != nil {
-				return explain(ctx, err)
+				return classify(ctx, err)
 			}
 			db.level = level
 		}
@@ -156,7 +156,7 @@ func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) e
 // WriteWithoutTx calls fn with the write connection outside a transaction, for
 // statements such as VACUUM. Other writes wait meanwhile. fn must not retain the
 // connection or leave a transaction open.
-func (db *DB) Alone(ctx context.Context, fn func(*Conn) error) error {
+func (db *DB) WriteWithoutTx(ctx context.Context, fn func(*Conn) error) error {
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) (err error) {
 		defer func() {
 			c.SetInterrupt(nil)
@@ -165,7 +165,7 @@ func (db *DB) Alone(ctx context.Context, fn func(*Conn) error) error {
 			}
 		}()
 		c.SetInterrupt(ctx.Done())
-		return explain(ctx, fn(c))
+		return classify(ctx, fn(c))
 	})
 }
 
@@ -225,10 +225,10 @@ func (db *DB) transact(ctx context.Context, c *Conn, begin string, fn func(*Conn
 	}()
 	c.SetInterrupt(ctx.Done())
 	if err := fn(c); err != nil {
-		return explain(ctx, err)
+		return classify(ctx, err)
 	}
 	if err := Exec(c, "COMMIT"); err != nil {
-		return explain(ctx, fmt.Errorf("commit: %w", err))
+		return classify(ctx, fmt.Errorf("commit: %w", err))
 	}
 	committed = true
 	return nil
@@ -245,12 +245,12 @@ func (db *DB) begin(ctx context.Context, c *Conn, begin string) error {
 	if err != nil && wait.Err() != nil {
 		return context.Cause(wait)
 	}
-	return explain(ctx, err)
+	return classify(ctx, err)
 }
 
 func (db *DB) openReader() (*Conn, error) {
 	path, flags := db.o.Path, sqlite.OpenReadWrite
-	if db.bare {
+	if db.immutable {
 		u := url.URL{Scheme: "file", OmitHost: true, Path: path, RawQuery: "immutable=1"}
 		path, flags = u.String(), sqlite.OpenReadOnly|sqlite.OpenURI
 	}

@@ -71,7 +71,7 @@ func countPets(t *testing.T, db *DB) int {
 	return n
 }
 
-func TestWrite_IsWhollyThereOrNotAtAll(t *testing.T) {
+func TestWrite_IsAtomic(t *testing.T) {
 	boom := errors.New("boom")
 	tests := []struct {
 		name string

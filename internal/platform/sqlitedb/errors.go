@@ -81,7 +81,7 @@ func IsConstraint(err error) bool {
 
 // classify wraps err in the sentinel error for its SQLite result code. For an
 // interrupted statement it returns the cause of ctx's cancellation.
-func explain(ctx context.Context, err error) error {
+func classify(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}

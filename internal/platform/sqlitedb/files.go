@@ -18,13 +18,13 @@ const (
 )
 
 // tampering describes what another program did to a file.
-type harm string
+type tampering string
 
 const (
-	unharmed    harm = ""
-	deleted     harm = "deleted"
-	replaced    harm = "replaced"    // the path now names a different file
-	overwritten harm = "overwritten" // changed in place, which open descriptors see too
+	intact      tampering = ""
+	deleted     tampering = "deleted"
+	replaced    tampering = "replaced"    // the path now names a different file
+	overwritten tampering = "overwritten" // changed in place, which open descriptors see too
 )
 
 // fileState is the last known metadata of a file. inode is 0 if the file didn't exist.
@@ -93,29 +93,29 @@ func (s *fileSet) hasLog() bool { return s.index != nil }
 // In WAL mode, commits by other SQLite programs only append to the log. Their
 // checkpoints look like tampering until advance has recorded them. In rollback journal
 // mode their commits change the main file, so such changes are ignored.
-func (s *fileSet) harms() (harms [3]harm, found bool) {
+func (s *fileSet) detectTampering() (changes [3]tampering, found bool) {
 	for i, was := range s.states {
 		if was.inode == 0 {
 			continue
 		}
 		switch now := was.stat(); {
 		case now.inode == 0:
-			harms[i] = deleted
+			changes[i] = deleted
 		case !now.sameFile(was):
-			harms[i] = replaced
+			changes[i] = replaced
 		case s.hasLog() && (now.size < was.size || i == mainFile && now != was):
-			harms[i] = overwritten
+			changes[i] = overwritten
 		}
 	}
-	if s.hasLog() && harms[walFile] == unharmed && s.readPosition().rewoundSince(s.position) {
-		harms[walFile] = overwritten
+	if s.hasLog() && changes[walFile] == intact && s.readPosition().rewoundSince(s.position) {
+		changes[walFile] = overwritten
 	}
-	return harms, harms != [3]harm{}
+	return changes, changes != [3]tampering{}
 }
 
 // anyMoved reports whether any file was deleted or replaced.
-func anyMoved(harms [3]harm) bool {
-	return slices.Contains(harms[:], deleted) || slices.Contains(harms[:], replaced)
+func anyMoved(changes [3]tampering) bool {
+	return slices.Contains(changes[:], deleted) || slices.Contains(changes[:], replaced)
 }
 
 // afterWrite returns the set updated for a write that this process has just made.

@@ -26,7 +26,7 @@ func foreignOptions(t *testing.T) Options {
 	}
 }
 
-func TestSetup_LeavesAFileAsOthersKnowIt(t *testing.T) {
+func TestSetup_ClosesInRollbackMode(t *testing.T) {
 	o := foreignOptions(t)
 	for range 2 { // first create the database, then reopen it
 		db, err := Open(t.Context(), o)
@@ -93,18 +93,18 @@ func TestWriteSync_EachLevel(t *testing.T) {
 	}
 }
 
-func TestAlone(t *testing.T) {
+func TestWriteWithoutTx(t *testing.T) {
 	db := mustOpen(t, testOptions(t))
-	if err := db.Alone(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }); err != nil {
+	if err := db.WriteWithoutTx(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }); err != nil {
 		t.Error(err)
 	}
-	if err := db.Alone(t.Context(), func(c *Conn) error { return Exec(c, "BEGIN") }); err != nil {
+	if err := db.WriteWithoutTx(t.Context(), func(c *Conn) error { return Exec(c, "BEGIN") }); err != nil {
 		t.Error(err)
 	}
 	addPet(t, db, "cat") // the transaction left open was rolled back
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := db.Alone(ctx, func(*Conn) error { return nil }); !errors.Is(err, context.Canceled) {
+	if err := db.WriteWithoutTx(ctx, func(*Conn) error { return nil }); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }

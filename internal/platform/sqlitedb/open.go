@@ -25,7 +25,7 @@ func Open(ctx context.Context, o Options) (*DB, error) {
 	o = o.withDefaults()
 	db, err := open(ctx, o)
 	if err != nil {
-		return nil, fmt.Errorf("open database %s: %w", o.Path, explain(ctx, err))
+		return nil, fmt.Errorf("open database %s: %w", o.Path, classify(ctx, err))
 	}
 	return db, nil
 }
@@ -101,21 +101,21 @@ func (db *DB) setUpWriter(ctx context.Context, c *Conn) error {
 
 	err := db.setUpJournal(c)
 	if err != nil {
-		return explain(wait, err)
+		return classify(wait, err)
 	}
 	if db.o.Existing {
-		return explain(wait, db.checkSchema(c))
+		return classify(wait, db.checkSchema(c))
 	}
 	if db.o.Setup != nil {
-		return explain(wait, db.setUpForeign(c))
+		return classify(wait, db.setUpForeign(c))
 	}
 	if err := db.checkOwner(c); err != nil {
-		return explain(wait, err)
+		return classify(wait, err)
 	}
 	// Use ctx, since a migration may take longer than BusyTimeout.
 	schema := sqlitemigration.Schema{Migrations: db.o.Migrations, AppID: db.o.AppID}
 	if err := sqlitemigration.Migrate(ctx, c, schema); err != nil {
-		return explain(ctx, err)
+		return classify(ctx, err)
 	}
 	return nil
 }
@@ -225,7 +225,7 @@ func (db *DB) openSnapshot(ctx context.Context) error {
 	// We lack permission to create the -wal and -shm files, for example in another
 	// user's directory. There is no log, so no process is writing, and it is safe to
 	// open the file as immutable.
-	db.bare = true
+	db.immutable = true
 	return db.Read(ctx, db.checkSchema)
 }
 

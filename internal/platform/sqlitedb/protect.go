@@ -52,7 +52,7 @@ type protector struct {
 //
 // Call it once, and only in the process that owns the database.
 func (db *DB) Protect(ctx context.Context, o Protection) error {
-	return db.Alone(ctx, func(c *Conn) error {
+	return db.WriteWithoutTx(ctx, func(c *Conn) error {
 		info, err := os.Stat(db.o.Path)
 		if err != nil {
 			return err
@@ -72,7 +72,7 @@ func (p *protector) adopt(path string, c *Conn) error {
 	if _, err := pragmaInt(c, "schema_version"); err != nil { // the first read creates the log
 		return err
 	}
-	mode, err := texts(c, "PRAGMA journal_mode")
+	mode, err := selectStrings(c, "PRAGMA journal_mode")
 	if err != nil {
 		return err
 	}
@@ -120,9 +120,9 @@ func (db *DB) checkFiles(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	harms, found := p.files.Load().harms()
+	changes, found := p.files.Load().detectTampering()
 	// A write in progress changes the main file and the log, which isn't tampering.
-	ownWrite := len(db.writer) == 0 && harms[shmFile] == unharmed && !anyMoved(harms)
+	ownWrite := len(db.writer) == 0 && changes[shmFile] == intact && !anyMoved(changes)
 	if !found || ownWrite {
 		return nil
 	}
@@ -132,18 +132,18 @@ func (db *DB) checkFiles(ctx context.Context) error {
 }
 
 // errJustVanished is returned if a file vanished while a connection was being opened.
-var errJustHarmed = errors.New("database file has just vanished")
+var errJustVanished = errors.New("database file has just vanished")
 
 // openCheckedReader is like openReader, but verifies that the reader has opened the
 // same files as the writer.
 func (db *DB) openCheckedReader() (*Conn, error) {
 	c, err := db.openReader()
 	if p := db.protector.Load(); p != nil {
-		if harms, _ := p.files.Load().harms(); anyMoved(harms) {
+		if changes, _ := p.files.Load().detectTampering(); anyMoved(changes) {
 			if err == nil {
 				err = c.Close()
 			}
-			return nil, errors.Join(errJustHarmed, err)
+			return nil, errors.Join(errJustVanished, err)
 		}
 	}
 	return c, err
@@ -151,20 +151,20 @@ func (db *DB) openCheckedReader() (*Conn, error) {
 
 // confirmTampering is like fileSet.detectTampering, but ignores changes caused by other
 // programs' checkpoints.
-func (p *protector) confirmedHarms() (harms [3]harm, found bool) {
+func (p *protector) confirmTampering() (changes [3]tampering, found bool) {
 	for {
 		files := p.files.Load()
-		harms, found = files.harms()
-		if !found || anyMoved(harms) || harms[shmFile] != unharmed {
-			return harms, found
+		changes, found = files.detectTampering()
+		if !found || anyMoved(changes) || changes[shmFile] != intact {
+			return changes, found
 		}
-		if checkpointRuns(files.index) {
-			return [3]harm{}, false
+		if checkpointRunning(files.index) {
+			return [3]tampering{}, false
 		}
 		was, now := files.position, files.readPosition()
 		next := files.advance(now, now.restartedSince(was), now.checkpointedSince(was))
 		if next.position == was {
-			return harms, found
+			return changes, found
 		}
 		p.files.Store(next)
 	}
@@ -173,7 +173,7 @@ func (p *protector) confirmedHarms() (harms [3]harm, found bool) {
 // repair rebuilds the files if any was tampered with. c is the write connection. The
 // caller must use the returned connection instead, even after an error.
 func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
-	harms, found := p.confirmedHarms()
+	changes, found := p.confirmTampering()
 	if !found {
 		db.clearFailure(p) // the original file may have been moved back
 		return c, nil
@@ -182,9 +182,9 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 		return c, p.failure
 	}
 	files := p.files.Load()
-	first := slices.IndexFunc(harms[:], func(h harm) bool { return h != unharmed })
-	event := fmt.Sprintf("The database file %s was %s while in use", files.states[first].path, harms[first])
-	r := rebuild{db: db, p: p, harms: harms, path: followLink(db.o.Path), lossy: p.lossy}
+	first := slices.IndexFunc(changes[:], func(h tampering) bool { return h != intact })
+	event := fmt.Sprintf("The database file %s was %s while in use", files.states[first].path, changes[first])
+	r := rebuild{db: db, p: p, changes: changes, path: followLink(db.o.Path), lossy: p.lossy}
 	fresh, err := r.run(context.Background(), c)
 	if err != nil {
 		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries by itself."

@@ -108,14 +108,14 @@ func TestProtect_LosesNothing(t *testing.T) {
 	}
 }
 
-func TestProtect_OrdinaryUseIsNoHarm(t *testing.T) {
+func TestProtect_OrdinaryUseIsNotTampering(t *testing.T) {
 	db, log := protected(t, nil)
 	addPet(t, mustOpen(t, db.o), "of another program")
 	for i := range 70 { // enough writes to trigger several checkpoints
 		addPet(t, db, fmt.Sprint(i))
 	}
 	must(t, os.Chmod(db.Path(), 0o600))
-	must(t, db.Alone(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }))
+	must(t, db.WriteWithoutTx(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }))
 	addPet(t, db, "last")
 	if len(log) > 0 {
 		t.Error(<-log)
@@ -133,7 +133,7 @@ func TestProtect_CheckpointOfAnotherProgram(t *testing.T) {
 		t.Run(script[0], func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db, log := protected(t, nil)
-				must(t, mustOpen(t, db.o).Alone(t.Context(), func(c *Conn) error { return ExecAll(c, script...) }))
+				must(t, mustOpen(t, db.o).WriteWithoutTx(t.Context(), func(c *Conn) error { return ExecAll(c, script...) }))
 				countPets(t, db)
 				if len(log) > 0 {
 					t.Fatal(<-log)
@@ -245,13 +245,13 @@ func TestGuard_TextInDoubleQuotes(t *testing.T) {
 	const query = `SELECT "name" || "'s" FROM pet WHERE name = "rex"`
 	must(t, db.Read(t.Context(), func(c *Conn) error {
 		must(t, Guard(c, func() error {
-			got, err := texts(c, query)
+			got, err := selectStrings(c, query)
 			if fmt.Sprint(got) != "[rex's]" {
 				t.Error(got)
 			}
 			return err
 		}))
-		if _, err := texts(c, query); err == nil {
+		if _, err := selectStrings(c, query); err == nil {
 			t.Error("our own statements may misspell a column")
 		}
 		return nil

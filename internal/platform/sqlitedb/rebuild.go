@@ -18,10 +18,10 @@ const dirMode = 0o770
 // rebuild is one attempt to replace tampered files with a copy made through the write
 // connection. A deleted file remains readable while that connection is open.
 type rebuild struct {
-	db    *DB
-	p     *protector
-	harms [3]harm
-	path  string // of the main file
+	db      *DB
+	p       *protector
+	changes [3]tampering
+	path    string // of the main file
 
 	lossy bool   // the copy may be missing data
 	aside string // where the other program's file was moved, if anywhere
@@ -30,8 +30,8 @@ type rebuild struct {
 // run rebuilds the files, closes old and returns a write connection to the new files.
 // After an error, old is still open.
 func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
-	r.lossy = r.lossy || slices.Contains(r.harms[:], overwritten)
-	if r.harms[shmFile] == overwritten {
+	r.lossy = r.lossy || slices.Contains(r.changes[:], overwritten)
+	if r.changes[shmFile] == overwritten {
 		// Restore the file's size, since accessing a mapping beyond the end of its file
 		// kills the process. SQLite recovers a zeroed index from the log.
 		shm := r.p.files.Load().states[shmFile]
@@ -112,7 +112,7 @@ func (r *rebuild) copy(ctx context.Context, from *Conn, path string) error {
 	}
 	err := r.db.transact(ctx, from, "BEGIN", func(c *Conn) error { return copyInto(ctx, path, c) })
 	if err == nil {
-		err = explain(ctx, verifyCopy(path))
+		err = classify(ctx, verifyCopy(path))
 	}
 	if IsBroken(err) || sqlite.ErrCode(err) == sqlite.ResultIOErrShortRead {
 		r.lossy, err = true, os.Remove(path)
@@ -151,14 +151,14 @@ func verifyCopy(path string) error {
 // install moves the copy into place. It first removes a log that doesn't match the
 // copy, so that SQLite can't apply that log after a crash.
 func (r *rebuild) install(copied string) error {
-	r.harms, _ = r.p.files.Load().harms() // a file may have appeared during the copy
+	r.changes, _ = r.p.files.Load().detectTampering() // a file may have appeared during the copy
 	aside := r.path + ".overwritten"
-	if slices.Contains(r.harms[:], replaced) { // may be the user's only copy, so use a unique name
+	if slices.Contains(r.changes[:], replaced) { // may be the user's only copy, so use a unique name
 		aside = r.path + time.Now().UTC().Format(".replaced-20060102T150405.000Z")
 	}
 	var err error
 	switch {
-	case r.harms[walFile] == replaced:
+	case r.changes[walFile] == replaced:
 		err = os.Rename(r.path+"-wal", aside+"-wal")
 	case r.lossy:
 		err = os.Remove(r.path + "-wal")
@@ -166,7 +166,7 @@ func (r *rebuild) install(copied string) error {
 	if ignoreMissing(err) != nil {
 		return err
 	}
-	if h := r.harms[mainFile]; h == replaced || h == overwritten {
+	if h := r.changes[mainFile]; h == replaced || h == overwritten {
 		if err := os.Rename(r.path, aside); err != nil {
 			return err
 		}

@@ -30,7 +30,7 @@ func Reshape(c *Conn, statements []string, convert Conversion) (dropped int, err
 	if err != nil {
 		return 0, err
 	}
-	script, err := texts(c, `SELECT format('DROP %s "%w"', type, name) FROM sqlite_schema
+	script, err := selectStrings(c, `SELECT format('DROP %s "%w"', type, name) FROM sqlite_schema
 		WHERE type IN ('index', 'trigger') AND sql IS NOT NULL`)
 	if err != nil {
 		return 0, err
@@ -94,16 +94,16 @@ func (convert Conversion) Value(table, column string, old []string) string {
 
 // Tables returns the names of all tables except SQLite's internal ones.
 func Tables(c *Conn) ([]string, error) {
-	return texts(c, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'sqlite_*'")
+	return selectStrings(c, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'sqlite_*'")
 }
 
 // Columns returns the names of a table's columns in lower case, or nil if the table
 // doesn't exist.
 func Columns(c *Conn, table string) ([]string, error) {
-	return texts(c, "SELECT lower(name) FROM pragma_table_info(?1)", table)
+	return selectStrings(c, "SELECT lower(name) FROM pragma_table_info(?1)", table)
 }
 
-func texts(c *Conn, query string, args ...any) (all []string, err error) {
+func selectStrings(c *Conn, query string, args ...any) (all []string, err error) {
 	err = SelectOnce(c, query, func(s *Stmt) error {
 		all = append(all, s.ColumnText(0))
 		return nil

@@ -62,7 +62,7 @@ func (p logPosition) checkpointedSince(was logPosition) bool {
 
 // checkpointRunning reports whether another process holds the checkpoint lock of the
 // index.
-func checkpointRuns(index *os.File) bool {
+func checkpointRunning(index *os.File) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: checkpointLockOffset, Len: 1}
 	return unix.FcntlFlock(index.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
 }

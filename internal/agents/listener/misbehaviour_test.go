@@ -13,11 +13,11 @@ import (
 
 // writeUntilBlocked sends numbered events until the listener stops reading, and returns
 // how many were sent completely.
-func (c *client) writeUntilHeld() (sent int) {
+func (c *client) writeUntilBlocked() (sent int) {
 	c.t.Helper()
 	text := noise(20000)
 	for ; ; sent++ {
-		if err := c.conn.SetWriteDeadline(time.Now().Add(2 * turnTime)); err != nil {
+		if err := c.conn.SetWriteDeadline(time.Now().Add(2 * submitTimeout)); err != nil {
 			c.t.Fatal(err)
 		}
 		if _, err := c.conn.Write(c.framed(c.sealed(fmt.Sprintf("1:a:%d %s", sent, text)))); err != nil {
@@ -29,7 +29,7 @@ func (c *client) writeUntilHeld() (sent int) {
 // TestClaim_PreviousConnectionIsThrottled reconnects an agent while the analysis is
 // behind and its previous connection isn't being read. The agent must be accepted, and
 // its earlier events must arrive first.
-func TestClaim_FormerConnectionIsHeld(t *testing.T) {
+func TestClaim_PreviousConnectionIsThrottled(t *testing.T) {
 	t.Parallel()
 	for name, overtake := range map[string]time.Duration{"living": time.Hour, "silent": time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestClaim_FormerConnectionIsHeld(t *testing.T) {
 			n := start(t, threeKeys, func(n *node, c *Config) { n.gate, c.OvertakeAfter = gate, overtake })
 			former := n.dial("tcp", threeKeys)
 			former.startUp()
-			sent := former.writeUntilHeld()
+			sent := former.writeUntilBlocked()
 			// Half-close only: Close with unread input would reset the connection and
 			// drop unsent data.
 			if err := former.conn.(*net.TCPConn).CloseWrite(); err != nil {
@@ -75,7 +75,7 @@ func TestSend_AgentResetsTheConnection(t *testing.T) {
 		c.send(fmt.Sprintf("1:a:%d%s", i, noise(8000)))
 	}
 	conn := n.l.connections()[0]
-	waitFor(t, "connection that waits", conn.held.Load)
+	waitFor(t, "connection that waits", conn.throttled.Load)
 	c.conn.Close()
 	waitFor(t, "reset", conn.isClosedByPeer)
 	waitFor(t, "end of writing", func() bool { return !conn.isWriting() })
@@ -221,10 +221,10 @@ func TestRun_StopAsksAgentsOnUDP(t *testing.T) {
 // checks that all undelivered events are counted.
 func TestRun_StopCountsWhatIsLost(t *testing.T) {
 	t.Parallel()
-	n := start(t, threeKeys, func(n *node, c *Config) { n.gate, c.StopTimeout = make(chan struct{}), turnTime })
+	n := start(t, threeKeys, func(n *node, c *Config) { n.gate, c.StopTimeout = make(chan struct{}), submitTimeout })
 	c := n.dial("tcp", threeKeys)
 	c.startUp()
-	c.writeUntilHeld()
+	c.writeUntilBlocked()
 	n.stop()
 	s := n.l.Statistics()
 	if s.Lost[Stopped] != s.Events || s.Events == 0 {
@@ -237,7 +237,7 @@ func TestRun_StopCountsWhatIsLost(t *testing.T) {
 
 // TestListener_MisbehavingPeers checks that an agent is served while other connections
 // are slow, silent or send garbage.
-func TestListener_BadCompany(t *testing.T) {
+func TestListener_MisbehavingPeers(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
 	good := n.dial("tcp", line(threeKeys, 2))
@@ -278,7 +278,7 @@ func TestListener_BadCompany(t *testing.T) {
 
 // TestPending_UnreadMessage checks that an unauthenticated connection isn't evicted
 // while it has data that the node hasn't read.
-func TestStrangers_UnreadMessage(t *testing.T) {
+func TestPending_UnreadMessage(t *testing.T) {
 	t.Parallel()
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -299,7 +299,7 @@ func TestStrangers_UnreadMessage(t *testing.T) {
 		c, _ := new(Listener).wrap(tcp, 1)
 		return c, client
 	}
-	s, now := newStrangers(1), time.Now()
+	s, now := newPendingConns(1), time.Now()
 	first, client := accepted()
 	second, _ := accepted()
 	s.tryEnter(first, now)
@@ -307,13 +307,13 @@ func TestStrangers_UnreadMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitFor(t, "message", func() bool { return first.unread() == 1 })
-	if wait := s.tryEnter(second, now.Add(strangerGrace)); wait != busyPause || first.out.closed {
+	if wait := s.tryEnter(second, now.Add(evictionGrace)); wait != busyPause || first.out.closed {
 		t.Errorf("wait for %v, want %v; the first one is closed: %v", wait, busyPause, first.out.closed)
 	}
 	if _, err := first.tcp.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	if wait := s.tryEnter(second, now.Add(2*strangerGrace)); wait != 0 || !first.out.closed {
+	if wait := s.tryEnter(second, now.Add(2*evictionGrace)); wait != 0 || !first.out.closed {
 		t.Errorf("wait for %v, want none; the first one is closed: %v", wait, first.out.closed)
 	}
 }

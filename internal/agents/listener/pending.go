@@ -11,11 +11,11 @@ import (
 
 // evictionGrace is how long a new connection is safe from eviction. A busy node may
 // need that long to read its start-up message.
-const strangerGrace = 2 * time.Second
+const evictionGrace = 2 * time.Second
 
 // pendingConns limits the connections that haven't authenticated yet. There is no limit
 // per address, because a whole site may share one.
-type strangers struct {
+type pendingConns struct {
 	limit int
 
 	mu    sync.Mutex
@@ -23,18 +23,18 @@ type strangers struct {
 	freed chan struct{}
 }
 
-type stranger struct {
+type pendingConn struct {
 	conn  *conn
 	since time.Time
 }
 
-func newStrangers(limit int) *strangers {
-	return &strangers{limit: limit, list: list.New(), freed: make(chan struct{}, 1)}
+func newPendingConns(limit int) *pendingConns {
+	return &pendingConns{limit: limit, list: list.New(), freed: make(chan struct{}, 1)}
 }
 
 // enter adds a connection. At the limit it waits for a free slot, evicting the oldest
 // connection once its evictionGrace is over. It returns false if ctx ends first.
-func (s *strangers) enter(ctx context.Context, c *conn) bool {
+func (s *pendingConns) enter(ctx context.Context, c *conn) bool {
 	for {
 		wait := s.tryEnter(c, time.Now())
 		if wait <= 0 {
@@ -58,13 +58,13 @@ const busyPause = 10 * time.Millisecond
 
 // tryEnter adds a connection and returns 0, or returns how long to wait before
 // retrying.
-func (s *strangers) tryEnter(c *conn, now time.Time) time.Duration {
+func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.list.Len() >= s.limit {
 		oldest := s.list.Front()
-		first := oldest.Value.(stranger)
-		if wait := first.since.Add(strangerGrace).Sub(now); wait > 0 {
+		first := oldest.Value.(pendingConn)
+		if wait := first.since.Add(evictionGrace).Sub(now); wait > 0 {
 			return wait
 		}
 		if first.conn.unread() > 0 {
@@ -72,44 +72,44 @@ func (s *strangers) tryEnter(c *conn, now time.Time) time.Duration {
 			return busyPause
 		}
 		s.list.Remove(oldest)
-		first.conn.place = nil
-		first.conn.cut()
+		first.conn.pendingEntry = nil
+		first.conn.closeNow()
 	}
-	c.place = s.list.PushBack(stranger{c, now})
+	c.pendingEntry = s.list.PushBack(pendingConn{c, now})
 	return 0
 }
 
 // renewLocked restarts the timeout of a connection whose data we haven't read yet.
-func (s *strangers) renewLocked(e *list.Element, now time.Time) {
-	e.Value = stranger{e.Value.(stranger).conn, now}
+func (s *pendingConns) renewLocked(e *list.Element, now time.Time) {
+	e.Value = pendingConn{e.Value.(pendingConn).conn, now}
 	s.list.MoveToBack(e)
 }
 
 // leave removes a connection that has authenticated or ended.
-func (s *strangers) leave(c *conn) {
+func (s *pendingConns) leave(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c.place == nil {
+	if c.pendingEntry == nil {
 		return
 	}
-	s.list.Remove(c.place)
-	c.place = nil
+	s.list.Remove(c.pendingEntry)
+	c.pendingEntry = nil
 	wakeup.Notify(s.freed)
 }
 
 // closeIdle closes the connections opened before the given time, except those with
 // unread data.
-func (s *strangers) cutSilent(before time.Time) {
+func (s *pendingConns) closeIdle(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for e := s.list.Front(); e != nil && e.Value.(stranger).since.Before(before); e = s.list.Front() {
-		c := e.Value.(stranger).conn
+	for e := s.list.Front(); e != nil && e.Value.(pendingConn).since.Before(before); e = s.list.Front() {
+		c := e.Value.(pendingConn).conn
 		if c.unread() > 0 {
 			s.renewLocked(e, time.Now())
 			continue
 		}
 		s.list.Remove(e)
-		c.place = nil
-		c.cut()
+		c.pendingEntry = nil
+		c.closeNow()
 	}
 }

@@ -12,12 +12,12 @@ import (
 // prepared returns the number of prepared statements cached on c.
 func prepared(c *Conn) int { return reflect.ValueOf(c).Elem().FieldByName("stmts").Len() }
 
-func TestRecent(t *testing.T) {
+func TestStmtCache(t *testing.T) {
 	o := testOptions(t)
 	o.Readers = 1
 	db := mustOpen(t, o)
 	addPet(t, db, "cat")
-	var r Recent
+	var r StmtCache
 	read := func(ctx context.Context, query string, args ...any) (got string, kept int, err error) {
 		err = db.Read(ctx, func(c *Conn) error {
 			err := r.Select(c, query, func(s *Stmt) error { got += s.ColumnText(0); return nil }, args...)
@@ -26,16 +26,16 @@ func TestRecent(t *testing.T) {
 		})
 		return got, kept, err
 	}
-	most := recentStatements - 1
+	most := maxCachedStmts - 1
 	for range 2 { // measure how many statements BEGIN and COMMIT add to the cache
 		_, kept, err := read(t.Context(), "SELECT 'first'")
 		if err != nil {
 			t.Fatal(err)
 		}
-		most = recentStatements - 1 + kept
+		most = maxCachedStmts - 1 + kept
 	}
 	for round := range 3 {
-		for i := range 2*recentStatements + round {
+		for i := range 2*maxCachedStmts + round {
 			want := fmt.Sprintf("%d cat", i)
 			got, kept, err := read(t.Context(), fmt.Sprintf("SELECT '%d ' || name FROM pet WHERE name = ?", i), "cat")
 			if got != want || err != nil || kept > most {
@@ -48,14 +48,14 @@ func TestRecent(t *testing.T) {
 		}
 	}
 	t.Run("statements that fail", func(t *testing.T) {
-		for i := range 2 * recentStatements {
+		for i := range 2 * maxCachedStmts {
 			if _, kept, err := read(t.Context(), fmt.Sprintf("SELECT nothing%d", i)); err == nil || kept > most {
 				t.Fatalf("%v, %d statements kept", err, kept)
 			}
 		}
 	})
 	t.Run("long ones are not kept", func(t *testing.T) {
-		long := strings.Repeat("x", recentBytes)
+		long := strings.Repeat("x", maxCachedBytes)
 		_, before, _ := read(t.Context(), "SELECT 1")
 		for _, c := range [][]any{{"SELECT '" + long + "'"}, {"SELECT ?", long}, {"SELECT ?", []byte(long)}} {
 			got, kept, err := read(t.Context(), c[0].(string), c[1:]...)
@@ -75,7 +75,7 @@ func TestRecent(t *testing.T) {
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v", err)
 		}
-		for i := range 2 * recentStatements {
+		for i := range 2 * maxCachedStmts {
 			if got, kept, err := read(t.Context(), fmt.Sprintf("SELECT %d", i)); got != fmt.Sprint(i) || err != nil || kept > most {
 				t.Fatalf("afterwards: %q, %v, %d statements kept", got, err, kept)
 			}
@@ -83,10 +83,10 @@ func TestRecent(t *testing.T) {
 	})
 }
 
-func TestRecent_AfterAChangeOfTheSchema(t *testing.T) {
+func TestStmtCache_AfterSchemaChange(t *testing.T) {
 	db := mustOpen(t, testOptions(t))
 	addPet(t, db, "cat")
-	var r Recent
+	var r StmtCache
 	for _, change := range []string{"", "ALTER TABLE pet ADD COLUMN colour TEXT"} {
 		if change != "" {
 			if err := db.Write(t.Context(), func(c *Conn) error { return Exec(c, change) }); err != nil {
@@ -109,8 +109,8 @@ func TestRecent_AfterAChangeOfTheSchema(t *testing.T) {
 
 func TestAppendColumn(t *testing.T) {
 	db := mustOpen(t, testOptions(t))
-	for _, size := range []int{-1, 0, 1, usualText - 1, usualText, usualText + 1, 5000} {
-		for _, dst := range [][]byte{nil, []byte("before"), make([]byte, 0, usualText), make([]byte, 7, 4000)} {
+	for _, size := range []int{-1, 0, 1, typicalTextSize - 1, typicalTextSize, typicalTextSize + 1, 5000} {
+		for _, dst := range [][]byte{nil, []byte("before"), make([]byte, 0, typicalTextSize), make([]byte, 7, 4000)} {
 			var value any // NULL
 			want := string(dst)
 			if size >= 0 {
