@@ -10,18 +10,18 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// Agent is one agent. New makes it, Run connects it; events may be given to it at
-// any time.
+// Agent is a simulated agent. Create it with New and connect it with Run. Events may be
+// offered at any time.
 type Agent struct {
 	c       Config
 	key     *envelope.Key
 	out     outbox
-	counter envelope.Counter // of the goroutine that sends
+	counter envelope.Counter // owned by the sending goroutine
 	shared  atomic.Pointer[sharedSums]
 
-	// Run has these.
-	started   bool      // "Agent started" was sent
-	keepalive time.Time // when the next one is due
+	// The fields below are owned by Run.
+	started   bool      // the "Agent started" event has been sent
+	keepalive time.Time // when the next keep-alive is due
 }
 
 // New returns an agent that isn't connected yet. The error is ErrConfig.
@@ -32,8 +32,8 @@ func New(c Config) (*Agent, error) {
 	}
 	a := &Agent{
 		c: c, key: envelope.NewKey(c.Key.Text, c.Key.Name, c.Key.Secret),
-		// Agents keep their counter in a file. Seconds are higher than those of any
-		// earlier run, too, for nodes that check it.
+		// Real agents persist their counter in a file. Starting at the Unix time also
+		// keeps it above that of earlier runs, for nodes that verify counters.
 		counter: envelope.Counter{Global: uint32(time.Now().Unix())},
 	}
 	a.out.limit = c.Buffer
@@ -41,38 +41,38 @@ func New(c Config) (*Agent, error) {
 	return a, nil
 }
 
-// Offer puts an event such as "1:/var/log/syslog:TEXT" into the buffer. It returns
-// false if the buffer is full or the event longer than envelope.MaxMessage.
+// Offer queues an event such as "1:/var/log/syslog:TEXT". It returns false if the
+// buffer is full, or if the event is empty or longer than envelope.MaxMessage.
 //
-// Events are sent in their order, and an event is considered sent when the
-// connection has taken all of it: agents get no acknowledgement of events.
+// Events are sent in order. The protocol doesn't acknowledge events, so an event counts
+// as sent once it is completely written to the connection.
 func (a *Agent) Offer(event []byte) bool {
 	return len(event) > 0 && len(event) <= envelope.MaxMessage && a.out.add(event, 0)
 }
 
-// OfferSealed is Offer for an event that envelope.Key.SealAs has encrypted without
-// an id. With AES all agents that share a secret can send the same sealed events,
-// which makes measurements cheap.
+// OfferSealed is like Offer for an event already encrypted by envelope.Key.SealAs
+// without an id. With AES, agents that share a secret can all send the same sealed
+// events, which makes load generation cheap (see BenchmarkFrame).
 func (a *Agent) OfferSealed(event []byte) bool {
 	return len(event) > 0 && len(event) <= envelope.MaxSize && a.out.add(event, sealedMark)
 }
 
-// Waiting returns the number of events that aren't considered sent.
+// Waiting returns the number of queued events that haven't been sent yet.
 func (a *Agent) Waiting() int {
 	a.out.mu.Lock()
 	defer a.out.mu.Unlock()
 	return a.out.waiting
 }
 
-// Reconnect has the agent end its connection and make a new one.
+// Reconnect makes the agent close its connection and open a new one.
 func (a *Agent) Reconnect() { a.out.end(reconnect) }
 
-// ErrRefused is returned to a Watcher if the node's answer to the start-up is no
-// acknowledgement.
+// ErrRefused is passed to a Watcher if the node answers the start-up message with
+// anything but an ack.
 var ErrRefused = errors.New("the node refuses the agent")
 
-// Run keeps the agent connected until ctx ends. It then sends what is in the buffer,
-// for at most Config.LeaveTime, and tells the node that it leaves.
+// Run keeps the agent connected until ctx ends. It then sends the queued events, for at
+// most Config.LeaveTime, followed by a shutdown message.
 func (a *Agent) Run(ctx context.Context) {
 	for at, failed := 0, 0; ctx.Err() == nil; {
 		server := a.c.Servers[at]
@@ -89,8 +89,8 @@ func (a *Agent) Run(ctx context.Context) {
 		} else if ctx.Err() == nil {
 			a.c.Watcher.Refused(server, err)
 		}
-		// A cut right after the start-up counts as a failure, so that nobody is
-		// besieged.
+		// A disconnect right after the start-up also counts as a failure, so that the
+		// agent doesn't reconnect in a tight loop.
 		if failed++; failed == a.c.Retries {
 			at, failed = (at+1)%len(a.c.Servers), 0
 		}
@@ -107,7 +107,7 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// connect makes a connection on which the node has acknowledged the start-up.
+// connect dials server and completes the start-up handshake.
 func (a *Agent) connect(ctx context.Context, server Server) (*link, error) {
 	network := "tcp"
 	if server.UDP {
@@ -118,7 +118,7 @@ func (a *Agent) connect(ctx context.Context, server Server) (*link, error) {
 		return nil, err
 	}
 	l := &link{a: a, conn: conn, udp: server.UDP}
-	// The end of ctx interrupts the handshake.
+	// Interrupt the handshake when ctx ends.
 	unhook := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	err = l.handshake(a.c.AckTimeout)
 	if !unhook() && err == nil {
@@ -131,8 +131,7 @@ func (a *Agent) connect(ctx context.Context, server Server) (*link, error) {
 	return l, nil
 }
 
-// handshake sends the start-up and waits for exactly one message, which must be the
-// acknowledgement.
+// handshake sends the start-up message and reads one reply, which must be an ack.
 func (l *link) handshake(timeout time.Duration) error {
 	if err := l.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
@@ -149,8 +148,8 @@ func (l *link) handshake(timeout time.Duration) error {
 	return errors.Join(err, l.conn.SetDeadline(time.Time{}))
 }
 
-// serve uses a connection until it ends. The error says why, and is nil if the agent
-// wanted it.
+// serve runs a connection until it ends, and returns the cause. The error is nil if the
+// agent closed the connection deliberately.
 func (a *Agent) serve(ctx context.Context, l *link) error {
 	if !a.started {
 		a.started = true
@@ -168,7 +167,7 @@ func (a *Agent) serve(ctx context.Context, l *link) error {
 	unhook()
 	a.keepalive = l.stopKeepalives()
 	how := a.out.close()
-	_ = l.conn.Close() // interrupts a write that the node doesn't take
+	_ = l.conn.Close() // interrupts a blocked write
 	l.tasks.Wait()
 	if how == restart {
 		a.started, a.keepalive = false, time.Time{}

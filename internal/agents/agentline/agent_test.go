@@ -17,7 +17,7 @@ const (
 	system  = "#!-Linux |web-01 |6.1.0-20-amd64 |#1 SMP PREEMPT_DYNAMIC Debian 6.1.85-1 (2024-04-11) |x86_64 [Debian GNU/Linux|debian: 12 (bookworm)] - Wazuh v4.7.5"
 )
 
-// A shared configuration, its MD5 sum and that of the agent.conf in it.
+// A sample merged.mg, its MD5 sum, and the sum of the agent.conf inside it.
 const (
 	merged    = "#default\n!35 ar.conf\nrestart-wazuh0 - restart-wazuh - 0\n!31 agent.conf\n<agent_config>\n</agent_config>\n"
 	mergedSum = "c0d164d9c6ab80ae3d98c24bc7e8d831"
@@ -59,7 +59,8 @@ func TestAgent_StartsAndTakesTheSharedConfiguration(t *testing.T) {
 
 func event(i int) string { return fmt.Sprintf("1:/var/log/syslog:event %d", i) }
 
-// events returns the numbers of the events that come until the connection ends.
+// events reads up to limit events, or until the connection ends, and returns their
+// numbers.
 func (n *node) events(most int) (numbers []int) {
 	n.t.Helper()
 	for len(numbers) < most {
@@ -75,8 +76,8 @@ func (n *node) events(most int) (numbers []int) {
 	return numbers
 }
 
-// An agent whose node stops goes on at the next one, without losing or repeating an
-// event.
+// TestAgent_ChangesNodeWithoutLosingEvents checks that an agent fails over to the next
+// node without losing or repeating an event.
 func TestAgent_ChangesNodeWithoutLosingEvents(t *testing.T) {
 	const half = 1500
 	first, second := newNode(t, false), newNode(t, false)
@@ -109,13 +110,14 @@ func TestAgent_ChangesNodeWithoutLosingEvents(t *testing.T) {
 	}
 }
 
-// Events on a connection that breaks are considered sent if it took them, and no
-// others. These are more than the buffers of a connection hold.
+// TestAgent_KnowsWhatItSent checks that, after a broken connection, the agent resumes
+// with the first event that it hadn't written. It queues more data than the socket
+// buffers hold.
 func TestAgent_KnowsWhatItSent(t *testing.T) {
 	first, second := newNode(t, false), newNode(t, false)
 	w := newWatched()
 	a, _ := run(t, Config{Servers: []Server{first.server(), second.server()}, Retries: 1, Watcher: w})
-	noise := make([]byte, 60_000) // which doesn't compress
+	noise := make([]byte, 60_000) // random bytes don't compress
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
 	for i := range 250 {
 		if !a.Offer(append([]byte(event(i)+" "), noise...)) {
@@ -125,7 +127,7 @@ func TestAgent_KnowsWhatItSent(t *testing.T) {
 	first.accept()
 	first.events(10)
 	_ = first.tcp.Close()
-	_ = first.conn.SetLinger(0) // what the agent sent is lost, as when a node is killed
+	_ = first.conn.SetLinger(0) // reset the connection, as if the node were killed
 	_ = first.conn.Close()
 	second.accept()
 	if next, sent := second.events(1)[0], <-w.cut; next != sent || sent < 10 {
@@ -155,7 +157,8 @@ func TestAgent_Requests(t *testing.T) {
 	}
 }
 
-// A restart is a shutdown, a new connection and a new report of the start.
+// TestAgent_Restarts checks that a restart command causes a shutdown message, a new
+// connection and a new "Agent started" event.
 func TestAgent_Restarts(t *testing.T) {
 	n := newNode(t, false)
 	run(t, Config{Servers: []Server{n.server()}})

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// BenchmarkFrame measures what an event costs the agent: encrypted for this agent, or
-// beforehand for all that share a secret.
+// BenchmarkFrame compares the cost of encrypting each event with that of sending a
+// pre-encrypted one.
 func BenchmarkFrame(b *testing.B) {
 	a, err := New(Config{Key: testKey, Servers: []Server{{Address: "127.0.0.1:1"}}})
 	if err != nil {

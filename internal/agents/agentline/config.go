@@ -1,9 +1,9 @@
-// Package agentline is an agent's end of the line to a node. It behaves like an
-// agent of 4.7.5: it connects over TCP or UDP, says that it started, keeps itself
-// alive, takes the shared configuration, answers requests, sends events from a
-// buffer, and after a cut goes on at the next server.
+// Package agentline implements the agent's side of the protocol, behaving like a Wazuh
+// 4.7.5 agent. It connects over TCP or UDP, announces its start, sends keep-alives and
+// queued events, receives the shared configuration, answers requests, and fails over to
+// the next server.
 //
-// Simulations, measurements and tests use it; it reads no logs.
+// It is used by simulations, benchmarks and tests, and doesn't collect logs.
 package agentline
 
 import (
@@ -17,57 +17,58 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Config describes one agent. Only Key and Servers are needed; the zero values of
-// the others are those of an agent as it is installed.
+// Config describes one agent. Only Key and Servers are required; the other fields
+// default to the settings of a newly installed agent.
 type Config struct {
 	Key     agent.Key
-	Servers []Server // tried in this order; behind a load balancer there is one
+	Servers []Server // tried in order; just one if there is a load balancer
 	Cipher  envelope.Cipher
 
-	Version string   // "v4.7.5"
-	System  string   // as keep-alives describe it; empty for a Debian 12 with the agent's name
-	Labels  []string // lines of keep-alives: "site":berlin
+	Version string   // default "v4.7.5"
+	System  string   // OS description in keep-alives; default Debian 12 with the agent's name
+	Labels  []string // label lines in keep-alives, such as "site":berlin
 
-	NotifyTime    time.Duration // between two keep-alives; 10 s
-	Silence       time.Duration // without a message of the node until the agent connects again; 60 s
-	AckTimeout    time.Duration // for the answer to the start-up; 60 s
-	Retries       int           // failed attempts until the next server's turn; 5
-	RetryInterval time.Duration // between two attempts; 10 s
-	LeaveTime     time.Duration // to send what is in the buffer at the end; 5 s
+	NotifyTime    time.Duration // interval between keep-alives; default 10 s
+	Silence       time.Duration // reconnect if the node sends nothing for this long; default 60 s
+	AckTimeout    time.Duration // wait for the start-up's ack; default 60 s
+	Retries       int           // failed attempts before trying the next server; default 5
+	RetryInterval time.Duration // delay between attempts; default 10 s
+	LeaveTime     time.Duration // time to send queued events at shutdown; default 5 s
 
-	Buffer int // events that wait for the connection; 5000
+	Buffer int // maximum number of queued events; default 5000
 
-	// Answer answers requests, such as "agent" with "getconfig client". If it is nil
-	// or returns "", the agent answers like one whose modules don't run.
+	// Answer returns the reply to a request, such as target "agent" with text
+	// "getconfig client". If Answer is nil or returns "", the agent replies as if its
+	// modules weren't running.
 	Answer func(target, text string) string
 
-	Dialer  *net.Dialer // nil for one with a timeout of 10 s
+	Dialer  *net.Dialer // default: a 10 s timeout
 	Watcher Watcher     // may be nil
 }
 
-// Server is where a node listens for agents, HOST:PORT.
+// Server is a node's address for agents, as HOST:PORT.
 type Server struct {
 	Address string
 	UDP     bool
 }
 
-// Watcher is told what happens to an agent. Its methods must return at once; they
-// are called from several goroutines.
+// Watcher observes an agent. Its methods are called from several goroutines and must
+// not block.
 type Watcher interface {
 	// Connected is called when a node has acknowledged the start-up.
 	Connected(server Server, took time.Duration)
 	// Refused is called when an attempt to connect has failed.
 	Refused(server Server, err error)
-	// Disconnected is called at the end of each connection; err says why it ended
-	// and is nil if the agent wanted it.
+	// Disconnected is called when a connection ends. err is the cause, or nil if the
+	// agent closed the connection deliberately.
 	Disconnected(err error)
-	// Sent is called when further events are considered sent.
+	// Sent is called with the number of events just written to the connection.
 	Sent(events int)
 	// Acknowledged is called when a node has answered a keep-alive.
 	Acknowledged(took time.Duration)
 }
 
-// ErrConfig is returned if a Config makes no sense.
+// ErrConfig is returned for an invalid Config.
 var ErrConfig = errors.New("cannot be an agent")
 
 func (c Config) withDefaults() (Config, error) {
@@ -97,8 +98,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// Unwatched is a Watcher that ignores everything. Watchers embed it for what they
-// don't need.
+// NopWatcher is a Watcher that does nothing. Embed it to implement only some of the
+// methods.
 type Unwatched struct{}
 
 // Connected does nothing.

@@ -8,10 +8,10 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// ack acknowledges a start-up or a keep-alive.
+// ack is the node's reply to a start-up or keep-alive.
 const ack = "agent ack "
 
-// handle does what a message of the node asks for.
+// handle processes one message from the node.
 func (l *link) handle(m envelope.Message) error {
 	text, control := m.IsControl()
 	if !control {
@@ -42,15 +42,15 @@ func (l *link) handle(m envelope.Message) error {
 			l.a.out.end(restart)
 		}
 	}
-	return nil // anything else is for modules that don't run
+	return nil // other commands are for modules that we don't simulate
 }
 
-// answer answers "COUNTER TARGET TEXT".
+// answer replies to a request of the form "COUNTER TARGET TEXT".
 func (l *link) answer(request string) {
 	counter, request, _ := strings.Cut(request, " ")
 	target, text, _ := strings.Cut(request, " ")
 	if target == "ack" && text == "" {
-		return // of an answer over UDP
+		return // the node acknowledges an answer that we sent over UDP
 	}
 	if l.udp {
 		l.a.out.say([]byte("#!-req " + counter + " ack"))
@@ -68,7 +68,7 @@ func (l *link) answer(request string) {
 	}
 }
 
-// answerAlone answers like an agent whose modules don't run.
+// defaultAnswer returns the reply of an agent whose modules aren't running.
 func answerAlone(target, text string) string {
 	switch {
 	case target == "com" && (text == "restart" || strings.HasPrefix(text, "lock_restart ")):

@@ -6,8 +6,8 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// FuzzHandle checks that an agent survives whatever an authenticated node sends, and
-// keeps a bounded part of it.
+// FuzzHandle checks that no message from an authenticated node makes the agent fail or
+// buffer unbounded data.
 func FuzzHandle(f *testing.F) {
 	f.Add("#!-up file "+mergedSum+" merged.mg\n", merged, "#!-close file ")
 	f.Add("#!-req 1 agent getstate", "#!-req", "#!-req  ")

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// startKeepalives sends the first keep-alive when it is due, and then one every
+// startKeepalives schedules the first keep-alive for due, and further ones every
 // Config.NotifyTime.
 func (l *link) startKeepalives(due time.Time) {
 	l.mu.Lock()
@@ -15,7 +15,7 @@ func (l *link) startKeepalives(due time.Time) {
 	l.timer = time.AfterFunc(time.Until(due), l.keepAlive)
 }
 
-// stopKeepalives returns when the next keep-alive would have been due.
+// stopKeepalives stops the timer and returns when the next keep-alive was due.
 func (l *link) stopKeepalives() time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -24,7 +24,7 @@ func (l *link) stopKeepalives() time.Time {
 	return l.due
 }
 
-// keepAlive runs when a keep-alive is due.
+// keepAlive queues a keep-alive and schedules the next one.
 func (l *link) keepAlive() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -40,7 +40,7 @@ func (l *link) keepAlive() {
 	l.a.out.say(l.a.keepaliveText(l.conn.LocalAddr()))
 }
 
-// keepaliveText describes the agent as it is.
+// keepaliveText builds a keep-alive message from the agent's current state.
 func (a *Agent) keepaliveText(own net.Addr) []byte {
 	var b strings.Builder
 	sums := a.shared.Load()

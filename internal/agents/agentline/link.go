@@ -19,32 +19,31 @@ type link struct {
 	a     *Agent
 	conn  net.Conn
 	udp   bool
-	tasks sync.WaitGroup // the goroutine that sends
-	push  *push          // the file that the node sends; of the goroutine that reads
+	tasks sync.WaitGroup // tracks the sending goroutine
+	push  *push          // the file being received; owned by the reading goroutine
 
-	keepaliveAt atomic.Int64 // when the last one was sent, in Unix nanoseconds; 0 if acknowledged
+	keepaliveAt atomic.Int64 // when the last keep-alive was sent, in Unix nanoseconds; 0 once acknowledged
 
 	mu      sync.Mutex
-	leaving bool        // the deadline for reading is the last one
-	timer   *time.Timer // of the next keep-alive; nil before and after
-	due     time.Time   // of the next keep-alive
+	leaving bool        // the final read deadline is set and must not be extended
+	timer   *time.Timer // fires the next keep-alive; nil while keep-alives are stopped
+	due     time.Time   // when the next keep-alive is due
 }
 
 const (
 	frameHeader = 4
-	// batchSize is how much is written at once, unless one event is longer.
+	// batchSize is the number of bytes after which a batch of events is written.
 	batchSize = 32 << 10
 )
 
-// room holds the buffers of one write or read.
+// scratch holds the reusable buffers for one write or read.
 type room struct {
 	wire   []byte
 	ends   []sentEvent
 	opener envelope.Opener
 }
 
-// sentEvent tells where the frame of an event ends in a write, and its record in the
-// outbox.
+// sentEvent holds the end offsets of an event in the write buffer and in the outbox.
 type sentEvent struct{ wire, record int }
 
 var (
@@ -52,7 +51,8 @@ var (
 	readRooms  = sync.Pool{New: func() any { return &room{wire: make([]byte, envelope.MaxSize)} }}
 )
 
-// appendFrame appends a message to the node as it goes on the wire.
+// appendFrame appends the wire form of a message to dst. If sealed is true, the message
+// is already encrypted.
 func (l *link) appendFrame(dst, message []byte, sealed bool) ([]byte, error) {
 	start := len(dst)
 	if !l.udp {
@@ -89,8 +89,8 @@ func (l *link) write(message []byte) error {
 	return err
 }
 
-// send sends what waits in the outbox, until nothing does. An error closes the
-// connection, which the goroutine that reads notices.
+// send writes messages from the outbox until it is empty. On an error it closes the
+// connection, which the reading goroutine notices.
 func (l *link) send() {
 	for {
 		w, ok := l.a.out.next(l)
@@ -114,8 +114,8 @@ func (l *link) send() {
 	}
 }
 
-// writeEvents sends the first of these records. Those whose frames the connection has
-// taken are considered sent, even if it fails at a later one.
+// writeEvents writes one batch from the start of records. Completely written events
+// count as sent, even if the write then fails.
 func (l *link) writeEvents(records []byte) error {
 	r := writeRooms.Get().(*room)
 	defer writeRooms.Put(r)
@@ -130,7 +130,7 @@ func (l *link) writeEvents(records []byte) error {
 		}
 		r.ends = append(r.ends, sentEvent{len(r.wire), len(records) - len(rest)})
 		if l.udp {
-			break // one message a datagram
+			break // one message per datagram
 		}
 	}
 	n, err := l.conn.Write(r.wire)
@@ -145,11 +145,11 @@ func (l *link) writeEvents(records []byte) error {
 	return err
 }
 
-// takeLeave ends the connection from the agent's side. Over TCP the node closes it
-// when it has read everything.
+// disconnect closes the agent's side of the connection. Over TCP, the node closes its
+// side once it has read everything.
 func (l *link) takeLeave(how leave) {
 	if how != reconnect {
-		_ = l.write([]byte("#!-agent shutdown ")) // a node that is gone needs none
+		_ = l.write([]byte("#!-agent shutdown ")) // an error means that the node is already gone
 	}
 	l.limitReading()
 	if tcp, ok := l.conn.(*net.TCPConn); !ok || tcp.CloseWrite() != nil {
@@ -157,7 +157,8 @@ func (l *link) takeLeave(how leave) {
 	}
 }
 
-// limitReading lets the node take at most Config.LeaveTime to close the connection.
+// limitReading sets a final read deadline that gives the node Config.LeaveTime to close
+// the connection.
 func (l *link) limitReading() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -167,7 +168,8 @@ func (l *link) limitReading() {
 	}
 }
 
-// awaitMessage lets the node be silent for Config.Silence from now on.
+// extendDeadline sets the read deadline to Config.Silence from now, unless the agent is
+// disconnecting.
 func (l *link) awaitMessage() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,10 +178,10 @@ func (l *link) awaitMessage() {
 	}
 }
 
-// ErrClosed is returned to a Watcher if the node closed the connection.
+// ErrClosed is passed to a Watcher if the node closed the connection.
 var ErrClosed = errors.New("the node closed the connection")
 
-// read handles what the node sends until the connection ends.
+// read handles messages from the node until the connection ends.
 func (l *link) read() error {
 	for {
 		l.awaitMessage()
@@ -189,7 +191,7 @@ func (l *link) read() error {
 	}
 }
 
-// receive reads one message and has it handled.
+// receive reads and decrypts one message and passes it to handle.
 func (l *link) receive(handle func(envelope.Message) error) error {
 	var header [frameHeader]byte
 	if !l.udp {
@@ -226,7 +228,7 @@ func closedBy(err error) error {
 	return err
 }
 
-// receiveDatagram waits for a datagram. Unlike Read it needs no buffer while it waits.
+// receiveDatagram waits for a datagram and reads it into r.
 func receiveDatagram(conn net.Conn, r *room) (size int, err error) {
 	raw, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {

@@ -15,17 +15,17 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// patience is how long a test waits for a message until it fails.
+// testTimeout is how long a test waits for a message before it fails.
 const patience = 30 * time.Second
 
 var testKey = agent.Key{ID: 7, Text: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret("0f1e2d3c4b5a6978")}
 
-// node is the other end of the line: it accepts one connection after the other.
+// node is a fake node that accepts one connection at a time.
 type node struct {
 	t      *testing.T
 	tcp    *net.TCPListener
 	udp    *net.UDPConn
-	remote net.Addr // of the agent over UDP
+	remote net.Addr // the agent's UDP address
 
 	conn *net.TCPConn
 	key  *envelope.Key
@@ -67,7 +67,7 @@ func (n *node) server() Server {
 	return Server{n.tcp.Addr().String(), false}
 }
 
-// accept takes the next connection and acknowledges the start-up.
+// accept accepts the next connection and acknowledges its start-up message.
 func (n *node) accept() {
 	n.t.Helper()
 	if n.tcp != nil {
@@ -82,7 +82,7 @@ func (n *node) accept() {
 	n.say("#!-agent ack ")
 }
 
-// hear returns the next message of the agent; "" if it has closed the connection.
+// receive returns the agent's next message, or "" if it has closed the connection.
 func (n *node) hear() string {
 	n.t.Helper()
 	wire := make([]byte, envelope.MaxSize)
@@ -140,12 +140,12 @@ func (n *node) say(message string) {
 	}
 }
 
-// watched is a Watcher that keeps what it is told.
+// recordingWatcher is a Watcher that records its calls.
 type watched struct {
 	Unwatched
 	refused chan error
 	sent    atomic.Int64
-	cut     chan int // events sent until the end of each connection
+	cut     chan int // receives the total of sent events at each disconnect
 }
 
 func newWatched() *watched { return &watched{refused: make(chan error, 100), cut: make(chan int, 100)} }
@@ -154,7 +154,7 @@ func (w *watched) Refused(_ Server, err error) { w.refused <- err }
 func (w *watched) Sent(events int)             { w.sent.Add(int64(events)) }
 func (w *watched) Disconnected(error)          { w.cut <- int(w.sent.Load()) }
 
-// run starts an agent with short intervals. stop ends it and waits for it.
+// run starts an agent with short intervals. stop shuts it down and waits for it.
 func run(t *testing.T, c Config) (a *Agent, stop func()) {
 	t.Helper()
 	c.Key, c.RetryInterval, c.LeaveTime = testKey, time.Millisecond, 200*time.Millisecond

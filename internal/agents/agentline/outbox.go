@@ -5,41 +5,41 @@ import (
 	"sync"
 )
 
-// outbox holds what waits to be sent: control messages, then events. Any goroutine
-// adds; the one goroutine that sends takes.
+// outbox queues outgoing messages; control messages go before events. Any goroutine may
+// add messages, and a single sending goroutine removes them.
 type outbox struct {
 	mu       sync.Mutex
-	link     *link // nil while there is no connection
-	sending  bool  // a goroutine sends on link, or nothing more may be sent on it
+	link     *link // nil while disconnected
+	sending  bool  // a sending goroutine is running, or has finished with link for good
 	leave    leave
-	control  [][]byte // for this connection
-	incoming []byte   // events, as records of a length and the message
-	waiting  int      // events that aren't considered sent
-	limit    int      // of waiting
+	control  [][]byte // dropped when the connection ends
+	incoming []byte   // queued events, as length-prefixed records
+	waiting  int      // number of unsent events
+	limit    int      // maximum for waiting
 
-	// The goroutine that sends has these.
+	// The fields below are owned by the sending goroutine.
 	outgoing []byte // records taken from incoming
-	done     int    // bytes of outgoing that are sent
+	done     int    // bytes of outgoing already sent
 }
 
-// leave says how the agent ends a connection.
+// closeMode says how the agent ends a connection.
 type leave int
 
 const (
 	stay      leave = iota
-	reconnect       // at once; events wait for the next connection
-	restart         // the same, and the agent starts anew
-	shutdown        // when all events are sent
+	reconnect       // close now and keep the events for the next connection
+	restart         // like reconnect, but also simulate a restart of the agent
+	shutdown        // close after sending all events
 )
 
 const (
-	// lengthSize is the size of the length of a record.
+	// lengthSize is the size of a record's length prefix.
 	lengthSize = 4
-	// sealedMark in a length marks an event that is encrypted already.
+	// sealedMark is set in the length prefix of an event that is already encrypted.
 	sealedMark = 1 << 31
-	// maxControl bounds the control messages that wait.
+	// maxControl limits the number of queued control messages.
 	maxControl = 1024
-	// maxWaiting bounds the bytes of the events that wait.
+	// maxWaiting limits the total size of queued events, in bytes.
 	maxWaiting = 16 << 20
 )
 
@@ -57,8 +57,8 @@ func (o *outbox) add(event []byte, mark uint32) bool {
 	return true
 }
 
-// say appends a control message. It is forgotten without a connection, or if the node
-// doesn't read.
+// addControl queues a control message. It drops the message if there is no connection
+// or the queue is full.
 func (o *outbox) say(message []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -68,7 +68,7 @@ func (o *outbox) say(message []byte) {
 	}
 }
 
-// end has the connection end, if there is one.
+// end asks the sending goroutine to close the connection, if there is one.
 func (o *outbox) end(how leave) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -76,7 +76,7 @@ func (o *outbox) end(how leave) {
 	o.wake()
 }
 
-// open lets what waits be sent on a connection.
+// open starts sending queued messages on l.
 func (o *outbox) open(l *link) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -84,7 +84,7 @@ func (o *outbox) open(l *link) {
 	o.wake()
 }
 
-// close lets nothing more be sent and returns how the agent wanted to leave.
+// close stops sending and returns the closeMode that the agent requested, if any.
 func (o *outbox) close() leave {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -92,7 +92,7 @@ func (o *outbox) close() leave {
 	return o.leave
 }
 
-// wake starts the goroutine that sends, if none does. mu is held.
+// wake starts the sending goroutine unless it is running. The caller holds mu.
 func (o *outbox) wake() {
 	if o.link != nil && !o.sending {
 		o.sending = true
@@ -100,22 +100,22 @@ func (o *outbox) wake() {
 	}
 }
 
-// work is what is to be done next.
+// work is the next task of the sending goroutine. Only one field is set.
 type work struct {
 	control []byte
-	events  []byte // records, as many as wait
-	leave   leave  // nothing more is to be sent
+	events  []byte // all queued records
+	leave   leave  // close the connection
 }
 
-// next returns the next work of the goroutine that sends; ok is false if there is
-// none, and the goroutine has to end.
+// next returns the next task of the sending goroutine. If ok is false, there is none
+// and the goroutine must exit.
 func (o *outbox) next(l *link) (w work, ok bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.done == len(o.outgoing) {
 		o.outgoing, o.incoming, o.done = o.incoming, o.outgoing[:0], 0
 		if o.waiting == 0 {
-			o.outgoing, o.incoming = nil, nil // an idle agent needs no memory
+			o.outgoing, o.incoming = nil, nil // free an idle agent's buffers
 		}
 	}
 	switch {
@@ -134,7 +134,7 @@ func (o *outbox) next(l *link) (w work, ok bool) {
 	return w, false
 }
 
-// sent removes events from the buffer: their number, and the size of their records.
+// markSent removes count events, whose records total size bytes, from the queue.
 func (o *outbox) sent(count, size int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -142,7 +142,7 @@ func (o *outbox) sent(count, size int) {
 	o.waiting -= count
 }
 
-// record splits the first event off records.
+// record splits records into the first event and the rest.
 func record(records []byte) (event []byte, sealed bool, rest []byte) {
 	length := binary.LittleEndian.Uint32(records)
 	end := lengthSize + int(length&^sealedMark)

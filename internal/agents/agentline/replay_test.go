@@ -11,14 +11,14 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recorded is a message between a real agent and a real node.
+// recorded is one message in a recording of a real agent and manager.
 type recorded struct {
 	Dir     string `json:"dir"`
 	Message string `json:"message"`
 	Base64  string `json:"message_base64"`
 }
 
-// text is the message without random number and counters.
+// text returns the message without its header (random number and counters).
 func (r recorded) text(t *testing.T) string {
 	t.Helper()
 	message := r.Message
@@ -32,8 +32,8 @@ func (r recorded) text(t *testing.T) string {
 	return message[min(len(message), len("000000000000000:0000:")):]
 }
 
-// TestHandle_ReportsTheSumsOfRealAgents gives the messages of recorded nodes to an
-// agent. After each file it must report the sums that the real agent reported.
+// TestHandle_ReportsTheSumsOfRealAgents replays a real manager's messages to an agent,
+// and checks that it reports the same checksums as the recorded agent.
 func TestHandle_ReportsTheSumsOfRealAgents(t *testing.T) {
 	for _, scenario := range []string{"tcp-start", "tcp-blowfish", "udp-start", "group-change", "agent-4.14"} {
 		t.Run(scenario, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestHandle_ReportsTheSumsOfRealAgents(t *testing.T) {
 					}
 					real, ours := keepalive.Parse([]byte(report)), a.shared.Load()
 					if *real.MergedSum == "x" {
-						continue // the file is being sent
+						continue // the file hasn't arrived yet
 					}
 					compared++
 					if ours.merged != *real.MergedSum || real.ConfigSum != nil && ours.config != *real.ConfigSum {

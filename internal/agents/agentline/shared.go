@@ -9,31 +9,33 @@ import (
 	"strings"
 )
 
-// sharedSums are MD5 sums of the shared configuration, as keep-alives report them.
+// sharedSums holds the MD5 sums of the shared configuration that keep-alives report.
 type sharedSums struct {
-	merged string // of merged.mg; "x" without one
-	config string // of agent.conf in it; "" without one
+	merged string // sum of merged.mg; "x" if there is none
+	config string // sum of the agent.conf inside it; "" if there is none
 }
 
-// push is a file that the node sends. The agent keeps nothing but its sums.
+// push is a file being received from the node. Only its checksums are kept.
 type push struct {
 	name, sum string
 	whole     hash.Hash
 
-	// merged.mg is a line of comment, then parts "!SIZE NAME\n" with SIZE bytes.
-	header []byte    // of the next part, as far as it has come
-	left   int       // bytes of the current part
-	config hash.Hash // of agent.conf; nil before it
+	// Parser state. merged.mg is a comment line followed by parts, each a header "!SIZE
+	// NAME\\n" and SIZE bytes.
+	header []byte    // incomplete header of the next part
+	left   int       // bytes remaining in the current part
+	config hash.Hash // hash of agent.conf; nil until that part begins
 	inside bool      // the current part is agent.conf
 }
 
-// newPush starts to receive "file SUM NAME\n".
+// newPush starts receiving the file announced by text, which is "file SUM NAME" and a
+// newline.
 func newPush(text string) *push {
 	sum, name, _ := strings.Cut(strings.TrimPrefix(strings.TrimSuffix(text, "\n"), "file "), " ")
 	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // see above
 }
 
-// maxPartHeader bounds the line before a part.
+// maxPartHeader limits the length of a buffered part header.
 const maxPartHeader = 4096
 
 func (p *push) add(content []byte) {
@@ -60,12 +62,12 @@ func (p *push) add(content []byte) {
 	}
 }
 
-// part begins the part with a header "!SIZE NAME".
+// startPart parses a header "!SIZE NAME" and starts the part.
 func (p *push) part(header string) {
 	size, name, _ := strings.Cut(header, " ")
 	n, err := strconv.Atoi(strings.TrimPrefix(size, "!"))
 	if err != nil || n < 0 || !strings.HasPrefix(size, "!") {
-		return // the comment
+		return // the comment line
 	}
 	p.left, p.inside = n, name == "agent.conf"
 	if p.inside {
@@ -73,8 +75,8 @@ func (p *push) part(header string) {
 	}
 }
 
-// sums returns what the agent reports from now on; nil if no file came, another than
-// merged.mg, or a damaged one.
+// sums returns the checksums of the received file. It returns nil if p is nil, or if
+// the file isn't merged.mg or is corrupt.
 func (p *push) sums() *sharedSums {
 	if p == nil || p.name != "merged.mg" || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
 		return nil

@@ -1,10 +1,9 @@
 // Package control handles the control messages of agents: start-up, keep-alive,
 // shutdown, and answers to requests.
 //
-// A message is acknowledged at once, whatever the agent database does. What it means
-// for the agent's row is written by Run, in order for each agent. Only the latest
-// state of an agent waits, so a database that is away delays nobody and needs no
-// memory beyond that.
+// Messages are acknowledged immediately, without waiting for the agent database. Run
+// then updates each agent's row, in message order. Only an agent's latest state is
+// queued, so a database outage delays no agent and uses bounded memory.
 package control
 
 import (
@@ -24,11 +23,11 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Line carries messages to agents. listener.Listener is one.
+// Line sends messages to agents. listener.Listener implements it.
 type Line interface {
-	// Reply sends a message over the connection that a control message came on.
+	// Reply sends a message over the connection that to describes.
 	Reply(to listener.Peer, message []byte) error
-	// IsCurrent reports whether the agent still has that connection.
+	// IsCurrent reports whether p still describes the agent's connection.
 	IsCurrent(p listener.Peer) bool
 }
 
@@ -40,80 +39,81 @@ type Store interface {
 	StatusStore
 }
 
-// StatusStore is the part of a Store that writes an agent's status alone.
+// StatusStore is the part of Store that updates only the status of agents.
 type StatusStore interface {
-	// UpdateArrival sets an agent to pending at a node.
+	// UpdateArrival marks an agent as pending at the given node.
 	UpdateArrival(ctx context.Context, id agent.ID, node, sync string) error
 	UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error
 	UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error
 	UpdateStatusCode(ctx context.Context, id agent.ID, code int64, sync string, version *string) error
-	// ResetConnectionsAt sets the connected agents of a node to disconnected.
+	// ResetConnectionsAt marks all connected agents of a node as disconnected.
 	ResetConnectionsAt(ctx context.Context, node, sync string) error
 }
 
-// Files are the files that agents share with their group.
+// Files distributes the shared files of groups to agents.
 type Files interface {
-	// Sum returns the MD5 of the merged.mg of an agent's groups, given as names joined
-	// by commas. ok is false if this node has no such file.
+	// Sum returns the MD5 of the merged.mg for a comma-separated list of groups. ok is
+	// false if this node doesn't have the file.
 	Sum(groups string) (sum string, ok bool)
-	// Push sends that file to an agent, unless it is being sent already. It returns
-	// at once.
+	// Push starts sending that file to an agent, unless a push is already in progress.
+	// It doesn't block.
 	Push(to listener.Peer, groups string)
-	// Stop ends a push to an agent. Nothing of it is sent after Stop returns.
+	// Stop cancels the push to an agent. No more of the file is sent after Stop
+	// returns.
 	Stop(id string)
 }
 
-// Groups gives a group to agents that have none.
+// Groups assigns a group to agents that have none.
 type Groups interface {
-	// Assign returns the groups that the agent has from now on. sum is the MD5 of the
-	// agent's merged.mg, or "x".
+	// Assign returns the agent's groups after the assignment. sum is the MD5 of the
+	// agent's merged.mg, or "x" if it has none.
 	Assign(ctx context.Context, id agent.ID, sum string) (groups string, err error)
 }
 
-// Events takes events for the analysis.
+// Events passes events to the analysis.
 type Events interface {
 	// Submit blocks while the analysis is behind.
 	Submit(ctx context.Context, event []byte) error
 }
 
-// Config configures a Handler. Line is set by Attach.
+// Config configures a Handler. The Line is set separately, with Attach.
 type Config struct {
 	Store  Store
 	Files  Files
 	Groups Groups
 	Events Events
 	Counts *traffic.Counts
-	// Answer takes the answer of an agent to a request: "COUNTER TEXT". It must return
-	// at once and not keep text.
+	// Answer receives an agent's answer to a request, as "COUNTER TEXT". It must not
+	// block or retain text.
 	Answer func(from listener.Peer, text []byte)
 
-	Node    string // name of this node in its cluster; "undefined" outside of one
-	Host    string // name of the machine
-	Version string // of the manager: "4.7.5"
-	Worker  bool   // rows are reported to the master
-	// AllowHigher lets in agents that are newer than the manager
+	Node    string // this node's name; "undefined" without a cluster
+	Host    string // host name
+	Version string // the manager's version, such as "4.7.5"
+	Worker  bool   // mark changed rows for synchronisation to the master
+	// AllowHigher accepts agents that are newer than the manager
 	// (<agents><allow_higher_versions>).
 	AllowHigher bool
 
 	Log *slog.Logger
 }
 
-// Handler handles control messages. It is a listener.Handler.
+// Handler handles control messages. It implements listener.Handler.
 type Handler struct {
 	c    Config
 	line Line
 	log  *slog.Logger
-	odd  *slog.Logger // for lines that agents cause
-	sync string       // what the rows' sync_status becomes
+	odd  *slog.Logger // rate-limited, for lines that agents can trigger
+	sync string       // value written to the sync_status column
 	seed maphash.Seed
 
 	mu     sync.Mutex
 	agents map[agent.ID]*member
 
 	queue   queue
-	light   batch[agent.ID] // agents of which only the last keep-alive is new
-	later   batch[*member]  // agents that can wait for the next tick
-	stopped chan string     // events about agents that have stopped
+	light   batch[agent.ID] // agents that only need their keep-alive time updated
+	later   batch[*member]  // agents to add to queue at the next tick
+	stopped chan string     // "Agent stopped" events waiting for the analysis
 	waiting atomic.Int64
 
 	orphaned   atomic.Uint64
@@ -123,10 +123,10 @@ type Handler struct {
 	ungrouped  logging.Recurring
 }
 
-// maxStopped is how many events about stopped agents may wait for the analysis.
+// maxStopped limits the number of queued "Agent stopped" events.
 const maxStopped = 1 << 16
 
-// New returns a Handler. Attach gives it the line before the first message comes.
+// New returns a Handler. Call Attach before the first message.
 func New(c Config) *Handler {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -146,7 +146,7 @@ func New(c Config) *Handler {
 	return h
 }
 
-// Attach sets the line over which agents are answered.
+// Attach sets the Line used to reply to agents.
 func (h *Handler) Attach(line Line) { h.line = line }
 
 // Orphaned returns how many messages were dropped because the agent's connection had
@@ -161,7 +161,8 @@ const (
 	shutdownText = "agent shutdown "
 )
 
-// Control handles a control message without its mark "#!-". It returns at once.
+// Control handles a control message whose "#!-" prefix has been removed. It doesn't
+// block.
 func (h *Handler) Control(from listener.Peer, text []byte) {
 	id, err := agent.ParseID(from.ID)
 	if err != nil || id == agent.Manager {
@@ -191,8 +192,8 @@ func (h *Handler) Control(from listener.Peer, text []byte) {
 	}
 }
 
-// classify returns the kind of a control message and what follows its mark. The kind
-// of an invalid one is traffic.Discarded.
+// classify returns the kind of a control message and its payload. It returns
+// traffic.Discarded for an invalid message.
 func classify(text []byte) (kind traffic.Kind, rest []byte) {
 	if rest, ok := cutPrefix(text, answerMark); ok {
 		return traffic.Answer, rest
@@ -221,8 +222,8 @@ func cutPrefix(text []byte, prefix string) (rest []byte, ok bool) {
 	return text[len(prefix):], true
 }
 
-// reply answers an agent. One that reads too slowly or is gone gets nothing; it will
-// connect again.
+// reply sends a reply and counts it. The reply is dropped if the agent is slow or
+// disconnected; the agent then reconnects.
 func (h *Handler) reply(id agent.ID, to listener.Peer, message []byte) {
 	switch err := h.line.Reply(to, message); {
 	case err == nil:
@@ -232,7 +233,7 @@ func (h *Handler) reply(id agent.ID, to listener.Peer, message []byte) {
 	}
 }
 
-// reportStop hands the event about a stopped agent over to Run.
+// reportStop queues an "Agent stopped" event, which Run submits to the analysis.
 func (h *Handler) reportStop(from listener.Peer) {
 	event := "1:" + from.Origin() + "->wazuh-remoted:ossec: Agent stopped: '" + from.Name + "->" + from.ShownAddress() + "'."
 	select {
@@ -242,12 +243,12 @@ func (h *Handler) reportStop(from listener.Peer) {
 	}
 }
 
-// stopTimeout bounds how long Run writes what is left after its context has ended.
+// stopTimeout limits how long Run flushes pending changes after its context ends.
 const stopTimeout = 5 * time.Second
 
-// Run writes to the database until ctx ends, and then what is left, for up to five
-// seconds. It has to end after the listener. It begins by taking down that no agent is
-// connected any more.
+// Run marks this node's agents as disconnected and then writes changes to the database
+// until ctx ends. It then flushes pending changes for up to five seconds. Stop it only
+// after the listener has stopped.
 func (h *Handler) Run(ctx context.Context) error {
 	working, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer kill()
@@ -273,8 +274,8 @@ func (h *Handler) Run(ctx context.Context) error {
 	return nil
 }
 
-// reset sets this node's agents to disconnected until they have reported again. It
-// waits for a database that is away; agents are answered meanwhile.
+// reset marks this node's agents as disconnected until they report again. It retries
+// while the database is unavailable; agents still get replies meanwhile.
 func (h *Handler) reset(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := h.c.Store.ResetConnectionsAt(ctx, h.c.Node, "synced")
@@ -286,13 +287,13 @@ func (h *Handler) reset(ctx context.Context) {
 	}
 }
 
-// reportAway logs once that the database fails.
+// reportOutage logs a database failure, suppressing repeats.
 func (h *Handler) reportAway(err error) {
 	h.away.Fail(h.log, slog.LevelWarn, "The agent database doesn't take the states of agents; they are answered and wait", slog.Any("err", err))
 }
 
-// sendStops hands events about stopped agents to the analysis until ending is closed
-// and none is left.
+// sendStops submits "Agent stopped" events to the analysis until ending is closed and
+// the queue is empty.
 func (h *Handler) sendStops(ctx context.Context, ending <-chan struct{}) {
 	for {
 		select {

@@ -13,24 +13,24 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// GroupStore is the part of an agent database that keeps groups.
+// GroupStore is the part of the agent database that stores group membership.
 type GroupStore interface {
 	AgentState(ctx context.Context, id agent.ID, node string) (agentdb.AgentState, error)
 	SetGroups(ctx context.Context, change agentdb.GroupChange) error
 }
 
-// MasterGroups gives groups to agents that have none, on a master or a single node.
+// MasterGroups implements Groups on a master or a single node.
 type MasterGroups struct {
 	Store     GroupStore
-	InCluster bool // workers have to hear of new groups
-	// Guess, if set, returns the groups whose merged.mg has a sum
+	InCluster bool // mark assignments for synchronisation to workers
+	// Guess, if set, returns the groups whose merged.mg has the given sum
 	// (remoted.guess_agent_group).
 	Guess func(sum string) (groups []string, ok bool)
 }
 
-// Assign gives an agent without groups the default one, and returns the agent's
-// groups. An agent that the database doesn't have yet counts as member of the default
-// group.
+// Assign returns the agent's groups. An agent without any is first put into the guessed
+// groups or the default group. Assign returns those groups even if the database doesn't
+// have the agent yet.
 func (g *MasterGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
 	state, err := g.Store.AgentState(ctx, id, "")
 	if err != nil || state.Groups != "" {
@@ -55,24 +55,24 @@ func (g *MasterGroups) Assign(ctx context.Context, id agent.ID, sum string) (str
 	return agent.GroupsText(groups), nil
 }
 
-// WorkerGroups has the master give groups to agents that have none.
+// WorkerGroups implements Groups on a worker by asking the master.
 type WorkerGroups struct {
-	// Ask sends a question to a daemon of the master and returns its answer.
+	// Ask sends a request to a daemon on the master and returns its reply.
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 
-	failing atomic.Bool // the latest answer was an error
+	failing atomic.Bool // the latest request failed
 	probe   sync.Mutex
 }
 
-// askTimeout bounds how long the row of an agent waits for the master.
+// askTimeout limits how long the update of an agent's row waits for the master.
 const askTimeout = 3 * time.Second
 
-// errMasterAway is returned without asking while another agent's question finds out
-// whether the master is back.
+// errMasterDown is returned immediately while the master is failing and another request
+// is already probing it.
 var errMasterAway = errors.New("the master doesn't answer")
 
-// Assign returns the groups that the master gives to an agent. This node's database
-// learns of them with the next synchronisation.
+// Assign asks the master to assign groups to an agent and returns them. The local
+// database receives them with the next synchronisation.
 func (g *WorkerGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
 	if g.failing.Load() {
 		if !g.probe.TryLock() {

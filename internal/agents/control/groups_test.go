@@ -62,8 +62,8 @@ func TestWorkerGroups_Answers(t *testing.T) {
 	}
 }
 
-// TestWorkerGroups_MasterHangs checks that a master that doesn't answer delays agents
-// once, not each of them.
+// TestWorkerGroups_MasterHangs checks that an unresponsive master causes one timeout in
+// total, not one per agent.
 func TestWorkerGroups_MasterHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hangs atomic.Bool

@@ -28,11 +28,11 @@ func keepAlive(uname, sum string) []byte {
 	return []byte(uname + " [Ubuntu|ubuntu: 22.04] - Wazuh v4.7.5 / 01\n" + sum + " merged.mg\n#\"_agent_ip\":192.0.2.1\n")
 }
 
-// memory is a database and shared files in memory that notes what it is told.
+// fakeStore is an in-memory Store, Files and Groups that records its calls.
 type memory struct {
 	mu      sync.Mutex
-	err     error    // of all its methods
-	unknown bool     // it doesn't have the agents yet
+	err     error    // returned by the database methods
+	unknown bool     // report agents as not in the database yet
 	broken  agent.ID // UpdateData panics for this agent
 	groups  map[agent.ID]string
 	sums    map[string]string
@@ -164,8 +164,8 @@ func TestControl_Invalid(t *testing.T) {
 	}
 }
 
-// TestKeepalive_OnlyWhatIsNew checks that a repeated keep-alive costs little, until the
-// agent's groups or their files change.
+// TestKeepalive_OnlyWhatIsNew checks that a repeated keep-alive only updates the time,
+// unless the agent's groups or files have changed.
 func TestKeepalive_OnlyWhatIsNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &memory{groups: map[agent.ID]string{1: "default"}, sums: map[string]string{"default": "aa", "web": "bb"}}
@@ -183,14 +183,14 @@ func TestKeepalive_OnlyWhatIsNew(t *testing.T) {
 		wantCalls(t, m, "push web to 001", "seen [001]")
 		h.Control(peer(1), keepAlive("Linux", "bb"))
 		wantCalls(t, m, "001 is Linux, files synced")
-		h.Control(peer(1), []byte(startupMark)) // it may have been at another node
+		h.Control(peer(1), []byte(startupMark)) // forces a full write: it may have been at another node
 		h.Control(peer(1), keepAlive("Linux", "bb"))
 		wantCalls(t, m, "001 at m1", "001 is Linux, files synced")
 	})
 }
 
-// TestRun_EndsWithEverythingWritten stops right after an agent has left, whose repeated
-// keep-alive still waits for others.
+// TestRun_EndsWithEverythingWritten checks that stopping Run flushes a batched
+// keep-alive and the shutdown that follows it.
 func TestRun_EndsWithEverythingWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &memory{groups: map[agent.ID]string{1: "default"}}
@@ -212,13 +212,14 @@ func TestKeepalive_WithoutGroup(t *testing.T) {
 		run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "x"))
 		wantCalls(t, m, "001 gets a group", "push default to 001", "001 is Linux, files not synced")
-		h.Control(peer(2), []byte("Linux - Wazuh v4.7.5\n")) // and without a merged.mg
+		h.Control(peer(2), []byte("Linux - Wazuh v4.7.5\n")) // reports no merged.mg at all
 		wantCalls(t, m, "002 is Linux, files synced")
 	})
 }
 
-// TestDatabaseAway checks that agents are answered and served with the groups last
-// known, and that only their latest state is written afterwards.
+// TestDatabaseAway checks that during a database outage agents still get replies and
+// the files of their last known groups, and that only their latest state is written
+// afterwards.
 func TestDatabaseAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &memory{groups: map[agent.ID]string{1: "web"}, sums: map[string]string{"web": "aa"}}
@@ -257,13 +258,14 @@ func TestDatabaseAway(t *testing.T) {
 	})
 }
 
-// A keep-alive that the code can't cope with costs no other agent anything.
+// TestKeepalive_Panic checks that a panic while writing one agent doesn't affect
+// others.
 func TestKeepalive_Panic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &memory{broken: 1, groups: map[agent.ID]string{1: "web", 2: "web"}, sums: map[string]string{"web": "aa"}}
 		h, _, _ := newHandler(m)
 		run(t, h)
-		for range writers + 1 { // each writer would end
+		for range writers + 1 { // enough panics to kill every writer if they weren't recovered
 			h.Control(peer(1), keepAlive("Linux", "aa"))
 			synctest.Wait()
 		}
@@ -272,8 +274,8 @@ func TestKeepalive_Panic(t *testing.T) {
 	})
 }
 
-// TestNewAgent checks that an agent that is faster than its row is written down as soon
-// as the row is there, and that one without a row is no trouble.
+// TestNewAgent checks that a keep-alive that arrives before the agent's row is written
+// once the row exists, and that the wait for a missing row is bounded.
 func TestNewAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &memory{unknown: true, groups: map[agent.ID]string{1: "default"}}
@@ -295,8 +297,8 @@ func TestNewAgent(t *testing.T) {
 	})
 }
 
-// TestMovedAgent checks that a late report about an agent that has gone elsewhere isn't
-// written.
+// TestMovedAgent checks that queued changes are dropped, except for a shutdown, once
+// the agent's connection has ended.
 func TestMovedAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &memory{err: errors.New("away")}
@@ -318,10 +320,10 @@ func TestMovedAgent(t *testing.T) {
 	})
 }
 
-// TestBounds checks that agents can't fill the memory while the database is away.
+// TestBounds checks that queued changes use bounded memory while nothing is written.
 func TestBounds(t *testing.T) {
 	m := &memory{}
-	h, line, _ := newHandler(m) // nobody writes
+	h, line, _ := newHandler(m) // Run isn't started, so nothing is written
 	large := append([]byte(strings.Repeat("x", 60<<10)), '\n')
 	const agents = 2 * maxWaiting / (60 << 10)
 	for range 2 {
@@ -346,7 +348,8 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestSlowAgent checks that an agent that doesn't read is counted and delays nobody.
+// TestSlowAgent checks that a reply to an agent with a full send queue is counted as
+// discarded.
 func TestSlowAgent(t *testing.T) {
 	h, line, _ := newHandler(&memory{})
 	line.err = listener.ErrQueueFull
@@ -388,7 +391,8 @@ func openStore(t testing.TB, agents int) *agentdb.Store {
 	return s
 }
 
-// TestManyAgents has 1,000 agents start, report and stop at once, with a real database.
+// TestManyAgents sends the start-ups, keep-alives and shutdowns of 1,000 agents
+// concurrently to a real database.
 func TestManyAgents(t *testing.T) {
 	const agents = 1000
 	store := openStore(t, agents)
@@ -437,8 +441,8 @@ func TestManyAgents(t *testing.T) {
 	}
 }
 
-// BenchmarkKeepalive is what a keep-alive that changes nothing costs, with 10,000
-// agents and a real database; an operation is one of them.
+// BenchmarkKeepalive measures the cost of one unchanged keep-alive, with 10,000 agents
+// and a real database.
 func BenchmarkKeepalive(b *testing.B) {
 	const agents = 10000
 	store := openStore(b, agents)
@@ -482,7 +486,7 @@ type silentLine struct{}
 func (silentLine) Reply(listener.Peer, []byte) error { return nil }
 func (silentLine) IsCurrent(listener.Peer) bool      { return true }
 
-// isBusy reports whether something waits for the database.
+// isBusy reports whether any change is still waiting to be written.
 func (h *Handler) isBusy() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

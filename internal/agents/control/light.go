@@ -6,11 +6,10 @@ import (
 	"time"
 )
 
-// lightInterval is how long a keep-alive that changes nothing but the time waits for
-// others, to be written with them.
+// batchInterval is how often unchanged keep-alives are written, as one batch.
 const lightInterval = 250 * time.Millisecond
 
-// batch gathers agents until the next tick.
+// batch collects agents until the next tick.
 type batch[T any] struct {
 	mu     sync.Mutex
 	agents []T
@@ -30,8 +29,8 @@ func (b *batch[T]) take() []T {
 	return agents
 }
 
-// writeLight records keep-alives that change nothing else until ending is closed, and
-// then the rest.
+// writeBatches writes the times of unchanged keep-alives every batchInterval, and once
+// more when ending is closed. It also queues deferred agents and forgets idle ones.
 func (h *Handler) writeLight(ctx context.Context, ending <-chan struct{}) {
 	ticks := time.NewTicker(lightInterval)
 	defer ticks.Stop()
@@ -51,7 +50,7 @@ func (h *Handler) writeLight(ctx context.Context, ending <-chan struct{}) {
 		if len(agents) == 0 {
 			continue
 		}
-		// Nothing is lost for good: the next keep-alives say the same.
+		// No retry is needed: the next keep-alives update the times again.
 		if err := h.c.Store.UpdateSeen(ctx, agents, h.sync); err != nil {
 			h.reportAway(err)
 		}

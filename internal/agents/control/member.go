@@ -10,58 +10,58 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// change is what a control message means for the agent's row.
+// change is a pending update of an agent's row, caused by one control message.
 type change struct {
 	kind    traffic.Kind // Startup, Keepalive or Shutdown
-	code    int64        // of a refused Startup, else 0
-	version *string      // of a refused Startup
-	text    []byte       // of a Keepalive; nil if there was no room for it
-	print   uint64       // fingerprint of text
+	code    int64        // status code of a refused Startup, otherwise 0
+	version *string      // agent version of a refused Startup
+	text    []byte       // text of a Keepalive; nil if maxWaiting was exceeded
+	print   uint64       // hash of text; 0 if there is none
 
-	// Of a Keepalive that was examined:
-	merged  string // sum of the agent's merged.mg; "" if it has sent none
-	inSync  bool   // that is the file of its groups
-	pushed  bool   // it has been sent the right one
-	settled bool   // the row is as we wrote it last
+	// The fields below are set by checkFiles for a Keepalive.
+	merged  string // sum of the agent's merged.mg; "" if it sent none
+	inSync  bool   // merged matches the file of the agent's groups
+	pushed  bool   // a push of the correct file has been started
+	settled bool   // the row hasn't changed since we last wrote it
 }
 
-// replaces reports whether nothing of an earlier change is left after a later one.
-// Changes of one kind write the same columns.
+// replaces reports whether c makes an earlier change redundant. Changes of the same
+// kind write the same columns.
 func (c *change) replaces(earlier *change) bool {
 	return c.kind == earlier.kind && (c.code == 0) == (earlier.code == 0)
 }
 
-// member is an agent that has sent control messages.
+// trackedAgent is the state of an agent that has sent control messages.
 type member struct {
 	id agent.ID
 
 	mu      sync.Mutex
-	peer    listener.Peer // where its latest message came from
-	waiting []change      // in order, one of each kind at most
-	busy    bool          // it is in the queue or waits for it, or a writer has it
-	latest  uint64        // fingerprint of its latest keep-alive; 0 after another message
-	used    time.Time     // when its latest message came
+	peer    listener.Peer // source of its latest message
+	waiting []change      // in order, at most one of each kind
+	busy    bool          // queued, deferred, or being written
+	latest  uint64        // hash of the latest message if it was a keep-alive, otherwise 0
+	used    time.Time     // time of its latest message
 
-	// What follows belongs to the writer that has the member.
+	// row is owned by the writer that is processing the agent.
 	row row
 }
 
-// row is what we know of the agent's row and of its groups.
+// rowCache caches the agent's database row and groups.
 type row struct {
-	print  uint64 // fingerprint of the keep-alive that the row shows; 0 if unknown
-	inSync bool   // what the row says about the group's files
-	merged string // sum in that keep-alive; "" if it had none
-	groups string // last known ones; "" if there are none or the database hasn't said
+	print  uint64 // hash of the keep-alive stored in the row; 0 if unknown
+	inSync bool   // the row's group_config_status is "synced"
+	merged string // merged.mg sum in that keep-alive; "" if it had none
+	groups string // last known groups; "" if none or unknown
 
-	refused bool // the database refused the latest change
-	missing int  // how often in a row there was no row
+	refused bool // the database rejected the latest change
+	missing int  // consecutive lookups that found no row
 }
 
-// maxWaiting is how many bytes of keep-alives may wait for the database. Beyond it,
-// only the fact that an agent is alive waits.
+// maxWaiting limits the total bytes of keep-alive text queued for the database. Beyond
+// it, keep-alives are queued without their text and only mark the agent as active.
 const maxWaiting = 64 << 20
 
-// enqueue has a change written to the database.
+// enqueue queues a change for the database writers.
 func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	if c.text != nil {
 		c.print = maphash.Bytes(h.seed, c.text) | 1
@@ -80,14 +80,14 @@ func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	m.mu.Unlock()
 	switch {
 	case !wake:
-	case repeated: // most are, and waking a writer costs more than writing
+	case repeated: // defer the common case: waking a writer costs more than the write
 		h.later.add(m)
 	default:
 		h.queue.push(m)
 	}
 }
 
-// add appends a change to those that wait, in place of an earlier one of its kind.
+// add appends c to waiting, removing an earlier change that it replaces.
 func (h *Handler) add(waiting []change, c change) []change {
 	for i := range waiting {
 		if c.replaces(&waiting[i]) {
@@ -111,7 +111,7 @@ func (h *Handler) member(id agent.ID) *member {
 	return m
 }
 
-// Peer returns where the latest control message of an agent came from.
+// Peer returns the source of an agent's latest control message.
 func (h *Handler) Peer(id agent.ID) (p listener.Peer, ok bool) {
 	h.mu.Lock()
 	m := h.agents[id]
@@ -124,8 +124,8 @@ func (h *Handler) Peer(id agent.ID) (p listener.Peer, ok bool) {
 	return m.peer, true
 }
 
-// take removes the changes that wait. It returns nil and releases the member if there
-// are none.
+// take removes and returns an agent's queued changes. If there are none, it marks the
+// agent as no longer busy.
 func (h *Handler) take(m *member) ([]change, listener.Peer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -138,7 +138,7 @@ func (h *Handler) take(m *member) ([]change, listener.Peer) {
 	return changes, m.peer
 }
 
-// putBack has changes wait that couldn't be written, before those that came since.
+// putBack requeues changes that couldn't be written, ahead of any newer ones.
 func (h *Handler) putBack(m *member, changes []change) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -148,14 +148,14 @@ func (h *Handler) putBack(m *member, changes []change) {
 		m.waiting = h.add(m.waiting, c)
 	}
 	for i := range since {
-		h.waiting.Add(-int64(len(since[i].text))) // add has counted them again
+		h.waiting.Add(-int64(len(since[i].text))) // add counted them a second time
 	}
 }
 
 // forgetAfter is how long an agent is remembered after its latest message.
 const forgetAfter = time.Hour
 
-// forget drops agents that have been silent for long.
+// forget drops agents that have been silent for longer than forgetAfter.
 func (h *Handler) forget(now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -168,7 +168,7 @@ func (h *Handler) forget(now time.Time) {
 	}
 }
 
-// queue is the members with changes that wait, each once.
+// queue is a FIFO of agents with pending changes. Each agent appears at most once.
 type queue struct {
 	mu      sync.Mutex
 	changed sync.Cond
@@ -178,7 +178,7 @@ type queue struct {
 
 func (q *queue) init() { q.changed.L = &q.mu }
 
-// perWriter is how many members at a time are worth another writer.
+// perWriter is the number of queued agents for which push wakes one writer.
 const perWriter = 256
 
 func (q *queue) push(members ...*member) {
@@ -190,7 +190,7 @@ func (q *queue) push(members ...*member) {
 	}
 }
 
-// pop waits for a member. It returns nil when the queue is closed and empty.
+// pop waits for the next agent. It returns nil once the queue is closed and empty.
 func (q *queue) pop() *member {
 	q.mu.Lock()
 	defer q.mu.Unlock()

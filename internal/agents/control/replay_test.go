@@ -21,19 +21,19 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// scenario is a recording of a real manager between agents, its database and the
-// analysis.
+// scenario names a recording of a real manager's traffic with agents, its database and
+// the analysis.
 type scenario struct {
 	name        string
-	node        string // whose entries count, where there are two
+	node        string // the node to replay, if the recording has two
 	connections []string
 	worker      bool
 	allowHigher bool
 }
 
-// TestHandler_Recorded gives the control messages of recorded agents to a Handler. It
-// must answer them, write to the database and tell the analysis what the real manager
-// did, given the same replies of the database.
+// TestHandler_Recorded replays the control messages of recorded agents. Given the
+// recorded database replies, the Handler must produce the same replies, database
+// commands and events as the real manager.
 func TestHandler_Recorded(t *testing.T) {
 	for _, s := range []scenario{
 		{name: "tcp-start"}, {name: "tcp-blowfish"}, {name: "udp-start"}, {name: "labels"}, {name: "group-change"},
@@ -57,13 +57,13 @@ type command struct {
 	reply  string
 }
 
-// recorded is one scenario, read.
+// recorded is the parsed content of a scenario.
 type recorded struct {
 	scenario
 	messages []message
-	commands map[agent.ID][]command // that write, and select-agent-group
+	commands map[agent.ID][]command // writes and select-agent-group, by agent
 	events   []string
-	answers  []string // of the master to a worker
+	answers  []string // the master's replies to a worker
 	node     string
 }
 
@@ -124,7 +124,7 @@ func readRecording(t *testing.T, s scenario) *recorded {
 	return r
 }
 
-// command notes a database command that the replay must give as well.
+// command adds a recorded database command to those that the replay must issue.
 func (r *recorded) command(t *testing.T, request, reply string) {
 	words := strings.SplitN(request, " ", 3)
 	c := command{verb: words[1], reply: reply}
@@ -147,14 +147,15 @@ func (r *recorded) command(t *testing.T, request, reply string) {
 		return
 	}
 	if before := r.commands[id]; c.verb == "set-agent-groups" && before[len(before)-1].verb != "select-agent-group" {
-		return // asked for by a worker or at the local socket
+		return // caused by a worker or the local socket, not by a keep-alive
 	}
 	r.commands[id] = append(r.commands[id], c)
 }
 
 var idPrefix = regexp.MustCompile(`^!(\d+)!`)
 
-// readConnection returns the control messages on a connection that the manager took.
+// readConnection returns the control messages that the manager accepted on a
+// connection.
 func readConnection(t *testing.T, file string, opened float64, number uint64, peers map[string]listener.Peer) (messages []message) {
 	const header = len("000010000000000:0001:")
 	lines := recording.Lines[struct {
@@ -183,7 +184,7 @@ func readConnection(t *testing.T, file string, opened float64, number uint64, pe
 		m.from.Connection = number
 		if text != shutdownText {
 			if len(replies) == 0 {
-				continue // refused before it was read
+				continue // the manager refused this message without a reply
 			}
 			m.wantReply, replies = replies[0], replies[1:]
 		}
@@ -192,7 +193,7 @@ func readConnection(t *testing.T, file string, opened float64, number uint64, pe
 	return messages
 }
 
-// replay gives the messages to a Handler.
+// replay feeds the messages to a Handler and checks its output.
 func (r *recorded) replay(t *testing.T) {
 	line := &fakeLine{}
 	script := &script{t: t, recorded: r, last: map[agent.ID]map[string]any{}}
@@ -226,18 +227,18 @@ func (r *recorded) replay(t *testing.T) {
 	}
 }
 
-// script is a database that wants the recorded commands, in their order for each agent,
-// and gives the recorded replies. It is also the shared files, whose sums follow from
-// what the recorded manager wrote.
+// script is a fake Store that expects each agent's recorded commands in order and
+// returns the recorded replies. It also implements Files, with sums derived from the
+// recorded writes.
 type script struct {
 	t  *testing.T
 	mu sync.Mutex // held by each method that the Handler calls
 	*recorded
-	current agent.ID                    // whose keep-alive is handled
+	current agent.ID                    // the agent whose keep-alive is being handled
 	last    map[agent.ID]map[string]any // the latest update-agent-data
 }
 
-// next takes the next recorded command for an agent and compares it.
+// next removes the agent's next recorded command and checks it against verb and fields.
 func (s *script) next(id agent.ID, verb string, fields map[string]any) command {
 	s.t.Helper()
 	if len(s.commands[id]) == 0 {
@@ -251,7 +252,7 @@ func (s *script) next(id agent.ID, verb string, fields map[string]any) command {
 		return c
 	}
 	if strings.Contains(s.name, "forms") && c.fields["version"] == "Wazuh v4.14.3" {
-		// The real manager misreads this system.
+		// Correct the recording: Wazuh 4.7.5 misparses this OS description.
 		c.fields["os_version"], c.fields["os_build"], c.fields["os_arch"] = "10.0.22631.4037", "22631.4037", "x86_64"
 	}
 	if diff := cmp.Diff(c.fields, fields); diff != "" {
@@ -323,7 +324,8 @@ func (s *script) UpdateData(_ context.Context, d agentdb.Data) error {
 
 func (s *script) ResetConnectionsAt(context.Context, string, string) error { return nil }
 
-// UpdateSeen stands for the same data once more.
+// UpdateSeen expects a repeat of the agent's latest update-agent-data, which is what
+// Wazuh sends for an unchanged keep-alive.
 func (s *script) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -333,7 +335,8 @@ func (s *script) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
 	return nil
 }
 
-// Sum returns what makes the agent in sync if the recorded manager found it so.
+// Sum returns a mismatching sum if the recorded manager found the agent out of sync,
+// and otherwise reports that there is no file.
 func (s *script) Sum(string) (sum string, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -348,7 +351,7 @@ func (s *script) Sum(string) (sum string, ok bool) {
 func (s *script) Push(listener.Peer, string) {}
 func (s *script) Stop(string)                {}
 
-// scriptedGroups is the script when an agent gets a group.
+// scriptedGroups adapts script to GroupStore.
 type scriptedGroups struct{ *script }
 
 func (s *script) groups() scriptedGroups { return scriptedGroups{s} }

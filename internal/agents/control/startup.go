@@ -24,11 +24,12 @@ var (
 	noVersionMessage     = []byte(`#!-err {"message":"Couldn't retrieve version"}`)
 )
 
-// startup answers the first message on a connection. A refused agent may go on: its
-// keep-alives are taken like those of others, but a real one doesn't send any.
+// startup answers the first message on a connection. A refused agent isn't
+// disconnected, and its keep-alives would be handled normally, but real agents send
+// none after a refusal.
 func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	h.log.Debug(fmt.Sprintf("Agent %s sent HC_STARTUP from '%s'", from.Name, from.Remote.Addr()))
-	h.c.Files.Stop(from.ID) // the agent takes nothing before the answer
+	h.c.Files.Stop(from.ID) // the agent expects the reply as its first message
 	version, known := parseStartup(text)
 	switch {
 	case !known:
@@ -44,8 +45,8 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	}
 }
 
-// parseStartup reads {"version":"v4.7.5"}. Agents before 4.6 send no JSON, which is
-// fine; known is false for JSON without a version.
+// parseStartup returns the version from {"version":"v4.7.5"}. Agents before 4.6 send no
+// JSON, which is accepted. known is false for JSON without a version.
 func parseStartup(text []byte) (version string, known bool) {
 	var value any
 	if json.NewDecoder(bytes.NewReader(text)).Decode(&value) != nil {

@@ -23,7 +23,7 @@ func run(t testing.TB, h *Handler) (stop func()) {
 	return stop
 }
 
-// fakeLine notes what agents are sent.
+// fakeLine records the messages sent to agents.
 type fakeLine struct {
 	mu       sync.Mutex
 	messages []string
@@ -54,7 +54,7 @@ func (l *fakeLine) take() []string {
 	return messages
 }
 
-// fakeEvents notes events for the analysis.
+// fakeEvents records the events submitted to the analysis.
 type fakeEvents struct {
 	mu     sync.Mutex
 	events []string

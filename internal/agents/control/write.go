@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	// writers is how many agents are written at a time: the store joins them in one
-	// transaction.
+	// writers is the number of concurrent writer goroutines. The store batches their
+	// writes into one transaction.
 	writers = 32
-	// awayPause is how long a writer waits after the database has failed.
+	// retryDelay is how long a writer waits after a database error.
 	awayPause = time.Second
 )
 
-// write writes the changes of one agent after the other until the queue is closed and
-// empty, or ctx ends.
+// write applies the changes of queued agents, one agent at a time, until the queue is
+// closed and empty or ctx ends.
 func (h *Handler) write(ctx context.Context) {
 	for ctx.Err() == nil {
 		m := h.queue.pop()
@@ -53,18 +53,18 @@ func (h *Handler) write(ctx context.Context) {
 			h.reportAway(err)
 			pause(ctx, awayPause)
 			if ctx.Err() == nil {
-				h.queue.push(m) // others have their turn
+				h.queue.push(m) // retry after the other agents
 			}
 			break
 		}
 	}
 }
 
-// errNoRow is returned for an agent that the database doesn't have yet: it has just
+// errNoRow is returned for an agent that isn't in the database yet because it has just
 // enrolled, perhaps at another node.
 var errNoRow = errors.New("the database doesn't have the agent yet")
 
-// maxMissing is how often an agent's row is looked for, each lightInterval.
+// maxMissing is how many times a missing row is looked up, once per batchInterval.
 const maxMissing = 60
 
 func pause(ctx context.Context, d time.Duration) {
@@ -76,16 +76,18 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// apply writes changes. If the database is away, it returns those that are left.
+// apply writes an agent's changes. If the database is unavailable, it returns the
+// unwritten changes and the error.
 func (h *Handler) apply(ctx context.Context, m *member, peer listener.Peer, changes []change) (left []change, err error) {
 	defer func() {
-		if v := recover(); v != nil { // the mistake is ours, and costs one agent some changes
+		if v := recover(); v != nil { // a bug loses only this agent's pending changes
 			h.broken.Fail(h.log, slog.LevelError, "Writing the state of an agent broke off.",
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 	}()
 	if !h.line.IsCurrent(peer) {
-		// The agent may be at another node by now, whose report must stay the newest.
+		// The agent may have moved to another node. Don't overwrite that node's newer
+		// state.
 		all := len(changes)
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.kind != traffic.Shutdown })
 		h.orphaned.Add(uint64(all - len(changes)))
@@ -116,8 +118,8 @@ func (h *Handler) apply(ctx context.Context, m *member, peer listener.Peer, chan
 	return nil, nil
 }
 
-// isRefusal reports whether the database has understood and won't do it: trying again
-// is in vain.
+// isRefusal reports whether err is a constraint violation, for which retrying is
+// useless.
 func isRefusal(err error) bool {
 	text, refused := wdb.Refusal(err)
 	return sqlitedb.IsConstraint(err) || refused && strings.Contains(text, "constraint failed")
@@ -135,8 +137,9 @@ func (h *Handler) status(ctx context.Context, id agent.ID, c *change) error {
 	return h.c.Store.UpdateArrival(ctx, id, h.c.Node, h.sync)
 }
 
-// examine compares the agent's files with those of its group. While the database is
-// away, the last known groups count.
+// checkFiles looks up the agent's groups, assigning one if necessary, and compares the
+// agent's merged.mg with theirs. While the database is unavailable, it uses the last
+// known groups.
 func (h *Handler) examine(ctx context.Context, m *member, peer listener.Peer, c *change) error {
 	c.merged = m.row.merged
 	if c.print != m.row.print {
@@ -159,8 +162,8 @@ func (h *Handler) examine(ctx context.Context, m *member, peer listener.Peer, c 
 	return err
 }
 
-// report writes what an agent says about itself, or only that it is alive if the row
-// says the rest already.
+// writeKeepalive stores the content of a keep-alive. If the row already has that
+// content, it only queues an update of the keep-alive time.
 func (h *Handler) report(ctx context.Context, m *member, c *change) error {
 	if c.print == m.row.print && c.settled && c.inSync == m.row.inSync {
 		h.light.add(m.id)
@@ -185,8 +188,8 @@ func (h *Handler) assign(ctx context.Context, id agent.ID, merged string) string
 	return groups
 }
 
-// compare pushes the group's merged.mg to an agent that has another one. Each
-// keep-alive starts one push at most.
+// pushIfOutdated reports whether the agent's merged.mg is up to date, and starts a push
+// if it isn't. Each keep-alive starts at most one push.
 func (h *Handler) compare(m *member, peer listener.Peer, c *change) (inSync bool) {
 	if m.row.groups == "" {
 		return true
@@ -209,7 +212,7 @@ func orEmpty(text *string) string {
 	return *text
 }
 
-// data is the row of an agent that has sent a report.
+// data builds the database row for a parsed keep-alive.
 func (h *Handler) data(id agent.ID, r *keepalive.Report, inSync bool) agentdb.Data {
 	s := &r.System
 	d := agentdb.Data{

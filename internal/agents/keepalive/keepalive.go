@@ -1,5 +1,5 @@
-// Package keepalive reads the keep-alive messages of agents, from version 3.0 to
-// 4.14 and on every system. It is pure: it neither knows agents nor answers them.
+// Package keepalive parses the keep-alive messages of Wazuh agents 3.0 to 4.14 on all
+// operating systems. It does no I/O.
 package keepalive
 
 import (
@@ -7,27 +7,27 @@ import (
 	"strings"
 )
 
-// Report is the content of one keep-alive. A nil text was not in the message; an
-// empty one was sent empty.
+// Report is the content of one keep-alive. A nil field was absent from the message, as
+// opposed to being empty.
 type Report struct {
 	System System
 
 	Version   *string // product and version: "Wazuh v4.7.5"
 	ConfigSum *string // MD5 of the agent.conf that the agent uses
 	MergedSum *string // MD5 of the agent's merged.mg; "x" if it has none
-	AgentIP   *string // the agent's own address as the agent sees it
+	AgentIP   *string // the IP address that the agent reports for itself
 
-	// Labels are the agent's label lines in their order, joined by newlines:
-	// KEY:VALUE, the key in quotes and perhaps behind the marks '#' and '!'.
+	// Labels holds the agent's label lines in order, joined by newlines. Each is
+	// "KEY":VALUE, optionally prefixed with '#' or '!'.
 	Labels string
 }
 
-// agentIP begins the label line that carries the agent's address.
+// agentIP is the prefix of the label line with the agent's address.
 const agentIP = `#"_agent_ip":`
 
-// Parse reads the text of a keep-alive without its "#!-". Lines that make no sense
-// are ignored, as is everything behind the last newline (agents before 3.12 send
-// random characters there) and behind a NUL byte.
+// Parse parses a keep-alive whose "#!-" prefix has been removed. It ignores unknown
+// lines, anything after a NUL byte, and anything after the last newline (agents before
+// 3.12 append random characters).
 func Parse(text []byte) Report {
 	var r Report
 	if end := bytes.IndexByte(text, 0); end >= 0 {
@@ -65,11 +65,11 @@ func validUTF8(text []byte) string {
 	return b.String()
 }
 
-// separator stands between the description of the system and the product.
+// separator separates the OS description from the product name.
 const separator = " - "
 
-// product reads the first line: SYSTEM - PRODUCT / SUM. The name of a host or a
-// kernel may contain the separator, so the last one before "Wazuh v" counts.
+// parseProduct parses the first line, "SYSTEM - PRODUCT / SUM". A host or kernel name
+// may contain the separator, so it splits at the one before "Wazuh v".
 func (r *Report) product(line string) {
 	at := strings.LastIndex(line, separator+"Wazuh v")
 	if at < 0 {

@@ -82,7 +82,7 @@ func TestParse_Lines(t *testing.T) {
 	}
 }
 
-// fields lists all texts of a report.
+// fields returns all string fields of a report.
 func fields(r Report) []*string {
 	s := r.System
 	return []*string{

@@ -10,14 +10,14 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// fixed are the columns in which the recorded manager is wrong, by the form of the
-// keep-alive: it reads past the bracket of newer Windows agents.
+// corrections overrides, by keep-alive form, the columns that the recorded manager got
+// wrong: it parses past the closing bracket for newer Windows agents.
 var fixed = map[string]map[string]string{
 	"windows-4.14.3": {"os_version": "10.0.22631.4037", "os_build": "22631.4037", "os_arch": "x86_64"},
 }
 
-// TestParse_Recorded compares what we read in each keep-alive with what a real
-// manager told its database of it.
+// TestParse_Recorded compares Parse with the values that a real manager wrote to its
+// database for the same keep-alives.
 func TestParse_Recorded(t *testing.T) {
 	const command = "global update-agent-data "
 	var wanted []map[string]any
@@ -62,7 +62,7 @@ func TestParse_Recorded(t *testing.T) {
 	}
 }
 
-// told are the recorded columns without what the manager adds.
+// agentColumns returns the recorded columns without those that the manager adds itself.
 func told(columns map[string]any) map[string]string {
 	out := map[string]string{}
 	for name, value := range columns {

@@ -10,13 +10,13 @@ type System struct {
 	Version  *string // "22.04.3 LTS", "10.0.19045.3803"
 	Major    *string // digits as sent: "22"
 	Minor    *string // "04"
-	Build    *string // of Windows: "19045.3803"
+	Build    *string // Windows only: "19045.3803"
 	Codename *string // "Jammy Jellyfish"
 	Uname    *string // the text before the bracket
 	Arch     *string // "x86_64"
 }
 
-// parseSystem reads one of
+// parseSystem parses an OS description in one of these forms:
 //
 //	Linux |web-01 |6.1.0 |#1 SMP |x86_64 [Debian GNU/Linux|debian: 12 (bookworm)]
 //	Microsoft Windows 10 Pro [Ver: 10.0.19045.3803]
@@ -60,8 +60,8 @@ func parseWindows(name, rest string) System {
 	return s
 }
 
-// numbers splits the leading part of a version such as 10.0.19045.3803 into its
-// first number, its second, and all that follow.
+// splitVersion splits the numeric prefix of a version: "10.0.19045.3803" gives "10",
+// "0" and "19045.3803". Missing parts are nil.
 func numbers(version string) (major, minor, build *string) {
 	end := 0
 	for end < len(version) && (isDigit(version[end]) || version[end] == '.') {
@@ -83,7 +83,7 @@ func numbers(version string) (major, minor, build *string) {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// architectures are the known names, in the order in which they are looked for.
+// architectures lists the known architecture names; the first match wins.
 var architectures = [...]string{
 	"x86_64", "i386", "i686", "sparc", "amd64", "i86pc", "ia64", "AIX", "armv6", "armv7", "aarch64", "arm64",
 }

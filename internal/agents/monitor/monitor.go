@@ -1,10 +1,9 @@
-// Package monitor tells the analysis what rules want to know of a manager and its
-// agents: that the manager has started, that agents have fallen silent, and that they
-// were removed. It also removes agents that have been disconnected for very long, if
-// the configuration says so.
+// Package monitor sends the analysis an event when the manager starts, when an agent
+// disconnects and when an agent is removed. If configured, it also removes agents that
+// have been disconnected for a long time.
 //
-// Package census finds silent agents. Only a master or single node reports them: a
-// worker can't know whether an agent has moved to another node.
+// Package census detects silent agents. Only a master or a single node reports them,
+// because a worker can't know whether an agent has moved to another node.
 package monitor
 
 import (
@@ -20,12 +19,12 @@ import (
 	"testudo/internal/platform/steady"
 )
 
-// Store answers questions to the agent database. agentdb.Store is one.
+// Store queries the agent database. agentdb.Store implements it.
 type Store interface {
 	Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error
 }
 
-// Events takes events for the analysis.
+// Events passes events to the analysis.
 type Events interface {
 	// Submit blocks while the analysis is behind.
 	Submit(ctx context.Context, event []byte) error
@@ -36,14 +35,14 @@ type Config struct {
 	Store  Store
 	Events Events
 
-	// Report has silent and removed agents reported (monitord.monitor_agents). It must
-	// be false on a worker.
+	// Report enables the events about disconnected and removed agents
+	// (monitord.monitor_agents). It must be false on a worker.
 	Report bool
-	// AlertAfter is how long after an agent has become disconnected that is reported,
-	// unless it is back (agents_disconnection_alert_time).
+	// AlertAfter is how long an agent must stay disconnected before it is reported
+	// (agents_disconnection_alert_time).
 	AlertAfter time.Duration
-	// RemoveAfter is how long an agent may be disconnected until it is removed
-	// (monitord.delete_old_agents); 0 is for ever.
+	// RemoveAfter is how long an agent must stay disconnected before it is removed
+	// (monitord.delete_old_agents). 0 means never.
 	RemoveAfter time.Duration
 	// Remove removes an agent and its key; see RemoveThrough.
 	Remove func(ctx context.Context, id agent.ID) error
@@ -51,16 +50,16 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Monitor is the task.
+// Monitor reports and removes disconnected agents.
 type Monitor struct {
 	c   Config
 	log *slog.Logger
 
 	mu     sync.Mutex
-	silent map[agent.ID]time.Time // disconnected agents, and when they are to be reported
+	silent map[agent.ID]time.Time // when each disconnected agent is due to be reported
 	names  map[agent.ID]listener.Peer
 
-	stepped   time.Duration // how far the clock was set forward within RemoveAfter
+	stepped   time.Duration // total of recent forward clock jumps; see noteStep
 	steppedAt time.Time
 
 	failing logging.Recurring
@@ -77,10 +76,11 @@ func New(c Config) *Monitor {
 	}
 }
 
-// maxSilent is how many agents may wait to be reported.
+// maxSilent limits the number of agents waiting to be reported.
 const maxSilent = 1 << 20
 
-// Disconnected takes agents that have become disconnected. It returns at once.
+// Disconnected schedules a report for agents that have just become disconnected. It
+// doesn't block.
 func (m *Monitor) Disconnected(ids []agent.ID) {
 	if !m.c.Report {
 		return
@@ -98,13 +98,13 @@ func (m *Monitor) Disconnected(ids []agent.ID) {
 const (
 	// startDelay gives the analysis time to start.
 	startDelay = 10 * time.Second
-	// reportInterval is how often agents to be reported are looked at.
+	// reportInterval is how often due reports are sent.
 	reportInterval = time.Second
-	// removeInterval is how often old agents are looked for.
+	// removeInterval is how often long-disconnected agents are removed.
 	removeInterval = time.Minute
 )
 
-// location is where events of this package come from.
+// location is the location prefix of this package's events.
 const location = "wazuh-monitord:ossec: "
 
 const managerStarted = "1:" + location + "Manager started."
@@ -139,8 +139,9 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-// due removes the agents that are to be reported by now. Of the others it learns the
-// names, which it needs if they are removed.
+// takeDue removes and returns the agents that are due to be reported. It also returns
+// the remaining agents whose names aren't cached yet; a name is needed to report an
+// agent that is removed in the meantime.
 func (m *Monitor) due(now time.Time) (due, unnamed []agent.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -194,7 +195,7 @@ func (m *Monitor) reportOne(ctx context.Context, id agent.ID) error {
 		}
 		return m.reportRemoval(ctx, p)
 	case status != agent.Disconnected:
-		return nil // it is back
+		return nil // it has reconnected
 	}
 	return m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+"Agent disconnected: '"+p.Name+"-"+p.ShownAddress()+"'."))
 }
@@ -203,8 +204,8 @@ func (m *Monitor) reportRemoval(ctx context.Context, p listener.Peer) error {
 	return m.c.Events.Submit(ctx, []byte("1:"+location+"Agent removed: '"+p.Name+"-"+p.ShownAddress()+"'."))
 }
 
-// look returns an agent's name, address and status; a Peer without ID if there is no
-// such agent.
+// lookUp returns an agent's name, address and status. p.ID is empty if the agent
+// doesn't exist.
 func (m *Monitor) look(ctx context.Context, id agent.ID) (p listener.Peer, status agent.Status, err error) {
 	err = m.c.Store.Query(ctx, "SELECT name, coalesce(register_ip, 'any'), connection_status FROM agent WHERE id = ?1", []any{int64(id)},
 		func(row *sqlitedb.Stmt) error {

@@ -18,7 +18,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// world is a database with agents 1 to 4 and what the analysis is told.
+// fixture is a running Monitor and a database with three agents. It records the
+// submitted events and the removals.
 type world struct {
 	t     *testing.T
 	store *agentdb.Store
@@ -54,7 +55,7 @@ func (w *world) status(id agent.ID, status agent.Status) {
 	}
 }
 
-// start is to be called within a synctest bubble.
+// start creates a fixture. Call it inside a synctest bubble.
 func start(t *testing.T, c Config) *world {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	w := &world{t: t}
@@ -128,8 +129,8 @@ func (s *brokenStore) Query(ctx context.Context, statement string, args []any, e
 	return s.Store.Query(ctx, statement, args, each)
 }
 
-// TestMonitor_DatabaseFails lets the database fail when one agent is due and the name of
-// another one isn't known yet.
+// TestMonitor_DatabaseFails checks that no report is lost if the database fails while
+// one agent is due and another's name is being looked up.
 func TestMonitor_DatabaseFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Report: true, AlertAfter: 4 * time.Second})

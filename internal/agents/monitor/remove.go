@@ -13,8 +13,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// noteStep records that the clock was set forward: agents that were disconnected before
-// look older by as much. After RemoveAfter they are old enough anyway.
+// noteStep records a forward jump of the clock, which makes disconnected agents look
+// older than they are. The correction is dropped after RemoveAfter, when those agents
+// are due for removal anyway.
 func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 	if step > time.Second {
 		m.stepped, m.steppedAt = m.stepped+step, now
@@ -56,8 +57,8 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 // removeTimeout bounds one removal, which rewrites client.keys.
 const removeTimeout = time.Minute
 
-// RemoveThrough returns a Config.Remove that has the enrolment daemon of a home remove
-// agents, whether that is a part of this node or another program.
+// RemoveThrough returns a Config.Remove function that asks the installation's enrolment
+// daemon to remove an agent. The daemon may be this node or another program.
 func RemoveThrough(home string) func(ctx context.Context, id agent.ID) error {
 	return func(ctx context.Context, id agent.ID) error {
 		answer, err := registrar.Ask(ctx, home, removeTimeout, enrolment.Message{
