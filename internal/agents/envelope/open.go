@@ -3,7 +3,7 @@ package envelope
 import (
 	"bytes"
 	"crypto/aes"
-	"crypto/md5" //nolint:gosec // the protocol's
+	"crypto/md5" //nolint:gosec // the protocol requires MD5
 
 	"golang.org/x/crypto/blowfish" //nolint:staticcheck // old agents use it
 )

@@ -1,5 +1,4 @@
-// Package eventqueue holds events that the analysis hasn't taken yet, in one piece of
-// memory.
+// Package eventqueue queues events for the analysis in one contiguous byte slice.
 package eventqueue
 
 import (
@@ -10,8 +9,8 @@ import (
 // Buffer is a first-in, first-out list of events. The zero value is empty and holds no
 // memory. It is not safe for concurrent use.
 type Buffer struct {
-	data  []byte // each event after its length
-	next  int    // first byte in use
+	data  []byte // length-prefixed events
+	next  int    // offset of the oldest event
 	count int
 }
 
@@ -20,7 +19,7 @@ const lengthSize = 4
 // Len returns the number of events.
 func (b *Buffer) Len() int { return b.count }
 
-// Size returns the bytes in use.
+// Size returns the number of bytes in use, including length prefixes.
 func (b *Buffer) Size() int { return len(b.data) - b.next }
 
 // Push adds a copy of an event.
@@ -34,14 +33,14 @@ func (b *Buffer) Push(event []byte) {
 	b.count++
 }
 
-// First returns the oldest event, of which there must be one. It is valid until the next
-// Push.
+// First returns the oldest event; b must not be empty. The slice is valid until the
+// next Push.
 func (b *Buffer) First() []byte {
 	size := int(binary.LittleEndian.Uint32(b.data[b.next:]))
 	return b.data[b.next+lengthSize:][:size]
 }
 
-// keptCapacity is what an empty Buffer may keep for the next events.
+// keptCapacity is the largest allocation that an empty Buffer keeps for reuse.
 const keptCapacity = 4 << 10
 
 // Pop removes the oldest event.
@@ -64,7 +63,7 @@ func (b *Buffer) Clear() int {
 	return count
 }
 
-// Queue is a bounded Buffer between goroutines that add events and one that takes them.
+// Queue is a bounded, goroutine-safe Buffer for many producers and one consumer.
 type Queue struct {
 	events, bytes int
 
@@ -74,7 +73,8 @@ type Queue struct {
 	ended  bool
 }
 
-// NewQueue returns a queue for so many events and, with their lengths, bytes.
+// NewQueue returns a queue limited to the given number of events and bytes. The bytes
+// include a 4-byte length per event.
 func NewQueue(events, bytes int) *Queue {
 	q := &Queue{events: events, bytes: bytes}
 	q.filled = sync.NewCond(&q.mu)
@@ -109,7 +109,7 @@ func (q *Queue) Next(dst []byte) (event []byte, ok bool) {
 	return dst, true
 }
 
-// End says that no event will be added.
+// End signals that no more events will be added.
 func (q *Queue) End() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -117,7 +117,7 @@ func (q *Queue) End() {
 	q.filled.Broadcast()
 }
 
-// Len returns how many events wait.
+// Len returns the number of queued events.
 func (q *Queue) Len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()

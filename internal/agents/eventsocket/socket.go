@@ -1,5 +1,5 @@
-// Package eventsocket gives events to an analysis engine that runs as a program of its
-// own, through its datagram socket queue/sockets/queue.
+// Package eventsocket sends events to an external analysis engine through its datagram
+// socket, queue/sockets/queue.
 package eventsocket
 
 import (
@@ -18,32 +18,31 @@ import (
 )
 
 const (
-	// maxText is the longest event that an engine reads; the rest of a longer one is
-	// cut off.
+	// maxText is the longest event that the engine reads. Longer events are truncated.
 	maxText = 65535
-	// retryPause follows a failed attempt to connect or to send.
+	// retryPause is the delay after a failed attempt to connect or send.
 	retryPause = 100 * time.Millisecond
 )
 
-// Socket is the client of the engine's socket. It is safe for concurrent use.
+// Socket is a client of the engine's socket. It is safe for concurrent use.
 type Socket struct {
 	path string
 	log  *slog.Logger
 
-	turn chan struct{} // held by the one goroutine that may wait for the engine
+	turn chan struct{} // held by the one goroutine that may block on the engine
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	conn *net.UnixConn
 	raw  syscall.RawConn
 	out  []byte
-	lost bool // the engine has been away since the last event
+	lost bool // the engine is unreachable, and this has been logged
 
-	tryWrite func(fd uintptr) bool // try, as a value that is made once
+	tryWrite func(fd uintptr) bool // try, bound once to avoid allocations
 	wait     bool
 	result   error
 }
 
-// New returns a client of the socket at path. It connects with the first event.
+// New returns a client for the socket at path. It connects on the first Submit.
 func New(path string, log *slog.Logger) *Socket {
 	s := &Socket{path: path, log: log, turn: make(chan struct{}, 1)}
 	s.tryWrite = s.try
@@ -58,8 +57,8 @@ func (s *Socket) Close() error {
 	return nil
 }
 
-// Submit sends an event. It waits while the engine is behind or away. If ctx ends first,
-// it returns the error of ctx and the event isn't sent.
+// Submit sends an event, blocking while the engine is behind or unreachable. If ctx
+// ends first, it returns ctx.Err() without sending the event.
 func (s *Socket) Submit(ctx context.Context, event []byte) error {
 	if s.sendAtOnce(event) {
 		return nil
@@ -99,8 +98,8 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 	}
 }
 
-// sendAtOnce sends an event if nobody else sends and the engine has room. To queue for
-// a turn would cost a switch of goroutines for each event.
+// sendAtOnce sends an event if it can do so without waiting, and reports whether it
+// did. This fast path saves a goroutine switch per event (see BenchmarkSubmit).
 func (s *Socket) sendAtOnce(event []byte) bool {
 	if !s.mu.TryLock() {
 		return false
@@ -114,7 +113,7 @@ func (s *Socket) fill(event []byte) {
 	s.out = append(append(s.out[:0], event[:min(len(event), maxText)]...), 0)
 }
 
-// missed logs that the engine is away, once until it is back.
+// logDown logs that the engine is unreachable, once per outage.
 func (s *Socket) missed(err error) {
 	if !s.lost {
 		s.lost = true
@@ -129,7 +128,7 @@ func (s *Socket) found() {
 	}
 }
 
-// cause is the system's word for an error.
+// cause returns the syscall.Errno in err, or err itself if there is none.
 func cause(err error) error {
 	if number, ok := errors.AsType[syscall.Errno](err); ok {
 		return number
@@ -160,7 +159,7 @@ func (s *Socket) disconnect() {
 	}
 }
 
-// send writes the event in s.out. While the engine is behind, it waits until ctx ends.
+// send writes s.out. If the socket is full, it blocks until there is space or ctx ends.
 func (s *Socket) send(ctx context.Context) error {
 	err := s.write(false)
 	if !errors.Is(err, unix.EAGAIN) {
@@ -179,14 +178,15 @@ func (s *Socket) send(ctx context.Context) error {
 	return err
 }
 
-// write sends s.out. Without wait, the error is EAGAIN if the engine has no room.
+// write sends s.out. If wait is false and the socket is full, it returns EAGAIN.
 func (s *Socket) write(wait bool) error {
 	s.wait, s.result = wait, nil
 	err := s.raw.Write(s.tryWrite)
 	return errors.Join(err, s.result)
 }
 
-// try is called when the socket may have room. It returns false to wait for it.
+// try is the callback for syscall.RawConn.Write. It returns false to wait until the
+// socket is writable.
 func (s *Socket) try(fd uintptr) bool {
 	_, s.result = nonblock.Write(fd, s.out)
 	return !s.wait || !errors.Is(s.result, unix.EAGAIN)

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func serve(t *testing.T, path string) *net.UnixConn {
 	t.Helper()
-	_ = os.Remove(path) // of a former engine
+	_ = os.Remove(path) // left by a previous engine
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func expect(t *testing.T, engine *net.UnixConn, want string) {
 	}
 }
 
-// log is a buffer that a test may read while it is written.
+// logBuffer collects log output from several goroutines.
 type log struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -73,7 +73,7 @@ func TestSubmit_WaitsForTheEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The engine starts again.
+	// Restart the engine.
 	engine.Close()
 	go func() { sent <- s.Submit(t.Context(), []byte("1:a:c")) }()
 	engine = serve(t, path)
@@ -88,8 +88,8 @@ func TestSubmit_WaitsForTheEngine(t *testing.T) {
 	}
 }
 
-// TestSubmit_EngineIsBehind fills the socket: Submit waits, and nothing is lost or sent
-// twice.
+// TestSubmit_EngineIsBehind fills the socket and checks that Submit blocks without
+// losing or repeating events.
 func TestSubmit_EngineIsBehind(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	engine := serve(t, path)
@@ -176,7 +176,7 @@ func TestSubmit_KeepsTheOrderOfEachSender(t *testing.T) {
 	for sender := range byte(senders) {
 		go func() {
 			for i := range byte(each) {
-				_ = s.Submit(t.Context(), []byte{sender, i}) // a failure shows as a gap
+				_ = s.Submit(t.Context(), []byte{sender, i}) // an error shows up as a gap in the sequence
 			}
 		}()
 	}

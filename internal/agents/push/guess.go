@@ -7,12 +7,12 @@ import (
 	"testudo/internal/agents/groups"
 )
 
-// Guess returns the groups whose merged.mg has a sum: a single group if there is one,
-// else a combination that agents of this node have.
+// Guess returns the groups whose merged.mg has the given sum. It tries single groups
+// first, then the group combinations that this node has cached.
 func (p *Pusher) Guess(sum string) (names []string, ok bool) {
 	all, err := groups.List(p.c.Home)
 	if err != nil {
-		return nil, false // the agent gets the default group, as without a guess
+		return nil, false // the caller falls back to the default group
 	}
 	for _, name := range all {
 		if got, ok := p.Sum(name); ok && got == sum {
@@ -27,7 +27,7 @@ func (p *Pusher) Guess(sum string) (names []string, ok bool) {
 	return nil, false
 }
 
-// combinations returns the known texts that name several groups, in byte order.
+// combinations returns the cached group lists with more than one group, sorted.
 func (s *sums) combinations() (texts []string) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

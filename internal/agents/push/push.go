@@ -1,8 +1,8 @@
-// Package push sends merged.mg, the files that agents share with their group, to
-// agents that have an older one.
+// Package push sends merged.mg, the archive of a group's shared files, to agents whose
+// copy is outdated.
 //
-// The files are made elsewhere: by package groups on a master, by the cluster on a
-// worker. Their MD5 sums are kept in memory and follow the files.
+// Package groups builds these files on a master, and the cluster copies them to
+// workers. This package caches their MD5 sums and updates them when the files change.
 package push
 
 import (
@@ -22,26 +22,26 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Line carries messages to agents. listener.Listener is one.
+// Line sends messages to agents. listener.Listener implements it.
 type Line interface {
-	// Reply sends a message over the connection that a control message came on. The
-	// error is listener.ErrQueueFull if the agent has to read first.
+	// Reply sends a message over the connection that to describes. It returns
+	// listener.ErrQueueFull if the agent's send queue is full.
 	Reply(to listener.Peer, message []byte) error
 }
 
-// Config configures a Pusher. Zero values are replaced by those named.
+// Config configures a Pusher. Zero values select the defaults.
 type Config struct {
 	Home     confine.Dir
-	Interval time.Duration // from one look at the files to the next; 1 s
-	Parallel int           // agents that are sent files at a time; 64
-	Open     int           // agents that have a part of their files, those that have to read first included; 1024
-	Waiting  int           // agents that wait for that; 65,536. Others are served after their next keep-alive
-	Patience time.Duration // how long an agent may take nothing; 30 s
+	Interval time.Duration // how often the files are checked for changes; default 1 s
+	Parallel int           // pushes actively sending at a time; default 64
+	Open     int           // pushes in progress, including those waiting for a slow agent; default 1024
+	Waiting  int           // queued pushes; default 65,536. Further agents are served after their next keep-alive
+	Patience time.Duration // abort a push if the agent accepts nothing for this long; default 30 s
 	Counts   *traffic.Counts
 	Log      *slog.Logger
 }
 
-// Pusher knows the merged.mg of all groups and sends them to agents.
+// Pusher tracks the merged.mg files of groups and sends them to agents.
 type Pusher struct {
 	c    Config
 	line Line
@@ -49,10 +49,10 @@ type Pusher struct {
 
 	sums  sums
 	jobs  chan *job
-	turns chan struct{} // one for each agent that is sent files right now
+	turns chan struct{} // semaphore for Config.Parallel
 
 	mu   sync.Mutex
-	busy map[string]*job // by the agent's id
+	busy map[string]*job // queued and running pushes, by agent id
 
 	sent, failed atomic.Uint64
 }
@@ -66,7 +66,7 @@ type job struct {
 	stopped bool
 }
 
-// New returns a Pusher. Attach gives it the line before the first Push.
+// New returns a Pusher. Call Attach before the first Push.
 func New(c Config) *Pusher {
 	setDefault(&c.Interval, time.Second)
 	setDefault(&c.Parallel, 64)
@@ -92,15 +92,15 @@ func setDefault[T comparable](value *T, to T) {
 	}
 }
 
-// Attach sets the line over which files are sent.
+// Attach sets the Line used to send files.
 func (p *Pusher) Attach(line Line) { p.line = line }
 
-// Sum returns the MD5 of the merged.mg of an agent's groups, given as names joined by
-// commas. ok is false if this node doesn't have the file, or not yet.
+// Sum returns the MD5 of the merged.mg for a comma-separated list of groups. ok is
+// false if this node doesn't have the file yet.
 func (p *Pusher) Sum(groups string) (sum string, ok bool) { return p.sums.get(groups) }
 
-// Push sends the file of the groups to an agent and returns at once. An agent that is
-// being sent a file already isn't sent another.
+// Push queues the groups' merged.mg for sending to an agent. It doesn't block, and does
+// nothing if the agent already has a push queued or running.
 func (p *Pusher) Push(to listener.Peer, groups string) {
 	j := &job{to: to, groups: groups}
 	p.mu.Lock()
@@ -115,7 +115,7 @@ func (p *Pusher) Push(to listener.Peer, groups string) {
 	}
 }
 
-// Stop ends the push to an agent, if there is one. Nothing of it is sent after Stop
+// Stop cancels the push to an agent, if any. No more of the file is sent after Stop
 // returns.
 func (p *Pusher) Stop(id string) {
 	p.mu.Lock()
@@ -129,7 +129,7 @@ func (p *Pusher) Stop(id string) {
 	}
 }
 
-// Run follows the files and sends them until ctx ends.
+// Run sends queued files and keeps the cached sums up to date until ctx ends.
 func (p *Pusher) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
@@ -146,7 +146,7 @@ func (p *Pusher) Run(ctx context.Context) error {
 	}
 }
 
-// begin begins pushes, each in a goroutine of its own, until ctx ends.
+// dispatch starts a goroutine for each queued push until ctx ends.
 func (p *Pusher) begin(ctx context.Context, senders *sync.WaitGroup) {
 	open := make(chan struct{}, p.c.Open)
 	for {
@@ -169,8 +169,8 @@ func (p *Pusher) begin(ctx context.Context, senders *sync.WaitGroup) {
 	}
 }
 
-// rest waits and lets another agent have the turn meanwhile. It returns false if ctx
-// ended.
+// yield sleeps for d and releases the caller's slot meanwhile, so that another push can
+// run. It returns false if ctx ends.
 func (p *Pusher) rest(ctx context.Context, d time.Duration) bool {
 	<-p.turns
 	defer func() { p.turns <- struct{}{} }()
@@ -194,15 +194,15 @@ func (p *Pusher) serve(ctx context.Context, j *job) {
 	}
 }
 
-// Pushes returns how many files were sent whole, and how many were broken off: the
-// agents get these after their next keep-alive.
+// Pushes returns the numbers of completed and aborted pushes. An aborted push is
+// retried after the agent's next keep-alive.
 func (p *Pusher) Pushes() (sent, failed uint64) { return p.sent.Load(), p.failed.Load() }
 
 const (
-	// pieceSize is how much of the file one message has.
+	// pieceSize is the number of file bytes per message.
 	pieceSize = 900
-	// An agent on UDP gets udpPieces at a time: what its system has no room for is
-	// lost, and then the whole file is.
+	// Over UDP, pause after every udpPieces messages. If the agent's receive buffer
+	// overflows and drops one piece, the whole file is lost.
 	udpPieces = 30
 	udpPause  = 100 * time.Millisecond
 )
@@ -212,8 +212,8 @@ var (
 	errSlow    = errors.New("the agent doesn't read")
 )
 
-// send sends the file: a header with its sum, the pieces, an end mark. The agent
-// compares the sum, and its next keep-alive shows whether it has the file.
+// send sends a header with the file's sum, the content in pieces, and an end mark. The
+// agent verifies the sum, and its next keep-alive shows whether the push succeeded.
 func (p *Pusher) send(ctx context.Context, j *job) error {
 	file, sum, err := p.sums.open(j.groups)
 	if err != nil {
@@ -248,8 +248,7 @@ const (
 	longWait  = 200 * time.Millisecond
 )
 
-// message sends one message. While the agent's queue is full it waits for the agent to
-// read.
+// sendMessage sends one message, retrying with backoff while the agent's queue is full.
 func (p *Pusher) message(ctx context.Context, j *job, text []byte) error {
 	id, err := agent.ParseID(j.to.ID)
 	if err != nil {
@@ -285,7 +284,7 @@ func (p *Pusher) try(j *job, text []byte) error {
 	return p.line.Reply(j.to, text)
 }
 
-// pause waits; false means that ctx ended.
+// pause sleeps for d. It returns false if ctx ends first.
 func pause(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

@@ -19,12 +19,12 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// fakeLine notes what agents are sent.
+// fakeLine records the messages sent to agents.
 type fakeLine struct {
 	mu       sync.Mutex
 	messages map[string][]string
 	errs     map[string]error
-	open     map[string]bool // files under way
+	open     map[string]bool // agents with a push in progress
 	mostOpen int
 }
 
@@ -59,8 +59,8 @@ func (l *fakeLine) set(id string, err error) {
 	l.errs[id] = err
 }
 
-// start runs a Pusher over files below a home, given by their paths. It is to be
-// called within a synctest bubble.
+// start runs a Pusher on a temporary home with the given files, keyed by path. Call it
+// inside a synctest bubble.
 func start(t *testing.T, files map[string]string, change ...func(*Config)) (*Pusher, *fakeLine, string) {
 	t.Helper()
 	home := t.TempDir()
@@ -146,7 +146,8 @@ func TestSum(t *testing.T) {
 	})
 }
 
-// TestPush_Recorded sends the files that a recorded manager sent, in the same messages.
+// TestPush_Recorded checks that files are split into the same messages as by a real
+// manager.
 func TestPush_Recorded(t *testing.T) {
 	for _, name := range []string{"tcp-start-000", "group-change-000", "shared-files-000", "udp-start-000", "agent-3.13-000"} {
 		t.Run(name, func(t *testing.T) {
@@ -195,7 +196,8 @@ func recordedPushes(t *testing.T, name string) (pushes [][]string) {
 	return pushes
 }
 
-// TestPush_Bounds checks that few agents are served at a time, each once.
+// TestPush_Bounds checks that Config.Parallel is respected and that duplicate pushes
+// are ignored.
 func TestPush_Bounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: strings.Repeat("x", 5000)}, func(c *Config) { c.Parallel = 2 })
@@ -216,8 +218,8 @@ func TestPush_Bounds(t *testing.T) {
 	})
 }
 
-// TestPush_SlowAgent checks that an agent that doesn't read loses its push after a
-// while, and that one that reads again gets everything.
+// TestPush_SlowAgent checks that a push is aborted after Config.StallTimeout, and
+// completes if the agent resumes reading before then.
 func TestPush_SlowAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: "x"})
@@ -241,7 +243,8 @@ func TestPush_SlowAgent(t *testing.T) {
 	})
 }
 
-// TestPush_SlowAgentsDelayNobody has more agents not read than are served at a time.
+// TestPush_SlowAgentsDelayNobody checks that stalled agents don't block a push, even if
+// they outnumber Config.Parallel.
 func TestPush_SlowAgentsDelayNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: "x"}, func(c *Config) { c.Parallel = 2 })
@@ -261,7 +264,7 @@ func TestStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: strings.Repeat("x", 900*100)})
 		to := peer(1)
-		to.UDP = true // with pauses
+		to.UDP = true // UDP pushes pause, so Stop can interrupt one
 		p.Push(to, "default")
 		time.Sleep(50 * time.Millisecond)
 		p.Stop("001")

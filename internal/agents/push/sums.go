@@ -20,17 +20,17 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// sums knows the files merged.mg that somebody has asked for and that exist.
+// sumCache caches the MD5 sums of the merged.mg files that have been requested.
 type sums struct {
 	home confine.Dir
 	log  *slog.Logger
 
 	mu      sync.RWMutex
-	files   map[string]merged // by the text of the groups
+	files   map[string]merged // by comma-separated list of groups
 	failing logging.Recurring
 }
 
-// merged is a file merged.mg as it was when its sum was made.
+// cachedSum is the sum of a merged.mg and the file's metadata when it was hashed.
 type merged struct {
 	info fs.FileInfo
 	sum  string
@@ -40,11 +40,11 @@ func (m merged) isAs(info fs.FileInfo) bool {
 	return m.info != nil && os.SameFile(m.info, info) && m.info.ModTime().Equal(info.ModTime()) && m.info.Size() == info.Size()
 }
 
-// errNoFile is returned for groups whose merged.mg isn't there.
+// errNoFile is returned for groups that have no merged.mg.
 var errNoFile = fmt.Errorf("the groups have no merged.mg: %w", fs.ErrNotExist)
 
-// mergedPath returns where the merged.mg of an agent's groups is. The error is
-// errNoFile if the text names no groups.
+// mergedPath returns the path of the merged.mg for a comma-separated list of groups. It
+// returns errNoFile if a group name is invalid.
 func mergedPath(text string) (string, error) {
 	for name := range strings.SplitSeq(text, ",") {
 		if agent.CheckGroupName(name) != nil {
@@ -57,7 +57,7 @@ func mergedPath(text string) (string, error) {
 	return path.Join("etc/shared", text, "merged.mg"), nil
 }
 
-// get returns the sum of a file. The first call for some groups reads it.
+// get returns the sum of the groups' file, hashing it on a cache miss.
 func (s *sums) get(text string) (sum string, ok bool) {
 	s.mu.RLock()
 	known, ok := s.files[text]
@@ -74,13 +74,14 @@ func (s *sums) get(text string) (sum string, ok bool) {
 	return sum, true
 }
 
-// open opens a file and returns its sum, which it makes only if the file is new.
+// open opens the groups' file and returns it with its sum. It hashes the file only if
+// it has changed.
 func (s *sums) open(text string) (file *os.File, sum string, err error) {
 	name, err := mergedPath(text)
 	if err != nil {
 		return nil, "", err
 	}
-	// Without O_NONBLOCK, a pipe in the place of the file would keep us waiting.
+	// Without O_NONBLOCK, opening a named pipe at this path would block.
 	if file, err = s.home.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0); err != nil {
 		return nil, "", err
 	}
@@ -119,7 +120,7 @@ func (s *sums) sum(text string, file *os.File, info fs.FileInfo) (string, error)
 	return sum, nil
 }
 
-// refresh follows files that have changed or gone.
+// refresh hashes changed files again and evicts the entries of missing ones.
 func (s *sums) refresh() {
 	s.mu.RLock()
 	known := maps.Clone(s.files)
@@ -144,8 +145,8 @@ func (s *sums) refresh() {
 	}
 }
 
-// report logs that a file can't be read. One that isn't there is no failure: on a
-// worker it may be on its way.
+// report logs that a file can't be read. A missing file isn't logged, since a worker
+// may not have received it yet.
 func (s *sums) report(text string, err error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.failing.Fail(s.log, slog.LevelError, "Can't read the merged.mg of a group; its agents keep the one they have",

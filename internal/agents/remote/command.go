@@ -14,9 +14,9 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// answer answers a client of queue/sockets/remote: a command in JSON, or a request to
-// an agent such as "007 agent getconfig client". A connection carries one of them. It
-// is closed without an answer if there is no such agent.
+// answer handles one request on queue/sockets/remote: either a JSON command, or a
+// request for an agent such as "007 agent getconfig client". Each connection carries
+// one request. For an unknown agent, it is closed without a reply.
 func (s *Server) answer(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
 	conn.Hangup()
 	request = bytes.TrimSuffix(request, []byte{0})
@@ -38,7 +38,7 @@ func (s *Server) answer(ctx context.Context, conn *unixsock.Conn, request []byte
 	return answer[:min(len(answer), maxAnswer)]
 }
 
-// Errors of commands, numbered as in the original.
+// Error codes of commands, as numbered by Wazuh.
 const (
 	errMore       = 1
 	errJSON       = 2
@@ -53,7 +53,7 @@ const (
 	errAssign     = 12
 )
 
-//nolint:misspell // the texts of the original
+//nolint:misspell // Wazuh's spelling
 var errorTexts = map[int]string{
 	errMore: "due", errJSON: "Invalid JSON input", errNoCommand: "Empty command", errCommand: "Unrecognized command",
 	errParameters: "Empty parameters", errNoSection: "Empty section", errSection: "Unrecognized or not configured section",
@@ -61,7 +61,7 @@ var errorTexts = map[int]string{
 	errAssign: "Invalid agent or md5 parameter",
 }
 
-// parameters are those of all commands. A nil one is missing or has another type.
+// parameters holds the parameters of all commands. A missing one is nil.
 type parameters struct {
 	Section json.RawMessage `json:"section"`
 	Agents  json.RawMessage `json:"agents"`
@@ -70,8 +70,9 @@ type parameters struct {
 	MD5     json.RawMessage `json:"md5"`
 }
 
-// Command answers {"command":C,"parameters":{…}} with {"error":N,"message":T,"data":…}.
-// Workers ask their master's listener in this way too.
+// Command handles {"command":C,"parameters":{…}} and returns
+// {"error":N,"message":T,"data":…}. It also serves the requests that workers send to
+// the master.
 func (s *Server) Command(ctx context.Context, request []byte) []byte {
 	var command struct {
 		Command    json.RawMessage `json:"command"`
@@ -101,7 +102,7 @@ func (s *Server) Command(ctx context.Context, request []byte) []byte {
 	return run(ctx, &p)
 }
 
-// text returns a JSON value that is a text.
+// jsonString decodes value, and returns false if it isn't a JSON string.
 func text(value json.RawMessage) (string, bool) {
 	var s *string
 	if len(value) == 0 || json.Unmarshal(value, &s) != nil || s == nil {

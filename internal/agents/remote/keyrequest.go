@@ -10,11 +10,10 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// KeySocket is where an enrolment daemon that can look up keys listens.
+// KeySocket is the socket on which an external enrolment daemon accepts key lookups.
 const KeySocket = "queue/sockets/krequest"
 
-// KeyRequests tells another program of agents without a matching key. It is for nodes
-// whose enrolment is external.
+// KeyRequests asks an external enrolment daemon to look up the keys of unknown agents.
 type KeyRequests struct {
 	path    string
 	log     *slog.Logger
@@ -22,10 +21,10 @@ type KeyRequests struct {
 	failing logging.Recurring
 }
 
-// maxQueries is how many questions may wait. Agents come again, so more are dropped.
+// maxQueries limits the queued queries. Further ones are dropped, since agents retry.
 const maxQueries = 1024
 
-// NewKeyRequests returns a KeyRequests for a home.
+// NewKeyRequests returns a KeyRequests for the installation directory home.
 func NewKeyRequests(home string, log *slog.Logger) *KeyRequests {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -33,7 +32,7 @@ func NewKeyRequests(home string, log *slog.Logger) *KeyRequests {
 	return &KeyRequests{path: filepath.Join(home, KeySocket), log: log.With(logging.Task("Key requests")), queries: make(chan string, maxQueries)}
 }
 
-// Ask sends a query, "id:007" or "ip:192.0.2.1". It returns at once.
+// Ask queues a query such as "id:007" or "ip:192.0.2.1". It doesn't block.
 func (k *KeyRequests) Ask(query string) {
 	select {
 	case k.queries <- query:
@@ -46,7 +45,8 @@ const (
 	longPause  = 30 * time.Second
 )
 
-// Run sends queries until ctx ends. While nobody listens it keeps the one in hand.
+// Run sends queries until ctx ends. While the socket is unavailable, it retries the
+// current query with backoff and discards the others.
 func (k *KeyRequests) Run(ctx context.Context) error {
 	var conn net.Conn
 	defer func() {
@@ -80,7 +80,7 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 	}
 }
 
-// drop forgets what came meanwhile: agents ask again.
+// drop discards all queued queries. Their agents will trigger them again.
 func (k *KeyRequests) drop() {
 	for {
 		select {
@@ -91,7 +91,7 @@ func (k *KeyRequests) drop() {
 	}
 }
 
-// send connects if there is no connection.
+// send writes a query to *conn, connecting first if necessary.
 func (k *KeyRequests) send(conn *net.Conn, query string) (err error) {
 	if *conn == nil {
 		if *conn, err = net.Dial("unixgram", k.path); err != nil {

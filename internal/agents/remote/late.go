@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// late is a message for an agent whose queue was full, such as one that is being sent
-// a large file.
+// pendingMessage is a message to retry because the agent's send queue was full, for
+// example during the push of a large file.
 type late struct {
 	id      string
 	message []byte
@@ -23,21 +23,21 @@ type late struct {
 }
 
 const (
-	// maxLate is how many messages may wait for agents that have to read first.
+	// maxRetries limits the number of messages waiting for a retry.
 	maxLate = 4096
-	// lateInterval is the time between two attempts, latePatience that for all.
+	// A message is retried every retryInterval, for up to retryTimeout.
 	lateInterval = 250 * time.Millisecond
 	latePatience = 10 * time.Second
 )
 
-// lateMessages are those that wait. Those of one agent stay in order.
+// retryQueue holds the messages waiting for a retry, in order for each agent.
 type lateMessages struct {
 	mu      sync.Mutex
 	all     []late
-	waiting map[string]bool // agents that have some
+	waiting map[string]bool // agents with queued messages
 }
 
-// add keeps a message. It returns false if there is no room.
+// add queues a message. It returns false if the queue is full.
 func (q *lateMessages) add(l late) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -55,14 +55,16 @@ func (q *lateMessages) addLocked(l late) bool {
 	return true
 }
 
-// follow keeps a message if others wait for its agent.
+// addIfPending queues a message if its agent already has queued messages, which
+// preserves their order. It reports whether the message was queued.
 func (q *lateMessages) follow(l late) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.waiting[l.id] && q.addLocked(l)
 }
 
-// try gives each message to send, which returns false if the agent still has to read.
+// retry calls send for the queued messages and removes those for which it returns true.
+// After a false result it skips that agent's later messages.
 func (q *lateMessages) try(send func(late) (done bool)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -79,7 +81,7 @@ func (q *lateMessages) try(send func(late) (done bool)) {
 	q.all, q.waiting = left, waiting
 }
 
-// sendLate sends messages that wait until ctx ends.
+// runRetries retries queued messages every retryInterval until ctx ends.
 func (s *Server) sendLate(ctx context.Context) {
 	ticks := time.NewTicker(lateInterval)
 	defer ticks.Stop()
@@ -100,7 +102,7 @@ func (s *Server) sendLate(ctx context.Context) {
 	}
 }
 
-// sent counts a message that was sent, and logs one that can't be.
+// recordResult counts a sent message, or logs why it couldn't be sent.
 func (s *Server) sent(id string, kind traffic.Kind, err error) {
 	number, parseErr := agent.ParseID(id)
 	switch {

@@ -12,18 +12,18 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// response is a datagram of queue/alerts/ar:
+// response is a parsed datagram from queue/alerts/ar:
 //
 //	(LOCATION) [SOURCE] XYZ ID TEXT
 //
-// X, Y and Z say who gets the text and whether it is an active response.
+// The flags X, Y and Z select the recipients, and whether TEXT is an active response.
 type response struct {
 	toAll   bool
-	id      string // of the agent, unless toAll
-	message []byte // with its mark
+	id      string // the recipient, unless toAll is set
+	message []byte // including the "#!-" prefix
 }
 
-// parseResponse returns false for a datagram that makes no sense.
+// parseResponse parses a datagram. ok is false if it is malformed or has no recipient.
 func parseResponse(datagram []byte) (r response, ok bool) {
 	if end := bytes.IndexByte(datagram, 0); end >= 0 {
 		datagram = datagram[:end]
@@ -43,8 +43,8 @@ func parseResponse(datagram []byte) (r response, ok bool) {
 	return r, r.toAll || who[1] == 'R' || who[2] == 'S'
 }
 
-// respond sends an active response or another message to agents. It doesn't wait for
-// any of them.
+// respond forwards an active response or another message to its agents without
+// blocking.
 func (s *Server) respond(datagram []byte) {
 	r, ok := parseResponse(datagram)
 	if !ok {
@@ -81,13 +81,13 @@ func (s *Server) send(id string, message []byte, kind traffic.Kind) {
 }
 
 const (
-	// maxPolicy is the longest datagram of queue/alerts/cfgarq.
+	// maxPolicy is the size limit of a datagram on queue/alerts/cfgarq.
 	maxPolicy  = 4096
 	policyMark = "sca-dump"
 )
 
-// dumpPolicy asks an agent to send the results of a policy again: "007:sca-dump…".
-// Everything else is ignored.
+// dumpPolicy handles a datagram "007:sca-dump…" by asking the agent to resend its
+// results for a configuration assessment (SCA) policy. It ignores other datagrams.
 func (s *Server) dumpPolicy(datagram []byte) {
 	id, text, ok := strings.Cut(string(bytes.TrimRight(datagram, "\x00")), ":")
 	if ok && strings.HasPrefix(text, policyMark) {

@@ -1,7 +1,7 @@
-// Package remote serves the local sockets through which other programs of a node reach
-// its agents: requests and questions about the listener at queue/sockets/remote, active
-// responses and other messages at queue/alerts/ar and queue/alerts/cfgarq. It also
-// writes the listener's state file.
+// Package remote serves the local sockets through which other programs reach a node's
+// agents. queue/sockets/remote takes requests for agents and queries about the
+// listener; queue/alerts/ar and queue/alerts/cfgarq take active responses and other
+// messages. The package also writes the listener's state file.
 package remote
 
 import (
@@ -21,33 +21,34 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// The sockets, below the home.
+// Socket paths, relative to the installation directory.
 const (
 	CommandSocket  = "queue/sockets/remote"
 	ResponseSocket = "queue/alerts/ar"
 	PolicySocket   = "queue/alerts/cfgarq"
 )
 
-// socketMode lets the group of the home in.
+// socketMode gives the owner and the group access to the sockets.
 const socketMode = 0o660
 
-// Line carries messages to agents. listener.Listener is one.
+// Line sends messages to agents. listener.Listener implements it.
 type Line interface {
 	Send(id string, message []byte) error
-	// Connected calls yield for each agent that a message can be sent to.
+	// Connected calls yield for each connected agent.
 	Connected(yield func(listener.Peer) bool)
 	Peer(id string) (listener.Peer, error)
 	Statistics() listener.Statistics
 	Agent(id string) (s listener.AgentStatistics, ok bool)
 }
 
-// Agents answers requests to agents. request.Desk is one.
+// Agents sends requests to agents. request.Client implements it.
 type Agents interface {
-	// Ask returns listener.ErrUnknownAgent, or an error whose text the caller gets.
+	// Ask returns the agent's answer. The text of any error except
+	// listener.ErrUnknownAgent is sent to the socket's client.
 	Ask(ctx context.Context, id string, text []byte) (answer []byte, err error)
 }
 
-// Groups gives groups to agents that have none.
+// Groups assigns groups to agents that have none.
 type Groups interface {
 	Assign(ctx context.Context, id agent.ID, sum string) (groups string, err error)
 }
@@ -55,15 +56,15 @@ type Groups interface {
 // Config configures a Server.
 type Config struct {
 	Home     string
-	UID, GID int // owner of the sockets; below 0 as the process has it
+	UID, GID int // owner of the sockets; negative keeps the process's own
 
 	Line     Line
 	Agents   Agents
-	Groups   Groups // nil on a worker, which gives no groups
+	Groups   Groups // nil on a worker, which doesn't assign groups
 	Counts   *traffic.Counts
-	Orphaned func() uint64 // control messages dropped because the connection had ended
+	Orphaned func() uint64 // counts control messages dropped because their connection had ended
 
-	// Settings are told to who asks; StateInterval and the times of requests count too.
+	// Settings are reported by getconfig. They also set the state file's interval.
 	Settings config.Remote
 	Silence  config.Agents
 	Shared   config.SharedOptions
@@ -71,7 +72,7 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Server serves the sockets.
+// Server serves the package's three sockets.
 type Server struct {
 	c       Config
 	log     *slog.Logger
@@ -85,7 +86,7 @@ type Server struct {
 	policies  *unixsock.Datagrams
 }
 
-// Listen makes the sockets. It is an error if another program serves one of them.
+// Listen creates the sockets. It fails if another program is serving one of them.
 func Listen(c Config) (_ *Server, err error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -132,13 +133,14 @@ func (s *Server) Close() error {
 }
 
 const (
-	// maxMessage is the longest request: a piece of an upgrade and its command.
+	// maxMessage is the size limit of a request. It fits one chunk of an agent upgrade
+	// with its command.
 	maxMessage = 64 << 10
-	// maxAnswer is the longest answer of an agent or the listener.
+	// maxAnswer is the size limit of a reply.
 	maxAnswer = 64 << 10
-	// clients is how many requests may be under way or wait for their turn.
+	// maxClients limits the connections to CommandSocket, including waiting requests.
 	clients = 4096
-	// readTime is how long a client may take for its request.
+	// readTime is how long a client may take to send its request.
 	readTime = 10 * time.Second
 )
 
@@ -159,7 +161,7 @@ func (s *Server) Run(ctx context.Context) error {
 	return errors.Join(append(failures[:], s.Close())...)
 }
 
-// Sockets returns the sockets that Listen made.
+// Sockets returns the sockets that Listen created.
 func (s *Server) Sockets() []unixsock.Named {
 	return []unixsock.Named{s.commands, s.responses, s.policies}
 }

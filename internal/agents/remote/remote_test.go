@@ -25,11 +25,11 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// fakeLine has agents 001 and 002, of which the latter isn't connected.
+// fakeLine knows two agents: 001 is connected and 002 isn't.
 type fakeLine struct {
 	stats listener.Statistics
 	sent  chan string
-	full  atomic.Int32 // messages that find the agent's queue full
+	full  atomic.Int32 // number of upcoming sends that fail with ErrQueueFull
 }
 
 func (l *fakeLine) Peer(id string) (listener.Peer, error) {
@@ -59,7 +59,8 @@ func (l *fakeLine) Agent(string) (listener.AgentStatistics, bool) {
 	return listener.AgentStatistics{Events: 1}, true
 }
 
-// fakeAgents answer "agent getstate" and nothing else.
+// fakeAgents answers every request to a connected agent with "answer to" and the
+// request.
 type fakeAgents struct{ line *fakeLine }
 
 func (a fakeAgents) Ask(_ context.Context, id string, text []byte) ([]byte, error) {
@@ -76,7 +77,7 @@ type fakeGroups struct{}
 
 func (fakeGroups) Assign(context.Context, agent.ID, string) (string, error) { return "default", nil }
 
-// world is a home with the sockets.
+// fixture is a Server in a temporary installation directory.
 type world struct {
 	t    *testing.T
 	home string
@@ -118,8 +119,8 @@ func (w *world) start() {
 	w.t.Cleanup(w.stop)
 }
 
-// ask sends one request to the socket; ok is false if the connection is closed without
-// an answer.
+// ask sends one request to CommandSocket. ok is false if the connection closes without
+// a reply.
 func (w *world) ask(text string) (answer string, ok bool) {
 	w.t.Helper()
 	client, err := unixsock.Dial(w.t.Context(), filepath.Join(w.home, CommandSocket), unixsock.LengthPrefix(), unixsock.DefaultLimits())
@@ -133,7 +134,8 @@ func (w *world) ask(text string) (answer string, ok bool) {
 
 var times = regexp.MustCompile(`"(uptime|timestamp)":\d+`)
 
-// TestCommands_Recorded asks what a recorded listener was asked, with its counters.
+// TestCommands_Recorded replays recorded requests, with the counters set as in the
+// recording, and compares the replies with Wazuh's.
 func TestCommands_Recorded(t *testing.T) {
 	w := newWorld(t)
 	w.line.stats = listener.Statistics{ReceivedBytes: 2294, SentBytes: 1744, Events: 1, Control: 12, Connections: 1, QueueSize: 131072}
@@ -152,7 +154,7 @@ func TestCommands_Recorded(t *testing.T) {
 			continue
 		}
 		asked++
-		request := strings.Replace(line.Request, "002", "003", 1) // which there isn't
+		request := strings.Replace(line.Request, "002", "003", 1) // must be an unknown agent, as in the recording
 		answer, ok := w.ask(request)
 		want := ""
 		if line.Reply != nil {
@@ -179,10 +181,10 @@ func TestCommands(t *testing.T) {
 		"002 agent getstate":       "err Cannot send request",
 		`{"command"`:               `{"error":2,"message":"Invalid JSON input","data":{}}`,
 		`{}`:                       `{"error":3,"message":"Empty command","data":{}}`,
-		`{"command":"x"}`:          `{"error":4,"message":"Unrecognized command","data":{}}`, //nolint:misspell // as in the original
+		`{"command":"x"}`:          `{"error":4,"message":"Unrecognized command","data":{}}`, //nolint:misspell // Wazuh's spelling
 		`{"command":"getconfig"}`:  `{"error":5,"message":"Empty parameters","data":{}}`,
 		`{"command":"getconfig","parameters":{}}`:                           `{"error":6,"message":"Empty section","data":{}}`,
-		`{"command":"getconfig","parameters":{"section":"x"}}`:              `{"error":7,"message":"Unrecognized or not configured section","data":{}}`, //nolint:misspell // as in the original
+		`{"command":"getconfig","parameters":{"section":"x"}}`:              `{"error":7,"message":"Unrecognized or not configured section","data":{}}`, //nolint:misspell // Wazuh's spelling
 		`{"command":"getagentsstats","parameters":{"agents":"some"}}`:       `{"error":8,"message":"Invalid agents parameter","data":{}}`,
 		`{"command":"getagentsstats","parameters":{"agents":"all"}}`:        `{"error":10,"message":"Empty last id","data":{}}`,
 		`{"command":"getagentsstats","parameters":{"agents":` + many + `}}`: `{"error":11,"message":"Too many agents","data":{}}`,
@@ -238,7 +240,8 @@ func FuzzParseResponse(f *testing.F) {
 	})
 }
 
-// Messages to an agent that has to read first stay in order.
+// TestDatagrams_RetriesKeepOrder checks that messages stay in order when the agent's
+// send queue is temporarily full.
 func TestDatagrams_OrderOfLateOnes(t *testing.T) {
 	w := newWorld(t)
 	w.line.full.Store(2)
@@ -263,7 +266,7 @@ func TestDatagrams_OrderOfLateOnes(t *testing.T) {
 
 func TestDatagrams(t *testing.T) {
 	w := newWorld(t)
-	w.line.full.Store(2) // the first message has to wait
+	w.line.full.Store(2) // the first message needs a retry
 	w.start()
 	for _, test := range []struct{ socket, datagram, want string }{
 		{ResponseSocket, "(msg_to_agent) [] NNS 009 unknown agent", ""},
@@ -348,7 +351,7 @@ func TestKeyRequests(t *testing.T) {
 	w := newWorld(t)
 	k := NewKeyRequests(w.home, nil)
 	for range 2 * maxQueries {
-		k.Ask("id:007") // nobody reads yet
+		k.Ask("id:007") // Run hasn't started, so the queue overflows
 	}
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(w.home, KeySocket)})
 	if err != nil {

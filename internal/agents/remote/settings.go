@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// getConfig returns a part of the listener's configuration.
+// getConfig returns the requested section of the listener's configuration.
 func (s *Server) getConfig(_ context.Context, p *parameters) []byte {
 	section, ok := text(p.Section)
 	if !ok || section == "" {
@@ -32,7 +32,7 @@ func (s *Server) getConfig(_ context.Context, p *parameters) []byte {
 
 func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 
-// remoteSettings are the sections <remote>.
+// remoteSettings returns the <remote> sections as JSON.
 func (s *Server) remoteSettings() []byte {
 	var sections []string
 	if line := s.c.Settings.Secure; line != nil {
@@ -75,9 +75,8 @@ func yesNo(value bool) string {
 	return "no"
 }
 
-// internalOptions are the options remoted.*, as numbers. Two of them are as the
-// original tells them: recv_timeout is 0 whatever is set, and merge_shared says whether
-// merging is off.
+// internalOptions returns the remoted.* options as JSON numbers. It copies two quirks
+// of Wazuh: recv_timeout is always 0, and merge_shared is inverted (1 means off).
 func (s *Server) internalOptions() []byte {
 	o := &s.c.Settings.Options
 	options := []struct {

@@ -9,11 +9,11 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// statePath is where people and monitoring systems look for the counters.
+// statePath is the file in which operators and monitoring tools find the counters.
 const statePath = "var/run/wazuh-remoted.state"
 
-// keepState writes the state file again and again until ctx ends, and drops the
-// counters of agents that have gone. An interval of 0 means never.
+// runStateFile rewrites the state file every StateInterval until ctx ends, and also
+// drops the counters of disconnected agents. It does neither if the interval is 0.
 func (s *Server) keepState(ctx context.Context) {
 	interval := s.c.Settings.Options.StateInterval
 	if interval <= 0 {
@@ -41,7 +41,7 @@ func (s *Server) keepState(ctx context.Context) {
 	}
 }
 
-// forgetInterval is how often counters of agents that have gone are dropped.
+// forgetInterval is how often the counters of disconnected agents are dropped.
 const forgetInterval = time.Minute
 
 func (s *Server) forgetAgents() {

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// statistics returns the counters of the listener.
+// statistics returns the listener's counters as JSON.
 func (s *Server) statistics() []byte {
 	l, c := s.c.Line.Statistics(), s.c.Counts
 	return fmt.Appendf(nil, `{"uptime":%d,"timestamp":%d,"name":"wazuh-remoted","metrics":{"bytes":{"received":%d,"sent":%d},"keys_reload_count":%d,`+
@@ -27,13 +27,13 @@ func (s *Server) statistics() []byte {
 }
 
 const (
-	// mostAgents is how many agents one question about them may name.
+	// maxAgents limits the number of agents in one getagentsstats reply.
 	mostAgents = 150
 	allAgents  = `"all"`
 )
 
-// getAgentsStatistics returns the counters of the agents of a list, or of all above an
-// id: then more may follow.
+// getAgentsStatistics returns the counters of the listed agents or, for "all", one page
+// of the agents after last_id. The code errMore means that more pages follow.
 func (s *Server) getAgentsStatistics(_ context.Context, p *parameters) []byte {
 	var ids []agent.ID
 	code := 0
@@ -82,7 +82,8 @@ func (s *Server) isConnected(id agent.ID) bool {
 	return err == nil
 }
 
-// agentStatistics returns nil for an agent without counters.
+// agentStatistics returns an agent's counters as JSON, or nil if it has none or isn't
+// connected.
 func (s *Server) agentStatistics(id agent.ID) []byte {
 	a := s.c.Counts.Agent(id)
 	if a == nil || !s.isConnected(id) {

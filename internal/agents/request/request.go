@@ -1,5 +1,5 @@
-// Package request asks agents: a text goes to a part of the agent, such as "agent
-// getconfig client", and its answer comes back.
+// Package request sends requests such as "agent getconfig client" to agents and waits
+// for their answers.
 package request
 
 import (
@@ -19,52 +19,53 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Errors of Ask, in the words that callers of the original's socket get.
+// Errors of Ask. Their texts are Wazuh's, and are sent to clients of the local socket.
 var (
-	// ErrBusy is returned if too many requests are open and none ends in time.
+	// ErrBusy is returned if Config.MaxOpen requests stay in progress for
+	// Config.WaitTime.
 	ErrBusy = errors.New("err Internal error")
 	// ErrCannotSend is returned for an agent without a live connection.
 	ErrCannotSend = errors.New("err Cannot send request")
-	// ErrAttempts is returned if an agent on UDP acknowledges no attempt.
+	// ErrAttempts is returned if a UDP agent acknowledges none of the attempts.
 	ErrAttempts = errors.New("err Maximum attempts exceeded")
-	// ErrTimeout is returned if an agent has the request but doesn't answer it.
+	// ErrTimeout is returned if the request was delivered but not answered in time.
 	ErrTimeout = errors.New("err Response timeout")
 )
 
-// Line carries messages to agents. listener.Listener is one.
+// Line sends messages to agents. listener.Listener implements it.
 type Line interface {
-	// Peer returns where messages to an agent go; listener.ErrUnknownAgent or
-	// listener.ErrNotConnected if there is no such place.
+	// Peer returns the agent's current connection. The error is
+	// listener.ErrUnknownAgent or listener.ErrNotConnected.
 	Peer(id string) (listener.Peer, error)
 	Reply(to listener.Peer, message []byte) error
 }
 
-// Config configures a Desk. Zero values are replaced by those named.
+// Config configures a Client. Zero values select the defaults.
 type Config struct {
-	Open         int           // requests under way at a time (remoted.request_pool); 1024
-	WaitTime     time.Duration // for the turn of one more (remoted.request_timeout); 10 s
-	ResponseTime time.Duration // for an answer (remoted.response_timeout); 60 s
-	RepeatTime   time.Duration // between attempts over UDP (remoted.request_rto_sec); 1 s
-	Attempts     int           // over UDP (remoted.max_attempts); 4
+	Open         int           // concurrent requests (remoted.request_pool); default 1024
+	WaitTime     time.Duration // wait for a free slot (remoted.request_timeout); default 10 s
+	ResponseTime time.Duration // wait for an answer (remoted.response_timeout); default 60 s
+	RepeatTime   time.Duration // delay between attempts over UDP (remoted.request_rto_sec); default 1 s
+	Attempts     int           // attempts over UDP (remoted.max_attempts); default 4
 	Counts       *traffic.Counts
 	Log          *slog.Logger
 }
 
-// Desk sends requests and receives their answers. Its methods may be called by many
-// goroutines.
+// Client sends requests to agents and matches their answers. It is safe for concurrent
+// use.
 type Desk struct {
 	c     Config
 	line  Line
 	log   *slog.Logger
-	odd   *slog.Logger // for lines that agents cause
+	odd   *slog.Logger // rate-limited, for lines that agents can trigger
 	turns chan struct{}
 
 	mu   sync.Mutex
 	next uint32
-	open map[string]*question // by the counter, as text
+	open map[string]*question // by request counter in hex
 }
 
-// question is a request under way.
+// call is a request in progress.
 type question struct {
 	agent    string
 	received chan struct{} // closed when the agent has acknowledged the request
@@ -72,7 +73,7 @@ type question struct {
 	once     sync.Once
 }
 
-// New returns a Desk. Attach gives it the line before the first request.
+// New returns a Client. Call Attach before the first request.
 func New(c Config) *Desk {
 	setDefault(&c.Open, 1024)
 	setDefault(&c.WaitTime, 10*time.Second)
@@ -100,12 +101,12 @@ func setDefault[T comparable](value *T, to T) {
 	}
 }
 
-// Attach sets the line over which agents are asked.
+// Attach sets the Line used to send requests.
 func (d *Desk) Attach(line Line) { d.line = line }
 
-// Ask sends a request to an agent and waits for the answer. text begins with the part
-// of the agent that is asked. The error is listener.ErrUnknownAgent, one of this
-// package, or the end of ctx.
+// Ask sends a request to an agent and waits for the answer. The first word of text
+// names the agent's component. The error is listener.ErrUnknownAgent, one of this
+// package's errors, or the cause of ctx's cancellation.
 func (d *Desk) Ask(ctx context.Context, id string, text []byte) (answer []byte, err error) {
 	number, err := agent.ParseID(id)
 	if err != nil {
@@ -162,8 +163,8 @@ func (d *Desk) remove(counter string) {
 	delete(d.open, counter)
 }
 
-// deliver sends the request: once over TCP, over UDP until the agent reacts. The
-// answer may be its first reaction.
+// deliver sends the request once over TCP, or over UDP until the agent acknowledges or
+// answers it. It returns the answer if that arrives first.
 func (d *Desk) deliver(ctx context.Context, to listener.Peer, id agent.ID, message []byte, q *question) ([]byte, error) {
 	for range d.c.Attempts {
 		if err := d.send(ctx, to, message); err != nil {
@@ -194,7 +195,8 @@ func (d *Desk) deliver(ctx context.Context, to listener.Peer, id agent.ID, messa
 // fullPause is the time between two attempts to send to an agent whose queue is full.
 const fullPause = 50 * time.Millisecond
 
-// send waits for room in the agent's queue: it may be being sent a large file.
+// send sends a message, retrying for up to Config.WaitTime while the agent's queue is
+// full, as it may be during the push of a large file.
 func (d *Desk) send(ctx context.Context, to listener.Peer, message []byte) error {
 	for began := time.Now(); ; {
 		err := d.line.Reply(to, message)
@@ -224,8 +226,8 @@ func (q *question) wait(ctx context.Context, d time.Duration, late error) ([]byt
 	}
 }
 
-// Answer takes the message "COUNTER TEXT" with which an agent answers, or "COUNTER
-// ack". It doesn't keep text. Answers that nobody waits for are ignored.
+// Answer handles an agent's "COUNTER TEXT" or "COUNTER ack" message. It doesn't retain
+// text. It ignores answers that match no open request.
 func (d *Desk) Answer(from listener.Peer, text []byte) {
 	counter, rest, ok := bytes.Cut(text, []byte(" "))
 	if !ok {
@@ -241,7 +243,7 @@ func (d *Desk) Answer(from listener.Peer, text []byte) {
 		}
 		return
 	}
-	if from.UDP { // or the agent repeats its answer
+	if from.UDP { // acknowledge, or the agent will repeat its answer
 		if err := d.line.Reply(from, []byte("#!-req "+string(counter)+" ack")); err != nil {
 			d.log.Debug("Can't acknowledge an answer; the agent will repeat it", slog.String("agent", from.ID), slog.Any("err", err))
 		}
@@ -251,6 +253,6 @@ func (d *Desk) Answer(from listener.Peer, text []byte) {
 	}
 	select {
 	case q.answer <- bytes.Clone(rest):
-	default: // it came twice
+	default: // duplicate answer
 	}
 }

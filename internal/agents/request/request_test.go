@@ -13,15 +13,15 @@ import (
 	"testudo/internal/agents/listener"
 )
 
-// fakeAgent is an agent and the line to it.
+// fakeAgent is a Line with one simulated agent.
 type fakeAgent struct {
 	mu       sync.Mutex
 	peer     listener.Peer
-	err      error                                   // of Peer
+	err      error                                   // returned by Peer
 	onAsked  func(counter, text string, attempt int) // called for each request
 	attempts int
-	acks     int // of answers
-	full     int // attempts that find the queue full
+	acks     int // acknowledgements of its answers
+	full     int // number of upcoming sends that fail with ErrQueueFull
 }
 
 func (a *fakeAgent) Peer(string) (listener.Peer, error) { return a.peer, a.err }
@@ -74,7 +74,7 @@ func TestAsk(t *testing.T) {
 		"UDP, lost twice": {peer: udp, want: "ok", attempts: 3, acks: 2, took: 2 * time.Second, react: func(d *Desk, counter string, attempt int) {
 			if attempt == 3 {
 				d.Answer(udp, []byte(counter+" ok"))
-				d.Answer(udp, []byte(counter+" ok")) // the agent repeats itself
+				d.Answer(udp, []byte(counter+" ok")) // duplicate answer
 			}
 		}},
 		"UDP, always lost": {peer: udp, wantErr: ErrAttempts, attempts: 4, took: 4 * time.Second, react: func(*Desk, string, int) {}},
@@ -106,8 +106,8 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-// TestAsk_Bounds checks that requests beyond the limit wait for their turn, and not for
-// ever.
+// TestAsk_Bounds checks that requests beyond Config.MaxOpen fail with ErrBusy after
+// waiting.
 func TestAsk_Bounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := New(Config{Open: 2, ResponseTime: 15 * time.Second})
@@ -130,7 +130,8 @@ func TestAsk_Bounds(t *testing.T) {
 	})
 }
 
-// TestAsk_FullQueue checks that a request waits for an agent that has to read first.
+// TestAsk_FullQueue checks that a request is retried, for a limited time, while the
+// agent's send queue is full.
 func TestAsk_FullQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, peer := New(Config{}), listener.Peer{ID: "007"}

@@ -1,5 +1,6 @@
-// Package syslogport receives syslog messages of devices without an agent, over UDP or
-// TCP, from allowed addresses only (<remote> with <connection>syslog</connection>).
+// Package syslogport receives syslog messages from devices without an agent, over UDP
+// or TCP, and only from allowed addresses (<remote> with
+// <connection>syslog</connection>).
 package syslogport
 
 import (
@@ -24,27 +25,27 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// ErrNobodyAllowed is returned if no address may send syslog.
+// ErrNobodyAllowed is returned if Config.Allowed is empty.
 var ErrNobodyAllowed = errors.New("(1501): IP or network must be present in syslog access list (allowed-ips). Syslog server disabled")
 
-// Events takes the messages, in the form `2:192.0.2.1:TEXT`.
+// Events receives the messages, in the form `2:192.0.2.1:TEXT`.
 type Events interface {
-	// Submit blocks while the analysis is behind. message is valid until it returns.
+	// Submit blocks while the analysis is behind. It must not retain message.
 	Submit(ctx context.Context, message []byte) error
 }
 
 // Config configures a Port.
 type Config struct {
 	Address string // host and port; "" means ":514"
-	UDP     bool   // else TCP
+	UDP     bool   // use UDP instead of TCP
 	IPv6    bool   // listen on IPv6 too
 
 	Allowed []netip.Prefix
-	Denied  []netip.Prefix // counts before Allowed
+	Denied  []netip.Prefix // takes precedence over Allowed
 
-	Connections int           // over TCP at a time; 1024 unless set
-	QueueSize   int           // messages received by UDP that wait for the analysis; 131,072 unless set
-	StopTimeout time.Duration // how long Run waits at its end for the analysis; 5 s unless set
+	Connections int           // concurrent TCP connections; default 1024
+	QueueSize   int           // UDP messages queued for the analysis; default 131,072
+	StopTimeout time.Duration // how long Run waits for the analysis at shutdown; default 5 s
 
 	Health *status.Board // may be nil
 	Log    *slog.Logger
@@ -52,12 +53,12 @@ type Config struct {
 
 const (
 	maxLine = 65536
-	// maxWaitingBytes bounds the memory of messages that came by UDP.
+	// maxWaitingBytes limits the total size of queued UDP messages.
 	maxWaitingBytes = 64 << 20
-	// udpBuffer is what the system keeps of datagrams that aren't read yet.
+	// udpBuffer is the requested size of the kernel's receive buffer.
 	udpBuffer = 4 << 20
-	// drainTime is how long datagrams that have arrived are read at the end. Over TCP,
-	// it is the time to count the lines that the analysis hasn't taken by StopTimeout.
+	// drainTime is how long queued datagrams are still read at shutdown. Over TCP, it
+	// is the extra time after StopTimeout for counting the remaining lines as lost.
 	drainTime = 100 * time.Millisecond
 )
 
@@ -68,14 +69,14 @@ type Port struct {
 	udp    *net.UDPConn
 	events Events
 
-	life    context.Context // ends when messages can't wait for the analysis any more
+	life    context.Context // cancelled at shutdown to stop waiting for the analysis
 	kill    context.CancelFunc
 	tasks   sync.WaitGroup
-	conns   admit.Conns[net.Conn] // idle until their first byte
+	conns   admit.Conns[net.Conn] // a connection can be evicted until it sends its first byte
 	mu      sync.Mutex            // guards stopped, and is held while a connection is added
 	stopped bool
 
-	waiting *eventqueue.Queue // of UDP
+	waiting *eventqueue.Queue // UDP messages waiting for the analysis
 	losses  status.Losses
 	refused *rate.Limiter
 	failing logging.Recurring
@@ -84,7 +85,7 @@ type Port struct {
 	lost                        [losses]atomic.Uint64
 }
 
-// New opens the port. The error is ErrNobodyAllowed if nobody may use it.
+// New binds the port. It returns ErrNobodyAllowed if c.Allowed is empty.
 func New(c Config) (*Port, error) {
 	if len(c.Allowed) == 0 {
 		return nil, ErrNobodyAllowed
@@ -131,11 +132,11 @@ func (p *Port) listen() error {
 		return err
 	}
 	p.udp = conn.(*net.UDPConn)
-	_ = p.udp.SetReadBuffer(udpBuffer) // as much as the system allows
+	_ = p.udp.SetReadBuffer(udpBuffer) // the kernel may grant less
 	return nil
 }
 
-// Addr returns the address of the port.
+// Addr returns the address that the port is bound to.
 func (p *Port) Addr() net.Addr {
 	if p.c.UDP {
 		return p.udp.LocalAddr()
@@ -143,7 +144,7 @@ func (p *Port) Addr() net.Addr {
 	return p.tcp.Addr()
 }
 
-// Close closes a Port that isn't to be run.
+// Close releases the port. It is only needed if Run is never called.
 func (p *Port) Close() {
 	p.kill()
 	if p.tcp != nil {
@@ -154,8 +155,8 @@ func (p *Port) Close() {
 	}
 }
 
-// Run serves the port until ctx ends and everything read is handed over. It is called
-// once.
+// Run serves the port until ctx ends, and returns once the received messages are
+// delivered. Call it only once.
 func (p *Port) Run(ctx context.Context, e Events) error {
 	p.events = e
 	defer p.Close()
@@ -181,7 +182,7 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 	return nil
 }
 
-// watch looks at the counters until ctx ends.
+// watchHealth updates the health condition every healthInterval until ctx ends.
 func (p *Port) watch(ctx context.Context) {
 	ticks := time.NewTicker(examineTime)
 	defer ticks.Stop()
@@ -195,11 +196,11 @@ func (p *Port) watch(ctx context.Context) {
 	}
 }
 
-// source returns the address of a device as the configuration writes it: without the
-// zone of a link-local address, and IPv4 as such.
+// source normalises a sender's address for matching against the configuration: it drops
+// the IPv6 zone and unmaps IPv4-mapped addresses.
 func source(from netip.AddrPort) netip.Addr { return from.Addr().Unmap().WithZone("") }
 
-// isAllowed tells whether an address may send syslog, and logs if not.
+// isAllowed reports whether an address may send syslog, and logs a refusal.
 func (p *Port) isAllowed(a netip.Addr) bool {
 	contains := func(n netip.Prefix) bool { return n.Contains(a) }
 	for _, n := range p.c.Denied {
@@ -223,8 +224,8 @@ func (p *Port) refuse(a netip.Addr) bool {
 	return false
 }
 
-// event makes an event of a message without its end of line: the priority goes, and what
-// follows a NUL byte.
+// appendEvent appends the event for a syslog line to dst. It strips the "<PRI>" prefix
+// and anything after a NUL byte.
 func event(dst []byte, origin string, message []byte) []byte {
 	if len(message) > 0 && message[0] == '<' {
 		if end := bytes.IndexByte(message, '>'); end > 0 {
@@ -240,10 +241,10 @@ func event(dst []byte, origin string, message []byte) []byte {
 	return append(dst, message...)
 }
 
-// origin is how events name an address.
+// origin formats an address as it appears in events, with colons escaped.
 func origin(a netip.Addr) string { return strings.ReplaceAll(a.String(), ":", "|:") }
 
-// submit waits until the analysis takes an event.
+// submit passes an event to the analysis, blocking until it is accepted or rejected.
 func (p *Port) submit(event []byte) {
 	err := p.events.Submit(p.life, event)
 	if err == nil {

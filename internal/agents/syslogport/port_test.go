@@ -88,7 +88,7 @@ func write(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// TestRecording sends what the original got, and compares the events.
+// TestRecording replays recorded syslog input and compares the events with Wazuh's.
 func TestRecording(t *testing.T) {
 	type step struct {
 		What, Text, Datagram string
@@ -128,7 +128,7 @@ func TestRecording(t *testing.T) {
 		}
 	}
 	write(t, byUDP, "end")
-	events.expect(t, "2:127.0.0.1:end") // and nothing before it
+	events.expect(t, "2:127.0.0.1:end") // proves that no unexpected event came first
 }
 
 func TestLines_Bounds(t *testing.T) {
@@ -157,7 +157,8 @@ func TestEnter_SilentConnectionMakesRoom(t *testing.T) {
 	}
 }
 
-// TestRun_HandsOver stops the port while the analysis is behind.
+// TestRun_HandsOver checks that received messages are still delivered if the port stops
+// while the analysis is behind.
 func TestRun_HandsOver(t *testing.T) {
 	for _, udp := range []bool{false, true} {
 		events := make(sink)
@@ -177,7 +178,8 @@ func TestRun_HandsOver(t *testing.T) {
 	}
 }
 
-// stuck is an analysis that takes nothing. It tells when the first message comes.
+// blockedSink is an Events that never accepts a message. It signals on the channel when
+// Submit is called.
 type stuck chan struct{}
 
 func (s stuck) Submit(ctx context.Context, _ []byte) error {
@@ -189,7 +191,8 @@ func (s stuck) Submit(ctx context.Context, _ []byte) error {
 	return ctx.Err()
 }
 
-// TestRun_CountsUnread stops the port while lines that have arrived wait in the socket.
+// TestRun_CountsUnread checks that lines still in the socket at shutdown are counted as
+// lost.
 func TestRun_CountsUnread(t *testing.T) {
 	events := make(stuck, 1)
 	p, stop := start(t, Config{StopTimeout: 2 * drainTime}, events)

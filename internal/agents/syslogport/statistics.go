@@ -7,31 +7,31 @@ import (
 	"testudo/internal/platform/udpsock"
 )
 
-// Loss is why messages are lost.
+// Loss says why messages were lost.
 type Loss uint8
 
-// Losses, as Statistics count them.
+// The losses index Statistics.Lost.
 const (
-	TooLong   Loss = iota // more than 64 KiB without an end of line
-	QueueFull             // they came by UDP, faster than the analysis takes them
+	TooLong   Loss = iota // the line was longer than 64 KiB
+	QueueFull             // UDP messages arrived faster than the analysis accepted them
 	Rejected              // the analysis returned an error, or the node stopped
 	losses
 )
 
-// String is the reason in lower case.
+// String returns the reason in lower case.
 func (l Loss) String() string { return [...]string{"too long", "queue full", "rejected"}[l] }
 
-// Statistics are the counters of a Port since its start.
+// Statistics holds a Port's counters since it was created.
 type Statistics struct {
-	Messages    uint64         // given to the analysis
+	Messages    uint64         // accepted by the analysis
 	Lost        [losses]uint64 // messages, by Loss
-	Drops       uint64         // datagrams that the system dropped because we read too slowly
+	Drops       uint64         // datagrams that the kernel dropped because we read too slowly
 	Refused     uint64         // datagrams and connections from addresses that aren't allowed
-	TooMany     uint64         // connections closed because there were too many
-	Connections int            // open now
+	TooMany     uint64         // connections closed because of Config.Connections
+	Connections int            // open TCP connections
 }
 
-// Statistics returns the counters.
+// Statistics returns the current counters.
 func (p *Port) Statistics() Statistics {
 	s := Statistics{Messages: p.messages.Load(), Refused: p.refusals.Load(), TooMany: p.tooMany.Load()}
 	for i := range s.Lost {
@@ -44,7 +44,8 @@ func (p *Port) Statistics() Statistics {
 	return s
 }
 
-// Lost returns how many messages were lost, those not counted that the system dropped.
+// Lost returns the number of lost messages, excluding datagrams that the kernel
+// dropped.
 func (p *Port) Lost() (sum uint64) {
 	for i := range p.lost {
 		sum += p.lost[i].Load()
@@ -52,10 +53,10 @@ func (p *Port) Lost() (sum uint64) {
 	return sum
 }
 
-// examineTime is the time between two looks at the counters.
+// healthInterval is how often the health condition is updated from the counters.
 const examineTime = time.Minute
 
-// examine puts up that messages are lost.
+// updateCondition raises or clears the health condition for lost messages.
 func (p *Port) examine(now time.Time) {
 	s := p.Statistics()
 	p.losses.Update(now, p.Lost()+s.Drops, func() (detail, remedy string) {

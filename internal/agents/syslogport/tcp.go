@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// acceptPause follows an error such as "too many open files".
+// acceptPause is the delay after an accept error such as "too many open files".
 const acceptPause = 100 * time.Millisecond
 
 func (p *Port) accept() {
@@ -39,7 +39,8 @@ func (p *Port) accept() {
 	}
 }
 
-// enter adds a connection if there is room, or if a silent one can make room.
+// enter registers a connection. At the limit it evicts the oldest connection that
+// hasn't sent anything, and returns false if there is none.
 func (p *Port) enter(conn net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,11 +51,11 @@ func (p *Port) enter(conn net.Conn) bool {
 		return true
 	}
 	p.tooMany.Add(1)
-	limit := 2 * p.c.Connections // drained connections take a moment to end
+	limit := 2 * p.c.Connections // allow for evicted connections that are still closing
 	if p.conns.Len() < limit {
 		if silent, ok := p.conns.Evict(nil); ok {
 			p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; closed the oldest silent one", slog.Int("limit", p.c.Connections))
-			p.drain(silent) // its first line may just have arrived
+			p.drain(silent) // drain instead of closing: its first line may just have arrived
 			return p.conns.Add(conn, limit)
 		}
 	}
@@ -78,18 +79,18 @@ func (p *Port) closeConns() {
 	}
 }
 
-// drain ends a connection. Linux lets us read what has arrived before CloseRead, and
-// reports the end of the stream then. The deadline is for devices that go on sending.
+// drain shuts down the read side of a connection. On Linux, reads then return the data
+// already received, followed by EOF. The deadline stops devices that keep sending.
 func (p *Port) drain(conn net.Conn) {
 	_ = conn.SetReadDeadline(time.Now().Add(p.c.StopTimeout + drainTime))
 	_ = conn.(*net.TCPConn).CloseRead()
 }
 
-// lines submits each line of a connection. A last line without end may be cut off, and
-// doesn't count.
+// readLines submits each line from conn. It drops an unterminated last line, which may
+// be truncated.
 func (p *Port) lines(conn net.Conn, origin string) {
 	r := bufio.NewReaderSize(conn, maxLine)
-	_, _ = r.Peek(1) // the next read fails, too
+	_, _ = r.Peek(1) // the next read returns any error
 	p.conns.MarkBusy(conn)
 	var out []byte
 	for {

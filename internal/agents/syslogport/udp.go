@@ -9,7 +9,8 @@ import (
 	"os"
 )
 
-// read queues the datagrams, because the system drops them while nobody reads.
+// read moves datagrams into the queue, so that the kernel doesn't drop them while the
+// analysis is behind.
 func (p *Port) read() {
 	defer p.waiting.End()
 	buffer := make([]byte, maxLine)
@@ -40,7 +41,7 @@ func (p *Port) read() {
 	}
 }
 
-// submitWaiting gives queued messages to the analysis.
+// submitWaiting passes queued messages to the analysis until the queue ends.
 func (p *Port) submitWaiting() {
 	var message []byte
 	for ok := true; ok; {

@@ -1,5 +1,5 @@
-// Package traffic counts the messages between a node and its agents by kind, in all
-// and for each agent.
+// Package traffic counts the messages between a node and its agents by kind, in total
+// and per agent.
 package traffic
 
 import (
@@ -14,23 +14,24 @@ import (
 // Kind is a kind of message.
 type Kind uint8
 
-// Control messages received from agents, then messages sent to them.
+// The first four kinds are control messages from agents; the rest are messages to
+// agents.
 const (
 	Startup Kind = iota
 	Shutdown
 	Keepalive
-	Answer // to a request
+	Answer // answer to a request
 
 	Ack
-	ActiveResponse // and all other messages of the socket queue/alerts/ar
+	ActiveResponse // any message from the socket queue/alerts/ar
 	Request
-	PolicyDump // requests of queue/alerts/cfgarq
-	File       // pieces of merged.mg, with the messages around them
-	Discarded  // lost because the agent reads too slowly
+	PolicyDump // a request from the socket queue/alerts/cfgarq
+	File       // a piece of merged.mg, or its header or end mark
+	Discarded  // dropped because the agent reads too slowly
 	kinds
 )
 
-// Counts is a set of counters. The zero value is ready. All methods are safe for
+// Counts is a set of message counters. The zero value is ready to use. It is safe for
 // concurrent use.
 type Counts struct {
 	total  [kinds]atomic.Uint64
@@ -38,16 +39,16 @@ type Counts struct {
 	agents map[agent.ID]*Agent
 }
 
-// Agent is the counters of one agent.
+// Agent holds the counters of one agent.
 type Agent struct {
-	Since time.Time // first counted message
+	Since time.Time // time of the first counted message
 	total [kinds]atomic.Uint64
 }
 
-// Count returns how many messages of a kind there were.
+// Count returns the number of messages of kind k.
 func (a *Agent) Count(k Kind) uint64 { return a.total[k].Load() }
 
-// Received returns the number of control messages.
+// Received returns the number of control messages from the agent.
 func (a *Agent) Received() uint64 { return received(&a.total) }
 
 // Add counts a message.
@@ -76,10 +77,10 @@ func (c *Counts) enter(id agent.ID) *Agent {
 	return a
 }
 
-// Total returns how many messages of a kind there were of all agents.
+// Total returns the number of messages of kind k across all agents.
 func (c *Counts) Total(k Kind) uint64 { return c.total[k].Load() }
 
-// Received returns the number of control messages of all agents.
+// Received returns the number of control messages from all agents.
 func (c *Counts) Received() uint64 { return received(&c.total) }
 
 func received(total *[kinds]atomic.Uint64) (sum uint64) {
@@ -89,14 +90,14 @@ func received(total *[kinds]atomic.Uint64) (sum uint64) {
 	return sum
 }
 
-// Agent returns the counters of an agent; nil if there are none.
+// Agent returns the counters of an agent, or nil if it has none.
 func (c *Counts) Agent(id agent.ID) *Agent {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.agents[id]
 }
 
-// IDs returns the agents that have counters, by ascending id.
+// IDs returns the ids of the agents that have counters, in ascending order.
 func (c *Counts) IDs() []agent.ID {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -108,7 +109,7 @@ func (c *Counts) IDs() []agent.ID {
 	return ids
 }
 
-// Forget drops the counters of an agent. The totals stay.
+// Forget drops the counters of an agent without changing the totals.
 func (c *Counts) Forget(id agent.ID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
