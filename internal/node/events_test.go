@@ -65,7 +65,7 @@ func setRules(t *testing.T, c *config.Config, rules string) {
 
 // acknowledged closes done when a node has acknowledged an agent's start-up message.
 type acknowledged struct {
-	agentline.Unwatched
+	agentline.NopWatcher
 	done chan struct{}
 }
 

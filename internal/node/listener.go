@@ -47,7 +47,7 @@ func (n *Node) addListener(o Options) (err error) {
 	}
 	options := &n.cfg.Remote.Options
 	desk := request.New(request.Config{
-		Open: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
+		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
 		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &l.counts, Log: n.log,
 	})
 	files := push.New(push.Config{Home: n.home, Counts: &l.counts, Log: n.log})

@@ -172,7 +172,7 @@ func (a *Agent) serve(ctx context.Context, l *link) error {
 	if how == restart {
 		a.started, a.keepalive = false, time.Time{}
 	}
-	if how != stay {
+	if how != keepOpen {
 		return nil
 	}
 	return err

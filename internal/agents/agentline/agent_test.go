@@ -32,25 +32,25 @@ func TestAgent_StartsAndTakesTheSharedConfiguration(t *testing.T) {
 			n.accept()
 			n.expect(started)
 			n.expect(system + "\n\"site\":berlin\nx merged.mg\n#\"_agent_ip\":127.0.0.1\n")
-			n.say("#!-agent ack ")
-			n.say("#!-up file " + mergedSum + " merged.mg\n")
-			n.say(merged[:50])
-			n.say(merged[50:])
-			n.say("#!-close file ")
+			n.send("#!-agent ack ")
+			n.send("#!-up file " + mergedSum + " merged.mg\n")
+			n.send(merged[:50])
+			n.send(merged[50:])
+			n.send("#!-close file ")
 			want := system + " / " + configSum + "\n\"site\":berlin\n" + mergedSum + " merged.mg\n#\"_agent_ip\":127.0.0.1\n"
-			for n.hear() != want {
-				n.say("#!-agent ack ")
+			for n.receive() != want {
+				n.send("#!-agent ack ")
 			}
 			if udp {
 				return
 			}
 			go stop()
 			for {
-				if m := n.hear(); m == "#!-agent shutdown " {
+				if m := n.receive(); m == "#!-agent shutdown " {
 					break
 				}
 			}
-			if m := n.hear(); m != "" {
+			if m := n.receive(); m != "" {
 				t.Errorf("after its shutdown the agent says %q", m)
 			}
 		})
@@ -64,7 +64,7 @@ func event(i int) string { return fmt.Sprintf("1:/var/log/syslog:event %d", i) }
 func (n *node) events(most int) (numbers []int) {
 	n.t.Helper()
 	for len(numbers) < most {
-		m := n.hear()
+		m := n.receive()
 		if m == "" {
 			return numbers
 		}
@@ -93,7 +93,7 @@ func TestAgent_ChangesNodeWithoutLosingEvents(t *testing.T) {
 	first.accept()
 	got := first.events(100)
 	_ = first.tcp.Close()
-	first.say("#!-force_reconnect")
+	first.send("#!-force_reconnect")
 	got = append(got, first.events(half)...)
 	_ = first.conn.Close()
 	offer(half)
@@ -115,7 +115,7 @@ func TestAgent_ChangesNodeWithoutLosingEvents(t *testing.T) {
 // buffers hold.
 func TestAgent_KnowsWhatItSent(t *testing.T) {
 	first, second := newNode(t, false), newNode(t, false)
-	w := newWatched()
+	w := newRecordingWatcher()
 	a, _ := run(t, Config{Servers: []Server{first.server(), second.server()}, Retries: 1, Watcher: w})
 	noise := make([]byte, 60_000) // random bytes don't compress
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
@@ -144,15 +144,15 @@ func TestAgent_Requests(t *testing.T) {
 		return ""
 	}})
 	n.accept()
-	n.hear()
-	n.hear()
+	n.receive()
+	n.receive()
 	for _, tt := range []struct{ request, answer string }{
 		{"1a2b agent getconfig client", "1a2b err Could not get requested section"},
 		{"1 syscheck getconfig syscheck", "1 err No such file or directory"},
 		{"2 logcollector getstate", "2 ok {getstate}"},
 		{"3 com lock_restart -1", "3 ok "},
 	} {
-		n.say("#!-req " + tt.request)
+		n.send("#!-req " + tt.request)
 		n.expect("#!-req " + tt.answer)
 	}
 }
@@ -164,8 +164,8 @@ func TestAgent_Restarts(t *testing.T) {
 	run(t, Config{Servers: []Server{n.server()}})
 	n.accept()
 	n.expect(started)
-	n.hear()
-	n.say(`#!-execd {"version":1,"command":"restart-wazuh0","parameters":{}}`)
+	n.receive()
+	n.send(`#!-execd {"version":1,"command":"restart-wazuh0","parameters":{}}`)
 	n.expect("#!-agent shutdown ")
 	n.expect("")
 	_ = n.conn.Close()
@@ -175,15 +175,15 @@ func TestAgent_Restarts(t *testing.T) {
 
 func TestAgent_IsRefused(t *testing.T) {
 	n := newNode(t, false)
-	w := newWatched()
+	w := newRecordingWatcher()
 	run(t, Config{Servers: []Server{n.server()}, Watcher: w})
 	conn, err := n.tcp.AcceptTCP()
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.conn = conn
-	n.hear()
-	n.say(`#!-err {"message":"Agent version must be lower or equal to manager version"}`)
+	n.receive()
+	n.send(`#!-err {"message":"Agent version must be lower or equal to manager version"}`)
 	if err := <-w.refused; !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "must be lower") {
 		t.Errorf("got %v", err)
 	}

@@ -93,26 +93,26 @@ func (c Config) withDefaults() (Config, error) {
 		c.Dialer = &net.Dialer{Timeout: 10 * time.Second}
 	}
 	if c.Watcher == nil {
-		c.Watcher = Unwatched{}
+		c.Watcher = NopWatcher{}
 	}
 	return c, nil
 }
 
 // NopWatcher is a Watcher that does nothing. Embed it to implement only some of the
 // methods.
-type Unwatched struct{}
+type NopWatcher struct{}
 
 // Connected does nothing.
-func (Unwatched) Connected(Server, time.Duration) {}
+func (NopWatcher) Connected(Server, time.Duration) {}
 
 // Refused does nothing.
-func (Unwatched) Refused(Server, error) {}
+func (NopWatcher) Refused(Server, error) {}
 
 // Disconnected does nothing.
-func (Unwatched) Disconnected(error) {}
+func (NopWatcher) Disconnected(error) {}
 
 // Sent does nothing.
-func (Unwatched) Sent(int) {}
+func (NopWatcher) Sent(int) {}
 
 // Acknowledged does nothing.
-func (Unwatched) Acknowledged(time.Duration) {}
+func (NopWatcher) Acknowledged(time.Duration) {}

@@ -53,23 +53,23 @@ func (l *link) answer(request string) {
 		return // the node acknowledges an answer that we sent over UDP
 	}
 	if l.udp {
-		l.a.out.say([]byte("#!-req " + counter + " ack"))
+		l.a.out.addControl([]byte("#!-req " + counter + " ack"))
 	}
 	answer := ""
 	if l.a.c.Answer != nil {
 		answer = l.a.c.Answer(target, text)
 	}
 	if answer == "" {
-		answer = answerAlone(target, text)
+		answer = defaultAnswer(target, text)
 	}
-	l.a.out.say([]byte("#!-req " + counter + " " + answer))
+	l.a.out.addControl([]byte("#!-req " + counter + " " + answer))
 	if target == "com" && text == "restart" {
 		l.a.out.end(restart)
 	}
 }
 
 // defaultAnswer returns the reply of an agent whose modules aren't running.
-func answerAlone(target, text string) string {
+func defaultAnswer(target, text string) string {
 	switch {
 	case target == "com" && (text == "restart" || strings.HasPrefix(text, "lock_restart ")):
 		return "ok "

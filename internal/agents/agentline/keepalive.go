@@ -37,7 +37,7 @@ func (l *link) keepAlive() {
 	}
 	l.timer.Reset(l.due.Sub(now))
 	l.keepaliveAt.Store(now.UnixNano())
-	l.a.out.say(l.a.keepaliveText(l.conn.LocalAddr()))
+	l.a.out.addControl(l.a.keepaliveText(l.conn.LocalAddr()))
 }
 
 // keepaliveText builds a keep-alive message from the agent's current state.

@@ -37,7 +37,7 @@ const (
 )
 
 // scratch holds the reusable buffers for one write or read.
-type room struct {
+type scratch struct {
 	wire   []byte
 	ends   []sentEvent
 	opener envelope.Opener
@@ -47,8 +47,8 @@ type room struct {
 type sentEvent struct{ wire, record int }
 
 var (
-	writeRooms = sync.Pool{New: func() any { return new(room) }}
-	readRooms  = sync.Pool{New: func() any { return &room{wire: make([]byte, envelope.MaxSize)} }}
+	writeBuffers = sync.Pool{New: func() any { return new(scratch) }}
+	readBuffers  = sync.Pool{New: func() any { return &scratch{wire: make([]byte, envelope.MaxSize)} }}
 )
 
 // appendFrame appends the wire form of a message to dst. If sealed is true, the message
@@ -79,8 +79,8 @@ func (l *link) appendFrame(dst, message []byte, sealed bool) ([]byte, error) {
 
 // write sends one message.
 func (l *link) write(message []byte) error {
-	r := writeRooms.Get().(*room)
-	defer writeRooms.Put(r)
+	r := writeBuffers.Get().(*scratch)
+	defer writeBuffers.Put(r)
 	var err error
 	if r.wire, err = l.appendFrame(r.wire[:0], message, false); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (l *link) send() {
 		case w.events != nil:
 			err = l.writeEvents(w.events)
 		default:
-			l.takeLeave(w.leave)
+			l.disconnect(w.closeMode)
 			return
 		}
 		if err != nil {
@@ -117,8 +117,8 @@ func (l *link) send() {
 // writeEvents writes one batch from the start of records. Completely written events
 // count as sent, even if the write then fails.
 func (l *link) writeEvents(records []byte) error {
-	r := writeRooms.Get().(*room)
-	defer writeRooms.Put(r)
+	r := writeBuffers.Get().(*scratch)
+	defer writeBuffers.Put(r)
 	r.wire, r.ends = r.wire[:0], r.ends[:0]
 	for rest := records; len(rest) > 0 && len(r.wire) < batchSize; {
 		var event []byte
@@ -139,7 +139,7 @@ func (l *link) writeEvents(records []byte) error {
 		count++
 	}
 	if count > 0 {
-		l.a.out.sent(count, r.ends[count-1].record)
+		l.a.out.markSent(count, r.ends[count-1].record)
 		l.a.c.Watcher.Sent(count)
 	}
 	return err
@@ -147,7 +147,7 @@ func (l *link) writeEvents(records []byte) error {
 
 // disconnect closes the agent's side of the connection. Over TCP, the node closes its
 // side once it has read everything.
-func (l *link) takeLeave(how leave) {
+func (l *link) disconnect(how closeMode) {
 	if how != reconnect {
 		_ = l.write([]byte("#!-agent shutdown ")) // an error means that the node is already gone
 	}
@@ -170,7 +170,7 @@ func (l *link) limitReading() {
 
 // extendDeadline sets the read deadline to Config.Silence from now, unless the agent is
 // disconnecting.
-func (l *link) awaitMessage() {
+func (l *link) extendDeadline() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.leaving {
@@ -184,7 +184,7 @@ var ErrClosed = errors.New("the node closed the connection")
 // read handles messages from the node until the connection ends.
 func (l *link) read() error {
 	for {
-		l.awaitMessage()
+		l.extendDeadline()
 		if err := l.receive(l.handle); err != nil {
 			return err
 		}
@@ -196,11 +196,11 @@ func (l *link) receive(handle func(envelope.Message) error) error {
 	var header [frameHeader]byte
 	if !l.udp {
 		if _, err := io.ReadFull(l.conn, header[:]); err != nil {
-			return closedBy(err)
+			return mapEOF(err)
 		}
 	}
-	r := readRooms.Get().(*room)
-	defer readRooms.Put(r)
+	r := readBuffers.Get().(*scratch)
+	defer readBuffers.Put(r)
 	size := int(binary.LittleEndian.Uint32(header[:]))
 	var err error
 	switch {
@@ -212,7 +212,7 @@ func (l *link) receive(handle func(envelope.Message) error) error {
 		_, err = io.ReadFull(l.conn, r.wire[:size])
 	}
 	if err != nil {
-		return closedBy(err)
+		return mapEOF(err)
 	}
 	m, err := r.opener.Open(l.a.key, r.wire[:size])
 	if err != nil {
@@ -221,7 +221,7 @@ func (l *link) receive(handle func(envelope.Message) error) error {
 	return handle(m)
 }
 
-func closedBy(err error) error {
+func mapEOF(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return ErrClosed
 	}
@@ -229,7 +229,7 @@ func closedBy(err error) error {
 }
 
 // receiveDatagram waits for a datagram and reads it into r.
-func receiveDatagram(conn net.Conn, r *room) (size int, err error) {
+func receiveDatagram(conn net.Conn, r *scratch) (size int, err error) {
 	raw, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {
 		return 0, err

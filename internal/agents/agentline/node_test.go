@@ -16,7 +16,7 @@ import (
 )
 
 // testTimeout is how long a test waits for a message before it fails.
-const patience = 30 * time.Second
+const testTimeout = 30 * time.Second
 
 var testKey = agent.Key{ID: 7, Text: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret("0f1e2d3c4b5a6978")}
 
@@ -71,7 +71,7 @@ func (n *node) server() Server {
 func (n *node) accept() {
 	n.t.Helper()
 	if n.tcp != nil {
-		_ = n.tcp.SetDeadline(time.Now().Add(patience))
+		_ = n.tcp.SetDeadline(time.Now().Add(testTimeout))
 		conn, err := n.tcp.AcceptTCP()
 		if err != nil {
 			n.t.Fatal(err)
@@ -79,21 +79,21 @@ func (n *node) accept() {
 		n.conn = conn
 	}
 	n.expect(`#!-agent startup {"version":"v4.7.5"}`)
-	n.say("#!-agent ack ")
+	n.send("#!-agent ack ")
 }
 
 // receive returns the agent's next message, or "" if it has closed the connection.
-func (n *node) hear() string {
+func (n *node) receive() string {
 	n.t.Helper()
 	wire := make([]byte, envelope.MaxSize)
 	var err error
 	if n.udp != nil {
-		_ = n.udp.SetReadDeadline(time.Now().Add(patience))
+		_ = n.udp.SetReadDeadline(time.Now().Add(testTimeout))
 		var size int
 		size, n.remote, err = n.udp.ReadFrom(wire)
 		wire = wire[:size]
 	} else {
-		_ = n.conn.SetReadDeadline(time.Now().Add(patience))
+		_ = n.conn.SetReadDeadline(time.Now().Add(testTimeout))
 		if _, err = io.ReadFull(n.conn, wire[:4]); errors.Is(err, io.EOF) {
 			return ""
 		}
@@ -118,12 +118,12 @@ func (n *node) hear() string {
 
 func (n *node) expect(want string) {
 	n.t.Helper()
-	if got := n.hear(); got != want {
+	if got := n.receive(); got != want {
 		n.t.Fatalf("the agent says %q, want %q", got, want)
 	}
 }
 
-func (n *node) say(message string) {
+func (n *node) send(message string) {
 	n.t.Helper()
 	n.n = n.n.Next()
 	sealed, err := n.key.Seal(nil, envelope.AES, n.n, []byte(message))
@@ -141,18 +141,20 @@ func (n *node) say(message string) {
 }
 
 // recordingWatcher is a Watcher that records its calls.
-type watched struct {
-	Unwatched
+type recordingWatcher struct {
+	NopWatcher
 	refused chan error
 	sent    atomic.Int64
 	cut     chan int // receives the total of sent events at each disconnect
 }
 
-func newWatched() *watched { return &watched{refused: make(chan error, 100), cut: make(chan int, 100)} }
+func newRecordingWatcher() *recordingWatcher {
+	return &recordingWatcher{refused: make(chan error, 100), cut: make(chan int, 100)}
+}
 
-func (w *watched) Refused(_ Server, err error) { w.refused <- err }
-func (w *watched) Sent(events int)             { w.sent.Add(int64(events)) }
-func (w *watched) Disconnected(error)          { w.cut <- int(w.sent.Load()) }
+func (w *recordingWatcher) Refused(_ Server, err error) { w.refused <- err }
+func (w *recordingWatcher) Sent(events int)             { w.sent.Add(int64(events)) }
+func (w *recordingWatcher) Disconnected(error)          { w.cut <- int(w.sent.Load()) }
 
 // run starts an agent with short intervals. stop shuts it down and waits for it.
 func run(t *testing.T, c Config) (a *Agent, stop func()) {

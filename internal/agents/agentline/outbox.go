@@ -8,14 +8,14 @@ import (
 // outbox queues outgoing messages; control messages go before events. Any goroutine may
 // add messages, and a single sending goroutine removes them.
 type outbox struct {
-	mu       sync.Mutex
-	link     *link // nil while disconnected
-	sending  bool  // a sending goroutine is running, or has finished with link for good
-	leave    leave
-	control  [][]byte // dropped when the connection ends
-	incoming []byte   // queued events, as length-prefixed records
-	waiting  int      // number of unsent events
-	limit    int      // maximum for waiting
+	mu        sync.Mutex
+	link      *link // nil while disconnected
+	sending   bool  // a sending goroutine is running, or has finished with link for good
+	closeMode closeMode
+	control   [][]byte // dropped when the connection ends
+	incoming  []byte   // queued events, as length-prefixed records
+	waiting   int      // number of unsent events
+	limit     int      // maximum for waiting
 
 	// The fields below are owned by the sending goroutine.
 	outgoing []byte // records taken from incoming
@@ -23,13 +23,13 @@ type outbox struct {
 }
 
 // closeMode says how the agent ends a connection.
-type leave int
+type closeMode int
 
 const (
-	stay      leave = iota
-	reconnect       // close now and keep the events for the next connection
-	restart         // like reconnect, but also simulate a restart of the agent
-	shutdown        // close after sending all events
+	keepOpen  closeMode = iota
+	reconnect           // close now and keep the events for the next connection
+	restart             // like reconnect, but also simulate a restart of the agent
+	shutdown            // close after sending all events
 )
 
 const (
@@ -59,7 +59,7 @@ func (o *outbox) add(event []byte, mark uint32) bool {
 
 // addControl queues a control message. It drops the message if there is no connection
 // or the queue is full.
-func (o *outbox) say(message []byte) {
+func (o *outbox) addControl(message []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.link != nil && len(o.control) < maxControl {
@@ -69,10 +69,10 @@ func (o *outbox) say(message []byte) {
 }
 
 // end asks the sending goroutine to close the connection, if there is one.
-func (o *outbox) end(how leave) {
+func (o *outbox) end(how closeMode) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.leave = max(o.leave, how)
+	o.closeMode = max(o.closeMode, how)
 	o.wake()
 }
 
@@ -80,16 +80,16 @@ func (o *outbox) end(how leave) {
 func (o *outbox) open(l *link) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.link, o.sending, o.leave, o.control = l, false, stay, nil
+	o.link, o.sending, o.closeMode, o.control = l, false, keepOpen, nil
 	o.wake()
 }
 
 // close stops sending and returns the closeMode that the agent requested, if any.
-func (o *outbox) close() leave {
+func (o *outbox) close() closeMode {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.link = nil
-	return o.leave
+	return o.closeMode
 }
 
 // wake starts the sending goroutine unless it is running. The caller holds mu.
@@ -102,9 +102,9 @@ func (o *outbox) wake() {
 
 // work is the next task of the sending goroutine. Only one field is set.
 type work struct {
-	control []byte
-	events  []byte // all queued records
-	leave   leave  // close the connection
+	control   []byte
+	events    []byte    // all queued records
+	closeMode closeMode // close the connection
 }
 
 // next returns the next task of the sending goroutine. If ok is false, there is none
@@ -120,22 +120,22 @@ func (o *outbox) next(l *link) (w work, ok bool) {
 	}
 	switch {
 	case o.link != l:
-	case o.leave == reconnect || o.leave == restart:
-		return work{leave: o.leave}, true
+	case o.closeMode == reconnect || o.closeMode == restart:
+		return work{closeMode: o.closeMode}, true
 	case len(o.control) > 0:
 		w.control, o.control = o.control[0], o.control[1:]
 		return w, true
 	case len(o.outgoing) > 0:
 		return work{events: o.outgoing[o.done:]}, true
-	case o.leave == shutdown:
-		return work{leave: o.leave}, true
+	case o.closeMode == shutdown:
+		return work{closeMode: o.closeMode}, true
 	}
 	o.sending = false
 	return w, false
 }
 
 // markSent removes count events, whose records total size bytes, from the queue.
-func (o *outbox) sent(count, size int) {
+func (o *outbox) markSent(count, size int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.done += size

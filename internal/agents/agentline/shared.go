@@ -20,8 +20,8 @@ type push struct {
 	name, sum string
 	whole     hash.Hash
 
-	// Parser state. merged.mg is a comment line followed by parts, each a header "!SIZE
-	// NAME\\n" and SIZE bytes.
+	// Parser state. merged.mg is a comment line followed by parts. Each part is a
+	// header line "!SIZE NAME" and SIZE bytes.
 	header []byte    // incomplete header of the next part
 	left   int       // bytes remaining in the current part
 	config hash.Hash // hash of agent.conf; nil until that part begins
@@ -57,13 +57,13 @@ func (p *push) add(content []byte) {
 		}
 		p.header = append(p.header, content[:end]...)
 		content = content[end+1:]
-		p.part(string(p.header))
+		p.startPart(string(p.header))
 		p.header = p.header[:0]
 	}
 }
 
 // startPart parses a header "!SIZE NAME" and starts the part.
-func (p *push) part(header string) {
+func (p *push) startPart(header string) {
 	size, name, _ := strings.Cut(header, " ")
 	n, err := strconv.Atoi(strings.TrimPrefix(size, "!"))
 	if err != nil || n < 0 || !strings.HasPrefix(size, "!") {

@@ -100,26 +100,26 @@ type Config struct {
 
 // Handler handles control messages. It implements listener.Handler.
 type Handler struct {
-	c    Config
-	line Line
-	log  *slog.Logger
-	odd  *slog.Logger // rate-limited, for lines that agents can trigger
-	sync string       // value written to the sync_status column
-	seed maphash.Seed
+	c          Config
+	line       Line
+	log        *slog.Logger
+	limitedLog *slog.Logger // rate-limited, for lines that agents can trigger
+	sync       string       // value written to the sync_status column
+	seed       maphash.Seed
 
 	mu     sync.Mutex
-	agents map[agent.ID]*member
+	agents map[agent.ID]*trackedAgent
 
-	queue   queue
-	light   batch[agent.ID] // agents that only need their keep-alive time updated
-	later   batch[*member]  // agents to add to queue at the next tick
-	stopped chan string     // "Agent stopped" events waiting for the analysis
-	waiting atomic.Int64
+	queue    queue
+	seen     batch[agent.ID]      // agents that only need their keep-alive time updated
+	deferred batch[*trackedAgent] // agents to add to queue at the next tick
+	stopped  chan string          // "Agent stopped" events waiting for the analysis
+	waiting  atomic.Int64
 
 	orphaned   atomic.Uint64
 	lostEvents atomic.Uint64
-	away       logging.Recurring
-	broken     logging.Recurring
+	outage     logging.Recurring
+	panics     logging.Recurring
 	ungrouped  logging.Recurring
 }
 
@@ -136,9 +136,9 @@ func New(c Config) *Handler {
 	}
 	h := &Handler{
 		c: c, log: c.Log.With(logging.Task("Agents")), sync: "synced", seed: maphash.MakeSeed(),
-		agents: make(map[agent.ID]*member), stopped: make(chan string, maxStopped),
+		agents: make(map[agent.ID]*trackedAgent), stopped: make(chan string, maxStopped),
 	}
-	h.odd = logging.Limited(h.log)
+	h.limitedLog = logging.Limited(h.log)
 	if c.Worker {
 		h.sync = "syncreq"
 	}
@@ -166,7 +166,7 @@ const (
 func (h *Handler) Control(from listener.Peer, text []byte) {
 	id, err := agent.ParseID(from.ID)
 	if err != nil || id == agent.Manager {
-		h.odd.Warn("An agent with an impossible id sends messages; mend its line in client.keys", slog.String("agent", from.ID))
+		h.limitedLog.Warn("An agent with an impossible id sends messages; mend its line in client.keys", slog.String("agent", from.ID))
 		return
 	}
 	switch kind, rest := classify(text); kind {
@@ -188,7 +188,7 @@ func (h *Handler) Control(from listener.Peer, text []byte) {
 		h.reply(id, from, ackMessage)
 		h.enqueue(id, from, change{kind: kind, text: rest})
 	default:
-		h.odd.Warn(fmt.Sprintf("Invalid message from agent: '%s' (%s)", from.Name, from.ID))
+		h.limitedLog.Warn(fmt.Sprintf("Invalid message from agent: '%s' (%s)", from.Name, from.ID))
 	}
 }
 
@@ -258,10 +258,10 @@ func (h *Handler) Run(ctx context.Context) error {
 		writing.Go(func() { h.write(working) })
 	}
 	written := make(chan struct{})
-	helping.Go(func() { h.writeLight(working, written) })
+	helping.Go(func() { h.writeBatches(working, written) })
 	helping.Go(func() { h.sendStops(working, written) })
 	<-ctx.Done()
-	h.queue.push(h.later.take()...)
+	h.queue.push(h.deferred.take()...)
 	h.queue.close()
 	timer := time.AfterFunc(stopTimeout, kill)
 	defer timer.Stop()
@@ -282,14 +282,14 @@ func (h *Handler) reset(ctx context.Context) {
 		if err == nil || isRefusal(err) {
 			return
 		}
-		h.reportAway(err)
-		pause(ctx, awayPause)
+		h.reportOutage(err)
+		pause(ctx, retryDelay)
 	}
 }
 
 // reportOutage logs a database failure, suppressing repeats.
-func (h *Handler) reportAway(err error) {
-	h.away.Fail(h.log, slog.LevelWarn, "The agent database doesn't take the states of agents; they are answered and wait", slog.Any("err", err))
+func (h *Handler) reportOutage(err error) {
+	h.outage.Fail(h.log, slog.LevelWarn, "The agent database doesn't take the states of agents; they are answered and wait", slog.Any("err", err))
 }
 
 // sendStops submits "Agent stopped" events to the analysis until ending is closed and

@@ -69,14 +69,14 @@ const askTimeout = 3 * time.Second
 
 // errMasterDown is returned immediately while the master is failing and another request
 // is already probing it.
-var errMasterAway = errors.New("the master doesn't answer")
+var errMasterDown = errors.New("the master doesn't answer")
 
 // Assign asks the master to assign groups to an agent and returns them. The local
 // database receives them with the next synchronisation.
 func (g *WorkerGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
 	if g.failing.Load() {
 		if !g.probe.TryLock() {
-			return "", errMasterAway
+			return "", errMasterDown
 		}
 		defer g.probe.Unlock()
 	}

@@ -29,7 +29,7 @@ func keepAlive(uname, sum string) []byte {
 }
 
 // fakeStore is an in-memory Store, Files and Groups that records its calls.
-type memory struct {
+type fakeStore struct {
 	mu      sync.Mutex
 	err     error    // returned by the database methods
 	unknown bool     // report agents as not in the database yet
@@ -39,7 +39,7 @@ type memory struct {
 	calls   []string
 }
 
-func (m *memory) note(format string, args ...any) error {
+func (m *fakeStore) note(format string, args ...any) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.err == nil {
@@ -48,13 +48,13 @@ func (m *memory) note(format string, args ...any) error {
 	return m.err
 }
 
-func (m *memory) fail(err error) {
+func (m *fakeStore) fail(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.err = err
 }
 
-func (m *memory) take() []string {
+func (m *fakeStore) take() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	calls := m.calls
@@ -62,63 +62,63 @@ func (m *memory) take() []string {
 	return calls
 }
 
-func (m *memory) AgentState(_ context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
+func (m *fakeStore) AgentState(_ context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return agentdb.AgentState{Known: !m.unknown, Groups: m.groups[id], UpToDate: true}, m.err
 }
 
-func (m *memory) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
+func (m *fakeStore) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
 	return m.note("seen %v", ids)
 }
-func (m *memory) UpdateData(_ context.Context, d agentdb.Data) error {
+func (m *fakeStore) UpdateData(_ context.Context, d agentdb.Data) error {
 	if d.ID == m.broken {
 		panic("a mistake")
 	}
 	return m.note("%v is %s, files %s", d.ID, *d.OSUname, *d.GroupConfigStatus)
 }
-func (m *memory) UpdateKeepalive(_ context.Context, id agent.ID, status, _ string) error {
+func (m *fakeStore) UpdateKeepalive(_ context.Context, id agent.ID, status, _ string) error {
 	return m.note("%v %s", id, status)
 }
-func (m *memory) UpdateArrival(_ context.Context, id agent.ID, node, _ string) error {
+func (m *fakeStore) UpdateArrival(_ context.Context, id agent.ID, node, _ string) error {
 	return m.note("%v at %s", id, node)
 }
-func (m *memory) UpdateConnectionStatus(_ context.Context, id agent.ID, status, _ string, code int64) error {
+func (m *fakeStore) UpdateConnectionStatus(_ context.Context, id agent.ID, status, _ string, code int64) error {
 	return m.note("%v %s %d", id, status, code)
 }
-func (m *memory) UpdateStatusCode(_ context.Context, id agent.ID, code int64, _ string, version *string) error {
+func (m *fakeStore) UpdateStatusCode(_ context.Context, id agent.ID, code int64, _ string, version *string) error {
 	return m.note("%v code %d %s", id, code, orEmpty(version))
 }
 
-func (m *memory) ResetConnectionsAt(context.Context, string, string) error { return nil }
+func (m *fakeStore) ResetConnectionsAt(context.Context, string, string) error { return nil }
 
-func (m *memory) Sum(groups string) (string, bool) {
+func (m *fakeStore) Sum(groups string) (string, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	sum, ok := m.sums[groups]
 	return sum, ok
 }
-func (m *memory) Push(to listener.Peer, groups string) {
+func (m *fakeStore) Push(to listener.Peer, groups string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.calls = append(m.calls, "push "+groups+" to "+to.ID)
 }
-func (m *memory) Stop(string) {}
+func (m *fakeStore) Stop(string) {}
 
-func (m *memory) Assign(_ context.Context, id agent.ID, _ string) (string, error) {
+func (m *fakeStore) Assign(_ context.Context, id agent.ID, _ string) (string, error) {
 	return agent.DefaultGroup, m.note("%v gets a group", id)
 }
 
-func newHandler(m *memory) (*Handler, *fakeLine, *fakeEvents) {
+func newHandler(m *fakeStore) (*Handler, *fakeLine, *fakeEvents) {
 	line, events := &fakeLine{gone: map[string]bool{}}, &fakeEvents{}
 	h := New(Config{Store: m, Files: m, Groups: m, Events: events, Node: "m1", Host: "vm", Version: "4.7.5"})
 	h.Attach(line)
 	return h, line, events
 }
 
-func wantCalls(t *testing.T, m *memory, want ...string) {
+func wantCalls(t *testing.T, m *fakeStore, want ...string) {
 	t.Helper()
-	time.Sleep(4 * lightInterval)
+	time.Sleep(4 * batchInterval)
 	synctest.Wait()
 	if diff := cmp.Diff(want, m.take()); diff != "" {
 		t.Errorf("database and files (-want +got):\n%s", diff)
@@ -140,7 +140,7 @@ func TestStartup(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				m := &memory{}
+				m := &fakeStore{}
 				h, line, _ := newHandler(m)
 				run(t, h)
 				h.Control(peer(1), []byte(startupMark+text))
@@ -154,7 +154,7 @@ func TestStartup(t *testing.T) {
 }
 
 func TestControl_Invalid(t *testing.T) {
-	m := &memory{}
+	m := &fakeStore{}
 	h, line, _ := newHandler(m)
 	for _, text := range []string{"", "agent startup", "agent shutdown", "agent shutdown x", "hello", "a\x00b\n"} {
 		h.Control(peer(1), []byte(text))
@@ -168,7 +168,7 @@ func TestControl_Invalid(t *testing.T) {
 // unless the agent's groups or files have changed.
 func TestKeepalive_OnlyWhatIsNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{groups: map[agent.ID]string{1: "default"}, sums: map[string]string{"default": "aa", "web": "bb"}}
+		m := &fakeStore{groups: map[agent.ID]string{1: "default"}, sums: map[string]string{"default": "aa", "web": "bb"}}
 		h, _, _ := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), []byte(startupMark))
@@ -193,7 +193,7 @@ func TestKeepalive_OnlyWhatIsNew(t *testing.T) {
 // keep-alive and the shutdown that follows it.
 func TestRun_EndsWithEverythingWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{groups: map[agent.ID]string{1: "default"}}
+		m := &fakeStore{groups: map[agent.ID]string{1: "default"}}
 		h, _, _ := newHandler(m)
 		stop := run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "aa"))
@@ -207,7 +207,7 @@ func TestRun_EndsWithEverythingWritten(t *testing.T) {
 
 func TestKeepalive_WithoutGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{sums: map[string]string{"default": "aa"}}
+		m := &fakeStore{sums: map[string]string{"default": "aa"}}
 		h, _, _ := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "x"))
@@ -222,7 +222,7 @@ func TestKeepalive_WithoutGroup(t *testing.T) {
 // afterwards.
 func TestDatabaseAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{groups: map[agent.ID]string{1: "web"}, sums: map[string]string{"web": "aa"}}
+		m := &fakeStore{groups: map[agent.ID]string{1: "web"}, sums: map[string]string{"web": "aa"}}
 		h, line, events := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "aa"))
@@ -253,7 +253,7 @@ func TestDatabaseAway(t *testing.T) {
 			t.Errorf("%d events, want 5", got)
 		}
 		m.fail(nil)
-		time.Sleep(2 * awayPause)
+		time.Sleep(2 * retryDelay)
 		wantCalls(t, m, "001 disconnected 3", "001 at m1", "001 is BSD, files not synced")
 	})
 }
@@ -262,7 +262,7 @@ func TestDatabaseAway(t *testing.T) {
 // others.
 func TestKeepalive_Panic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{broken: 1, groups: map[agent.ID]string{1: "web", 2: "web"}, sums: map[string]string{"web": "aa"}}
+		m := &fakeStore{broken: 1, groups: map[agent.ID]string{1: "web", 2: "web"}, sums: map[string]string{"web": "aa"}}
 		h, _, _ := newHandler(m)
 		run(t, h)
 		for range writers + 1 { // enough panics to kill every writer if they weren't recovered
@@ -278,7 +278,7 @@ func TestKeepalive_Panic(t *testing.T) {
 // once the row exists, and that the wait for a missing row is bounded.
 func TestNewAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{unknown: true, groups: map[agent.ID]string{1: "default"}}
+		m := &fakeStore{unknown: true, groups: map[agent.ID]string{1: "default"}}
 		h, _, _ := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "x"))
@@ -301,7 +301,7 @@ func TestNewAgent(t *testing.T) {
 // the agent's connection has ended.
 func TestMovedAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &memory{err: errors.New("away")}
+		m := &fakeStore{err: errors.New("away")}
 		h, line, _ := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), []byte(startupMark))
@@ -312,7 +312,7 @@ func TestMovedAgent(t *testing.T) {
 		line.gone["001"], line.gone["002"] = true, true
 		line.mu.Unlock()
 		m.fail(nil)
-		time.Sleep(2 * awayPause)
+		time.Sleep(2 * retryDelay)
 		wantCalls(t, m, "002 disconnected 3")
 		if h.Orphaned() != 2 {
 			t.Errorf("%d messages were dropped, want 2", h.Orphaned())
@@ -322,7 +322,7 @@ func TestMovedAgent(t *testing.T) {
 
 // TestBounds checks that queued changes use bounded memory while nothing is written.
 func TestBounds(t *testing.T) {
-	m := &memory{}
+	m := &fakeStore{}
 	h, line, _ := newHandler(m) // Run isn't started, so nothing is written
 	large := append([]byte(strings.Repeat("x", 60<<10)), '\n')
 	const agents = 2 * maxWaiting / (60 << 10)
@@ -351,7 +351,7 @@ func TestBounds(t *testing.T) {
 // TestSlowAgent checks that a reply to an agent with a full send queue is counted as
 // discarded.
 func TestSlowAgent(t *testing.T) {
-	h, line, _ := newHandler(&memory{})
+	h, line, _ := newHandler(&fakeStore{})
 	line.err = listener.ErrQueueFull
 	h.Control(peer(1), keepAlive("Linux", "x"))
 	if got := h.c.Counts.Agent(1).Count(traffic.Discarded); got != 1 {
@@ -396,7 +396,7 @@ func openStore(t testing.TB, agents int) *agentdb.Store {
 func TestManyAgents(t *testing.T) {
 	const agents = 1000
 	store := openStore(t, agents)
-	m := &memory{sums: map[string]string{"default": "aa"}}
+	m := &fakeStore{sums: map[string]string{"default": "aa"}}
 	line, events := &fakeLine{}, &fakeEvents{}
 	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: events, Node: "m1", Host: "vm", Version: "4.7.5"})
 	h.Attach(line)
@@ -446,7 +446,7 @@ func TestManyAgents(t *testing.T) {
 func BenchmarkKeepalive(b *testing.B) {
 	const agents = 10000
 	store := openStore(b, agents)
-	m := &memory{sums: map[string]string{"default": "aa"}}
+	m := &fakeStore{sums: map[string]string{"default": "aa"}}
 	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: &fakeEvents{}, Node: "m1", Host: "vm", Version: "4.7.5"})
 	h.Attach(silentLine{})
 	run(b, h)
@@ -468,7 +468,7 @@ func BenchmarkKeepalive(b *testing.B) {
 		h.Control(peers[i%agents], text)
 	}
 	for h.isBusy() {
-		time.Sleep(lightInterval / 4)
+		time.Sleep(batchInterval / 4)
 	}
 	b.ReportMetric(float64((processorTime(b)-before).Nanoseconds())/float64(b.N), "cpu-ns/op")
 }
@@ -498,7 +498,7 @@ func (h *Handler) isBusy() bool {
 			return true
 		}
 	}
-	h.light.mu.Lock()
-	defer h.light.mu.Unlock()
-	return len(h.light.agents) > 0
+	h.seen.mu.Lock()
+	defer h.seen.mu.Unlock()
+	return len(h.seen.agents) > 0
 }

@@ -214,7 +214,7 @@ func (r *recorded) replay(t *testing.T) {
 		if got := strings.Join(line.take(), ""); got != m.wantReply {
 			t.Errorf("%q is answered %q, want %q", m.text, got, m.wantReply)
 		}
-		time.Sleep(4 * lightInterval)
+		time.Sleep(4 * batchInterval)
 	}
 	stop()
 	for id, left := range r.commands {

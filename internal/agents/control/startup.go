@@ -33,7 +33,7 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	version, known := parseStartup(text)
 	switch {
 	case !known:
-		h.odd.Error(fmt.Sprintf("Error getting version from agent '%s'", from.ID))
+		h.limitedLog.Error(fmt.Sprintf("Error getting version from agent '%s'", from.ID))
 		h.reply(id, from, noVersionMessage)
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeNoVersion})
 	case !h.c.AllowHigher && enrolment.Newer(version, h.c.Version):

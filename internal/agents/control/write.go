@@ -24,7 +24,7 @@ const (
 	// writes into one transaction.
 	writers = 32
 	// retryDelay is how long a writer waits after a database error.
-	awayPause = time.Second
+	retryDelay = time.Second
 )
 
 // write applies the changes of queued agents, one agent at a time, until the queue is
@@ -42,16 +42,16 @@ func (h *Handler) write(ctx context.Context) {
 			}
 			left, err := h.apply(ctx, m, peer, changes)
 			if err == nil {
-				h.away.Recovered(h.log, "The agent database takes the states of agents again")
+				h.outage.Recovered(h.log, "The agent database takes the states of agents again")
 				continue
 			}
 			h.putBack(m, left)
 			if errors.Is(err, errNoRow) {
-				h.later.add(m)
+				h.deferred.add(m)
 				break
 			}
-			h.reportAway(err)
-			pause(ctx, awayPause)
+			h.reportOutage(err)
+			pause(ctx, retryDelay)
 			if ctx.Err() == nil {
 				h.queue.push(m) // retry after the other agents
 			}
@@ -78,10 +78,10 @@ func pause(ctx context.Context, d time.Duration) {
 
 // apply writes an agent's changes. If the database is unavailable, it returns the
 // unwritten changes and the error.
-func (h *Handler) apply(ctx context.Context, m *member, peer listener.Peer, changes []change) (left []change, err error) {
+func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer, changes []change) (left []change, err error) {
 	defer func() {
 		if v := recover(); v != nil { // a bug loses only this agent's pending changes
-			h.broken.Fail(h.log, slog.LevelError, "Writing the state of an agent broke off.",
+			h.panics.Fail(h.log, slog.LevelError, "Writing the state of an agent broke off.",
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 	}()
@@ -94,7 +94,7 @@ func (h *Handler) apply(ctx context.Context, m *member, peer listener.Peer, chan
 	}
 	for i := range changes {
 		if c := &changes[i]; c.text != nil {
-			if err := h.examine(ctx, m, peer, c); err != nil {
+			if err := h.checkFiles(ctx, m, peer, c); err != nil {
 				return changes, err
 			}
 		}
@@ -102,16 +102,16 @@ func (h *Handler) apply(ctx context.Context, m *member, peer listener.Peer, chan
 	for i := range changes {
 		c := &changes[i]
 		if c.text != nil {
-			err = h.report(ctx, m, c)
+			err = h.writeKeepalive(ctx, m, c)
 		} else {
-			m.row.print = 0
-			err = h.status(ctx, m.id, c)
+			m.row.hash = 0
+			err = h.writeStatus(ctx, m.id, c)
 		}
 		if err != nil && !isRefusal(err) {
 			return changes[i:], err
 		}
 		if err != nil && !m.row.refused {
-			h.odd.Warn(fmt.Sprintf("Unable to save last keepalive and set connection status as active for agent: %v", m.id), slog.Any("err", err))
+			h.limitedLog.Warn(fmt.Sprintf("Unable to save last keepalive and set connection status as active for agent: %v", m.id), slog.Any("err", err))
 		}
 		m.row.refused = err != nil
 	}
@@ -125,7 +125,7 @@ func isRefusal(err error) bool {
 	return sqlitedb.IsConstraint(err) || refused && strings.Contains(text, "constraint failed")
 }
 
-func (h *Handler) status(ctx context.Context, id agent.ID, c *change) error {
+func (h *Handler) writeStatus(ctx context.Context, id agent.ID, c *change) error {
 	switch {
 	case c.kind == traffic.Shutdown:
 		return h.c.Store.UpdateConnectionStatus(ctx, id, string(agent.Disconnected), h.sync, codeShutdown)
@@ -140,9 +140,9 @@ func (h *Handler) status(ctx context.Context, id agent.ID, c *change) error {
 // checkFiles looks up the agent's groups, assigning one if necessary, and compares the
 // agent's merged.mg with theirs. While the database is unavailable, it uses the last
 // known groups.
-func (h *Handler) examine(ctx context.Context, m *member, peer listener.Peer, c *change) error {
+func (h *Handler) checkFiles(ctx context.Context, m *trackedAgent, peer listener.Peer, c *change) error {
 	c.merged = m.row.merged
-	if c.print != m.row.print {
+	if c.hash != m.row.hash {
 		c.merged = orEmpty(keepalive.Parse(c.text).MergedSum)
 	}
 	state, err := h.c.Store.AgentState(ctx, m.id, h.c.Node)
@@ -158,23 +158,23 @@ func (h *Handler) examine(ctx context.Context, m *member, peer listener.Peer, c 
 			m.row.groups = h.assign(ctx, m.id, c.merged)
 		}
 	}
-	c.inSync = h.compare(m, peer, c)
+	c.inSync = h.pushIfOutdated(m, peer, c)
 	return err
 }
 
 // writeKeepalive stores the content of a keep-alive. If the row already has that
 // content, it only queues an update of the keep-alive time.
-func (h *Handler) report(ctx context.Context, m *member, c *change) error {
-	if c.print == m.row.print && c.settled && c.inSync == m.row.inSync {
-		h.light.add(m.id)
+func (h *Handler) writeKeepalive(ctx context.Context, m *trackedAgent, c *change) error {
+	if c.hash == m.row.hash && c.settled && c.inSync == m.row.inSync {
+		h.seen.add(m.id)
 		return nil
 	}
-	m.row.print = 0
+	m.row.hash = 0
 	r := keepalive.Parse(c.text)
 	if err := h.c.Store.UpdateData(ctx, h.data(m.id, &r, c.inSync)); err != nil {
 		return err
 	}
-	m.row.print, m.row.merged, m.row.inSync = c.print, c.merged, c.inSync
+	m.row.hash, m.row.merged, m.row.inSync = c.hash, c.merged, c.inSync
 	return nil
 }
 
@@ -190,7 +190,7 @@ func (h *Handler) assign(ctx context.Context, id agent.ID, merged string) string
 
 // pushIfOutdated reports whether the agent's merged.mg is up to date, and starts a push
 // if it isn't. Each keep-alive starts at most one push.
-func (h *Handler) compare(m *member, peer listener.Peer, c *change) (inSync bool) {
+func (h *Handler) pushIfOutdated(m *trackedAgent, peer listener.Peer, c *change) (inSync bool) {
 	if m.row.groups == "" {
 		return true
 	}

@@ -29,13 +29,13 @@ type Socket struct {
 	path string
 	log  *slog.Logger
 
-	turn chan struct{} // held by the one goroutine that may block on the engine
+	sendSlot chan struct{} // held by the one goroutine that may block on the engine
 
 	mu   sync.Mutex // guards the fields below
 	conn *net.UnixConn
 	raw  syscall.RawConn
 	out  []byte
-	lost bool // the engine is unreachable, and this has been logged
+	down bool // the engine is unreachable, and this has been logged
 
 	tryWrite func(fd uintptr) bool // try, bound once to avoid allocations
 	wait     bool
@@ -44,7 +44,7 @@ type Socket struct {
 
 // New returns a client for the socket at path. It connects on the first Submit.
 func New(path string, log *slog.Logger) *Socket {
-	s := &Socket{path: path, log: log, turn: make(chan struct{}, 1)}
+	s := &Socket{path: path, log: log, sendSlot: make(chan struct{}, 1)}
 	s.tryWrite = s.try
 	return s
 }
@@ -64,11 +64,11 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 		return nil
 	}
 	select {
-	case s.turn <- struct{}{}:
+	case s.sendSlot <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	defer func() { <-s.turn }()
+	defer func() { <-s.sendSlot }()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.fill(event)
@@ -79,7 +79,7 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 		}
 		switch {
 		case err == nil:
-			s.found()
+			s.logUp()
 			return nil
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -87,7 +87,7 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 			return fmt.Errorf("send an event of %d bytes: %w", len(event), err)
 		case !errors.Is(err, unix.ENOBUFS):
 			s.disconnect()
-			s.missed(err)
+			s.logDown(err)
 		}
 		pause := time.NewTimer(retryPause)
 		select {
@@ -106,7 +106,7 @@ func (s *Socket) sendAtOnce(event []byte) bool {
 	}
 	defer s.mu.Unlock()
 	s.fill(event)
-	return s.conn != nil && !s.lost && s.write(false) == nil
+	return s.conn != nil && !s.down && s.write(false) == nil
 }
 
 func (s *Socket) fill(event []byte) {
@@ -114,16 +114,16 @@ func (s *Socket) fill(event []byte) {
 }
 
 // logDown logs that the engine is unreachable, once per outage.
-func (s *Socket) missed(err error) {
-	if !s.lost {
-		s.lost = true
+func (s *Socket) logDown(err error) {
+	if !s.down {
+		s.down = true
 		s.log.Error(fmt.Sprintf("(1210): Queue '%s' not accessible: '%v'", s.path, cause(err)), slog.String("effect", "events wait until the analysis engine runs"))
 	}
 }
 
-func (s *Socket) found() {
-	if s.lost {
-		s.lost = false
+func (s *Socket) logUp() {
+	if s.down {
+		s.down = false
 		s.log.Info(fmt.Sprintf("Successfully reconnected to '%s'", s.path))
 	}
 }

@@ -44,12 +44,12 @@ func expect(t *testing.T, engine *net.UnixConn, want string) {
 }
 
 // logBuffer collects log output from several goroutines.
-type log struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *log) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
@@ -57,7 +57,7 @@ func (l *log) Write(b []byte) (int, error) {
 
 func TestSubmit_WaitsForTheEngine(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
-	var text log
+	var text logBuffer
 	s := New(path, slog.New(slog.NewTextHandler(&text, nil)))
 	defer s.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)

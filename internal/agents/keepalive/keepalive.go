@@ -43,7 +43,7 @@ func Parse(text []byte) Report {
 		case strings.IndexByte(`"!#`, line[0]) >= 0:
 			labels = append(labels, line)
 		case strings.Contains(line, separator):
-			r.product(line)
+			r.parseProduct(line)
 		default:
 			sum, name, _ := strings.Cut(line, " ")
 			if strings.HasPrefix(name, "merged.m") {
@@ -70,7 +70,7 @@ const separator = " - "
 
 // parseProduct parses the first line, "SYSTEM - PRODUCT / SUM". A host or kernel name
 // may contain the separator, so it splits at the one before "Wazuh v".
-func (r *Report) product(line string) {
+func (r *Report) parseProduct(line string) {
 	at := strings.LastIndex(line, separator+"Wazuh v")
 	if at < 0 {
 		at = strings.Index(line, separator)

@@ -12,7 +12,7 @@ import (
 
 // corrections overrides, by keep-alive form, the columns that the recorded manager got
 // wrong: it parses past the closing bracket for newer Windows agents.
-var fixed = map[string]map[string]string{
+var corrections = map[string]map[string]string{
 	"windows-4.14.3": {"os_version": "10.0.22631.4037", "os_build": "22631.4037", "os_arch": "x86_64"},
 }
 
@@ -34,7 +34,7 @@ func TestParse_Recorded(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &columns); err != nil {
 			t.Fatal(err)
 		}
-		for column, value := range fixed[form] {
+		for column, value := range corrections[form] {
 			columns[column] = value
 		}
 		wanted = append(wanted, columns)
@@ -52,7 +52,7 @@ func TestParse_Recorded(t *testing.T) {
 		if !ok || !strings.Contains(text, "\n") {
 			continue
 		}
-		if diff := cmp.Diff(told(wanted[0]), columns(Parse([]byte(text)))); diff != "" {
+		if diff := cmp.Diff(agentColumns(wanted[0]), columns(Parse([]byte(text)))); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", text, diff)
 		}
 		wanted = wanted[1:]
@@ -63,7 +63,7 @@ func TestParse_Recorded(t *testing.T) {
 }
 
 // agentColumns returns the recorded columns without those that the manager adds itself.
-func told(columns map[string]any) map[string]string {
+func agentColumns(columns map[string]any) map[string]string {
 	out := map[string]string{}
 	for name, value := range columns {
 		if text, ok := value.(string); ok {

@@ -46,14 +46,14 @@ func parseSystem(text string) System {
 		s.Codename = new(strings.TrimSuffix(codename, ")"))
 	}
 	s.Version = &version
-	s.Major, s.Minor, _ = numbers(version)
+	s.Major, s.Minor, _ = splitVersion(version)
 	return s
 }
 
 func parseWindows(name, rest string) System {
 	version, after, _ := strings.Cut(rest, "]")
 	s := System{Name: &name, Uname: &name, Platform: new("windows"), Version: &version}
-	s.Major, s.Minor, s.Build = numbers(version)
+	s.Major, s.Minor, s.Build = splitVersion(version)
 	if bar := strings.LastIndexByte(after, '|'); bar >= 0 {
 		s.Arch = new(after[bar+1:])
 	}
@@ -62,7 +62,7 @@ func parseWindows(name, rest string) System {
 
 // splitVersion splits the numeric prefix of a version: "10.0.19045.3803" gives "10",
 // "0" and "19045.3803". Missing parts are nil.
-func numbers(version string) (major, minor, build *string) {
+func splitVersion(version string) (major, minor, build *string) {
 	end := 0
 	for end < len(version) && (isDigit(version[end]) || version[end] == '.') {
 		end++

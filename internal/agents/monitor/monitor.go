@@ -142,7 +142,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 // takeDue removes and returns the agents that are due to be reported. It also returns
 // the remaining agents whose names aren't cached yet; a name is needed to report an
 // agent that is removed in the meantime.
-func (m *Monitor) due(now time.Time) (due, unnamed []agent.ID) {
+func (m *Monitor) takeDue(now time.Time) (due, unnamed []agent.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for id, at := range m.silent {
@@ -157,9 +157,9 @@ func (m *Monitor) due(now time.Time) (due, unnamed []agent.ID) {
 }
 
 func (m *Monitor) report(ctx context.Context, now time.Time) error {
-	due, unnamed := m.due(now)
+	due, unnamed := m.takeDue(now)
 	for _, id := range unnamed {
-		p, _, err := m.look(ctx, id)
+		p, _, err := m.lookUp(ctx, id)
 		if err != nil {
 			m.putBack(due, now)
 			return err
@@ -185,7 +185,7 @@ func (m *Monitor) putBack(ids []agent.ID, due time.Time) {
 }
 
 func (m *Monitor) reportOne(ctx context.Context, id agent.ID) error {
-	p, status, err := m.look(ctx, id)
+	p, status, err := m.lookUp(ctx, id)
 	switch {
 	case err != nil:
 		return err
@@ -206,7 +206,7 @@ func (m *Monitor) reportRemoval(ctx context.Context, p listener.Peer) error {
 
 // lookUp returns an agent's name, address and status. p.ID is empty if the agent
 // doesn't exist.
-func (m *Monitor) look(ctx context.Context, id agent.ID) (p listener.Peer, status agent.Status, err error) {
+func (m *Monitor) lookUp(ctx context.Context, id agent.ID) (p listener.Peer, status agent.Status, err error) {
 	err = m.c.Store.Query(ctx, "SELECT name, coalesce(register_ip, 'any'), connection_status FROM agent WHERE id = ?1", []any{int64(id)},
 		func(row *sqlitedb.Stmt) error {
 			p = listener.Peer{ID: id.String(), Name: row.ColumnText(0), Address: row.ColumnText(1)}

@@ -20,7 +20,7 @@ import (
 
 // fixture is a running Monitor and a database with three agents. It records the
 // submitted events and the removals.
-type world struct {
+type fixture struct {
 	t     *testing.T
 	store *agentdb.Store
 	m     *Monitor
@@ -30,14 +30,14 @@ type world struct {
 	removed []agent.ID
 }
 
-func (w *world) Submit(_ context.Context, event []byte) error {
+func (w *fixture) Submit(_ context.Context, event []byte) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events = append(w.events, string(event))
 	return nil
 }
 
-func (w *world) check(want ...string) {
+func (w *fixture) check(want ...string) {
 	w.t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -48,7 +48,7 @@ func (w *world) check(want ...string) {
 	w.events = nil
 }
 
-func (w *world) status(id agent.ID, status agent.Status) {
+func (w *fixture) status(id agent.ID, status agent.Status) {
 	w.t.Helper()
 	if err := w.store.UpdateConnectionStatus(w.t.Context(), id, string(status), "synced", 4); err != nil {
 		w.t.Fatal(err)
@@ -56,9 +56,9 @@ func (w *world) status(id agent.ID, status agent.Status) {
 }
 
 // start creates a fixture. Call it inside a synctest bubble.
-func start(t *testing.T, c Config) *world {
+func start(t *testing.T, c Config) *fixture {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	w := &world{t: t}
+	w := &fixture{t: t}
 	var err error
 	if w.store, err = agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(t.TempDir(), "global.db")}); err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ func (p *Pusher) Guess(sum string) (names []string, ok bool) {
 }
 
 // combinations returns the cached group lists with more than one group, sorted.
-func (s *sums) combinations() (texts []string) {
+func (s *sumCache) combinations() (texts []string) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for text := range s.files {

@@ -31,14 +31,14 @@ type Line interface {
 
 // Config configures a Pusher. Zero values select the defaults.
 type Config struct {
-	Home     confine.Dir
-	Interval time.Duration // how often the files are checked for changes; default 1 s
-	Parallel int           // pushes actively sending at a time; default 64
-	Open     int           // pushes in progress, including those waiting for a slow agent; default 1024
-	Waiting  int           // queued pushes; default 65,536. Further agents are served after their next keep-alive
-	Patience time.Duration // abort a push if the agent accepts nothing for this long; default 30 s
-	Counts   *traffic.Counts
-	Log      *slog.Logger
+	Home         confine.Dir
+	Interval     time.Duration // how often the files are checked for changes; default 1 s
+	Parallel     int           // pushes actively sending at a time; default 64
+	MaxOpen      int           // pushes in progress, including those waiting for a slow agent; default 1024
+	MaxQueued    int           // queued pushes; default 65,536. Further agents are served after their next keep-alive
+	StallTimeout time.Duration // abort a push if the agent accepts nothing for this long; default 30 s
+	Counts       *traffic.Counts
+	Log          *slog.Logger
 }
 
 // Pusher tracks the merged.mg files of groups and sends them to agents.
@@ -47,9 +47,9 @@ type Pusher struct {
 	line Line
 	log  *slog.Logger
 
-	sums  sums
+	sums  sumCache
 	jobs  chan *job
-	turns chan struct{} // semaphore for Config.Parallel
+	slots chan struct{} // semaphore for Config.Parallel
 
 	mu   sync.Mutex
 	busy map[string]*job // queued and running pushes, by agent id
@@ -70,9 +70,9 @@ type job struct {
 func New(c Config) *Pusher {
 	setDefault(&c.Interval, time.Second)
 	setDefault(&c.Parallel, 64)
-	setDefault(&c.Open, 1024)
-	setDefault(&c.Waiting, 1<<16)
-	setDefault(&c.Patience, 30*time.Second)
+	setDefault(&c.MaxOpen, 1024)
+	setDefault(&c.MaxQueued, 1<<16)
+	setDefault(&c.StallTimeout, 30*time.Second)
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -80,8 +80,8 @@ func New(c Config) *Pusher {
 		c.Counts = new(traffic.Counts)
 	}
 	p := &Pusher{c: c, log: c.Log.With(logging.Task("Shared files")), busy: make(map[string]*job)}
-	p.jobs, p.turns = make(chan *job, c.Waiting), make(chan struct{}, c.Parallel)
-	p.sums = sums{home: c.Home, log: p.log, files: make(map[string]merged)}
+	p.jobs, p.slots = make(chan *job, c.MaxQueued), make(chan struct{}, c.Parallel)
+	p.sums = sumCache{home: c.Home, log: p.log, files: make(map[string]cachedSum)}
 	return p
 }
 
@@ -133,7 +133,7 @@ func (p *Pusher) Stop(id string) {
 func (p *Pusher) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
-	senders.Go(func() { p.begin(ctx, &senders) })
+	senders.Go(func() { p.dispatch(ctx, &senders) })
 	ticks := time.NewTicker(p.c.Interval)
 	defer ticks.Stop()
 	for {
@@ -147,8 +147,8 @@ func (p *Pusher) Run(ctx context.Context) error {
 }
 
 // dispatch starts a goroutine for each queued push until ctx ends.
-func (p *Pusher) begin(ctx context.Context, senders *sync.WaitGroup) {
-	open := make(chan struct{}, p.c.Open)
+func (p *Pusher) dispatch(ctx context.Context, senders *sync.WaitGroup) {
+	open := make(chan struct{}, p.c.MaxOpen)
 	for {
 		select {
 		case <-ctx.Done():
@@ -160,9 +160,9 @@ func (p *Pusher) begin(ctx context.Context, senders *sync.WaitGroup) {
 			return
 		case j := <-p.jobs:
 			senders.Go(func() {
-				p.turns <- struct{}{}
+				p.slots <- struct{}{}
 				p.serve(ctx, j)
-				<-p.turns
+				<-p.slots
 				<-open
 			})
 		}
@@ -171,9 +171,9 @@ func (p *Pusher) begin(ctx context.Context, senders *sync.WaitGroup) {
 
 // yield sleeps for d and releases the caller's slot meanwhile, so that another push can
 // run. It returns false if ctx ends.
-func (p *Pusher) rest(ctx context.Context, d time.Duration) bool {
-	<-p.turns
-	defer func() { p.turns <- struct{}{} }()
+func (p *Pusher) yield(ctx context.Context, d time.Duration) bool {
+	<-p.slots
+	defer func() { p.slots <- struct{}{} }()
 	return pause(ctx, d)
 }
 
@@ -221,7 +221,7 @@ func (p *Pusher) send(ctx context.Context, j *job) error {
 	}
 	defer file.Close()
 	p.log.Debug(fmt.Sprintf("Sending file '%s/merged.mg' to agent '%s'.", j.groups, j.to.ID))
-	if err := p.message(ctx, j, fmt.Appendf(nil, "#!-up file %s merged.mg\n", sum)); err != nil {
+	if err := p.sendMessage(ctx, j, fmt.Appendf(nil, "#!-up file %s merged.mg\n", sum)); err != nil {
 		return err
 	}
 	piece := make([]byte, pieceSize)
@@ -233,29 +233,29 @@ func (p *Pusher) send(ctx context.Context, j *job) error {
 		if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return err
 		}
-		if err := p.message(ctx, j, piece[:n]); err != nil {
+		if err := p.sendMessage(ctx, j, piece[:n]); err != nil {
 			return err
 		}
 		if j.to.UDP && count%udpPieces == 0 {
-			p.rest(ctx, udpPause)
+			p.yield(ctx, udpPause)
 		}
 	}
-	return p.message(ctx, j, []byte("#!-close file "))
+	return p.sendMessage(ctx, j, []byte("#!-close file "))
 }
 
 const (
 	firstWait = 5 * time.Millisecond
-	longWait  = 200 * time.Millisecond
+	maxWait   = 200 * time.Millisecond
 )
 
 // sendMessage sends one message, retrying with backoff while the agent's queue is full.
-func (p *Pusher) message(ctx context.Context, j *job, text []byte) error {
+func (p *Pusher) sendMessage(ctx context.Context, j *job, text []byte) error {
 	id, err := agent.ParseID(j.to.ID)
 	if err != nil {
 		return err
 	}
 	began := time.Time{}
-	for wait := firstWait; ; wait = min(2*wait, longWait) {
+	for wait := firstWait; ; wait = min(2*wait, maxWait) {
 		err := p.try(j, text)
 		if !errors.Is(err, listener.ErrQueueFull) {
 			if err == nil {
@@ -266,10 +266,10 @@ func (p *Pusher) message(ctx context.Context, j *job, text []byte) error {
 		if began.IsZero() {
 			began = time.Now()
 		}
-		if time.Since(began) > p.c.Patience {
+		if time.Since(began) > p.c.StallTimeout {
 			return errSlow
 		}
-		if !p.rest(ctx, wait) {
+		if !p.yield(ctx, wait) {
 			return context.Cause(ctx)
 		}
 	}

@@ -25,7 +25,7 @@ type fakeLine struct {
 	messages map[string][]string
 	errs     map[string]error
 	open     map[string]bool // agents with a push in progress
-	mostOpen int
+	maxOpen  int
 }
 
 func (l *fakeLine) Reply(to listener.Peer, message []byte) error {
@@ -38,7 +38,7 @@ func (l *fakeLine) Reply(to listener.Peer, message []byte) error {
 	switch {
 	case strings.HasPrefix(string(message), "#!-up file"):
 		l.open[to.ID] = true
-		l.mostOpen = max(l.mostOpen, len(l.open))
+		l.maxOpen = max(l.maxOpen, len(l.open))
 	case string(message) == "#!-close file ":
 		delete(l.open, to.ID)
 	}
@@ -212,8 +212,8 @@ func TestPush_Bounds(t *testing.T) {
 				t.Errorf("agent %d got %d messages, want 8", id, got)
 			}
 		}
-		if line.mostOpen > 2 {
-			t.Errorf("%d agents were served at a time, want 2", line.mostOpen)
+		if line.maxOpen > 2 {
+			t.Errorf("%d agents were served at a time, want 2", line.maxOpen)
 		}
 	})
 }

@@ -21,22 +21,22 @@ import (
 )
 
 // sumCache caches the MD5 sums of the merged.mg files that have been requested.
-type sums struct {
+type sumCache struct {
 	home confine.Dir
 	log  *slog.Logger
 
 	mu      sync.RWMutex
-	files   map[string]merged // by comma-separated list of groups
+	files   map[string]cachedSum // by comma-separated list of groups
 	failing logging.Recurring
 }
 
 // cachedSum is the sum of a merged.mg and the file's metadata when it was hashed.
-type merged struct {
+type cachedSum struct {
 	info fs.FileInfo
 	sum  string
 }
 
-func (m merged) isAs(info fs.FileInfo) bool {
+func (m cachedSum) matches(info fs.FileInfo) bool {
 	return m.info != nil && os.SameFile(m.info, info) && m.info.ModTime().Equal(info.ModTime()) && m.info.Size() == info.Size()
 }
 
@@ -58,7 +58,7 @@ func mergedPath(text string) (string, error) {
 }
 
 // get returns the sum of the groups' file, hashing it on a cache miss.
-func (s *sums) get(text string) (sum string, ok bool) {
+func (s *sumCache) get(text string) (sum string, ok bool) {
 	s.mu.RLock()
 	known, ok := s.files[text]
 	s.mu.RUnlock()
@@ -76,7 +76,7 @@ func (s *sums) get(text string) (sum string, ok bool) {
 
 // open opens the groups' file and returns it with its sum. It hashes the file only if
 // it has changed.
-func (s *sums) open(text string) (file *os.File, sum string, err error) {
+func (s *sumCache) open(text string) (file *os.File, sum string, err error) {
 	name, err := mergedPath(text)
 	if err != nil {
 		return nil, "", err
@@ -99,11 +99,11 @@ func (s *sums) open(text string) (file *os.File, sum string, err error) {
 	return file, sum, nil
 }
 
-func (s *sums) sum(text string, file *os.File, info fs.FileInfo) (string, error) {
+func (s *sumCache) sum(text string, file *os.File, info fs.FileInfo) (string, error) {
 	s.mu.RLock()
 	known := s.files[text]
 	s.mu.RUnlock()
-	if known.isAs(info) {
+	if known.matches(info) {
 		return known.sum, nil
 	}
 	hash := md5.New() //nolint:gosec // as above
@@ -115,13 +115,13 @@ func (s *sums) sum(text string, file *os.File, info fs.FileInfo) (string, error)
 	}
 	sum := hex.EncodeToString(hash.Sum(nil))
 	s.mu.Lock()
-	s.files[text] = merged{info, sum}
+	s.files[text] = cachedSum{info, sum}
 	s.mu.Unlock()
 	return sum, nil
 }
 
 // refresh hashes changed files again and evicts the entries of missing ones.
-func (s *sums) refresh() {
+func (s *sumCache) refresh() {
 	s.mu.RLock()
 	known := maps.Clone(s.files)
 	s.mu.RUnlock()
@@ -130,7 +130,7 @@ func (s *sums) refresh() {
 		if err != nil {
 			continue
 		}
-		if info, err := s.home.Stat(name); err == nil && m.isAs(info) {
+		if info, err := s.home.Stat(name); err == nil && m.matches(info) {
 			continue
 		}
 		file, _, err := s.open(text)
@@ -147,7 +147,7 @@ func (s *sums) refresh() {
 
 // report logs that a file can't be read. A missing file isn't logged, since a worker
 // may not have received it yet.
-func (s *sums) report(text string, err error) {
+func (s *sumCache) report(text string, err error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.failing.Fail(s.log, slog.LevelError, "Can't read the merged.mg of a group; its agents keep the one they have",
 			slog.String("groups", text), slog.Any("err", err))

@@ -81,7 +81,7 @@ func (s *Server) Command(ctx context.Context, request []byte) []byte {
 	if json.NewDecoder(bytes.NewReader(request)).Decode(&command) != nil {
 		return failed(errJSON)
 	}
-	name, ok := text(command.Command)
+	name, ok := jsonString(command.Command)
 	if !ok {
 		return failed(errNoCommand)
 	}
@@ -103,7 +103,7 @@ func (s *Server) Command(ctx context.Context, request []byte) []byte {
 }
 
 // jsonString decodes value, and returns false if it isn't a JSON string.
-func text(value json.RawMessage) (string, bool) {
+func jsonString(value json.RawMessage) (string, bool) {
 	var s *string
 	if len(value) == 0 || json.Unmarshal(value, &s) != nil || s == nil {
 		return "", false
@@ -124,8 +124,8 @@ func reply(code int, data []byte) []byte {
 }
 
 func (s *Server) assignGroup(ctx context.Context, p *parameters) []byte {
-	id, isID := text(p.Agent)
-	sum, isSum := text(p.MD5)
+	id, isID := jsonString(p.Agent)
+	sum, isSum := jsonString(p.MD5)
 	number, err := agent.ParseID(id)
 	if !isID || !isSum || err != nil || s.c.Groups == nil {
 		return failed(errAssign)

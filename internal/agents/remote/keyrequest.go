@@ -42,7 +42,7 @@ func (k *KeyRequests) Ask(query string) {
 
 const (
 	firstPause = time.Second
-	longPause  = 30 * time.Second
+	maxPause   = 30 * time.Second
 )
 
 // Run sends queries until ctx ends. While the socket is unavailable, it retries the
@@ -61,7 +61,7 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 			return nil
 		case query = <-k.queries:
 		}
-		for pause := firstPause; ; pause = min(2*pause, longPause) {
+		for pause := firstPause; ; pause = min(2*pause, maxPause) {
 			err := k.send(&conn, query)
 			if err == nil {
 				k.failing.Recovered(k.log, "Key requests are sent again")

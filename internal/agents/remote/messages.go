@@ -66,17 +66,17 @@ func (s *Server) respond(datagram []byte) {
 }
 
 func (s *Server) send(id string, message []byte, kind traffic.Kind) {
-	l := late{id, message, kind, time.Now().Add(latePatience)}
-	if s.late.follow(l) {
+	l := pendingMessage{id, message, kind, time.Now().Add(retryTimeout)}
+	if s.retries.addIfPending(l) {
 		return
 	}
 	err := s.c.Line.Send(id, message)
 	switch {
 	case errors.Is(err, listener.ErrUnknownAgent):
 		s.log.Error(fmt.Sprintf("(1320): Agent '%s' not found.", logging.Quote(id)))
-	case errors.Is(err, listener.ErrQueueFull) && s.late.add(l):
+	case errors.Is(err, listener.ErrQueueFull) && s.retries.add(l):
 	default:
-		s.sent(id, kind, err)
+		s.recordResult(id, kind, err)
 	}
 }
 

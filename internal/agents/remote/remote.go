@@ -79,7 +79,7 @@ type Server struct {
 	began   time.Time
 	home    confine.Dir
 	failing logging.Recurring
-	late    lateMessages
+	retries retryQueue
 
 	commands  *unixsock.Listener
 	responses *unixsock.Datagrams
@@ -139,7 +139,7 @@ const (
 	// maxAnswer is the size limit of a reply.
 	maxAnswer = 64 << 10
 	// maxClients limits the connections to CommandSocket, including waiting requests.
-	clients = 4096
+	maxClients = 4096
 	// readTime is how long a client may take to send its request.
 	readTime = 10 * time.Second
 )
@@ -147,7 +147,7 @@ const (
 // Run serves the sockets until ctx ends.
 func (s *Server) Run(ctx context.Context) error {
 	limits := unixsock.Limits{
-		Message: maxMessage, Reply: maxAnswer, Connections: clients, Silent: readTime, Idle: readTime, Read: readTime, Grace: time.Second,
+		Message: maxMessage, Reply: maxAnswer, Connections: maxClients, Silent: readTime, Idle: readTime, Read: readTime, Grace: time.Second,
 	}
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.log)
 	var tasks sync.WaitGroup
@@ -155,8 +155,8 @@ func (s *Server) Run(ctx context.Context) error {
 	tasks.Go(func() { failures[0] = server.Serve(ctx, s.commands, s.answer) })
 	tasks.Go(func() { failures[1] = s.responses.Each(ctx, maxMessage, s.respond) })
 	tasks.Go(func() { failures[2] = s.policies.Each(ctx, maxPolicy, s.dumpPolicy) })
-	tasks.Go(func() { s.keepState(ctx) })
-	tasks.Go(func() { s.sendLate(ctx) })
+	tasks.Go(func() { s.runStateFile(ctx) })
+	tasks.Go(func() { s.runRetries(ctx) })
 	tasks.Wait()
 	return errors.Join(append(failures[:], s.Close())...)
 }

@@ -78,7 +78,7 @@ type fakeGroups struct{}
 func (fakeGroups) Assign(context.Context, agent.ID, string) (string, error) { return "default", nil }
 
 // fixture is a Server in a temporary installation directory.
-type world struct {
+type fixture struct {
 	t    *testing.T
 	home string
 	line *fakeLine
@@ -86,8 +86,8 @@ type world struct {
 	stop func()
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{t: t, home: shortdir.New(t), line: &fakeLine{sent: make(chan string, 16)}}
+func newFixture(t *testing.T) *fixture {
+	w := &fixture{t: t, home: shortdir.New(t), line: &fakeLine{sent: make(chan string, 16)}}
 	for _, dir := range []string{"queue/sockets", "queue/alerts", "var/run"} {
 		if err := os.MkdirAll(filepath.Join(w.home, dir), 0o770); err != nil {
 			t.Fatal(err)
@@ -101,7 +101,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) start() {
+func (w *fixture) start() {
 	w.t.Helper()
 	s, err := Listen(w.c)
 	if err != nil {
@@ -121,7 +121,7 @@ func (w *world) start() {
 
 // ask sends one request to CommandSocket. ok is false if the connection closes without
 // a reply.
-func (w *world) ask(text string) (answer string, ok bool) {
+func (w *fixture) ask(text string) (answer string, ok bool) {
 	w.t.Helper()
 	client, err := unixsock.Dial(w.t.Context(), filepath.Join(w.home, CommandSocket), unixsock.LengthPrefix(), unixsock.DefaultLimits())
 	if err != nil {
@@ -137,7 +137,7 @@ var times = regexp.MustCompile(`"(uptime|timestamp)":\d+`)
 // TestCommands_Recorded replays recorded requests, with the counters set as in the
 // recording, and compares the replies with Wazuh's.
 func TestCommands_Recorded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.line.stats = listener.Statistics{ReceivedBytes: 2294, SentBytes: 1744, Events: 1, Control: 12, Connections: 1, QueueSize: 131072}
 	for kind, count := range map[traffic.Kind]int{traffic.Startup: 1, traffic.Keepalive: 1, traffic.Answer: 10, traffic.Ack: 2, traffic.Request: 11, traffic.File: 3} {
 		for range count {
@@ -170,7 +170,7 @@ func TestCommands_Recorded(t *testing.T) {
 }
 
 func TestCommands(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.c.Counts.Add(1, traffic.Startup)
 	w.c.Counts.Add(2, traffic.Startup)
 	w.start()
@@ -242,8 +242,8 @@ func FuzzParseResponse(f *testing.F) {
 
 // TestDatagrams_RetriesKeepOrder checks that messages stay in order when the agent's
 // send queue is temporarily full.
-func TestDatagrams_OrderOfLateOnes(t *testing.T) {
-	w := newWorld(t)
+func TestDatagrams_RetriesKeepOrder(t *testing.T) {
+	w := newFixture(t)
 	w.line.full.Store(2)
 	w.start()
 	conn, err := net.Dial("unixgram", filepath.Join(w.home, ResponseSocket))
@@ -265,7 +265,7 @@ func TestDatagrams_OrderOfLateOnes(t *testing.T) {
 }
 
 func TestDatagrams(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.line.full.Store(2) // the first message needs a retry
 	w.start()
 	for _, test := range []struct{ socket, datagram, want string }{
@@ -297,7 +297,7 @@ func TestDatagrams(t *testing.T) {
 }
 
 func TestListen_InUse(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.start()
 	if _, err := Listen(w.c); !errors.Is(err, unixsock.ErrInUse) {
 		t.Errorf("got %v, want ErrInUse", err)
@@ -307,7 +307,7 @@ func TestListen_InUse(t *testing.T) {
 }
 
 func TestState(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.line.stats = listener.Statistics{QueueSize: 131072, Connections: 1, Events: 2, Control: 12, SentBytes: 1779, ReceivedBytes: 68565}
 	s := &Server{c: w.c}
 	s.c.Orphaned = func() uint64 { return 3 }
@@ -348,7 +348,7 @@ dequeued_after_close='3'
 }
 
 func TestKeyRequests(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	k := NewKeyRequests(w.home, nil)
 	for range 2 * maxQueries {
 		k.Ask("id:007") // Run hasn't started, so the queue overflows

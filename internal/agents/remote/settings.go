@@ -14,7 +14,7 @@ import (
 
 // getConfig returns the requested section of the listener's configuration.
 func (s *Server) getConfig(_ context.Context, p *parameters) []byte {
-	section, ok := text(p.Section)
+	section, ok := jsonString(p.Section)
 	if !ok || section == "" {
 		return failed(errNoSection)
 	}

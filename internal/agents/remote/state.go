@@ -14,7 +14,7 @@ const statePath = "var/run/wazuh-remoted.state"
 
 // runStateFile rewrites the state file every StateInterval until ctx ends, and also
 // drops the counters of disconnected agents. It does neither if the interval is 0.
-func (s *Server) keepState(ctx context.Context) {
+func (s *Server) runStateFile(ctx context.Context) {
 	interval := s.c.Settings.Options.StateInterval
 	if interval <= 0 {
 		return

@@ -28,8 +28,8 @@ func (s *Server) statistics() []byte {
 
 const (
 	// maxAgents limits the number of agents in one getagentsstats reply.
-	mostAgents = 150
-	allAgents  = `"all"`
+	maxAgents = 150
+	allAgents = `"all"`
 )
 
 // getAgentsStatistics returns the counters of the listed agents or, for "all", one page
@@ -47,7 +47,7 @@ func (s *Server) getAgentsStatistics(_ context.Context, p *parameters) []byte {
 			if id <= *last || !s.isConnected(id) {
 				continue
 			}
-			if len(ids) == mostAgents {
+			if len(ids) == maxAgents {
 				code = errMore
 				break
 			}
@@ -55,7 +55,7 @@ func (s *Server) getAgentsStatistics(_ context.Context, p *parameters) []byte {
 		}
 	case json.Unmarshal(orNull(p.Agents), &ids) != nil || ids == nil:
 		return failed(errAgents)
-	case len(ids) >= mostAgents:
+	case len(ids) >= maxAgents:
 		return failed(errManyAgents)
 	}
 	var agents bytes.Buffer

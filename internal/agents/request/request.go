@@ -42,7 +42,7 @@ type Line interface {
 
 // Config configures a Client. Zero values select the defaults.
 type Config struct {
-	Open         int           // concurrent requests (remoted.request_pool); default 1024
+	MaxOpen      int           // concurrent requests (remoted.request_pool); default 1024
 	WaitTime     time.Duration // wait for a free slot (remoted.request_timeout); default 10 s
 	ResponseTime time.Duration // wait for an answer (remoted.response_timeout); default 60 s
 	RepeatTime   time.Duration // delay between attempts over UDP (remoted.request_rto_sec); default 1 s
@@ -53,20 +53,20 @@ type Config struct {
 
 // Client sends requests to agents and matches their answers. It is safe for concurrent
 // use.
-type Desk struct {
-	c     Config
-	line  Line
-	log   *slog.Logger
-	odd   *slog.Logger // rate-limited, for lines that agents can trigger
-	turns chan struct{}
+type Client struct {
+	c          Config
+	line       Line
+	log        *slog.Logger
+	limitedLog *slog.Logger // rate-limited, for lines that agents can trigger
+	slots      chan struct{}
 
 	mu   sync.Mutex
 	next uint32
-	open map[string]*question // by request counter in hex
+	open map[string]*call // by request counter in hex
 }
 
 // call is a request in progress.
-type question struct {
+type call struct {
 	agent    string
 	received chan struct{} // closed when the agent has acknowledged the request
 	answer   chan []byte
@@ -74,8 +74,8 @@ type question struct {
 }
 
 // New returns a Client. Call Attach before the first request.
-func New(c Config) *Desk {
-	setDefault(&c.Open, 1024)
+func New(c Config) *Client {
+	setDefault(&c.MaxOpen, 1024)
 	setDefault(&c.WaitTime, 10*time.Second)
 	setDefault(&c.ResponseTime, time.Minute)
 	setDefault(&c.RepeatTime, time.Second)
@@ -87,10 +87,10 @@ func New(c Config) *Desk {
 		c.Counts = new(traffic.Counts)
 	}
 	log := c.Log.With(logging.Task("Requests"))
-	return &Desk{
-		c: c, log: log, odd: logging.Limited(log), turns: make(chan struct{}, c.Open),
+	return &Client{
+		c: c, log: log, limitedLog: logging.Limited(log), slots: make(chan struct{}, c.MaxOpen),
 		next: rand.Uint32(), //nolint:gosec // agents that answer are authenticated
-		open: make(map[string]*question),
+		open: make(map[string]*call),
 	}
 }
 
@@ -102,12 +102,12 @@ func setDefault[T comparable](value *T, to T) {
 }
 
 // Attach sets the Line used to send requests.
-func (d *Desk) Attach(line Line) { d.line = line }
+func (d *Client) Attach(line Line) { d.line = line }
 
 // Ask sends a request to an agent and waits for the answer. The first word of text
 // names the agent's component. The error is listener.ErrUnknownAgent, one of this
 // package's errors, or the cause of ctx's cancellation.
-func (d *Desk) Ask(ctx context.Context, id string, text []byte) (answer []byte, err error) {
+func (d *Client) Ask(ctx context.Context, id string, text []byte) (answer []byte, err error) {
 	number, err := agent.ParseID(id)
 	if err != nil {
 		return nil, listener.ErrUnknownAgent
@@ -123,14 +123,14 @@ func (d *Desk) Ask(ctx context.Context, id string, text []byte) (answer []byte, 
 	timer := time.NewTimer(d.c.WaitTime)
 	defer timer.Stop()
 	select {
-	case d.turns <- struct{}{}:
-		defer func() { <-d.turns }()
+	case d.slots <- struct{}{}:
+		defer func() { <-d.slots }()
 	case <-timer.C:
 		return nil, ErrBusy
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	q := &question{agent: id, received: make(chan struct{}), answer: make(chan []byte, 1)}
+	q := &call{agent: id, received: make(chan struct{}), answer: make(chan []byte, 1)}
 	counter := d.register(q)
 	defer d.remove(counter)
 	message := append([]byte("#!-req "+counter+" "), text...)
@@ -144,7 +144,7 @@ func (d *Desk) Ask(ctx context.Context, id string, text []byte) (answer []byte, 
 	return answer, err
 }
 
-func (d *Desk) register(q *question) (counter string) {
+func (d *Client) register(q *call) (counter string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for {
@@ -157,7 +157,7 @@ func (d *Desk) register(q *question) (counter string) {
 	}
 }
 
-func (d *Desk) remove(counter string) {
+func (d *Client) remove(counter string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.open, counter)
@@ -165,7 +165,7 @@ func (d *Desk) remove(counter string) {
 
 // deliver sends the request once over TCP, or over UDP until the agent acknowledges or
 // answers it. It returns the answer if that arrives first.
-func (d *Desk) deliver(ctx context.Context, to listener.Peer, id agent.ID, message []byte, q *question) ([]byte, error) {
+func (d *Client) deliver(ctx context.Context, to listener.Peer, id agent.ID, message []byte, q *call) ([]byte, error) {
 	for range d.c.Attempts {
 		if err := d.send(ctx, to, message); err != nil {
 			d.log.Error(fmt.Sprintf("Cannot send request to agent '%s'", to.ID), slog.Any("err", err))
@@ -197,7 +197,7 @@ const fullPause = 50 * time.Millisecond
 
 // send sends a message, retrying for up to Config.WaitTime while the agent's queue is
 // full, as it may be during the push of a large file.
-func (d *Desk) send(ctx context.Context, to listener.Peer, message []byte) error {
+func (d *Client) send(ctx context.Context, to listener.Peer, message []byte) error {
 	for began := time.Now(); ; {
 		err := d.line.Reply(to, message)
 		if !errors.Is(err, listener.ErrQueueFull) || time.Since(began) > d.c.WaitTime {
@@ -213,7 +213,7 @@ func (d *Desk) send(ctx context.Context, to listener.Peer, message []byte) error
 	}
 }
 
-func (q *question) wait(ctx context.Context, d time.Duration, late error) ([]byte, error) {
+func (q *call) wait(ctx context.Context, d time.Duration, late error) ([]byte, error) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -228,10 +228,10 @@ func (q *question) wait(ctx context.Context, d time.Duration, late error) ([]byt
 
 // Answer handles an agent's "COUNTER TEXT" or "COUNTER ack" message. It doesn't retain
 // text. It ignores answers that match no open request.
-func (d *Desk) Answer(from listener.Peer, text []byte) {
+func (d *Client) Answer(from listener.Peer, text []byte) {
 	counter, rest, ok := bytes.Cut(text, []byte(" "))
 	if !ok {
-		d.odd.Error("Request control format error.", slog.String("agent", from.ID))
+		d.limitedLog.Error("Request control format error.", slog.String("agent", from.ID))
 		return
 	}
 	d.mu.Lock()

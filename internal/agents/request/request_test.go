@@ -49,35 +49,35 @@ func TestAsk(t *testing.T) {
 	for name, test := range map[string]struct {
 		peer     listener.Peer
 		err      error
-		react    func(d *Desk, counter string, attempt int)
+		react    func(d *Client, counter string, attempt int)
 		want     string
 		wantErr  error
 		attempts int
 		acks     int
 		took     time.Duration
 	}{
-		"answer": {peer: tcp, want: "ok {}", attempts: 1, react: func(d *Desk, counter string, _ int) {
+		"answer": {peer: tcp, want: "ok {}", attempts: 1, react: func(d *Client, counter string, _ int) {
 			d.Answer(tcp, []byte(counter+" ok {}"))
 		}},
-		"answer of another agent": {peer: tcp, wantErr: ErrTimeout, attempts: 1, took: time.Minute, react: func(d *Desk, counter string, _ int) {
+		"answer of another agent": {peer: tcp, wantErr: ErrTimeout, attempts: 1, took: time.Minute, react: func(d *Client, counter string, _ int) {
 			d.Answer(listener.Peer{ID: "008"}, []byte(counter+" ok"))
 		}},
-		"empty answer": {peer: tcp, want: "", attempts: 1, react: func(d *Desk, counter string, _ int) { d.Answer(tcp, []byte(counter+" ")) }},
-		"silent agent": {peer: tcp, wantErr: ErrTimeout, attempts: 1, took: time.Minute, react: func(*Desk, string, int) {}},
+		"empty answer": {peer: tcp, want: "", attempts: 1, react: func(d *Client, counter string, _ int) { d.Answer(tcp, []byte(counter+" ")) }},
+		"silent agent": {peer: tcp, wantErr: ErrTimeout, attempts: 1, took: time.Minute, react: func(*Client, string, int) {}},
 		"unknown":      {err: listener.ErrUnknownAgent, wantErr: listener.ErrUnknownAgent},
 		"gone":         {err: listener.ErrNotConnected, wantErr: ErrCannotSend},
-		"UDP": {peer: udp, want: "ok", attempts: 1, acks: 1, took: 5 * time.Second, react: func(d *Desk, counter string, _ int) {
+		"UDP": {peer: udp, want: "ok", attempts: 1, acks: 1, took: 5 * time.Second, react: func(d *Client, counter string, _ int) {
 			d.Answer(udp, []byte(counter+" ack"))
 			time.Sleep(5 * time.Second)
 			d.Answer(udp, []byte(counter+" ok"))
 		}},
-		"UDP, lost twice": {peer: udp, want: "ok", attempts: 3, acks: 2, took: 2 * time.Second, react: func(d *Desk, counter string, attempt int) {
+		"UDP, lost twice": {peer: udp, want: "ok", attempts: 3, acks: 2, took: 2 * time.Second, react: func(d *Client, counter string, attempt int) {
 			if attempt == 3 {
 				d.Answer(udp, []byte(counter+" ok"))
 				d.Answer(udp, []byte(counter+" ok")) // duplicate answer
 			}
 		}},
-		"UDP, always lost": {peer: udp, wantErr: ErrAttempts, attempts: 4, took: 4 * time.Second, react: func(*Desk, string, int) {}},
+		"UDP, always lost": {peer: udp, wantErr: ErrAttempts, attempts: 4, took: 4 * time.Second, react: func(*Client, string, int) {}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestAsk(t *testing.T) {
 // waiting.
 func TestAsk_Bounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := New(Config{Open: 2, ResponseTime: 15 * time.Second})
+		d := New(Config{MaxOpen: 2, ResponseTime: 15 * time.Second})
 		d.Attach(&fakeAgent{peer: listener.Peer{ID: "007"}, onAsked: func(string, string, int) {}})
 		var all sync.WaitGroup
 		var mu sync.Mutex

@@ -171,7 +171,7 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 		p.tasks.Go(p.accept)
 		stop = p.closeConns
 	}
-	p.watch(ctx)
+	p.watchHealth(ctx)
 	stop()
 	timer := time.AfterFunc(p.c.StopTimeout, p.kill)
 	defer timer.Stop()
@@ -183,15 +183,15 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 }
 
 // watchHealth updates the health condition every healthInterval until ctx ends.
-func (p *Port) watch(ctx context.Context) {
-	ticks := time.NewTicker(examineTime)
+func (p *Port) watchHealth(ctx context.Context) {
+	ticks := time.NewTicker(healthInterval)
 	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case now := <-ticks.C:
-			p.examine(now)
+			p.updateCondition(now)
 		}
 	}
 }
@@ -226,7 +226,7 @@ func (p *Port) refuse(a netip.Addr) bool {
 
 // appendEvent appends the event for a syslog line to dst. It strips the "<PRI>" prefix
 // and anything after a NUL byte.
-func event(dst []byte, origin string, message []byte) []byte {
+func appendEvent(dst []byte, origin string, message []byte) []byte {
 	if len(message) > 0 && message[0] == '<' {
 		if end := bytes.IndexByte(message, '>'); end > 0 {
 			message = message[end+1:]

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
 type sink chan string
 
@@ -40,7 +40,7 @@ func (s sink) expect(t *testing.T, want string) {
 		if got != want {
 			t.Errorf("event %q, want %q", got, want)
 		}
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatalf("no event, want %q", want)
 	}
 }
@@ -180,9 +180,9 @@ func TestRun_HandsOver(t *testing.T) {
 
 // blockedSink is an Events that never accepts a message. It signals on the channel when
 // Submit is called.
-type stuck chan struct{}
+type blockedSink chan struct{}
 
-func (s stuck) Submit(ctx context.Context, _ []byte) error {
+func (s blockedSink) Submit(ctx context.Context, _ []byte) error {
 	select {
 	case s <- struct{}{}:
 	default:
@@ -194,13 +194,13 @@ func (s stuck) Submit(ctx context.Context, _ []byte) error {
 // TestRun_CountsUnread checks that lines still in the socket at shutdown are counted as
 // lost.
 func TestRun_CountsUnread(t *testing.T) {
-	events := make(stuck, 1)
+	events := make(blockedSink, 1)
 	p, stop := start(t, Config{StopTimeout: 2 * drainTime}, events)
 	conn := dial(t, p, "127.0.0.1")
 	write(t, conn, "first\n")
 	select {
 	case <-events:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("no event")
 	}
 	write(t, conn, strings.Repeat("text\n", 1000))
@@ -225,7 +225,7 @@ func TestNew_NobodyAllowed(t *testing.T) {
 }
 
 func TestEvent_IPv6(t *testing.T) {
-	if got := string(event(nil, origin(netip.MustParseAddr("::1")), []byte("<1>x"))); got != "2:|:|:1:x" {
+	if got := string(appendEvent(nil, origin(netip.MustParseAddr("::1")), []byte("<1>x"))); got != "2:|:|:1:x" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -54,10 +54,10 @@ func (p *Port) Lost() (sum uint64) {
 }
 
 // healthInterval is how often the health condition is updated from the counters.
-const examineTime = time.Minute
+const healthInterval = time.Minute
 
 // updateCondition raises or clears the health condition for lost messages.
-func (p *Port) examine(now time.Time) {
+func (p *Port) updateCondition(now time.Time) {
 	s := p.Statistics()
 	p.losses.Update(now, p.Lost()+s.Drops, func() (detail, remedy string) {
 		return fmt.Sprintf("Syslog messages at %s were lost since the start: %d were longer than 64 KiB, %d came while the queue was full, %d were rejected by the analysis, %d were dropped by the system.",

@@ -34,7 +34,7 @@ func (p *Port) accept() {
 		}
 		p.tasks.Go(func() {
 			defer p.leave(conn)
-			p.lines(conn, origin(from))
+			p.readLines(conn, origin(from))
 		})
 	}
 }
@@ -88,7 +88,7 @@ func (p *Port) drain(conn net.Conn) {
 
 // readLines submits each line from conn. It drops an unterminated last line, which may
 // be truncated.
-func (p *Port) lines(conn net.Conn, origin string) {
+func (p *Port) readLines(conn net.Conn, origin string) {
 	r := bufio.NewReaderSize(conn, maxLine)
 	_, _ = r.Peek(1) // the next read returns any error
 	p.conns.MarkBusy(conn)
@@ -107,7 +107,7 @@ func (p *Port) lines(conn net.Conn, origin string) {
 		if err != nil {
 			return
 		}
-		out = event(out[:0], origin, bytes.TrimSuffix(line, []byte("\n")))
+		out = appendEvent(out[:0], origin, bytes.TrimSuffix(line, []byte("\n")))
 		p.submit(out)
 	}
 }

@@ -29,7 +29,7 @@ func (p *Port) read() {
 		if !p.isAllowed(a) {
 			continue
 		}
-		out = event(out[:0], origin(a), bytes.TrimSuffix(buffer[:n], []byte("\n")))
+		out = appendEvent(out[:0], origin(a), bytes.TrimSuffix(buffer[:n], []byte("\n")))
 		if p.waiting.Push(out) {
 			continue
 		}

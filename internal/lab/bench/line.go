@@ -158,7 +158,7 @@ func (b *lineBench) servers() []agentline.Server {
 
 // connectionCounter is an agentline.Watcher that counts accepted connections.
 type connectionCounter struct {
-	agentline.Unwatched
+	agentline.NopWatcher
 	count atomic.Int64
 }
 

@@ -20,7 +20,7 @@ const retryEvery = 100 * time.Millisecond
 
 // liveAgent runs the enrolled agent and counts its connections.
 type liveAgent struct {
-	agentline.Unwatched
+	agentline.NopWatcher
 	agent *agentline.Agent
 	stop  func()
 

@@ -24,7 +24,7 @@ import (
 
 // arrival tells when an agent has connected.
 type arrival struct {
-	agentline.Unwatched
+	agentline.NopWatcher
 	once      sync.Once
 	connected chan struct{}
 }

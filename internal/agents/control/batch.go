@@ -7,7 +7,7 @@ import (
 )
 
 // batchInterval is how often unchanged keep-alives are written, as one batch.
-const lightInterval = 250 * time.Millisecond
+const batchInterval = 250 * time.Millisecond
 
 // batch collects agents until the next tick.
 type batch[T any] struct {
@@ -31,8 +31,8 @@ func (b *batch[T]) take() []T {
 
 // writeBatches writes the times of unchanged keep-alives every batchInterval, and once
 // more when ending is closed. It also queues deferred agents and forgets idle ones.
-func (h *Handler) writeLight(ctx context.Context, ending <-chan struct{}) {
-	ticks := time.NewTicker(lightInterval)
+func (h *Handler) writeBatches(ctx context.Context, ending <-chan struct{}) {
+	ticks := time.NewTicker(batchInterval)
 	defer ticks.Stop()
 	forgotten := time.Now()
 	for ended := false; !ended; {
@@ -45,14 +45,14 @@ func (h *Handler) writeLight(ctx context.Context, ending <-chan struct{}) {
 				h.forget(now)
 			}
 		}
-		h.queue.push(h.later.take()...)
-		agents := h.light.take()
+		h.queue.push(h.deferred.take()...)
+		agents := h.seen.take()
 		if len(agents) == 0 {
 			continue
 		}
 		// No retry is needed: the next keep-alives update the times again.
 		if err := h.c.Store.UpdateSeen(ctx, agents, h.sync); err != nil {
-			h.reportAway(err)
+			h.reportOutage(err)
 		}
 	}
 }

@@ -16,7 +16,7 @@ type change struct {
 	code    int64        // status code of a refused Startup, otherwise 0
 	version *string      // agent version of a refused Startup
 	text    []byte       // text of a Keepalive; nil if maxWaiting was exceeded
-	print   uint64       // hash of text; 0 if there is none
+	hash    uint64       // hash of text; 0 if there is none
 
 	// The fields below are set by checkFiles for a Keepalive.
 	merged  string // sum of the agent's merged.mg; "" if it sent none
@@ -32,23 +32,23 @@ func (c *change) replaces(earlier *change) bool {
 }
 
 // trackedAgent is the state of an agent that has sent control messages.
-type member struct {
+type trackedAgent struct {
 	id agent.ID
 
-	mu      sync.Mutex
-	peer    listener.Peer // source of its latest message
-	waiting []change      // in order, at most one of each kind
-	busy    bool          // queued, deferred, or being written
-	latest  uint64        // hash of the latest message if it was a keep-alive, otherwise 0
-	used    time.Time     // time of its latest message
+	mu          sync.Mutex
+	peer        listener.Peer // source of its latest message
+	waiting     []change      // in order, at most one of each kind
+	busy        bool          // queued, deferred, or being written
+	lastHash    uint64        // hash of the latest message if it was a keep-alive, otherwise 0
+	lastMessage time.Time     // time of its latest message
 
 	// row is owned by the writer that is processing the agent.
-	row row
+	row rowCache
 }
 
 // rowCache caches the agent's database row and groups.
-type row struct {
-	print  uint64 // hash of the keep-alive stored in the row; 0 if unknown
+type rowCache struct {
+	hash   uint64 // hash of the keep-alive stored in the row; 0 if unknown
 	inSync bool   // the row's group_config_status is "synced"
 	merged string // merged.mg sum in that keep-alive; "" if it had none
 	groups string // last known groups; "" if none or unknown
@@ -64,24 +64,24 @@ const maxWaiting = 64 << 20
 // enqueue queues a change for the database writers.
 func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	if c.text != nil {
-		c.print = maphash.Bytes(h.seed, c.text) | 1
+		c.hash = maphash.Bytes(h.seed, c.text) | 1
 		if h.waiting.Load() > maxWaiting {
 			c.text = nil
 		} else {
 			c.text = append([]byte(nil), c.text...)
 		}
 	}
-	m := h.member(id)
+	m := h.track(id)
 	m.mu.Lock()
-	m.peer, m.used = from, time.Now()
+	m.peer, m.lastMessage = from, time.Now()
 	m.waiting = h.add(m.waiting, c)
-	wake, repeated := !m.busy, c.print != 0 && c.print == m.latest
-	m.busy, m.latest = true, c.print
+	wake, repeated := !m.busy, c.hash != 0 && c.hash == m.lastHash
+	m.busy, m.lastHash = true, c.hash
 	m.mu.Unlock()
 	switch {
 	case !wake:
 	case repeated: // defer the common case: waking a writer costs more than the write
-		h.later.add(m)
+		h.deferred.add(m)
 	default:
 		h.queue.push(m)
 	}
@@ -100,12 +100,12 @@ func (h *Handler) add(waiting []change, c change) []change {
 	return append(waiting, c)
 }
 
-func (h *Handler) member(id agent.ID) *member {
+func (h *Handler) track(id agent.ID) *trackedAgent {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m := h.agents[id]
 	if m == nil {
-		m = &member{id: id}
+		m = &trackedAgent{id: id}
 		h.agents[id] = m
 	}
 	return m
@@ -126,7 +126,7 @@ func (h *Handler) Peer(id agent.ID) (p listener.Peer, ok bool) {
 
 // take removes and returns an agent's queued changes. If there are none, it marks the
 // agent as no longer busy.
-func (h *Handler) take(m *member) ([]change, listener.Peer) {
+func (h *Handler) take(m *trackedAgent) ([]change, listener.Peer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	changes := m.waiting
@@ -139,7 +139,7 @@ func (h *Handler) take(m *member) ([]change, listener.Peer) {
 }
 
 // putBack requeues changes that couldn't be written, ahead of any newer ones.
-func (h *Handler) putBack(m *member, changes []change) {
+func (h *Handler) putBack(m *trackedAgent, changes []change) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	since := m.waiting
@@ -161,7 +161,7 @@ func (h *Handler) forget(now time.Time) {
 	defer h.mu.Unlock()
 	for id, m := range h.agents {
 		m.mu.Lock()
-		if !m.busy && now.Sub(m.used) > forgetAfter {
+		if !m.busy && now.Sub(m.lastMessage) > forgetAfter {
 			delete(h.agents, id)
 		}
 		m.mu.Unlock()
@@ -172,7 +172,7 @@ func (h *Handler) forget(now time.Time) {
 type queue struct {
 	mu      sync.Mutex
 	changed sync.Cond
-	members []*member
+	agents  []*trackedAgent
 	closed  bool
 }
 
@@ -181,28 +181,28 @@ func (q *queue) init() { q.changed.L = &q.mu }
 // perWriter is the number of queued agents for which push wakes one writer.
 const perWriter = 256
 
-func (q *queue) push(members ...*member) {
+func (q *queue) push(members ...*trackedAgent) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.members = append(q.members, members...)
+	q.agents = append(q.agents, members...)
 	for i := 0; i < len(members); i += perWriter {
 		q.changed.Signal()
 	}
 }
 
 // pop waits for the next agent. It returns nil once the queue is closed and empty.
-func (q *queue) pop() *member {
+func (q *queue) pop() *trackedAgent {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for len(q.members) == 0 {
+	for len(q.agents) == 0 {
 		if q.closed {
 			return nil
 		}
 		q.changed.Wait()
 	}
-	m := q.members[0]
-	q.members[0] = nil
-	q.members = q.members[1:]
+	m := q.agents[0]
+	q.agents[0] = nil
+	q.agents = q.agents[1:]
 	return m
 }
 

@@ -15,7 +15,7 @@ import (
 
 // pendingMessage is a message to retry because the agent's send queue was full, for
 // example during the push of a large file.
-type late struct {
+type pendingMessage struct {
 	id      string
 	message []byte
 	kind    traffic.Kind
@@ -23,29 +23,29 @@ type late struct {
 }
 
 const (
-	// maxRetries limits the number of messages waiting for a retry.
-	maxLate = 4096
+	// maxPending limits the number of messages waiting for a retry.
+	maxPending = 4096
 	// A message is retried every retryInterval, for up to retryTimeout.
-	lateInterval = 250 * time.Millisecond
-	latePatience = 10 * time.Second
+	retryInterval = 250 * time.Millisecond
+	retryTimeout  = 10 * time.Second
 )
 
 // retryQueue holds the messages waiting for a retry, in order for each agent.
-type lateMessages struct {
+type retryQueue struct {
 	mu      sync.Mutex
-	all     []late
+	all     []pendingMessage
 	waiting map[string]bool // agents with queued messages
 }
 
 // add queues a message. It returns false if the queue is full.
-func (q *lateMessages) add(l late) bool {
+func (q *retryQueue) add(l pendingMessage) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.addLocked(l)
 }
 
-func (q *lateMessages) addLocked(l late) bool {
-	if len(q.all) >= maxLate {
+func (q *retryQueue) addLocked(l pendingMessage) bool {
+	if len(q.all) >= maxPending {
 		return false
 	}
 	if q.waiting == nil {
@@ -57,7 +57,7 @@ func (q *lateMessages) addLocked(l late) bool {
 
 // addIfPending queues a message if its agent already has queued messages, which
 // preserves their order. It reports whether the message was queued.
-func (q *lateMessages) follow(l late) bool {
+func (q *retryQueue) addIfPending(l pendingMessage) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.waiting[l.id] && q.addLocked(l)
@@ -65,7 +65,7 @@ func (q *lateMessages) follow(l late) bool {
 
 // retry calls send for the queued messages and removes those for which it returns true.
 // After a false result it skips that agent's later messages.
-func (q *lateMessages) try(send func(late) (done bool)) {
+func (q *retryQueue) retry(send func(pendingMessage) (done bool)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.all) == 0 {
@@ -82,20 +82,20 @@ func (q *lateMessages) try(send func(late) (done bool)) {
 }
 
 // runRetries retries queued messages every retryInterval until ctx ends.
-func (s *Server) sendLate(ctx context.Context) {
-	ticks := time.NewTicker(lateInterval)
+func (s *Server) runRetries(ctx context.Context) {
+	ticks := time.NewTicker(retryInterval)
 	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case now := <-ticks.C:
-			s.late.try(func(l late) bool {
+			s.retries.retry(func(l pendingMessage) bool {
 				err := s.c.Line.Send(l.id, l.message)
 				if errors.Is(err, listener.ErrQueueFull) && now.Before(l.until) {
 					return false
 				}
-				s.sent(l.id, l.kind, err)
+				s.recordResult(l.id, l.kind, err)
 				return true
 			})
 		}
@@ -103,7 +103,7 @@ func (s *Server) sendLate(ctx context.Context) {
 }
 
 // recordResult counts a sent message, or logs why it couldn't be sent.
-func (s *Server) sent(id string, kind traffic.Kind, err error) {
+func (s *Server) recordResult(id string, kind traffic.Kind, err error) {
 	number, parseErr := agent.ParseID(id)
 	switch {
 	case parseErr != nil:
