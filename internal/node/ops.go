@@ -109,7 +109,7 @@ func (n *Node) addOps(ctx context.Context) {
 		return
 	}
 	// Package config has warned about an address that isn't a loopback address.
-	server := &status.Server{Registry: n.metrics, Board: n.board, Ready: n.ready, Log: n.log, AllowRemote: true}
+	server := &status.Server{Registry: n.metrics, Board: n.board, Ready: n.ready, Log: n.log}
 	listener, err := server.Listen(ctx, address)
 	if err != nil {
 		n.board.Raise("metrics-unserved", status.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")

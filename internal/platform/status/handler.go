@@ -3,7 +3,6 @@ package status
 import (
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
 )
 
@@ -38,34 +37,17 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.writeJSON(w, s.Registry, true) })
 		mux.Handle("GET /metrics", s.Registry.Handler())
 	}
-	return s.guard(mux)
+	return withHeaders(mux)
 }
 
-// guard sets the common response headers. Unless AllowRemote is set, it also rejects
-// requests whose Host header isn't loopback, which prevents DNS rebinding.
-func (s *Server) guard(next http.Handler) http.Handler {
+// withHeaders adds the headers that all responses have.
+func withHeaders(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
 		header.Set("Cache-Control", "no-store")
 		header.Set("X-Content-Type-Options", "nosniff")
-		if !s.AllowRemote && !isLoopback(hostOf(r.Host)) {
-			http.Error(w, "the Host header must be a loopback address or localhost", http.StatusForbidden)
-			return
-		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-// hostOf returns a Host header without its port and without the brackets of an IPv6
-// address.
-func hostOf(header string) string {
-	if host, _, err := net.SplitHostPort(header); err == nil {
-		return host
-	}
-	if n := len(header); n > 2 && header[0] == '[' && header[n-1] == ']' {
-		return header[1 : n-1]
-	}
-	return header
 }
 
 func (s *Server) report() healthReport {

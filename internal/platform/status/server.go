@@ -8,13 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
 	"time"
 )
-
-// ErrNotLoopback is returned by Server.Listen for an address other than loopback,
-// unless AllowRemote is set.
-var ErrNotLoopback = errors.New("the address is not a loopback address")
 
 const (
 	// maxConns bounds the open connections. Further clients wait in the listen backlog.
@@ -31,21 +26,10 @@ type Server struct {
 	Board    *Board      // the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
 	Log      *slog.Logger
-
-	// AllowRemote lets the server listen on any address and accept any Host header. Without
-	// it, both must be a loopback address or "localhost".
-	AllowRemote bool
 }
 
 // Listen opens a TCP address of the form HOST:PORT for Serve.
 func (s *Server) Listen(ctx context.Context, address string) (net.Listener, error) {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, fmt.Errorf("address of the metrics server: %w", err)
-	}
-	if !s.AllowRemote && !isLoopback(host) {
-		return nil, fmt.Errorf("address of the metrics server %q: %w", address, ErrNotLoopback)
-	}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("listen for metrics: %w", err)
@@ -87,13 +71,4 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		return fmt.Errorf("stop serving metrics: %w", err)
 	}
 	return nil
-}
-
-// isLoopback reports whether host is "localhost" or a loopback IP address.
-func isLoopback(host string) bool {
-	if host == "localhost" {
-		return true
-	}
-	address, err := netip.ParseAddr(host)
-	return err == nil && address.Unmap().IsLoopback()
 }

@@ -3,7 +3,6 @@ package status
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"math"
 	"net"
@@ -31,7 +30,6 @@ func serverOf(snapshot func() any) *Server {
 // get calls the server's handler directly with a GET request.
 func get(s *Server, path string, change ...func(*http.Request)) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(http.MethodGet, path, nil)
-	r.Host = "127.0.0.1:9616"
 	for _, c := range change {
 		c(r)
 	}
@@ -48,24 +46,8 @@ func report(t *testing.T, w *httptest.ResponseRecorder) (r healthReport) {
 	return r
 }
 
-func TestServer_ListensOnLoopbackUnlessAllowed(t *testing.T) {
-	for host, want := range map[string]bool{
-		"127.0.0.1": true, "127.9.9.9": true, "::1": true, "localhost": true, "::ffff:127.0.0.1": true,
-		"": false, "0.0.0.0": false, "::": false, "10.0.0.1": false, "node.example": false, "localhost.example": false,
-	} {
-		if isLoopback(host) != want {
-			t.Errorf("isLoopback(%q) = %v", host, !want)
-		}
-	}
-	// The port is invalid, so that nothing is opened.
-	if _, err := new(Server).Listen(t.Context(), "0.0.0.0:99999"); !errors.Is(err, ErrNotLoopback) {
-		t.Errorf("got %v, want ErrNotLoopback", err)
-	}
-	remote := &Server{AllowRemote: true}
-	if _, err := remote.Listen(t.Context(), "0.0.0.0:99999"); errors.Is(err, ErrNotLoopback) {
-		t.Errorf("with AllowRemote: %v", err)
-	}
-	if _, err := remote.Listen(t.Context(), "127.0.0.1"); err == nil {
+func TestServer_ListenNeedsAPort(t *testing.T) {
+	if _, err := new(Server).Listen(t.Context(), "127.0.0.1"); err == nil {
 		t.Error("an address without a port was accepted")
 	}
 }
@@ -131,18 +113,6 @@ func TestServer_MetricsAndStatus(t *testing.T) {
 
 func TestServer_Refusals(t *testing.T) {
 	s := serverOf(func() any { return 1 })
-	host := func(h string) func(*http.Request) { return func(r *http.Request) { r.Host = h } }
-	for h, code := range map[string]int{
-		"localhost:9616": 200, "127.0.0.1": 200, "[::1]:9616": 200, "[::1]": 200,
-		"evil.example:9616": 403, "evil.example": 403, "10.0.0.1:9616": 403, "": 403, "[]": 403,
-	} {
-		if w := get(s, "/status", host(h)); w.Code != code {
-			t.Errorf("asked as %q: %d, want %d", h, w.Code, code)
-		}
-	}
-	if w := get(&Server{AllowRemote: true}, "/healthz", host("node.example")); w.Code != 200 {
-		t.Errorf("allowed: %d", w.Code)
-	}
 	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete} {
 		if w := get(s, "/status", func(r *http.Request) { r.Method = method }); w.Code != http.StatusMethodNotAllowed {
 			t.Errorf("%s: %d", method, w.Code)
