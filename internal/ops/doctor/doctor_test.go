@@ -38,6 +38,10 @@ type testHome struct {
 func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 	t.Helper()
 	dir := shortdir.New(t)
+	// As root, the doctor checks access as the account "wazuh", if that exists.
+	if err := os.Chmod(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	spec := home.Spec{Role: "master", Name: "m", Key: key, Bind: "127.0.0.1", Port: freeport.New(t), Metrics: "off", EnrolPort: -1, AgentPort: -1}
 	if change != nil {
 		change(&spec)
@@ -70,6 +74,11 @@ func (b *testHome) write(name, text string) {
 	}
 	if err := os.WriteFile(b.path(name), []byte(text), 0o640); err != nil {
 		b.t.Fatal(err)
+	}
+	if _, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
+		if err := os.Chown(b.path(name), -1, gid); err != nil {
+			b.t.Fatal(err)
+		}
 	}
 }
 
