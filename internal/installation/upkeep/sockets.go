@@ -1,10 +1,10 @@
 package upkeep
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"strings"
 	"time"
@@ -53,7 +53,7 @@ func rivalCondition(daemon string) string { return "socket-taken-" + daemon }
 
 // keepSocket recreates a socket that was deleted or taken. It returns a *TakenError if
 // the node is configured to step aside.
-func (k *Keeper) keepSocket(s Socket, now time.Time) error {
+func (k *Keeper) keepSocket(ctx context.Context, s Socket, now time.Time) error {
 	err := s.Check()
 	switch {
 	case errors.Is(err, unixsock.ErrVanished):
@@ -61,7 +61,8 @@ func (k *Keeper) keepSocket(s Socket, now time.Time) error {
 			k.cfg.Log.Warn("A socket of this node was deleted and has been recreated: " + s.Path())
 		}
 	case errors.Is(err, unixsock.ErrInUse), errors.Is(err, unixsock.ErrForeign):
-		pid := serverPID(s.Path())
+		peer, _ := unixsock.PeerAt(ctx, s.Path()) // the pid is 0 if unknown
+		pid := int(peer.PID)
 		taken := &TakenError{Daemon: s.Daemon, Service: s.Service, Path: s.Path(), PID: pid, Program: program(pid)}
 		if k.cfg.StepAside && s.Service != "" {
 			return taken
@@ -101,20 +102,6 @@ func (k *Keeper) forgetRivals(now time.Time) {
 			k.cfg.Health.Clear(rivalCondition(daemon))
 		}
 	}
-}
-
-// serverPID returns the process that listens at a stream socket, 0 if it is unknown.
-func serverPID(path string) int {
-	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path, Net: "unix"})
-	if err != nil {
-		return 0
-	}
-	defer conn.Close()
-	peer, err := unixsock.PeerOf(conn)
-	if err != nil {
-		return 0
-	}
-	return int(peer.PID)
 }
 
 // program returns the name of a process, or "" if there is none.

@@ -62,7 +62,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case now := <-tick.C:
-			if err := k.round(now); err != nil {
+			if err := k.round(ctx, now); err != nil {
 				return err
 			}
 		}
@@ -70,7 +70,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // round restores everything that is missing.
-func (k *Keeper) round(now time.Time) error {
+func (k *Keeper) round(ctx context.Context, now time.Time) error {
 	settled, err := k.keepDirectories()
 	if !settled {
 		return nil
@@ -81,7 +81,7 @@ func (k *Keeper) round(now time.Time) error {
 	}
 	failures = append(failures, home.WritePIDs(k.cfg.Home, os.Getpid(), k.cfg.Daemons...))
 	for _, socket := range k.cfg.Sockets() {
-		err := k.keepSocket(socket, now)
+		err := k.keepSocket(ctx, socket, now)
 		if taken, ok := errors.AsType[*TakenError](err); ok {
 			return taken
 		}

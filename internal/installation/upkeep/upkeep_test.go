@@ -43,7 +43,7 @@ func newSite(t *testing.T) *site {
 		Sockets: func() []Socket { return []Socket{{s.socket, home.DatabaseDaemon, "services.agentdb"}} },
 		Log:     slog.New(slog.NewTextHandler(&s.log, nil)), Health: status.NewBoard(),
 	})
-	s.must(s.round(time.Now()))
+	s.must(s.round(s.t.Context(), time.Now()))
 	return s
 }
 
@@ -79,7 +79,7 @@ func TestKeeper_RestoresDeletedFiles(t *testing.T) {
 	for _, name := range []string{"queue/db/wdb", "queue/db", "queue", home.LockPath, "var/run", "logs", "backup/db"} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
-			s.must(os.RemoveAll(filepath.Join(s.dir, name)), s.round(time.Now()), s.round(time.Now()))
+			s.must(os.RemoveAll(filepath.Join(s.dir, name)), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))
 			_, err := os.Stat(filepath.Join(s.dir, name))
 			s.must(err)
 			s.wantWhole()
@@ -90,7 +90,7 @@ func TestKeeper_RestoresDeletedFiles(t *testing.T) {
 
 func TestKeeper_LetsAMoveFinish(t *testing.T) {
 	s, target := newSite(t), shortdir.New(t)+"/queue"
-	s.must(os.Rename(s.dir+"/queue", target), s.round(time.Now()), os.Symlink(target, s.dir+"/queue"), s.round(time.Now()))
+	s.must(os.Rename(s.dir+"/queue", target), s.round(s.t.Context(), time.Now()), os.Symlink(target, s.dir+"/queue"), s.round(s.t.Context(), time.Now()))
 	s.wantWhole()
 	if s.log.Len() > 0 {
 		t.Errorf("log: %s", &s.log)
@@ -99,12 +99,12 @@ func TestKeeper_LetsAMoveFinish(t *testing.T) {
 
 func TestKeeper_ReportsAnObstacleOnce(t *testing.T) {
 	s := newSite(t)
-	s.must(os.Remove(s.socket.Path()), os.WriteFile(s.socket.Path(), nil, 0o600), s.round(time.Now()), s.round(time.Now()))
+	s.must(os.Remove(s.socket.Path()), os.WriteFile(s.socket.Path(), nil, 0o600), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))
 	s.wantConditions("home-incomplete")
 	if strings.Count(s.log.String(), "level=ERROR") != 1 {
 		t.Errorf("log: %s", &s.log)
 	}
-	s.must(os.Remove(s.socket.Path()), s.round(time.Now()))
+	s.must(os.Remove(s.socket.Path()), s.round(s.t.Context(), time.Now()))
 	s.wantWhole()
 	s.wantConditions("")
 }
@@ -117,12 +117,12 @@ func TestKeeper_TakenSocket(t *testing.T) {
 	defer other.Close()
 
 	s.cfg.StepAside = true
-	if taken, ok := errors.AsType[*TakenError](s.round(time.Now())); !ok || taken.PID != os.Getpid() || s.socket.Check() == nil {
+	if taken, ok := errors.AsType[*TakenError](s.round(s.t.Context(), time.Now())); !ok || taken.PID != os.Getpid() || s.socket.Check() == nil {
 		t.Errorf("stepping aside: %+v, socket: %v", taken, s.socket.Check())
 	}
 
 	s.cfg.StepAside = false
-	s.must(s.round(time.Now()), s.round(time.Now().Add(2*rivalMemory)))
+	s.must(s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
 	s.wantWhole()
 	s.wantConditions("socket-taken-wazuh-db") // the other process still runs
 }
@@ -133,8 +133,8 @@ func TestKeeper_ForgetsAnUnknownRival(t *testing.T) {
 	other, err := net.ListenPacket("unixgram", s.socket.Path())
 	s.must(err)
 	defer other.Close()
-	s.must(s.round(time.Now()))
+	s.must(s.round(s.t.Context(), time.Now()))
 	s.wantConditions("socket-taken-wazuh-db")
-	s.must(s.round(time.Now().Add(2 * rivalMemory)))
+	s.must(s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
 	s.wantConditions("")
 }

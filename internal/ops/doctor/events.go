@@ -74,12 +74,7 @@ func (x *exam) isImplicitlyExternal(ctx context.Context, setting, socket string)
 	if !x.cfg.IsBuiltIn(setting) {
 		return false
 	}
-	client, err := unixsock.Dial(ctx, filepath.Join(x.Home, socket), unixsock.LengthPrefix(), unixsock.DefaultLimits())
-	if err != nil {
-		return false
-	}
-	defer client.Close()
-	peer, err := client.Peer()
+	peer, err := unixsock.PeerAt(ctx, filepath.Join(x.Home, socket))
 	node := x.pid()
 	return err == nil && peer.PID != 0 && int(peer.PID) != node && (node > 0 || !x.Running)
 }
