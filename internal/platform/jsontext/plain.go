@@ -54,6 +54,10 @@ func asciiPrefix[T Text](s T) int {
 			return i + bits.TrailingZeros64(hits)/8
 		}
 	}
+	if i > 0 {
+		w := load(s[len(s)-8:])
+		return len(s) - 8 + bits.TrailingZeros64((markSpecial(w)|w|(w+ones))&highs)/8
+	}
 	for i < len(s) && !special[s[i]] && s[i] < del {
 		i++
 	}
