@@ -19,7 +19,7 @@ const fileMode = fs.FileMode(0o640)
 
 // sidecarSuffixes returns the suffixes of the files that SQLite keeps next to a
 // database.
-func beside() []string { return []string{"-journal", "-wal", "-shm"} }
+func sidecarSuffixes() []string { return []string{"-journal", "-wal", "-shm"} }
 
 func fileName(id agent.ID) string { return id.String() + ".db" }
 
@@ -185,12 +185,12 @@ func (s *Store) Remove(ctx context.Context, ids []agent.ID) map[agent.ID]Removal
 
 func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 	select {
-	case s.turns <- struct{}{}:
+	case s.slots <- struct{}{}:
 	case <-ctx.Done():
 		return CannotClose
 	}
-	defer func() { <-s.turns }()
-	bar, old, err := s.bar(ctx, id)
+	defer func() { <-s.slots }()
+	bar, old, err := s.block(ctx, id)
 	if err != nil {
 		return CannotClose
 	}
@@ -204,7 +204,7 @@ func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 		}
 	}
 	err = os.Remove(s.path(id))
-	for _, suffix := range beside() {
+	for _, suffix := range sidecarSuffixes() {
 		if e := os.Remove(s.path(id) + suffix); e != nil && !errors.Is(e, fs.ErrNotExist) {
 			err = errors.Join(err, e)
 		}
@@ -220,7 +220,7 @@ func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 
 // block replaces the agent's handle with a placeholder and returns both. Other requests
 // for the agent wait until the caller closes the placeholder's ready channel.
-func (s *Store) bar(ctx context.Context, id agent.ID) (bar, old *handle, err error) {
+func (s *Store) block(ctx context.Context, id agent.ID) (bar, old *handle, err error) {
 	for {
 		s.mu.Lock()
 		if s.closed {

@@ -24,7 +24,7 @@ var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)
 // ErrQuery, ErrWriteRefused, ErrOpen, ErrClosed or the context's error.
 func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte, error) {
 	var rows []byte
-	err := s.with(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
+	err := s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
 		run := func(c *sqlitedb.Conn) (err error) {
 			rows, err = runStatement(c, statement)
 			return err
@@ -67,7 +67,7 @@ func runStatement(c *sqlitedb.Conn, statement string) (rows []byte, err error) {
 		rows = []byte{'['}
 		err := sqlitedb.SelectOne(c, statement, func(stmt *sqlitedb.Stmt) error {
 			if len(rows) > MaxReply {
-				return errEnough
+				return errReplyFull
 			}
 			if len(rows) > 1 {
 				rows = append(rows, ',')
@@ -75,7 +75,7 @@ func runStatement(c *sqlitedb.Conn, statement string) (rows []byte, err error) {
 			rows = appendRow(rows, stmt)
 			return nil
 		})
-		if errors.Is(err, errEnough) {
+		if errors.Is(err, errReplyFull) {
 			err = nil
 		}
 		rows = append(rows, ']')
@@ -85,4 +85,4 @@ func runStatement(c *sqlitedb.Conn, statement string) (rows []byte, err error) {
 }
 
 // errReplyFull stops a statement when the reply has no room for more rows.
-var errEnough = errors.New("enough rows")
+var errReplyFull = errors.New("enough rows")

@@ -34,7 +34,7 @@ type Options struct {
 // Store gives access to the databases of all agents. It is safe for concurrent use.
 type Store struct {
 	o        Options
-	turns    chan struct{} // semaphore that limits running requests to MaxOpen
+	slots    chan struct{} // semaphore that limits running requests to MaxOpen
 	template template
 
 	mu     sync.Mutex
@@ -80,7 +80,7 @@ func Open(o Options) (*Store, error) {
 	if err := errors.Join(err, removeTemplates(root)); err != nil {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
-	return &Store{o: o, turns: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}, stamps: stamps}, nil
+	return &Store{o: o, slots: make(chan struct{}, o.MaxOpen), open: map[agent.ID]*handle{}, stamps: stamps}, nil
 }
 
 // Close interrupts running requests and closes every database.
@@ -107,15 +107,15 @@ func (s *Store) Close() error {
 // withDB calls fn with the agent's database and a context that ends after
 // Options.Timeout. If fn fails because the file was overwritten, withDB reopens the
 // file and retries once.
-func (s *Store) with(ctx context.Context, id agent.ID, fn func(context.Context, *sqlitedb.DB) error) error {
+func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context, *sqlitedb.DB) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	select {
-	case s.turns <- struct{}{}:
+	case s.slots <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	defer func() { <-s.turns }()
+	defer func() { <-s.slots }()
 	for retried := false; ; retried = true {
 		h, err := s.acquire(ctx, id)
 		if err != nil {
@@ -140,7 +140,7 @@ func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 			return nil, err
 		}
 		if victim != nil {
-			s.shut(victim)
+			s.closeHandle(victim)
 		}
 		if mine {
 			// Other requests may be waiting for this file, so ignore this caller's
@@ -183,7 +183,7 @@ func (s *Store) enter(id agent.ID) (h, victim *handle, mine bool, err error) {
 		s.checkStampLocked(id, h != nil)
 	}
 	if h == nil {
-		victim = s.makeRoomLocked()
+		victim = s.evictLocked()
 		h, mine = &handle{ready: make(chan struct{})}, true
 		s.open[id] = h
 	}
@@ -195,7 +195,7 @@ func (s *Store) enter(id agent.ID) (h, victim *handle, mine bool, err error) {
 
 // evictLocked removes and returns the least recently used idle handle if MaxOpen files
 // are open. Otherwise it returns nil.
-func (s *Store) makeRoomLocked() *handle {
+func (s *Store) evictLocked() *handle {
 	if len(s.open) < s.o.MaxOpen {
 		return nil
 	}
@@ -231,7 +231,7 @@ func (s *Store) drop(id agent.ID, h *handle) {
 
 // closeHandle closes a database that has been removed from s.open. It only logs a
 // failure, because committed data is safe.
-func (s *Store) shut(h *handle) {
+func (s *Store) closeHandle(h *handle) {
 	<-h.ready
 	if h.db == nil {
 		return

@@ -121,7 +121,7 @@ func TestSQL_Writes(t *testing.T) {
 	}
 }
 
-func TestSQL_EndsWithItsTime(t *testing.T) {
+func TestSQL_TimesOut(t *testing.T) {
 	const endless = "with recursive n(x) as (values (1) union all select x + 1 from n) select max(x) from n"
 	s := openStore(t, Options{Timeout: 50 * time.Millisecond})
 	if _, err := s.SQL(t.Context(), 1, endless); !errors.Is(err, ErrQuery) {
@@ -142,7 +142,7 @@ func TestSQL_ReplyIsBounded(t *testing.T) {
 	}
 }
 
-func TestStore_OpensFewFiles(t *testing.T) {
+func TestStore_LimitsOpenFiles(t *testing.T) {
 	s := openStore(t, Options{MaxOpen: 3})
 	var all sync.WaitGroup
 	for i := range 60 {
@@ -163,7 +163,7 @@ func TestStore_OpensFewFiles(t *testing.T) {
 	}
 }
 
-func TestStore_ClosesTheOneUnusedForLongest(t *testing.T) {
+func TestStore_EvictsLeastRecentlyUsed(t *testing.T) {
 	s := openStore(t, Options{MaxOpen: 2})
 	for _, id := range []agent.ID{1, 2, 1, 3} {
 		query(t, s, id, "select 1")
@@ -225,7 +225,7 @@ func TestOpen_DamagedFile(t *testing.T) {
 }
 
 // A failure to create a database must not be cached.
-func TestOpen_AfterAFailureToMakeOne(t *testing.T) {
+func TestOpen_RetriesFailedCreation(t *testing.T) {
 	s := openStore(t, Options{})
 	away := s.o.Dir + "-away"
 	if err := os.Rename(s.o.Dir, away); err != nil {
@@ -242,7 +242,7 @@ func TestOpen_AfterAFailureToMakeOne(t *testing.T) {
 	}
 }
 
-func TestOpen_RemovesWhatAKilledProcessLeft(t *testing.T) {
+func TestOpen_RemovesStaleTemplates(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, templateName+"123"), 0o700); err != nil {
 		t.Fatal(err)
@@ -272,9 +272,9 @@ func TestClose_EndsRequests(t *testing.T) {
 func TestSchema(t *testing.T) {
 	s := openStore(t, Options{})
 	var got []string
-	err := s.with(t.Context(), 1, func(ctx context.Context, db *sqlitedb.DB) error {
+	err := s.withDB(t.Context(), 1, func(ctx context.Context, db *sqlitedb.DB) error {
 		return db.Read(ctx, func(c *sqlitedb.Conn) error {
-			return sqlitedb.Select(c, facts, func(row *sqlitedb.Stmt) error {
+			return sqlitedb.Select(c, schemaQuery, func(row *sqlitedb.Stmt) error {
 				got = append(got, row.ColumnText(0))
 				return nil
 			})
@@ -299,7 +299,7 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-const facts = `
+const schemaQuery = `
 SELECT 'column ' || t.name || ' ' || c.name || ' ' || c.type || ' ' || c."notnull" || ' ' ||
        coalesce(c.dflt_value, '-') || ' ' || c.pk
   FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table'

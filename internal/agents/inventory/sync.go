@@ -46,7 +46,7 @@ func (s *Store) sync(ctx context.Context, id agent.ID, kind, operation string, r
 	if err != nil {
 		return err
 	}
-	return s.with(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
+	return s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
 		return db.Write(ctx, func(c *sqlitedb.Conn) error {
 			if operation == "DELETED" {
 				return sqlitedb.Exec(c, "DELETE FROM "+table.name+table.where(), r.keys...)
@@ -128,7 +128,7 @@ func (r record) store(c *sqlitedb.Conn, t syncTable) error {
 		names = append(names, name)
 		marks = append(marks, fmt.Sprintf("?%d", len(args)))
 	}
-	for _, k := range t.kept {
+	for _, k := range t.fixed {
 		put(k.name, k.value)
 	}
 	for i, col := range t.columns {

@@ -135,7 +135,7 @@ func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, 
 	if !damaged && !stale && (err != nil || version == schemaVersion) {
 		return false
 	}
-	bar, old, err := s.bar(ctx, id)
+	bar, old, err := s.block(ctx, id)
 	if err != nil {
 		return false
 	}
@@ -144,7 +144,7 @@ func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, 
 		close(bar.ready)
 	}()
 	if old != nil {
-		s.shut(old)
+		s.closeHandle(old)
 	}
 	if damaged && old == h {
 		aside := s.path(id) + ".damaged"

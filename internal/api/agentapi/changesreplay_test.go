@@ -61,7 +61,7 @@ func ordered(t *testing.T, o result.Outcome) any {
 		slices.SortFunc(ids, result.ID.Compare)
 		text, err := json.Marshal(ids)
 		must(t, err)
-		failed = append(failed, string(f.Err.Bare())+string(text))
+		failed = append(failed, string(f.Err.InnerJSON())+string(text))
 	}
 	slices.Sort(failed)
 	object["failed"] = failed

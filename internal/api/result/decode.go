@@ -29,7 +29,7 @@ func Decode(data []byte, l Limits) (Outcome, error) {
 		}
 		return Outcome{Result: r}, nil
 	case outer.Has("__wazuh_exception__"):
-		e, ok := fault.ParseBare(outer.Get("__wazuh_exception__"), d.IDs)
+		e, ok := fault.ParseInner(outer.Get("__wazuh_exception__"), d.IDs)
 		if !ok {
 			return Outcome{}, undecodable("an error of unknown form")
 		}
@@ -46,7 +46,7 @@ func (d decoder) result(data json.RawMessage) (Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	class, err := text(envelope.Get("__class__"))
+	class, err := decodeString(envelope.Get("__class__"))
 	if err != nil {
 		return nil, err
 	}
@@ -120,13 +120,13 @@ func (d decoder) numbers(a *Affected, o Object) error {
 }
 
 func (d decoder) messages(a *Affected, o Object) (err error) {
-	if a.AllMsg, err = text(o.Get("all_msg")); err != nil {
+	if a.AllMsg, err = decodeString(o.Get("all_msg")); err != nil {
 		return err
 	}
-	if a.SomeMsg, err = text(o.Get("some_msg")); err != nil {
+	if a.SomeMsg, err = decodeString(o.Get("some_msg")); err != nil {
 		return err
 	}
-	a.NoneMsg, err = text(o.Get("none_msg"))
+	a.NoneMsg, err = decodeString(o.Get("none_msg"))
 	return err
 }
 
@@ -144,7 +144,7 @@ func (d decoder) failures(a *Affected, o Object) error {
 	}
 	left, united := d.IDs, newFailures()
 	for i, key := range keys {
-		e, ok := fault.ParseBare(key, d.IDs)
+		e, ok := fault.ParseInner(key, d.IDs)
 		if !ok {
 			return undecodable("failed items: an error of unknown form")
 		}
@@ -185,7 +185,7 @@ func (d decoder) texts(o Object, name string) ([]string, error) {
 	}
 	out := make([]string, len(list))
 	for i, v := range list {
-		if out[i], err = text(v); err != nil {
+		if out[i], err = decodeString(v); err != nil {
 			return nil, err
 		}
 	}

@@ -29,7 +29,7 @@ func (o Outcome) JSON() []byte {
 }
 
 // maxCopy is the size in bytes of the largest item list or body that Pieces copies.
-const inOnePiece = 64 << 10
+const maxCopy = 64 << 10
 
 // Pieces returns the same bytes as JSON, split into slices so that a large result isn't
 // copied. The slices may share memory with the outcome, which must not be changed
@@ -37,11 +37,11 @@ const inOnePiece = 64 << 10
 func (o Outcome) Pieces() [][]byte {
 	switch r := o.Result.(type) {
 	case *Plain:
-		if len(r.Body) > inOnePiece {
-			return [][]byte{r.appendHead(begin(nil, classPlain)), r.Body, []byte("}}}")}
+		if len(r.Body) > maxCopy {
+			return [][]byte{r.appendHead(appendEnvelopeStart(nil, classPlain)), r.Body, []byte("}}}")}
 		}
 	case *Affected:
-		if itemBytes(r.Items) > inOnePiece {
+		if itemBytes(r.Items) > maxCopy {
 			return r.pieces()
 		}
 	}
@@ -49,7 +49,7 @@ func (o Outcome) Pieces() [][]byte {
 }
 
 func (a *Affected) pieces() [][]byte {
-	head := append(begin(make([]byte, 0, 128), classAffected), listOfItems...)
+	head := append(appendEnvelopeStart(make([]byte, 0, 128), classAffected), listOfItems...)
 	comma := []byte(", ")
 	pieces := append(make([][]byte, 0, 2*len(a.Items)+1), append(head, '['))
 	for i, item := range a.Items {
@@ -70,7 +70,7 @@ func itemBytes(items []json.RawMessage) (size int) {
 
 // appendEnvelopeStart appends the start of a result's envelope, up to the value of
 // `__object__`.
-func begin(dst []byte, class string) []byte {
+func appendEnvelopeStart(dst []byte, class string) []byte {
 	dst = append(dst, `{"__wazuh_result__": {"__class__": "`...)
 	dst = append(dst, class...)
 	return append(dst, `", "__object__": `...)
@@ -80,7 +80,7 @@ func begin(dst []byte, class string) []byte {
 // estimates the length of the items or the body.
 func envelope(class string, size int, object func([]byte) []byte) []byte {
 	const others = 1 << 10 // bytes; enough for the other members of most results
-	dst := object(begin(make([]byte, 0, size+others), class))
+	dst := object(appendEnvelopeStart(make([]byte, 0, size+others), class))
 	return append(dst, "}}"...)
 }
 
@@ -132,7 +132,7 @@ func (a *Affected) appendRest(dst []byte) []byte {
 	dst = append(dst, `, "none_msg": `...)
 	dst = jsontext.AppendUTF8(dst, a.NoneMsg)
 	dst = append(dst, `, "failed_items_keys": `...)
-	dst = jsontext.AppendArray(dst, a.Failed, func(dst []byte, f Failure) []byte { return append(dst, f.Err.Bare()...) })
+	dst = jsontext.AppendArray(dst, a.Failed, func(dst []byte, f Failure) []byte { return append(dst, f.Err.InnerJSON()...) })
 	dst = append(dst, `, "failed_items_values": `...)
 	dst = jsontext.AppendArray(dst, a.Failed, func(dst []byte, f Failure) []byte { return jsontext.AppendArray(dst, distinct(f.IDs), appendID) })
 	return append(dst, '}')

@@ -40,12 +40,12 @@ func (a *Affected) TotalFailed() int {
 
 // failures merges lists of failures in linear time, without modifying them.
 type failures struct {
-	list   []Failure
-	places map[string]int
+	list  []Failure
+	index map[string]int
 }
 
 func newFailures(lists ...[]Failure) *failures {
-	u := &failures{places: map[string]int{}}
+	u := &failures{index: map[string]int{}}
 	for _, list := range lists {
 		for _, f := range list {
 			u.add(f)
@@ -56,10 +56,10 @@ func newFailures(lists ...[]Failure) *failures {
 
 func (u *failures) add(f Failure) {
 	key := f.Err.Identity()
-	i, there := u.places[key]
+	i, there := u.index[key]
 	if !there {
 		i = len(u.list)
-		u.places[key] = i
+		u.index[key] = i
 		u.list = append(u.list, Failure{Err: f.Err})
 	}
 	u.list[i].IDs = append(u.list[i].IDs, f.IDs...)

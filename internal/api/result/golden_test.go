@@ -215,7 +215,7 @@ func TestTime_RecordedTimes(t *testing.T) {
 		if json.Unmarshal(r.Reply, &reply) != nil {
 			continue
 		}
-		each(reply, func(object map[string]any) {
+		eachObject(reply, func(object map[string]any) {
 			s, ok := object["__wazuh_datetime__"].(string)
 			if !ok {
 				return
@@ -233,16 +233,16 @@ func TestTime_RecordedTimes(t *testing.T) {
 }
 
 // eachObject calls f for every object nested in v.
-func each(v any, f func(map[string]any)) {
+func eachObject(v any, f func(map[string]any)) {
 	switch v := v.(type) {
 	case map[string]any:
 		f(v)
 		for _, inner := range v {
-			each(inner, f)
+			eachObject(inner, f)
 		}
 	case []any:
 		for _, inner := range v {
-			each(inner, f)
+			eachObject(inner, f)
 		}
 	}
 }

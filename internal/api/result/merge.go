@@ -26,17 +26,17 @@ func Merge(a, b Outcome) Outcome {
 	case *Affected:
 		rb, same := b.Result.(*Affected)
 		if !same {
-			return unlike(a.Result, b.Result)
+			return mismatch(a.Result, b.Result)
 		}
 		merged, err = mergeAffected(ra, rb)
 	case *Plain:
 		rb, same := b.Result.(*Plain)
 		if !same {
-			return unlike(a.Result, b.Result)
+			return mismatch(a.Result, b.Result)
 		}
 		merged, err = mergePlain(ra, rb)
 	default:
-		return unlike(a.Result, b.Result)
+		return mismatch(a.Result, b.Result)
 	}
 	if err != nil {
 		return Outcome{Err: fault.Wrap(fault.Unspecified, nil, err)}
@@ -44,7 +44,7 @@ func Merge(a, b Outcome) Outcome {
 	return Outcome{Result: merged}
 }
 
-func unlike(a, b Result) Outcome {
+func mismatch(a, b Result) Outcome {
 	return Outcome{Err: undecodable("%T and %T cannot be merged", a, b)}
 }
 
@@ -78,16 +78,16 @@ func mergeAffected(a, b *Affected) (*Affected, error) {
 	if merged.Items, err = newOrdering(a).merge(a.Items, b.Items); err != nil {
 		return nil, err
 	}
-	if merged.Extra, err = (values{}).objects(a.Extra, b.Extra); err != nil {
+	if merged.Extra, err = (valueMerger{}).objects(a.Extra, b.Extra); err != nil {
 		return nil, err
 	}
 	merged.Failed = newFailures(a.Failed, b.Failed).distinct()
-	merged.Total = sum(a.Total, b.Total)
+	merged.Total = saturatingAdd(a.Total, b.Total)
 	return &merged, nil
 }
 
 // saturatingAdd adds two item counts, stopping at math.MaxInt.
-func sum(a, b int) int {
+func saturatingAdd(a, b int) int {
 	if a > math.MaxInt-b {
 		return math.MaxInt
 	}
@@ -103,7 +103,7 @@ func mergePlain(a, b *Plain) (*Plain, error) {
 	if err != nil {
 		return nil, err
 	}
-	body, err := values{priority: a.StrPriority}.objects(left, right)
+	body, err := valueMerger{priority: a.StrPriority}.objects(left, right)
 	if err != nil {
 		return nil, err
 	}

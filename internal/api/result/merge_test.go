@@ -74,7 +74,7 @@ func texts(items []json.RawMessage) (out []string) {
 	return out
 }
 
-func TestMerge_WhatCannotBeComparedIsAnError(t *testing.T) {
+func TestMerge_IncomparableItemsFail(t *testing.T) {
 	long := `"` + strings.Repeat("1", maxNumber+1) + `"`
 	for _, tc := range []struct {
 		casting string
@@ -199,7 +199,7 @@ func TestMerge_Errors(t *testing.T) {
 	}
 }
 
-func TestMerge_TotalsStayNumbers(t *testing.T) {
+func TestMerge_TotalSaturates(t *testing.T) {
 	o := Merge(Outcome{Result: &Affected{Total: math.MaxInt}}, Outcome{Result: &Affected{Total: 2}})
 	if total := o.Result.(*Affected).Total; total != math.MaxInt {
 		t.Errorf("total %d", total)
@@ -301,7 +301,7 @@ func TestMerge_OrderOfNodesDoesNotMatter(t *testing.T) {
 	})
 }
 
-func TestMerge_IsTheSameInPairs(t *testing.T) {
+func TestMerge_IsAssociative(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		answers := nodeAnswers().Draw(t, "answers")
 		left := fold(answers)

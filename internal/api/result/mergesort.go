@@ -40,7 +40,7 @@ func newOrdering(a *Affected) ordering {
 // error if an item can't be compared.
 func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 	merged := make([]json.RawMessage, 0, len(a)+len(b))
-	left, right := head{list: a}, head{list: b}
+	left, right := cursor{list: a}, cursor{list: b}
 	for len(left.list) > 0 && len(right.list) > 0 {
 		keysLeft, err := left.keysBy(o)
 		if err != nil {
@@ -60,19 +60,19 @@ func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 }
 
 // cursor holds the remaining items of a list and caches the sort keys of the first.
-type head struct {
+type cursor struct {
 	list []json.RawMessage
 	keys []sortKey
 }
 
-func (h *head) keysBy(o ordering) (keys []sortKey, err error) {
+func (h *cursor) keysBy(o ordering) (keys []sortKey, err error) {
 	if h.keys == nil {
 		h.keys, err = o.keys(h.list[0])
 	}
 	return h.keys, err
 }
 
-func (h *head) take() json.RawMessage {
+func (h *cursor) take() json.RawMessage {
 	first := h.list[0]
 	h.list, h.keys = h.list[1:], nil
 	return first
@@ -117,7 +117,7 @@ func (f sortField) cast(v json.RawMessage) (sortKey, error) {
 	case k == 'n':
 		return sortKey{null: true}, nil
 	case f.casting == "str" && k == '"':
-		s, err := text(v)
+		s, err := decodeString(v)
 		return sortKey{text: s}, err
 	case f.casting == "str":
 		return sortKey{text: compact(v)}, nil
@@ -150,7 +150,7 @@ func number(v json.RawMessage, k byte, whole bool) (key sortKey, ok bool) {
 	case '0':
 		return parseNumber(string(v), whole, false)
 	case '"':
-		if s, err := text(v); err == nil {
+		if s, err := decodeString(v); err == nil {
 			return parseNumber(strings.TrimSpace(s), whole, true)
 		}
 	}

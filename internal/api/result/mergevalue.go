@@ -11,18 +11,18 @@ import (
 )
 
 // valueMerger merges JSON values recursively.
-type values struct {
+type valueMerger struct {
 	// priority lists the strings that win a conflict, highest priority first.
 	priority []string
 }
 
 // olderThan names the one member whose strings are never joined. It repeats the
 // request's time span, which is the same for all nodes.
-const older = "older_than"
+const olderThan = "older_than"
 
 // objects returns a copy of a with b's members added. Members present in both are
 // merged.
-func (v values) objects(a, b Object) (Object, error) {
+func (v valueMerger) objects(a, b Object) (Object, error) {
 	merged := slices.Clone(a)
 	places := make(map[string]int, len(a))
 	for i, m := range a {
@@ -35,7 +35,7 @@ func (v values) objects(a, b Object) (Object, error) {
 			merged = append(merged, m)
 			continue
 		}
-		value, err := v.two(m.Name, merged[i].Value, m.Value)
+		value, err := v.mergeValues(m.Name, merged[i].Value, m.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func kind(v json.RawMessage) byte {
 
 // mergeValues merges the two values of the member name. If a is null, b wins. If the
 // types differ or can't be combined, a wins.
-func (v values) two(name string, a, b json.RawMessage) (json.RawMessage, error) {
+func (v valueMerger) mergeValues(name string, a, b json.RawMessage) (json.RawMessage, error) {
 	ka, kb := kind(a), kind(b)
 	switch {
 	case ka == 'n':
@@ -67,18 +67,18 @@ func (v values) two(name string, a, b json.RawMessage) (json.RawMessage, error) 
 	case ka != kb:
 		return a, nil
 	case ka == '{':
-		return v.twoObjects(a, b)
+		return v.mergeObjects(a, b)
 	case ka == '[':
-		return twoLists(a, b)
+		return mergeLists(a, b)
 	case ka == '0':
 		return add(a, b), nil
-	case ka == '"' && name != older:
-		return v.twoTexts(a, b)
+	case ka == '"' && name != olderThan:
+		return v.mergeStrings(a, b)
 	}
 	return a, nil
 }
 
-func (v values) twoObjects(a, b json.RawMessage) (json.RawMessage, error) {
+func (v valueMerger) mergeObjects(a, b json.RawMessage) (json.RawMessage, error) {
 	left, err := members(a)
 	if err != nil {
 		return nil, err
@@ -93,12 +93,12 @@ func (v values) twoObjects(a, b json.RawMessage) (json.RawMessage, error) {
 
 // mergeStrings returns the string with the higher priority. If the strings differ and
 // neither has a priority, it joins them with "|".
-func (v values) twoTexts(a, b json.RawMessage) (json.RawMessage, error) {
-	left, err := text(a)
+func (v valueMerger) mergeStrings(a, b json.RawMessage) (json.RawMessage, error) {
+	left, err := decodeString(a)
 	if err != nil {
 		return nil, err
 	}
-	right, err := text(b)
+	right, err := decodeString(b)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (v values) twoTexts(a, b json.RawMessage) (json.RawMessage, error) {
 }
 
 // mergeLists concatenates a and b and removes duplicates.
-func twoLists(a, b json.RawMessage) (json.RawMessage, error) {
+func mergeLists(a, b json.RawMessage) (json.RawMessage, error) {
 	limit := len(a) + len(b)
 	left, err := elements(a, limit, "list")
 	if err != nil {

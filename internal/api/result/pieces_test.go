@@ -14,7 +14,7 @@ import (
 // The pieces must add up to the output of JSON, and large values must be separate
 // pieces.
 func TestOutcome_Pieces(t *testing.T) {
-	long := `"` + strings.Repeat("x", inOnePiece) + `"`
+	long := `"` + strings.Repeat("x", maxCopy) + `"`
 	list := func(items ...string) *Affected {
 		a := &Affected{AllMsg: "all", Extra: Object{{"more", []byte("1")}}}
 		for _, item := range items {

@@ -67,7 +67,7 @@ func TestPlain_AsOnTheWire(t *testing.T) {
 	}
 }
 
-func TestOutcome_OfNothingIsAnError(t *testing.T) {
+func TestOutcome_EmptyEncodesAsError(t *testing.T) {
 	o, err := Decode(Outcome{}.JSON(), Limits{})
 	if err != nil || !fault.Has(o.Err, fault.Unspecified) {
 		t.Errorf("%v, %v", o, err)

@@ -22,7 +22,7 @@ func members(data []byte) (Object, error) {
 	s := jsontext.NewScanner(data, jsontext.Shallow)
 	for s.Enter('{'); s.More('}'); {
 		decoded, value := validUTF8(s.Key()), slices.Clip(s.Value(anyDepth))
-		if i := out.place(decoded, places); i >= 0 {
+		if i := out.index(decoded, places); i >= 0 {
 			out[i].Value = value
 			continue
 		}
@@ -48,7 +48,7 @@ func members(data []byte) (Object, error) {
 
 // index returns the position of the named member, or -1. It uses the map if there is
 // one.
-func (o Object) place(name string, places map[string]int) int {
+func (o Object) index(name string, places map[string]int) int {
 	if places != nil {
 		if i, there := places[name]; there {
 			return i
@@ -92,7 +92,7 @@ func elements(data []byte, limit int, what string) ([]json.RawMessage, error) {
 }
 
 // decodeString decodes a JSON string.
-func text(raw []byte) (string, error) {
+func decodeString(raw []byte) (string, error) {
 	s := jsontext.NewScanner(raw, jsontext.Strict)
 	decoded := s.String()
 	if s.End() != nil {

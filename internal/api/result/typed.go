@@ -49,7 +49,7 @@ func (t *Time) UnmarshalJSON(data []byte) error {
 	if err != nil {
 		return err
 	}
-	s, err := text(object.Get("__wazuh_datetime__"))
+	s, err := decodeString(object.Get("__wazuh_datetime__"))
 	if err != nil {
 		return err
 	}
@@ -73,10 +73,10 @@ func ParseTime(s string) (Time, error) {
 	}
 	for _, layout := range []string{"2006-01-02", "2006-01-02T15", "2006-01-02T15:04", "2006-01-02T15:04:05"} {
 		if at, err := time.ParseInLocation(layout, normal, NoZone); err == nil {
-			return checked(at, s)
+			return checkTime(at, s)
 		}
 		if at, err := time.Parse(layout+"Z07:00", normal); err == nil && strings.Contains(layout, "T") {
-			return checked(at, s)
+			return checkTime(at, s)
 		}
 	}
 	return Time{}, undecodable("%q is no date or time", s)
@@ -84,7 +84,7 @@ func ParseTime(s string) (Time, error) {
 
 // checkTime truncates at to microseconds. It rejects the year 0, which MarshalJSON
 // can't encode.
-func checked(at time.Time, s string) (Time, error) {
+func checkTime(at time.Time, s string) (Time, error) {
 	if at.Year() < 1 {
 		return Time{}, undecodable("%q is no date or time", s)
 	}
@@ -137,7 +137,7 @@ func (c *Callable) Split(data []byte) error {
 		name string
 		to   *string
 	}{{"__name__", &got.Name}, {"__module__", &got.Module}, {"__qualname__", &got.Qualname}, {"__type__", &got.Type}} {
-		if *part.to, err = text(parts.Get(part.name)); err != nil {
+		if *part.to, err = decodeString(parts.Get(part.name)); err != nil {
 			return fmt.Errorf("%s: %w", part.name, err)
 		}
 		if !isName(*part.to) {

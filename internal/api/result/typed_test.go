@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestTime_BothWays(t *testing.T) {
+func TestTime_RoundTrip(t *testing.T) {
 	utc := time.Date(2024, 1, 2, 3, 4, 5, 0, time.UTC)
 	tests := []struct {
 		text, again string
@@ -62,7 +62,7 @@ func TestTime_Refused(t *testing.T) {
 	}
 }
 
-func TestTime_AnyMomentSurvives(t *testing.T) {
+func TestTime_RandomRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		zone := rapid.SampledFrom([]*time.Location{time.UTC, NoZone, time.FixedZone("", 3600), time.FixedZone("", -12600)}).Draw(t, "zone")
 		at := time.Unix(rapid.Int64Range(-60000000000, 250000000000).Draw(t, "seconds"), rapid.Int64Range(0, 999999).Draw(t, "micro")*1000).In(zone)
@@ -80,7 +80,7 @@ func TestTime_AnyMomentSurvives(t *testing.T) {
 	})
 }
 
-func TestCallable_BothWays(t *testing.T) {
+func TestCallable_RoundTrip(t *testing.T) {
 	const text = `{"__callable__":{"__name__":"get_agents_overview","__module__":"wazuh.core.agent","__qualname__":"Agent.get_agents_overview","__type__":"function"}}`
 	var c Callable
 	if err := json.Unmarshal([]byte(text), &c); err != nil {

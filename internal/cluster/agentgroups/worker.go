@@ -76,13 +76,13 @@ type masterLink struct {
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &masterLink{w: w, s: s, inbox: chunks.Inbox{Most: maxStrings}}
+	c := &masterLink{w: w, s: s, inbox: chunks.Inbox{MaxOpen: maxStrings}}
 	mux.Handle(cmdChanges, c.inbox.Handle(chunks.Kind{
-		What: exchangeName, Task: taskRecv, Command: setCommand, Done: cmdChangesDone, Failed: cmdChangesFailed,
+		Name: exchangeName, Task: taskRecv, Command: setCommand, Done: cmdChangesDone, Failed: cmdChangesFailed,
 		Store: c.storeChanges, After: c.compare,
 	}))
 	mux.Handle(cmdFull, c.inbox.Handle(chunks.Kind{
-		What: exchangeName, Task: taskRecvFull, Command: setCommand, Done: cmdFullDone, Failed: cmdFullFailed,
+		Name: exchangeName, Task: taskRecvFull, Command: setCommand, Done: cmdFullDone, Failed: cmdFullFailed,
 		Store: c.storeAll, After: c.explain, Finally: c.recalculate,
 	}))
 	return func(ctx context.Context) { w.room.run(ctx, s.Log().With(logging.Task(taskRecv))) }

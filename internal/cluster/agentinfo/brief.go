@@ -77,7 +77,7 @@ type sentPart struct {
 
 // stream sends all portions in a pipeline: it reads one while the previous ones are
 // sent and stored. If the master fails to store a portion, stream goes on with the
-// others and then returns chunks.ErrFewer.
+// others and then returns chunks.ErrIncomplete.
 func (c *masterLink) stream(ctx context.Context, log *slog.Logger, total *chunks.Result, f flow) error {
 	var open []sentPart
 	var fewer error
@@ -95,7 +95,7 @@ func (c *masterLink) stream(ctx context.Context, log *slog.Logger, total *chunks
 		p.of.whole = append(p.of.whole, r.Whole...)
 		switch {
 		case p.of.failed:
-			fewer = chunks.ErrFewer
+			fewer = chunks.ErrIncomplete
 		case p.of.open == 0 && len(p.of.chunks) == 0:
 			if err := p.of.confirm(ctx, p.of.whole); err != nil {
 				return fmt.Errorf("mark agents as sent: %w", err)

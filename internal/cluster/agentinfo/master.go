@@ -95,15 +95,15 @@ type workerLink struct {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &workerLink{m: m, s: s, inbox: chunks.Inbox{Most: maxStrings}}
+	c := &workerLink{m: m, s: s, inbox: chunks.Inbox{MaxOpen: maxStrings}}
 	mux.Handle(cmdPermission, c.permission)
 	mux.Handle(cmdString, c.inbox.Handle(chunks.Kind{
-		What: exchangeName, Task: task, Command: setCommand, Done: cmdDone, Failed: cmdFailed,
+		Name: exchangeName, Task: task, Command: setCommand, Done: cmdDone, Failed: cmdFailed,
 		Store: c.store, After: c.finished,
 	}))
 	if sink, ok := m.sink.(BriefSink); ok {
 		mux.Handle(cmdBrief, c.inbox.Handle(chunks.Kind{
-			What: exchangeName, Task: task, Command: briefCommand, Done: cmdDone, Failed: cmdFailed,
+			Name: exchangeName, Task: task, Command: briefCommand, Done: cmdDone, Failed: cmdFailed,
 			Store: func(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 				return c.storeBrief(ctx, log, sink, list)
 			},

@@ -196,7 +196,7 @@ func (c *masterLink) explain(log *slog.Logger, err error) {
 		c.w.failed.Fail(log, slog.LevelError, "There was an error while processing agent-info on the peer: "+logging.Quote(peer.Text))
 	case errors.Is(err, errNoPermission):
 		log.Debug("Master didn't grant permission for the rest, which goes with the next synchronization.")
-	case errors.Is(err, chunks.ErrFewer):
+	case errors.Is(err, chunks.ErrIncomplete):
 		c.w.partial.Fail(log, slog.LevelWarn, "The master didn't store all agents; sending them again.")
 	default:
 		c.w.failed.Fail(log, slog.LevelError, "Error synchronizing agent info: "+logging.Quote(err.Error()))
@@ -239,7 +239,7 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 			return total, nil
 		}
 		err = c.send(ctx, log, list, &first, &total)
-		if errors.Is(err, chunks.ErrFewer) {
+		if errors.Is(err, chunks.ErrIncomplete) {
 			// Agents that the master can't store stay at the head of the queue. Read a
 			// larger batch next time, so that they don't block the others.
 			c.w.ahead = min(c.w.ahead*2, maxAhead)
@@ -275,7 +275,7 @@ func (c *masterLink) send(ctx context.Context, log *slog.Logger, list [][]byte, 
 		total.Chunks += r.Chunks
 		total.Errors = append(total.Errors, r.Errors...)
 		if err == nil && !r.All(p.chunks) {
-			fewer = chunks.ErrFewer
+			fewer = chunks.ErrIncomplete
 		}
 		return err
 	}

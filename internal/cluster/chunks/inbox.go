@@ -19,7 +19,7 @@ var ErrBusy = errors.New("too many strings wait already")
 
 // Kind describes how to process the strings of one exchange.
 type Kind struct {
-	What    string // "agent-info" or "agent-groups", for messages
+	Name    string // "agent-info" or "agent-groups", for messages
 	Task    string // task name in log lines
 	Command string // the database command that Wazuh would run; a string with another one causes a warning
 	Done    string // command that reports the result
@@ -37,7 +37,7 @@ type Kind struct {
 // Inbox queues the strings of one session and processes them one at a time, in the
 // order in which the peer announced them.
 type Inbox struct {
-	Most int // maximum number of strings queued or in progress
+	MaxOpen int // maximum number of strings queued or in progress
 
 	mu      sync.Mutex
 	waiting []job
@@ -88,7 +88,7 @@ func (in *Inbox) Handle(kind Kind) session.Handler {
 func (in *Inbox) add(j job) (first bool, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.open >= in.Most {
+	if in.open >= in.MaxOpen {
 		in.refused++
 		return false, ErrBusy
 	}
@@ -130,13 +130,13 @@ func (j job) run(ctx context.Context, s *session.Session) {
 		return
 	}
 	if report != "" {
-		tell(ctx, s, log, j.kind.Failed, []byte(report))
+		sendReport(ctx, s, log, j.kind.Failed, []byte(report))
 		return
 	}
 	if s.PeerHas(session.FeatureAgents) {
 		r.String = j.id
 	}
-	tell(ctx, s, log, j.kind.Done, r.JSON())
+	sendReport(ctx, s, log, j.kind.Done, r.JSON())
 	if j.kind.After != nil {
 		j.kind.After(ctx, log, began, chunks, r)
 	}
@@ -170,12 +170,12 @@ func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Resul
 	}
 	r, err = j.kind.Store(ctx, log, str.Chunks)
 	if err != nil {
-		return nil, r, fail(fault.Chunks, "error processing %s chunks in process pool: %v", j.kind.What, err)
+		return nil, r, fail(fault.Chunks, "error processing %s chunks in process pool: %v", j.kind.Name, err)
 	}
 	return str.Chunks, r, ""
 }
 
-func tell(ctx context.Context, s *session.Session, log *slog.Logger, command string, payload []byte) {
+func sendReport(ctx context.Context, s *session.Session, log *slog.Logger, command string, payload []byte) {
 	if _, err := s.Request(ctx, command, payload); err != nil && ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
 		log.Debug("The report was not taken", "command", command, "error", logging.Cut(err.Error()))
 	}
@@ -205,9 +205,9 @@ func Store(ctx context.Context, log *slog.Logger, what string, chunks [][]byte, 
 		case i == 0 && fault.Has(err, fault.DatabaseUnreachable):
 			return r, err
 		}
-		text := textOf(err)
+		text := errorText(err)
 		log.Error(fmt.Sprintf("Wazuh-db response for chunk %d/%d was not \"ok\": %s", i+1, len(chunks), logging.Quote(text)))
-		r.failed(text)
+		r.addError(text)
 	}
 	r.Took = time.Since(began)
 	log.Debug(fmt.Sprintf("%d/%d chunks updated in wazuh-db in %.3fs.", r.Chunks, len(chunks), r.Took.Seconds()))
@@ -216,7 +216,7 @@ func Store(ctx context.Context, log *slog.Logger, what string, chunks [][]byte, 
 
 // errorText returns the message that reports a chunk's error to the peer. Database
 // errors get an error number, but malformed chunks don't.
-func textOf(err error) string {
+func errorText(err error) string {
 	var syntax *jsontext.SyntaxError
 	if errors.As(err, &syntax) || errors.Is(err, errNoData) {
 		return err.Error()

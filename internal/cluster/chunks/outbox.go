@@ -16,8 +16,8 @@ import (
 var (
 	// ErrNoResult is returned when the peer reports no result in time.
 	ErrNoResult = errors.New("no result came in time")
-	// ErrFewer is returned when the peer has not stored all chunks.
-	ErrFewer = errors.New("not all chunks are stored")
+	// ErrIncomplete is returned when the peer has not stored all chunks.
+	ErrIncomplete = errors.New("not all chunks are stored")
 )
 
 // PeerError is the peer's report that it couldn't process a string at all.

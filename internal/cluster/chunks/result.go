@@ -81,7 +81,7 @@ func ParseResult(payload []byte) (Result, error) {
 func (r Result) All(n int) bool { return r.Chunks >= n && len(r.Errors) == 0 }
 
 // addError records the error message of one chunk, within the limits.
-func (r *Result) failed(text string) {
+func (r *Result) addError(text string) {
 	if len(r.Errors) < maxErrors {
 		r.Errors = append(r.Errors, text[:min(len(text), maxErrorText)])
 	}

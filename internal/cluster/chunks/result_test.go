@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestResult_AsTheOriginalWritesIt(t *testing.T) {
+func TestResult_JSONMatchesWazuh(t *testing.T) {
 	r := Result{Chunks: 1, Took: 1257436 * time.Nanosecond}
 	if got, want := string(r.JSON()), `{"updated_chunks": 1, "error_messages": [], "time_spent": 0.001257436}`; got != want {
 		t.Errorf("%s, want %s", got, want)
@@ -54,7 +54,7 @@ func TestResult_Line(t *testing.T) {
 func TestResult_Bounded(t *testing.T) {
 	var r Result
 	for range maxErrors + 10 {
-		r.failed(strings.Repeat("x", 10_000))
+		r.addError(strings.Repeat("x", 10_000))
 	}
 	if len(r.Errors) != maxErrors || len(r.Errors[0]) != maxErrorText {
 		t.Errorf("%d messages of %d bytes", len(r.Errors), len(r.Errors[0]))

@@ -30,7 +30,7 @@ func textsOf(list [][]byte) []string {
 	return texts
 }
 
-func TestEncode_AsTheOriginalDoes(t *testing.T) {
+func TestEncode_MatchesWazuh(t *testing.T) {
 	got := Encode("global sync-agent-info-set", "{}", bytesOf(`[{"id":1,"name":"a"}]`, "[\"ü\U0001F600\\n\x7f\"]\n", "\xff"))
 	want := `{"set_data_command": "global sync-agent-info-set", "payload": {}, "chunks": ["[{\"id\":1,\"name\":\"a\"}]", "[\"\u00fc\ud83d\ude00\\n\u007f\"]\n", "\ufffd"]}`
 	if string(got) != want {
@@ -85,7 +85,7 @@ func TestDecode_Refused(t *testing.T) {
 	}
 }
 
-func TestDecode_OfEncode(t *testing.T) {
+func TestDecode_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		texts := rapid.SliceOf(rapid.String()).Draw(t, "texts")
 		encoded := Encode("c", `{"mode": "override"}`, bytesOf(texts...))

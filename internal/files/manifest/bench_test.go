@@ -7,7 +7,7 @@ import (
 )
 
 func BenchmarkWriteJSON10k(b *testing.B) {
-	m := mustNew(b, many(10000)...)
+	m := mustNew(b, manyEntries(10000)...)
 	b.ReportAllocs()
 	for b.Loop() {
 		if err := m.WriteJSON(io.Discard); err != nil {
@@ -18,7 +18,7 @@ func BenchmarkWriteJSON10k(b *testing.B) {
 
 func BenchmarkRead10k(b *testing.B) {
 	var text bytes.Buffer
-	if err := mustNew(b, many(10000)...).WriteJSON(&text); err != nil {
+	if err := mustNew(b, manyEntries(10000)...).WriteJSON(&text); err != nil {
 		b.Fatal(err)
 	}
 	b.SetBytes(int64(text.Len()))

@@ -27,7 +27,7 @@ func (d Difference) Len() int { return len(d.Missing) + len(d.Extra) + len(d.Sha
 // share memory with the manifests, so its entries must not be modified.
 func Compare(master, worker *Manifest) Difference {
 	m, w := master.entries, worker.entries
-	missing, extra, shared := picked{from: m}, picked{from: w}, picked{from: m}
+	missing, extra, shared := selection{from: m}, selection{from: w}, selection{from: m}
 	i, j := 0, 0
 	for i < len(m) && j < len(w) {
 		switch c := strings.Compare(m[i].Path, w[j].Path); {
@@ -52,14 +52,14 @@ func Compare(master, worker *Manifest) Difference {
 // selection collects a subset of a manifest's entries. A single contiguous run, as for
 // a worker with an empty tree, is not copied. Otherwise ten new workers would need ten
 // copies of all entries.
-type picked struct {
+type selection struct {
 	from       []Entry
 	start, end int     // the selected range, while it is contiguous
 	list       []Entry // a copy of the selected entries, once there is a gap
 }
 
 // add selects from[i:j], which must follow the entries already selected.
-func (p *picked) add(i, j int) {
+func (p *selection) add(i, j int) {
 	switch {
 	case i == j:
 	case p.list != nil:
@@ -73,7 +73,7 @@ func (p *picked) add(i, j int) {
 	}
 }
 
-func (p *picked) entries() []Entry {
+func (p *selection) entries() []Entry {
 	if p.list != nil || p.start == p.end {
 		return p.list
 	}

@@ -70,7 +70,7 @@ func members(dec *json.Decoder) (fields map[string]json.RawMessage, ok bool) {
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(`{"a":{"hash":7,"cluster_item_key":"k","hash":"` + hashOf("") + `"}}`))
 	f.Add([]byte(`{"a":{"hash":"` + hashOf("") + `","cluster_item_key":"k","hash":7}}`))
-	f.Add([]byte(`{` + meta("a", "1") + `, ` + meta("b/\u00e4", "2") + `}`))
+	f.Add([]byte(`{` + entryJSON("a", "1") + `, ` + entryJSON("b/\u00e4", "2") + `}`))
 	f.Add([]byte(`{}`))
 	f.Add([]byte(`{"a":{"x":[1,{"y":null}],"cluster_item_key":"\u006b\ud83d\udc22","mod_time":-1.5e3,"merged":true,"hash":"` + hashOf("") + `"}}`))
 	f.Add([]byte(`{"x\udcff":{"cluster_item_key":"k/","hash":"` + hashOf("") + `"}}`))
@@ -119,7 +119,7 @@ func FuzzRead(f *testing.F) {
 }
 
 func FuzzReadDifference(f *testing.F) {
-	f.Add([]byte(`{"missing": {` + meta("a", "1") + `}, "extra": {` + meta("b", "1") + `}, "shared": {` + meta("c", "1") + `}}`))
+	f.Add([]byte(`{"missing": {` + entryJSON("a", "1") + `}, "extra": {` + entryJSON("b", "1") + `}, "shared": {` + entryJSON("c", "1") + `}}`))
 	f.Add([]byte(`{"missing": {}, "extra": {}, "shared": {}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		d, err := ReadDifference(bytes.NewReader(data), Limits{})

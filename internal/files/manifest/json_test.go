@@ -21,7 +21,7 @@ import (
 func hashOf(content string) string { return DigestOf([]byte(content)).String() }
 
 // entryJSON returns the JSON member for one file.
-func meta(path, content string) string {
+func entryJSON(path, content string) string {
 	return fmt.Sprintf(`%q: {"mod_time": 1700000000.5, "cluster_item_key": "etc/rules/", "merged": false, "hash": %q}`,
 		path, hashOf(content))
 }
@@ -47,7 +47,7 @@ func TestWriteJSON_Difference(t *testing.T) {
 	if err := d.WriteJSON(&b); err != nil {
 		t.Fatal(err)
 	}
-	if want := `{"missing": {}, "extra": {` + meta("etc/rules/x", "1") + `}, "shared": {}}`; b.String() != want {
+	if want := `{"missing": {}, "extra": {` + entryJSON("etc/rules/x", "1") + `}, "shared": {}}`; b.String() != want {
 		t.Errorf("got  %s\nwant %s", b.String(), want)
 	}
 	b.Reset()
@@ -70,10 +70,10 @@ func TestWriteJSON_ModTimes(t *testing.T) {
 func TestWriteJSON_ReportsTheWritersError(t *testing.T) {
 	broken := errors.New("disk full")
 	w := iotest.TruncateWriter(io.Discard, 0)
-	if err := mustNew(t, many(1000)...).WriteJSON(w); err != nil {
+	if err := mustNew(t, manyEntries(1000)...).WriteJSON(w); err != nil {
 		t.Errorf("a writer that swallows: %v", err)
 	}
-	if err := mustNew(t, many(1000)...).WriteJSON(failing{broken}); !errors.Is(err, broken) {
+	if err := mustNew(t, manyEntries(1000)...).WriteJSON(failing{broken}); !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -169,7 +169,7 @@ func TestRead_Refuses(t *testing.T) {
 }
 
 func TestRead_Limits(t *testing.T) {
-	text := `{` + meta("a", "1") + `, ` + meta("bb", "2") + `}`
+	text := `{` + entryJSON("a", "1") + `, ` + entryJSON("bb", "2") + `}`
 	for name, c := range map[string]struct {
 		l  Limits
 		ok bool
@@ -221,7 +221,7 @@ func TestRead_PassesOnTheReadersError(t *testing.T) {
 }
 
 func TestReadDifference(t *testing.T) {
-	text := `{"shared": {` + meta("s", "1") + `}, "later": [1], "missing": {` + meta("m2", "1") + `, ` + meta("m1", "1") + `}, "extra": {}}`
+	text := `{"shared": {` + entryJSON("s", "1") + `}, "later": [1], "missing": {` + entryJSON("m2", "1") + `, ` + entryJSON("m1", "1") + `}, "extra": {}}`
 	d, err := ReadDifference(strings.NewReader(text), Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -234,9 +234,9 @@ func TestReadDifference(t *testing.T) {
 		"nothing":                  `{}`,
 		"a class twice":            `{"missing": {}, "extra": {}, "shared": {}, "extra": {}}`,
 		"a class is a list":        `{"missing": [], "extra": {}, "shared": {}}`,
-		"a path in two classes":    `{"missing": {` + meta("a", "1") + `}, "extra": {` + meta("a", "1") + `}, "shared": {}}`,
-		"a path twice in one":      `{"missing": {` + meta("a", "1") + `,` + meta("a", "2") + `}, "extra": {}, "shared": {}}`,
-		"a worker's metadata":      `{` + meta("a", "1") + `}`,
+		"a path in two classes":    `{"missing": {` + entryJSON("a", "1") + `}, "extra": {` + entryJSON("a", "1") + `}, "shared": {}}`,
+		"a path twice in one":      `{"missing": {` + entryJSON("a", "1") + `,` + entryJSON("a", "2") + `}, "extra": {}, "shared": {}}`,
+		"a worker's metadata":      `{` + entryJSON("a", "1") + `}`,
 		"a class and then the end": `{"missing": {}`,
 	} {
 		if _, err := ReadDifference(strings.NewReader(bad), Limits{}); !errors.Is(err, ErrMetadata) {
@@ -248,7 +248,7 @@ func TestReadDifference(t *testing.T) {
 	}
 }
 
-func TestJSON_ThereAndBack(t *testing.T) {
+func TestJSON_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := rapid.SliceOfDistinct(rapid.StringN(0, 12, -1), rapid.ID).Draw(t, "names")
 		var entries []Entry
@@ -321,7 +321,7 @@ func TestJSON_Recordings(t *testing.T) {
 	}
 }
 
-func TestReadDifference_WhereverTheBufferEnds(t *testing.T) {
+func TestReadDifference_AnyReadSize(t *testing.T) {
 	var d Difference
 	for i := range 300 {
 		d.Missing = append(d.Missing, Entry{

@@ -200,7 +200,7 @@ func TestCompare_DifferenceLeadsToTheMaster(t *testing.T) {
 	})
 }
 
-func TestDifference_SpareKeepsWhatTheMasterCannotRead(t *testing.T) {
+func TestDifference_SpareKeepsUnreadableFiles(t *testing.T) {
 	d := Difference{Extra: []Entry{file("a", ""), file("dir/b", ""), file("dir2/c", ""), file("e", "")}}
 	cases := []struct {
 		name        string
@@ -238,7 +238,7 @@ func TestDifference_SpareItemsKeepsExtraValid(t *testing.T) {
 }
 
 // manyEntries returns n entries typical of a large tree.
-func many(n int) []Entry {
+func manyEntries(n int) []Entry {
 	entries := make([]Entry, n)
 	for i := range entries {
 		entries[i] = file(fmt.Sprintf("group%03d/file%05d.xml", i%100, i), fmt.Sprint(i))
@@ -248,7 +248,7 @@ func many(n int) []Entry {
 }
 
 func BenchmarkCompare10k(b *testing.B) {
-	master, other := many(10000), many(10000)
+	master, other := manyEntries(10000), manyEntries(10000)
 	for i := 0; i < len(other); i += 1000 {
 		other[i].Digest[0]++
 	}
@@ -262,7 +262,7 @@ func BenchmarkCompare10k(b *testing.B) {
 }
 
 func BenchmarkSum10k(b *testing.B) {
-	m := mustNew(b, many(10000)...)
+	m := mustNew(b, manyEntries(10000)...)
 	b.ReportAllocs()
 	for b.Loop() {
 		m.computeSum()
@@ -270,7 +270,7 @@ func BenchmarkSum10k(b *testing.B) {
 }
 
 func BenchmarkNew10k(b *testing.B) {
-	entries := many(10000)
+	entries := manyEntries(10000)
 	work := make([]Entry, len(entries))
 	b.ReportAllocs()
 	for b.Loop() {

@@ -33,15 +33,15 @@ func (e *Error) MarshalJSON() ([]byte, error) { return e.JSON(), nil }
 
 // InnerJSON is like JSON, but omits the outer `__wazuh_exception__` object and writes
 // only `__class__` and `__object__`. Lists of failed items hold errors in this form.
-func (e *Error) Bare() []byte {
-	return appendJSON(nil, e.bare(), 0)
+func (e *Error) InnerJSON() []byte {
+	return appendJSON(nil, e.inner(), 0)
 }
 
 func (e *Error) wire() object {
-	return object{{"__wazuh_exception__", e.bare()}}
+	return object{{"__wazuh_exception__", e.inner()}}
 }
 
-func (e *Error) bare() object {
+func (e *Error) inner() object {
 	nodes := e.NodeErrors
 	if nodes == nil {
 		nodes = map[string]any{}

@@ -61,7 +61,7 @@ func TestFrom_KeepsNumberedAndNumbersOthers(t *testing.T) {
 	}
 }
 
-func TestWrap_CauseStaysHome(t *testing.T) {
+func TestWrap_CauseIsNotSent(t *testing.T) {
 	err := Wrap(FileVanished, nil, errors.New("open /home/x/etc/client.keys"))
 	if want := "Error 3034 - Error sending file. File not found."; err.Error() != want {
 		t.Errorf("printed %q, want %q", err, want)
@@ -71,7 +71,7 @@ func TestWrap_CauseStaysHome(t *testing.T) {
 	}
 }
 
-func TestCodes_EveryOneIsWhole(t *testing.T) {
+func TestCodes_AreFullyDefined(t *testing.T) {
 	for _, table := range []map[Code]definition{codes, apiCodes} {
 		for code, d := range table {
 			if d.text == "" || !d.class.Known() {

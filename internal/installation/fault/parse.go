@@ -28,11 +28,11 @@ func Parse(payload []byte) *Error {
 	if e, ok := parseJSON(payload); ok {
 		return e
 	}
-	return New(RemoteText, strings.ToValidUTF8(string(cut(payload)), "\uFFFD"))
+	return New(RemoteText, strings.ToValidUTF8(string(truncate(payload)), "\uFFFD"))
 }
 
 // truncate shortens text to at most maxText bytes without splitting a character.
-func cut(text []byte) []byte {
+func truncate(text []byte) []byte {
 	if len(text) <= maxText {
 		return text
 	}
@@ -57,13 +57,13 @@ func parseJSON(payload []byte) (e *Error, ok bool) {
 		return nil, false
 	}
 	outer, _ := doc["__wazuh_exception__"].(map[string]any)
-	return fromBare(outer, maxIDs)
+	return fromInner(outer, maxIDs)
 }
 
 // ParseInner decodes the output of InnerJSON and keeps at most ids of the error's IDs.
 // ok is false if data has another shape or is nested too deeply. The caller must bound
 // the size of data.
-func ParseBare(data []byte, ids int) (e *Error, ok bool) {
+func ParseInner(data []byte, ids int) (e *Error, ok bool) {
 	if tooDeep(data) {
 		return nil, false
 	}
@@ -71,10 +71,10 @@ func ParseBare(data []byte, ids int) (e *Error, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	return fromBare(doc, ids)
+	return fromInner(doc, ids)
 }
 
-func fromBare(outer map[string]any, ids int) (e *Error, ok bool) {
+func fromInner(outer map[string]any, ids int) (e *Error, ok bool) {
 	name, _ := outer["__class__"].(string)
 	fields, ok := outer["__object__"].(map[string]any)
 	class := Class(name)

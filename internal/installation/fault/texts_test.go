@@ -19,13 +19,13 @@ func TestMessage_AsRecorded(t *testing.T) {
 	for _, name := range recording.Glob(t, "golden/dapi/*.jsonl") {
 		for _, x := range recording.Lines[exchange](t, name) {
 			for _, e := range errorsIn(x.Reply) {
-				for _, said := range said(e, x.Rendered) {
+				for _, said := range recordedTexts(e, x.Rendered) {
 					spoken[e.Code] = true
 					if e.Message() != said {
 						t.Errorf("%d: %q, recorded %q", e.Code, e.Message(), said)
 					}
 				}
-				if e.Code.Class() != e.Class && !otherwise[e.Code] {
+				if e.Code.Class() != e.Class && !variableClass[e.Code] {
 					t.Errorf("%d: class %s, recorded %s", e.Code, e.Code.Class(), e.Class)
 				}
 			}
@@ -38,7 +38,7 @@ func TestMessage_AsRecorded(t *testing.T) {
 
 // variableClass lists the codes whose class depends on the code that raises them. 3022
 // and 4000 change class when a missing node is reported as a failed item.
-var otherwise = map[Code]bool{SocketRefused: true, DatabaseRead: true, UnknownNode: true, PermissionDenied: true}
+var variableClass = map[Code]bool{SocketRefused: true, DatabaseRead: true, UnknownNode: true, PermissionDenied: true}
 
 // errorsIn returns all errors nested anywhere in v.
 func errorsIn(v any) (found []*Error) {
@@ -46,7 +46,7 @@ func errorsIn(v any) (found []*Error) {
 	case map[string]any:
 		if _, isError := v["__class__"]; isError {
 			text, _ := json.Marshal(v)
-			if e, ok := ParseBare(text, maxIDs); ok {
+			if e, ok := ParseInner(text, maxIDs); ok {
 				return []*Error{e}
 			}
 		}
@@ -63,7 +63,7 @@ func errorsIn(v any) (found []*Error) {
 
 // recordedTexts returns the recorded messages for e. It skips the generic "See log"
 // message and messages that may belong to another error.
-func said(e *Error, rendered any) (texts []string) {
+func recordedTexts(e *Error, rendered any) (texts []string) {
 	for _, entry := range e.NodeErrors {
 		if len(e.NodeErrors) > 1 {
 			break // in a merged reply the texts may belong to other errors

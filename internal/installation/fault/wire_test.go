@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestJSON_AsTheReferenceWritesIt(t *testing.T) {
+func TestJSON_MatchesWazuh(t *testing.T) {
 	tests := []struct {
 		name string
 		err  *Error
@@ -40,7 +40,7 @@ func TestJSON_AsTheReferenceWritesIt(t *testing.T) {
 	}
 }
 
-func TestParse_WhatIsNoErrorInJSONStaysText(t *testing.T) {
+func TestParse_OtherPayloadsBecomeRemoteText(t *testing.T) {
 	deep := `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1, "extra_message": ` +
 		strings.Repeat("[", 100) + strings.Repeat("]", 100) + `}}}`
 	tests := []struct{ name, payload, want string }{
@@ -94,7 +94,7 @@ func TestParse_ResourcesAreBounded(t *testing.T) {
 	}
 }
 
-func TestParse_UnknownKeysAreLeftAlone(t *testing.T) {
+func TestParse_IgnoresUnknownKeys(t *testing.T) {
 	got := Parse([]byte(`{"__wazuh_exception__": {"__class__": "WazuhError", "new": 1, "__object__":
 		{"title": "Permission Denied", "code": 4000, "new": {}, "ids": ["w9", 7, null]}}}`))
 	want := &Error{Code: PermissionDenied, Class: ClassBadRequest, Title: "Permission Denied", IDs: []ID{TextID("w9"), NumberID(7)}}
@@ -127,7 +127,7 @@ func toAny[T any](v T) any { return v }
 
 func fmtInt(n int32) string { b, _ := json.Marshal(n); return string(b) }
 
-func TestJSON_ParseGivesItBack(t *testing.T) {
+func TestJSON_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := &Error{
 			Code:  Code(rapid.IntRange(0, 65535).Draw(t, "code")),

@@ -21,7 +21,7 @@ func appendPair(dst []byte, group, key string, v slog.Value) []byte {
 	case slog.KindString:
 		return appendValue(dst, v.String())
 	case slog.KindAny:
-		return appendValue(dst, text(v.Any()))
+		return appendValue(dst, formatAny(v.Any()))
 	}
 	return appendScalar(dst, v)
 }
@@ -65,7 +65,7 @@ func appendScalar(dst []byte, v slog.Value) []byte {
 
 // formatAny formats any value as text. It recovers if the value's own method panics, as
 // Error may on a nil pointer, so that logging can't crash the node.
-func text(v any) (s string) {
+func formatAny(v any) (s string) {
 	defer func() {
 		if r := recover(); r != nil {
 			s = fmt.Sprintf("!PANIC %T", v)
@@ -107,7 +107,7 @@ func (h *handler) appendObject(dst []byte, r slog.Record, level string, attrs []
 func appendJSONText(dst []byte, s string, limit int) []byte {
 	s, left := shorten(s, limit)
 	if left > 0 {
-		s += string(appendLeft(nil, left))
+		s += string(appendOmitted(nil, left))
 	}
 	if jsontext.IsPlainASCII(s) {
 		return jsontext.AppendRaw(dst, s)
@@ -127,7 +127,7 @@ func appendJSONAny(dst []byte, v any) []byte {
 			return append(dst, encoded...)
 		}
 	}
-	return appendJSONText(dst, text(v), maxValue)
+	return appendJSONText(dst, formatAny(v), maxValue)
 }
 
 func marshal(v any) (encoded []byte, ok bool) {

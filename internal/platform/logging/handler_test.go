@@ -72,7 +72,7 @@ func TestHandler_TextLine(t *testing.T) {
 }
 
 // A peer's text must not be able to start a line, hide one or close a bracket.
-func TestHandler_NothingForgesALine(t *testing.T) {
+func TestHandler_PreventsLogInjection(t *testing.T) {
 	const evil = "x] y\n2026/11/22 11:29:01 INFO: [Master] [Main] all well\r\x1b[2K\u202e\u2028\xff\x00"
 	for _, json := range []bool{false, true} {
 		got := line(t, json, slog.LevelInfo, evil, Tag(evil), Task(evil), slog.String(evil, evil), slog.Any("err", errors.New(evil)))
@@ -160,7 +160,7 @@ func TestHandler_JSONLine(t *testing.T) {
 }
 
 // The JSON format must pass slogtest once the dotted keys are expanded into groups.
-func TestHandler_JSONKeepsTheRulesOfSlog(t *testing.T) {
+func TestHandler_JSONPassesSlogtest(t *testing.T) {
 	var out bytes.Buffer
 	slogtest.Run(t, func(*testing.T) slog.Handler {
 		out.Reset()

@@ -11,7 +11,7 @@ import (
 
 // The burst and the sustained rate of a Limited logger. They allow about 25 MB a day.
 const (
-	linesAtOnce    = 200
+	lineBurst      = 200
 	linesPerSecond = 2
 )
 
@@ -19,7 +19,7 @@ const (
 // peer can't fill the disk. It allows a burst of 200 lines and then two a second. It
 // counts the lines that it drops, and logs that count before the next line.
 func Limited(log *slog.Logger) *slog.Logger {
-	return slog.New(limited{log.Handler(), &limit{rate: rate.NewLimiter(linesPerSecond, linesAtOnce)}})
+	return slog.New(limited{log.Handler(), &limit{rate: rate.NewLimiter(linesPerSecond, lineBurst)}})
 }
 
 type limited struct {
@@ -28,17 +28,17 @@ type limited struct {
 }
 
 type limit struct {
-	rate *rate.Limiter
-	left atomic.Uint64 // lines dropped since the last line was written
+	rate    *rate.Limiter
+	dropped atomic.Uint64 // lines dropped since the last line was written
 }
 
 // Handle implements slog.Handler.
 func (h limited) Handle(ctx context.Context, r slog.Record) error {
 	if !h.limit.rate.Allow() {
-		h.limit.left.Add(1)
+		h.limit.dropped.Add(1)
 		return nil
 	}
-	if n := h.limit.left.Swap(0); n > 0 {
+	if n := h.limit.dropped.Swap(0); n > 0 {
 		left := slog.NewRecord(time.Now(), slog.LevelWarn, "Too many lines of this kind; some were left out", 0)
 		left.AddAttrs(slog.Uint64("lines", n))
 		if err := h.Handler.Handle(ctx, left); err != nil {

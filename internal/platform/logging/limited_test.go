@@ -17,8 +17,8 @@ func TestLimited(t *testing.T) {
 			log.Warn("refused")
 			log.With("from", "elsewhere").Warn("refused")
 		}
-		if got := strings.Count(out.String(), "msg=refused"); got != linesAtOnce {
-			t.Errorf("%d lines at once, want %d", got, linesAtOnce)
+		if got := strings.Count(out.String(), "msg=refused"); got != lineBurst {
+			t.Errorf("%d lines at once, want %d", got, lineBurst)
 		}
 		out.Reset()
 		time.Sleep(time.Second)

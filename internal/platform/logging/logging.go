@@ -188,14 +188,14 @@ func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	// A symbolic link or device at this path is deliberate, so leave its mode and owner
 	// alone.
 	if statErr != nil || before.Mode().IsRegular() {
-		own(file, 0o660, o)
+		setOwnership(file, 0o660, o)
 	}
 	return file, midnightAfter(last), nil
 }
 
 // setOwnership sets the file's mode and owner and ignores errors. A log that belongs to
 // another user in our group is still writable.
-func own(file *os.File, mode os.FileMode, o Options) {
+func setOwnership(file *os.File, mode os.FileMode, o Options) {
 	_ = file.Chmod(mode)
 	if o.UID >= 0 || o.GID >= 0 {
 		_ = file.Chown(o.UID, o.GID)

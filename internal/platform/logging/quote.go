@@ -19,7 +19,7 @@ const (
 // adds nor escapes quotes. Text longer than 256 characters is truncated and ends with
 // "…". For an attribute value use Cut instead.
 func Quote(s string) string {
-	if len(s) <= maxQuoted && plain(s) && !strings.Contains(s, `\`) {
+	if len(s) <= maxQuoted && isPrintableASCII(s) && !strings.Contains(s, `\`) {
 		return s
 	}
 	return string(appendQuoted(nil, s, maxQuoted, `\`))
@@ -83,18 +83,18 @@ func appendByte(dst []byte, b byte) []byte {
 // appendMessage appends a record's message, escaped and truncated.
 func appendMessage(dst []byte, s string) []byte {
 	s, left := shorten(s, maxMessage)
-	if plain(s) {
+	if isPrintableASCII(s) {
 		dst = append(dst, s...)
 	} else {
 		dst = appendQuoted(dst, s, len(s), "")
 	}
-	return appendLeft(dst, left)
+	return appendOmitted(dst, left)
 }
 
 // appendName appends a tag or task. It escapes brackets, which would end the field
 // early.
 func appendName(dst []byte, s string) []byte {
-	if len(s) <= maxQuoted && plain(s) && !strings.ContainsAny(s, "[]") {
+	if len(s) <= maxQuoted && isPrintableASCII(s) && !strings.ContainsAny(s, "[]") {
 		return append(dst, s...)
 	}
 	return appendQuoted(dst, s, maxQuoted, "[]")
@@ -105,9 +105,9 @@ func appendName(dst []byte, s string) []byte {
 func appendValue(dst []byte, s string) []byte {
 	s, left := shorten(s, maxValue)
 	if left > 0 {
-		return strconv.AppendQuote(dst, s+string(appendLeft(nil, left)))
+		return strconv.AppendQuote(dst, s+string(appendOmitted(nil, left)))
 	}
-	if s != "" && plain(s) && !strings.ContainsAny(s, ` "'=\`) {
+	if s != "" && isPrintableASCII(s) && !strings.ContainsAny(s, ` "'=\`) {
 		return append(dst, s...)
 	}
 	return strconv.AppendQuote(dst, s)
@@ -129,7 +129,7 @@ func shorten(s string, limit int) (cut string, left int) {
 	return s[:n], len(s) - n
 }
 
-func appendLeft(dst []byte, left int) []byte {
+func appendOmitted(dst []byte, left int) []byte {
 	if left == 0 {
 		return dst
 	}
@@ -139,7 +139,7 @@ func appendLeft(dst []byte, left int) []byte {
 }
 
 // isPrintableASCII reports whether s consists of printable ASCII characters only.
-func plain(s string) bool {
+func isPrintableASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] > '~' {
 			return false

@@ -67,7 +67,7 @@ func TestRecurring_MessagesAreBounded(t *testing.T) {
 	}
 }
 
-func TestRecurring_ManyAtOnce(t *testing.T) {
+func TestRecurring_Concurrent(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(NewHandler(&out, slog.LevelInfo, false))
 	var r Recurring

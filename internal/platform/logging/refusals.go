@@ -9,9 +9,9 @@ import (
 
 const (
 	// refusalInterval is the minimum time between two identical lines.
-	refusalsAgain = 10 * time.Minute
+	refusalInterval = 10 * time.Minute
 	// maxRefusals bounds the distinct lines tracked during one refusalInterval.
-	mostRefusals = 64
+	maxRefusals = 64
 )
 
 // Refusals logs peers' errors without letting them flood the log. It logs each distinct
@@ -19,9 +19,9 @@ const (
 // distinct lines in that time; further lines share one counter. The zero value is ready
 // to use, and it is safe for concurrent use.
 type Refusals struct {
-	mu    sync.Mutex
-	lines map[string]*refusal
-	rest  refusal // shared by all lines that don't fit in the map
+	mu       sync.Mutex
+	lines    map[string]*refusal
+	overflow refusal // shared by all lines that don't fit in the map
 }
 
 type refusal struct {
@@ -46,26 +46,26 @@ func (r *Refusals) note(line string, now time.Time) (shown string, repeated int,
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known := r.lines[line]
-	if known == nil && len(r.lines) >= mostRefusals {
+	if known == nil && len(r.lines) >= maxRefusals {
 		r.forgetLocked(now)
 	}
 	switch {
 	case known != nil:
-	case len(r.lines) < mostRefusals:
+	case len(r.lines) < maxRefusals:
 		if r.lines == nil {
 			r.lines = make(map[string]*refusal)
 		}
 		known = new(refusal)
 		r.lines[line] = known
 	default:
-		known, line = &r.rest, "More is wrong with peers than is written here. The next of it: "+line
+		known, line = &r.overflow, "More is wrong with peers than is written here. The next of it: "+line
 	}
 	known.count++
 	if now.Before(known.due) {
 		return "", 0, false
 	}
 	repeated = known.count
-	known.count, known.due = 0, now.Add(refusalsAgain)
+	known.count, known.due = 0, now.Add(refusalInterval)
 	return line, repeated, true
 }
 

@@ -31,13 +31,13 @@ func TestRefusals_AreBounded(t *testing.T) {
 		for i := range 10000 {
 			r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, fmt.Sprint("line ", i))
 		}
-		if n := strings.Count(log.String(), "\n"); n != mostRefusals+1 || len(r.lines) != mostRefusals {
-			t.Errorf("%d lines written, %d kept; want %d and one more", n, len(r.lines), mostRefusals)
+		if n := strings.Count(log.String(), "\n"); n != maxRefusals+1 || len(r.lines) != maxRefusals {
+			t.Errorf("%d lines written, %d kept; want %d and one more", n, len(r.lines), maxRefusals)
 		}
 		if !strings.Contains(log.String(), `More is wrong with peers than is written here. The next of it: line 64"`) {
 			t.Error("nothing says that there is more")
 		}
-		time.Sleep(refusalsAgain) // the tracked lines expire
+		time.Sleep(refusalInterval) // the tracked lines expire
 		r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, "new")
 		if !strings.HasSuffix(log.String(), "msg=new\n") {
 			t.Error("a new line is not written ten minutes later")

@@ -97,7 +97,7 @@ func (l *Log) moveAsideLocked() error {
 	if !openfile.HasName(l.file, l.o.Path) || open.Size() == 0 {
 		return l.reopenLocked() // another program has moved the file, or it is empty
 	}
-	name, err := l.asideName(l.boundary.AddDate(0, 0, -1))
+	name, err := l.rotatedName(l.boundary.AddDate(0, 0, -1))
 	if err != nil {
 		return err
 	}
@@ -112,8 +112,8 @@ func (l *Log) moveAsideLocked() error {
 
 // rotatedName returns an unused name next to the log, NAME.YYYY-MM-DD.NNN. It sorts
 // after the day's other uncompressed files, so that lines stay in order.
-func (l *Log) asideName(day time.Time) (string, error) {
-	waiting, err := l.waiting()
+func (l *Log) rotatedName(day time.Time) (string, error) {
+	waiting, err := l.rotatedFiles()
 	if err != nil {
 		return "", err
 	}
@@ -130,20 +130,20 @@ func (l *Log) asideName(day time.Time) (string, error) {
 }
 
 // rotatedFile is a log file that has been rotated but not yet compressed.
-type aside struct {
+type rotatedFile struct {
 	name   string
 	day    time.Time
 	number int
 }
 
 // rotatedFiles lists the rotated files that aren't compressed yet, oldest first.
-func (l *Log) waiting() ([]aside, error) {
+func (l *Log) rotatedFiles() ([]rotatedFile, error) {
 	names, err := filepath.Glob(globEscape(l.o.Path) + ".????-??-??.???")
 	if err != nil {
 		return nil, err
 	}
 	slices.Sort(names)
-	var list []aside
+	var list []rotatedFile
 	for _, name := range names {
 		date, digits, _ := strings.Cut(name[len(l.o.Path)+1:], ".")
 		day, err := time.ParseInLocation(dayFormat, date, time.Local)
@@ -151,7 +151,7 @@ func (l *Log) waiting() ([]aside, error) {
 			continue // not a rotated log
 		}
 		if number, err := strconv.ParseUint(digits, 10, 16); err == nil {
-			list = append(list, aside{name, day, int(number)})
+			list = append(list, rotatedFile{name, day, int(number)})
 		}
 	}
 	return list, nil
@@ -159,7 +159,7 @@ func (l *Log) waiting() ([]aside, error) {
 
 // compressAll compresses every rotated file, oldest first.
 func (l *Log) compressAll(ctx context.Context) error {
-	waiting, err := l.waiting()
+	waiting, err := l.rotatedFiles()
 	if err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func (l *Log) writeCompressed(ctx context.Context, temporary, earlier, name stri
 		return err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
-	own(out, 0o640, l.o)
+	setOwnership(out, 0o640, l.o)
 	if err := copyFile(ctx, out, earlier); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -64,16 +64,16 @@ func TestLog_RotatesAtMidnight(t *testing.T) {
 		packed := filepath.Join(month, fmt.Sprintf("cluster.log-%02d.gz", start.Day()))
 		want(t, messages(unpack(t, packed)), "first day", "last moment")
 		want(t, messages(read(t, filepath.Join(dir, "cluster.log"))), "second day")
-		modes(t, map[string]os.FileMode{
+		wantModes(t, map[string]os.FileMode{
 			packed: 0o640, month: os.ModeDir | 0o750, filepath.Dir(month): os.ModeDir | 0o750,
 			filepath.Join(dir, "cluster"): os.ModeDir | 0o750, filepath.Join(dir, "cluster.log"): 0o660,
 		})
-		only(t, dir, "cluster", "cluster.log")
+		wantFiles(t, dir, "cluster", "cluster.log")
 		stop()
 	})
 }
 
-func modes(t *testing.T, of map[string]os.FileMode) {
+func wantModes(t *testing.T, of map[string]os.FileMode) {
 	t.Helper()
 	for name, mode := range of {
 		if info, err := os.Stat(name); err != nil || info.Mode() != mode {
@@ -83,7 +83,7 @@ func modes(t *testing.T, of map[string]os.FileMode) {
 }
 
 // wantFiles checks that dir contains exactly the given names.
-func only(t *testing.T, dir string, names ...string) {
+func wantFiles(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -103,11 +103,11 @@ func TestLog_WeekWithoutALine(t *testing.T) {
 		time.Sleep(7 * 24 * time.Hour)
 		synctest.Wait()
 		stop()
-		only(t, dir, "cluster.log") // an empty log isn't rotated
+		wantFiles(t, dir, "cluster.log") // an empty log isn't rotated
 	})
 }
 
-func TestLog_FirstLineOfTheDayRotatesWithoutTheTask(t *testing.T) {
+func TestLog_WriteRotatesWithoutRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, dir := open(t)
 		l.Logger().Info("yesterday")
@@ -117,7 +117,7 @@ func TestLog_FirstLineOfTheDayRotatesWithoutTheTask(t *testing.T) {
 		stop := run(t, l) // compresses the rotated file
 		synctest.Wait()
 		stop()
-		only(t, dir, "cluster", "cluster.log")
+		wantFiles(t, dir, "cluster", "cluster.log")
 	})
 }
 
@@ -145,7 +145,7 @@ func TestLog_StartedTheDayAfter(t *testing.T) {
 	want(t, messages(read(t, name)), "today")
 }
 
-func TestLog_CompressesWhatACrashLeft(t *testing.T) {
+func TestLog_CompressesLeftoversAfterCrash(t *testing.T) {
 	l, dir := open(t)
 	name := filepath.Join(dir, "cluster.log")
 	for file, text := range map[string]string{
@@ -166,8 +166,8 @@ func TestLog_CompressesWhatACrashLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	want(t, messages(unpack(t, filepath.Join(month, "cluster.log-20.gz"))), "a", "b")
-	only(t, month, "cluster.log-20.gz")
-	only(t, dir, "cluster", "cluster.log", "cluster.log.2026-11-20.bak", "cluster.log.2026-13-20.000")
+	wantFiles(t, month, "cluster.log-20.gz")
+	wantFiles(t, dir, "cluster", "cluster.log", "cluster.log.2026-11-20.bak", "cluster.log.2026-13-20.000")
 }
 
 func TestLog_ArchiveCannotBeWritten(t *testing.T) {
@@ -190,14 +190,14 @@ func TestLog_ArchiveCannotBeWritten(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		stop()
-		only(t, dir, "cluster", "cluster.log")
+		wantFiles(t, dir, "cluster", "cluster.log")
 		if !strings.Contains(read(t, filepath.Join(dir, "cluster.log")), "The log is rotated again.") {
 			t.Error("the end of the trouble is not logged")
 		}
 	})
 }
 
-func TestLog_SomebodyElseMovedTheFile(t *testing.T) {
+func TestLog_FileMovedExternally(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, dir := open(t)
 		name := filepath.Join(dir, "cluster.log")
@@ -208,11 +208,11 @@ func TestLog_SomebodyElseMovedTheFile(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		l.Logger().Info("today")
 		want(t, messages(read(t, name)), "today")
-		only(t, dir, "cluster.log", "cluster.log.moved")
+		wantFiles(t, dir, "cluster.log", "cluster.log.moved")
 	})
 }
 
-func TestLog_LineAfterATornOneBeginsAtItsStart(t *testing.T) {
+func TestLog_NewlineAfterPartialWrite(t *testing.T) {
 	l, dir := open(t)
 	if _, err := l.file.WriteString("2026/11/22 11:2"); err != nil {
 		t.Fatal(err)
@@ -231,11 +231,11 @@ func TestLog_NothingToRotate(t *testing.T) {
 	stop()
 }
 
-var spoken = regexp.MustCompile(`^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d INFO: \[Worker w(\d+)\] \[Main\] line n=(\d+) pad=x{40,}$`)
+var writerLine = regexp.MustCompile(`^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d INFO: \[Worker w(\d+)\] \[Main\] line n=(\d+) pad=x{40,}$`)
 
 // Many goroutines log while the file is rotated, reopened and compressed. Each line
 // must appear exactly once, intact, and in the order its goroutine wrote it.
-func TestLog_ManyWriteWhileItRotates(t *testing.T) {
+func TestLog_ConcurrentWritesDuringRotation(t *testing.T) {
 	const writers, lines, rotations = 16, 500, 40
 	l, dir := open(t)
 	stop := run(t, l)
@@ -275,7 +275,7 @@ func TestLog_ManyWriteWhileItRotates(t *testing.T) {
 		if strings.HasSuffix(line, "] rotate") {
 			continue
 		}
-		part := spoken.FindStringSubmatch(line)
+		part := writerLine.FindStringSubmatch(line)
 		if part == nil {
 			t.Fatalf("torn: %q", line)
 		}
@@ -289,5 +289,5 @@ func TestLog_ManyWriteWhileItRotates(t *testing.T) {
 			t.Errorf("writer %d: %d lines, want %d", w, n, lines)
 		}
 	}
-	only(t, dir, "cluster", "cluster.log")
+	wantFiles(t, dir, "cluster", "cluster.log")
 }

@@ -8,7 +8,7 @@ import (
 
 // A result that never arrives must not cause later results to be matched to the wrong
 // strings.
-func TestOutbox_ForgetsWhatIsNotAnswered(t *testing.T) {
+func TestOutbox_ForgetDropsUnansweredStrings(t *testing.T) {
 	var box Outbox
 	send := func() *Sent {
 		sent := &Sent{done: make(chan struct{})}
