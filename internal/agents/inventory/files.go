@@ -200,7 +200,7 @@ func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 	}()
 	if old != nil && old.db != nil {
 		if err := old.db.Close(); err != nil {
-			s.o.Log.Warn("database of a removed agent closed with an error", "agent", id.String(), "error", err)
+			s.o.Log.Warn("Closing the database of a removed agent failed", "agent", id.String(), "error", err)
 		}
 	}
 	err = os.Remove(s.path(id))
@@ -213,7 +213,7 @@ func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
 		return Removed
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		s.o.Log.Warn("database of a removed agent stays", "agent", id.String(), "error", err)
+		s.o.Log.Warn("Can't delete the database of a removed agent; remove it by hand", "agent", id.String(), "error", err)
 	}
 	return CannotDelete
 }

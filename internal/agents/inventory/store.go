@@ -237,6 +237,6 @@ func (s *Store) closeHandle(h *handle) {
 		return
 	}
 	if err := h.db.Close(); err != nil {
-		s.o.Log.Warn("database of an agent closed with an error", "error", err)
+		s.o.Log.Warn("Closing the database of an agent failed", "error", err)
 	}
 }

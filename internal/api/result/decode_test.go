@@ -135,10 +135,10 @@ func TestDecode_Bounds(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			if _, err := Decode([]byte(tc.fits), tc.limits); err != nil {
-				t.Errorf("what fits: %v", err)
+				t.Errorf("input within the limit: %v", err)
 			}
 			if _, err := Decode([]byte(tc.tooMuch), tc.limits); err == nil || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("what is too much: %v", err)
+				t.Errorf("input beyond the limit: %v", err)
 			}
 		})
 	}

@@ -32,7 +32,7 @@ func TestMerge_Items(t *testing.T) {
 	}{
 		{"texts of numbers", Affected{}, itemsOf(`"001"`, `"010"`), itemsOf(`"002"`, `"100"`), itemsOf(`"001"`, `"002"`, `"010"`, `"100"`)},
 		{"numbers, cut to whole ones", Affected{}, itemsOf(`1.9`, `3`), itemsOf(`1`, `2e0`), itemsOf(`1.9`, `1`, `2e0`, `3`)},
-		{"truth values", Affected{}, itemsOf(`true`), itemsOf(`false`), itemsOf(`false`, `true`)},
+		{"booleans", Affected{}, itemsOf(`true`), itemsOf(`false`), itemsOf(`false`, `true`)},
 		{"beyond 64 bits", Affected{}, itemsOf(`100000000000000000001`), itemsOf(`100000000000000000000`), itemsOf(`100000000000000000000`, `100000000000000000001`)},
 		{"as texts", Affected{SortCasting: []string{"str"}}, itemsOf(`"10"`, `"9"`), itemsOf(`"11"`), itemsOf(`"10"`, `"11"`, `"9"`)},
 		{"as fractions", Affected{SortCasting: []string{"float"}}, itemsOf(`"1.5"`), itemsOf(`1.25`), itemsOf(`1.25`, `"1.5"`)},
@@ -48,7 +48,7 @@ func TestMerge_Items(t *testing.T) {
 			itemsOf(`{"a": 1, "b": "y"}`, `{"a": 1, "b": "x"}`, `{"a": 2, "b": "z"}`)},
 		{"the shortest list counts", Affected{SortFields: []string{"a", "b"}}, itemsOf(`{"a": 1, "b": 9}`), itemsOf(`{"a": 1, "b": 1}`),
 			itemsOf(`{"a": 1, "b": 9}`, `{"a": 1, "b": 1}`)},
-		{"by nothing", Affected{SortAscending: []bool{}}, itemsOf(`9`, `{}`), itemsOf(`1`), itemsOf(`9`, `{}`, `1`)},
+		{"no sort fields", Affected{SortAscending: []bool{}}, itemsOf(`9`, `{}`), itemsOf(`1`), itemsOf(`9`, `{}`, `1`)},
 		{"equal ones, a's first", Affected{}, itemsOf(`"1"`, `"01"`), itemsOf(`1`), itemsOf(`"1"`, `"01"`, `1`)},
 		{"one side empty, nothing is compared", Affected{}, nil, itemsOf(`{}`, `[]`), itemsOf(`{}`, `[]`)},
 	}
@@ -94,12 +94,12 @@ func TestMerge_Extra(t *testing.T) {
 	tests := []struct{ name, a, b, want string }{
 		{"missing ones are taken", `{"x": 1}`, `{"y": [2]}`, `{"x": 1, "y": [2]}`},
 		{"numbers are added", `{"x": 1, "y": 1.5, "z": 9007199254740993}`, `{"x": 2, "y": 1, "z": 1}`, `{"x": 3, "y": 2.5, "z": 9007199254740994}`},
-		{"a sum without form stays", `{"x": 1e308}`, `{"x": 1e308}`, `{"x": 1e308}`},
+		{"an overflowing sum keeps a", `{"x": 1e308}`, `{"x": 1e308}`, `{"x": 1e308}`},
 		{"lists, each element once", `{"x": [1, {"a": 1, "b": 2}]}`, `{"x": [2, {"b": 2, "a": 1}, 1]}`, `{"x": [1, {"a": 1, "b": 2}, 2]}`},
 		{"objects inside", `{"x": {"y": {"n": 1}}}`, `{"x": {"y": {"n": 2, "m": 1}, "z": null}}`, `{"x": {"y": {"n": 3, "m": 1}, "z": null}}`},
 		{"texts", `{"x": "a", "y": "same"}`, `{"x": "b", "y": "same"}`, `{"x": "a|b", "y": "same"}`},
 		{"the time span asked for", `{"older_than": "7d"}`, `{"older_than": "1d"}`, `{"older_than": "7d"}`},
-		{"null gives way", `{"x": null, "y": 1}`, `{"x": 1, "y": null}`, `{"x": 1, "y": 1}`},
+		{"null loses", `{"x": null, "y": 1}`, `{"x": 1, "y": null}`, `{"x": 1, "y": 1}`},
 		{"different kinds", `{"x": "1", "y": true}`, `{"x": 1, "y": false}`, `{"x": "1", "y": true}`},
 		{"twice in b", `{}`, `{"x": 1, "x": 2}`, `{"x": 2}`},
 	}
@@ -135,8 +135,8 @@ func TestMerge_Plain(t *testing.T) {
 	}{
 		{"members", plain(`{"n": 1, "t": "x"}`), plain(`{"n": 2, "t": "y"}`), `{"n": 3, "t": "x|y"}`},
 		{"first of the priority", plain(`{"t": "OK"}`, "KO", "OK"), plain(`{"t": "KO"}`), `{"t": "KO"}`},
-		{"a has it", plain(`{"t": "KO"}`, "KO", "OK"), plain(`{"t": "OK"}`), `{"t": "KO"}`},
-		{"neither is in it", plain(`{"t": "x"}`, "KO"), plain(`{"t": "y"}`), `{"t": "x|y"}`},
+		{"a has the higher priority", plain(`{"t": "KO"}`, "KO", "OK"), plain(`{"t": "OK"}`), `{"t": "KO"}`},
+		{"neither has a priority", plain(`{"t": "x"}`, "KO"), plain(`{"t": "y"}`), `{"t": "x|y"}`},
 		{"inside", plain(`{"d": {"t": "OK"}}`, "KO"), plain(`{"d": {"t": "KO"}}`), `{"d": {"t": "KO"}}`},
 		{"no body", plain(""), plain(`{"n": 1}`), `{"n": 1}`},
 	}

@@ -182,7 +182,7 @@ func TestBlame(t *testing.T) {
 				t.Error(diff)
 			}
 			if strings.Contains(string(got.JSON()), "secret") {
-				t.Errorf("tells too much: %s", got.JSON())
+				t.Errorf("leaks the cause: %s", got.JSON())
 			}
 			if !errors.Is(got, tc.err) {
 				t.Error("the cause is lost")

@@ -348,7 +348,7 @@ func TestWorker_InvalidStrings(t *testing.T) {
 			{cmdChanges, `{"payload": {}}`, "syn_w_g_err error while trying to load JSON: ", "Error 3036"},
 			{cmdChanges, string(chunks.Encode(setCommand, payload, [][]byte{[]byte("x"), []byte(`[{"data":[{"id":1,"groups":["a"]}]}]`), []byte(`[{}]`)})),
 				`syn_w_g_e {"updated_chunks": 1, "error_messages": ["Expecting a list: char 0", "the chunk has no 'data'"], `, "There were 2 chunks with errors"},
-			{cmdChanges, string(chunks.Encode("global sql DELETE FROM agent", payload, nil)), `syn_w_g_e {"updated_chunks": 0, `, "The peer names another database command than ours"},
+			{cmdChanges, string(chunks.Encode("global sql DELETE FROM agent", payload, nil)), `syn_w_g_e {"updated_chunks": 0, `, "The peer sent an unexpected database command"},
 		} {
 			if err := sendMessage(t, master, c.command, c.text); err != nil {
 				t.Error(err)

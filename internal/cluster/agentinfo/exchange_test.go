@@ -222,7 +222,7 @@ func TestHostile_Row19_InvalidStrings(t *testing.T) {
 			{"", "syn_m_a_err error while trying to access string under task_id b'999'.", "Error 3035 - String couldn't be found"},
 			{"nonsense", "syn_m_a_err error while trying to load JSON: ", "Error 3036 - JSON couldn't be loaded"},
 			{`{"payload": {}}`, "syn_m_a_err error while trying to load JSON: the object has no 'chunks'", "Error 3036"},
-			{`{"chunks": []}`, `syn_m_a_e {"updated_chunks": 0, "error_messages": [], "time_spent": 0`, "The peer names another database command than ours"},
+			{`{"chunks": []}`, `syn_m_a_e {"updated_chunks": 0, "error_messages": [], "time_spent": 0`, "The peer sent an unexpected database command"},
 			{`{"set_data_command": "global sql DELETE FROM agent", "chunks": ["[]"]}`, `syn_m_a_e {"updated_chunks": 1, `, "global sql DELETE FROM agent"},
 			{`{"set_data_command": "global sync-agent-info-set", "chunks": ["x", "[]"]}`, `syn_m_a_e {"updated_chunks": 1, "error_messages": ["Error 2003`, `Wazuh-db response for chunk 1/2 was not \"ok\"`},
 		} {
@@ -365,7 +365,7 @@ func TestWorker_NoResult(t *testing.T) {
 		if src.left() != 3 {
 			t.Errorf("%d agents are still to be sent", src.left())
 		}
-		worker.Log.Want(t, "Error synchronizing agent info: no result came in time (3m0s)")
+		worker.Log.Want(t, "Error synchronizing agent info: timed out waiting for the result (3m0s)")
 		pairtest.Quiet(5 * time.Minute)
 	})
 }

@@ -11,7 +11,7 @@ func Failure(r Result, err error, n int) error {
 	case len(r.Errors) > 0:
 		return errors.New(r.Errors[0])
 	case !r.All(n):
-		return errors.New("not all of it was stored")
+		return errors.New("not all chunks were stored")
 	}
 	return nil
 }

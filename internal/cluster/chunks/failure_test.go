@@ -14,7 +14,7 @@ func TestFailure(t *testing.T) {
 	}{
 		{Result{}, errors.New("disk full"), "disk full"},
 		{Result{Chunks: 1, Errors: []string{"bad row", "another"}}, nil, "bad row"},
-		{Result{Chunks: 1}, nil, "not all of it was stored"},
+		{Result{Chunks: 1}, nil, "not all chunks were stored"},
 		{Result{Chunks: 2}, nil, "<nil>"},
 	} {
 		if got := fmt.Sprint(Failure(c.result, c.err, 2)); got != c.want {

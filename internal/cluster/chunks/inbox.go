@@ -15,7 +15,7 @@ import (
 )
 
 // ErrBusy is returned when a peer sends a string while the Inbox is full.
-var ErrBusy = errors.New("too many strings wait already")
+var ErrBusy = errors.New("too many strings are queued")
 
 // Kind describes how to process the strings of one exchange.
 type Kind struct {
@@ -166,7 +166,7 @@ func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Resul
 		return nil, r, fail(fault.NotJSON, "error while trying to load JSON: %v", err)
 	}
 	if str.Command != j.kind.Command {
-		log.Warn("The peer names another database command than ours, which is the one that counts.", "theirs", logging.Cut(str.Command))
+		log.Warn("The peer sent an unexpected database command; using ours instead.", "theirs", logging.Cut(str.Command))
 	}
 	r, err = j.kind.Store(ctx, log, str.Chunks)
 	if err != nil {
@@ -177,7 +177,7 @@ func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Resul
 
 func sendReport(ctx context.Context, s *session.Session, log *slog.Logger, command string, payload []byte) {
 	if _, err := s.Request(ctx, command, payload); err != nil && ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
-		log.Debug("The report was not taken", "command", command, "error", logging.Cut(err.Error()))
+		log.Debug("The peer didn't accept our result", "command", command, "error", logging.Cut(err.Error()))
 	}
 }
 

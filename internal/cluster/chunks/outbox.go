@@ -15,9 +15,9 @@ import (
 
 var (
 	// ErrNoResult is returned when the peer reports no result in time.
-	ErrNoResult = errors.New("no result came in time")
+	ErrNoResult = errors.New("timed out waiting for the result")
 	// ErrIncomplete is returned when the peer has not stored all chunks.
-	ErrIncomplete = errors.New("not all chunks are stored")
+	ErrIncomplete = errors.New("the peer didn't store all chunks")
 )
 
 // PeerError is the peer's report that it couldn't process a string at all.
@@ -151,7 +151,7 @@ func (o *Outbox) HandleFailed(_ context.Context, s *session.Session, payload []b
 func (o *Outbox) settle(s *session.Session, r Result, err error) {
 	sent := o.take(func(t *Sent) bool { return r.String == "" || t.id == r.String })
 	if sent == nil {
-		s.Log().Debug("A result came for a string that waits for none.", "command", o.Command)
+		s.Log().Debug("Ignoring a result that matches no pending string.", "command", o.Command)
 		return
 	}
 	o.mu.Lock()

@@ -71,7 +71,7 @@ func TestWriteJSON_ReportsTheWritersError(t *testing.T) {
 	broken := errors.New("disk full")
 	w := iotest.TruncateWriter(io.Discard, 0)
 	if err := mustNew(t, manyEntries(1000)...).WriteJSON(w); err != nil {
-		t.Errorf("a writer that swallows: %v", err)
+		t.Errorf("discarding writer: %v", err)
 	}
 	if err := mustNew(t, manyEntries(1000)...).WriteJSON(failing{broken}); !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
@@ -95,15 +95,15 @@ func TestRead(t *testing.T) {
 		want       []Entry
 	}{
 		{"nothing", ` { } `, nil},
-		{"the least", `{"a":{"cluster_item_key":"k/","hash":"` + h + `"}}`, []Entry{one}},
+		{"minimal entry", `{"a":{"cluster_item_key":"k/","hash":"` + h + `"}}`, []Entry{one}},
 		{"merged with its keys", `{"a":{"mod_time":1,"cluster_item_key":"k/","merged":true,"merge_type":"TYPE","merge_name":"/x","hash":"` + h + `"}}`,
 			with(func(e *Entry) { e.Merged, e.ModTime = true, 1 })},
 		{"unknown keys of every kind", `{"a":{"x":[1,[],{}, {"y":null}],"z":"\u00e4\n","t":true,"f":false,"n":-1.5e+3,"cluster_item_key":"k/","hash":"` + h + `"}}`, []Entry{one}},
 		{"escapes", `{"\u00e4\/\ud83D\uDc22\t":{"cluster_item_key":"\u006b/","hash":"` + h + `"}}`,
 			with(func(e *Entry) { e.Path = "ä/\U0001f422\t" })},
 		{"raw UTF-8", `{"ä🐢":{"cluster_item_key":"k/","hash":"` + h + `"}}`, with(func(e *Entry) { e.Path = "ä🐢" })},
-		{"a name the original could not write", `{"x\udcff":{"cluster_item_key":"k/","hash":"` + h + `"},"a":{"cluster_item_key":"k/","hash":"` + h + `"}}`, []Entry{one}},
-		{"a half pair before an escape", `{"x\ud83d\n":{"cluster_item_key":"k/","hash":"` + h + `"}}`, nil},
+		{"a file name that isn't UTF-8", `{"x\udcff":{"cluster_item_key":"k/","hash":"` + h + `"},"a":{"cluster_item_key":"k/","hash":"` + h + `"}}`, []Entry{one}},
+		{"unpaired surrogate before an escape", `{"x\ud83d\n":{"cluster_item_key":"k/","hash":"` + h + `"}}`, nil},
 		{"unsorted", `{"b":{"cluster_item_key":"k/","hash":"` + h + `"},"a":{"cluster_item_key":"k/","hash":"` + h + `"}}`,
 			[]Entry{one, {Path: "b", ItemKey: "k/", Digest: one.Digest, Size: SizeUnknown}}},
 		{"an empty path", `{"":{"cluster_item_key":"k/","hash":"` + h + `"}}`, with(func(e *Entry) { e.Path = "" })},
@@ -128,37 +128,37 @@ func TestRead_Refuses(t *testing.T) {
 	ok := `"cluster_item_key":"k/","hash":"` + h + `"`
 	deep := strings.Repeat("[", 40) + strings.Repeat("]", 40)
 	for name, text := range map[string]string{
-		"no text":                    ``,
-		"an array":                   `[]`,
-		"null":                       `null`,
-		"cut off":                    `{"a":{` + ok,
-		"cut off in a string":        `{"a`,
-		"something behind":           `{} {}`,
-		"a path twice":               `{"a":{` + ok + `},"a":{` + ok + `}}`,
-		"a key twice":                `{"a":{` + ok + `,"hash":"` + h + `"}}`,
-		"no hash":                    `{"a":{"cluster_item_key":"k/"}}`,
-		"no key":                     `{"a":{"hash":"` + h + `"}}`,
-		"entry is text":              `{"a":"x"}`,
-		"entry is null":              `{"a":null}`,
-		"hash is a number":           `{"a":{"cluster_item_key":"k/","hash":1}}`,
-		"hash too short":             `{"a":{"cluster_item_key":"k/","hash":"` + h[2:] + `"}}`,
-		"hash in capitals":           `{"a":{"cluster_item_key":"k/","hash":"` + strings.ToUpper(h) + `"}}`,
-		"mod_time is text":           `{"a":{"mod_time":"1",` + ok + `}}`,
-		"mod_time is infinite":       `{"a":{"mod_time":Infinity,` + ok + `}}`,
-		"mod_time out of range":      `{"a":{"mod_time":1e999,` + ok + `}}`,
-		"mod_time without end":       `{"a":{"mod_time":1.,` + ok + `}}`,
-		"mod_time with leading zero": `{"a":{"mod_time":01,` + ok + `}}`,
-		"mod_time of many digits":    `{"a":{"mod_time":` + strings.Repeat("1", 600) + `,` + ok + `}}`,
-		"merged is a number":         `{"a":{"merged":0,` + ok + `}}`,
-		"merged is nearly true":      `{"a":{"merged":trux,` + ok + `}}`,
-		"half a pair as the key":     `{"a":{"cluster_item_key":"\ud800","hash":"` + h + `"}}`,
-		"a comma too many":           `{"a":{` + ok + `},}`,
-		"no colon":                   `{"a" {` + ok + `}}`,
-		"a raw line feed":            "{\"a\n\":{" + ok + `}}`,
-		"invalid UTF-8":              "{\"a\xff\":{" + ok + `}}`,
-		"an unknown escape":          `{"a\x":{` + ok + `}}`,
-		"a bad unicode escape":       `{"a\u12g4":{` + ok + `}}`,
-		"an unknown value too deep":  `{"a":{"x":` + deep + `,` + ok + `}}`,
+		"no text":                       ``,
+		"an array":                      `[]`,
+		"null":                          `null`,
+		"cut off":                       `{"a":{` + ok,
+		"cut off in a string":           `{"a`,
+		"trailing data":                 `{} {}`,
+		"a path twice":                  `{"a":{` + ok + `},"a":{` + ok + `}}`,
+		"a key twice":                   `{"a":{` + ok + `,"hash":"` + h + `"}}`,
+		"no hash":                       `{"a":{"cluster_item_key":"k/"}}`,
+		"no key":                        `{"a":{"hash":"` + h + `"}}`,
+		"entry is text":                 `{"a":"x"}`,
+		"entry is null":                 `{"a":null}`,
+		"hash is a number":              `{"a":{"cluster_item_key":"k/","hash":1}}`,
+		"hash too short":                `{"a":{"cluster_item_key":"k/","hash":"` + h[2:] + `"}}`,
+		"hash in capitals":              `{"a":{"cluster_item_key":"k/","hash":"` + strings.ToUpper(h) + `"}}`,
+		"mod_time is text":              `{"a":{"mod_time":"1",` + ok + `}}`,
+		"mod_time is infinite":          `{"a":{"mod_time":Infinity,` + ok + `}}`,
+		"mod_time out of range":         `{"a":{"mod_time":1e999,` + ok + `}}`,
+		"mod_time without end":          `{"a":{"mod_time":1.,` + ok + `}}`,
+		"mod_time with leading zero":    `{"a":{"mod_time":01,` + ok + `}}`,
+		"mod_time of many digits":       `{"a":{"mod_time":` + strings.Repeat("1", 600) + `,` + ok + `}}`,
+		"merged is a number":            `{"a":{"merged":0,` + ok + `}}`,
+		"merged is nearly true":         `{"a":{"merged":trux,` + ok + `}}`,
+		"unpaired surrogate as the key": `{"a":{"cluster_item_key":"\ud800","hash":"` + h + `"}}`,
+		"a comma too many":              `{"a":{` + ok + `},}`,
+		"no colon":                      `{"a" {` + ok + `}}`,
+		"a raw line feed":               "{\"a\n\":{" + ok + `}}`,
+		"invalid UTF-8":                 "{\"a\xff\":{" + ok + `}}`,
+		"an unknown escape":             `{"a\x":{` + ok + `}}`,
+		"a bad unicode escape":          `{"a\u12g4":{` + ok + `}}`,
+		"an unknown value too deep":     `{"a":{"x":` + deep + `,` + ok + `}}`,
 	} {
 		for kind, r := range map[string]io.Reader{"whole": strings.NewReader(text), "byte by byte": iotest.OneByteReader(strings.NewReader(text))} {
 			if m, err := Read(r, Limits{}); !errors.Is(err, ErrMetadata) || m != nil {

@@ -51,7 +51,7 @@ func TestManifest_Lookup(t *testing.T) {
 		t.Errorf("b: %v %v", e, ok)
 	}
 	if _, ok := m.Lookup("etc/rules/c"); ok {
-		t.Error("found what is not there")
+		t.Error("found a missing path")
 	}
 }
 
@@ -209,10 +209,10 @@ func TestDifference_SpareKeepsUnreadableFiles(t *testing.T) {
 	}{
 		{"nothing unreadable", nil, nil, "a dir/b dir2/c e"},
 		{"a file", []string{"etc/rules/e", "etc/rules/a"}, nil, "dir/b dir2/c"},
-		{"a directory, not its name's beginning", nil, []string{"etc/rules/dir"}, "a dir2/c e"},
+		{"a directory, not a name prefix", nil, []string{"etc/rules/dir"}, "a dir2/c e"},
 		{"a directory written with a slash", nil, []string{"etc/rules/dir/"}, "a dir2/c e"},
 		{"the whole item", nil, []string{"etc/rules/"}, ""},
-		{"a directory that is no file", nil, []string{"etc/rules/a"}, "a dir/b dir2/c e"},
+		{"a file listed as a directory", nil, []string{"etc/rules/a"}, "a dir/b dir2/c e"},
 		{"elsewhere", []string{"etc/lists/a"}, []string{"etc/lists"}, "a dir/b dir2/c e"},
 	}
 	for _, c := range cases {

@@ -124,9 +124,9 @@ func nameReason(name string) string {
 	case name == "" || name == ".":
 		return "not clean"
 	case name == "..":
-		return "leads upwards"
+		return "contains a .. component"
 	case len(name) > MaxName:
-		return "a name in it is too long"
+		return "a component is too long"
 	}
 	plain := true
 	for i := 0; i < len(name); i++ {
@@ -142,7 +142,7 @@ func nameReason(name string) string {
 		return "not valid UTF-8"
 	}
 	if strings.IndexFunc(name, unicode.IsControl) >= 0 {
-		return "holds a control character"
+		return "contains a control character"
 	}
 	return ""
 }

@@ -67,7 +67,7 @@ func TestWrap_CauseIsNotSent(t *testing.T) {
 		t.Errorf("printed %q, want %q", err, want)
 	}
 	if got := Parse(err.JSON()); got.Err != nil || got.Extra != nil {
-		t.Errorf("the cause travelled: %+v", got)
+		t.Errorf("the cause was sent: %+v", got)
 	}
 }
 
@@ -94,6 +94,6 @@ func TestCodes_OfTheUpgradeModule(t *testing.T) {
 		}
 	}
 	if Code(1900).Text() != "Code 1900" {
-		t.Error("the numbers of the module do not end")
+		t.Error("1900 is treated as an upgrade error")
 	}
 }

@@ -53,7 +53,7 @@ func TestParse_OtherPayloadsBecomeRemoteText(t *testing.T) {
 			`{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": "1"}}}`},
 		{"code out of range", `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": -1}}}`,
 			`{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": -1}}}`},
-		{"more behind it", `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1}}} x`,
+		{"trailing data", `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1}}} x`,
 			`{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1}}} x`},
 		{"object is a list", `{"__wazuh_exception__": []}`, `{"__wazuh_exception__": []}`},
 		{"broken", `{"__wazuh_exception__": `, `{"__wazuh_exception__": `},

@@ -41,7 +41,7 @@ func TestHandler_TextLine(t *testing.T) {
 		attrs []slog.Attr
 		want  string
 	}{
-		{"as people search it", slog.LevelInfo, "Finished in 0.008s.", []slog.Attr{Tag("Worker w1"), Task("Integrity check")},
+		{"Wazuh's format", slog.LevelInfo, "Finished in 0.008s.", []slog.Attr{Tag("Worker w1"), Task("Integrity check")},
 			"INFO: [Worker w1] [Integrity check] Finished in 0.008s."},
 		{"no tag, no task", slog.LevelError, "Could not.", nil, "ERROR: [Cluster] [Main] Could not."},
 		{"levels between", slog.LevelWarn + 1, "m", nil, "WARNING: [Cluster] [Main] m"},

@@ -39,7 +39,7 @@ func (h limited) Handle(ctx context.Context, r slog.Record) error {
 		return nil
 	}
 	if n := h.limit.dropped.Swap(0); n > 0 {
-		left := slog.NewRecord(time.Now(), slog.LevelWarn, "Too many lines of this kind; some were left out", 0)
+		left := slog.NewRecord(time.Now(), slog.LevelWarn, "Too many log lines of this kind; some were dropped", 0)
 		left.AddAttrs(slog.Uint64("lines", n))
 		if err := h.Handler.Handle(ctx, left); err != nil {
 			return err

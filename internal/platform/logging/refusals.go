@@ -58,7 +58,7 @@ func (r *Refusals) note(line string, now time.Time) (shown string, repeated int,
 		known = new(refusal)
 		r.lines[line] = known
 	default:
-		known, line = &r.overflow, "More is wrong with peers than is written here. The next of it: "+line
+		known, line = &r.overflow, "Too many different peer errors to log them all. One of them: "+line
 	}
 	known.count++
 	if now.Before(known.due) {

@@ -34,8 +34,8 @@ func TestRefusals_AreBounded(t *testing.T) {
 		if n := strings.Count(log.String(), "\n"); n != maxRefusals+1 || len(r.lines) != maxRefusals {
 			t.Errorf("%d lines written, %d kept; want %d and one more", n, len(r.lines), maxRefusals)
 		}
-		if !strings.Contains(log.String(), `More is wrong with peers than is written here. The next of it: line 64"`) {
-			t.Error("nothing says that there is more")
+		if !strings.Contains(log.String(), `Too many different peer errors to log them all. One of them: line 64"`) {
+			t.Error("the overflow line is missing")
 		}
 		time.Sleep(refusalInterval) // the tracked lines expire
 		r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, "new")

@@ -55,7 +55,7 @@ func (l *Log) Run(ctx context.Context) error {
 func (l *Log) report(trouble *Recurring, err error) {
 	switch {
 	case err == nil:
-		trouble.Recovered(l.logger, "The log is rotated again.")
+		trouble.Recovered(l.logger, "Log rotation works again.")
 	case !errors.Is(err, context.Canceled):
 		trouble.Fail(l.logger, slog.LevelError, "Error rotating the log.", slog.Any("err", err))
 	}

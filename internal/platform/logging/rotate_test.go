@@ -182,7 +182,7 @@ func TestLog_ArchiveCannotBeWritten(t *testing.T) {
 		synctest.Wait()
 		text := read(t, filepath.Join(dir, "cluster.log"))
 		if n := strings.Count(text, "Error rotating the log."); n != 1 {
-			t.Errorf("the trouble is logged %d times, want once", n)
+			t.Errorf("the failure is logged %d times, want once", n)
 		}
 		if err := os.Remove(filepath.Join(dir, "cluster")); err != nil {
 			t.Fatal(err)
@@ -191,8 +191,8 @@ func TestLog_ArchiveCannotBeWritten(t *testing.T) {
 		synctest.Wait()
 		stop()
 		wantFiles(t, dir, "cluster", "cluster.log")
-		if !strings.Contains(read(t, filepath.Join(dir, "cluster.log")), "The log is rotated again.") {
-			t.Error("the end of the trouble is not logged")
+		if !strings.Contains(read(t, filepath.Join(dir, "cluster.log")), "Log rotation works again.") {
+			t.Error("the recovery is not logged")
 		}
 	})
 }
