@@ -14,14 +14,14 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// component is a part of an installation that tells its active configuration.
+// component is a part of a Wazuh installation that can report its active configuration.
 type component struct {
 	name   string
 	socket string
-	json   bool // the daemon takes requests in JSON, else in text
+	json   bool // true if the daemon takes JSON requests, false if it takes plain text
 }
 
-// components are sorted by name: error 1101 lists them.
+// components must stay sorted by name, because error 1101 lists them in this order.
 var components = []component{
 	{"agent", analysisSock, true},
 	{"agentless", sockets + "agentless", false},
@@ -40,9 +40,9 @@ var components = []component{
 }
 
 const (
-	passwordFile = "etc/authd.pass" //nolint:gosec // where it is, not what it is
+	passwordFile = "etc/authd.pass" //nolint:gosec // a path, not a password
 	mostPassword = 4096
-	mostName     = 256 // of a configuration
+	mostName     = 256 // bytes in the name of a configuration section
 )
 
 type activeArgs struct {
@@ -65,7 +65,7 @@ func (a *API) activeConf(ctx context.Context, c *dapi.Call, args activeArgs) (re
 	})
 }
 
-// findComponent finds the part that a request names. Errors:
+// findComponent returns the component that a request names. Errors:
 // fault.StatsParameters, UnknownComponent, ConfigUnknown.
 func findComponent(args activeArgs) (component, error) {
 	if args.Component == "" || args.Config == "" {
@@ -89,8 +89,9 @@ func unknownConfig(code fault.Code, args activeArgs) error {
 	return fault.New(code, args.Component+":"+args.Config)
 }
 
-// active asks a daemon of this node for its configuration. Errors of the user:
-// those of findComponent, fault.SocketRefused, ComponentSilent, ConfigUnknown.
+// queryActiveConfig asks a local daemon for its active configuration. Errors caused by
+// the request: fault.SocketRefused, ComponentSilent, ConfigUnknown and the errors of
+// findComponent.
 func (a *API) active(ctx context.Context, args activeArgs) (result.Object, error) {
 	part, err := findComponent(args)
 	if err != nil {
@@ -114,7 +115,7 @@ func (a *API) active(ctx context.Context, args activeArgs) (result.Object, error
 	return a.fromText(args, answer)
 }
 
-// absent is the error of a component whose daemon is not there.
+// notConfigured returns the error for a component whose socket does not exist.
 func absent(component string) *fault.Error {
 	return &fault.Error{
 		Code: fault.SocketRefused, Class: fault.ClassBadRequest,
@@ -144,7 +145,7 @@ func (a *API) fromText(args activeArgs, answer []byte) (result.Object, error) {
 	return a.withPassword(rest)
 }
 
-// noConfig is the code of what a daemon says where it has no configuration.
+// configErrorCode maps a daemon's error reply to "getconfig" to an API error code.
 func noConfig(says string) fault.Code {
 	if strings.Contains(says, "No such file or directory") || strings.Contains(says, "Cannot send request") {
 		return fault.ComponentSilent
@@ -152,8 +153,8 @@ func noConfig(says string) fault.Code {
 	return fault.ConfigUnknown
 }
 
-// withPassword reads a configuration and adds the password of registration to
-// that of the daemon that uses it, as the original does.
+// withPassword decodes a configuration. If it belongs to wazuh-authd and enables
+// passwords, withPassword adds the enrolment password, as Wazuh does.
 func (a *API) withPassword(data []byte) (result.Object, error) {
 	conf, err := readConfig(data)
 	if err != nil {
@@ -163,17 +164,18 @@ func (a *API) withPassword(data []byte) (result.Object, error) {
 		UsePassword string `json:"use_password"`
 	}
 	if err := json.Unmarshal(conf.Get("auth"), &auth); err != nil || auth.UsePassword != "yes" {
-		return conf, nil //nolint:nilerr // what is no section of that daemon needs no password
+		return conf, nil //nolint:nilerr // no valid auth section, so no password
 	}
 	saved, readErr := readFile(a.path(passwordFile), mostPassword)
 	password, err := textfile.FirstLine(saved)
 	if readErr != nil || err != nil {
-		return conf, nil //nolint:nilerr // without the file there is none to show
+		return conf, nil //nolint:nilerr // no password file, so nothing to add
 	}
 	return conf, conf.Set("authd.pass", password)
 }
 
-// readConfig reads the object that a configuration is.
+// decodeObject decodes a JSON object in a daemon's reply. It returns errBadReply if
+// data is not an object.
 func readConfig(data []byte) (result.Object, error) {
 	conf, err := result.ReadObject(data, result.Limits{Bytes: mostAnswer})
 	if err != nil {
@@ -187,7 +189,7 @@ type agentConfigArgs struct {
 	activeArgs
 }
 
-// agentConfig asks an agent for its active configuration.
+// agentConfig implements get_agent_config: it returns an agent's active configuration.
 func (a *API) agentConfig(ctx context.Context, c *dapi.Call, args agentConfigArgs) (result.Result, error) {
 	named := args.Agents
 	if len(named) == 0 {
@@ -214,7 +216,8 @@ func (a *API) agentConfig(ctx context.Context, c *dapi.Call, args agentConfigArg
 	return result.NewPlain(map[string]result.Object{"data": append(result.Object{}, conf...)})
 }
 
-// activeOf asks an agent through the daemon that agents are connected to.
+// queryAgentConfig asks an agent for its active configuration through wazuh-remoted.
+// Agent 0 is the manager, whose daemons are asked directly.
 func (a *API) activeOf(ctx context.Context, id agent.ID, args activeArgs) (result.Object, error) {
 	if id == 0 {
 		return a.active(ctx, args)

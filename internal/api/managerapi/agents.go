@@ -19,47 +19,47 @@ import (
 
 const (
 	agentRead  = "agent:read"
-	agentsOnce = 300 // agents of one question to the database, whose answers have 64 KiB
+	agentsOnce = 300 // keeps a reply within the database's limit of 64 KiB
 )
 
-// state is what there is to know of an agent here.
+// agentState holds the columns of the agent database that this package needs.
 type state struct {
 	id      agent.ID
 	status  string
-	version string // "Wazuh v4.7.5", empty where it never connected
+	version string // e.g. "Wazuh v4.7.5"; empty if the agent never connected
 }
 
-// atLeast tells whether the agent has the version, or a later one.
+// atLeast reports whether the agent runs the given version or a later one.
 func (s state) atLeast(major, minor, patch int64) bool {
 	own, ok := dotted.Version(s.version)
 	return ok && own.Compare(dotted.Number{major, minor, patch}) >= 0
 }
 
-// scope is which agents a request is about.
+// scope holds the agents of a request, split into found, unknown and denied.
 type scope struct {
 	found  []state
 	absent []string
 	denied []string
 }
 
-// missed takes down what was named and is not there.
+// failUnknown records the requested agents that don't exist as failed items.
 func (s *scope) missed(r *result.Affected) {
 	if len(s.absent) > 0 {
 		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(s.absent...)...)
 	}
 }
 
-// refused takes down what was named and is not for the user. It comes when all
-// else is taken down (docs/dapi.md §4).
+// failDenied records the requested agents that the user may not read as failed items.
+// Call it last: Wazuh lists this failure after all others (docs/dapi.md §4).
 func (s *scope) refused(r *result.Affected) {
 	if len(s.denied) > 0 {
 		r.Fail(rbac.Denied(agentID, s.denied...), fault.TextIDs(s.denied...)...)
 	}
 }
 
-// agentsNamed looks up the agents that the user named and may read, or all that
-// he may read for nil. The error is that of a user who may read none that he
-// named, or of the database.
+// resolveAgents looks up the named agents that the user may read, or all readable
+// agents if named is nil. It fails if the user may read none of the named agents or if
+// the database query fails.
 func (a *API) agentsNamed(ctx context.Context, c *dapi.Call, named []string) (scope, error) {
 	verdict, err := c.Permissions.Filter(rbac.Query{
 		Action: agentRead, Type: agentID, Named: named,
@@ -76,7 +76,7 @@ func (a *API) agentsNamed(ctx context.Context, c *dapi.Call, named []string) (sc
 	return s, a.lookUp(ctx, &s, verdict.Allowed)
 }
 
-// lookUp finds agents by their ids, in the order of these.
+// lookUp queries the agents with the given IDs and adds them to s in the given order.
 func (a *API) lookUp(ctx context.Context, s *scope, named []string) error {
 	for part := range slices.Chunk(named, agentsOnce) {
 		known := map[string]state{}
@@ -107,7 +107,8 @@ type agentRow struct {
 	Version string   `json:"version"`
 }
 
-// idList writes the ids of a statement; what is no id finds no agent.
+// idList formats IDs for an SQL IN clause. It skips strings that are not canonical
+// agent IDs.
 func idList(texts []string) string {
 	numbers := make([]string, 0, len(texts))
 	for _, text := range texts {
@@ -118,7 +119,7 @@ func idList(texts []string) string {
 	return strings.Join(numbers, ",")
 }
 
-// members lists the agents of a group, of any group for "*".
+// members returns the IDs of the agents in a group. The group "*" matches every group.
 func (a *API) members(ctx context.Context, group string) ([]string, error) {
 	if group == "*" {
 		return a.ids(ctx, "SELECT DISTINCT id_agent AS id FROM belongs WHERE id_agent > %d")
@@ -129,13 +130,14 @@ func (a *API) members(ctx context.Context, group string) ([]string, error) {
 	return a.ids(ctx, "SELECT id_agent AS id FROM belongs WHERE id_group IN (SELECT id FROM `group` WHERE name = '"+group+"') AND id_agent > %d")
 }
 
-// groupName tells whether a text can be a group's name, and so stand in a
-// statement.
+// validGroupName reports whether text is a valid group name and therefore safe to put
+// into SQL.
 func groupName(text string) bool {
 	return text != "" && len(text) <= 255 && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") == ""
 }
 
-// ids lists the ids that a statement finds, a part at a time.
+// ids returns the IDs that statement selects, fetching them page by page. statement
+// must end in a condition with one %d, which receives the last ID of the previous page.
 func (a *API) ids(ctx context.Context, statement string) (list []string, err error) {
 	const once = 2000
 	for after := int64(-1); ; {
@@ -153,8 +155,8 @@ func (a *API) ids(ctx context.Context, statement string) (list []string, err err
 	}
 }
 
-// sql asks the agent database. Errors: fault.DatabaseUnreachable,
-// DatabaseRefused, DatabaseNotJSON.
+// sql runs a statement on the agent database and decodes the rows. Errors:
+// fault.DatabaseUnreachable, DatabaseRefused, DatabaseNotJSON.
 func sql[Row any](ctx context.Context, a *API, statement string) (rows []Row, err error) {
 	answer, err := a.ask(ctx, databaseSock, []byte("global sql "+statement))
 	switch {

@@ -66,8 +66,7 @@ func TestAgentVersion(t *testing.T) {
 	}
 }
 
-// The agents of a request reach the daemons a few at a time, and one item is made
-// of the answers.
+// The daemon is queried in batches of agents, and its replies are merged into one item.
 func TestDaemonStatsOfAgents(t *testing.T) {
 	h := newHouse(t)
 	var rows, named []string
@@ -101,7 +100,7 @@ func TestDaemonStatsOfAgents(t *testing.T) {
 	}
 }
 
-// What was refused is told behind all else that failed.
+// Permission failures are listed after all other failures.
 func TestAgentStats_Refused(t *testing.T) {
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "agent:read": {"agent:id:001": "deny"}}`))
 	if err != nil {

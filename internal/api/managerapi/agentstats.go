@@ -22,7 +22,8 @@ type componentArgs struct {
 	Component string   `json:"component" required:"true"`
 }
 
-// componentStats asks agents for what one of their parts has counted.
+// componentStats implements get_agents_component_stats_json: it asks each agent for the
+// statistics of one component.
 func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentArgs) (result.Result, error) {
 	if args.Component != agentPart && args.Component != "logcollector" {
 		return nil, &dapi.ArgumentError{Function: moduleStats + ".get_agents_component_stats_json", Reason: "no such component"}
@@ -54,7 +55,7 @@ func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentAr
 	return r, nil
 }
 
-// stateOf asks one agent.
+// queryComponentStats asks one agent for the statistics of a component.
 func (a *API) stateOf(ctx context.Context, is state, component string) (result.Object, error) {
 	internal := func(code fault.Code, extra any) error {
 		return &fault.Error{Code: code, Class: fault.ClassInternal, Extra: extra}
@@ -80,8 +81,8 @@ func (a *API) stateOf(ctx context.Context, is state, component string) (result.O
 	return readComponent(answer)
 }
 
-// readComponent reads the answer of an agent: JSON, or a word and why there is
-// none.
+// parseComponentStats parses an agent's reply, which is either JSON or a status word
+// followed by an error message.
 func readComponent(answer []byte) (result.Object, error) {
 	var v struct {
 		Data json.RawMessage `json:"data"`

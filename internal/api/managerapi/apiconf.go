@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// apiConf tells the settings of this node's API.
+// apiConf implements get_api_config: it returns the settings of this node's API.
 func (a *API) apiConf(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
 	r := &result.Affected{
 		SortCasting: []string{"str"},
@@ -46,8 +46,8 @@ func (a *API) apiSettings() (config.APIConf, error) {
 	return conf, nil
 }
 
-// mayUpload says whether a configuration may take the place of the one before, by
-// the settings of the API. Errors: fault.RemoteCommand, ProtectedSection,
+// checkUpload checks a new ossec.conf (roots) against the upload restrictions in
+// api.yaml. before is the current file. Errors: fault.RemoteCommand, ProtectedSection,
 // HigherVersions.
 func (a *API) mayUpload(before []byte, roots []*ossecxml.Element) error {
 	conf, err := a.apiSettings()
@@ -99,7 +99,8 @@ func higherVersions(section *ossecxml.Element) bool {
 	return false
 }
 
-// eventLimits are what a configuration says of events a second.
+// eventLimits returns the content of each events-per-second limit (global > limits >
+// eps), without white space.
 func eventLimits(roots []*ossecxml.Element) (list []string) {
 	for _, section := range sectionsOf(roots) {
 		for _, limits := range section.Children {

@@ -62,7 +62,7 @@ func TestActiveConf(t *testing.T) {
 	}
 }
 
-// Names of configurations cannot become more than one word of what is asked.
+// A section name cannot inject additional words into the request to the daemon.
 func TestActiveConf_Names(t *testing.T) {
 	h := newHouse(t)
 	h.serve(sockets+"mail", always(`ok {}`))
@@ -80,7 +80,8 @@ func TestActiveConf_Names(t *testing.T) {
 	}
 }
 
-// A dead socket, and a daemon that does not answer.
+// A socket without a listener, a daemon that never replies and an expired request each
+// produce an error.
 func TestAsk_Silent(t *testing.T) {
 	h := newHouse(t)
 	h.dead(comSocket)
@@ -106,7 +107,7 @@ func TestAsk_Silent(t *testing.T) {
 	}
 }
 
-// dead leaves a socket that nobody listens at.
+// staleSocket creates a socket file that no process listens on.
 func (h *house) dead(socket string) {
 	h.t.Helper()
 	h.serve(socket, always("ok"))
@@ -138,7 +139,7 @@ func TestRestart(t *testing.T) {
 	if string(buf[:n]) != want {
 		t.Errorf("sent %s, want %s", buf[:n], want)
 	}
-	if err := queue.Close(); err != nil { // the socket stays
+	if err := queue.Close(); err != nil { // the socket file remains
 		t.Fatal(err)
 	}
 	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != fault.ExecQueueRefused {
@@ -146,7 +147,7 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// Whoever waits for the lock of the queue gives up with the request.
+// A restart that waits for the queue's lock fails when its request times out.
 func TestRestart_Locked(t *testing.T) {
 	h := newHouse(t)
 	h.queue()

@@ -13,14 +13,14 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// mostConf bounds a configuration, read or written.
+// maxConfBytes limits the size of ossec.conf, for both reading and writing.
 const mostConf = 16 << 20
 
 type confArgs struct {
 	Section  string `json:"section"`
 	Field    string `json:"field"`
 	Raw      bool   `json:"raw"`
-	Distinct bool   `json:"distinct"` // of the ruleset's folders each one once
+	Distinct bool   `json:"distinct"` // remove duplicates from the ruleset's directory lists
 }
 
 func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.Result, error) {
@@ -50,8 +50,7 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 	return r2, err
 }
 
-// confText reads the configuration as it is now. The error is
-// fault.UnknownComponent.
+// confText reads ossec.conf from disk. It fails with fault.UnknownComponent.
 func (a *API) confText() ([]byte, error) {
 	text, err := readFile(a.path(config.ConfPath), mostConf)
 	if err != nil {
@@ -60,8 +59,8 @@ func (a *API) confText() ([]byte, error) {
 	return text, nil
 }
 
-// confItem converts a configuration, or what is asked for of it. Errors:
-// fault.UnknownComponent, InvalidSection, SectionAbsent, InvalidField.
+// confItem converts ossec.conf, or the requested section or field of it, to JSON.
+// Errors: fault.UnknownComponent, InvalidSection, SectionAbsent, InvalidField.
 func confItem(text []byte, args confArgs) (json.RawMessage, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: mostConf})
 	if err != nil {
@@ -93,7 +92,8 @@ func confItem(text []byte, args confArgs) (json.RawMessage, error) {
 	return result.Object{{Name: args.Section, Value: section}}.JSON(), nil
 }
 
-// confField reduces a section, or each of a list of them, to one field.
+// confField reduces a section to one field. If section is an array, it reduces each
+// element.
 func confField(section json.RawMessage, field string) (json.RawMessage, error) {
 	one := func(data json.RawMessage) (result.Object, error) {
 		o, err := result.ReadObject(data, result.Limits{})
@@ -125,7 +125,7 @@ func confField(section json.RawMessage, field string) (json.RawMessage, error) {
 	return json.Marshal(reduced)
 }
 
-// distinctValues takes what a list has again out of it.
+// distinctValues removes duplicates from the array in the given field of section.
 func distinctValues(section json.RawMessage, field string) (json.RawMessage, error) {
 	o, err := result.ReadObject(section, result.Limits{})
 	if err != nil {

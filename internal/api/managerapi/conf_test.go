@@ -126,7 +126,7 @@ func TestUpdateConf_Refused(t *testing.T) {
 	}
 }
 
-// What is not found valid, or of what nobody can tell, is taken back.
+// An update is rolled back if validation fails or gives no usable result.
 func TestUpdateConf_RolledBack(t *testing.T) {
 	for answer, code := range map[string]fault.Code{
 		`{"error": 1, "message": "x: ERROR: (1): bad"}`: fault.ValidationFound,
@@ -155,7 +155,7 @@ func TestUpdateConf_RolledBack(t *testing.T) {
 	}
 }
 
-// A home without the daemons of an installation checks for itself.
+// Without wazuh-execd, the node validates the configuration itself.
 func TestUpdateConf_Pure(t *testing.T) {
 	h := newHouse(t)
 	h.pure()
@@ -176,7 +176,7 @@ func TestUpdateConf_Pure(t *testing.T) {
 	}
 }
 
-// pure takes away what only an installation has.
+// uninstallExecutor removes the executable of wazuh-execd.
 func (h *house) pure() {
 	h.t.Helper()
 	if err := os.Remove(filepath.Join(h.dir, "bin", executorDaemon)); err != nil {
@@ -223,7 +223,8 @@ func TestPermissions(t *testing.T) {
 	}
 }
 
-// With the cluster off answers speak of the manager, and other permissions count.
+// With the cluster disabled, replies name the node "manager" and the manager:*
+// permissions apply.
 func TestAlone(t *testing.T) {
 	h := newHouse(t)
 	h.build(Config{Alone: true})

@@ -15,15 +15,14 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// daemonNames are all daemons of an installation, in the order in which their
-// states are told.
+// daemonNames lists all Wazuh daemons in the order in which get_status reports them.
 var daemonNames = []string{
 	"wazuh-agentlessd", "wazuh-analysisd", "wazuh-authd", "wazuh-csyslogd", "wazuh-dbd", "wazuh-monitord",
 	"wazuh-execd", "wazuh-integratord", "wazuh-logcollector", "wazuh-maild", "wazuh-remoted", "wazuh-reportd",
 	"wazuh-syscheckd", "wazuh-clusterd", "wazuh-modulesd", "wazuh-db", "wazuh-apid",
 }
 
-// States of daemons.
+// Daemon states, as get_status reports them.
 const (
 	Running    = "running"
 	Stopped    = "stopped"
@@ -38,17 +37,17 @@ const (
 	mostRunFiles = 10_000
 )
 
-// Daemons tells how the daemons of a home are, from the files that they leave in
-// var/run (docs/nodefunctions.md §1). It implements dapi.Daemons.
+// Daemons derives the state of each Wazuh daemon from its files in var/run
+// (docs/nodefunctions.md §1). It implements dapi.Daemons.
 type Daemons struct {
-	Dir      string                   // the home
-	Embedded []string                 // daemons whose work this process does: they run
-	Starting func(daemon string) bool // of Embedded; nil: none
-	StandIns []string                 // daemons that don't run, though this process has written their pid files
-	Proc     string                   // where the system tells of processes; empty: /proc
+	Dir      string                   // the installation directory
+	Embedded []string                 // daemons that this process replaces; they count as running
+	Starting func(daemon string) bool // reports whether an embedded daemon is still starting; may be nil
+	StandIns []string                 // daemons that don't run, although this process wrote pid files for them
+	Proc     string                   // mount point of procfs; defaults to /proc
 }
 
-// State is the state of one daemon; Stopped where the files cannot be read.
+// State returns the state of one daemon, or Stopped if var/run cannot be read.
 func (d Daemons) State(name string) string {
 	if slices.Contains(d.Embedded, name) {
 		return d.embedded(name)
@@ -60,14 +59,14 @@ func (d Daemons) State(name string) string {
 	return d.state(name, files)
 }
 
-// Installed tells whether the home has the program of the daemon.
+// Installed reports whether the daemon's executable exists in the bin directory.
 func (d Daemons) Installed(name string) bool {
 	info, err := os.Stat(filepath.Join(d.Dir, "bin", name))
 	return err == nil && info.Mode().IsRegular()
 }
 
-// All gives the states of all daemons. The error is fault.ProcessUnknown where
-// the system does not tell of its processes.
+// All returns the states of all daemons. It fails with fault.ProcessUnknown if procfs
+// is not available.
 func (d Daemons) All() (states []State, err error) {
 	if _, err := os.Stat(d.proc()); err != nil {
 		return nil, fault.Wrap(fault.ProcessUnknown, nil, err)
@@ -95,10 +94,10 @@ func (d Daemons) embedded(name string) string {
 	return Running
 }
 
-// State is a daemon and how it is.
+// State pairs a daemon's name with its state.
 type State struct{ Daemon, State string }
 
-// files lists the names in var/run.
+// files returns the set of file names in var/run.
 func (d Daemons) files() (map[string]bool, error) {
 	dir, err := os.Open(filepath.Join(d.Dir, runDir))
 	if err != nil {
@@ -139,7 +138,7 @@ func (d Daemons) state(name string, files map[string]bool) string {
 	return state
 }
 
-// pidOf reads the number from the name of a pid file of a daemon.
+// pidOf extracts the process ID from a file name of the form DAEMON-PID.pid.
 func pidOf(file, daemon string) (pid int, ok bool) {
 	text, ok := strings.CutPrefix(file, daemon+"-")
 	if !ok {

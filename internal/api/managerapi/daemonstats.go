@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// talker is a daemon that tells statistics.
+// statsDaemon is a daemon that reports statistics over a socket.
 type talker struct{ name, socket string }
 
 var talkers = []talker{
@@ -23,10 +23,10 @@ var talkers = []talker{
 	{"wazuh-db", databaseSock},
 }
 
-const mostTalkers = 64 // of one request, which may name one more than once
+const mostTalkers = 64 // needed because a request may repeat a name
 
-// chosen are the daemons that a request names, or all of some for none. A name
-// that is none of them is an argument that does not fit.
+// selectDaemons returns the named daemons out of available, or all of them if names is
+// empty. An unknown name results in a dapi.ArgumentError.
 func chosen(function string, names []string, of []talker) ([]talker, error) {
 	if len(names) == 0 {
 		return of, nil
@@ -70,11 +70,12 @@ func (a *API) daemonStats(ctx context.Context, c *dapi.Call, args daemonStatsArg
 	})
 }
 
-// takeStats adds what a daemon has told, or that it has not.
+// addStats adds a daemon's statistics to r. If err is an API error, it records the
+// daemon as a failed item instead; other errors are returned.
 func takeStats(ctx context.Context, r *result.Affected, daemon talker, item result.Object, err error) error {
 	if err == nil {
 		dated(item, "timestamp")
-		if !item.Has("agents") { // with them, the original leaves it as it came
+		if !item.Has("agents") { // Wazuh doesn't convert uptime in per-agent replies
 			dated(item, "uptime")
 		}
 		return r.Add(item)
@@ -112,7 +113,8 @@ func (a *API) statsOf(ctx context.Context, daemon talker, command string, parame
 	return readConfig(v.Data)
 }
 
-// dated makes a moment of seconds since 1970. What is no number stays.
+// convertTimestamp replaces the Unix time in the named field with a result.Time. It
+// leaves a value that is not a plausible Unix time unchanged.
 func dated(o result.Object, name string) {
 	var at float64
 	raw := o.Get(name)
@@ -134,7 +136,8 @@ func replace(o result.Object, name string, value json.RawMessage) {
 	}
 }
 
-// datedAgents reads a list of agents and makes moments of the seconds of each.
+// convertUptimes decodes an array of agents and applies convertTimestamp to the uptime
+// of each.
 func datedAgents(agents json.RawMessage) (list []json.RawMessage, err error) {
 	if agents == nil {
 		return nil, nil
@@ -158,10 +161,11 @@ type agentStatsArgs struct {
 	Agents  []string `json:"agent_list"`
 }
 
-// statsOnce is how many agents a daemon is asked for at a time.
+// agentsPerStatsRequest is the maximum number of agents in one request to a daemon.
 const statsOnce = 74
 
-// daemonStatsOfAgents asks the daemons what they have counted for agents.
+// daemonStatsOfAgents implements get_daemons_stats_agents: it returns the daemons'
+// per-agent statistics.
 func (a *API) daemonStatsOfAgents(ctx context.Context, c *dapi.Call, args agentStatsArgs) (result.Result, error) {
 	daemons, err := chosen("get_daemons_stats_agents", args.Daemons, talkers[:2])
 	if err != nil {
@@ -189,8 +193,8 @@ func (a *API) daemonStatsOfAgents(ctx context.Context, c *dapi.Call, args agentS
 	return r, nil
 }
 
-// statsOfAgents asks a daemon for some agents at a time, and makes one of the
-// answers: that of the first with the agents of all.
+// statsOfAgents queries a daemon in batches of agents. It returns the first reply, with
+// the agents of all replies merged into it.
 func (a *API) statsOfAgents(ctx context.Context, daemon talker, ids []agent.ID) (first result.Object, err error) {
 	var all []json.RawMessage
 	for part := range slices.Chunk(ids, statsOnce) {
@@ -210,8 +214,9 @@ func (a *API) statsOfAgents(ctx context.Context, daemon talker, ids []agent.ID) 
 	return first, first.Set("agents", append([]json.RawMessage{}, all...))
 }
 
-// askable are the agents that statistics are there for; others that were named
-// have failed.
+// activeAgents returns the agents in s that have statistics: all active ones except the
+// manager. If the request named its agents, the others are recorded in r as failed
+// items.
 func askable(r *result.Affected, s scope, named bool) (ids []agent.ID) {
 	if named {
 		s.missed(r)

@@ -1,11 +1,11 @@
-// Package managerapi has the functions of the distributed API about the node
-// that runs them (docs/nodefunctions.md): its daemons, its configuration, its
-// logs and statistics, and those of its daemons; and what its listener asks of
-// agents.
+// Package managerapi implements the distributed API functions that concern the local
+// node (docs/nodefunctions.md): daemon status, configuration, logs and statistics. It
+// also implements the functions that query an agent through the node it is connected
+// to.
 //
-// Daemons are asked over their sockets, each time anew; agents are looked up over
-// the socket of the agent database, whoever serves it. Arguments and answers are
-// never logged: configurations hold secrets.
+// Every query to a daemon opens a new connection to the daemon's socket. Agents are
+// looked up through the agent database's socket, whether Testudo or wazuh-db serves it.
+// Arguments and replies are never logged, because configurations contain secrets.
 package managerapi
 
 import (
@@ -29,47 +29,48 @@ const (
 
 	nodeID  = "node:id"
 	agentID = "agent:id"
-	nothing = "*:*" // the resource of actions that have none
+	nothing = "*:*" // RBAC resource of actions that apply to no particular object
 )
 
-// Config is what the functions need of the node.
+// Config describes the node that the functions run on.
 type Config struct {
-	Dir      string      // the home
-	Home     confine.Dir // the same
-	Version  string      // of the node, where no installation says another: "4.7.5"
-	Alone    bool        // the cluster is off: answers speak of the manager
-	Embedded []string    // daemons whose work this process does
+	Dir      string      // the installation directory
+	Home     confine.Dir // Dir, opened for confined access
+	Version  string      // e.g. "4.7.5"; used if the installation doesn't record a version
+	Alone    bool        // the cluster is disabled; replies say "manager" instead of a node name
+	Embedded []string    // daemons that this process replaces
 
-	// Starting tells of a daemon of Embedded whether it can't work yet; nil: all work.
+	// Starting reports whether an embedded daemon is still starting. If it is nil, all
+	// embedded daemons count as running.
 	Starting func(daemon string) bool
-	StandIns []string // as in Daemons
+	StandIns []string // see Daemons.StandIns
 
-	Key     config.Secret // of the cluster, as the node uses it
-	HideKey bool          // answers show *** in its place
+	Key     config.Secret // the cluster key that the running node uses
+	HideKey bool          // replace the cluster key with *** in replies
 
 	// Check returns the problems that the next start would have with an ossec.conf.
 	// If it is nil, only the text itself is checked.
 	Check func(ctx context.Context, conf []byte) []config.Problem
 
-	UID, GID int // owner of a configuration that is written; below 0 it stays
+	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
 
-	// Talk bounds the time of one exchange with a daemon; 30 s unless set.
+	// SocketTimeout limits one exchange with a daemon. The default is 30 s.
 	Talk time.Duration
-	Now  func() time.Time // nil: time.Now
+	Now  func() time.Time // defaults to time.Now
 }
 
-// API is the functions of a node about itself.
+// API implements the functions for one node.
 type API struct {
 	cfg     Config
 	daemons Daemons
 
 	ownsComSocket bool // see ListenAsExecutor
 
-	// writing holds a token while the configuration is changed and tried out.
+	// writing is a lock, held while ossec.conf is replaced and validated.
 	writing chan struct{}
 }
 
-// New returns the functions of a node.
+// New returns an API for the node that cfg describes.
 func New(cfg Config) *API {
 	cfg.Talk = cmp.Or(cfg.Talk, 30*time.Second)
 	if cfg.Now == nil {
@@ -78,7 +79,7 @@ func New(cfg Config) *API {
 	return &API{cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns}, writing: make(chan struct{}, 1)}
 }
 
-// Functions lists the functions.
+// Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
 	return append(a.managerFunctions(), a.statsFunctions()...)
 }
@@ -123,15 +124,17 @@ func (a *API) statsFunctions() []dapi.Function {
 	}
 }
 
-// needs are the permissions that count with the cluster on, and off.
+// needs returns the two RBAC permissions for an action: the first applies if the
+// cluster is enabled, the second if it is disabled.
 func needs(act string) []dapi.Permission {
 	return []dapi.Permission{{Action: "cluster:" + act, Resource: nodeID}, {Action: "manager:" + act, Resource: nothing}}
 }
 
 type none struct{}
 
-// about runs a function about this node for who may have it done. Others get an
-// error or, where all nodes were asked, nothing.
+// runIfPermitted calls run and returns r if the user may perform act on this node.
+// Otherwise it returns a permission error or, for a request broadcast to all nodes, the
+// empty r.
 func (a *API) about(c *dapi.Call, act string, r *result.Affected, run func() error) (result.Result, error) {
 	action, resource, denied := "cluster:"+act, nodeID+":"+c.Node, rbac.Denied(nodeID, c.Node)
 	if a.cfg.Alone {
@@ -148,7 +151,7 @@ func (a *API) about(c *dapi.Call, act string, r *result.Affected, run func() err
 	return r, nil
 }
 
-// name is what answers call this node.
+// nodeName returns the name of this node as it appears in replies.
 func (a *API) name(c *dapi.Call) string {
 	if a.cfg.Alone {
 		return "manager"
@@ -156,7 +159,8 @@ func (a *API) name(c *dapi.Call) string {
 	return c.Node
 }
 
-// specified are the messages of functions that are asked of one node.
+// newNodeResult returns an empty result with the messages that Wazuh uses for a request
+// to a single node.
 func (a *API) specified(done, some, failed string) *result.Affected {
 	where := " in specified node"
 	if a.cfg.Alone {
@@ -165,8 +169,8 @@ func (a *API) specified(done, some, failed string) *result.Affected {
 	return &result.Affected{AllMsg: done + where, SomeMsg: some + " in some nodes", NoneMsg: failed + where}
 }
 
-// failHere makes an error of the user's an item of this node. Any other error
-// stays the answer.
+// failNode records err in r as a failure of this node if the request caused it, and
+// then returns nil. It returns any other error unchanged.
 func (a *API) failHere(c *dapi.Call, r *result.Affected, err error) error {
 	if f := fault.From(err); f != nil && f.HasIDs() {
 		r.Fail(f, fault.TextID(a.name(c)))
@@ -175,10 +179,10 @@ func (a *API) failHere(c *dapi.Call, r *result.Affected, err error) error {
 	return err
 }
 
-// path is where a file of the home is.
+// path returns the full path of a file in the installation directory.
 func (a *API) path(name string) string { return filepath.Join(a.cfg.Dir, filepath.FromSlash(name)) }
 
-// stopped is why ctx has ended, or nil.
+// cancelCause returns the reason why ctx is done, or nil if it is not.
 func stopped(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return nil

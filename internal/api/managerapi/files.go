@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// readFile reads a file of at most limit bytes.
+// readFile reads a regular file. It fails if the file is larger than limit bytes.
 func readFile(path string, limit int64) ([]byte, error) {
 	file, _, err := openRegular(path)
 	if err != nil {
@@ -27,9 +27,9 @@ func readFile(path string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// openRegular opens a file, and nothing else that a path can lead to.
+// openRegular opens path for reading. It fails unless path is a regular file.
 func openRegular(path string) (*os.File, fs.FileInfo, error) {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it waits for nobody
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // don't block on a FIFO
 	if err != nil {
 		return nil, nil, err
 	}
@@ -43,7 +43,7 @@ func openRegular(path string) (*os.File, fs.FileInfo, error) {
 	return file, info, nil
 }
 
-// ignoreEnd is err unless it only says that there is no more.
+// ignoreEOF returns err, or nil if err is io.EOF.
 func ignoreEnd(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil
@@ -51,5 +51,5 @@ func ignoreEnd(err error) error {
 	return err
 }
 
-// relative removes the home's directory from the paths in a text for users.
+// relative strips the installation directory from the paths in a message for users.
 func (a *API) relative(text string) string { return strings.ReplaceAll(text, a.cfg.Dir+"/", "") }

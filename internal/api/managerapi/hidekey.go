@@ -7,17 +7,18 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// keyMask stands for the cluster's key in answers.
+// keyMask replaces the cluster key in replies.
 const keyMask = "***"
 
-// These patterns work on text, because users also read files that don't parse.
+// The key is located with patterns instead of the XML parser, because users can also
+// read files that don't parse.
 var (
 	clusterSection = regexp.MustCompile(`(?is)<cluster[^>]*>.*?(?:</cluster|\z)`)
 	keyOption      = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
 	maskedOption   = regexp.MustCompile(`(?i)<key>\s*\*\*\*\s*</key>`)
 )
 
-// keyOf returns the cluster's key in a configuration. isGood is false if the
+// keyOf returns the cluster key in a configuration. isGood is false if the
 // configuration has no usable key.
 func keyOf(text string) (key string, isGood bool) {
 	const keyLength = 32
@@ -25,7 +26,8 @@ func keyOf(text string) (key string, isGood bool) {
 	return cluster.Key.Reveal(), len(cluster.Key) == keyLength
 }
 
-// keyHider returns a replacer that masks the key in use and the key in a configuration.
+// keyHider returns a replacer that masks both the running node's key and the key in the
+// configuration text.
 func (a *API) keyHider(text string) *strings.Replacer {
 	keys := []string{a.cfg.Key.Reveal()}
 	if key, isGood := keyOf(text); isGood {
@@ -58,7 +60,8 @@ func (a *API) restoreKey(text, before string) string {
 	text = clusterSection.ReplaceAllStringFunc(text, func(section string) string {
 		return maskedOption.ReplaceAllLiteralString(section, "<key>"+key+"</key>")
 	})
-	// The key may also stand in a comment or in another section.
+	// The key may also appear in a comment or in another section. Restore every line
+	// that equals the masked form of a stored line.
 	hider, stored := a.keyHider(before), map[string]string{}
 	for line := range strings.Lines(before) {
 		line = strings.TrimSpace(line)

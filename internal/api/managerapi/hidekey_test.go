@@ -9,7 +9,7 @@ import (
 
 func TestConf_HiddenKey(t *testing.T) {
 	key, _ := keyOf(conf("w3"))
-	inUse := strings.Repeat("u", 32) // the file has changed since the start
+	inUse := strings.Repeat("u", 32) // the running key differs from the one in the file
 	stored := conf("w3") + "\n<!-- was " + inUse + " -->\n<!-- *** -->\n<ossec_config><sca><key>" + key + "</key></sca></ossec_config>\n"
 	h := newHouse(t)
 	h.serve(comSocket, always(`{"error": 0}`))
@@ -23,7 +23,8 @@ func TestConf_HiddenKey(t *testing.T) {
 			}
 		}
 	}
-	// The node reads these lines, so an upload may have them.
+	// These lines are not strict XML, but the node can read them, so an upload may
+	// contain them.
 	const added = "<!-- -- a & b -- -->\n<ossec_config><localfile><command>df 2>&1</command></localfile></ossec_config>"
 	masked := strings.NewReplacer(key, keyMask, inUse, keyMask).Replace(stored)
 	if got := h.items(h.update(masked + added)); got != `["w3"]` || h.read(config.ConfPath) != stored+added {

@@ -11,20 +11,20 @@ import (
 	"testudo/internal/api/result"
 )
 
-// installFile is written when an installation is made.
+// The Wazuh installer writes installFile.
 const (
 	installFile = "framework/wazuh/core/wazuh.json"
 	mostInstall = 64 << 10
 )
 
-// installed is what it says.
+// installInfo is the content of installFile.
 type installed struct {
 	Type    string `json:"install_type"`
 	Version string `json:"wazuh_version"`
 	Date    string `json:"installation_date"`
 }
 
-// basicInfo is what a node tells of itself, in this order.
+// basicInfo is the reply to get_basic_info. The field order matches Wazuh's.
 type basicInfo struct {
 	Path     string      `json:"path"`
 	Version  string      `json:"version"`
@@ -41,7 +41,7 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ none) (result.Result, er
 	return a.about(c, "read", r, func() error {
 		var install installed
 		if data, err := readFile(a.path(installFile), mostInstall); err == nil {
-			// A home without a readable one is described by what we know.
+			// If the file is missing or invalid, the defaults below apply.
 			_ = json.Unmarshal(data, &install)
 		}
 		now := a.cfg.Now()
@@ -57,8 +57,8 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ none) (result.Result, er
 	})
 }
 
-// installDate reads the date as the system's tools write it; one that they do not
-// write so is now.
+// installDate parses a date in the default format of date(1). It returns now if text
+// has another format.
 func installDate(text string, now time.Time) time.Time {
 	at, err := time.Parse("Mon Jan _2 15:04:05 MST 2006", text)
 	if err != nil {
@@ -67,8 +67,8 @@ func installDate(text string, now time.Time) time.Time {
 	return at.UTC()
 }
 
-// openSSL is what the installation has noted of its encryption, "N/A" where it
-// has not.
+// openSSL returns the openssl_support value from the agent database, or "N/A" if it is
+// unavailable.
 func (a *API) openSSL(ctx context.Context) string {
 	rows, err := sql[struct {
 		Value string `json:"value"`

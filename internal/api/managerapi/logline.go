@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// logLine is a line of a daemon's log.
+// logLine is a parsed entry of the Wazuh log.
 type logLine struct {
 	Time        string `json:"timestamp"` // "2024-01-02T03:04:05Z"
 	Tag         string `json:"tag"`
@@ -19,11 +19,11 @@ type logLine struct {
 
 const logTime = "2006/01/02 15:04:05"
 
-// plainLine is TIME TAG[...]: LEVEL: TEXT; what a debug line has behind the tag
-// is left out.
+// plainLine matches "TIME TAG[...]: LEVEL: TEXT". The process ID and source position
+// that follow the tag in debug lines are not captured.
 var plainLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (\S+?)(?:\[\d+\] .*?)?: (DEBUG|INFO|WARNING|ERROR|CRITICAL):(.*)$`)
 
-// parseLine reads a line of ossec.log.
+// parseLine parses a line of ossec.log.
 func parseLine(text []byte, zone *time.Location) (logLine, bool) {
 	parts := plainLine.FindSubmatch(text)
 	if parts == nil {
@@ -32,7 +32,7 @@ func parseLine(text []byte, zone *time.Location) (logLine, bool) {
 	return newLogLine(zone, string(parts[1]), string(parts[2]), string(parts[3]), string(parts[4]))
 }
 
-// parseJSONLine reads a line of ossec.json.
+// parseJSONLine parses a line of ossec.json.
 func parseJSONLine(text []byte, zone *time.Location) (logLine, bool) {
 	var l struct {
 		Time        *string `json:"timestamp"`
@@ -46,7 +46,8 @@ func parseJSONLine(text []byte, zone *time.Location) (logLine, bool) {
 	return newLogLine(zone, *l.Time, *l.Tag, *l.Level, *l.Description)
 }
 
-// newLogLine converts the time to UTC: daemons log the local time of zone.
+// newLogLine builds a logLine. Daemons log local time, so it converts at from zone to
+// UTC.
 func newLogLine(zone *time.Location, at, tag, level, description string) (logLine, bool) {
 	moment, err := time.ParseInLocation(logTime, at, zone)
 	if err != nil {
@@ -61,7 +62,7 @@ func newLogLine(zone *time.Location, at, tag, level, description string) (logLin
 	}, true
 }
 
-// json is the line as users see it.
+// json encodes the line for a reply, without HTML escaping.
 func (l logLine) json() (json.RawMessage, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -72,17 +73,17 @@ func (l logLine) json() (json.RawMessage, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// tail collects lines from the end of a text that comes in pieces, the last one
-// first. Of a line longer than lineCut the beginning is kept.
+// tail collects the last lines of a file that is read backwards in chunks. Lines are
+// truncated to maxLineBytes.
 type tail struct {
-	last []string // whole lines, the last one first
-	open []byte   // the end of a line whose beginning has not come yet
-	any  bool     // a piece has come
+	last []string // complete lines, newest first
+	open []byte   // the end of a line that starts in a chunk not yet read
+	any  bool     // prepend has been called
 }
 
 func (t *tail) full() bool { return len(t.last) >= mostLines }
 
-// take takes the piece that stands before all that came.
+// prepend adds the chunk that precedes all chunks added so far.
 func (t *tail) take(piece []byte) {
 	if !t.any {
 		t.any = true
@@ -100,10 +101,10 @@ func (t *tail) take(piece []byte) {
 	}
 }
 
-// cut keeps the beginning of a line.
+// truncateLine returns at most the first maxLineBytes of line.
 func cut(line []byte) []byte { return line[:min(len(line), lineCut)] }
 
-// lines are the lines in their order.
+// lines returns the collected lines, oldest first.
 func (t *tail) lines() [][]byte {
 	if !t.full() && len(t.open) > 0 {
 		t.last = append(t.last, string(t.open))

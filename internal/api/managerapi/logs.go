@@ -21,9 +21,9 @@ const (
 	jsonLog  = "logs/ossec.json"
 
 	mostLines = 2000
-	lineCut   = 64 << 10 // bytes of a line that are kept
-	logPiece  = 64 << 10 // bytes read at a time
-	mostLog   = 32 << 20 // bytes looked at, from the end
+	lineCut   = 64 << 10 // longer lines are truncated
+	logPiece  = 64 << 10 // bytes per read
+	mostLog   = 32 << 20 // only this much of the end of the file is read
 	logLimit  = 500
 )
 
@@ -33,7 +33,7 @@ type logArgs struct {
 	Tag   string `json:"tag"`
 }
 
-// logFields are what a line of a log has.
+// logFields are the fields of a log entry that a request can select and sort by.
 var logFields = []string{"timestamp", "tag", "level", "description"}
 
 func (a *API) logs(ctx context.Context, c *dapi.Call, args logArgs) (result.Result, error) {
@@ -59,7 +59,7 @@ func (a *API) logs(ctx context.Context, c *dapi.Call, args logArgs) (result.Resu
 	})
 }
 
-// logQuery puts level and tag before the query of the user.
+// logQuery returns the user's query with the level and tag filters prepended.
 func logQuery(args logArgs) (q string) {
 	for _, part := range []struct{ name, value string }{{"level", args.Level}, {"tag", args.Tag}} {
 		if part.value != "" {
@@ -72,7 +72,8 @@ func logQuery(args logArgs) (q string) {
 	return q + args.Q
 }
 
-// logCounts is how many lines a program has, in this order.
+// logCounts counts the log lines of one daemon by level. The field order matches
+// Wazuh's.
 type logCounts struct {
 	All      int `json:"all"`
 	Info     int `json:"info"`
@@ -99,7 +100,7 @@ func (n *logCounts) count(level string) {
 }
 
 func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ none) (result.Result, error) {
-	//nolint:misspell // the original's words
+	//nolint:misspell // Wazuh's spelling
 	r := a.specified("Log was successfully summarized", "Could not summarize the log", "Could not summarize the log")
 	return a.about(c, "read", r, func() error {
 		lines, err := a.logLines(ctx)
@@ -124,8 +125,8 @@ func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ none) (result.Resu
 	})
 }
 
-// logLines reads the last lines of the log, those of them that can be understood.
-// Errors: those of active, fault.NoLogFile.
+// logLines returns the last lines of the log, skipping lines that don't parse. Errors:
+// fault.NoLogFile and the errors of queryActiveConfig.
 func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	name, parse, err := a.logFile(ctx)
 	if err != nil {
@@ -145,8 +146,8 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	return lines, nil
 }
 
-// logFile says which of the two logs is written here. The daemon that executes
-// commands knows; where it is not installed, the file does that is there.
+// logFile returns the name and parser of the log in use, plain or JSON. It asks
+// wazuh-execd if that daemon is available; otherwise it checks which file exists.
 func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *time.Location) (logLine, bool), err error) {
 	if !a.executor() {
 		if a.onlyJSONLog() {
@@ -172,8 +173,8 @@ func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *tim
 
 func (a *API) onlyJSONLog() bool { return !present(a.path(plainLog)) && present(a.path(jsonLog)) }
 
-// lastLines reads the last lines of a file from its end. A long line is cut, and
-// no more is looked at than mostLog.
+// lastLines returns up to maxLogLines lines from the end of a file. It truncates long
+// lines and reads at most maxLogBytes.
 func lastLines(path string) ([][]byte, error) {
 	file, info, err := openRegular(path)
 	if err != nil {

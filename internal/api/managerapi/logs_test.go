@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// TestParseLine has what a real node makes of each line (measured).
+// The expected values were measured on a Wazuh node.
 func TestParseLine(t *testing.T) {
 	tests := []struct{ text, tag, level, description string }{
 		{"2026/11/22 12:00:00 wazuh-remoted: INFO: (1410): Reading.", "wazuh-remoted", "info", " (1410): Reading."},
@@ -34,7 +34,7 @@ func TestParseLine(t *testing.T) {
 		{text: "2026/11/22 12:00:09 a: info: x"},
 		{text: "2026/11/22  12:00:12  sca:  INFO:  double"},
 		{text: "junk 2026/11/22 12:00:13 sca: INFO: inner"},
-		{text: "2026/13/45 99:00:10 sca: INFO: no date"}, // fails the whole request on a real node
+		{text: "2026/13/45 99:00:10 sca: INFO: no date"}, // Wazuh fails the whole request on this line
 	}
 	for _, test := range tests {
 		line, ok := parseLine([]byte(test.text), time.UTC)
@@ -123,7 +123,7 @@ func TestLogs_Files(t *testing.T) {
 	}
 }
 
-// Only the end of a log is looked at, and long lines are cut.
+// lastLines returns only the end of a log and truncates long lines.
 func TestLastLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	var b bytes.Buffer
@@ -167,7 +167,7 @@ func TestLastLines_Odd(t *testing.T) {
 			t.Errorf("%q: %q, %v", text, lines, err)
 		}
 	}
-	// A log without any line end is looked at for a while only.
+	// A huge log without any newline is read only up to maxLogBytes.
 	path := filepath.Join(t.TempDir(), "log")
 	file, err := os.Create(path)
 	if err != nil {
@@ -206,7 +206,7 @@ func FuzzParseLine(f *testing.F) {
 	})
 }
 
-// Pieces of any size give the lines of the whole.
+// FuzzTail checks that the resulting lines don't depend on the chunk size.
 func FuzzTail(f *testing.F) {
 	f.Add("one\ntwo\n\nthree", uint8(2))
 	f.Add("\n\n", uint8(1))

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// record is a request of a real node, and its answer.
+// record is a request and its reply, recorded from a Wazuh node.
 type record struct {
 	line           int
 	node, function string
@@ -42,8 +42,8 @@ type recordedRequest struct {
 	} `json:"local_socket"`
 }
 
-// readRecords gives what single nodes were asked: the request itself where it was
-// for the node that got it, else its parts.
+// readRecords returns the recorded requests to individual nodes. A request that was
+// forwarded yields one record per target node.
 func readRecords(t *testing.T) (list []record) {
 	t.Helper()
 	for n, r := range recording.Lines[recordedRequest](t, "golden/dapi/manager.jsonl") {
@@ -65,7 +65,7 @@ func readRecords(t *testing.T) (list []record) {
 	return list
 }
 
-// routed is the one node that a request names, and what remains.
+// splitNodeID returns the node_id argument and the remaining arguments.
 func routed(t *testing.T, kwargs json.RawMessage) (node string, rest json.RawMessage) {
 	t.Helper()
 	o, err := result.ReadObject(kwargs, result.Limits{})
@@ -83,13 +83,15 @@ func routed(t *testing.T, kwargs json.RawMessage) (node string, rest json.RawMes
 	return node, kept.JSON()
 }
 
-// firstWithCom is the line from which on there were logs, and a daemon that
-// executes commands.
+// firstWithCom is the first line of the recording at which the nodes had log files and
+// a running wazuh-execd.
 const firstWithCom = 28
 
-// TestRecorded asks our nodes what real ones were asked. What differs is:
-//   - compilation_date: the installation's date could not be read, it is now;
-//   - the answers of the recorded database are those of the stand-in.
+// TestRecorded replays requests recorded from Wazuh nodes and compares the replies.
+// There are two caveats:
+//   - compilation_date is ignored: the recorded nodes could not parse their
+//     installation date and reported the current time.
+//   - The fake database takes its statistics from the recorded reply.
 func TestRecorded(t *testing.T) {
 	records := readRecords(t)
 	if len(records) < 40 {
@@ -107,7 +109,7 @@ func TestRecorded(t *testing.T) {
 	}
 }
 
-// furnish makes a home like the recorded one.
+// setUpAsRecorded creates the files and sockets that the recorded node had.
 func (h *house) furnish(r record) {
 	h.t.Helper()
 	h.write("etc/ossec.conf", conf(r.node))
@@ -136,7 +138,8 @@ func (h *house) furnish(r record) {
 	})
 }
 
-// recordedDatabase answers as the database did whose answers are in the record.
+// recordedDatabase returns a fake wazuh-db handler that serves the data in the recorded
+// reply.
 func (h *house) recordedDatabase(r record) func(string) string {
 	o, err := result.Decode(r.reply, result.Limits{})
 	if err != nil {
@@ -162,13 +165,14 @@ func (h *house) recordedDatabase(r record) func(string) string {
 
 func (h *house) kwargs(r record) string {
 	text := strings.ReplaceAll(string(r.kwargs), `"HOME/`, `"`+h.dir+`/`)
-	for _, day := range []string{"2026-11-21", "2026-11-22"} { // as the API sends them
+	for _, day := range []string{"2026-11-21", "2026-11-22"} { // wrap dates as the API does
 		text = strings.ReplaceAll(text, `"date": "`+day+`"`, `"date": {"__wazuh_datetime__": "`+day+`"}`)
 	}
 	return text
 }
 
-// comparable is an answer without what cannot be the same.
+// comparable decodes a reply and normalises the parts that vary between runs: the
+// installation directory and compilation_date.
 func (h *house) comparable(answer json.RawMessage) any {
 	h.t.Helper()
 	text := bytes.ReplaceAll(answer, []byte(h.dir), []byte("HOME"))
@@ -196,8 +200,8 @@ func strip(v any) {
 	}
 }
 
-// TestRecorded_AgentConfig asks for the configurations of agents as real nodes
-// were asked. What the agents were then, the answers say.
+// TestRecorded_AgentConfig replays recorded get_agent_config requests. The state of
+// each agent is inferred from the recorded error code.
 func TestRecorded_AgentConfig(t *testing.T) {
 	rows := map[fault.Code]string{
 		fault.UnknownAgent:     ``,

@@ -12,11 +12,11 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// lockFile is held while a restart is asked for; the original's programs hold it,
-// too.
+// lockFile is locked while a restart request is sent. Wazuh's own programs take the
+// same lock.
 const lockFile = runDir + "/.api_execq_lock"
 
-// lockEvery is how long it takes to look again for a lock that another has.
+// lockRetryInterval is the delay between attempts to lock lockFile.
 const lockEvery = 20 * time.Millisecond
 
 func (a *API) restart(ctx context.Context, c *dapi.Call, _ none) (result.Result, error) {
@@ -34,8 +34,8 @@ func (a *API) restart(ctx context.Context, c *dapi.Call, _ none) (result.Result,
 	})
 }
 
-// askRestart asks the daemon that executes commands to restart this node. Errors:
-// fault.ExecQueueMissing, ExecQueueRefused, SocketTalk, and that of ctx.
+// askRestart asks wazuh-execd to restart this node. Errors: fault.ExecQueueMissing,
+// ExecQueueRefused, SocketTalk, or the cause of ctx.
 func (a *API) askRestart(ctx context.Context) error {
 	unlock, err := a.lock(ctx)
 	if err != nil {
@@ -63,7 +63,7 @@ func (a *API) askRestart(ctx context.Context) error {
 	}
 }
 
-// lock takes the lock of the queue, which another process may hold for a moment.
+// lock locks lockFile. If another process holds the lock, it retries until ctx is done.
 func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 	file, err := os.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
 	if err != nil {
@@ -86,7 +86,7 @@ func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// present tells whether there is something at the path.
+// exists reports whether path exists. It does not follow a final symbolic link.
 func present(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil

@@ -14,27 +14,28 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Sockets of daemons, in the home.
+// Daemon sockets, relative to the installation directory.
 const (
 	sockets       = "queue/sockets/"
-	comSocket     = sockets + "com" // of the daemon that executes commands
+	comSocket     = sockets + "com" // served by wazuh-execd
 	remoteSocket  = sockets + "remote"
 	analysisSock  = sockets + "analysis"
 	databaseSock  = "queue/db/wdb"
 	executeSocket = "queue/alerts/execq"
 )
 
-// mostAnswer bounds the answer of a daemon; the active rules of a large
-// installation are some MiB.
+// maxReplyBytes limits a daemon's reply. The active rules of a large installation take
+// several MiB.
 const mostAnswer = 32 << 20
 
-// missing tells that nobody has made the socket.
+// errNoSocket means that the daemon's socket file does not exist.
 var errNoSocket = errors.New("no such socket")
 
-// ask sends one message to a daemon and gives the answer. Errors: errNoSocket for
-// a socket that is not there, fault.SocketRefused (internal) for one that nobody
-// listens at, fault.SocketTalk for a conversation that broke off, and that of
-// ctx.
+// ask sends one message to a daemon and returns the reply. Errors:
+//   - errNoSocket if the socket does not exist
+//   - fault.SocketRefused (internal) if no process listens on it
+//   - fault.SocketTalk if the exchange fails midway
+//   - fault.RequestTimeout after Config.SocketTimeout, or the cause of ctx
 func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.Talk, fault.New(fault.RequestTimeout, path.Base(socket)))
 	defer cancel()
@@ -64,7 +65,7 @@ func refusedBy(ctx context.Context, socket string, err error) error {
 	}
 }
 
-// message is a request in the JSON language of daemons.
+// message is a request in the daemons' JSON protocol.
 type message struct {
 	Version    int            `json:"version"`
 	Origin     messageOrigin  `json:"origin"`
@@ -80,14 +81,14 @@ func newMessage(command string, parameters map[string]any) ([]byte, error) {
 	return json.Marshal(message{1, messageOrigin{"API"}, command, parameters})
 }
 
-// daemonAnswer is the answer to it.
+// daemonReply is a reply in the daemons' JSON protocol.
 type daemonAnswer struct {
 	Error   *int            `json:"error"`
 	Message string          `json:"message"`
 	Data    json.RawMessage `json:"data"`
 }
 
-// errAnswer says that a daemon's answer is not of its language.
+// errBadReply means that a daemon's reply is malformed.
 var errAnswer = fault.New(fault.ComponentFailed, "Data could not be received")
 
 func readAnswer(data []byte) (daemonAnswer, error) {
@@ -98,7 +99,8 @@ func readAnswer(data []byte) (daemonAnswer, error) {
 	return answer, nil
 }
 
-// spoken parts an answer of the text language: a word, and what follows.
+// splitTextReply splits a plain-text reply into its status word ("ok" or "err") and the
+// rest.
 func spoken(answer []byte) (word string, rest []byte, err error) {
 	head, rest, found := bytes.Cut(answer, []byte(" "))
 	if !found {
@@ -107,7 +109,8 @@ func spoken(answer []byte) (word string, rest []byte, err error) {
 	return string(head), rest, nil
 }
 
-// send puts one datagram into a daemon's queue. The error is the system's.
+// send writes one datagram to a daemon's queue socket. It returns system errors without
+// converting them to API errors.
 func (a *API) send(ctx context.Context, socket string, datagram []byte) error {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "unixgram", a.path(socket))
@@ -123,5 +126,5 @@ func (a *API) send(ctx context.Context, socket string, datagram []byte) error {
 	return errors.Join(err, conn.Close())
 }
 
-// gone tells whether a socket is not there, rather than silent.
+// isMissing reports whether err means that the socket file does not exist.
 func gone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }

@@ -10,12 +10,13 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// frameworkDir holds the code of the original's API.
+// frameworkDir holds the Python code of Wazuh's API.
 const frameworkDir = "framework/wazuh"
 
-// ListenAsExecutor makes the socket of wazuh-execd in a home that has the original's
-// API but not that daemon. The API asks there before it shows logs or accepts a
-// configuration. In other homes the listener is nil. Call it before any function runs.
+// ListenAsExecutor creates the socket of wazuh-execd if the installation has Wazuh's
+// API but not that daemon. The API queries this socket before it shows logs or accepts
+// a configuration. For other installations ListenAsExecutor returns a nil listener.
+// Call it before any API function runs.
 func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
 	if !slices.Contains(a.cfg.StandIns, executorDaemon) || !present(a.path(frameworkDir)) {
 		return nil, nil
@@ -25,7 +26,8 @@ func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
 	return listener, err
 }
 
-// AnswerAsExecutor is the handler of that socket. It executes no commands.
+// AnswerAsExecutor handles a request on the socket from ListenAsExecutor. It reports
+// the log format and validates the configuration, but never executes commands.
 func (a *API) AnswerAsExecutor(ctx context.Context, _ *unixsock.Conn, request []byte) []byte {
 	switch string(request) {
 	case "getconfig logging":
@@ -39,7 +41,7 @@ func (a *API) AnswerAsExecutor(ctx context.Context, _ *unixsock.Conn, request []
 			return []byte(`{"error":0,"message":"ok"}`)
 		}
 		finding := err.Error()
-		if fault.Has(err, fault.ValidationFound) { // the API adds this number itself
+		if fault.Has(err, fault.ValidationFound) { // strip the error number: the API adds it again
 			finding = fmt.Sprint(fault.From(err).Extra)
 		}
 		return append(jsontext.AppendASCII([]byte(`{"error":1,"message":`), "ERROR: "+finding), '}')

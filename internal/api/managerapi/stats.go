@@ -20,12 +20,12 @@ const (
 	hourlyDir = "stats/hourly-average"
 	weeklyDir = "stats/weekly-average"
 
-	mostTotals = 16 << 20 // bytes of a day's file
-	mostCount  = 64       // bytes of a file that holds a number
+	mostTotals = 16 << 20 // size limit of one day's totals
+	mostCount  = 64       // size limit of a file that holds one number
 	mostState  = 256 << 10
 )
 
-// statistics are the messages of most functions here.
+// newStatsResult returns an empty result with Wazuh's messages for statistics.
 func statistics(what, of string) *result.Affected {
 	return &result.Affected{
 		AllMsg:  "Statistical information " + what + "for each " + of + " was successfully read",
@@ -38,14 +38,14 @@ type totalsArgs struct {
 	Date *result.Time `json:"date" required:"true"`
 }
 
-// alertCount is how often a rule has alerted in an hour.
+// alertCount is the number of alerts that one rule raised in an hour.
 type alertCount struct {
 	Rule  int64 `json:"sigid"`
 	Level int64 `json:"level"`
 	Times int64 `json:"times"`
 }
 
-// hourTotals are the events of an hour.
+// hourTotals holds the event counts of one hour.
 type hourTotals struct {
 	Hour     int64        `json:"hour"`
 	Alerts   []alertCount `json:"alerts"`
@@ -80,8 +80,9 @@ func (a *API) totals(_ context.Context, c *dapi.Call, args totalsArgs) (result.R
 	})
 }
 
-// readTotals reads a day: lines HOUR-RULE-LEVEL-TIMES until one closes the hour,
-// HOUR--ALERTS--EVENTS--FILES--FIREWALL. Other lines are passed over.
+// readTotals parses one day's totals. Each hour consists of any number of
+// HOUR-RULE-LEVEL-TIMES lines and a closing HOUR--ALERTS--EVENTS--FILES--FIREWALL line.
+// Other lines are ignored.
 func readTotals(data []byte) (hours []hourTotals, err error) {
 	alerts := []alertCount{}
 	for line := range bytes.Lines(data) {
@@ -121,7 +122,8 @@ func numbers(parts []string, want int) ([]int64, error) {
 	return list, nil
 }
 
-// averages are the events of each hour, and of how many days they are.
+// averages holds the average number of events for each hour and the number of days
+// averaged.
 type averages struct {
 	Hours []int64 `json:"averages"`
 	Days  int64   `json:"interactions"`
@@ -138,7 +140,8 @@ func (a *API) hourly(_ context.Context, c *dapi.Call, _ none) (result.Result, er
 	})
 }
 
-// dayAverages are the averages of a day of the week.
+// dayAverages holds the hourly averages of one weekday and the number of weeks
+// averaged.
 type dayAverages struct {
 	Hours []int64 `json:"hours"`
 	Weeks int64   `json:"interactions"`
@@ -160,8 +163,8 @@ func (a *API) weekly(_ context.Context, c *dapi.Call, _ none) (result.Result, er
 	})
 }
 
-// hours reads the files 0 to 23 of a directory, and 24, which counts. One that is
-// not there is 0.
+// readAverages reads the hourly averages from the files 0 to 23 in dir, and the number
+// of samples from the file 24. A missing file counts as 0.
 func (a *API) hours(dir string) (hours []int64, times int64, err error) {
 	hours = make([]int64, 24)
 	for i := range 25 {
@@ -197,11 +200,12 @@ type stateArgs struct {
 	File string `json:"filename" required:"true"`
 }
 
-// stateFiles are the files that daemons write their state to. The original reads
-// whatever file the asker names.
+// stateFiles are the only files that daemonState reads. Wazuh, in contrast, reads any
+// file that the request names.
 var stateFiles = []string{"wazuh-analysisd.state", "wazuh-remoted.state"}
 
-// daemonState tells what is in the state file of a daemon.
+// daemonState implements deprecated_get_daemons_stats: it returns the counters in a
+// daemon's state file.
 func (a *API) daemonState(_ context.Context, c *dapi.Call, args stateArgs) (result.Result, error) {
 	r := statistics("", "node")
 	return a.about(c, "read", r, func() error {
@@ -226,7 +230,8 @@ func (a *API) addState(r *result.Affected, asked, name string) error {
 	return r.Add(item)
 }
 
-// readState reads lines NAME='NUMBER'; others are passed over.
+// readState parses lines of the form NAME='NUMBER'. It skips comments and lines that
+// are not assignments.
 func readState(data []byte) (item result.Object, err error) {
 	item = result.Object{}
 	for line := range bytes.Lines(data) {
@@ -249,8 +254,8 @@ func readState(data []byte) (item result.Object, err error) {
 	return item, nil
 }
 
-// withPoint returns a number with a decimal point, as the original shows counters.
-// An integer keeps all its digits.
+// withPoint formats a number with a decimal point, as Wazuh shows counters. An integer
+// keeps all its digits.
 func withPoint(number string) (json.RawMessage, error) {
 	if n, err := strconv.ParseUint(number, 10, 64); err == nil {
 		return fmt.Appendf(nil, "%d.0", n), nil

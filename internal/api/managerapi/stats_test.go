@@ -93,7 +93,7 @@ func TestDaemonState(t *testing.T) {
 	}
 }
 
-// Only the state of daemons is read, whatever file is asked for.
+// A request cannot read any file other than the known daemon state files.
 func TestDaemonState_OtherFiles(t *testing.T) {
 	h := newHouse(t)
 	h.write("var/run/wazuh-remoted.state", "a='1'\n")

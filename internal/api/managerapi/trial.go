@@ -17,14 +17,16 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// The daemon that checks a configuration looks at etc/ossec.conf and nowhere
-// else. So a new one is tried there, and while it is, trialFile has the one before
-// behind a line with the SHA-256 of the new one.
+// trialFile is the backup that exists while a new configuration is on trial.
+// wazuh-execd can only validate etc/ossec.conf, so a new configuration has to be
+// written there before it is known to be valid. trialFile holds one line with the
+// SHA-256 of the new configuration, followed by the previous configuration.
 const trialFile = "etc/.testudo-ossec.conf"
 
-// try puts a configuration in the place of the one before, and leaves it there
-// only if it is found valid. Should the process die meanwhile, or the one before not
-// be put back, EndTrial does that. Errors: fault.BackupFailed, ConfigWrite, those of askExecutor.
+// tryConf replaces ossec.conf with text, has wazuh-execd validate it, and restores
+// before if validation fails. If the process dies in between or the rollback fails,
+// EndTrial restores the file later. Errors: fault.BackupFailed, ConfigWrite and the
+// errors of askExecutor.
 func (a *API) try(ctx context.Context, text, before []byte) error {
 	if err := atomicfile.Write(a.cfg.Home, trialFile, trialOf(text, before), a.owned(0o600)); err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
@@ -34,12 +36,12 @@ func (a *API) try(ctx context.Context, text, before []byte) error {
 		err = a.askExecutor(ctx)
 	}
 	if err == nil {
-		err = forgetTrial(a.cfg.Home) // before anybody is told that it is in force
+		err = forgetTrial(a.cfg.Home) // commit before reporting success
 	}
 	if err == nil {
 		return nil
 	}
-	if back := a.writeConf(before); back != nil { // then only trialFile has it
+	if back := a.writeConf(before); back != nil { // keep trialFile: it has the only copy
 		return errors.Join(err, back)
 	}
 	return errors.Join(err, forgetTrial(a.cfg.Home))
@@ -54,13 +56,13 @@ func digestOf(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Trial tells whether a configuration of the home at dir is being tried, or was
-// when the process died.
+// Trial reports whether the installation in dir has a new ossec.conf that is being
+// validated, or was when the process died.
 func Trial(dir string) bool { return present(filepath.Join(dir, trialFile)) }
 
-// EndTrial puts the configuration of the home at dir back that was there before
-// one was tried, if nobody lived to see the outcome, and tells whether it did. A
-// configuration that has been changed since stays. Nobody may be trying one.
+// EndTrial rolls back an interrupted update of ossec.conf in the installation at dir,
+// and reports whether it restored the previous file. It keeps an ossec.conf that was
+// edited after the interruption. It must not run concurrently with an update.
 func EndTrial(dir string) (undone bool, err error) {
 	if !Trial(dir) {
 		return false, nil
@@ -96,8 +98,8 @@ func EndTrial(dir string) (undone bool, err error) {
 	return undone, forgetTrial(home)
 }
 
-// forgetTrial removes trialFile for good: it must not be there again after a
-// power failure.
+// removeTrialFile removes trialFile and syncs its directory, so the file cannot
+// reappear after a power failure.
 func forgetTrial(home confine.Dir) error {
 	if err := home.Remove(trialFile); errors.Is(err, fs.ErrNotExist) {
 		return nil

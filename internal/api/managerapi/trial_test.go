@@ -10,12 +10,12 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// A process that dies while the daemon looks at a new configuration has not put
-// it in force: the next start has the one before.
+// If the process dies while wazuh-execd validates a new configuration, the next start
+// restores the previous one.
 func TestUpdateConf_CrashWhileTried(t *testing.T) {
 	h, later := newHouse(t), newHouse(t)
 	h.serve(comSocket, func(string) string {
-		for _, name := range []string{"etc/ossec.conf", trialFile} { // all that a crash leaves
+		for _, name := range []string{"etc/ossec.conf", trialFile} { // copy the state that a crash would leave
 			later.write(name, h.read(name))
 		}
 		return `{"error": 0}`
@@ -35,7 +35,7 @@ func TestUpdateConf_CrashWhileTried(t *testing.T) {
 	}
 }
 
-// What cannot be put back at once is kept until it can.
+// If the rollback fails, the backup is kept and EndTrial restores it later.
 func TestUpdateConf_CannotGoBack(t *testing.T) {
 	h := newHouse(t)
 	path := filepath.Join(h.dir, "etc/ossec.conf")
@@ -91,7 +91,7 @@ func TestEndTrial(t *testing.T) {
 	}
 }
 
-// Where the one before cannot be kept nothing is tried.
+// If the backup cannot be written, ossec.conf is left untouched.
 func TestUpdateConf_NothingToGoBackTo(t *testing.T) {
 	h := newHouse(t)
 	h.serve(comSocket, always(`{"error": 0}`))

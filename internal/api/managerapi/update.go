@@ -17,7 +17,8 @@ type updateArgs struct {
 	Conf string `json:"new_conf"`
 }
 
-// updateConf replaces the configuration, unless it is found wanting.
+// updateConf implements update_ossec_conf: it replaces ossec.conf if the new text is
+// valid.
 func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (result.Result, error) {
 	r := a.specified("Configuration was successfully updated", "Could not update configuration", "Could not update configuration")
 	return a.about(c, "update_config", r, func() error {
@@ -34,15 +35,15 @@ func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (re
 	})
 }
 
-// replaceConf has a configuration validated and puts it in force; one that is not
-// valid, or of which nobody can tell, gives way to the one before. Errors of the user:
-// fault.InvalidConfig, InvalidXML, those of mayUpload, BackupFailed, ConfigWrite,
-// ValidationFound.
+// replaceConf validates text and stores it as ossec.conf. The previous file stays in
+// effect if text is invalid or cannot be validated. Errors caused by the request:
+// fault.InvalidConfig, InvalidXML, BackupFailed, ConfigWrite, ValidationFound and the
+// errors of checkUpload.
 func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if len(text) == 0 || len(text) > mostConf {
 		return fault.New(fault.InvalidConfig, nil)
 	}
-	if _, err := EndTrial(a.cfg.Dir); err != nil { // of one that could not be put back
+	if _, err := EndTrial(a.cfg.Dir); err != nil { // an earlier rollback may have failed
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
 	before, err := readFile(a.path(config.ConfPath), mostConf)
@@ -52,7 +53,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	text = []byte(a.restoreKey(string(text), string(before)))
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: mostConf})
 	if err != nil {
-		return fault.Wrap(fault.InvalidXML, nil, err) // the original gives no cause
+		return fault.Wrap(fault.InvalidXML, nil, err) // Wazuh's message has no detail either
 	}
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element")
@@ -60,7 +61,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if err := a.mayUpload(before, roots); err != nil {
 		return err
 	}
-	// What keeps this node from starting is refused before it is written.
+	// Reject a configuration that this node could not start with before writing it.
 	if err := a.checkOwn(ctx, text); err != nil {
 		return err
 	}
@@ -80,7 +81,8 @@ func (a *API) writeConf(text []byte) error {
 	return nil
 }
 
-// owned says how files of the configuration are written.
+// writeOptions returns the options for writing a configuration file: the configured
+// owner, with fsync.
 func (a *API) owned(mode fs.FileMode) atomicfile.Options {
 	return atomicfile.Options{Mode: mode, UID: a.cfg.UID, GID: a.cfg.GID, Sync: true}
 }

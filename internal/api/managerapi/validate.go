@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// executorDaemon checks configurations and restarts nodes where it is installed.
+// executorDaemon validates configurations and restarts the node, if it is installed.
 const executorDaemon = "wazuh-execd"
 
 const mostFindings = 100
@@ -43,8 +43,8 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ none) (result.Resu
 	})
 }
 
-// executor tells whether the daemon that checks configurations is here: it is
-// installed, or answers.
+// hasExecutor reports whether the real wazuh-execd is available: it is installed, or
+// another process has created its socket.
 func (a *API) executor() bool {
 	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || present(a.path(comSocket)))
 }
@@ -64,9 +64,9 @@ func (a *API) validate(ctx context.Context) error {
 	return a.checkOwn(ctx, text)
 }
 
-// askExecutor has the daemon of the installation check the stored configuration.
-// Errors: fault.ValidationFound (the user's), ExecQueueMissing, SocketMissing,
-// SocketTalk, BadAnswer.
+// askExecutor asks wazuh-execd to validate the stored configuration. Errors:
+// fault.ValidationFound if the configuration is invalid; ExecQueueMissing,
+// SocketMissing, SocketTalk, BadAnswer.
 func (a *API) askExecutor(ctx context.Context) error {
 	answer, err := a.ask(ctx, comSocket, []byte("check-manager-configuration"))
 	switch {
@@ -83,7 +83,8 @@ func (a *API) askExecutor(ctx context.Context) error {
 	return verdict(answer)
 }
 
-// verdict reads the answer of the daemon that checks.
+// parseValidation converts wazuh-execd's validation reply to an error, or to nil if the
+// configuration is valid.
 func verdict(answer []byte) error {
 	var v struct {
 		Error   json.RawMessage `json:"error"`
@@ -103,7 +104,8 @@ func verdict(answer []byte) error {
 
 var findingLine = regexp.MustCompile(`^.*(?:ERROR|CRITICAL): (.*)$`)
 
-// findings are what the lines of a log say behind their level, each once.
+// findings returns the distinct messages of the ERROR and CRITICAL lines in a log, cut
+// off after maxFindings.
 func findings(lines string) (list []string) {
 	for line := range strings.SplitSeq(lines, "\n") {
 		parts := findingLine.FindStringSubmatch(strings.TrimSuffix(line, "\r"))
@@ -118,7 +120,7 @@ func findings(lines string) (list []string) {
 	return list
 }
 
-// checkOwn checks what this node itself needs of a configuration. The error is
+// checkOwn checks that Testudo itself can start with the configuration. It fails with
 // fault.ValidationFound.
 func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	var problems []config.Problem
@@ -129,7 +131,7 @@ func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	}
 	var list []string
 	for _, p := range problems {
-		finding := p.Text // with a code it is the original's text
+		finding := p.Text // a problem with a code has Wazuh's wording
 		if p.Code == 0 {
 			finding = a.relative(p.String())
 		}

@@ -20,19 +20,19 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// house is a home with stand-ins of the daemons that are asked.
+// fixture is a temporary installation directory with fake daemons.
 type house struct {
 	t   *testing.T
 	dir string
 	api *API
 
 	mu      sync.Mutex
-	answers map[string]func(request string) string // by socket
+	answers map[string]func(request string) string // handlers by socket path
 	asked   map[string][]string
 }
 
-// newHouse makes a home as an installation has it, of the node w3. Its path is
-// short, since sockets are in it.
+// newFixture creates an installation directory for the node w3. Its path is short
+// because it contains Unix sockets.
 func newHouse(t *testing.T) *house {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -56,11 +56,11 @@ func newHouse(t *testing.T) *house {
 	return h
 }
 
-// build makes the functions anew, with what is set in cfg.
+// build replaces h.api with a new API that uses cfg.
 func (h *house) build(cfg Config) {
 	h.t.Helper()
 	if cfg.Now == nil {
-		cfg.Now = func() time.Time { return time.Now().UTC() } // as the recorded nodes
+		cfg.Now = func() time.Time { return time.Now().UTC() } // the recorded nodes ran in UTC
 	}
 	root, err := os.OpenRoot(h.dir)
 	if err != nil {
@@ -99,7 +99,8 @@ func (h *house) read(name string) string {
 	return string(data)
 }
 
-// serve answers at a socket from now on. An empty answer ends the connection.
+// serve sets the handler of a socket and starts listening if necessary. If the handler
+// returns "", the connection is closed without a reply.
 func (h *house) serve(socket string, answer func(request string) string) {
 	h.t.Helper()
 	h.mu.Lock()
@@ -143,14 +144,14 @@ func (h *house) answer(socket, request string) string {
 	return h.answers[socket](request)
 }
 
-// requests lists what was asked at a socket.
+// requests returns the requests that a socket has received.
 func (h *house) requests(socket string) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.asked[socket])
 }
 
-// queue makes the queue of the daemon that executes commands.
+// queue creates the datagram socket of wazuh-execd.
 func (h *house) queue() *net.UnixConn {
 	h.t.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, executeSocket), Net: "unixgram"})
@@ -161,10 +162,10 @@ func (h *house) queue() *net.UnixConn {
 	return conn
 }
 
-// always is the answer to whatever is asked.
+// always returns a handler that replies to every request with text.
 func always(text string) func(string) string { return func(string) string { return text } }
 
-// call runs a function as a request does.
+// call runs the named API function on node w3 with all permissions.
 func (h *house) call(name, kwargs string) result.Outcome {
 	h.t.Helper()
 	return h.callAs(&dapi.Call{Node: "w3", Permissions: rbac.All()}, name, kwargs)
@@ -189,7 +190,8 @@ func (h *house) run(ctx context.Context, c *dapi.Call, name, kwargs string) resu
 	return result.Outcome{Result: r}
 }
 
-// items gives the affected items of an answer, which must have nothing else.
+// items returns the affected items of a result as JSON. It fails the test on an error
+// or a failed item.
 func (h *house) items(o result.Outcome) string {
 	h.t.Helper()
 	r, ok := o.Result.(*result.Affected)
@@ -203,7 +205,7 @@ func (h *house) items(o result.Outcome) string {
 	return string(data)
 }
 
-// failure is the error that an answer is, or that its one failed item has.
+// failure returns the outcome's error, or the error of its only failed item.
 func (h *house) failure(o result.Outcome) *fault.Error {
 	h.t.Helper()
 	if o.Err != nil {
