@@ -23,26 +23,26 @@ type component struct {
 
 // components must stay sorted by name, because error 1101 lists them in this order.
 var components = []component{
-	{"agent", analysisSock, true},
-	{"agentless", sockets + "agentless", false},
-	{"analysis", analysisSock, true},
-	{"auth", sockets + "auth", false},
+	{"agent", analysisSocket, true},
+	{"agentless", socketDir + "agentless", false},
+	{"analysis", analysisSocket, true},
+	{"auth", socketDir + "auth", false},
 	{"com", comSocket, false},
-	{"csyslog", sockets + "csyslog", false},
-	{"integrator", sockets + "integrator", false},
-	{"logcollector", sockets + "logcollector", false},
-	{"mail", sockets + "mail", false},
-	{"monitor", sockets + "monitor", false},
+	{"csyslog", socketDir + "csyslog", false},
+	{"integrator", socketDir + "integrator", false},
+	{"logcollector", socketDir + "logcollector", false},
+	{"mail", socketDir + "mail", false},
+	{"monitor", socketDir + "monitor", false},
 	{"request", remoteSocket, true},
-	{"syscheck", sockets + "syscheck", false},
-	{"wazuh-db", databaseSock, true},
-	{"wmodules", sockets + "wmodules", false},
+	{"syscheck", socketDir + "syscheck", false},
+	{"wazuh-db", databaseSocket, true},
+	{"wmodules", socketDir + "wmodules", false},
 }
 
 const (
-	passwordFile = "etc/authd.pass" //nolint:gosec // a path, not a password
-	mostPassword = 4096
-	mostName     = 256 // bytes in the name of a configuration section
+	passwordFile     = "etc/authd.pass" //nolint:gosec // a path, not a password
+	maxPasswordBytes = 4096
+	maxConfigName    = 256 // bytes in the name of a configuration section
 )
 
 type activeArgs struct {
@@ -51,13 +51,13 @@ type activeArgs struct {
 }
 
 func (a *API) activeConf(ctx context.Context, c *dapi.Call, args activeArgs) (result.Result, error) {
-	r := a.specified("Active configuration was successfully read", "Could not read active configuration",
+	r := a.newNodeResult("Active configuration was successfully read", "Could not read active configuration",
 		"Could not read active configuration")
-	return a.about(c, "read", r, func() error {
-		conf, err := a.active(ctx, args)
+	return a.runIfPermitted(c, "read", r, func() error {
+		conf, err := a.queryActiveConfig(ctx, args)
 		switch {
 		case err != nil:
-			return a.failHere(c, r, err)
+			return a.failNode(c, r, err)
 		case len(conf) == 0:
 			return nil
 		}
@@ -77,7 +77,7 @@ func findComponent(args activeArgs) (component, error) {
 			names[i] = part.name
 			continue
 		}
-		if len(args.Config) > mostName || strings.ContainsFunc(args.Config, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		if len(args.Config) > maxConfigName || strings.ContainsFunc(args.Config, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return part, unknownConfig(fault.ConfigUnknown, args)
 		}
 		return part, nil
@@ -92,7 +92,7 @@ func unknownConfig(code fault.Code, args activeArgs) error {
 // queryActiveConfig asks a local daemon for its active configuration. Errors caused by
 // the request: fault.SocketRefused, ComponentSilent, ConfigUnknown and the errors of
 // findComponent.
-func (a *API) active(ctx context.Context, args activeArgs) (result.Object, error) {
+func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Object, error) {
 	part, err := findComponent(args)
 	if err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func (a *API) active(ctx context.Context, args activeArgs) (result.Object, error
 	answer, err := a.ask(ctx, part.socket, text)
 	switch {
 	case errors.Is(err, errNoSocket):
-		return nil, absent(part.name)
+		return nil, notConfigured(part.name)
 	case err != nil:
 		return nil, err
 	case part.json:
@@ -116,7 +116,7 @@ func (a *API) active(ctx context.Context, args activeArgs) (result.Object, error
 }
 
 // notConfigured returns the error for a component whose socket does not exist.
-func absent(component string) *fault.Error {
+func notConfigured(component string) *fault.Error {
 	return &fault.Error{
 		Code: fault.SocketRefused, Class: fault.ClassBadRequest,
 		Extra: "Please verify that the component '" + component + "' is properly configured",
@@ -124,30 +124,30 @@ func absent(component string) *fault.Error {
 }
 
 func (a *API) fromJSON(args activeArgs, answer []byte) (result.Object, error) {
-	v, err := readAnswer(answer)
+	v, err := parseJSONReply(answer)
 	if err != nil {
 		return nil, err
 	}
 	if *v.Error != 0 {
-		return nil, unknownConfig(noConfig(cmp.Or(string(v.Data), v.Message)), args)
+		return nil, unknownConfig(configErrorCode(cmp.Or(string(v.Data), v.Message)), args)
 	}
 	return a.withPassword(v.Data)
 }
 
 func (a *API) fromText(args activeArgs, answer []byte) (result.Object, error) {
-	word, rest, err := spoken(answer)
+	word, rest, err := splitTextReply(answer)
 	if err != nil {
 		return nil, err
 	}
 	if word != "ok" {
-		return nil, unknownConfig(noConfig(string(rest)), args)
+		return nil, unknownConfig(configErrorCode(string(rest)), args)
 	}
 	return a.withPassword(rest)
 }
 
 // configErrorCode maps a daemon's error reply to "getconfig" to an API error code.
-func noConfig(says string) fault.Code {
-	if strings.Contains(says, "No such file or directory") || strings.Contains(says, "Cannot send request") {
+func configErrorCode(reply string) fault.Code {
+	if strings.Contains(reply, "No such file or directory") || strings.Contains(reply, "Cannot send request") {
 		return fault.ComponentSilent
 	}
 	return fault.ConfigUnknown
@@ -156,7 +156,7 @@ func noConfig(says string) fault.Code {
 // withPassword decodes a configuration. If it belongs to wazuh-authd and enables
 // passwords, withPassword adds the enrolment password, as Wazuh does.
 func (a *API) withPassword(data []byte) (result.Object, error) {
-	conf, err := readConfig(data)
+	conf, err := decodeObject(data)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func (a *API) withPassword(data []byte) (result.Object, error) {
 	if err := json.Unmarshal(conf.Get("auth"), &auth); err != nil || auth.UsePassword != "yes" {
 		return conf, nil //nolint:nilerr // no valid auth section, so no password
 	}
-	saved, readErr := readFile(a.path(passwordFile), mostPassword)
+	saved, readErr := readFile(a.path(passwordFile), maxPasswordBytes)
 	password, err := textfile.FirstLine(saved)
 	if readErr != nil || err != nil {
 		return conf, nil //nolint:nilerr // no password file, so nothing to add
@@ -176,10 +176,10 @@ func (a *API) withPassword(data []byte) (result.Object, error) {
 
 // decodeObject decodes a JSON object in a daemon's reply. It returns errBadReply if
 // data is not an object.
-func readConfig(data []byte) (result.Object, error) {
-	conf, err := result.ReadObject(data, result.Limits{Bytes: mostAnswer})
+func decodeObject(data []byte) (result.Object, error) {
+	conf, err := result.ReadObject(data, result.Limits{Bytes: maxReplyBytes})
 	if err != nil {
-		return nil, errAnswer
+		return nil, errBadReply
 	}
 	return conf, nil
 }
@@ -195,21 +195,21 @@ func (a *API) agentConfig(ctx context.Context, c *dapi.Call, args agentConfigArg
 	if len(named) == 0 {
 		return nil, &dapi.ArgumentError{Function: moduleAgent + ".get_agent_config", Reason: "no agent is named"}
 	}
-	scope, err := a.agentsNamed(ctx, c, named[:1])
+	scope, err := a.resolveAgents(ctx, c, named[:1])
 	if err != nil {
 		return nil, err
 	}
 	if len(scope.found) == 0 {
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
-	is := scope.found[0]
-	if is.status != "active" {
+	target := scope.found[0]
+	if target.status != "active" {
 		return nil, fault.New(fault.ActiveOnly, nil)
 	}
-	if !is.atLeast(3, 7, 0) {
+	if !target.atLeast(3, 7, 0) {
 		return nil, &fault.Error{Code: fault.AgentTooOld, Class: fault.ClassInternal, Extra: "Minimum required version is Wazuh v3.7.0"}
 	}
-	conf, err := a.activeOf(ctx, is.id, args.activeArgs)
+	conf, err := a.queryAgentConfig(ctx, target.id, args.activeArgs)
 	if err != nil {
 		return nil, err
 	}
@@ -218,9 +218,9 @@ func (a *API) agentConfig(ctx context.Context, c *dapi.Call, args agentConfigArg
 
 // queryAgentConfig asks an agent for its active configuration through wazuh-remoted.
 // Agent 0 is the manager, whose daemons are asked directly.
-func (a *API) activeOf(ctx context.Context, id agent.ID, args activeArgs) (result.Object, error) {
+func (a *API) queryAgentConfig(ctx context.Context, id agent.ID, args activeArgs) (result.Object, error) {
 	if id == 0 {
-		return a.active(ctx, args)
+		return a.queryActiveConfig(ctx, args)
 	}
 	if _, err := findComponent(args); err != nil {
 		return nil, err

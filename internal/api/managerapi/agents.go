@@ -18,40 +18,40 @@ import (
 )
 
 const (
-	agentRead  = "agent:read"
-	agentsOnce = 300 // keeps a reply within the database's limit of 64 KiB
+	agentRead      = "agent:read"
+	agentsPerQuery = 300 // keeps a reply within the database's limit of 64 KiB
 )
 
 // agentState holds the columns of the agent database that this package needs.
-type state struct {
+type agentState struct {
 	id      agent.ID
 	status  string
 	version string // e.g. "Wazuh v4.7.5"; empty if the agent never connected
 }
 
 // atLeast reports whether the agent runs the given version or a later one.
-func (s state) atLeast(major, minor, patch int64) bool {
+func (s agentState) atLeast(major, minor, patch int64) bool {
 	own, ok := dotted.Version(s.version)
 	return ok && own.Compare(dotted.Number{major, minor, patch}) >= 0
 }
 
 // scope holds the agents of a request, split into found, unknown and denied.
 type scope struct {
-	found  []state
-	absent []string
-	denied []string
+	found   []agentState
+	unknown []string
+	denied  []string
 }
 
 // failUnknown records the requested agents that don't exist as failed items.
-func (s *scope) missed(r *result.Affected) {
-	if len(s.absent) > 0 {
-		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(s.absent...)...)
+func (s *scope) failUnknown(r *result.Affected) {
+	if len(s.unknown) > 0 {
+		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(s.unknown...)...)
 	}
 }
 
 // failDenied records the requested agents that the user may not read as failed items.
 // Call it last: Wazuh lists this failure after all others (docs/dapi.md §4).
-func (s *scope) refused(r *result.Affected) {
+func (s *scope) failDenied(r *result.Affected) {
 	if len(s.denied) > 0 {
 		r.Fail(rbac.Denied(agentID, s.denied...), fault.TextIDs(s.denied...)...)
 	}
@@ -60,7 +60,7 @@ func (s *scope) refused(r *result.Affected) {
 // resolveAgents looks up the named agents that the user may read, or all readable
 // agents if named is nil. It fails if the user may read none of the named agents or if
 // the database query fails.
-func (a *API) agentsNamed(ctx context.Context, c *dapi.Call, named []string) (scope, error) {
+func (a *API) resolveAgents(ctx context.Context, c *dapi.Call, named []string) (scope, error) {
 	verdict, err := c.Permissions.Filter(rbac.Query{
 		Action: agentRead, Type: agentID, Named: named,
 		All:     func() ([]string, error) { return a.ids(ctx, "SELECT id AS id FROM agent WHERE id > %d") },
@@ -78,8 +78,8 @@ func (a *API) agentsNamed(ctx context.Context, c *dapi.Call, named []string) (sc
 
 // lookUp queries the agents with the given IDs and adds them to s in the given order.
 func (a *API) lookUp(ctx context.Context, s *scope, named []string) error {
-	for part := range slices.Chunk(named, agentsOnce) {
-		known := map[string]state{}
+	for part := range slices.Chunk(named, agentsPerQuery) {
+		known := map[string]agentState{}
 		if list := idList(part); list != "" {
 			statement := "SELECT id, connection_status, version FROM agent WHERE id IN (" + list + ")"
 			rows, err := sql[agentRow](ctx, a, statement)
@@ -87,14 +87,14 @@ func (a *API) lookUp(ctx context.Context, s *scope, named []string) error {
 				return err
 			}
 			for _, row := range rows {
-				known[row.ID.String()] = state{row.ID, row.Status, row.Version}
+				known[row.ID.String()] = agentState{row.ID, row.Status, row.Version}
 			}
 		}
 		for _, text := range part {
 			if found, ok := known[text]; ok {
 				s.found = append(s.found, found)
 			} else {
-				s.absent = append(s.absent, text)
+				s.unknown = append(s.unknown, text)
 			}
 		}
 	}
@@ -124,7 +124,7 @@ func (a *API) members(ctx context.Context, group string) ([]string, error) {
 	if group == "*" {
 		return a.ids(ctx, "SELECT DISTINCT id_agent AS id FROM belongs WHERE id_agent > %d")
 	}
-	if !groupName(group) {
+	if !validGroupName(group) {
 		return nil, nil
 	}
 	return a.ids(ctx, "SELECT id_agent AS id FROM belongs WHERE id_group IN (SELECT id FROM `group` WHERE name = '"+group+"') AND id_agent > %d")
@@ -132,16 +132,16 @@ func (a *API) members(ctx context.Context, group string) ([]string, error) {
 
 // validGroupName reports whether text is a valid group name and therefore safe to put
 // into SQL.
-func groupName(text string) bool {
+func validGroupName(text string) bool {
 	return text != "" && len(text) <= 255 && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") == ""
 }
 
 // ids returns the IDs that statement selects, fetching them page by page. statement
 // must end in a condition with one %d, which receives the last ID of the previous page.
 func (a *API) ids(ctx context.Context, statement string) (list []string, err error) {
-	const once = 2000
+	const pageSize = 2000
 	for after := int64(-1); ; {
-		rows, err := sql[agentRow](ctx, a, fmt.Sprintf(statement, after)+" ORDER BY id LIMIT "+strconv.Itoa(once))
+		rows, err := sql[agentRow](ctx, a, fmt.Sprintf(statement, after)+" ORDER BY id LIMIT "+strconv.Itoa(pageSize))
 		if err != nil {
 			return nil, err
 		}
@@ -149,7 +149,7 @@ func (a *API) ids(ctx context.Context, statement string) (list []string, err err
 			list = append(list, row.ID.String())
 			after = int64(row.ID)
 		}
-		if len(rows) < once {
+		if len(rows) < pageSize {
 			return list, nil
 		}
 	}
@@ -158,14 +158,14 @@ func (a *API) ids(ctx context.Context, statement string) (list []string, err err
 // sql runs a statement on the agent database and decodes the rows. Errors:
 // fault.DatabaseUnreachable, DatabaseRefused, DatabaseNotJSON.
 func sql[Row any](ctx context.Context, a *API, statement string) (rows []Row, err error) {
-	answer, err := a.ask(ctx, databaseSock, []byte("global sql "+statement))
+	answer, err := a.ask(ctx, databaseSocket, []byte("global sql "+statement))
 	switch {
 	case errors.Is(err, errNoSocket), fault.Has(err, fault.SocketRefused), fault.Has(err, fault.SocketTalk):
 		return nil, fault.Wrap(fault.DatabaseUnreachable, nil, err)
 	case err != nil:
 		return nil, err
 	}
-	word, rest, err := spoken(answer)
+	word, rest, err := splitTextReply(answer)
 	if err != nil || word != "ok" {
 		return nil, fault.New(fault.DatabaseRefused, nil)
 	}

@@ -28,8 +28,8 @@ func TestAgentConfig(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
-			h.serve(databaseSock, always(`ok [`+test.row+`]`))
+			h := newFixture(t)
+			h.serve(databaseSocket, always(`ok [`+test.row+`]`))
 			h.serve(remoteSocket, always(test.answer))
 			o := h.call("wazuh.agent.get_agent_config", `{"agent_list": ["001"], "component": "agent", "config": "client"}`)
 			if test.code != 0 {
@@ -46,7 +46,7 @@ func TestAgentConfig(t *testing.T) {
 			}
 		})
 	}
-	h := newHouse(t)
+	h := newFixture(t)
 	if o := h.call("wazuh.agent.get_agent_config", `{"agent_list": ["001"], "component": "agent", "config": "client"}`); o.Err == nil || o.Err.Code != fault.DatabaseUnreachable {
 		t.Errorf("without a database: %s, want 2005", o.JSON())
 	}
@@ -60,7 +60,7 @@ func TestAgentVersion(t *testing.T) {
 		"Wazuh v4.2.0": true, "Wazuh v4.7.5": true, "v5.0": true, "Wazuh v4.2": true, "Wazuh v4.10.0-rc1": true,
 		"Wazuh v4.1.9": false, "Wazuh v3.13.2": false, "": false, "Wazuh vx": false,
 	} {
-		if got := (state{version: version}).atLeast(4, 2, 0); got != want {
+		if got := (agentState{version: version}).atLeast(4, 2, 0); got != want {
 			t.Errorf("%q is at least 4.2.0: %v", version, got)
 		}
 	}
@@ -68,14 +68,14 @@ func TestAgentVersion(t *testing.T) {
 
 // The daemon is queried in batches of agents, and its replies are merged into one item.
 func TestDaemonStatsOfAgents(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	var rows, named []string
 	for id := 100; id < 190; id++ {
 		rows = append(rows, fmt.Sprintf(`{"id":%d,"connection_status":"active","version":"Wazuh v4.7.5"}`, id))
 		named = append(named, fmt.Sprintf("%q", strconv.Itoa(id)))
 	}
 	rows = append(rows, `{"id":0,"connection_status":"active","version":"Wazuh v4.7.5"}`, `{"id":3,"connection_status":"disconnected","version":"v4.7.5"}`)
-	h.serve(databaseSock, always("ok ["+strings.Join(rows, ",")+"]"))
+	h.serve(databaseSocket, always("ok ["+strings.Join(rows, ",")+"]"))
 	h.serve(remoteSocket, always(`{"error":0,"data":{"uptime":1700000000,"timestamp":1700000100,"name":"wazuh-remoted","agents":[{"id":1,"uptime":5}]}}`))
 	kwargs := `{"daemons_list": ["wazuh-remoted"], "agent_list": ["000", "003", "009", ` + strings.Join(named, ",") + `]}`
 	o := h.call("wazuh.stats.get_daemons_stats_agents", kwargs)
@@ -101,13 +101,13 @@ func TestDaemonStatsOfAgents(t *testing.T) {
 }
 
 // Permission failures are listed after all other failures.
-func TestAgentStats_Refused(t *testing.T) {
+func TestAgentStats_DeniedListedLast(t *testing.T) {
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "agent:read": {"agent:id:001": "deny"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := newHouse(t)
-	h.serve(databaseSock, always(`ok [{"id":0,"connection_status":"active"},{"id":3,"connection_status":"disconnected"}]`))
+	h := newFixture(t)
+	h.serve(databaseSocket, always(`ok [{"id":0,"connection_status":"active"},{"id":3,"connection_status":"disconnected"}]`))
 	for function, args := range map[string]string{
 		"wazuh.stats.get_daemons_stats_agents":        `"daemons_list": ["wazuh-remoted"]`,
 		"wazuh.stats.get_agents_component_stats_json": `"component": "agent"`,
@@ -131,8 +131,8 @@ func TestComponentStats(t *testing.T) {
 		`err Cannot send request`: `[] 1310[000] 1117[001] 1735[002] 1015[004] 1701[009]`,
 		`x`:                       `[] 1310[000] 1118[001] 1735[002] 1015[004] 1701[009]`,
 	} {
-		h := newHouse(t)
-		h.serve(databaseSock, always(rows))
+		h := newFixture(t)
+		h.serve(databaseSocket, always(rows))
 		h.serve(remoteSocket, always(answer))
 		o := h.call("wazuh.stats.get_agents_component_stats_json", `{"agent_list": ["000", "001", "002", "004", "009"], "component": "agent"}`)
 		r, ok := o.Result.(*result.Affected)

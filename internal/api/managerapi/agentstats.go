@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	agentPart    = "agent"
-	collectorSoc = sockets + "logcollector"
+	agentComponent  = "agent"
+	collectorSocket = socketDir + "logcollector"
 )
 
 type componentArgs struct {
@@ -25,19 +25,19 @@ type componentArgs struct {
 // componentStats implements get_agents_component_stats_json: it asks each agent for the
 // statistics of one component.
 func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentArgs) (result.Result, error) {
-	if args.Component != agentPart && args.Component != "logcollector" {
+	if args.Component != agentComponent && args.Component != "logcollector" {
 		return nil, &dapi.ArgumentError{Function: moduleStats + ".get_agents_component_stats_json", Reason: "no such component"}
 	}
-	scope, err := a.agentsNamed(ctx, c, args.Agents)
+	scope, err := a.resolveAgents(ctx, c, args.Agents)
 	if err != nil {
 		return nil, err
 	}
-	r := statistics("", "agent")
-	scope.missed(r)
-	defer scope.refused(r)
-	for _, is := range scope.found {
-		item, err := a.stateOf(ctx, is, args.Component)
-		if stop := stopped(ctx); stop != nil {
+	r := newStatsResult("", "agent")
+	scope.failUnknown(r)
+	defer scope.failDenied(r)
+	for _, target := range scope.found {
+		item, err := a.queryComponentStats(ctx, target, args.Component)
+		if stop := cancelCause(ctx); stop != nil {
 			return nil, stop
 		}
 		var numbered *fault.Error
@@ -45,7 +45,7 @@ func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentAr
 		case err == nil:
 			err = r.Add(item)
 		case errors.As(err, &numbered):
-			r.Fail(numbered, fault.TextID(is.id.String()))
+			r.Fail(numbered, fault.TextID(target.id.String()))
 			err = nil
 		}
 		if err != nil {
@@ -56,21 +56,21 @@ func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentAr
 }
 
 // queryComponentStats asks one agent for the statistics of a component.
-func (a *API) stateOf(ctx context.Context, is state, component string) (result.Object, error) {
+func (a *API) queryComponentStats(ctx context.Context, target agentState, component string) (result.Object, error) {
 	internal := func(code fault.Code, extra any) error {
 		return &fault.Error{Code: code, Class: fault.ClassInternal, Extra: extra}
 	}
 	switch {
-	case is.version == "":
+	case target.version == "":
 		return nil, internal(fault.NoAgentVersion, nil)
-	case !is.atLeast(4, 2, 0):
+	case !target.atLeast(4, 2, 0):
 		return nil, internal(fault.AgentTooOld, "Minimum required version is 4.2.0")
-	case is.id == agent.Manager && component == agentPart:
+	case target.id == agent.Manager && component == agentComponent:
 		return nil, fault.New(fault.NotForManager, nil)
 	}
-	socket, text := remoteSocket, is.id.String()+" "+component+" getstate"
-	if is.id == agent.Manager {
-		socket, text = collectorSoc, "getstate"
+	socket, text := remoteSocket, target.id.String()+" "+component+" getstate"
+	if target.id == agent.Manager {
+		socket, text = collectorSocket, "getstate"
 	}
 	answer, err := a.ask(ctx, socket, []byte(text))
 	if errors.Is(err, errNoSocket) {
@@ -78,23 +78,23 @@ func (a *API) stateOf(ctx context.Context, is state, component string) (result.O
 	} else if err != nil {
 		return nil, err
 	}
-	return readComponent(answer)
+	return parseComponentStats(answer)
 }
 
 // parseComponentStats parses an agent's reply, which is either JSON or a status word
 // followed by an error message.
-func readComponent(answer []byte) (result.Object, error) {
+func parseComponentStats(answer []byte) (result.Object, error) {
 	var v struct {
 		Data json.RawMessage `json:"data"`
 	}
 	if err := json.Unmarshal(answer, &v); err != nil || v.Data == nil {
-		_, why, err := spoken(answer)
+		_, why, err := splitTextReply(answer)
 		if err != nil {
 			return nil, err
 		}
 		return nil, &fault.Error{Code: fault.ComponentSilent, Class: fault.ClassBadRequest, Extra: string(why)}
 	}
-	item, err := readConfig(v.Data)
+	item, err := decodeObject(v.Data)
 	if err != nil {
 		return nil, err
 	}

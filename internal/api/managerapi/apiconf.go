@@ -15,7 +15,7 @@ import (
 )
 
 // apiConf implements get_api_config: it returns the settings of this node's API.
-func (a *API) apiConf(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (a *API) apiConf(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	r := &result.Affected{
 		SortCasting: []string{"str"},
 		AllMsg:      "API configuration was successfully read in all specified nodes",
@@ -25,13 +25,13 @@ func (a *API) apiConf(_ context.Context, c *dapi.Call, _ none) (result.Result, e
 	if a.cfg.Alone {
 		r.AllMsg, r.NoneMsg = "API configuration was successfully read", "Could not read API configuration"
 	}
-	return a.about(c, "read_api_config", r, func() error {
+	return a.runIfPermitted(c, "read_api_config", r, func() error {
 		conf, err := a.apiSettings()
 		if err != nil {
 			return err
 		}
 		item := result.Object{}
-		if err := errors.Join(item.Set("node_name", a.name(c)), item.Set("node_api_config", conf)); err != nil {
+		if err := errors.Join(item.Set("node_name", a.nodeName(c)), item.Set("node_api_config", conf)); err != nil {
 			return err
 		}
 		return r.Add(item)
@@ -49,7 +49,7 @@ func (a *API) apiSettings() (config.APIConf, error) {
 // checkUpload checks a new ossec.conf (roots) against the upload restrictions in
 // api.yaml. before is the current file. Errors: fault.RemoteCommand, ProtectedSection,
 // HigherVersions.
-func (a *API) mayUpload(before []byte, roots []*ossecxml.Element) error {
+func (a *API) checkUpload(before []byte, roots []*ossecxml.Element) error {
 	conf, err := a.apiSettings()
 	if err != nil {
 		return err
@@ -61,14 +61,14 @@ func (a *API) mayUpload(before []byte, roots []*ossecxml.Element) error {
 		case section.Name == "localfile" && !commandsAllowed(rules.RemoteCommands.LocalFile, section),
 			section.Name == "wodle" && name == "command" && !commandsAllowed(rules.RemoteCommands.Module, section):
 			return fault.New(fault.RemoteCommand, nil)
-		case (section.Name == "remote" || section.Name == "auth") && !rules.Agents.HigherVersions.Allow && higherVersions(section):
+		case (section.Name == "remote" || section.Name == "auth") && !rules.Agents.HigherVersions.Allow && allowsHigherVersions(section):
 			return fault.New(fault.HigherVersions, nil)
 		}
 	}
 	if rules.Limits.EPS.Allow {
 		return nil
 	}
-	old, err := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: mostConf})
+	old, err := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil || !slices.Equal(eventLimits(old), eventLimits(roots)) {
 		return fault.Wrap(fault.ProtectedSection, "global > limits > eps", err)
 	}
@@ -88,7 +88,7 @@ func commandsAllowed(rule config.APIConfCommands, section *ossecxml.Element) boo
 	})
 }
 
-func higherVersions(section *ossecxml.Element) bool {
+func allowsHigherVersions(section *ossecxml.Element) bool {
 	for _, agents := range section.Children {
 		for _, option := range agents.Children {
 			if agents.Name == "agents" && option.Name == "allow_higher_versions" && strings.TrimSpace(option.Text) == "yes" {

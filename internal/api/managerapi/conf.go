@@ -14,7 +14,7 @@ import (
 )
 
 // maxConfBytes limits the size of ossec.conf, for both reading and writing.
-const mostConf = 16 << 20
+const maxConfBytes = 16 << 20
 
 type confArgs struct {
 	Section  string `json:"section"`
@@ -24,9 +24,9 @@ type confArgs struct {
 }
 
 func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.Result, error) {
-	r := a.specified("Configuration was successfully read", "Could not read configuration", "Could not read configuration")
+	r := a.newNodeResult("Configuration was successfully read", "Could not read configuration", "Could not read configuration")
 	var raw *result.Plain
-	r2, err := a.about(c, "read", r, func() error {
+	r2, err := a.runIfPermitted(c, "read", r, func() error {
 		text, err := a.confText()
 		if a.cfg.HideKey {
 			text = []byte(a.keyHider(string(text)).Replace(string(text)))
@@ -40,7 +40,7 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 			item, err = confItem(text, args)
 		}
 		if err != nil {
-			return a.failHere(c, r, err)
+			return a.failNode(c, r, err)
 		}
 		return r.Add(item)
 	})
@@ -52,7 +52,7 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 
 // confText reads ossec.conf from disk. It fails with fault.UnknownComponent.
 func (a *API) confText() ([]byte, error) {
-	text, err := readFile(a.path(config.ConfPath), mostConf)
+	text, err := readFile(a.path(config.ConfPath), maxConfBytes)
 	if err != nil {
 		return nil, fault.Wrap(fault.UnknownComponent, "the configuration cannot be read", err)
 	}
@@ -62,7 +62,7 @@ func (a *API) confText() ([]byte, error) {
 // confItem converts ossec.conf, or the requested section or field of it, to JSON.
 // Errors: fault.UnknownComponent, InvalidSection, SectionAbsent, InvalidField.
 func confItem(text []byte, args confArgs) (json.RawMessage, error) {
-	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: mostConf})
+	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
 		return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
 	}
@@ -95,7 +95,7 @@ func confItem(text []byte, args confArgs) (json.RawMessage, error) {
 // confField reduces a section to one field. If section is an array, it reduces each
 // element.
 func confField(section json.RawMessage, field string) (json.RawMessage, error) {
-	one := func(data json.RawMessage) (result.Object, error) {
+	reduce := func(data json.RawMessage) (result.Object, error) {
 		o, err := result.ReadObject(data, result.Limits{})
 		if err != nil {
 			return nil, err
@@ -107,7 +107,7 @@ func confField(section json.RawMessage, field string) (json.RawMessage, error) {
 		return result.Object{{Name: field, Value: value}}, nil
 	}
 	if section[0] != '[' {
-		o, err := one(section)
+		o, err := reduce(section)
 		return o.JSON(), err
 	}
 	var list []json.RawMessage
@@ -116,7 +116,7 @@ func confField(section json.RawMessage, field string) (json.RawMessage, error) {
 	}
 	reduced := make([]result.Object, len(list))
 	for i, data := range list {
-		o, err := one(data)
+		o, err := reduce(data)
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func distinctValues(section json.RawMessage, field string) (json.RawMessage, err
 	if err != nil {
 		return nil, err
 	}
-	var list, once []json.RawMessage
+	var list, unique []json.RawMessage
 	if err := json.Unmarshal(o.Get(field), &list); err != nil {
 		return nil, err
 	}
@@ -139,10 +139,10 @@ func distinctValues(section json.RawMessage, field string) (json.RawMessage, err
 	for _, value := range list {
 		if !seen[string(value)] {
 			seen[string(value)] = true
-			once = append(once, value)
+			unique = append(unique, value)
 		}
 	}
-	if err := o.Set(field, once); err != nil {
+	if err := o.Set(field, unique); err != nil {
 		return nil, err
 	}
 	return o.JSON(), nil

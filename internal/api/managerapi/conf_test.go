@@ -31,7 +31,7 @@ func TestReadConf(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("etc/ossec.conf", file)
 			o := h.call("wazuh.manager.read_ossec_conf", test.kwargs)
 			if test.code != 0 {
@@ -50,14 +50,14 @@ func TestReadConf(t *testing.T) {
 func TestReadConf_Unreadable(t *testing.T) {
 	for name, file := range map[string]string{"left open": "<ossec_config>", "not UTF-8": "<ossec_config>\xff</ossec_config>"} {
 		t.Run(name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("etc/ossec.conf", file)
 			if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{}`)); got.Code != fault.UnknownComponent {
 				t.Errorf("error %v, want 1101", got)
 			}
 		})
 	}
-	h := newHouse(t)
+	h := newFixture(t)
 	if err := os.Remove(filepath.Join(h.dir, "etc/ossec.conf")); err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestUpdateConf_Refused(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("api/configuration/api.yaml", api)
 			h.serve(comSocket, always(`{"error": 0}`))
 			got := h.failure(h.update(test.conf))
@@ -116,7 +116,7 @@ func TestUpdateConf_Refused(t *testing.T) {
 		"older agents":          add("<auth><agents><allow_higher_versions>no</allow_higher_versions></agents></auth>"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("api/configuration/api.yaml", api)
 			h.serve(comSocket, always(`{"error": 0}`))
 			if got := h.items(h.update(allowed)); got != `["w3"]` || h.read("etc/ossec.conf") != allowed {
@@ -135,7 +135,7 @@ func TestUpdateConf_RolledBack(t *testing.T) {
 		``:             fault.SocketTalk,
 	} {
 		t.Run(answer, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			seen := make(chan string, 1)
 			h.serve(comSocket, func(string) string {
 				seen <- h.read("etc/ossec.conf")
@@ -156,9 +156,9 @@ func TestUpdateConf_RolledBack(t *testing.T) {
 }
 
 // Without wazuh-execd, the node validates the configuration itself.
-func TestUpdateConf_Pure(t *testing.T) {
-	h := newHouse(t)
-	h.pure()
+func TestUpdateConf_WithoutExecutor(t *testing.T) {
+	h := newFixture(t)
+	h.uninstallExecutor()
 	wanted := conf("w3") + "<!-- new -->"
 	if got := h.items(h.update(wanted)); got != `["w3"]` || h.read("etc/ossec.conf") != wanted {
 		t.Errorf("items %s, configuration %q", got, h.read("etc/ossec.conf"))
@@ -177,14 +177,14 @@ func TestUpdateConf_Pure(t *testing.T) {
 }
 
 // uninstallExecutor removes the executable of wazuh-execd.
-func (h *house) pure() {
+func (h *fixture) uninstallExecutor() {
 	h.t.Helper()
 	if err := os.Remove(filepath.Join(h.dir, "bin", executorDaemon)); err != nil {
 		h.t.Fatal(err)
 	}
 }
 
-func (h *house) update(text string) result.Outcome {
+func (h *fixture) update(text string) result.Outcome {
 	h.t.Helper()
 	kwargs := result.Object{}
 	if err := kwargs.Set("new_conf", text); err != nil {
@@ -194,7 +194,7 @@ func (h *house) update(text string) result.Outcome {
 }
 
 func TestPermissions(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	h.queue()
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "white", "cluster:read": {"node:id:w4": "allow"}}`))
 	if err != nil {
@@ -225,8 +225,8 @@ func TestPermissions(t *testing.T) {
 
 // With the cluster disabled, replies name the node "manager" and the manager:*
 // permissions apply.
-func TestAlone(t *testing.T) {
-	h := newHouse(t)
+func TestClusterDisabled(t *testing.T) {
+	h := newFixture(t)
 	h.build(Config{Alone: true})
 	h.serve(comSocket, always(`{"error": 0}`))
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "white", "manager:read": {"*:*:*": "allow"}}`))

@@ -32,9 +32,9 @@ const (
 )
 
 const (
-	runDir       = "var/run"
-	restartMark  = ".restart"
-	mostRunFiles = 10_000
+	runDir      = "var/run"
+	restartMark = ".restart"
+	maxRunFiles = 10_000
 )
 
 // Daemons derives the state of each Wazuh daemon from its files in var/run
@@ -104,7 +104,7 @@ func (d Daemons) files() (map[string]bool, error) {
 		return nil, err
 	}
 	defer dir.Close()
-	names, err := dir.Readdirnames(mostRunFiles)
+	names, err := dir.Readdirnames(maxRunFiles)
 	files := make(map[string]bool, len(names))
 	for _, name := range names {
 		files[name] = true
@@ -112,7 +112,7 @@ func (d Daemons) files() (map[string]bool, error) {
 	if len(files) > 0 {
 		return files, nil
 	}
-	return files, ignoreEnd(err)
+	return files, ignoreEOF(err)
 }
 
 func (d Daemons) state(name string, files map[string]bool) string {
@@ -144,14 +144,14 @@ func pidOf(file, daemon string) (pid int, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	if text, ok = strings.CutSuffix(text, ".pid"); !ok || !digits(text) {
+	if text, ok = strings.CutSuffix(text, ".pid"); !ok || !allDigits(text) {
 		return 0, false
 	}
 	pid, err := strconv.Atoi(text)
 	return pid, err == nil
 }
 
-func digits(text string) bool {
+func allDigits(text string) bool {
 	return text != "" && strings.Trim(text, "0123456789") == ""
 }
 
@@ -162,9 +162,9 @@ func (d Daemons) proc() string {
 	return "/proc"
 }
 
-func (a *API) status(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
-	r := a.specified("Processes status was successfully read", "Could not read basic information", "Could not read processes status")
-	return a.about(c, "read", r, func() error {
+func (a *API) status(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
+	r := a.newNodeResult("Processes status was successfully read", "Could not read basic information", "Could not read processes status")
+	return a.runIfPermitted(c, "read", r, func() error {
 		states, err := a.daemons.All()
 		if err != nil {
 			return err

@@ -15,29 +15,29 @@ import (
 )
 
 // statsDaemon is a daemon that reports statistics over a socket.
-type talker struct{ name, socket string }
+type statsDaemon struct{ name, socket string }
 
-var talkers = []talker{
+var statsDaemons = []statsDaemon{
 	{"wazuh-remoted", remoteSocket},
-	{"wazuh-analysisd", analysisSock},
-	{"wazuh-db", databaseSock},
+	{"wazuh-analysisd", analysisSocket},
+	{"wazuh-db", databaseSocket},
 }
 
-const mostTalkers = 64 // needed because a request may repeat a name
+const maxDaemonsPerRequest = 64 // needed because a request may repeat a name
 
 // selectDaemons returns the named daemons out of available, or all of them if names is
 // empty. An unknown name results in a dapi.ArgumentError.
-func chosen(function string, names []string, of []talker) ([]talker, error) {
+func selectDaemons(function string, names []string, available []statsDaemon) ([]statsDaemon, error) {
 	if len(names) == 0 {
-		return of, nil
+		return available, nil
 	}
-	if len(names) > mostTalkers {
+	if len(names) > maxDaemonsPerRequest {
 		return nil, &dapi.ArgumentError{Function: moduleStats + "." + function, Reason: "too many daemons"}
 	}
-	var list []talker
+	var list []statsDaemon
 	for _, name := range names {
 		before := len(list)
-		for _, t := range of {
+		for _, t := range available {
 			if t.name == name {
 				list = append(list, t)
 			}
@@ -54,15 +54,15 @@ type daemonStatsArgs struct {
 }
 
 func (a *API) daemonStats(ctx context.Context, c *dapi.Call, args daemonStatsArgs) (result.Result, error) {
-	daemons, err := chosen("get_daemons_stats", args.Daemons, talkers)
+	daemons, err := selectDaemons("get_daemons_stats", args.Daemons, statsDaemons)
 	if err != nil {
 		return nil, err
 	}
-	r := statistics("", "daemon")
-	return a.about(c, "read", r, func() error {
+	r := newStatsResult("", "daemon")
+	return a.runIfPermitted(c, "read", r, func() error {
 		for _, daemon := range daemons {
 			item, err := a.statsOf(ctx, daemon, "getstats", nil)
-			if err := takeStats(ctx, r, daemon, item, err); err != nil {
+			if err := addStats(ctx, r, daemon, item, err); err != nil {
 				return err
 			}
 		}
@@ -72,15 +72,15 @@ func (a *API) daemonStats(ctx context.Context, c *dapi.Call, args daemonStatsArg
 
 // addStats adds a daemon's statistics to r. If err is an API error, it records the
 // daemon as a failed item instead; other errors are returned.
-func takeStats(ctx context.Context, r *result.Affected, daemon talker, item result.Object, err error) error {
+func addStats(ctx context.Context, r *result.Affected, daemon statsDaemon, item result.Object, err error) error {
 	if err == nil {
-		dated(item, "timestamp")
+		convertTimestamp(item, "timestamp")
 		if !item.Has("agents") { // Wazuh doesn't convert uptime in per-agent replies
-			dated(item, "uptime")
+			convertTimestamp(item, "uptime")
 		}
 		return r.Add(item)
 	}
-	if stop := stopped(ctx); stop != nil {
+	if stop := cancelCause(ctx); stop != nil {
 		return stop
 	}
 	var numbered *fault.Error
@@ -92,7 +92,7 @@ func takeStats(ctx context.Context, r *result.Affected, daemon talker, item resu
 }
 
 // statsOf asks a daemon for its statistics.
-func (a *API) statsOf(ctx context.Context, daemon talker, command string, parameters map[string]any) (result.Object, error) {
+func (a *API) statsOf(ctx context.Context, daemon statsDaemon, command string, parameters map[string]any) (result.Object, error) {
 	text, err := newMessage(command, parameters)
 	if err != nil {
 		return nil, err
@@ -103,19 +103,19 @@ func (a *API) statsOf(ctx context.Context, daemon talker, command string, parame
 	} else if err != nil {
 		return nil, err
 	}
-	v, err := readAnswer(answer)
+	v, err := parseJSONReply(answer)
 	if err != nil {
 		return nil, err
 	}
 	if *v.Error != 0 {
 		return nil, &fault.Error{Code: fault.Code(*v.Error), Class: fault.ClassException, Extra: v.Message}
 	}
-	return readConfig(v.Data)
+	return decodeObject(v.Data)
 }
 
 // convertTimestamp replaces the Unix time in the named field with a result.Time. It
 // leaves a value that is not a plausible Unix time unchanged.
-func dated(o result.Object, name string) {
+func convertTimestamp(o result.Object, name string) {
 	var at float64
 	raw := o.Get(name)
 	if raw == nil || json.Unmarshal(raw, &at) != nil || string(raw) == "null" || math.Abs(at) > 2e11 {
@@ -138,19 +138,19 @@ func replace(o result.Object, name string, value json.RawMessage) {
 
 // convertUptimes decodes an array of agents and applies convertTimestamp to the uptime
 // of each.
-func datedAgents(agents json.RawMessage) (list []json.RawMessage, err error) {
+func convertUptimes(agents json.RawMessage) (list []json.RawMessage, err error) {
 	if agents == nil {
 		return nil, nil
 	}
 	if json.Unmarshal(agents, &list) != nil {
-		return nil, errAnswer
+		return nil, errBadReply
 	}
 	for i, raw := range list {
-		o, err := readConfig(raw)
+		o, err := decodeObject(raw)
 		if err != nil {
 			return nil, err
 		}
-		dated(o, "uptime")
+		convertTimestamp(o, "uptime")
 		list[i] = o.JSON()
 	}
 	return list, nil
@@ -162,31 +162,31 @@ type agentStatsArgs struct {
 }
 
 // agentsPerStatsRequest is the maximum number of agents in one request to a daemon.
-const statsOnce = 74
+const agentsPerStatsRequest = 74
 
 // daemonStatsOfAgents implements get_daemons_stats_agents: it returns the daemons'
 // per-agent statistics.
 func (a *API) daemonStatsOfAgents(ctx context.Context, c *dapi.Call, args agentStatsArgs) (result.Result, error) {
-	daemons, err := chosen("get_daemons_stats_agents", args.Daemons, talkers[:2])
+	daemons, err := selectDaemons("get_daemons_stats_agents", args.Daemons, statsDaemons[:2])
 	if err != nil {
 		return nil, err
 	}
-	r := statistics("", "daemon")
+	r := newStatsResult("", "daemon")
 	r.SortCasting = []string{"str"}
 	if len(args.Agents) == 1 && args.Agents[0] == "all" {
 		args.Agents = nil
 	}
-	scope, err := a.agentsNamed(ctx, c, args.Agents)
+	scope, err := a.resolveAgents(ctx, c, args.Agents)
 	if err != nil {
 		return nil, err
 	}
-	ids := askable(r, scope, args.Agents != nil)
+	ids := activeAgents(r, scope, args.Agents != nil)
 	if len(ids) == 0 {
 		return r, nil
 	}
 	for _, daemon := range daemons {
 		item, err := a.statsOfAgents(ctx, daemon, ids)
-		if err := takeStats(ctx, r, daemon, item, err); err != nil {
+		if err := addStats(ctx, r, daemon, item, err); err != nil {
 			return nil, err
 		}
 	}
@@ -195,9 +195,9 @@ func (a *API) daemonStatsOfAgents(ctx context.Context, c *dapi.Call, args agentS
 
 // statsOfAgents queries a daemon in batches of agents. It returns the first reply, with
 // the agents of all replies merged into it.
-func (a *API) statsOfAgents(ctx context.Context, daemon talker, ids []agent.ID) (first result.Object, err error) {
+func (a *API) statsOfAgents(ctx context.Context, daemon statsDaemon, ids []agent.ID) (first result.Object, err error) {
 	var all []json.RawMessage
-	for part := range slices.Chunk(ids, statsOnce) {
+	for part := range slices.Chunk(ids, agentsPerStatsRequest) {
 		item, err := a.statsOf(ctx, daemon, "getagentsstats", map[string]any{"agents": part})
 		if err != nil {
 			return nil, err
@@ -205,7 +205,7 @@ func (a *API) statsOfAgents(ctx context.Context, daemon talker, ids []agent.ID) 
 		if first == nil {
 			first = item
 		}
-		list, err := datedAgents(item.Get("agents"))
+		list, err := convertUptimes(item.Get("agents"))
 		if err != nil {
 			return nil, err
 		}
@@ -217,20 +217,20 @@ func (a *API) statsOfAgents(ctx context.Context, daemon talker, ids []agent.ID) 
 // activeAgents returns the agents in s that have statistics: all active ones except the
 // manager. If the request named its agents, the others are recorded in r as failed
 // items.
-func askable(r *result.Affected, s scope, named bool) (ids []agent.ID) {
+func activeAgents(r *result.Affected, s scope, named bool) (ids []agent.ID) {
 	if named {
-		s.missed(r)
-		defer s.refused(r)
+		s.failUnknown(r)
+		defer s.failDenied(r)
 	}
-	for _, is := range s.found {
+	for _, target := range s.found {
 		switch {
-		case is.id != agent.Manager && is.status == "active":
-			ids = append(ids, is.id)
+		case target.id != agent.Manager && target.status == "active":
+			ids = append(ids, target.id)
 		case !named:
-		case is.id == agent.Manager:
-			r.Fail(fault.New(fault.ManagerAgent, nil), fault.TextID(is.id.String()))
+		case target.id == agent.Manager:
+			r.Fail(fault.New(fault.ManagerAgent, nil), fault.TextID(target.id.String()))
 		default:
-			r.Fail(fault.New(fault.AgentInactive, nil), fault.TextID(is.id.String()))
+			r.Fail(fault.New(fault.AgentInactive, nil), fault.TextID(target.id.String()))
 		}
 	}
 	return ids

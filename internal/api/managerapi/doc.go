@@ -27,9 +27,9 @@ const (
 	moduleStats   = "wazuh.stats"
 	moduleAgent   = "wazuh.agent"
 
-	nodeID  = "node:id"
-	agentID = "agent:id"
-	nothing = "*:*" // RBAC resource of actions that apply to no particular object
+	nodeID     = "node:id"
+	agentID    = "agent:id"
+	noResource = "*:*" // RBAC resource of actions that apply to no particular object
 )
 
 // Config describes the node that the functions run on.
@@ -55,8 +55,8 @@ type Config struct {
 	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
 
 	// SocketTimeout limits one exchange with a daemon. The default is 30 s.
-	Talk time.Duration
-	Now  func() time.Time // defaults to time.Now
+	SocketTimeout time.Duration
+	Now           func() time.Time // defaults to time.Now
 }
 
 // API implements the functions for one node.
@@ -72,7 +72,7 @@ type API struct {
 
 // New returns an API for the node that cfg describes.
 func New(cfg Config) *API {
-	cfg.Talk = cmp.Or(cfg.Talk, 30*time.Second)
+	cfg.SocketTimeout = cmp.Or(cfg.SocketTimeout, 30*time.Second)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -127,18 +127,18 @@ func (a *API) statsFunctions() []dapi.Function {
 // needs returns the two RBAC permissions for an action: the first applies if the
 // cluster is enabled, the second if it is disabled.
 func needs(act string) []dapi.Permission {
-	return []dapi.Permission{{Action: "cluster:" + act, Resource: nodeID}, {Action: "manager:" + act, Resource: nothing}}
+	return []dapi.Permission{{Action: "cluster:" + act, Resource: nodeID}, {Action: "manager:" + act, Resource: noResource}}
 }
 
-type none struct{}
+type noArgs struct{}
 
 // runIfPermitted calls run and returns r if the user may perform act on this node.
 // Otherwise it returns a permission error or, for a request broadcast to all nodes, the
 // empty r.
-func (a *API) about(c *dapi.Call, act string, r *result.Affected, run func() error) (result.Result, error) {
+func (a *API) runIfPermitted(c *dapi.Call, act string, r *result.Affected, run func() error) (result.Result, error) {
 	action, resource, denied := "cluster:"+act, nodeID+":"+c.Node, rbac.Denied(nodeID, c.Node)
 	if a.cfg.Alone {
-		action, resource, denied = "manager:"+act, "*:*:*", rbac.Denied(nothing)
+		action, resource, denied = "manager:"+act, "*:*:*", rbac.Denied(noResource)
 	}
 	switch {
 	case c.Permissions.Allows(action, resource):
@@ -152,7 +152,7 @@ func (a *API) about(c *dapi.Call, act string, r *result.Affected, run func() err
 }
 
 // nodeName returns the name of this node as it appears in replies.
-func (a *API) name(c *dapi.Call) string {
+func (a *API) nodeName(c *dapi.Call) string {
 	if a.cfg.Alone {
 		return "manager"
 	}
@@ -161,7 +161,7 @@ func (a *API) name(c *dapi.Call) string {
 
 // newNodeResult returns an empty result with the messages that Wazuh uses for a request
 // to a single node.
-func (a *API) specified(done, some, failed string) *result.Affected {
+func (a *API) newNodeResult(done, some, failed string) *result.Affected {
 	where := " in specified node"
 	if a.cfg.Alone {
 		where = ""
@@ -171,9 +171,9 @@ func (a *API) specified(done, some, failed string) *result.Affected {
 
 // failNode records err in r as a failure of this node if the request caused it, and
 // then returns nil. It returns any other error unchanged.
-func (a *API) failHere(c *dapi.Call, r *result.Affected, err error) error {
+func (a *API) failNode(c *dapi.Call, r *result.Affected, err error) error {
 	if f := fault.From(err); f != nil && f.HasIDs() {
-		r.Fail(f, fault.TextID(a.name(c)))
+		r.Fail(f, fault.TextID(a.nodeName(c)))
 		return nil
 	}
 	return err
@@ -183,7 +183,7 @@ func (a *API) failHere(c *dapi.Call, r *result.Affected, err error) error {
 func (a *API) path(name string) string { return filepath.Join(a.cfg.Dir, filepath.FromSlash(name)) }
 
 // cancelCause returns the reason why ctx is done, or nil if it is not.
-func stopped(ctx context.Context) error {
+func cancelCause(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return nil
 	}

@@ -44,7 +44,7 @@ func openRegular(path string) (*os.File, fs.FileInfo, error) {
 }
 
 // ignoreEOF returns err, or nil if err is io.EOF.
-func ignoreEnd(err error) error {
+func ignoreEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil
 	}

@@ -11,7 +11,7 @@ func TestConf_HiddenKey(t *testing.T) {
 	key, _ := keyOf(conf("w3"))
 	inUse := strings.Repeat("u", 32) // the running key differs from the one in the file
 	stored := conf("w3") + "\n<!-- was " + inUse + " -->\n<!-- *** -->\n<ossec_config><sca><key>" + key + "</key></sca></ossec_config>\n"
-	h := newHouse(t)
+	h := newFixture(t)
 	h.serve(comSocket, always(`{"error": 0}`))
 	h.build(Config{Key: config.Secret(inUse), HideKey: true})
 	for _, file := range []string{"<broken>" + stored, strings.ReplaceAll(stored, "cluster>", "clusters>"), stored} {

@@ -13,12 +13,12 @@ import (
 
 // The Wazuh installer writes installFile.
 const (
-	installFile = "framework/wazuh/core/wazuh.json"
-	mostInstall = 64 << 10
+	installFile     = "framework/wazuh/core/wazuh.json"
+	maxInstallBytes = 64 << 10
 )
 
 // installInfo is the content of installFile.
-type installed struct {
+type installInfo struct {
 	Type    string `json:"install_type"`
 	Version string `json:"wazuh_version"`
 	Date    string `json:"installation_date"`
@@ -36,11 +36,11 @@ type basicInfo struct {
 	TZName   string      `json:"tz_name"`
 }
 
-func (a *API) info(ctx context.Context, c *dapi.Call, _ none) (result.Result, error) {
-	r := a.specified("Basic information was successfully read", "Could not read basic information", "Could not read basic information")
-	return a.about(c, "read", r, func() error {
-		var install installed
-		if data, err := readFile(a.path(installFile), mostInstall); err == nil {
+func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
+	r := a.newNodeResult("Basic information was successfully read", "Could not read basic information", "Could not read basic information")
+	return a.runIfPermitted(c, "read", r, func() error {
+		var install installInfo
+		if data, err := readFile(a.path(installFile), maxInstallBytes); err == nil {
 			// If the file is missing or invalid, the defaults below apply.
 			_ = json.Unmarshal(data, &install)
 		}

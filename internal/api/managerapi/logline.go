@@ -76,38 +76,38 @@ func (l logLine) json() (json.RawMessage, error) {
 // tail collects the last lines of a file that is read backwards in chunks. Lines are
 // truncated to maxLineBytes.
 type tail struct {
-	last []string // complete lines, newest first
-	open []byte   // the end of a line that starts in a chunk not yet read
-	any  bool     // prepend has been called
+	last    []string // complete lines, newest first
+	partial []byte   // the end of a line that starts in a chunk not yet read
+	started bool     // prepend has been called
 }
 
-func (t *tail) full() bool { return len(t.last) >= mostLines }
+func (t *tail) full() bool { return len(t.last) >= maxLogLines }
 
 // prepend adds the chunk that precedes all chunks added so far.
-func (t *tail) take(piece []byte) {
-	if !t.any {
-		t.any = true
+func (t *tail) prepend(piece []byte) {
+	if !t.started {
+		t.started = true
 		piece = bytes.TrimSuffix(piece, []byte("\n"))
 	}
 	for !t.full() {
 		at := bytes.LastIndexByte(piece, '\n')
-		line := cut(piece[at+1:])
+		line := truncateLine(piece[at+1:])
 		if at < 0 {
-			t.open = cut(slices.Concat(line, t.open))
+			t.partial = truncateLine(slices.Concat(line, t.partial))
 			return
 		}
-		t.last = append(t.last, string(cut(slices.Concat(line, t.open))))
-		t.open, piece = nil, piece[:at]
+		t.last = append(t.last, string(truncateLine(slices.Concat(line, t.partial))))
+		t.partial, piece = nil, piece[:at]
 	}
 }
 
 // truncateLine returns at most the first maxLineBytes of line.
-func cut(line []byte) []byte { return line[:min(len(line), lineCut)] }
+func truncateLine(line []byte) []byte { return line[:min(len(line), maxLineBytes)] }
 
 // lines returns the collected lines, oldest first.
 func (t *tail) lines() [][]byte {
-	if !t.full() && len(t.open) > 0 {
-		t.last = append(t.last, string(t.open))
+	if !t.full() && len(t.partial) > 0 {
+		t.last = append(t.last, string(t.partial))
 	}
 	list := make([][]byte, 0, len(t.last))
 	for _, line := range slices.Backward(t.last) {

@@ -20,11 +20,11 @@ const (
 	plainLog = "logs/ossec.log"
 	jsonLog  = "logs/ossec.json"
 
-	mostLines = 2000
-	lineCut   = 64 << 10 // longer lines are truncated
-	logPiece  = 64 << 10 // bytes per read
-	mostLog   = 32 << 20 // only this much of the end of the file is read
-	logLimit  = 500
+	maxLogLines   = 2000
+	maxLineBytes  = 64 << 10 // longer lines are truncated
+	logChunkBytes = 64 << 10 // bytes per read
+	maxLogBytes   = 32 << 20 // only this much of the end of the file is read
+	logLimit      = 500
 )
 
 type logArgs struct {
@@ -37,8 +37,8 @@ type logArgs struct {
 var logFields = []string{"timestamp", "tag", "level", "description"}
 
 func (a *API) logs(ctx context.Context, c *dapi.Call, args logArgs) (result.Result, error) {
-	r := a.specified("Logs were successfully read", "Could not read logs", "Could not read logs")
-	return a.about(c, "read", r, func() error {
+	r := a.newNodeResult("Logs were successfully read", "Could not read logs", "Could not read logs")
+	return a.runIfPermitted(c, "read", r, func() error {
 		req, err := args.Request(logLimit)
 		if err != nil {
 			return err
@@ -99,10 +99,10 @@ func (n *logCounts) count(level string) {
 	}
 }
 
-func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	//nolint:misspell // Wazuh's spelling
-	r := a.specified("Log was successfully summarized", "Could not summarize the log", "Could not summarize the log")
-	return a.about(c, "read", r, func() error {
+	r := a.newNodeResult("Log was successfully summarized", "Could not summarize the log", "Could not summarize the log")
+	return a.runIfPermitted(c, "read", r, func() error {
 		lines, err := a.logLines(ctx)
 		if err != nil {
 			return err
@@ -149,13 +149,13 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 // logFile returns the name and parser of the log in use, plain or JSON. It asks
 // wazuh-execd if that daemon is available; otherwise it checks which file exists.
 func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *time.Location) (logLine, bool), err error) {
-	if !a.executor() {
+	if !a.hasExecutor() {
 		if a.onlyJSONLog() {
 			return jsonLog, parseJSONLine, nil
 		}
 		return plainLog, parseLine, nil
 	}
-	conf, err := a.active(ctx, activeArgs{"com", "logging"})
+	conf, err := a.queryActiveConfig(ctx, activeArgs{"com", "logging"})
 	if err != nil {
 		return "", nil, err
 	}
@@ -163,7 +163,7 @@ func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *tim
 		Plain string `json:"plain"`
 	}
 	if err := json.Unmarshal([]byte(cmp.Or(string(conf.Get("logging")), "{}")), &logging); err != nil {
-		return "", nil, errAnswer
+		return "", nil, errBadReply
 	}
 	if logging.Plain == "no" {
 		return jsonLog, parseJSONLine, nil
@@ -171,7 +171,7 @@ func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *tim
 	return plainLog, parseLine, nil
 }
 
-func (a *API) onlyJSONLog() bool { return !present(a.path(plainLog)) && present(a.path(jsonLog)) }
+func (a *API) onlyJSONLog() bool { return !exists(a.path(plainLog)) && exists(a.path(jsonLog)) }
 
 // lastLines returns up to maxLogLines lines from the end of a file. It truncates long
 // lines and reads at most maxLogBytes.
@@ -182,14 +182,14 @@ func lastLines(path string) ([][]byte, error) {
 	}
 	defer file.Close()
 	t := tail{}
-	piece := make([]byte, logPiece)
-	for end, least := info.Size(), max(info.Size()-mostLog, 0); end > least && !t.full(); {
-		start := max(end-logPiece, least)
+	piece := make([]byte, logChunkBytes)
+	for end, least := info.Size(), max(info.Size()-maxLogBytes, 0); end > least && !t.full(); {
+		start := max(end-logChunkBytes, least)
 		n, err := file.ReadAt(piece[:end-start], start)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, err
 		}
-		t.take(piece[:n])
+		t.prepend(piece[:n])
 		end = start
 	}
 	return t.lines(), nil

@@ -45,7 +45,7 @@ func TestParseLine(t *testing.T) {
 }
 
 func TestLogs_JSON(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	h.serve(comSocket, always(`ok {"logging": {"plain": "no", "json": "yes"}}`))
 	h.write(jsonLog, `{"timestamp":"2026/11/22 12:00:01","tag":"rootcheck","level":"ERROR","description":" x","extra":1}
 {"timestamp":"2026/11/22 12:00:02","tag":"wazuh-db","level":"debug2","description":"<d>"}
@@ -65,7 +65,7 @@ not json
 	}
 }
 
-func TestLogs_Asked(t *testing.T) {
+func TestLogs_Query(t *testing.T) {
 	const log = "2026/11/22 12:00:00 aa: INFO: one\n2026/11/22 12:00:01 bb: ERROR: two\n2026/11/22 12:00:02 aa: ERROR: three\n"
 	tests := []struct{ name, kwargs, want string }{
 		{"level and tag", `{"level": "error", "tag": "aa"}`, "three"},
@@ -79,7 +79,7 @@ func TestLogs_Asked(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.serve(comSocket, always(`ok {"logging": {"plain": "yes", "json": "yes"}}`))
 			h.write(plainLog, log)
 			o := h.call("wazuh.manager.ossec_log", test.kwargs)
@@ -100,7 +100,7 @@ func TestLogs_Asked(t *testing.T) {
 		`{"select": ["nope"]}`: fault.BadSelect, `{"sort_by": ["nope"]}`: fault.BadSortField, `{"limit": 0}`: fault.LimitZero,
 		`{"limit": 100001}`: fault.LimitTooHigh, `{"q": "level"}`: fault.BadQuery,
 	} {
-		h := newHouse(t)
+		h := newFixture(t)
 		h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
 		h.write(plainLog, log)
 		if got := h.failure(h.call("wazuh.manager.ossec_log", kwargs)); got.Code != code {
@@ -110,13 +110,13 @@ func TestLogs_Asked(t *testing.T) {
 }
 
 func TestLogs_Files(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
 	if got := h.failure(h.call("wazuh.manager.ossec_log", `{}`)); got.Code != fault.NoLogFile {
 		t.Errorf("no file: %v, want 1020", got)
 	}
-	h = newHouse(t)
-	h.pure()
+	h = newFixture(t)
+	h.uninstallExecutor()
 	h.write(jsonLog, `{"timestamp":"2026/11/22 12:00:00","tag":"aa","level":"info","description":"x"}`)
 	if got := h.items(h.call("wazuh.manager.ossec_log", `{"select": ["tag"]}`)); got != `[{"tag":"aa"}]` {
 		t.Errorf("a pure home: %s", got)
@@ -127,10 +127,10 @@ func TestLogs_Files(t *testing.T) {
 func TestLastLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	var b bytes.Buffer
-	for i := range 3*mostLines + 7 {
+	for i := range 3*maxLogLines + 7 {
 		fmt.Fprintf(&b, "line %d %s\n", i, strings.Repeat("x", i%200))
 	}
-	long := strings.Repeat("y", 3*lineCut)
+	long := strings.Repeat("y", 3*maxLineBytes)
 	b.WriteString("long " + long + "\nlast")
 	if err := os.WriteFile(path, b.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
@@ -139,24 +139,24 @@ func TestLastLines(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(lines) != mostLines {
-		t.Fatalf("%d lines, want %d", len(lines), mostLines)
+	if len(lines) != maxLogLines {
+		t.Fatalf("%d lines, want %d", len(lines), maxLogLines)
 	}
-	if got := string(lines[mostLines-1]); got != "last" {
+	if got := string(lines[maxLogLines-1]); got != "last" {
 		t.Errorf("last line %q", got)
 	}
-	if got := string(lines[mostLines-2]); len(got) != lineCut || !strings.HasPrefix(got, "long yyy") {
+	if got := string(lines[maxLogLines-2]); len(got) != maxLineBytes || !strings.HasPrefix(got, "long yyy") {
 		t.Errorf("long line has %d bytes and begins %.10q", len(got), got)
 	}
-	for i, line := range lines[:mostLines-2] {
-		n := 3*mostLines + 7 - (mostLines - 2) + i
+	for i, line := range lines[:maxLogLines-2] {
+		n := 3*maxLogLines + 7 - (maxLogLines - 2) + i
 		if want := fmt.Sprintf("line %d %s", n, strings.Repeat("x", n%200)); string(line) != want {
 			t.Fatalf("line %d is %q, want %q", i, line, want)
 		}
 	}
 }
 
-func TestLastLines_Odd(t *testing.T) {
+func TestLastLines_EdgeCases(t *testing.T) {
 	for text, want := range map[string]int{"": 0, "\n": 0, "a": 1, "a\n": 1, "a\r\nb": 2, "x\n\na": 3} {
 		path := filepath.Join(t.TempDir(), "log")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -173,14 +173,14 @@ func TestLastLines_Odd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := file.Truncate(4 * mostLog); err != nil {
+	if err := file.Truncate(4 * maxLogBytes); err != nil {
 		t.Fatal(err)
 	}
 	if err := file.Close(); err != nil {
 		t.Fatal(err)
 	}
 	lines, err := lastLines(path)
-	if err != nil || len(lines) != 1 || len(lines[0]) != lineCut {
+	if err != nil || len(lines) != 1 || len(lines[0]) != maxLineBytes {
 		t.Errorf("%d lines, %v", len(lines), err)
 	}
 	if _, err := lastLines(t.TempDir()); err == nil {
@@ -214,10 +214,10 @@ func FuzzTail(f *testing.F) {
 		step := int(size)%17 + 1
 		in := tail{}
 		for end := len(text); end > 0 && !in.full(); end -= step {
-			in.take([]byte(text[max(end-step, 0):end]))
+			in.prepend([]byte(text[max(end-step, 0):end]))
 		}
 		whole := tail{}
-		whole.take([]byte(text))
+		whole.prepend([]byte(text))
 		got, want := fmt.Sprintf("%q", in.lines()), fmt.Sprintf("%q", whole.lines())
 		if text != "" && got != want {
 			t.Errorf("%q by %d: got %s, want %s", text, step, got, want)
@@ -226,7 +226,7 @@ func FuzzTail(f *testing.F) {
 }
 
 func TestLogs_LocalTimeBecomesUTC(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	h.build(Config{Now: func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }})
 	h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
 	h.write(plainLog, "2026/11/22 08:00:00 aa: INFO: one\n2026/11/22 10:00:00 aa: INFO: two\n")

@@ -56,7 +56,7 @@ func readRecords(t *testing.T) (list []record) {
 			case "dapi_fwd":
 				list = append(list, record{n, s.To, r.Function, s.Request.Kwargs, s.Reply})
 			case "dapi":
-				if node, kwargs := routed(t, r.Kwargs); node != "" && node != "nope" {
+				if node, kwargs := splitNodeID(t, r.Kwargs); node != "" && node != "nope" {
 					list = append(list, record{n, node, r.Function, kwargs, s.Reply})
 				}
 			}
@@ -66,7 +66,7 @@ func readRecords(t *testing.T) (list []record) {
 }
 
 // splitNodeID returns the node_id argument and the remaining arguments.
-func routed(t *testing.T, kwargs json.RawMessage) (node string, rest json.RawMessage) {
+func splitNodeID(t *testing.T, kwargs json.RawMessage) (node string, rest json.RawMessage) {
 	t.Helper()
 	o, err := result.ReadObject(kwargs, result.Limits{})
 	if err != nil {
@@ -99,8 +99,8 @@ func TestRecorded(t *testing.T) {
 	}
 	for _, r := range records {
 		t.Run(fmt.Sprintf("%02d %s on %s", r.line, r.function, r.node), func(t *testing.T) {
-			h := newHouse(t)
-			h.furnish(r)
+			h := newFixture(t)
+			h.setUpAsRecorded(r)
 			o := h.callAs(&dapi.Call{Node: r.node, Permissions: rbac.All()}, r.function, h.kwargs(r))
 			if diff := cmp.Diff(h.comparable(r.reply), h.comparable(o.JSON())); diff != "" {
 				t.Errorf("answer (-recorded +ours):\n%s", diff)
@@ -110,13 +110,13 @@ func TestRecorded(t *testing.T) {
 }
 
 // setUpAsRecorded creates the files and sockets that the recorded node had.
-func (h *house) furnish(r record) {
+func (h *fixture) setUpAsRecorded(r record) {
 	h.t.Helper()
 	h.write("etc/ossec.conf", conf(r.node))
 	h.write(installFile, `{"install_type": "server", "wazuh_version": "v4.7.5", "installation_date": "2024-05-30T00:00:00Z"}`)
 	h.write("stats/totals/2026/Nov/ossec-totals-22.log", "0-5501-3-2\n0-5502-3-1\n0--3--10--0--0\n1--0--5--1--0\n")
 	h.queue()
-	h.serve(databaseSock, h.recordedDatabase(r))
+	h.serve(databaseSocket, h.recordedDatabase(r))
 	if r.line < firstWithCom {
 		return
 	}
@@ -140,7 +140,7 @@ func (h *house) furnish(r record) {
 
 // recordedDatabase returns a fake wazuh-db handler that serves the data in the recorded
 // reply.
-func (h *house) recordedDatabase(r record) func(string) string {
+func (h *fixture) recordedDatabase(r record) func(string) string {
 	o, err := result.Decode(r.reply, result.Limits{})
 	if err != nil {
 		h.t.Fatal(err)
@@ -163,7 +163,7 @@ func (h *house) recordedDatabase(r record) func(string) string {
 	}
 }
 
-func (h *house) kwargs(r record) string {
+func (h *fixture) kwargs(r record) string {
 	text := strings.ReplaceAll(string(r.kwargs), `"HOME/`, `"`+h.dir+`/`)
 	for _, day := range []string{"2026-11-21", "2026-11-22"} { // wrap dates as the API does
 		text = strings.ReplaceAll(text, `"date": "`+day+`"`, `"date": {"__wazuh_datetime__": "`+day+`"}`)
@@ -173,7 +173,7 @@ func (h *house) kwargs(r record) string {
 
 // comparable decodes a reply and normalises the parts that vary between runs: the
 // installation directory and compilation_date.
-func (h *house) comparable(answer json.RawMessage) any {
+func (h *fixture) comparable(answer json.RawMessage) any {
 	h.t.Helper()
 	text := bytes.ReplaceAll(answer, []byte(h.dir), []byte("HOME"))
 	var v any
@@ -222,8 +222,8 @@ func TestRecorded_AgentConfig(t *testing.T) {
 		if err != nil || o.Err == nil {
 			t.Fatalf("recorded answer %s: %v", r.Reply, err)
 		}
-		h := newHouse(t)
-		h.serve(databaseSock, always("ok ["+rows[o.Err.Code]+"]"))
+		h := newFixture(t)
+		h.serve(databaseSocket, always("ok ["+rows[o.Err.Code]+"]"))
 		node := slices.Collect(maps.Keys(o.Err.NodeErrors))[0]
 		got := h.callAs(&dapi.Call{Node: node, Permissions: rbac.All()}, r.Function, string(r.Kwargs))
 		if diff := cmp.Diff(h.comparable(r.Reply), h.comparable(got.JSON())); diff != "" {

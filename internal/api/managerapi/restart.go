@@ -17,20 +17,20 @@ import (
 const lockFile = runDir + "/.api_execq_lock"
 
 // lockRetryInterval is the delay between attempts to lock lockFile.
-const lockEvery = 20 * time.Millisecond
+const lockRetryInterval = 20 * time.Millisecond
 
-func (a *API) restart(ctx context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (a *API) restart(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	r := &result.Affected{
 		SortCasting: []string{"str"},
 		AllMsg:      "Restart request sent to  all specified nodes",
 		SomeMsg:     "Could not send restart request to some specified nodes",
 		NoneMsg:     "Could not send restart request to any node",
 	}
-	return a.about(c, "restart", r, func() error {
+	return a.runIfPermitted(c, "restart", r, func() error {
 		if err := a.askRestart(ctx); err != nil {
-			return a.failHere(c, r, err)
+			return a.failNode(c, r, err)
 		}
-		return r.Add(a.name(c))
+		return r.Add(a.nodeName(c))
 	})
 }
 
@@ -42,7 +42,7 @@ func (a *API) askRestart(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	if !present(a.path(executeSocket)) {
+	if !exists(a.path(executeSocket)) {
 		return fault.New(fault.ExecQueueMissing, nil)
 	}
 	text, err := newMessage("restart-wazuh", map[string]any{"extra_args": []string{}, "alert": map[string]string{}})
@@ -52,9 +52,9 @@ func (a *API) askRestart(ctx context.Context) error {
 	switch err := a.send(ctx, executeSocket, text); {
 	case err == nil:
 		return nil
-	case stopped(ctx) != nil:
-		return stopped(ctx)
-	case gone(err):
+	case cancelCause(ctx) != nil:
+		return cancelCause(ctx)
+	case isMissing(err):
 		return fault.Wrap(fault.ExecQueueMissing, nil, err)
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EPROTOTYPE):
 		return fault.Wrap(fault.ExecQueueRefused, nil, err)
@@ -69,8 +69,8 @@ func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 	if err != nil {
 		return nil, fault.Wrap(fault.ExecQueueRefused, nil, err)
 	}
-	again := time.NewTicker(lockEvery)
-	defer again.Stop()
+	retry := time.NewTicker(lockRetryInterval)
+	defer retry.Stop()
 	for {
 		switch err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
 		case err == nil:
@@ -79,15 +79,15 @@ func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 			return nil, errors.Join(fault.Wrap(fault.ExecQueueRefused, nil, err), file.Close())
 		}
 		select {
-		case <-again.C:
+		case <-retry.C:
 		case <-ctx.Done():
-			return nil, errors.Join(stopped(ctx), file.Close())
+			return nil, errors.Join(cancelCause(ctx), file.Close())
 		}
 	}
 }
 
 // exists reports whether path exists. It does not follow a final symbolic link.
-func present(path string) bool {
+func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
 }

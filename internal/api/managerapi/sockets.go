@@ -16,17 +16,17 @@ import (
 
 // Daemon sockets, relative to the installation directory.
 const (
-	sockets       = "queue/sockets/"
-	comSocket     = sockets + "com" // served by wazuh-execd
-	remoteSocket  = sockets + "remote"
-	analysisSock  = sockets + "analysis"
-	databaseSock  = "queue/db/wdb"
-	executeSocket = "queue/alerts/execq"
+	socketDir      = "queue/sockets/"
+	comSocket      = socketDir + "com" // served by wazuh-execd
+	remoteSocket   = socketDir + "remote"
+	analysisSocket = socketDir + "analysis"
+	databaseSocket = "queue/db/wdb"
+	executeSocket  = "queue/alerts/execq"
 )
 
 // maxReplyBytes limits a daemon's reply. The active rules of a large installation take
 // several MiB.
-const mostAnswer = 32 << 20
+const maxReplyBytes = 32 << 20
 
 // errNoSocket means that the daemon's socket file does not exist.
 var errNoSocket = errors.New("no such socket")
@@ -37,9 +37,9 @@ var errNoSocket = errors.New("no such socket")
 //   - fault.SocketTalk if the exchange fails midway
 //   - fault.RequestTimeout after Config.SocketTimeout, or the cause of ctx
 func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.Talk, fault.New(fault.RequestTimeout, path.Base(socket)))
+	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.SocketTimeout, fault.New(fault.RequestTimeout, path.Base(socket)))
 	defer cancel()
-	limits := unixsock.Limits{Message: mostAnswer, Reply: mostAnswer, Read: a.cfg.Talk, Write: a.cfg.Talk}
+	limits := unixsock.Limits{Message: maxReplyBytes, Reply: maxReplyBytes, Read: a.cfg.SocketTimeout, Write: a.cfg.SocketTimeout}
 	answer, err := unixsock.Ask(ctx, a.path(socket), limits, message)
 	switch {
 	case err == nil:
@@ -47,16 +47,16 @@ func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, e
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, errNoSocket
 	case unixsock.IsDialError(err):
-		return nil, refusedBy(ctx, socket, err)
+		return nil, dialError(ctx, socket, err)
 	}
-	if stop := stopped(ctx); stop != nil {
+	if stop := cancelCause(ctx); stop != nil {
 		return nil, stop
 	}
 	return nil, &fault.Error{Code: fault.SocketTalk, Class: fault.ClassException, Extra: "the conversation broke off", Err: err}
 }
 
-func refusedBy(ctx context.Context, socket string, err error) error {
-	if stop := stopped(ctx); stop != nil {
+func dialError(ctx context.Context, socket string, err error) error {
+	if stop := cancelCause(ctx); stop != nil {
 		return stop
 	}
 	return &fault.Error{
@@ -82,29 +82,29 @@ func newMessage(command string, parameters map[string]any) ([]byte, error) {
 }
 
 // daemonReply is a reply in the daemons' JSON protocol.
-type daemonAnswer struct {
+type daemonReply struct {
 	Error   *int            `json:"error"`
 	Message string          `json:"message"`
 	Data    json.RawMessage `json:"data"`
 }
 
 // errBadReply means that a daemon's reply is malformed.
-var errAnswer = fault.New(fault.ComponentFailed, "Data could not be received")
+var errBadReply = fault.New(fault.ComponentFailed, "Data could not be received")
 
-func readAnswer(data []byte) (daemonAnswer, error) {
-	var answer daemonAnswer
+func parseJSONReply(data []byte) (daemonReply, error) {
+	var answer daemonReply
 	if err := json.Unmarshal(data, &answer); err != nil || answer.Error == nil {
-		return answer, errAnswer
+		return answer, errBadReply
 	}
 	return answer, nil
 }
 
 // splitTextReply splits a plain-text reply into its status word ("ok" or "err") and the
 // rest.
-func spoken(answer []byte) (word string, rest []byte, err error) {
+func splitTextReply(answer []byte) (word string, rest []byte, err error) {
 	head, rest, found := bytes.Cut(answer, []byte(" "))
 	if !found {
-		return "", nil, errAnswer
+		return "", nil, errBadReply
 	}
 	return string(head), rest, nil
 }
@@ -119,7 +119,7 @@ func (a *API) send(ctx context.Context, socket string, datagram []byte) error {
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
-	if err := conn.SetWriteDeadline(a.cfg.Now().Add(a.cfg.Talk)); err != nil {
+	if err := conn.SetWriteDeadline(a.cfg.Now().Add(a.cfg.SocketTimeout)); err != nil {
 		return errors.Join(err, conn.Close())
 	}
 	_, err = conn.Write(datagram)
@@ -127,4 +127,6 @@ func (a *API) send(ctx context.Context, socket string, datagram []byte) error {
 }
 
 // isMissing reports whether err means that the socket file does not exist.
-func gone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }
+func isMissing(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}

@@ -18,7 +18,7 @@ const frameworkDir = "framework/wazuh"
 // a configuration. For other installations ListenAsExecutor returns a nil listener.
 // Call it before any API function runs.
 func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
-	if !slices.Contains(a.cfg.StandIns, executorDaemon) || !present(a.path(frameworkDir)) {
+	if !slices.Contains(a.cfg.StandIns, executorDaemon) || !exists(a.path(frameworkDir)) {
 		return nil, nil
 	}
 	listener, err := unixsock.Listen(a.path(comSocket), 0o660, uid, gid)

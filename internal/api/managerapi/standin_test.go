@@ -8,7 +8,7 @@ import (
 )
 
 func TestAsExecutor(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	if listener, err := h.api.ListenAsExecutor(-1, -1); listener != nil || err != nil {
 		t.Fatalf("beside an installed daemon: %v, %v", listener, err)
 	}
@@ -27,7 +27,7 @@ func TestAsExecutor(t *testing.T) {
 		}
 	}
 	h.write("etc/ossec.conf", "<ossec_config>")
-	got, want := verdict(ask("check-manager-configuration")), h.api.validate(t.Context())
+	got, want := parseValidation(ask("check-manager-configuration")), h.api.validate(t.Context())
 	if !fault.Has(got, fault.ValidationFound) || got.Error() != want.Error() {
 		t.Errorf("the socket says %v, the function %v", got, want)
 	}

@@ -20,13 +20,13 @@ const (
 	hourlyDir = "stats/hourly-average"
 	weeklyDir = "stats/weekly-average"
 
-	mostTotals = 16 << 20 // size limit of one day's totals
-	mostCount  = 64       // size limit of a file that holds one number
-	mostState  = 256 << 10
+	maxTotalsBytes = 16 << 20 // size limit of one day's totals
+	maxCountBytes  = 64       // size limit of a file that holds one number
+	maxStateBytes  = 256 << 10
 )
 
 // newStatsResult returns an empty result with Wazuh's messages for statistics.
-func statistics(what, of string) *result.Affected {
+func newStatsResult(what, of string) *result.Affected {
 	return &result.Affected{
 		AllMsg:  "Statistical information " + what + "for each " + of + " was successfully read",
 		SomeMsg: "Could not read statistical information " + what + "for some " + of + "s",
@@ -61,9 +61,9 @@ func (a *API) totals(_ context.Context, c *dapi.Call, args totalsArgs) (result.R
 	}
 	day := time.Time(*args.Date)
 	name := fmt.Sprintf("stats/totals/%d/%s/ossec-totals-%02d.log", day.Year(), day.Month().String()[:3], day.Day())
-	r := statistics("", "node")
-	return a.about(c, "read", r, func() error {
-		data, err := readFile(a.path(name), mostTotals)
+	r := newStatsResult("", "node")
+	return a.runIfPermitted(c, "read", r, func() error {
+		data, err := readFile(a.path(name), maxTotalsBytes)
 		if err != nil {
 			return fault.Wrap(fault.StatsAbsent, a.path(name), err)
 		}
@@ -88,7 +88,7 @@ func readTotals(data []byte) (hours []hourTotals, err error) {
 	for line := range bytes.Lines(data) {
 		text := strings.TrimSpace(string(line))
 		if strings.Contains(text, "--") {
-			n, err := numbers(strings.Split(text, "--"), 5)
+			n, err := parseNumbers(strings.Split(text, "--"), 5)
 			if err != nil {
 				return nil, err
 			}
@@ -97,7 +97,7 @@ func readTotals(data []byte) (hours []hourTotals, err error) {
 			continue
 		}
 		if parts := strings.Split(text, "-"); len(parts) == 4 {
-			n, err := numbers(parts, 4)
+			n, err := parseNumbers(parts, 4)
 			if err != nil {
 				return nil, err
 			}
@@ -107,7 +107,7 @@ func readTotals(data []byte) (hours []hourTotals, err error) {
 	return hours, nil
 }
 
-func numbers(parts []string, want int) ([]int64, error) {
+func parseNumbers(parts []string, want int) ([]int64, error) {
 	if len(parts) != want {
 		return nil, fmt.Errorf("%d numbers in a line, want %d", len(parts), want)
 	}
@@ -129,10 +129,10 @@ type averages struct {
 	Days  int64   `json:"interactions"`
 }
 
-func (a *API) hourly(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
-	r := statistics("per hour ", "node")
-	return a.about(c, "read", r, func() error {
-		hours, days, err := a.hours(hourlyDir)
+func (a *API) hourly(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
+	r := newStatsResult("per hour ", "node")
+	return a.runIfPermitted(c, "read", r, func() error {
+		hours, days, err := a.readAverages(hourlyDir)
 		if err != nil {
 			return err
 		}
@@ -147,11 +147,11 @@ type dayAverages struct {
 	Weeks int64   `json:"interactions"`
 }
 
-func (a *API) weekly(_ context.Context, c *dapi.Call, _ none) (result.Result, error) {
-	r := statistics("per week ", "node")
-	return a.about(c, "read", r, func() error {
+func (a *API) weekly(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
+	r := newStatsResult("per week ", "node")
+	return a.runIfPermitted(c, "read", r, func() error {
 		for day := time.Sunday; day <= time.Saturday; day++ {
-			hours, weeks, err := a.hours(weeklyDir + "/" + strconv.Itoa(int(day)))
+			hours, weeks, err := a.readAverages(weeklyDir + "/" + strconv.Itoa(int(day)))
 			if err != nil {
 				return err
 			}
@@ -165,10 +165,10 @@ func (a *API) weekly(_ context.Context, c *dapi.Call, _ none) (result.Result, er
 
 // readAverages reads the hourly averages from the files 0 to 23 in dir, and the number
 // of samples from the file 24. A missing file counts as 0.
-func (a *API) hours(dir string) (hours []int64, times int64, err error) {
+func (a *API) readAverages(dir string) (hours []int64, times int64, err error) {
 	hours = make([]int64, 24)
 	for i := range 25 {
-		n, err := a.count(dir + "/" + strconv.Itoa(i))
+		n, err := a.readCount(dir + "/" + strconv.Itoa(i))
 		if err != nil {
 			return nil, 0, err
 		}
@@ -181,8 +181,8 @@ func (a *API) hours(dir string) (hours []int64, times int64, err error) {
 	return hours, times, nil
 }
 
-func (a *API) count(name string) (int64, error) {
-	data, err := readFile(a.path(name), mostCount)
+func (a *API) readCount(name string) (int64, error) {
+	data, err := readFile(a.path(name), maxCountBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
@@ -207,8 +207,8 @@ var stateFiles = []string{"wazuh-analysisd.state", "wazuh-remoted.state"}
 // daemonState implements deprecated_get_daemons_stats: it returns the counters in a
 // daemon's state file.
 func (a *API) daemonState(_ context.Context, c *dapi.Call, args stateArgs) (result.Result, error) {
-	r := statistics("", "node")
-	return a.about(c, "read", r, func() error {
+	r := newStatsResult("", "node")
+	return a.runIfPermitted(c, "read", r, func() error {
 		for _, name := range stateFiles {
 			if strings.HasPrefix(args.File, "/") && strings.HasSuffix(args.File, "/"+runDir+"/"+name) {
 				return a.addState(r, args.File, runDir+"/"+name)
@@ -219,7 +219,7 @@ func (a *API) daemonState(_ context.Context, c *dapi.Call, args stateArgs) (resu
 }
 
 func (a *API) addState(r *result.Affected, asked, name string) error {
-	data, err := readFile(a.path(name), mostState)
+	data, err := readFile(a.path(name), maxStateBytes)
 	if err != nil {
 		return fault.Wrap(fault.StatsAbsent, asked, err)
 	}

@@ -25,7 +25,7 @@ func TestTotals(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("stats/totals/2026/Nov/ossec-totals-02.log", test.file)
 			o := h.call("wazuh.stats.totals", `{"date": {"__wazuh_datetime__": "2026-11-02T10:00:00+00:00"}}`)
 			if test.code != 0 {
@@ -39,7 +39,7 @@ func TestTotals(t *testing.T) {
 			}
 		})
 	}
-	h := newHouse(t)
+	h := newFixture(t)
 	for kwargs, code := range map[string]fault.Code{
 		`{}`: fault.Unspecified, `{"date": null}`: fault.Unspecified, `{"date": "2026-11-02"}`: fault.Unspecified,
 		`{"date": {"__wazuh_datetime__": "2026-11-03"}}`: fault.StatsAbsent,
@@ -51,8 +51,8 @@ func TestTotals(t *testing.T) {
 }
 
 func TestAverages_Damaged(t *testing.T) {
-	for _, text := range []string{"x", "", "1.5", strings.Repeat("1", mostCount+1)} {
-		h := newHouse(t)
+	for _, text := range []string{"x", "", "1.5", strings.Repeat("1", maxCountBytes+1)} {
+		h := newFixture(t)
 		h.write("stats/hourly-average/3", text)
 		h.write("stats/weekly-average/6/24", text)
 		for _, name := range []string{"hourly", "weekly"} {
@@ -77,7 +77,7 @@ func TestDaemonState(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("var/run/wazuh-remoted.state", test.file)
 			o := h.call("wazuh.stats.deprecated_get_daemons_stats", `{"filename": "/elsewhere/var/run/wazuh-remoted.state"}`)
 			if test.code != 0 {
@@ -95,7 +95,7 @@ func TestDaemonState(t *testing.T) {
 
 // A request cannot read any file other than the known daemon state files.
 func TestDaemonState_OtherFiles(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	h.write("var/run/wazuh-remoted.state", "a='1'\n")
 	h.write("var/run/other.state", "a='1'\n")
 	for _, name := range []string{
@@ -127,7 +127,7 @@ func TestDaemonStats(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.answer, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.serve(remoteSocket, always(test.answer))
 			o := h.call("wazuh.stats.get_daemons_stats", `{"daemons_list": ["wazuh-remoted"]}`)
 			if test.code != 0 {
@@ -141,8 +141,8 @@ func TestDaemonStats(t *testing.T) {
 			}
 		})
 	}
-	h := newHouse(t)
-	for _, list := range []string{`["nope"]`, `[` + strings.Repeat(`"wazuh-db",`, mostTalkers) + `"wazuh-db"]`} {
+	h := newFixture(t)
+	for _, list := range []string{`["nope"]`, `[` + strings.Repeat(`"wazuh-db",`, maxDaemonsPerRequest) + `"wazuh-db"]`} {
 		if o := h.call("wazuh.stats.get_daemons_stats", `{"daemons_list": `+list+`}`); o.Err == nil || o.Err.Code != fault.Unspecified {
 			t.Errorf("%.30s: %s, want 1000", list, o.JSON())
 		}
@@ -150,7 +150,7 @@ func TestDaemonStats(t *testing.T) {
 }
 
 func TestInfo(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	zone := time.FixedZone("EST", -5*3600)
 	h.build(Config{Now: func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, zone) }})
 	got := h.items(h.call("wazuh.manager.get_basic_info", `{}`))
@@ -169,7 +169,7 @@ func TestInfo(t *testing.T) {
 	}
 }
 
-func TestVerdict(t *testing.T) {
+func TestParseValidation(t *testing.T) {
 	for answer, want := range map[string]string{
 		`{"error":0}`:                           "",
 		`{"error":0,"message":"x: WARNING: w"}`: "",
@@ -181,7 +181,7 @@ func TestVerdict(t *testing.T) {
 		`{}`:          "1904 the answer is not understood",
 	} {
 		got := ""
-		if err := verdict([]byte(answer)); err != nil {
+		if err := parseValidation([]byte(answer)); err != nil {
 			f := fault.From(err)
 			got = fmt.Sprintf("%d %v", f.Code, f.Extra)
 		}
@@ -190,10 +190,10 @@ func TestVerdict(t *testing.T) {
 		}
 	}
 	lines := strings.Builder{}
-	for i := range 3 * mostFindings {
+	for i := range 3 * maxFindings {
 		fmt.Fprintf(&lines, "x: ERROR: %d\n", i)
 	}
-	if got := len(findings(lines.String())); got != mostFindings+1 {
+	if got := len(findings(lines.String())); got != maxFindings+1 {
 		t.Errorf("%d findings", got)
 	}
 }

@@ -27,8 +27,8 @@ const trialFile = "etc/.testudo-ossec.conf"
 // before if validation fails. If the process dies in between or the rollback fails,
 // EndTrial restores the file later. Errors: fault.BackupFailed, ConfigWrite and the
 // errors of askExecutor.
-func (a *API) try(ctx context.Context, text, before []byte) error {
-	if err := atomicfile.Write(a.cfg.Home, trialFile, trialOf(text, before), a.owned(0o600)); err != nil {
+func (a *API) tryConf(ctx context.Context, text, before []byte) error {
+	if err := atomicfile.Write(a.cfg.Home, trialFile, encodeTrial(text, before), a.writeOptions(0o600)); err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
 	err := a.writeConf(text)
@@ -36,7 +36,7 @@ func (a *API) try(ctx context.Context, text, before []byte) error {
 		err = a.askExecutor(ctx)
 	}
 	if err == nil {
-		err = forgetTrial(a.cfg.Home) // commit before reporting success
+		err = removeTrialFile(a.cfg.Home) // commit before reporting success
 	}
 	if err == nil {
 		return nil
@@ -44,10 +44,10 @@ func (a *API) try(ctx context.Context, text, before []byte) error {
 	if back := a.writeConf(before); back != nil { // keep trialFile: it has the only copy
 		return errors.Join(err, back)
 	}
-	return errors.Join(err, forgetTrial(a.cfg.Home))
+	return errors.Join(err, removeTrialFile(a.cfg.Home))
 }
 
-func trialOf(text, before []byte) []byte {
+func encodeTrial(text, before []byte) []byte {
 	return append(append([]byte(digestOf(text)), '\n'), before...)
 }
 
@@ -58,7 +58,7 @@ func digestOf(text []byte) string {
 
 // Trial reports whether the installation in dir has a new ossec.conf that is being
 // validated, or was when the process died.
-func Trial(dir string) bool { return present(filepath.Join(dir, trialFile)) }
+func Trial(dir string) bool { return exists(filepath.Join(dir, trialFile)) }
 
 // EndTrial rolls back an interrupted update of ossec.conf in the installation at dir,
 // and reports whether it restored the previous file. It keeps an ossec.conf that was
@@ -77,7 +77,7 @@ func EndTrial(dir string) (undone bool, err error) {
 		return false, err
 	}
 	defer home.Close()
-	data, err := readFile(filepath.Join(dir, trialFile), mostConf+2*sha256.Size+1)
+	data, err := readFile(filepath.Join(dir, trialFile), maxConfBytes+2*sha256.Size+1)
 	if err != nil {
 		return false, err
 	}
@@ -85,7 +85,7 @@ func EndTrial(dir string) (undone bool, err error) {
 	if !ok || len(tried) != 2*sha256.Size {
 		return false, fmt.Errorf("%s has no configuration in it; remove it", trialFile)
 	}
-	now, err := readFile(filepath.Join(dir, config.ConfPath), mostConf)
+	now, err := readFile(filepath.Join(dir, config.ConfPath), maxConfBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
@@ -95,12 +95,12 @@ func EndTrial(dir string) (undone bool, err error) {
 			return false, err
 		}
 	}
-	return undone, forgetTrial(home)
+	return undone, removeTrialFile(home)
 }
 
 // removeTrialFile removes trialFile and syncs its directory, so the file cannot
 // reappear after a power failure.
-func forgetTrial(home confine.Dir) error {
+func removeTrialFile(home confine.Dir) error {
 	if err := home.Remove(trialFile); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {

@@ -12,8 +12,8 @@ import (
 
 // If the process dies while wazuh-execd validates a new configuration, the next start
 // restores the previous one.
-func TestUpdateConf_CrashWhileTried(t *testing.T) {
-	h, later := newHouse(t), newHouse(t)
+func TestUpdateConf_CrashDuringValidation(t *testing.T) {
+	h, later := newFixture(t), newFixture(t)
 	h.serve(comSocket, func(string) string {
 		for _, name := range []string{"etc/ossec.conf", trialFile} { // copy the state that a crash would leave
 			later.write(name, h.read(name))
@@ -36,8 +36,8 @@ func TestUpdateConf_CrashWhileTried(t *testing.T) {
 }
 
 // If the rollback fails, the backup is kept and EndTrial restores it later.
-func TestUpdateConf_CannotGoBack(t *testing.T) {
-	h := newHouse(t)
+func TestUpdateConf_RollbackFails(t *testing.T) {
+	h := newFixture(t)
 	path := filepath.Join(h.dir, "etc/ossec.conf")
 	h.serve(comSocket, func(string) string {
 		if err := errors.Join(os.Rename(path, path+".tried"), os.MkdirAll(filepath.Join(path, "in the way"), 0o700)); err != nil {
@@ -63,16 +63,16 @@ func TestEndTrial(t *testing.T) {
 		name, now, trial, want string
 		undone, fails          bool
 	}{
-		{"as it was tried", tried, string(trialOf([]byte(tried), []byte(before))), before, true, false},
-		{"changed since", "<c/>", string(trialOf([]byte(tried), []byte(before))), "<c/>", false, false},
-		{"the one before", before, string(trialOf([]byte(tried), []byte(before))), before, false, false},
+		{"as it was tried", tried, string(encodeTrial([]byte(tried), []byte(before))), before, true, false},
+		{"changed since", "<c/>", string(encodeTrial([]byte(tried), []byte(before))), "<c/>", false, false},
+		{"the one before", before, string(encodeTrial([]byte(tried), []byte(before))), before, false, false},
 		{"no trial", tried, "", tried, false, false},
 		{"no digest", tried, "<ossec_config>\n</ossec_config>\n", tried, false, true},
 		{"one line", tried, strings.Repeat("a", 64), tried, false, true},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write("etc/ossec.conf", test.now)
 			if test.trial != "" {
 				h.write(trialFile, test.trial)
@@ -92,8 +92,8 @@ func TestEndTrial(t *testing.T) {
 }
 
 // If the backup cannot be written, ossec.conf is left untouched.
-func TestUpdateConf_NothingToGoBackTo(t *testing.T) {
-	h := newHouse(t)
+func TestUpdateConf_BackupFails(t *testing.T) {
+	h := newFixture(t)
 	h.serve(comSocket, always(`{"error": 0}`))
 	if err := os.Mkdir(filepath.Join(h.dir, trialFile), 0o700); err != nil {
 		t.Fatal(err)

@@ -20,18 +20,18 @@ type updateArgs struct {
 // updateConf implements update_ossec_conf: it replaces ossec.conf if the new text is
 // valid.
 func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (result.Result, error) {
-	r := a.specified("Configuration was successfully updated", "Could not update configuration", "Could not update configuration")
-	return a.about(c, "update_config", r, func() error {
+	r := a.newNodeResult("Configuration was successfully updated", "Could not update configuration", "Could not update configuration")
+	return a.runIfPermitted(c, "update_config", r, func() error {
 		select {
 		case a.writing <- struct{}{}:
 			defer func() { <-a.writing }()
 		case <-ctx.Done():
-			return stopped(ctx)
+			return cancelCause(ctx)
 		}
 		if err := a.replaceConf(ctx, []byte(args.Conf)); err != nil {
-			return a.failHere(c, r, err)
+			return a.failNode(c, r, err)
 		}
-		return r.Add(a.name(c))
+		return r.Add(a.nodeName(c))
 	})
 }
 
@@ -40,25 +40,25 @@ func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (re
 // fault.InvalidConfig, InvalidXML, BackupFailed, ConfigWrite, ValidationFound and the
 // errors of checkUpload.
 func (a *API) replaceConf(ctx context.Context, text []byte) error {
-	if len(text) == 0 || len(text) > mostConf {
+	if len(text) == 0 || len(text) > maxConfBytes {
 		return fault.New(fault.InvalidConfig, nil)
 	}
 	if _, err := EndTrial(a.cfg.Dir); err != nil { // an earlier rollback may have failed
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
-	before, err := readFile(a.path(config.ConfPath), mostConf)
+	before, err := readFile(a.path(config.ConfPath), maxConfBytes)
 	if err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
 	text = []byte(a.restoreKey(string(text), string(before)))
-	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: mostConf})
+	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
 		return fault.Wrap(fault.InvalidXML, nil, err) // Wazuh's message has no detail either
 	}
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element")
 	}
-	if err := a.mayUpload(before, roots); err != nil {
+	if err := a.checkUpload(before, roots); err != nil {
 		return err
 	}
 	// Reject a configuration that this node could not start with before writing it.
@@ -66,16 +66,16 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 		return err
 	}
 	switch {
-	case !a.executor():
+	case !a.hasExecutor():
 		return a.writeConf(text)
-	case !present(a.path(comSocket)):
+	case !exists(a.path(comSocket)):
 		return fault.New(fault.ExecQueueMissing, nil)
 	}
-	return a.try(ctx, text, before)
+	return a.tryConf(ctx, text, before)
 }
 
 func (a *API) writeConf(text []byte) error {
-	if err := atomicfile.Write(a.cfg.Home, config.ConfPath, text, a.owned(0)); err != nil {
+	if err := atomicfile.Write(a.cfg.Home, config.ConfPath, text, a.writeOptions(0)); err != nil {
 		return fault.Wrap(fault.ConfigWrite, nil, err)
 	}
 	return nil
@@ -83,6 +83,6 @@ func (a *API) writeConf(text []byte) error {
 
 // writeOptions returns the options for writing a configuration file: the configured
 // owner, with fsync.
-func (a *API) owned(mode fs.FileMode) atomicfile.Options {
+func (a *API) writeOptions(mode fs.FileMode) atomicfile.Options {
 	return atomicfile.Options{Mode: mode, UID: a.cfg.UID, GID: a.cfg.GID, Sync: true}
 }

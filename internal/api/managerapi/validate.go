@@ -19,9 +19,9 @@ import (
 // executorDaemon validates configurations and restarts the node, if it is installed.
 const executorDaemon = "wazuh-execd"
 
-const mostFindings = 100
+const maxFindings = 100
 
-func (a *API) validation(ctx context.Context, c *dapi.Call, _ none) (result.Result, error) {
+func (a *API) validation(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	r := &result.Affected{
 		SortFields: []string{"name"}, SortCasting: []string{"str"},
 		AllMsg:  "Validation was successfully checked in all nodes",
@@ -31,12 +31,12 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ none) (result.Resu
 	if a.cfg.Alone {
 		r.AllMsg, r.NoneMsg = "Validation was successfully checked", "Could not check validation"
 	}
-	return a.about(c, "read", r, func() error {
+	return a.runIfPermitted(c, "read", r, func() error {
 		if err := a.validate(ctx); err != nil {
-			return a.failHere(c, r, err)
+			return a.failNode(c, r, err)
 		}
 		item := result.Object{}
-		if err := errors.Join(item.Set("name", a.name(c)), item.Set("status", "OK")); err != nil {
+		if err := errors.Join(item.Set("name", a.nodeName(c)), item.Set("status", "OK")); err != nil {
 			return err
 		}
 		return r.Add(item)
@@ -45,14 +45,14 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ none) (result.Resu
 
 // hasExecutor reports whether the real wazuh-execd is available: it is installed, or
 // another process has created its socket.
-func (a *API) executor() bool {
-	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || present(a.path(comSocket)))
+func (a *API) hasExecutor() bool {
+	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
 }
 
 // validate checks the stored configuration as update_ossec_conf checks a new one.
 // Errors: those of confText, askExecutor and checkOwn.
 func (a *API) validate(ctx context.Context) error {
-	if a.executor() {
+	if a.hasExecutor() {
 		if err := a.askExecutor(ctx); err != nil {
 			return err
 		}
@@ -80,12 +80,12 @@ func (a *API) askExecutor(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	return verdict(answer)
+	return parseValidation(answer)
 }
 
 // parseValidation converts wazuh-execd's validation reply to an error, or to nil if the
 // configuration is valid.
-func verdict(answer []byte) error {
+func parseValidation(answer []byte) error {
 	var v struct {
 		Error   json.RawMessage `json:"error"`
 		Message *string         `json:"message"`
@@ -112,7 +112,7 @@ func findings(lines string) (list []string) {
 		if parts == nil || slices.Contains(list, parts[1]) {
 			continue
 		}
-		if len(list) == mostFindings {
+		if len(list) == maxFindings {
 			return append(list, "and more")
 		}
 		list = append(list, parts[1])
@@ -142,8 +142,8 @@ func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	if len(list) == 0 {
 		return nil
 	}
-	if more := len(list) - mostFindings; more > 0 {
-		list = append(list[:mostFindings], fmt.Sprintf("and %d more", more))
+	if more := len(list) - maxFindings; more > 0 {
+		list = append(list[:maxFindings], fmt.Sprintf("and %d more", more))
 	}
 	return fault.New(fault.ValidationFound, strings.Join(list, ", "))
 }

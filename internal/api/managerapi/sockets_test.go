@@ -17,7 +17,7 @@ import (
 )
 
 func TestActiveConf(t *testing.T) {
-	const mail, analysis, auth = sockets + "mail", analysisSock, sockets + "auth"
+	const mail, analysis, auth = socketDir + "mail", analysisSocket, socketDir + "auth"
 	tests := []struct {
 		name, component, socket, answer, want string
 		code                                  fault.Code
@@ -43,7 +43,7 @@ func TestActiveConf(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			h := newHouse(t)
+			h := newFixture(t)
 			h.write(passwordFile, "secret\n")
 			if test.socket != "" {
 				h.serve(test.socket, always(test.answer))
@@ -64,9 +64,9 @@ func TestActiveConf(t *testing.T) {
 
 // A section name cannot inject additional words into the request to the daemon.
 func TestActiveConf_Names(t *testing.T) {
-	h := newHouse(t)
-	h.serve(sockets+"mail", always(`ok {}`))
-	for _, name := range []string{"a b", "a\nb", "\u00e9", strings.Repeat("x", mostName+1)} {
+	h := newFixture(t)
+	h.serve(socketDir+"mail", always(`ok {}`))
+	for _, name := range []string{"a b", "a\nb", "\u00e9", strings.Repeat("x", maxConfigName+1)} {
 		kwargs, err := json.Marshal(map[string]string{"component": "mail", "config": name})
 		if err != nil {
 			t.Fatal(err)
@@ -75,23 +75,23 @@ func TestActiveConf_Names(t *testing.T) {
 			t.Errorf("%q: error %v, want 1116", name, got)
 		}
 	}
-	if asked := h.requests(sockets + "mail"); len(asked) != 0 {
+	if asked := h.requests(socketDir + "mail"); len(asked) != 0 {
 		t.Errorf("the daemon was asked %q", asked)
 	}
 }
 
 // A socket without a listener, a daemon that never replies and an expired request each
 // produce an error.
-func TestAsk_Silent(t *testing.T) {
-	h := newHouse(t)
-	h.dead(comSocket)
+func TestAsk_UnresponsiveDaemon(t *testing.T) {
+	h := newFixture(t)
+	h.staleSocket(comSocket)
 	if got := h.failure(h.call("wazuh.manager.validation", `{}`)); got.Code != fault.SocketMissing || !strings.Contains(got.Error(), "'com' cannot receive connections") {
 		t.Errorf("validation: %v", got)
 	}
 	if got := h.failure(h.call("wazuh.manager.get_config", `{"component": "com", "config": "logging"}`)); got.Code != fault.SocketRefused || got.Class != fault.ClassInternal {
 		t.Errorf("get_config: %v", got)
 	}
-	h.build(Config{Talk: 50 * time.Millisecond})
+	h.build(Config{SocketTimeout: 50 * time.Millisecond})
 	until := make(chan struct{})
 	h.serve(remoteSocket, func(string) string { <-until; return "ok" })
 	defer close(until)
@@ -108,7 +108,7 @@ func TestAsk_Silent(t *testing.T) {
 }
 
 // staleSocket creates a socket file that no process listens on.
-func (h *house) dead(socket string) {
+func (h *fixture) staleSocket(socket string) {
 	h.t.Helper()
 	h.serve(socket, always("ok"))
 	path := filepath.Join(h.dir, socket)
@@ -125,7 +125,7 @@ func (h *house) dead(socket string) {
 }
 
 func TestRestart(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	queue := h.queue()
 	if got := h.items(h.call("wazuh.manager.restart", `{}`)); got != `["w3"]` {
 		t.Fatalf("items %s", got)
@@ -149,13 +149,13 @@ func TestRestart(t *testing.T) {
 
 // A restart that waits for the queue's lock fails when its request times out.
 func TestRestart_Locked(t *testing.T) {
-	h := newHouse(t)
+	h := newFixture(t)
 	h.queue()
 	unlock, err := h.api.lock(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), 3*lockEvery, fault.New(fault.APITimeout, nil))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), 3*lockRetryInterval, fault.New(fault.APITimeout, nil))
 	defer cancel()
 	c := &dapi.Call{Node: "w3", Permissions: rbac.All()}
 	if got := h.failure(h.run(ctx, c, "wazuh.manager.restart", `{}`)); got.Code != fault.APITimeout {

@@ -21,7 +21,7 @@ import (
 )
 
 // fixture is a temporary installation directory with fake daemons.
-type house struct {
+type fixture struct {
 	t   *testing.T
 	dir string
 	api *API
@@ -33,10 +33,10 @@ type house struct {
 
 // newFixture creates an installation directory for the node w3. Its path is short
 // because it contains Unix sockets.
-func newHouse(t *testing.T) *house {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	dir := shortdir.New(t)
-	h := &house{t: t, dir: dir, answers: map[string]func(string) string{}, asked: map[string][]string{}}
+	h := &fixture{t: t, dir: dir, answers: map[string]func(string) string{}, asked: map[string][]string{}}
 	for name, text := range map[string]string{
 		"etc/ossec.conf":         conf("w3"),
 		"bin/" + executorDaemon:  "",
@@ -57,7 +57,7 @@ func newHouse(t *testing.T) *house {
 }
 
 // build replaces h.api with a new API that uses cfg.
-func (h *house) build(cfg Config) {
+func (h *fixture) build(cfg Config) {
 	h.t.Helper()
 	if cfg.Now == nil {
 		cfg.Now = func() time.Time { return time.Now().UTC() } // the recorded nodes ran in UTC
@@ -79,7 +79,7 @@ func conf(node string) string {
 		"      <node>127.0.0.1</node>\n    </nodes>\n    <hidden>no</hidden>\n    <disabled>no</disabled>\n  </cluster>\n</ossec_config>\n"
 }
 
-func (h *house) write(name, text string) {
+func (h *fixture) write(name, text string) {
 	h.t.Helper()
 	path := filepath.Join(h.dir, name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -90,7 +90,7 @@ func (h *house) write(name, text string) {
 	}
 }
 
-func (h *house) read(name string) string {
+func (h *fixture) read(name string) string {
 	h.t.Helper()
 	data, err := os.ReadFile(filepath.Join(h.dir, name))
 	if err != nil {
@@ -101,7 +101,7 @@ func (h *house) read(name string) string {
 
 // serve sets the handler of a socket and starts listening if necessary. If the handler
 // returns "", the connection is closed without a reply.
-func (h *house) serve(socket string, answer func(request string) string) {
+func (h *fixture) serve(socket string, answer func(request string) string) {
 	h.t.Helper()
 	h.mu.Lock()
 	_, there := h.answers[socket]
@@ -115,7 +115,7 @@ func (h *house) serve(socket string, answer func(request string) string) {
 		h.t.Fatal(err)
 	}
 	limits := unixsock.DefaultLimits()
-	limits.Reply = mostAnswer
+	limits.Reply = maxReplyBytes
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -137,7 +137,7 @@ func (h *house) serve(socket string, answer func(request string) string) {
 	})
 }
 
-func (h *house) answer(socket, request string) string {
+func (h *fixture) answer(socket, request string) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.asked[socket] = append(h.asked[socket], request)
@@ -145,14 +145,14 @@ func (h *house) answer(socket, request string) string {
 }
 
 // requests returns the requests that a socket has received.
-func (h *house) requests(socket string) []string {
+func (h *fixture) requests(socket string) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.asked[socket])
 }
 
 // queue creates the datagram socket of wazuh-execd.
-func (h *house) queue() *net.UnixConn {
+func (h *fixture) queue() *net.UnixConn {
 	h.t.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, executeSocket), Net: "unixgram"})
 	if err != nil {
@@ -166,17 +166,17 @@ func (h *house) queue() *net.UnixConn {
 func always(text string) func(string) string { return func(string) string { return text } }
 
 // call runs the named API function on node w3 with all permissions.
-func (h *house) call(name, kwargs string) result.Outcome {
+func (h *fixture) call(name, kwargs string) result.Outcome {
 	h.t.Helper()
 	return h.callAs(&dapi.Call{Node: "w3", Permissions: rbac.All()}, name, kwargs)
 }
 
-func (h *house) callAs(c *dapi.Call, name, kwargs string) result.Outcome {
+func (h *fixture) callAs(c *dapi.Call, name, kwargs string) result.Outcome {
 	h.t.Helper()
 	return h.run(context.Background(), c, name, kwargs)
 }
 
-func (h *house) run(ctx context.Context, c *dapi.Call, name, kwargs string) result.Outcome {
+func (h *fixture) run(ctx context.Context, c *dapi.Call, name, kwargs string) result.Outcome {
 	h.t.Helper()
 	list := h.api.Functions()
 	i := slices.IndexFunc(list, func(f dapi.Function) bool { return f.Key() == name })
@@ -192,7 +192,7 @@ func (h *house) run(ctx context.Context, c *dapi.Call, name, kwargs string) resu
 
 // items returns the affected items of a result as JSON. It fails the test on an error
 // or a failed item.
-func (h *house) items(o result.Outcome) string {
+func (h *fixture) items(o result.Outcome) string {
 	h.t.Helper()
 	r, ok := o.Result.(*result.Affected)
 	if !ok || len(r.Failed) > 0 {
@@ -206,7 +206,7 @@ func (h *house) items(o result.Outcome) string {
 }
 
 // failure returns the outcome's error, or the error of its only failed item.
-func (h *house) failure(o result.Outcome) *fault.Error {
+func (h *fixture) failure(o result.Outcome) *fault.Error {
 	h.t.Helper()
 	if o.Err != nil {
 		return o.Err
