@@ -1,0 +1,183 @@
+package managerapi
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/rbac"
+	"testudo/internal/api/result"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	moduleManager = "wazuh.manager"
+	moduleStats   = "wazuh.stats"
+	moduleAgent   = "wazuh.agent"
+
+	nodeID     = "node:id"
+	agentID    = "agent:id"
+	noResource = "*:*" // RBAC resource of actions that apply to no particular object
+)
+
+// Config describes the node that the functions run on.
+type Config struct {
+	Dir      string      // the installation directory
+	Home     confine.Dir // Dir, opened for confined access
+	Version  string      // e.g. "4.7.5"; used if the installation doesn't record a version
+	Alone    bool        // the cluster is disabled; replies say "manager" instead of a node name
+	Embedded []string    // daemons that this process replaces
+
+	// Starting reports whether an embedded daemon is still starting. If it is nil, all
+	// embedded daemons count as running.
+	Starting func(daemon string) bool
+	StandIns []string // see Daemons.StandIns
+
+	Key     config.Secret // the cluster key that the running node uses
+	HideKey bool          // replace the cluster key with *** in replies
+
+	// Check returns the problems that the next start would have with an ossec.conf.
+	// If it is nil, only the text itself is checked.
+	Check func(ctx context.Context, conf []byte) []config.Problem
+
+	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
+
+	// SocketTimeout limits one exchange with a daemon. The default is 30 s.
+	SocketTimeout time.Duration
+	Now           func() time.Time // defaults to time.Now
+}
+
+// API implements the functions for one node.
+type API struct {
+	cfg     Config
+	daemons Daemons
+
+	ownsComSocket bool // see ListenAsExecutor
+
+	// writing is a lock, held while ossec.conf is replaced and validated.
+	writing chan struct{}
+}
+
+// New returns an API for the node that cfg describes.
+func New(cfg Config) *API {
+	cfg.SocketTimeout = cmp.Or(cfg.SocketTimeout, 30*time.Second)
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	return &API{cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns}, writing: make(chan struct{}, 1)}
+}
+
+// Functions returns the functions to register with the distributed API.
+func (a *API) Functions() []dapi.Function {
+	return append(a.managerFunctions(), a.statsFunctions()...)
+}
+
+func (a *API) managerFunctions() []dapi.Function {
+	f := func(name, act string) dapi.Function {
+		return dapi.Function{Module: moduleManager, Name: name, Type: dapi.DistributedMaster, Needs: needs(act)}
+	}
+	return []dapi.Function{
+		dapi.Typed(f("get_status", "read"), a.status),
+		dapi.Typed(f("get_basic_info", "read"), a.info),
+		dapi.Typed(f("ossec_log", "read"), a.logs),
+		dapi.Typed(f("ossec_log_summary", "read"), a.logSummary),
+		dapi.Typed(f("read_ossec_conf", "read"), a.readConf),
+		dapi.Typed(f("update_ossec_conf", "update_config"), a.updateConf),
+		dapi.Typed(f("get_config", "read"), a.activeConf),
+		dapi.Typed(f("get_api_config", "read_api_config"), a.apiConf),
+		dapi.Typed(f("validation", "read"), a.validation),
+		dapi.Typed(f("restart", "restart"), a.restart),
+	}
+}
+
+func (a *API) statsFunctions() []dapi.Function {
+	f := func(name string) dapi.Function {
+		return dapi.Function{Module: moduleStats, Name: name, Type: dapi.DistributedMaster, Needs: needs("read")}
+	}
+	agents := func(module, name string) dapi.Function {
+		return dapi.Function{
+			Module: module, Name: name, Type: dapi.DistributedMaster,
+			Needs: []dapi.Permission{{Action: agentRead, Resource: agentID}},
+		}
+	}
+	return []dapi.Function{
+		dapi.Typed(f("totals"), a.totals),
+		dapi.Typed(f("hourly"), a.hourly),
+		dapi.Typed(f("weekly"), a.weekly),
+		dapi.Typed(f("get_daemons_stats"), a.daemonStats),
+		dapi.Typed(f("deprecated_get_daemons_stats"), a.daemonState),
+		dapi.Typed(agents(moduleStats, "get_daemons_stats_agents"), a.daemonStatsOfAgents),
+		dapi.Typed(agents(moduleStats, "get_agents_component_stats_json"), a.componentStats),
+		dapi.Typed(agents(moduleAgent, "get_agent_config"), a.agentConfig),
+	}
+}
+
+// needs returns the two RBAC permissions for an action: the first applies if the
+// cluster is enabled, the second if it is disabled.
+func needs(act string) []dapi.Permission {
+	return []dapi.Permission{{Action: "cluster:" + act, Resource: nodeID}, {Action: "manager:" + act, Resource: noResource}}
+}
+
+type noArgs struct{}
+
+// runIfPermitted calls run and returns r if the user may perform act on this node.
+// Otherwise it returns a permission error or, for a request broadcast to all nodes, the
+// empty r.
+func (a *API) runIfPermitted(c *dapi.Call, act string, r *result.Affected, run func() error) (result.Result, error) {
+	action, resource, denied := "cluster:"+act, nodeID+":"+c.Node, rbac.Denied(nodeID, c.Node)
+	if a.cfg.Alone {
+		action, resource, denied = "manager:"+act, "*:*:*", rbac.Denied(noResource)
+	}
+	switch {
+	case c.Permissions.Allows(action, resource):
+		if err := run(); err != nil {
+			return nil, err
+		}
+	case !c.Broadcasting:
+		return nil, denied
+	}
+	return r, nil
+}
+
+// nodeName returns the name of this node as it appears in replies.
+func (a *API) nodeName(c *dapi.Call) string {
+	if a.cfg.Alone {
+		return "manager"
+	}
+	return c.Node
+}
+
+// newNodeResult returns an empty result with the messages that Wazuh uses for a request
+// to a single node.
+func (a *API) newNodeResult(done, some, failed string) *result.Affected {
+	where := " in specified node"
+	if a.cfg.Alone {
+		where = ""
+	}
+	return &result.Affected{AllMsg: done + where, SomeMsg: some + " in some nodes", NoneMsg: failed + where}
+}
+
+// failNode records err in r as a failure of this node if the request caused it, and
+// then returns nil. It returns any other error unchanged.
+func (a *API) failNode(c *dapi.Call, r *result.Affected, err error) error {
+	if f := fault.From(err); f != nil && f.HasIDs() {
+		r.Fail(f, fault.TextID(a.nodeName(c)))
+		return nil
+	}
+	return err
+}
+
+// path returns the full path of a file in the installation directory.
+func (a *API) path(name string) string { return filepath.Join(a.cfg.Dir, filepath.FromSlash(name)) }
+
+// cancelCause returns the reason why ctx is done, or nil if it is not.
+func cancelCause(ctx context.Context) error {
+	if ctx.Err() == nil {
+		return nil
+	}
+	return context.Cause(ctx)
+}
