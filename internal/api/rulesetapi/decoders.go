@@ -7,19 +7,20 @@ import (
 	"slices"
 )
 
-// decoder is one decoder of a file. It is shared and does not change.
+// decoder is one parsed decoder. It is shared between requests and must not be
+// modified.
 type decoder struct {
 	file     file
 	name     string
-	position int  // in its file, from 0
-	child    bool // it has a parent
+	position int  // index within its file, from 0
+	child    bool // true if the decoder has a <parent>
 	json     json.RawMessage
 }
 
-// decoderPatterns are the elements of a decoder that hold an expression.
+// decoderPatterns are the child elements of a decoder that contain a pattern.
 var decoderPatterns = map[string]bool{"prematch": true, "program_name": true, "regex": true}
 
-// parseDecoders reads a file of decoders.
+// parseDecoders parses a decoder file.
 func parseDecoders(f file, text []byte) ([]decoder, error) {
 	roots, err := parseXML(text)
 	if err != nil {
@@ -54,7 +55,7 @@ func parseDecoders(f file, text []byte) ([]decoder, error) {
 	return decoders, nil
 }
 
-// orderDecoders orders decoders by the name of the file and the position in it.
+// orderDecoders sorts decoders by file name, then by position in the file.
 func orderDecoders(decoders []decoder) {
 	slices.SortStableFunc(decoders, func(a, b decoder) int {
 		return cmp.Or(compareText(a.file.name, b.file.name), cmp.Compare(a.position, b.position))

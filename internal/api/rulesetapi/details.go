@@ -7,20 +7,21 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// details is what a rule or decoder says beside its own fields: text, pattern
-// or list by name, in the order of the first of each name.
+// details builds the "details" object of a rule or decoder: all attributes and child
+// elements that have no field of their own. Members keep the order in which their names
+// first appear.
 type details struct {
 	names  []string
 	values map[string]*detail
 
-	emptyIsNull bool // an empty text is written as null
+	emptyIsNull bool // encode an empty string as null
 }
 
-// detail is one of them.
+// detail is the value of one member of details.
 type detail struct {
-	pattern bool            // values are parts of one pattern
-	texts   []string        // of each element
-	attrs   []ossecxml.Attr // of a pattern
+	pattern bool            // texts are concatenated into one pattern
+	texts   []string        // one entry per XML element
+	attrs   []ossecxml.Attr // attributes of the pattern
 	objects [][]ossecxml.Attr
 }
 
@@ -37,17 +38,18 @@ func (d *details) get(name string) *detail {
 	return v
 }
 
-// addText adds the text of an element.
+// addText adds a text value under name. Several values of one name become an array.
 func (d *details) addText(name, text string) {
 	v := d.get(name)
 	v.texts = append(v.texts, text)
 }
 
-// setText replaces the text of earlier elements of the name.
+// setText sets the text under name, replacing earlier values.
 func (d *details) setText(name, text string) { d.get(name).texts = []string{text} }
 
-// addPattern adds to a pattern: several elements of one name make one, as where
-// events are analysed. It has the attributes of the last element.
+// addPattern appends text to the pattern under name. Like the analysis engine, it
+// concatenates elements of the same name. The pattern keeps the attributes of the last
+// element.
 func (d *details) addPattern(name, text string, attrs []ossecxml.Attr) {
 	v := d.get(name)
 	v.pattern = true
@@ -55,7 +57,7 @@ func (d *details) addPattern(name, text string, attrs []ossecxml.Attr) {
 	v.attrs = attrs
 }
 
-// addNamed adds an object of a name and attributes.
+// addNamed adds an object under name, with text as its "name" member followed by attrs.
 func (d *details) addNamed(name, text string, attrs []ossecxml.Attr) {
 	v := d.get(name)
 	v.objects = append(v.objects, append([]ossecxml.Attr{{Name: "name", Value: text}}, attrs...))
@@ -63,7 +65,7 @@ func (d *details) addNamed(name, text string, attrs []ossecxml.Attr) {
 
 func (d *details) has(name string) bool { return d.values[name] != nil }
 
-// append writes the details as a JSON object.
+// append appends the details to dst as a JSON object.
 func (d *details) append(dst []byte) []byte {
 	dst = append(dst, '{')
 	for i, name := range d.names {
@@ -121,7 +123,7 @@ func (d *details) appendAttrs(dst []byte, attrs []ossecxml.Attr) []byte {
 	return append(dst, '}')
 }
 
-// appendTexts writes a list of texts.
+// appendTexts appends list to dst as a JSON array of strings.
 func appendTexts(dst []byte, list []string) []byte {
 	return jsontext.AppendArray(dst, list, appendText)
 }

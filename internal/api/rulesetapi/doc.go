@@ -1,12 +1,10 @@
-// Package rulesetapi has the functions of the distributed API about rules,
-// decoders and lists (docs/rulesetfunctions.md): what the files of a node's
-// ruleset say, and the uploading and deleting of those that belong to the
-// cluster.
+// Package rulesetapi implements the distributed API functions for rules, decoders and
+// CDB lists (docs/rulesetfunctions.md). They list the contents of a node's ruleset, and
+// upload and delete the user files that the cluster synchronises.
 //
-// Files are read below the home only, and what was read is kept as long as the
-// file is the same by size, times, inode and device (library.go). Writing is
-// whole or not at all, and only below etc/rules, etc/decoders and etc/lists
-// (write.go).
+// Files are read only from inside the installation directory. Parsed files are cached
+// until their size, times, inode or device change (cache.go). Writes are atomic and
+// confined to etc/rules, etc/decoders and etc/lists (write.go).
 package rulesetapi
 
 import (
@@ -17,39 +15,42 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Config is what the functions need of the node.
+// Config describes the node that the functions run on.
 type Config struct {
 	Home confine.Dir
-	// Identity gives the owner of the files that root writes, as home.Identity
-	// does; nil, or ok false, leaves new ones to whoever runs the node.
+	// Identity returns the owner for files written while running as root; see
+	// home.Identity. If it is nil or ok is false, new files belong to the user of the
+	// process.
 	Identity func() (uid, gid int, ok bool)
 
-	// ExternalAnalysis says that wazuh-analysisd reads the files.
+	// ExternalAnalysis is true if wazuh-analysisd reads the files instead of the
+	// embedded analysis engine. Uploads are then checked more strictly.
 	ExternalAnalysis bool
 
-	// KeptBytes bounds the text of the files that are kept, of rules, decoders
-	// and lists each; 0 means 64 MiB.
+	// CacheBytes limits the total size of the cached files, separately for rules,
+	// decoders and lists. The default is 64 MiB.
 	KeptBytes int64
-	// FileBytes bounds one file, read or uploaded; 0 means 16 MiB.
+	// FileBytes limits the size of a file that is read or uploaded. The default is 16
+	// MiB.
 	FileBytes int64
-	// Files bounds how many files of rules, decoders and lists each are looked
-	// at; 0 means 10,000.
+	// Files limits the number of files, separately for rules, decoders and lists. The
+	// default is 10,000.
 	Files int
 }
 
-// API is the functions about rules, decoders and lists.
+// API implements the functions for rules, decoders and lists.
 type API struct {
 	cfg      Config
-	disk     disk // the home
+	disk     disk // the installation directory
 	conf     confFile
 	rules    *shelf[rule]
 	decoders *shelf[decoder]
 	lists    *shelf[list]
 
-	writing sync.Mutex // one upload or deletion at a time
+	writing sync.Mutex // serialises uploads and deletions
 }
 
-// New returns the functions of a node.
+// New returns an API for the node that cfg describes.
 func New(cfg Config) *API {
 	if cfg.KeptBytes <= 0 {
 		cfg.KeptBytes = 64 << 20
@@ -68,7 +69,7 @@ func New(cfg Config) *API {
 	return a
 }
 
-// Functions lists the functions.
+// Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
 	list := append(a.ruleFunctions(), a.decoderFunctions()...)
 	return append(list, a.listFunctions()...)

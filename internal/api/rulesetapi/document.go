@@ -11,15 +11,15 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// parseXML reads a file of rules or decoders in any encoding and letter case that
-// the analysis reads. Bytes of an undeclared code page become U+FFFD.
+// parseXML parses a rule or decoder file. It accepts every encoding and letter case
+// that the analysis engine accepts. Bytes of an undeclared code page become U+FFFD.
 func parseXML(data []byte) ([]*ossecxml.Element, error) {
 	text, _, err := rulexml.Decode(data)
 	if err != nil {
 		return nil, err
 	}
 	roots, err := ossecxml.Parse(strings.NewReader(strings.ToValidUTF8(textfile.UnixLines(text), "\uFFFD")), ossecxml.Limits{})
-	if err != nil { // the analysis reads more, such as a tag over two lines or \<
+	if err != nil { // the engine's parser is more lenient, e.g. with multi-line tags and \<
 		if read, analysisErr := rulexml.Parse("", data); analysisErr == nil && !errors.Is(err, ossecxml.ErrLimit) {
 			roots, err = ossecjson.FromDaemon(read), nil
 		}
@@ -37,18 +37,18 @@ func lowerAttributes(elements []*ossecxml.Element) {
 	}
 }
 
-// appendText writes s as a JSON string; what is no UTF-8 is replaced.
+// appendText appends s to dst as a JSON string. Invalid UTF-8 becomes U+FFFD.
 func appendText(dst []byte, s string) []byte {
 	return jsontext.AppendASCII(dst, strings.ToValidUTF8(s, "\uFFFD"))
 }
 
-// document writes elements as one JSON object, as files are shown that are not
-// asked for raw (docs/rulesetfunctions.md §5).
+// elementsToJSON encodes elements as one JSON object. The API returns a file in this
+// form unless the request sets "raw" (docs/rulesetfunctions.md §5).
 func document(elements []*ossecxml.Element) []byte { return appendContent(nil, nil, elements, "") }
 
-// appendContent writes what an element holds: attributes first, each with "@"
-// before its name, then its elements by name, those of one name as a list, then
-// its text as "#text".
+// appendContent appends an element's content as a JSON object: first the attributes,
+// with "@" before each name, then the child elements, then the text as "#text".
+// Children with the same name become an array.
 func appendContent(dst []byte, attrs []ossecxml.Attr, children []*ossecxml.Element, text string) []byte {
 	dst = append(dst, '{')
 	first := true
@@ -85,8 +85,8 @@ func appendContent(dst []byte, attrs []ossecxml.Attr, children []*ossecxml.Eleme
 	return append(dst, '}')
 }
 
-// appendElement writes an element: null when there is nothing in it, its text
-// when there is nothing else, else an object.
+// appendElement appends an element as JSON: null if it is empty, a string if it has
+// only text, and an object otherwise.
 func appendElement(dst []byte, e *ossecxml.Element) []byte {
 	text := strings.TrimSpace(e.Text)
 	switch {
@@ -98,7 +98,7 @@ func appendElement(dst []byte, e *ossecxml.Element) []byte {
 	return appendText(dst, text)
 }
 
-// byName groups elements by name, in the order of the first of each.
+// byName groups elements by name, in order of first appearance.
 func byName(elements []*ossecxml.Element) (groups [][]*ossecxml.Element) {
 	at := map[string]int{}
 	for _, e := range elements {

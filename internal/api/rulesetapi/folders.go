@@ -21,15 +21,15 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// confFile is ossec.conf, read again when it has changed.
+// confFile caches the parsed ossec.conf and reloads it when the file changes.
 type confFile struct {
 	mu    sync.Mutex
 	stamp stamp
 	roots []*ossecxml.Element
 }
 
-// ruleset gives the elements of all sections <ruleset>. Without any it is
-// error 1106.
+// ruleset returns the child elements of all <ruleset> sections. It fails with error
+// 1106 if there is no such section.
 func (c *confFile) ruleset(d disk) (elements []*ossecxml.Element, err error) {
 	roots, err := c.read(d)
 	if err != nil {
@@ -71,8 +71,8 @@ func (c *confFile) read(d disk) ([]*ossecxml.Element, error) {
 	return roots, nil
 }
 
-// reason says what is wrong with a file without naming more of this machine
-// than the user has named.
+// reason describes a file error for an API reply. Unlike err.Error, it reveals no
+// paths.
 func reason(err error) string {
 	var syntax *ossecxml.SyntaxError
 	var damage *textfile.Error
@@ -91,15 +91,15 @@ func reason(err error) string {
 	return "cannot be read"
 }
 
-// places is where the files of a kind are.
+// locations holds the paths that ossec.conf configures for rules or for decoders.
 type places struct {
-	folders  []string // below the home, each once
-	included []string // single files
-	excluded []string // paths, or names in any folder
+	folders  []string // relative to the installation directory, without duplicates
+	included []string // individual files
+	excluded []string // paths, or base names that match in any directory
 }
 
-// placesOf reads the folders of a kind. What leads out of the home is passed
-// over.
+// locationsIn extracts the paths for k from the elements of <ruleset>. It ignores paths
+// outside the installation directory.
 func (k *kind) placesOf(section []*ossecxml.Element) (p places) {
 	add := func(list *[]string, text string) {
 		name := path.Clean(strings.TrimSpace(text))
@@ -120,10 +120,10 @@ func (k *kind) placesOf(section []*ossecxml.Element) (p places) {
 	return p
 }
 
-// file is one file of the ruleset.
+// file identifies one file of the ruleset.
 type file struct {
-	dir, name string // "etc/rules", "local_rules.xml"
-	disabled  bool   // ossec.conf excludes it, or an installation's ruleset supersedes it
+	dir, name string // e.g. "etc/rules", "local_rules.xml"
+	disabled  bool   // excluded by ossec.conf, or superseded by the ruleset of a Wazuh installation
 }
 
 func (f file) path() string { return path.Join(f.dir, f.name) }
@@ -141,8 +141,7 @@ const (
 	statusAll      = "all"
 )
 
-// files lists the files of rules or decoders by name, and by folder where names
-// are the same.
+// files returns the rule or decoder files, sorted by name and then by directory.
 func (a *API) files(k *kind) ([]file, error) {
 	section, err := a.conf.ruleset(a.disk)
 	if err != nil {
@@ -183,14 +182,14 @@ func (a *API) files(k *kind) ([]file, error) {
 	return list, nil
 }
 
-// compareText orders as lists are sorted: capital letters like small ones, and
-// by them only where nothing else differs.
+// compareText compares strings case-insensitively and uses case only to break ties. API
+// listings are sorted this way.
 func compareText(a, b string) int {
 	return cmp.Or(strings.Compare(strings.ToLower(a), strings.ToLower(b)), strings.Compare(a, b))
 }
 
-// namesIn lists a directory; more than most names are an error. A directory that
-// is not there, or leads out of the home, is empty.
+// namesIn returns the sorted names in a directory, or an error if there are more than
+// limit. A directory that is missing or outside home counts as empty.
 func namesIn(home confine.Dir, dir string, most int) ([]string, error) {
 	d, err := home.Open(dir)
 	if err != nil {
@@ -218,12 +217,12 @@ func tooManyFiles(place string, most int) error {
 	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; join or remove some", place, most))
 }
 
-// leadsNowhere tells whether the error is that of a name where there is no such
-// thing below the home.
+// isMissingOrOutside reports whether err means that a path does not exist or resolves
+// to a place outside the installation directory.
 func leadsNowhere(err error) bool {
 	var number syscall.Errno
 	if errors.As(err, &number) {
 		return number == syscall.ENOENT || number == syscall.ENOTDIR || number == syscall.ELOOP
 	}
-	return true // os.Root's own: the name leads out
+	return true // os.Root reports an escaping path without an errno
 }

@@ -16,7 +16,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// cleanFiles make rule 100002 fire for the second log "login jürg".
+// cleanFiles is a ruleset in plain UTF-8. Its rule 100002 fires on the second "login
+// jürg" event.
 var cleanFiles = map[string]string{
 	"etc/decoders/OWN.XML": `<decoder name="own">
 <type>syslog</type>
@@ -41,7 +42,8 @@ var cleanFiles = map[string]string{
 	"etc/lists/staff": "jürg:\nadmin:\n",
 }
 
-// seen returns what the analysis and the functions make of the files in one form.
+// loadBothWays writes cleanFiles, transformed by save. It returns the description of
+// the analysis engine's alert and the items that the API functions list.
 func seen(t *testing.T, save func(string) string) (description, answers string) {
 	t.Helper()
 	w := newWorld(t)

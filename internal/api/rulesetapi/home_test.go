@@ -30,7 +30,7 @@ const configuration = `<ossec_config>
 </ossec_config>
 `
 
-// world is a home with a small ruleset, and the functions over it.
+// fixture is an installation directory with a small ruleset, and an API that serves it.
 type world struct {
 	t   *testing.T
 	dir string
@@ -80,7 +80,8 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// write puts a file into the home, with times that are long over.
+// write creates a file in the installation directory, with a modification time one hour
+// ago.
 func (w *world) write(name, text string) {
 	w.t.Helper()
 	at := filepath.Join(w.dir, name)
@@ -96,7 +97,7 @@ func (w *world) write(name, text string) {
 	}
 }
 
-// read gives a file of the home; gone says that there is none.
+// read returns the content of a file; gone is true if the file does not exist.
 func (w *world) read(name string) (text string, gone bool) {
 	w.t.Helper()
 	b, err := os.ReadFile(filepath.Join(w.dir, name))
@@ -106,7 +107,7 @@ func (w *world) read(name string) (text string, gone bool) {
 	return string(b), err != nil
 }
 
-// ask runs a function.
+// call runs the named API function.
 func (w *world) ask(function, args string) (result.Result, error) {
 	for _, f := range w.api.Functions() {
 		if f.Key() == "wazuh."+function {
@@ -116,7 +117,7 @@ func (w *world) ask(function, args string) (result.Result, error) {
 	return nil, errors.New("no such function")
 }
 
-// list runs a function that lists something, and must not fail.
+// list runs an API function that returns items. It fails the test on an error.
 func (w *world) list(function, args string) *result.Affected {
 	w.t.Helper()
 	r, err := w.ask(function, args)
@@ -126,7 +127,7 @@ func (w *world) list(function, args string) *result.Affected {
 	return r.(*result.Affected)
 }
 
-// may gives the user these permissions.
+// setPermissions sets the RBAC permissions for the following calls.
 func (w *world) may(permissions string) {
 	w.t.Helper()
 	p, err := rbac.Parse(json.RawMessage(permissions))
@@ -136,7 +137,7 @@ func (w *world) may(permissions string) {
 	w.c.Permissions = p
 }
 
-// column is a member of each item.
+// column returns the named member of each item.
 func column(t *testing.T, r *result.Affected, name string) (list []any) {
 	t.Helper()
 	for _, item := range r.Items {
@@ -149,7 +150,7 @@ func column(t *testing.T, r *result.Affected, name string) (list []any) {
 	return list
 }
 
-// failures are the codes of the failed items, by id.
+// failures maps the ID of each failed item to its error code.
 func failures(r *result.Affected) map[string]fault.Code {
 	list := map[string]fault.Code{}
 	for _, f := range r.Failed {
@@ -167,7 +168,7 @@ func codeOf(err error) fault.Code {
 	return fault.From(err).Code
 }
 
-// later makes all files older than just written.
+// advanceClock moves the API's clock an hour ahead, so that no file counts as fresh.
 func (w *world) later() {
 	w.api.disk.now = func() time.Time { return time.Now().Add(time.Hour) }
 }

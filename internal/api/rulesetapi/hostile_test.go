@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Names never lead out of the folder that belongs to the cluster.
+// No file or directory name lets an upload or deletion escape the user directory.
 func TestWriting_NamesLeadNowhereElse(t *testing.T) {
 	w := newWorld(t)
 	outside := filepath.Join(w.dir, "etc", "target.xml")
@@ -57,8 +57,8 @@ func TestWriting_NamesLeadNowhereElse(t *testing.T) {
 	}
 }
 
-// Folders and files that are links out of the home are not followed, and what
-// is no file is not opened.
+// Symbolic links that leave the installation directory are not followed, and special
+// files are not opened.
 func TestRuleset_LinksLeadNowhereElse(t *testing.T) {
 	w := newWorld(t)
 	away := t.TempDir()
@@ -100,7 +100,8 @@ func TestRuleset_LinksLeadNowhereElse(t *testing.T) {
 	}
 }
 
-// Hostile documents are refused with their line, or are what they look like.
+// Malicious XML is either rejected or treated as plain text; entities are never
+// expanded.
 func TestUpload_HostileXML(t *testing.T) {
 	w := newWorld(t)
 	w.api = New(Config{Home: w.api.cfg.Home, FileBytes: 2 << 20})
@@ -129,7 +130,8 @@ func TestUpload_HostileXML(t *testing.T) {
 	}
 }
 
-// What the disk holds is bounded, too.
+// The limits on file size, cache size and file count also apply to files already on
+// disk.
 func TestRuleset_Bounds(t *testing.T) {
 	w := newWorld(t)
 	w.api = New(Config{Home: w.api.cfg.Home, FileBytes: 2000, KeptBytes: 3000, Files: 6})

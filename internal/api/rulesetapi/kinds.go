@@ -5,19 +5,19 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// kind is what tells rules, decoders and lists apart where they are handled
-// alike.
+// kind holds the values that differ between rules, decoders and lists, so that the
+// three can share their code.
 type kind struct {
-	module   string // of the functions
-	action   string // before the colon: "rules"
-	resource string // "rule:file"
-	own      string // the folder that belongs to the cluster; all writing happens below it
-	shipped  string // the folder of what came with the product
+	module   string // Python module of the API functions
+	action   string // prefix of the RBAC actions, e.g. "rules"
+	resource string // RBAC resource type, e.g. "rule:file"
+	own      string // directory that the cluster synchronises; all writes go below it
+	shipped  string // directory of the default ruleset
 
-	// Elements of the section <ruleset> of ossec.conf.
+	// Element names in the <ruleset> section of ossec.conf.
 	folder, include, exclude string
 
-	unreadable, forbidden, absent              fault.Code // of a file
+	unreadable, forbidden, absent              fault.Code // errors for a single file
 	folderUnknown, folderShipped, folderAbsent fault.Code
 
 	uploaded, notUploaded, deleted, notDeleted string
@@ -48,7 +48,7 @@ var listKind = &kind{
 	deleted: "CDB list file was successfully deleted", notDeleted: "Could not delete CDB list file",
 }
 
-// reader is a function that reads files of the kind.
+// reader describes an API function that reads files of this kind.
 func (k *kind) reader(name string, where dapi.RequestType) dapi.Function {
 	return dapi.Function{
 		Module: k.module, Name: name, Type: where,
@@ -56,7 +56,7 @@ func (k *kind) reader(name string, where dapi.RequestType) dapi.Function {
 	}
 }
 
-// uploader and deleter are those that write.
+// uploader describes an API function that uploads a file of this kind.
 func (k *kind) uploader(name string) dapi.Function {
 	return dapi.Function{
 		Module: k.module, Name: name, Type: dapi.LocalMaster,

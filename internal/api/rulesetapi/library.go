@@ -8,41 +8,41 @@ import (
 	"sync"
 )
 
-// libraryLimits bound what is read and kept.
+// cacheLimits limits the file sizes that a fileCache accepts.
 type libraryLimits struct {
-	kept int64 // text of all files whose items are kept
-	file int64 // text of one file
+	kept int64 // bytes in all cached files together
+	file int64 // bytes in one file
 }
 
-// book is a file with its items. It does not change.
+// parsedFile is the result of parsing one file. It is immutable.
 type book[T any] struct {
 	file  file
 	stamp stamp
 	items []T
-	err   error // why there are no items
+	err   error // set if the file could not be read or parsed
 }
 
-// shelf keeps the items of files as long as these are the same. It holds what
-// the last list of files named, and no more.
+// fileCache caches the parsed items of files until the files change. It holds only the
+// files of the most recent load.
 type shelf[T any] struct {
 	limits libraryLimits
 	parse  func(f file, text []byte) ([]T, error)
-	order  func(items []T) // of the items of all files; nil leaves them in the order of the files
+	order  func(items []T) // sorts the items of all files; nil keeps file order
 
 	mu     sync.Mutex
 	books  map[string]*book[T]
-	last   []*book[T] // of the last answer
-	all    []T        // their items
-	values *values    // these decoded
+	last   []*book[T] // the files of the most recent load
+	all    []T        // the sorted items of last
+	values *values    // decoded JSON of the items in all
 }
 
 func newShelf[T any](l libraryLimits, parse func(file, []byte) ([]T, error), order func([]T)) *shelf[T] {
 	return &shelf[T]{limits: l, parse: parse, order: order, books: map[string]*book[T]{}, values: newValues()}
 }
 
-// load gives the items of all files, and the files that could not be read. The
-// items are shared: nobody may change them. The error is the context's; what was
-// read until then is there for the next request.
+// load returns the items of all files, and the files that could not be read or parsed.
+// The items are shared and must not be modified. load fails only if ctx is done; the
+// files parsed until then stay cached for the next request.
 func (s *shelf[T]) load(ctx context.Context, home disk, files []file) (items []T, broken []*book[T], err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,7 +70,8 @@ func (s *shelf[T]) load(ctx context.Context, home disk, files []file) (items []T
 	return s.all, broken, nil
 }
 
-// open gives the book of a file: the one that is there if the file is the same.
+// loadFile returns the cached parse of f, or parses f again if it has changed. budget
+// is the number of bytes left in the cache.
 func (s *shelf[T]) open(d *folders, f file, room int64) *book[T] {
 	now, err := d.stampOf(f)
 	if err != nil {
@@ -87,7 +88,7 @@ func (s *shelf[T]) open(d *folders, f file, room int64) *book[T] {
 	return &book[T]{file: f, stamp: now, items: items, err: err}
 }
 
-// put makes books what is kept.
+// replace makes files the content of the cache and rebuilds the sorted item list.
 func (s *shelf[T]) put(books []*book[T]) {
 	clear(s.books)
 	all := []T{}
@@ -101,18 +102,18 @@ func (s *shelf[T]) put(books []*book[T]) {
 	s.last, s.all, s.values = books, all, newValues()
 }
 
-// decoded gives items decoded as they were, or will be, for others.
+// decoder returns a function that decodes the cached items and memoises the results.
 func (s *shelf[T]) decoded() func(json.RawMessage) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.values.of
 }
 
-// folders keeps the folders open that files are looked at in, which spares the
-// way to them for each file.
+// openDirs keeps directories open during a load, so that a stat call doesn't resolve
+// the whole path for each file.
 type folders struct {
 	home disk
-	open map[string]*os.Root // nil: none could be opened
+	open map[string]*os.Root // a nil value means that opening failed
 }
 
 func (d *folders) close() {
@@ -123,8 +124,8 @@ func (d *folders) close() {
 	}
 }
 
-// stampOf is stampOf for a file below the home. A link may lead out of its
-// folder as long as it stays in the home.
+// stampOf returns the stamp of f. A symbolic link may point outside its directory, but
+// not outside the installation directory.
 func (d *folders) stampOf(f file) (stamp, error) {
 	root, ok := d.open[f.dir]
 	if !ok {

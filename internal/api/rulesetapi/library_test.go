@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/dapi"
 )
 
-// counting gives a shelf that counts how often files are read.
+// countingCache returns a cache and a counter of the files that it has parsed.
 func counting() (*shelf[rule], *int) {
 	n := 0
 	s := newShelf(libraryLimits{kept: 1 << 20, file: 1 << 20}, func(f file, text []byte) ([]rule, error) {
@@ -50,7 +50,7 @@ func TestShelf_ReadsWhatHasChanged(t *testing.T) {
 	expect("one of them", both[:1], 0, 1)
 	expect("the other is no longer kept", both, 1, 2)
 
-	// As long as before, and with the times of before.
+	// Rewrite the file in place and restore its modification time.
 	at := filepath.Join(w.dir, "etc/rules/local_rules.xml")
 	info, err := os.Stat(at)
 	if err != nil {
@@ -68,8 +68,8 @@ func TestShelf_ReadsWhatHasChanged(t *testing.T) {
 	expect("excluded now", excluded, 1, 1)
 }
 
-// A request that nobody waits for any more ends between two files, and what it
-// has read is not read again.
+// A cancelled load stops between two files, and the next load reuses the files already
+// parsed.
 func TestShelf_AskerGone(t *testing.T) {
 	w := newWorld(t)
 	w.later()
@@ -89,7 +89,7 @@ func TestShelf_AskerGone(t *testing.T) {
 	}
 }
 
-// What is kept decoded has a bound; beyond it items are decoded each time.
+// A full decodeCache still decodes items but doesn't store them.
 func TestValues_Bounded(t *testing.T) {
 	v := newValues()
 	v.room = 10
@@ -106,8 +106,8 @@ func TestValues_Bounded(t *testing.T) {
 	}
 }
 
-// All functions are in a registry by the names of the original, and say what
-// they need.
+// All 17 functions can be registered and declare their permissions. Uploads and
+// deletions run on the master.
 func TestFunctions_Registry(t *testing.T) {
 	registry, err := dapi.NewRegistry(New(Config{}).Functions()...)
 	if err != nil {

@@ -40,7 +40,8 @@ type listsArgs struct {
 	Names     texts  `json:"filename"`
 }
 
-// chosenLists are all lists, and those that the user wants and may read.
+// selectLists returns all list files, and the subset that matches the request and that
+// the user may read.
 func (a *API) chosenLists(c *dapi.Call, r *result.Affected, args *listsArgs) (all, chosen []file, err error) {
 	if all, err = a.listFiles(); err != nil {
 		return nil, nil, err

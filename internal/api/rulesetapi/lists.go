@@ -15,14 +15,15 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// entry is one line of a list: a key, and a value that may be empty.
+// entry is one line of a CDB list: a key and a possibly empty value.
 type entry struct{ key, value string }
 
-// commentMark marks a line as a comment in the lists that 4.7.5 ships.
+// commentMark marks a line as a comment in the lists that Wazuh 4.7.5 ships.
 const commentMark = "TEMPLATE"
 
 // parseList returns the entries of a list. It skips comments and, like the analysis
-// of events, malformed lines. A repeated key has its last value, at its first place.
+// engine, malformed lines. A repeated key keeps its first position and takes its last
+// value.
 func parseList(data []byte) ([]entry, error) {
 	text, _, err := textfile.Decode(data)
 	if err != nil {
@@ -45,8 +46,8 @@ func parseList(data []byte) ([]entry, error) {
 	return entries, nil
 }
 
-// checkList says which line of a list is no entry. A colon that could be meant
-// otherwise, in a key or value without quotes, is one too.
+// checkList returns an error that names the first invalid line of a list. Unlike
+// parseList, it rejects a second colon outside quotes as ambiguous.
 func checkList(data []byte) error {
 	text, _, err := textfile.Decode(data)
 	if err != nil {
@@ -75,8 +76,8 @@ func checkList(data []byte) error {
 
 var errNoEntry = errors.New("no entry")
 
-// parseEntry reads KEY:VALUE. Either may stand in double quotes, and then hold
-// a colon; quoted says that of the value.
+// parseEntry parses KEY:VALUE. The key and the value may each be in double quotes, and
+// may then contain colons. quoted reports whether the value was quoted.
 func parseEntry(line string) (e entry, quoted bool, err error) {
 	var rest string
 	if inner, ok := strings.CutPrefix(line, `"`); ok {
@@ -102,13 +103,14 @@ func parseEntry(line string) (e entry, quoted bool, err error) {
 	return e, false, nil
 }
 
-// list is a list as users see it. It is shared and does not change.
+// list is a list file encoded for the API. It is shared between requests and must not
+// be modified.
 type list struct {
 	file file
 	json json.RawMessage
 }
 
-// readList makes the one item of a file.
+// readList parses a list file into a single item.
 func readList(f file, text []byte) ([]list, error) {
 	entries, err := parseList(text)
 	if err != nil {
@@ -126,13 +128,13 @@ func readList(f file, text []byte) ([]list, error) {
 	return []list{{f, slices.Clip(append(dst, '}'))}}, nil
 }
 
-// appendPath writes the members that say where a list stands.
+// appendPath appends the JSON members "relative_dirname" and "filename".
 func appendPath(dst []byte, f file) []byte {
 	dst = appendText(append(dst, `"relative_dirname": `...), f.dir)
 	return appendText(append(dst, `, "filename": `...), f.name)
 }
 
-// objectOf writes a list as one object.
+// entriesToJSON encodes entries as a JSON object that maps keys to values.
 func objectOf(entries []entry) []byte {
 	dst := []byte{'{'}
 	for _, e := range entries {
@@ -145,11 +147,11 @@ func objectOf(entries []entry) []byte {
 	return append(dst, '}')
 }
 
-// compiledEnding is that of the databases that are made of lists.
+// compiledSuffix is the file extension of a compiled list.
 const compiledEnding = ".cdb"
 
-// notLists are endings of files that are no lists: compiled ones, and what
-// editors and transfers leave.
+// ignoredSuffixes identify files that are not lists: compiled lists, and temporary
+// files of editors and file transfers.
 var notLists = []string{compiledEnding, "~", ".swp", ".tmp", ".lock"}
 
 func isListName(name string) bool {
@@ -157,10 +159,10 @@ func isListName(name string) bool {
 		!slices.ContainsFunc(notLists, func(ending string) bool { return strings.HasSuffix(name, ending) })
 }
 
-// listDepth bounds how deep below etc/lists is looked.
+// maxListDepth is the number of directory levels searched below etc/lists.
 const listDepth = 8
 
-// listFiles lists the files of lists by folder and name.
+// listFiles returns all list files, sorted by directory and then by name.
 func (a *API) listFiles() ([]file, error) {
 	var list []file
 	var walk func(dir string, depth int) error
@@ -201,8 +203,8 @@ func (a *API) listFiles() ([]file, error) {
 	return list, err
 }
 
-// listNamed finds the list of a name, the nearest to etc/lists if there are
-// several.
+// findList returns the list with the given file name. If several directories have one,
+// the first in sort order wins, so etc/lists precedes its subdirectories.
 func (a *API) listNamed(name string) (file, *fault.Error) {
 	all, err := a.listFiles()
 	if err != nil {

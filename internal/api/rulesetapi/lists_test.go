@@ -21,7 +21,7 @@ func TestParseList(t *testing.T) {
 		"\"x:y\":\"z:1\"\n":        {{"x:y", "z:1"}},
 		"\"x\":z\ny:\"z\"\n":       {{"x", "z"}, {"y", "z"}},
 		"10.0.0.:lan\n::1\n":       {{"10.0.0.", "lan"}},
-		"a:b:c\n":                  {{"a", "b:c"}}, // as where events are analysed
+		"a:b:c\n":                  {{"a", "b:c"}}, // the analysis engine does the same
 		"none\n\"open:b\n\"a\"b:c": nil,
 		"a:\"open\n":               nil,
 		"":                         nil,
@@ -90,7 +90,8 @@ func TestIsListName(t *testing.T) {
 	}
 }
 
-// Every text is read; what a list was checked to be, is read back whole.
+// FuzzParseList checks that parseList yields valid entries for any input, and that it
+// returns every key of a list that checkList accepts.
 func FuzzParseList(f *testing.F) {
 	for _, seed := range []string{"a:b\nc:d\n", "a:0\r0:", "\"x:y\":\"z\"\n", "a\n:b\n", "\"\":\n", "a:b:c\r\n\r\n", "\xff:\x00", "\"a\":\"b\"c"} {
 		f.Add([]byte(seed))
@@ -108,7 +109,7 @@ func FuzzParseList(f *testing.F) {
 				t.Fatalf("%q: entry %q", text, e)
 			}
 			if strings.Contains(e.key, `"`) {
-				continue // has no quoted form
+				continue // such a key cannot be quoted
 			}
 			again, quoted, err := parseEntry(`"` + e.key + `":"` + e.value + `"`)
 			if err != nil || !quoted || again != e {
@@ -137,7 +138,8 @@ func FuzzParseList(f *testing.F) {
 	})
 }
 
-// Every file of rules or decoders is refused, or its items are JSON.
+// FuzzParseRules checks that every rule or decoder file is either rejected or yields
+// valid JSON.
 func FuzzParseRules(f *testing.F) {
 	for _, seed := range []string{
 		newRule, `<decoder name="a"><regex offset="x">(a)</regex><order>a</order></decoder>`, `<var name="A">x</var><group><rule id="1" level="1"><match>$A</match></rule></group>`,

@@ -11,14 +11,14 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// longestName bounds the name of an uploaded file, so that a temporary name
-// beside it and a compiled list still fit a directory.
+// maxNameBytes limits the name of an uploaded file. It leaves room for the longer names
+// of the temporary file and the compiled list.
 const longestName = 200
 
 const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
 
-// checkName refuses names that no file is written or deleted by: anything with
-// a path in it, hidden files, other endings.
+// checkName validates the name of a file to upload or delete. It rejects paths, hidden
+// files and wrong extensions.
 func (k *kind) checkName(name string) error {
 	stem, more := name, ""
 	if k != listKind {
@@ -33,10 +33,10 @@ func (k *kind) checkName(name string) error {
 	return nil
 }
 
-// isXML returns whether a name ends in .xml, in any letter case as for the analysis.
+// isXML reports whether name ends in .xml. Like the analysis engine, it ignores case.
 func isXML(name string) bool { return strings.EqualFold(path.Ext(name), ".xml") }
 
-// badName is the error of a name that leads elsewhere.
+// badName returns the error code for an invalid file name.
 func (k *kind) badName() fault.Code {
 	if k == listKind {
 		return fault.ListPath
@@ -44,7 +44,7 @@ func (k *kind) badName() fault.Code {
 	return fault.FileAbsent
 }
 
-// clip cuts what a user sent to a length that fits an error.
+// clip truncates user input for use in an error message.
 func clip(text string) string {
 	if len(text) > longestName {
 		return strings.ToValidUTF8(text[:longestName], "")
@@ -52,8 +52,8 @@ func clip(text string) string {
 	return text
 }
 
-// place gives the folder of a file to be written, relative to the kind's own
-// one. Only configured folders below that are written to.
+// writableDir returns dir relative to k.userDir. It fails unless dir is k.userDir or a
+// directory below it; for rules and decoders, ossec.conf must also name dir.
 func (a *API) place(k *kind, dir string) (within string, err error) {
 	if dir == k.own && k == listKind {
 		return ".", nil
@@ -77,7 +77,7 @@ func (a *API) place(k *kind, dir string) (within string, err error) {
 	return within, nil
 }
 
-// checkContent refuses what could not be read back.
+// checkContent rejects an upload that is empty, is larger than limit or doesn't parse.
 func (k *kind) checkContent(content string, most int64, isExternal bool) error {
 	if strings.TrimSpace(content) == "" {
 		return fault.New(fault.EmptyFile, nil)
@@ -98,8 +98,9 @@ func (k *kind) checkContent(content string, most int64, isExternal bool) error {
 	return checkXML([]byte(content), isExternal)
 }
 
-// checkXML reads a file of rules or decoders with the reader of the analysis. An external
-// analysis reads fewer forms. The error is fault.InvalidXML.
+// checkXML parses a rule or decoder file with the analysis engine's parser. If
+// isExternal is set, it also applies the stricter syntax of wazuh-analysisd. It fails
+// with fault.InvalidXML.
 func checkXML(content []byte, isExternal bool) error {
 	roots, err := rulexml.Parse("upload", content)
 	if problem, ok := errors.AsType[*rulexml.Problem](err); ok {
@@ -113,11 +114,11 @@ func checkXML(content []byte, isExternal bool) error {
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element: line 1")
 	}
-	if _, err := parseXML(content); err != nil { // too large to show, or no text
+	if _, err := parseXML(content); err != nil { // too large for the API to show, or not text
 		return fault.New(fault.InvalidXML, reason(err))
 	}
 	return nil
 }
 
-// pathOf is how a file is named in answers.
+// pathOf returns a file's path as it appears in replies.
 func pathOf(dir, name string) string { return clip(path.Join(dir, name)) }

@@ -43,8 +43,8 @@ func TestPermissions_OnlyFilesThatMayBeRead(t *testing.T) {
 	}
 }
 
-// What is fixed or named alone is refused as a whole; lists of what one may not
-// read at all are empty.
+// Without any permission, a request that names a file or writes one fails with error
+// 4000, and a general listing is empty.
 func TestPermissions_Refused(t *testing.T) {
 	w := newWorld(t)
 	w.may(`{"rbac_mode": "white"}`)
@@ -82,7 +82,7 @@ func TestPermissions_Refused(t *testing.T) {
 	}
 }
 
-// Overwriting needs the right to delete, too.
+// Overwriting a file also requires the permission to delete it.
 func TestPermissions_OverwritingDeletes(t *testing.T) {
 	w := newWorld(t)
 	w.may(`{"rbac_mode": "white", "lists:update": {"*:*:*": "allow"}, "lists:delete": {"list:file:mine": "allow"}}`)

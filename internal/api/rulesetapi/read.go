@@ -17,13 +17,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// defaultLimit is how many items are told where no limit is given.
+// defaultLimit is the page size for a request without a limit.
 const defaultLimit = 500
 
-// texts is an argument that is one text or a list of them.
+// stringList is an argument that accepts a string or an array of strings.
 type texts []string
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON implements json.Unmarshaler.
 func (t *texts) UnmarshalJSON(data []byte) error {
 	var one string
 	if err := json.Unmarshal(data, &one); err == nil {
@@ -33,10 +33,10 @@ func (t *texts) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*[]string)(t))
 }
 
-// oneText is an argument that is one text, or a list of one.
+// singleString is an argument that accepts a string or an array of exactly one string.
 type oneText string
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON implements json.Unmarshaler.
 func (o *oneText) UnmarshalJSON(data []byte) error {
 	var list texts
 	if err := list.UnmarshalJSON(data); err != nil {
@@ -49,14 +49,14 @@ func (o *oneText) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// fileArgs choose files.
+// fileArgs are the arguments that filter files.
 type fileArgs struct {
 	Status    string `json:"status"`
 	Directory string `json:"relative_dirname"`
 	Names     texts  `json:"filename"`
 }
 
-// check refuses a status that does not exist.
+// check rejects an unknown status.
 func (a *fileArgs) check() error {
 	switch a.Status {
 	case "", statusAll, statusEnabled, statusDisabled:
@@ -65,14 +65,15 @@ func (a *fileArgs) check() error {
 	return fault.New(fault.BadStatus, nil)
 }
 
-// wants tells whether a file is one of those chosen.
+// matches reports whether f passes the filters.
 func (a *fileArgs) wants(f file) bool {
 	return (a.Status == "" || a.Status == statusAll || a.Status == f.status()) &&
 		(a.Directory == "" || a.Directory == f.dir) && (len(a.Names) == 0 || slices.Contains(a.Names, f.name))
 }
 
-// readable leaves of the files those that the user may read. Files that he named
-// and may not read fail; when nothing remains, that is the error.
+// readable returns the files that the user may read. Files that the request names but
+// the user may not read are recorded in r as failed items. If all named files are
+// denied, readable returns a permission error instead.
 func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named texts) ([]file, error) {
 	ask := rbac.Query{
 		Action: k.action + ":read", Type: k.resource, Named: named,
@@ -107,8 +108,9 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named tex
 	return kept, nil
 }
 
-// permitted gives what is in the files that the user may read. Those of them that
-// are chosen, nil for all, and cannot be read fail. The items are shared.
+// permitted returns the items of the files that the user may read. Files that cannot be
+// loaded are recorded in r as failed items if chosen is nil or accepts them. The items
+// are shared and must not be modified.
 func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *result.Affected, s *shelf[T], chosen func(file) bool, fileOf func(*T) file) ([]T, error) {
 	files, err := a.files(k)
 	if err != nil {
@@ -144,7 +146,7 @@ func setOf(files []file) map[file]bool {
 	return set
 }
 
-// mayRead is the error of a user who may not read the file of the name.
+// checkRead returns a permission error if the user may not read the named file.
 func mayRead(c *dapi.Call, k *kind, name string) error {
 	if !c.Permissions.Allows(k.action+":read", k.resource+":"+name) {
 		return rbac.Denied(k.resource, name)
@@ -152,8 +154,9 @@ func mayRead(c *dapi.Call, k *kind, name string) error {
 	return nil
 }
 
-// tell puts those items into the answer that the request wants. They come in
-// the order of the fields named.
+// setPage applies the request's search, filter, sort and paging to items and stores the
+// result in r. items must already be sorted by the fields in order; a request for that
+// order skips the sort.
 func tell(r *result.Affected, a *query.Args, items []json.RawMessage, rules query.Rules, order ...string) error {
 	request, err := a.Request(defaultLimit)
 	if err != nil {
@@ -166,7 +169,7 @@ func tell(r *result.Affected, a *query.Args, items []json.RawMessage, rules quer
 		}
 	}
 	if len(items) == 0 {
-		request.Select = nil // of nothing, anything can be selected
+		request.Select = nil // an unknown field is not an error if there are no items
 	}
 	page, total, err := query.Items(&request, items, rules)
 	if err != nil {
@@ -176,7 +179,8 @@ func tell(r *result.Affected, a *query.Args, items []json.RawMessage, rules quer
 	return nil
 }
 
-// tellBroken lists the files among the chosen ones that could not be read.
+// failBroken records the chosen files that could not be loaded as failed items. It
+// ignores files that no longer exist.
 func tellBroken[T any](r *result.Affected, k *kind, broken []*book[T], chosen func(file) bool) {
 	for _, b := range broken {
 		if chosen(b.file) && !errors.Is(b.err, fs.ErrNotExist) {
@@ -185,7 +189,7 @@ func tellBroken[T any](r *result.Affected, k *kind, broken []*book[T], chosen fu
 	}
 }
 
-// fault is the error of a file that could not be read.
+// fault converts an error from reading or parsing f to an API error.
 func (k *kind) fault(f file, err error) *fault.Error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
@@ -196,7 +200,7 @@ func (k *kind) fault(f file, err error) *fault.Error {
 	return fault.Wrap(k.unreadable, f.path()+": "+reason(err), err)
 }
 
-// filesAnswer tells of files.
+// setFilesPage encodes files as items and passes them to setPage.
 func filesAnswer(r *result.Affected, a *query.Args, files []file, rules query.Rules, status bool, order ...string) error {
 	items := make([]json.RawMessage, len(files))
 	for i, f := range files {
@@ -205,14 +209,14 @@ func filesAnswer(r *result.Affected, a *query.Args, files []file, rules query.Ru
 	return tell(r, a, items, rules, order...)
 }
 
-// wholeArgs ask for one file of rules or decoders.
+// getFileArgs are the arguments of get_rule_file and get_decoder_file.
 type wholeArgs struct {
 	Name      oneText `json:"filename" required:"true"`
 	Raw       bool    `json:"raw"`
 	Directory string  `json:"relative_dirname"`
 }
 
-// wholeFile tells what stands in one file.
+// getFile returns the content of one rule or decoder file, raw or converted to JSON.
 func (a *API) wholeFile(c *dapi.Call, k *kind, r *result.Affected, args wholeArgs) (result.Result, error) {
 	name := string(args.Name)
 	if err := mayRead(c, k, name); err != nil {
@@ -246,8 +250,8 @@ func (a *API) wholeFile(c *dapi.Call, k *kind, r *result.Affected, args wholeArg
 	return r, nil
 }
 
-// rawText is the answer that holds a file as it is, or converted to UTF-8 if its
-// encoding is known.
+// rawText returns a result that contains a file's text, converted to UTF-8 if the file
+// has another known encoding.
 func rawText(text []byte) (result.Result, error) {
 	if decoded, form, err := rulexml.Decode(text); err == nil && (form.Wide != "" || !utf8.Valid(text)) {
 		text = []byte(decoded)

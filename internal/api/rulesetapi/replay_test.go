@@ -17,7 +17,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// realWorld is a home with the ruleset that ships with the original.
+// newWazuhFixture returns a fixture with the ruleset that Wazuh ships.
 func realWorld(t testing.TB) *world {
 	t.Helper()
 	ruleset, dir := recording.Path(t, "data/ruleset"), t.TempDir()
@@ -72,14 +72,14 @@ func recordings(t testing.TB) []recorded {
 	return recording.Lines[recorded](t, "golden/dapi/ruleset.jsonl")
 }
 
-// unordered are the recorded requests whose first items depend there on the
-// order in which a directory or a set happened to be; ours are in order. Of
-// these each recorded item must be among all of ours.
+// unordered reports whether the recorded page of items depends on Wazuh's arbitrary
+// directory or set order. Our items are sorted, so the test only checks that each
+// recorded item occurs in our full result.
 func unordered(r recorded) bool {
 	return strings.Contains(string(r.Args), `"limit"`) && !strings.Contains(r.Function, "list")
 }
 
-// Every recorded request is answered as by the real node, field by field.
+// Our reply to each recorded request matches Wazuh's, field by field.
 func TestReplay_Ruleset(t *testing.T) {
 	w := realWorld(t)
 	for _, r := range recordings(t) {
@@ -100,8 +100,8 @@ func TestReplay_Ruleset(t *testing.T) {
 	}
 }
 
-// compareUnordered looks for the recorded items in all of ours, and takes the
-// lists of items out of both.
+// compareUnordered checks that each recorded item occurs in our unpaged result. It then
+// removes the items from have and want, so the caller can compare the rest.
 func compareUnordered(t *testing.T, w *world, r recorded, have, want map[string]any) {
 	var args map[string]any
 	if err := json.Unmarshal(r.Args, &args); err != nil {
@@ -134,7 +134,8 @@ func compareUnordered(t *testing.T, w *world, r recorded, have, want map[string]
 	delete(want, "affected_items")
 }
 
-// typed takes the object out of a result, with its class as a member.
+// unwrapResult returns the object inside an encoded result, with its class added as
+// "__class__".
 func typed(t *testing.T, data []byte) map[string]any {
 	t.Helper()
 	var v struct {
@@ -150,7 +151,7 @@ func typed(t *testing.T, data []byte) map[string]any {
 	return v.R.Object
 }
 
-// The request types are those by which the real node was asked.
+// Each function has the request type that was recorded from Wazuh.
 func TestFunctions_TypesAsRecorded(t *testing.T) {
 	types := map[string]string{}
 	for _, f := range newWorld(t).api.Functions() {
@@ -163,7 +164,8 @@ func TestFunctions_TypesAsRecorded(t *testing.T) {
 	}
 }
 
-// All files of the real ruleset are read, and a second request costs no parsing.
+// Wazuh's complete ruleset loads without failures and yields the expected numbers of
+// rules, decoders and lists.
 func TestRealRuleset_Kept(t *testing.T) {
 	w := realWorld(t)
 	first := time.Now()

@@ -27,7 +27,7 @@ var (
 		Select: []string{"filename", "relative_dirname", "status"},
 		Always: []string{"filename"},
 	}
-	// bareRules are those of items that are texts.
+	// stringQueryRules apply to items that are plain strings.
 	bareRules = query.Rules{Sort: []string{}}
 )
 
@@ -44,10 +44,10 @@ func (a *API) ruleFunctions() []dapi.Function {
 	}
 }
 
-// ruleIDs are numbers, or texts that hold them.
+// ruleIDs is an argument that accepts an array of numbers or numeric strings.
 type ruleIDs []int64
 
-// UnmarshalJSON reads a list of ids.
+// UnmarshalJSON implements json.Unmarshaler.
 func (ids *ruleIDs) UnmarshalJSON(data []byte) error {
 	var list []json.Number
 	if err := json.Unmarshal(data, &list); err != nil {
@@ -79,19 +79,19 @@ type rulesArgs struct {
 	LevelRange json.RawMessage `json:"level"` // "3", 3 or "3-7"
 }
 
-// wants tells whether the rules of a file are chosen. Unlike other lists, rules
-// are found by any part of their directory.
+// matches reports whether f passes the file filters. Unlike other functions, get_rules
+// matches the directory by substring.
 func (a *rulesArgs) wants(f file) bool {
 	others := fileArgs{Status: a.Status, Names: a.Names}
 	return strings.Contains(f.dir, a.Directory) && others.wants(f)
 }
 
-// required are the values asked for, in the order of requirements.
+// required returns the compliance filters, indexed like requirements.
 func (a *rulesArgs) required() [len(requirements)]string {
 	return [...]string{a.PCIDSS, a.GDPR, a.HIPAA, a.NIST80053, a.GPG13, a.TSC, a.Mitre}
 }
 
-// levels reads the range of levels.
+// levels returns the inclusive range of the level filter, or all levels if it is unset.
 func (a *rulesArgs) levels() (low, high int, err error) {
 	if a.LevelRange == nil || string(a.LevelRange) == `""` {
 		return 0, 1<<16 - 1, nil
@@ -116,7 +116,7 @@ func (a *rulesArgs) levels() (low, high int, err error) {
 	return int(l), int(h), nil
 }
 
-// permittedRules gives the rules of files that the user may read, by id.
+// permittedRules returns the rules in the files that the user may read, sorted by ID.
 func (a *API) permittedRules(ctx context.Context, c *dapi.Call, r *result.Affected, chosen func(file) bool) ([]rule, error) {
 	return permitted(ctx, a, c, ruleKind, r, a.rules, chosen, func(one *rule) file { return one.file })
 }
@@ -164,7 +164,8 @@ func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (resul
 	return r, tell(r, &args.Args, items, can, "id")
 }
 
-// meets tells whether the rule is in the group and refers to what is required.
+// meets reports whether the rule is in group and has each required value. Empty strings
+// match every rule.
 func (r *rule) meets(group string, required *[len(requirements)]string) bool {
 	if group != "" && !slices.Contains(r.groups, group) {
 		return false
@@ -204,7 +205,8 @@ func (a *API) getRequirement(ctx context.Context, c *dapi.Call, args requirement
 	return r, a.values(ctx, c, r, &args.Args, func(one *rule) []string { return one.requirements[at] })
 }
 
-// values tells what all rules have of something, each value once.
+// distinctValues stores in r the sorted, distinct values that field returns for the
+// rules that the user may read.
 func (a *API) values(ctx context.Context, c *dapi.Call, r *result.Affected, args *query.Args, of func(*rule) []string) error {
 	rules, err := a.permittedRules(ctx, c, r, nil)
 	if err != nil {
@@ -240,7 +242,7 @@ func (a *API) getRulesFiles(_ context.Context, c *dapi.Call, args filesArgs) (re
 	return r, a.tellFiles(c, ruleKind, r, &args)
 }
 
-// tellFiles tells of the files of rules or decoders.
+// getFiles implements get_rules_files and get_decoders_files.
 func (a *API) tellFiles(c *dapi.Call, k *kind, r *result.Affected, args *filesArgs) error {
 	if err := args.check(); err != nil {
 		return err

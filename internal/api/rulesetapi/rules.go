@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// rule is one rule of a file. It is shared and does not change.
+// rule is one parsed rule. It is shared between requests and must not be modified.
 type rule struct {
 	file         file
 	id           int64
@@ -21,22 +21,23 @@ type rule struct {
 	json         json.RawMessage
 }
 
-// requirements are the catalogues of requirements that rules refer to by groups
-// such as "pci_dss_10.2.5", in the order in which users are told of them.
+// requirements are the compliance standards that rules refer to through groups such as
+// "pci_dss_10.2.5". Error messages list them in this order.
 var requirements = [...]string{"pci_dss", "gdpr", "hipaa", "nist_800_53", "gpg13", "tsc", "mitre"}
 
-// shownOrder is the order of the requirements in a rule.
+// requirementOrder holds indexes into requirements, in the order of a rule's JSON
+// members.
 var shownOrder = [...]int{0, 4, 1, 2, 3, 5, 6}
 
-// patterns are the elements of a rule that hold an expression, and may say of
-// which type it is or that it must not match.
+// patterns are the child elements of a rule that contain a pattern. They may have the
+// attributes "type" and "negate".
 var patterns = map[string]bool{
 	"match": true, "regex": true, "action": true, "dstgeoip": true, "dstport": true, "extra_data": true,
 	"hostname": true, "id": true, "location": true, "program_name": true, "protocol": true, "srcgeoip": true,
 	"srcport": true, "status": true, "system_name": true, "url": true, "user": true,
 }
 
-// parseRules reads a file of rules.
+// parseRules parses a rule file.
 func parseRules(f file, text []byte) ([]rule, error) {
 	roots, err := parseXML(text)
 	if err != nil {
@@ -63,7 +64,7 @@ func parseRules(f file, text []byte) ([]rule, error) {
 	return rules, nil
 }
 
-// variablesOf collects <var name="X">, which patterns refer to as $X.
+// variablesOf returns the values of the <var name="X"> elements, keyed by "$X".
 func variablesOf(roots []*ossecxml.Element) map[string]string {
 	variables := map[string]string{}
 	for _, e := range roots {
@@ -74,7 +75,8 @@ func variablesOf(roots []*ossecxml.Element) map[string]string {
 	return variables
 }
 
-// numberOf reads an attribute that must be a number, or a variable that holds one.
+// numberOf parses an attribute that is a non-negative number or a variable that holds
+// one.
 func numberOf(e *ossecxml.Element, attr string, bits int, variables map[string]string) (int64, error) {
 	text, _ := e.Attr(attr)
 	n, err := strconv.ParseInt(strings.TrimSpace(cmp.Or(variables[text], text)), 10, bits)
@@ -124,7 +126,7 @@ func readRule(f file, e *ossecxml.Element, outer []string, variables map[string]
 	return r, nil
 }
 
-// addDetail adds what an element of a rule says.
+// addDetail adds a child element of a rule to the rule's details.
 func addDetail(d *details, e *ossecxml.Element, variables map[string]string) {
 	text := e.Text
 	if v, ok := variables[text]; ok {
@@ -147,7 +149,8 @@ func addDetail(d *details, e *ossecxml.Element, variables map[string]string) {
 	}
 }
 
-// group takes down the groups of a rule, those of requirements apart.
+// addGroups adds groups to the rule. A group with the prefix of a compliance standard
+// is added to the rule's requirements instead.
 func (r *rule) group(groups []string) {
 next:
 	for _, g := range groups {
@@ -167,7 +170,7 @@ func (r *rule) require(i int, value string) {
 	}
 }
 
-// splitList takes a list with commas apart, without empty parts.
+// splitList splits a comma-separated list and drops empty elements.
 func splitList(text string) (list []string) {
 	for part := range strings.SplitSeq(text, ",") {
 		if part = strings.TrimSpace(part); part != "" {
@@ -177,7 +180,7 @@ func splitList(text string) (list []string) {
 	return list
 }
 
-// encode writes the rule as users see it.
+// encode returns the rule as the JSON item of an API reply.
 func (r *rule) encode(d *details, description string) json.RawMessage {
 	dst := appendFile([]byte{'{'}, r.file, false)
 	dst = fmt.Appendf(dst, `, "id": %d, "level": %d, "status": "%s", "details": `, r.id, r.level, r.file.status())
@@ -191,7 +194,8 @@ func (r *rule) encode(d *details, description string) json.RawMessage {
 	return slices.Clip(append(dst, '}'))
 }
 
-// appendFile writes the members that say where something stands.
+// appendFile appends the JSON members "filename", "relative_dirname" and, if status is
+// true, "status".
 func appendFile(dst []byte, f file, status bool) []byte {
 	dst = appendText(append(dst, `"filename": `...), f.name)
 	dst = appendText(append(dst, `, "relative_dirname": `...), f.dir)
@@ -201,8 +205,8 @@ func appendFile(dst []byte, f file, status bool) []byte {
 	return dst
 }
 
-// orderRules orders rules by id; of one id, which a later rule may overwrite,
-// in the order of the files.
+// orderRules sorts rules by ID. Rules with the same ID (a later one may overwrite an
+// earlier one) stay in file order.
 func orderRules(rules []rule) {
 	slices.SortStableFunc(rules, func(a, b rule) int { return cmp.Compare(a.id, b.id) })
 }

@@ -24,8 +24,9 @@ func sameJSON(t *testing.T, what, want, got string) {
 	}
 }
 
-// Groups of requirements stand apart, attributes and elements are details,
-// elements of one pattern are joined, others become a list.
+// In a rule's item, compliance groups get their own members, and other attributes and
+// elements go into "details". Repeated pattern elements are concatenated; other
+// repeated elements become an array.
 func TestGetRules_Item(t *testing.T) {
 	r := newWorld(t).list("rule.get_rules", `{"rule_ids": [2]}`)
 	sameJSON(t, "rule 2", `{"filename": "0010-base_rules.xml", "relative_dirname": "ruleset/rules", "id": 2, "level": 5, "status": "enabled",
@@ -98,7 +99,7 @@ func TestGetRules_Filters(t *testing.T) {
 		`{"search_text": "e", "complementary_search": true}`:       nil,
 		`{"q": "id>5;level<4"}`:                                    {100100.},
 		`{"q": "details.if_sid=2"}`:                                {100001.},
-		`{"select": ["level"]}`:                                    {1., 2., 5., 100001., 100100.}, // the id comes along
+		`{"select": ["level"]}`:                                    {1., 2., 5., 100001., 100100.}, // id is always included
 	} {
 		if diff := cmp.Diff(want, column(t, w.list("rule.get_rules", args), "id")); diff != "" {
 			t.Errorf("rules of %s (-want +got):\n%s", args, diff)

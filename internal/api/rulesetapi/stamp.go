@@ -10,17 +10,18 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// stamp tells whether a file is still the one that was read.
+// stamp is the file metadata used to detect that a file has changed.
 type stamp struct {
 	size         int64
 	mtime, ctime syscall.Timespec
 	inode, dev   uint64
-	// fresh files may change again without a trace in their times, whose steps
-	// are those of the kernel's clock: they are read again.
+	// fresh is true if the file changed less than freshTime ago. Another write within
+	// the same tick of the kernel's clock would leave the timestamps unchanged, so a
+	// fresh file is always read again.
 	fresh bool
 }
 
-// freshTime is far more than a step of any file system's clock.
+// freshTime is well above the timestamp granularity of common file systems.
 const freshTime = time.Second
 
 func (s stamp) same(now stamp) bool { return !s.fresh && s == now }
@@ -40,14 +41,15 @@ var (
 	errTooLarge = errors.New("larger than is taken")
 )
 
-// disk is a directory, and the time by which the age of its files is told.
+// disk reads files below a directory. now is the clock that decides whether a file is
+// fresh.
 type disk struct {
 	root confine.Dir
 	now  func() time.Time
 }
 
-// stampOf looks at a file; links are followed as far as they stay below the
-// directory.
+// stampOf returns the stamp of a regular file. It follows symbolic links that stay
+// inside the directory.
 func (d disk) stampOf(name string) (stamp, error) {
 	info, err := d.root.Stat(name)
 	if err != nil {
@@ -56,10 +58,10 @@ func (d disk) stampOf(name string) (stamp, error) {
 	return stampFrom(info, d.now())
 }
 
-// readFile reads a file of at most so many bytes. The stamp is that of the file
-// before it was read; a change meanwhile makes it another one.
+// readFile reads a regular file of at most limit bytes. The stamp is taken before
+// reading, so a concurrent write invalidates it.
 func (d disk) readFile(name string, most int64) ([]byte, stamp, error) {
-	// What is no regular file must not even be opened: it could wait for ever.
+	// Check the file type first: opening a FIFO or a device could block forever.
 	if _, err := d.stampOf(name); err != nil {
 		return nil, stamp{}, err
 	}

@@ -6,13 +6,13 @@ import (
 	"sync"
 )
 
-// valuesBytes bounds the JSON of the items that are kept decoded, which takes
-// some eight times as much memory.
+// maxDecodedBytes limits the total JSON size of the items in a decodeCache. Decoded
+// items take about eight times as much memory.
 const valuesBytes = 8 << 20
 
-// values keeps items decoded, from the first request on that compares them. An
-// item is known by where it stands in memory: items are shared and do not
-// change.
+// decodeCache memoises decoded items for requests that search, filter or sort. The key
+// is the address of an item's first byte, which works because items are shared and
+// immutable.
 type values struct {
 	mu   sync.Mutex
 	room int
@@ -21,7 +21,7 @@ type values struct {
 
 func newValues() *values { return &values{room: valuesBytes, kept: map[*byte]any{}} }
 
-// of decodes an item, with numbers as they are written.
+// decode returns the decoded item. Numbers are decoded as json.Number.
 func (v *values) of(item json.RawMessage) (any, error) {
 	v.mu.Lock()
 	known, ok := v.kept[&item[0]]

@@ -2,9 +2,10 @@ package rulesetapi
 
 import "testing"
 
-// The API accepts the uploads that the analysis can read, and can list them.
+// The API accepts exactly the uploads that the analysis engine can parse, and can show
+// them afterwards.
 func TestCheckContent_AsTheAnalysis(t *testing.T) {
-	for content, want := range map[string][2]bool{ // embedded, external
+	for content, want := range map[string][2]bool{ // accepted by the {embedded, external} engine
 		"<group\n name=\"a\"\n></group>":             {true, true},
 		`<group><match>\<div> & x</match></group>`:   {true, true},
 		"<group><match>a < b</match></group>":        {false, false},

@@ -31,17 +31,17 @@ type deleteArgs struct {
 	Directory string  `json:"relative_dirname"`
 }
 
-// fileMode is that of the original's files.
+// fileMode matches the mode of the files that Wazuh's API writes.
 const fileMode = 0o660
 
-// target is a file to be written or deleted.
+// target is a file to write or delete.
 type target struct {
 	kind      *kind
 	dir, name string
-	within    string // its path below the kind's own folder
+	within    string // path relative to kind.userDir
 }
 
-// target checks where a file is to be.
+// resolveTarget validates the directory and name of a file to write or delete.
 func (a *API) target(k *kind, dir, name string) (target, error) {
 	if err := k.checkName(name); err != nil {
 		return target{}, err
@@ -53,7 +53,8 @@ func (a *API) target(k *kind, dir, name string) (target, error) {
 	return target{kind: k, dir: dir, name: name, within: path.Join(within, name)}, nil
 }
 
-// open opens the folder that all writing of a kind happens in.
+// openUserDir opens t.kind.userDir, which confines all writes. It fails if the
+// directory of t does not exist.
 func (a *API) open(t target) (*os.Root, error) {
 	root, err := a.cfg.Home.OpenRoot(t.kind.own)
 	if err == nil {
@@ -69,7 +70,7 @@ func (a *API) open(t target) (*os.Root, error) {
 	return nil, fault.Wrap(t.kind.folderAbsent, t.dir, err)
 }
 
-// onMaster refuses to write on a worker, whose files the master would replace.
+// requireMaster fails on a worker, where synchronisation would overwrite any change.
 func onMaster(c *dapi.Call) error {
 	if !c.Master {
 		return fault.New(fault.Unspecified, "files of the ruleset are changed on the master only")
@@ -77,7 +78,7 @@ func onMaster(c *dapi.Call) error {
 	return nil
 }
 
-// upload writes a file.
+// upload implements the upload functions for rules, decoders and lists.
 func (a *API) upload(c *dapi.Call, k *kind, args uploadArgs) (result.Result, error) {
 	if !c.Permissions.Allows(k.action+":update", "*:*:*") {
 		return nil, rbac.Denied("*:*")
@@ -96,8 +97,8 @@ func (a *API) upload(c *dapi.Call, k *kind, args uploadArgs) (result.Result, err
 	return r, r.Add(name)
 }
 
-// answer is the one of an operation that failed: errors about the file are its
-// failed item, others are of the whole request.
+// failFile records err in r as a failure of the named file. An error that is not about
+// the file, such as a broken ossec.conf, fails the whole request instead.
 func answer(r *result.Affected, name string, err error) (result.Result, error) {
 	var e *fault.Error
 	if !errors.As(err, &e) || e.Code == fault.SectionAbsent || e.Code == fault.UnknownComponent {
@@ -107,8 +108,8 @@ func answer(r *result.Affected, name string, err error) (result.Result, error) {
 	return r, nil
 }
 
-// put checks all that can be checked before anything is touched. The file that
-// is there stays until the new one takes its place.
+// storeFile validates an upload completely before it writes anything, and then replaces
+// the file atomically.
 func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
 	t, err := a.target(k, args.Directory, string(args.Name))
 	if err != nil {
@@ -155,8 +156,8 @@ func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
 	return nil
 }
 
-// losesLegacyBytes returns whether an upload would overwrite bytes of a legacy code page
-// with the U+FFFD that rawText has shown for them.
+// losesLegacyBytes reports whether an upload would overwrite bytes of a legacy code
+// page with the U+FFFD that rawText showed in their place.
 func (a *API) losesLegacyBytes(name, content string) bool {
 	if !strings.Contains(content, "\uFFFD") {
 		return false
@@ -165,8 +166,8 @@ func (a *API) losesLegacyBytes(name, content string) bool {
 	return err == nil && !utf8.Valid(stored)
 }
 
-// onlyHere refuses a list whose name another folder has already: rules could
-// not tell them apart.
+// checkUniqueListName rejects a list whose name already exists in another directory,
+// because rules could not tell the two apart.
 func (a *API) onlyHere(t target) error {
 	all, err := a.listFiles()
 	if err != nil {
@@ -178,7 +179,7 @@ func (a *API) onlyHere(t target) error {
 	return nil
 }
 
-// failed is the error of a writing that the system refused.
+// writeError converts a system error from writing t to an API error.
 func (t target) failed(err error) *fault.Error {
 	why := "it could not be written"
 	var number syscall.Errno
@@ -191,11 +192,11 @@ func (t target) failed(err error) *fault.Error {
 	return fault.Wrap(fault.ConfigWrite, why, err)
 }
 
-// leftoverAge is how old the remains of a writing are that a crash cut off.
+// leftoverAge is the age at which a temporary file counts as left over from a crash.
 const leftoverAge = 10 * time.Minute
 
-// sweep removes such remains. It is a service: what cannot be removed stays, and
-// no list of files shows it.
+// removeLeftovers removes old temporary files from dir. Errors are ignored: listings
+// never show temporary files.
 func sweep(root *os.Root, dir string) {
 	d, err := root.Open(dir)
 	if err != nil {
@@ -217,7 +218,7 @@ func sweep(root *os.Root, dir string) {
 	}
 }
 
-// remove deletes a file.
+// remove implements the delete functions for rules, decoders and lists.
 func (a *API) remove(c *dapi.Call, k *kind, args deleteArgs) (result.Result, error) {
 	name := string(args.Name)
 	if !c.Permissions.Allows(k.action+":delete", k.resource+":"+name) {
@@ -260,7 +261,8 @@ func (a *API) unlink(k *kind, dir, name string) error {
 	}
 	removal.Announce(a.cfg.Home, path.Join(k.own, t.within))
 	if k == listKind {
-		// The compiled list goes first: without its text it would be an orphan.
+		// Remove the compiled list first, so that a failure cannot leave it without its
+		// source.
 		if err := root.Remove(t.within + compiledEnding); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fault.Wrap(fault.UploadKept, nil, err)
 		}
@@ -271,7 +273,7 @@ func (a *API) unlink(k *kind, dir, name string) error {
 	return syncDirectory(root, path.Dir(t.within))
 }
 
-// syncDirectory makes a deletion durable.
+// syncDirectory syncs dir to make a deletion durable.
 func syncDirectory(root *os.Root, dir string) error {
 	d, err := root.Open(dir)
 	if err != nil {

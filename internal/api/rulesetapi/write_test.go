@@ -17,8 +17,8 @@ import (
 	"testudo/internal/testkit/filelimit"
 )
 
-// step is a request of a story and what it leads to: the path as affected item,
-// or the code of its failed item.
+// step is one request in a scenario, with its expected result: path is an affected item
+// if failed is 0, and otherwise a failed item with that code.
 type step struct {
 	function string
 	args     map[string]any
@@ -136,7 +136,7 @@ func TestWriting_OnMasterOnly(t *testing.T) {
 	}
 }
 
-// Whoever reads while a file is overwritten sees one version or the other.
+// A concurrent reader sees either the old or the new file, never a partial one.
 func TestUpload_ReadersSeeWholeFiles(t *testing.T) {
 	w := newWorld(t)
 	content := func(c string) string { return "<aa><!--" + strings.Repeat(c, 100_000) + "--></aa>" }
@@ -172,7 +172,7 @@ func TestUpload_ReadersSeeWholeFiles(t *testing.T) {
 	readers.Wait()
 }
 
-// What a crash left of a writing is shown to nobody, and goes when it is old.
+// Temporary files left by a crash are not listed, and an upload removes the old ones.
 func TestUpload_AfterCrash(t *testing.T) {
 	w := newWorld(t)
 	const old, young = "etc/rules/.local_rules.xml.ABCDEFGHIJKL.tmp~", "etc/rules/.local_rules.xml.ABCDEFGHIJKM.tmp~"
@@ -198,8 +198,7 @@ func TestUpload_AfterCrash(t *testing.T) {
 	}
 }
 
-// A writing that the disk refuses half-way leaves the old file, and nothing
-// beside it.
+// A write that fails midway keeps the old file and leaves no temporary file.
 func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
 		w := newWorld(t)
@@ -218,8 +217,8 @@ func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
 	})
 }
 
-// Many ask while files come, change and go: each answer is one of a ruleset that
-// there was, and nobody waits for anybody who is gone.
+// While a file is uploaded, replaced and deleted, every concurrent reply reflects one
+// consistent version of it.
 func TestRuleset_AskedWhileItChanges(t *testing.T) {
 	w := newWorld(t)
 	upload := func(level int) string {
