@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-var decodersRules = query.Rules{
+var decoderQueryRules = query.Rules{
 	Sort:   []string{"filename", "relative_dirname", "name", "position", "status"},
 	Select: []string{"filename", "relative_dirname", "status", "name", "position", "details"},
 	Always: []string{"filename", "position"},
@@ -42,7 +42,7 @@ func (a *API) getDecoders(ctx context.Context, c *dapi.Call, args decodersArgs) 
 	r := &result.Affected{
 		AllMsg: "All selected decoders were returned", SomeMsg: "Some decoders were not returned", NoneMsg: "No decoder was returned",
 	}
-	decoders, err := permitted(ctx, a, c, decoderKind, r, a.decoders, args.wants, func(one *decoder) file { return one.file })
+	decoders, err := permitted(ctx, a, c, decoderKind, r, a.decoders, args.matches, func(d *decoder) file { return d.file })
 	if err != nil {
 		return nil, err
 	}
@@ -52,15 +52,15 @@ func (a *API) getDecoders(ctx context.Context, c *dapi.Call, args decodersArgs) 
 	}
 	items := make([]json.RawMessage, 0, len(decoders))
 	for i := range decoders {
-		one := &decoders[i]
+		d := &decoders[i]
 		if len(args.Named) > 0 {
-			if _, wanted := found[one.name]; !wanted {
+			if _, wanted := found[d.name]; !wanted {
 				continue
 			}
-			found[one.name] = true
+			found[d.name] = true
 		}
-		if args.wants(one.file) && (!args.Parents || !one.child) {
-			items = append(items, one.json)
+		if args.matches(d.file) && (!args.Parents || !d.child) {
+			items = append(items, d.json)
 		}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(args.Named))) {
@@ -68,9 +68,9 @@ func (a *API) getDecoders(ctx context.Context, c *dapi.Call, args decodersArgs) 
 			r.Fail(fault.New(fault.DecoderAbsent, nil), fault.TextID(name))
 		}
 	}
-	can := decodersRules
-	can.Decoded = a.decoders.decoded()
-	return r, tell(r, &args.Args, items, can, "filename", "position")
+	queryRules := decoderQueryRules
+	queryRules.Decoded = a.decoders.decodeFunc()
+	return r, setPage(r, &args.Args, items, queryRules, "filename", "position")
 }
 
 func (a *API) getDecodersFiles(_ context.Context, c *dapi.Call, args filesArgs) (result.Result, error) {
@@ -78,12 +78,12 @@ func (a *API) getDecodersFiles(_ context.Context, c *dapi.Call, args filesArgs) 
 		AllMsg: "All decoder files were returned", SomeMsg: "Some decoder files were not returned",
 		NoneMsg: "No decoder files were returned",
 	}
-	return r, a.tellFiles(c, decoderKind, r, &args)
+	return r, a.getFiles(c, decoderKind, r, &args)
 }
 
-func (a *API) getDecoderFile(_ context.Context, c *dapi.Call, args wholeArgs) (result.Result, error) {
+func (a *API) getDecoderFile(_ context.Context, c *dapi.Call, args getFileArgs) (result.Result, error) {
 	r := &result.Affected{AllMsg: "Selected decoder was returned", NoneMsg: "No decoder was returned"}
-	return a.wholeFile(c, decoderKind, r, args)
+	return a.getFile(c, decoderKind, r, args)
 }
 
 func (a *API) uploadDecoders(_ context.Context, c *dapi.Call, args uploadArgs) (result.Result, error) {

@@ -45,12 +45,12 @@ func parseDecoders(f file, text []byte) ([]decoder, error) {
 			}
 		}
 		name, _ := e.Attr("name")
-		one := decoder{file: f, name: name, position: len(decoders), child: d.has("parent")}
+		dec := decoder{file: f, name: name, position: len(decoders), child: d.has("parent")}
 		dst := appendFile([]byte{'{'}, f, true)
 		dst = appendText(append(dst, `, "name": `...), name)
-		dst = fmt.Appendf(dst, `, "position": %d, "details": `, one.position)
-		one.json = slices.Clip(append(d.append(dst), '}'))
-		decoders = append(decoders, one)
+		dst = fmt.Appendf(dst, `, "position": %d, "details": `, dec.position)
+		dec.json = slices.Clip(append(d.append(dst), '}'))
+		decoders = append(decoders, dec)
 	}
 	return decoders, nil
 }

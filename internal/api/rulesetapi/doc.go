@@ -29,7 +29,7 @@ type Config struct {
 
 	// CacheBytes limits the total size of the cached files, separately for rules,
 	// decoders and lists. The default is 64 MiB.
-	KeptBytes int64
+	CacheBytes int64
 	// FileBytes limits the size of a file that is read or uploaded. The default is 16
 	// MiB.
 	FileBytes int64
@@ -43,17 +43,17 @@ type API struct {
 	cfg      Config
 	disk     disk // the installation directory
 	conf     confFile
-	rules    *shelf[rule]
-	decoders *shelf[decoder]
-	lists    *shelf[list]
+	rules    *fileCache[rule]
+	decoders *fileCache[decoder]
+	lists    *fileCache[list]
 
 	writing sync.Mutex // serialises uploads and deletions
 }
 
 // New returns an API for the node that cfg describes.
 func New(cfg Config) *API {
-	if cfg.KeptBytes <= 0 {
-		cfg.KeptBytes = 64 << 20
+	if cfg.CacheBytes <= 0 {
+		cfg.CacheBytes = 64 << 20
 	}
 	if cfg.FileBytes <= 0 {
 		cfg.FileBytes = 16 << 20
@@ -62,10 +62,10 @@ func New(cfg Config) *API {
 		cfg.Files = 10_000
 	}
 	a := &API{cfg: cfg, disk: disk{cfg.Home, time.Now}}
-	limits := libraryLimits{kept: cfg.KeptBytes, file: cfg.FileBytes}
-	a.rules = newShelf(limits, parseRules, orderRules)
-	a.decoders = newShelf(limits, parseDecoders, orderDecoders)
-	a.lists = newShelf(limits, readList, nil)
+	limits := cacheLimits{total: cfg.CacheBytes, file: cfg.FileBytes}
+	a.rules = newFileCache(limits, parseRules, orderRules)
+	a.decoders = newFileCache(limits, parseDecoders, orderDecoders)
+	a.lists = newFileCache(limits, readList, nil)
 	return a
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 // No file or directory name lets an upload or deletion escape the user directory.
-func TestWriting_NamesLeadNowhereElse(t *testing.T) {
-	w := newWorld(t)
+func TestWriting_NamesCannotEscape(t *testing.T) {
+	w := newFixture(t)
 	outside := filepath.Join(w.dir, "etc", "target.xml")
 	w.write("etc/target.xml", "untouched")
 	for _, name := range []string{
@@ -59,8 +59,8 @@ func TestWriting_NamesLeadNowhereElse(t *testing.T) {
 
 // Symbolic links that leave the installation directory are not followed, and special
 // files are not opened.
-func TestRuleset_LinksLeadNowhereElse(t *testing.T) {
-	w := newWorld(t)
+func TestRuleset_LinksCannotEscape(t *testing.T) {
+	w := newFixture(t)
 	away := t.TempDir()
 	if err := os.WriteFile(filepath.Join(away, "away_rules.xml"), []byte(newRule), 0o600); err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func TestRuleset_LinksLeadNowhereElse(t *testing.T) {
 	if r.Total != 5 || len(got) != 2 || got["etc/rules/linked_rules.xml"] != fault.RuleParse || got["etc/rules/pipe_rules.xml"] != fault.RuleParse {
 		t.Errorf("%d rules, failed %v; want 5, and the link out and the pipe failed", r.Total, got)
 	}
-	w.play([]step{
+	w.runSteps([]step{
 		{"rule.upload_rule_file", m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/web"}, "etc/rules/web/x.xml", fault.RuleFolderAbsent},
 		{"rule.delete_rule_file", m{"filename": "away_rules.xml", "relative_dirname": "etc/rules/web"}, "etc/rules/web/away_rules.xml", fault.RuleFolderAbsent},
 		{"rule.upload_rule_file", m{"filename": "linked_rules.xml", "content": newRule + "\n", "overwrite": true}, "etc/rules/linked_rules.xml", 0},
@@ -103,7 +103,7 @@ func TestRuleset_LinksLeadNowhereElse(t *testing.T) {
 // Malicious XML is either rejected or treated as plain text; entities are never
 // expanded.
 func TestUpload_HostileXML(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.api = New(Config{Home: w.api.cfg.Home, FileBytes: 2 << 20})
 	const path = "etc/rules/x.xml"
 	bomb := "<!DOCTYPE x [<!ENTITY a \"aaaaaaaaaa\"><!ENTITY b \"&a;&a;&a;\">]>\n<aa>&b;&b;</aa>"
@@ -120,7 +120,7 @@ func TestUpload_HostileXML(t *testing.T) {
 		"entities":      {bomb, fault.InvalidXML},
 		"outer file":    {"<!DOCTYPE x SYSTEM \"file:///etc/passwd\">\n<aa>&x;</aa>", 0},
 	} {
-		w.play([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": test.content, "overwrite": true}, path, test.want}})
+		w.runSteps([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": test.content, "overwrite": true}, path, test.want}})
 		if test.want == 0 {
 			r := w.list("rule.get_rule_file", `{"filename": "x.xml"}`)
 			if got := string(r.Items[0]); got != `{"aa": "&x;"}` {
@@ -133,8 +133,8 @@ func TestUpload_HostileXML(t *testing.T) {
 // The limits on file size, cache size and file count also apply to files already on
 // disk.
 func TestRuleset_Bounds(t *testing.T) {
-	w := newWorld(t)
-	w.api = New(Config{Home: w.api.cfg.Home, FileBytes: 2000, KeptBytes: 3000, Files: 6})
+	w := newFixture(t)
+	w.api = New(Config{Home: w.api.cfg.Home, FileBytes: 2000, CacheBytes: 3000, Files: 6})
 	w.write("etc/rules/large_rules.xml", "<aa>"+strings.Repeat("x", 2000)+"</aa>")
 	got := failures(w.list("rule.get_rules", `{}`))
 	if got["etc/rules/large_rules.xml"] != fault.RuleParse {
@@ -150,13 +150,13 @@ func TestRuleset_Bounds(t *testing.T) {
 	w.write("etc/rules/v_rules.xml", newRule+many[:1800])
 	w.write("etc/rules/w_rules.xml", newRule+many[:1800])
 	if got := failures(w.list("rule.get_rules", `{}`)); got["etc/rules/w_rules.xml"] != fault.RuleParse || len(got) > 3 {
-		t.Errorf("files above KeptBytes: %v", got)
+		t.Errorf("files above CacheBytes: %v", got)
 	}
 	for _, c := range "abcdefgh" {
 		w.write("etc/rules/"+string(c)+".xml", "<aa/>")
 	}
-	if _, err := w.ask("rule.get_rules_files", `{}`); codeOf(err) != fault.FileUnreadable {
+	if _, err := w.call("rule.get_rules_files", `{}`); codeOf(err) != fault.FileUnreadable {
 		t.Errorf("more files than Files: %v", err)
 	}
-	w.play([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": "<aa>" + many + many + "</aa>"}, "etc/rules/x.xml", fault.InvalidFileType}})
+	w.runSteps([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": "<aa>" + many + many + "</aa>"}, "etc/rules/x.xml", fault.InvalidFileType}})
 }

@@ -8,11 +8,11 @@ import (
 // kind holds the values that differ between rules, decoders and lists, so that the
 // three can share their code.
 type kind struct {
-	module   string // Python module of the API functions
-	action   string // prefix of the RBAC actions, e.g. "rules"
-	resource string // RBAC resource type, e.g. "rule:file"
-	own      string // directory that the cluster synchronises; all writes go below it
-	shipped  string // directory of the default ruleset
+	module     string // Python module of the API functions
+	action     string // prefix of the RBAC actions, e.g. "rules"
+	resource   string // RBAC resource type, e.g. "rule:file"
+	userDir    string // directory that the cluster synchronises; all writes go below it
+	defaultDir string // directory of the default ruleset
 
 	// Element names in the <ruleset> section of ossec.conf.
 	folder, include, exclude string
@@ -24,7 +24,7 @@ type kind struct {
 }
 
 var ruleKind = &kind{
-	module: "wazuh.rule", action: "rules", resource: "rule:file", own: "etc/rules", shipped: "ruleset/rules",
+	module: "wazuh.rule", action: "rules", resource: "rule:file", userDir: "etc/rules", defaultDir: "ruleset/rules",
 	folder: "rule_dir", include: "rule_include", exclude: "rule_exclude",
 	unreadable: fault.RuleParse, forbidden: fault.RuleRights, absent: fault.RuleFile,
 	folderUnknown: fault.RuleFolderUnknown, folderShipped: fault.RuleFolderDefault, folderAbsent: fault.RuleFolderAbsent,
@@ -33,7 +33,7 @@ var ruleKind = &kind{
 }
 
 var decoderKind = &kind{
-	module: "wazuh.decoder", action: "decoders", resource: "decoder:file", own: "etc/decoders", shipped: "ruleset/decoders",
+	module: "wazuh.decoder", action: "decoders", resource: "decoder:file", userDir: "etc/decoders", defaultDir: "ruleset/decoders",
 	folder: "decoder_dir", include: "decoder_include", exclude: "decoder_exclude",
 	unreadable: fault.DecoderParse, forbidden: fault.DecoderRights, absent: fault.DecoderFile,
 	folderUnknown: fault.DecoderFolderUnknown, folderShipped: fault.DecoderFolderDefault, folderAbsent: fault.DecoderFolderAbsent,
@@ -42,7 +42,7 @@ var decoderKind = &kind{
 }
 
 var listKind = &kind{
-	module: "wazuh.cdb_list", action: "lists", resource: "list:file", own: "etc/lists",
+	module: "wazuh.cdb_list", action: "lists", resource: "list:file", userDir: "etc/lists",
 	unreadable: fault.ListFormat, forbidden: fault.ListRights, absent: fault.ListAbsent,
 	uploaded: "CDB list file uploaded successfully", notUploaded: "Could not upload CDB list file",
 	deleted: "CDB list file was successfully deleted", notDeleted: "Could not delete CDB list file",

@@ -12,12 +12,12 @@ import (
 )
 
 var (
-	listsRules = query.Rules{
+	listQueryRules = query.Rules{
 		Sort:   []string{"relative_dirname", "filename"},
 		Select: []string{"relative_dirname", "filename", "items"},
 		Always: []string{"relative_dirname", "filename"},
 	}
-	listFilesRules = query.Rules{
+	listFileQueryRules = query.Rules{
 		Sort:   []string{"relative_dirname", "filename"},
 		Select: []string{"relative_dirname", "filename"},
 	}
@@ -36,13 +36,13 @@ func (a *API) listFunctions() []dapi.Function {
 
 type listsArgs struct {
 	query.Args
-	Directory string `json:"relative_dirname"`
-	Names     texts  `json:"filename"`
+	Directory string     `json:"relative_dirname"`
+	Names     stringList `json:"filename"`
 }
 
 // selectLists returns all list files, and the subset that matches the request and that
 // the user may read.
-func (a *API) chosenLists(c *dapi.Call, r *result.Affected, args *listsArgs) (all, chosen []file, err error) {
+func (a *API) selectLists(c *dapi.Call, r *result.Affected, args *listsArgs) (all, chosen []file, err error) {
 	if all, err = a.listFiles(); err != nil {
 		return nil, nil, err
 	}
@@ -50,14 +50,14 @@ func (a *API) chosenLists(c *dapi.Call, r *result.Affected, args *listsArgs) (al
 		return nil, nil, err
 	}
 	wanted := fileArgs{Directory: args.Directory, Names: args.Names}
-	return all, slices.DeleteFunc(chosen, func(f file) bool { return !wanted.wants(f) }), nil
+	return all, slices.DeleteFunc(chosen, func(f file) bool { return !wanted.matches(f) }), nil
 }
 
 func (a *API) getLists(ctx context.Context, c *dapi.Call, args listsArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg: "All specified lists were returned", SomeMsg: "Some lists were not returned", NoneMsg: "No list was returned",
 	}
-	all, chosen, err := a.chosenLists(c, r, &args)
+	all, chosen, err := a.selectLists(c, r, &args)
 	if err != nil {
 		return nil, err
 	}
@@ -65,24 +65,24 @@ func (a *API) getLists(ctx context.Context, c *dapi.Call, args listsArgs) (resul
 	if err != nil {
 		return nil, err
 	}
-	may := setOf(chosen)
-	tellBroken(r, listKind, broken, func(f file) bool { return may[f] })
+	allowed := setOf(chosen)
+	failBroken(r, listKind, broken, func(f file) bool { return allowed[f] })
 	items := make([]json.RawMessage, 0, len(chosen))
 	for _, l := range lists {
-		if may[l.file] {
+		if allowed[l.file] {
 			items = append(items, l.json)
 		}
 	}
-	can := listsRules
-	can.Decoded = a.lists.decoded()
-	return r, tell(r, &args.Args, items, can, "relative_dirname", "filename")
+	queryRules := listQueryRules
+	queryRules.Decoded = a.lists.decodeFunc()
+	return r, setPage(r, &args.Args, items, queryRules, "relative_dirname", "filename")
 }
 
 func (a *API) getPathLists(_ context.Context, c *dapi.Call, args listsArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg: "All specified paths were returned", SomeMsg: "Some paths were not returned", NoneMsg: "No path was returned",
 	}
-	_, files, err := a.chosenLists(c, r, &args)
+	_, files, err := a.selectLists(c, r, &args)
 	if err != nil {
 		return nil, err
 	}
@@ -90,21 +90,21 @@ func (a *API) getPathLists(_ context.Context, c *dapi.Call, args listsArgs) (res
 	for i, f := range files {
 		items[i] = append(appendPath([]byte{'{'}, f), '}')
 	}
-	return r, tell(r, &args.Args, items, listFilesRules, "relative_dirname", "filename")
+	return r, setPage(r, &args.Args, items, listFileQueryRules, "relative_dirname", "filename")
 }
 
 type listFileArgs struct {
-	Name oneText `json:"filename" required:"true"`
-	Raw  bool    `json:"raw"`
+	Name singleString `json:"filename" required:"true"`
+	Raw  bool         `json:"raw"`
 }
 
 func (a *API) getListFile(_ context.Context, c *dapi.Call, args listFileArgs) (result.Result, error) {
 	r := &result.Affected{AllMsg: "CDB list was returned", NoneMsg: "No list was returned"}
 	name := string(args.Name)
-	if err := mayRead(c, listKind, name); err != nil {
+	if err := checkRead(c, listKind, name); err != nil {
 		return nil, err
 	}
-	f, problem := a.listNamed(name)
+	f, problem := a.findList(name)
 	if problem != nil {
 		r.Fail(problem, fault.TextID(name))
 		return r, nil
@@ -122,14 +122,14 @@ func (a *API) getListFile(_ context.Context, c *dapi.Call, args listFileArgs) (r
 		r.Fail(listKind.fault(f, err), fault.TextID(name))
 		return r, nil
 	}
-	r.Items, r.Total = []json.RawMessage{objectOf(entries)}, 1
+	r.Items, r.Total = []json.RawMessage{entriesToJSON(entries)}, 1
 	return r, nil
 }
 
 type listUploadArgs struct {
-	Name      oneText `json:"filename" required:"true"`
-	Content   string  `json:"content" required:"true"`
-	Overwrite bool    `json:"overwrite"`
+	Name      singleString `json:"filename" required:"true"`
+	Content   string       `json:"content" required:"true"`
+	Overwrite bool         `json:"overwrite"`
 }
 
 func (a *API) uploadList(_ context.Context, c *dapi.Call, args listUploadArgs) (result.Result, error) {
@@ -137,7 +137,7 @@ func (a *API) uploadList(_ context.Context, c *dapi.Call, args listUploadArgs) (
 }
 
 type listDeleteArgs struct {
-	Name oneText `json:"filename" required:"true"`
+	Name singleString `json:"filename" required:"true"`
 }
 
 func (a *API) deleteList(_ context.Context, c *dapi.Call, args listDeleteArgs) (result.Result, error) {

@@ -135,7 +135,7 @@ func appendPath(dst []byte, f file) []byte {
 }
 
 // entriesToJSON encodes entries as a JSON object that maps keys to values.
-func objectOf(entries []entry) []byte {
+func entriesToJSON(entries []entry) []byte {
 	dst := []byte{'{'}
 	for _, e := range entries {
 		if len(dst) > 1 {
@@ -148,19 +148,19 @@ func objectOf(entries []entry) []byte {
 }
 
 // compiledSuffix is the file extension of a compiled list.
-const compiledEnding = ".cdb"
+const compiledSuffix = ".cdb"
 
 // ignoredSuffixes identify files that are not lists: compiled lists, and temporary
 // files of editors and file transfers.
-var notLists = []string{compiledEnding, "~", ".swp", ".tmp", ".lock"}
+var ignoredSuffixes = []string{compiledSuffix, "~", ".swp", ".tmp", ".lock"}
 
 func isListName(name string) bool {
 	return !strings.HasPrefix(name, ".") && !atomicfile.IsTemporary(name) &&
-		!slices.ContainsFunc(notLists, func(ending string) bool { return strings.HasSuffix(name, ending) })
+		!slices.ContainsFunc(ignoredSuffixes, func(ending string) bool { return strings.HasSuffix(name, ending) })
 }
 
 // maxListDepth is the number of directory levels searched below etc/lists.
-const listDepth = 8
+const maxListDepth = 8
 
 // listFiles returns all list files, sorted by directory and then by name.
 func (a *API) listFiles() ([]file, error) {
@@ -186,7 +186,7 @@ func (a *API) listFiles() ([]file, error) {
 			}
 		}
 		if len(list) > a.cfg.Files {
-			return tooManyFiles(listKind.own, a.cfg.Files)
+			return tooManyFiles(listKind.userDir, a.cfg.Files)
 		}
 		for _, folder := range folders {
 			if depth == 0 {
@@ -198,14 +198,14 @@ func (a *API) listFiles() ([]file, error) {
 		}
 		return nil
 	}
-	err := walk(listKind.own, listDepth)
+	err := walk(listKind.userDir, maxListDepth)
 	slices.SortFunc(list, func(a, b file) int { return cmp.Or(compareText(a.dir, b.dir), compareText(a.name, b.name)) })
 	return list, err
 }
 
 // findList returns the list with the given file name. If several directories have one,
 // the first in sort order wins, so etc/lists precedes its subdirectories.
-func (a *API) listNamed(name string) (file, *fault.Error) {
+func (a *API) findList(name string) (file, *fault.Error) {
 	all, err := a.listFiles()
 	if err != nil {
 		return file{}, fault.From(err)
@@ -216,7 +216,7 @@ func (a *API) listNamed(name string) (file, *fault.Error) {
 		}
 	}
 	if fs.ValidPath(name) && path.Base(name) == name {
-		if info, err := a.cfg.Home.Stat(path.Join(listKind.own, name)); err == nil && info.IsDir() {
+		if info, err := a.cfg.Home.Stat(path.Join(listKind.userDir, name)); err == nil && info.IsDir() {
 			return file{}, fault.New(fault.ListIsFolder, nil)
 		}
 	}

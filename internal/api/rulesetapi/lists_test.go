@@ -58,7 +58,7 @@ func TestCheckList(t *testing.T) {
 }
 
 func TestGetLists(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	r := w.list("cdb_list.get_lists", `{"relative_dirname": "etc/lists/amazon"}`)
 	sameJSON(t, "list", `{"items": [{"key": "s3", "value": ""}, {"key": "ec2:x", "value": "a:b"}], "relative_dirname": "etc/lists/amazon", "filename": "sources"}`,
 		string(r.Items[0]))
@@ -132,7 +132,7 @@ func FuzzParseList(f *testing.F) {
 			t.Fatalf("%q: %v, and %d entries", text, err, len(entries))
 		}
 		items, _ := readList(file{dir: "etc/lists", name: "x"}, text)
-		if !json.Valid(items[0].json) || !json.Valid(objectOf(entries)) {
+		if !json.Valid(items[0].json) || !json.Valid(entriesToJSON(entries)) {
 			t.Fatalf("%q: no JSON: %s", text, items[0].json)
 		}
 	})
@@ -161,8 +161,8 @@ func FuzzParseRules(f *testing.F) {
 				t.Fatalf("decoder %s", d.json)
 			}
 		}
-		if roots, err := parseXML(text); err == nil && !json.Valid(document(roots)) {
-			t.Fatalf("document %s", document(roots))
+		if roots, err := parseXML(text); err == nil && !json.Valid(elementsToJSON(roots)) {
+			t.Fatalf("document %s", elementsToJSON(roots))
 		}
 	})
 }

@@ -12,9 +12,9 @@ const readsLocal = `{"rbac_mode": "white", "rules:read": {"rule:file:local_rules
 	"decoders:read": {"decoder:file:local_decoder.xml": "allow"}, "lists:read": {"list:file:audit-keys": "allow"}}`
 
 func TestPermissions_OnlyFilesThatMayBeRead(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.write("etc/rules/broken_rules.xml", "<group>")
-	w.may(readsLocal)
+	w.setPermissions(readsLocal)
 	for _, test := range []struct {
 		function, args, member string
 		want                   []any
@@ -46,8 +46,8 @@ func TestPermissions_OnlyFilesThatMayBeRead(t *testing.T) {
 // Without any permission, a request that names a file or writes one fails with error
 // 4000, and a general listing is empty.
 func TestPermissions_Refused(t *testing.T) {
-	w := newWorld(t)
-	w.may(`{"rbac_mode": "white"}`)
+	w := newFixture(t)
+	w.setPermissions(`{"rbac_mode": "white"}`)
 	for _, test := range []struct {
 		function, args string
 		refused        bool
@@ -70,7 +70,7 @@ func TestPermissions_Refused(t *testing.T) {
 		{"cdb_list.upload_list_file", `{"filename": "new", "content": "a:b"}`, true},
 		{"cdb_list.delete_list_file", `{"filename": "audit-keys"}`, true},
 	} {
-		r, err := w.ask(test.function, test.args)
+		r, err := w.call(test.function, test.args)
 		switch {
 		case test.refused && codeOf(err) != fault.PermissionDenied:
 			t.Errorf("%s %s: %v, want error 4000", test.function, test.args, err)
@@ -83,9 +83,9 @@ func TestPermissions_Refused(t *testing.T) {
 }
 
 // Overwriting a file also requires the permission to delete it.
-func TestPermissions_OverwritingDeletes(t *testing.T) {
-	w := newWorld(t)
-	w.may(`{"rbac_mode": "white", "lists:update": {"*:*:*": "allow"}, "lists:delete": {"list:file:mine": "allow"}}`)
+func TestPermissions_OverwriteNeedsDelete(t *testing.T) {
+	w := newFixture(t)
+	w.setPermissions(`{"rbac_mode": "white", "lists:update": {"*:*:*": "allow"}, "lists:delete": {"list:file:mine": "allow"}}`)
 	w.write("etc/lists/mine", "a:b\n")
 	for name, want := range map[string]map[string]fault.Code{
 		"audit-keys": {"etc/lists/audit-keys": fault.PermissionDenied}, "mine": {}, "new": {},

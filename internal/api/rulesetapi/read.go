@@ -21,39 +21,39 @@ import (
 const defaultLimit = 500
 
 // stringList is an argument that accepts a string or an array of strings.
-type texts []string
+type stringList []string
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (t *texts) UnmarshalJSON(data []byte) error {
+func (t *stringList) UnmarshalJSON(data []byte) error {
 	var one string
 	if err := json.Unmarshal(data, &one); err == nil {
-		*t = texts{one}
+		*t = stringList{one}
 		return nil
 	}
 	return json.Unmarshal(data, (*[]string)(t))
 }
 
 // singleString is an argument that accepts a string or an array of exactly one string.
-type oneText string
+type singleString string
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (o *oneText) UnmarshalJSON(data []byte) error {
-	var list texts
+func (o *singleString) UnmarshalJSON(data []byte) error {
+	var list stringList
 	if err := list.UnmarshalJSON(data); err != nil {
 		return err
 	}
 	if len(list) != 1 {
 		return errors.New("one name expected")
 	}
-	*o = oneText(list[0])
+	*o = singleString(list[0])
 	return nil
 }
 
 // fileArgs are the arguments that filter files.
 type fileArgs struct {
-	Status    string `json:"status"`
-	Directory string `json:"relative_dirname"`
-	Names     texts  `json:"filename"`
+	Status    string     `json:"status"`
+	Directory string     `json:"relative_dirname"`
+	Names     stringList `json:"filename"`
 }
 
 // check rejects an unknown status.
@@ -66,7 +66,7 @@ func (a *fileArgs) check() error {
 }
 
 // matches reports whether f passes the filters.
-func (a *fileArgs) wants(f file) bool {
+func (a *fileArgs) matches(f file) bool {
 	return (a.Status == "" || a.Status == statusAll || a.Status == f.status()) &&
 		(a.Directory == "" || a.Directory == f.dir) && (len(a.Names) == 0 || slices.Contains(a.Names, f.name))
 }
@@ -74,8 +74,8 @@ func (a *fileArgs) wants(f file) bool {
 // readable returns the files that the user may read. Files that the request names but
 // the user may not read are recorded in r as failed items. If all named files are
 // denied, readable returns a permission error instead.
-func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named texts) ([]file, error) {
-	ask := rbac.Query{
+func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named stringList) ([]file, error) {
+	request := rbac.Query{
 		Action: k.action + ":read", Type: k.resource, Named: named,
 		All: func() ([]string, error) {
 			names := make([]string, len(files))
@@ -85,7 +85,7 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named tex
 			return names, nil
 		},
 	}
-	verdict, err := c.Permissions.Filter(ask)
+	verdict, err := c.Permissions.Filter(request)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named tex
 // permitted returns the items of the files that the user may read. Files that cannot be
 // loaded are recorded in r as failed items if chosen is nil or accepts them. The items
 // are shared and must not be modified.
-func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *result.Affected, s *shelf[T], chosen func(file) bool, fileOf func(*T) file) ([]T, error) {
+func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *result.Affected, s *fileCache[T], chosen func(file) bool, fileOf func(*T) file) ([]T, error) {
 	files, err := a.files(k)
 	if err != nil {
 		return nil, err
@@ -124,14 +124,14 @@ func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *res
 	if err != nil {
 		return nil, err
 	}
-	may := setOf(allowed)
-	tellBroken(r, k, broken, func(f file) bool { return may[f] && (chosen == nil || chosen(f)) })
+	isAllowed := setOf(allowed)
+	failBroken(r, k, broken, func(f file) bool { return isAllowed[f] && (chosen == nil || chosen(f)) })
 	if len(allowed) == len(files) {
 		return all, nil
 	}
 	kept := make([]T, 0, len(all))
 	for i := range all {
-		if may[fileOf(&all[i])] {
+		if isAllowed[fileOf(&all[i])] {
 			kept = append(kept, all[i])
 		}
 	}
@@ -147,7 +147,7 @@ func setOf(files []file) map[file]bool {
 }
 
 // checkRead returns a permission error if the user may not read the named file.
-func mayRead(c *dapi.Call, k *kind, name string) error {
+func checkRead(c *dapi.Call, k *kind, name string) error {
 	if !c.Permissions.Allows(k.action+":read", k.resource+":"+name) {
 		return rbac.Denied(k.resource, name)
 	}
@@ -157,7 +157,7 @@ func mayRead(c *dapi.Call, k *kind, name string) error {
 // setPage applies the request's search, filter, sort and paging to items and stores the
 // result in r. items must already be sorted by the fields in order; a request for that
 // order skips the sort.
-func tell(r *result.Affected, a *query.Args, items []json.RawMessage, rules query.Rules, order ...string) error {
+func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules query.Rules, order ...string) error {
 	request, err := a.Request(defaultLimit)
 	if err != nil {
 		return err
@@ -181,7 +181,7 @@ func tell(r *result.Affected, a *query.Args, items []json.RawMessage, rules quer
 
 // failBroken records the chosen files that could not be loaded as failed items. It
 // ignores files that no longer exist.
-func tellBroken[T any](r *result.Affected, k *kind, broken []*book[T], chosen func(file) bool) {
+func failBroken[T any](r *result.Affected, k *kind, broken []*parsedFile[T], chosen func(file) bool) {
 	for _, b := range broken {
 		if chosen(b.file) && !errors.Is(b.err, fs.ErrNotExist) {
 			r.Fail(k.fault(b.file, b.err), fault.TextID(b.file.path()))
@@ -201,25 +201,25 @@ func (k *kind) fault(f file, err error) *fault.Error {
 }
 
 // setFilesPage encodes files as items and passes them to setPage.
-func filesAnswer(r *result.Affected, a *query.Args, files []file, rules query.Rules, status bool, order ...string) error {
+func setFilesPage(r *result.Affected, a *query.Args, files []file, rules query.Rules, status bool, order ...string) error {
 	items := make([]json.RawMessage, len(files))
 	for i, f := range files {
 		items[i] = append(appendFile([]byte{'{'}, f, status), '}')
 	}
-	return tell(r, a, items, rules, order...)
+	return setPage(r, a, items, rules, order...)
 }
 
 // getFileArgs are the arguments of get_rule_file and get_decoder_file.
-type wholeArgs struct {
-	Name      oneText `json:"filename" required:"true"`
-	Raw       bool    `json:"raw"`
-	Directory string  `json:"relative_dirname"`
+type getFileArgs struct {
+	Name      singleString `json:"filename" required:"true"`
+	Raw       bool         `json:"raw"`
+	Directory string       `json:"relative_dirname"`
 }
 
 // getFile returns the content of one rule or decoder file, raw or converted to JSON.
-func (a *API) wholeFile(c *dapi.Call, k *kind, r *result.Affected, args wholeArgs) (result.Result, error) {
+func (a *API) getFile(c *dapi.Call, k *kind, r *result.Affected, args getFileArgs) (result.Result, error) {
 	name := string(args.Name)
-	if err := mayRead(c, k, name); err != nil {
+	if err := checkRead(c, k, name); err != nil {
 		return nil, err
 	}
 	files, err := a.files(k)
@@ -246,7 +246,7 @@ func (a *API) wholeFile(c *dapi.Call, k *kind, r *result.Affected, args wholeArg
 		r.Fail(k.fault(files[at], err), fault.TextID(name))
 		return r, nil
 	}
-	r.Items, r.Total = []json.RawMessage{document(roots)}, 1
+	r.Items, r.Total = []json.RawMessage{elementsToJSON(roots)}, 1
 	return r, nil
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 // newWazuhFixture returns a fixture with the ruleset that Wazuh ships.
-func realWorld(t testing.TB) *world {
+func newWazuhFixture(t testing.TB) *fixture {
 	t.Helper()
 	ruleset, dir := recording.Path(t, "data/ruleset"), t.TempDir()
 	for from, to := range map[string]string{"rules": "ruleset/rules", "decoders": "ruleset/decoders", "lists": "etc/lists"} {
@@ -54,9 +54,9 @@ func realWorld(t testing.TB) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { root.Close() })
-	w := &world{dir: dir, api: New(Config{Home: root}), c: &dapi.Call{Node: "m3", Master: true, Permissions: rbac.All()}}
+	w := &fixture{dir: dir, api: New(Config{Home: root}), c: &dapi.Call{Node: "m3", Master: true, Permissions: rbac.All()}}
 	w.t, _ = t.(*testing.T)
-	w.later()
+	w.advanceClock()
 	return w
 }
 
@@ -81,15 +81,15 @@ func unordered(r recorded) bool {
 
 // Our reply to each recorded request matches Wazuh's, field by field.
 func TestReplay_Ruleset(t *testing.T) {
-	w := realWorld(t)
+	w := newWazuhFixture(t)
 	for _, r := range recordings(t) {
 		name := strings.TrimPrefix(r.Function, "wazuh.")
 		t.Run(name+" "+string(r.Args), func(t *testing.T) {
-			got, err := w.ask(name, string(r.Args))
+			got, err := w.call(name, string(r.Args))
 			if err != nil {
 				t.Fatal(err)
 			}
-			have, want := typed(t, result.Outcome{Result: got}.JSON()), typed(t, r.Reply)
+			have, want := unwrapResult(t, result.Outcome{Result: got}.JSON()), unwrapResult(t, r.Reply)
 			if unordered(r) {
 				compareUnordered(t, w, r, have, want)
 			}
@@ -102,7 +102,7 @@ func TestReplay_Ruleset(t *testing.T) {
 
 // compareUnordered checks that each recorded item occurs in our unpaged result. It then
 // removes the items from have and want, so the caller can compare the rest.
-func compareUnordered(t *testing.T, w *world, r recorded, have, want map[string]any) {
+func compareUnordered(t *testing.T, w *fixture, r recorded, have, want map[string]any) {
 	var args map[string]any
 	if err := json.Unmarshal(r.Args, &args); err != nil {
 		t.Fatal(err)
@@ -136,7 +136,7 @@ func compareUnordered(t *testing.T, w *world, r recorded, have, want map[string]
 
 // unwrapResult returns the object inside an encoded result, with its class added as
 // "__class__".
-func typed(t *testing.T, data []byte) map[string]any {
+func unwrapResult(t *testing.T, data []byte) map[string]any {
 	t.Helper()
 	var v struct {
 		R struct {
@@ -154,7 +154,7 @@ func typed(t *testing.T, data []byte) map[string]any {
 // Each function has the request type that was recorded from Wazuh.
 func TestFunctions_TypesAsRecorded(t *testing.T) {
 	types := map[string]string{}
-	for _, f := range newWorld(t).api.Functions() {
+	for _, f := range newFixture(t).api.Functions() {
 		types[f.Key()] = string(f.Type)
 	}
 	for _, r := range recordings(t) {
@@ -166,8 +166,8 @@ func TestFunctions_TypesAsRecorded(t *testing.T) {
 
 // Wazuh's complete ruleset loads without failures and yields the expected numbers of
 // rules, decoders and lists.
-func TestRealRuleset_Kept(t *testing.T) {
-	w := realWorld(t)
+func TestWazuhRuleset_Loads(t *testing.T) {
+	w := newWazuhFixture(t)
 	first := time.Now()
 	if r := w.list("rule.get_rules", `{}`); len(r.Failed) > 0 || r.Total != 4372 {
 		t.Fatalf("%d rules, failed %v", r.Total, failures(r))
@@ -182,14 +182,14 @@ func TestRealRuleset_Kept(t *testing.T) {
 }
 
 func BenchmarkGetRules(b *testing.B) {
-	w := realWorld(b)
+	w := newWazuhFixture(b)
 	for name, args := range map[string]string{
 		"plain": `{}`, "sorted": `{"sort_by": ["id"], "sort_ascending": true}`, "level": `{"sort_by": ["level"], "limit": 10}`,
 		"search": `{"search_text": "web", "limit": 10}`, "q": `{"q": "id=200"}`, "select": `{"select": ["id", "level"]}`,
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				if _, err := w.ask("rule.get_rules", args); err != nil {
+				if _, err := w.call("rule.get_rules", args); err != nil {
 					b.Fatal(err)
 				}
 			}

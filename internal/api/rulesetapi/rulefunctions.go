@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	rulesRules = query.Rules{
+	ruleQueryRules = query.Rules{
 		Sort: []string{"filename", "relative_dirname", "description", "id", "level", "status"},
 		Select: []string{
 			"filename", "relative_dirname", "id", "level", "status", "details", "pci_dss", "gpg13", "gdpr", "hipaa",
@@ -22,13 +22,13 @@ var (
 		},
 		Always: []string{"id"},
 	}
-	filesRules = query.Rules{
+	fileQueryRules = query.Rules{
 		Sort:   []string{"filename", "relative_dirname", "status"},
 		Select: []string{"filename", "relative_dirname", "status"},
 		Always: []string{"filename"},
 	}
 	// stringQueryRules apply to items that are plain strings.
-	bareRules = query.Rules{Sort: []string{}}
+	stringQueryRules = query.Rules{Sort: []string{}}
 )
 
 func (a *API) ruleFunctions() []dapi.Function {
@@ -81,9 +81,9 @@ type rulesArgs struct {
 
 // matches reports whether f passes the file filters. Unlike other functions, get_rules
 // matches the directory by substring.
-func (a *rulesArgs) wants(f file) bool {
+func (a *rulesArgs) matches(f file) bool {
 	others := fileArgs{Status: a.Status, Names: a.Names}
-	return strings.Contains(f.dir, a.Directory) && others.wants(f)
+	return strings.Contains(f.dir, a.Directory) && others.matches(f)
 }
 
 // required returns the compliance filters, indexed like requirements.
@@ -118,7 +118,7 @@ func (a *rulesArgs) levels() (low, high int, err error) {
 
 // permittedRules returns the rules in the files that the user may read, sorted by ID.
 func (a *API) permittedRules(ctx context.Context, c *dapi.Call, r *result.Affected, chosen func(file) bool) ([]rule, error) {
-	return permitted(ctx, a, c, ruleKind, r, a.rules, chosen, func(one *rule) file { return one.file })
+	return permitted(ctx, a, c, ruleKind, r, a.rules, chosen, func(rl *rule) file { return rl.file })
 }
 
 func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (result.Result, error) {
@@ -132,7 +132,7 @@ func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (resul
 	r := &result.Affected{
 		AllMsg: "All selected rules were returned", SomeMsg: "Some rules were not returned", NoneMsg: "No rule was returned",
 	}
-	rules, err := a.permittedRules(ctx, c, r, args.wants)
+	rules, err := a.permittedRules(ctx, c, r, args.matches)
 	if err != nil {
 		return nil, err
 	}
@@ -147,21 +147,21 @@ func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (resul
 		wanted[id] = true
 	}
 	for i := range rules {
-		one := &rules[i]
-		if len(wanted) > 0 && !wanted[one.id] {
+		rl := &rules[i]
+		if len(wanted) > 0 && !wanted[rl.id] {
 			continue
 		}
-		delete(missing, one.id)
-		if one.level >= low && one.level <= high && args.wants(one.file) && one.meets(args.Group, &required) {
-			items = append(items, one.json)
+		delete(missing, rl.id)
+		if rl.level >= low && rl.level <= high && args.matches(rl.file) && rl.meets(args.Group, &required) {
+			items = append(items, rl.json)
 		}
 	}
 	for id := range missing {
 		r.Fail(fault.New(fault.RuleAbsent, nil), fault.NumberID(id))
 	}
-	can := rulesRules
-	can.Decoded = a.rules.decoded()
-	return r, tell(r, &args.Args, items, can, "id")
+	queryRules := ruleQueryRules
+	queryRules.Decoded = a.rules.decodeFunc()
+	return r, setPage(r, &args.Args, items, queryRules, "id")
 }
 
 // meets reports whether the rule is in group and has each required value. Empty strings
@@ -178,14 +178,14 @@ func (r *rule) meets(group string, required *[len(requirements)]string) bool {
 	return true
 }
 
-type bareArgs struct{ query.Args }
+type groupsArgs struct{ query.Args }
 
-func (a *API) getGroups(ctx context.Context, c *dapi.Call, args bareArgs) (result.Result, error) {
+func (a *API) getGroups(ctx context.Context, c *dapi.Call, args groupsArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg: "All groups in rules were returned", SomeMsg: "Some groups in rules were not returned",
 		NoneMsg: "No groups in rules were returned",
 	}
-	return r, a.values(ctx, c, r, &args.Args, func(one *rule) []string { return one.groups })
+	return r, a.distinctValues(ctx, c, r, &args.Args, func(rl *rule) []string { return rl.groups })
 }
 
 type requirementArgs struct {
@@ -202,12 +202,12 @@ func (a *API) getRequirement(ctx context.Context, c *dapi.Call, args requirement
 		r.Fail(e, fault.TextID(args.Requirement))
 		return r, nil
 	}
-	return r, a.values(ctx, c, r, &args.Args, func(one *rule) []string { return one.requirements[at] })
+	return r, a.distinctValues(ctx, c, r, &args.Args, func(rl *rule) []string { return rl.requirements[at] })
 }
 
 // distinctValues stores in r the sorted, distinct values that field returns for the
 // rules that the user may read.
-func (a *API) values(ctx context.Context, c *dapi.Call, r *result.Affected, args *query.Args, of func(*rule) []string) error {
+func (a *API) distinctValues(ctx context.Context, c *dapi.Call, r *result.Affected, args *query.Args, field func(*rule) []string) error {
 	rules, err := a.permittedRules(ctx, c, r, nil)
 	if err != nil {
 		return err
@@ -215,7 +215,7 @@ func (a *API) values(ctx context.Context, c *dapi.Call, r *result.Affected, args
 	seen := map[string]bool{}
 	var all []string
 	for i := range rules {
-		for _, value := range of(&rules[i]) {
+		for _, value := range field(&rules[i]) {
 			if !seen[value] {
 				seen[value] = true
 				all = append(all, value)
@@ -227,7 +227,7 @@ func (a *API) values(ctx context.Context, c *dapi.Call, r *result.Affected, args
 	for i, value := range all {
 		items[i] = appendText(nil, value)
 	}
-	return tell(r, args, items, bareRules)
+	return setPage(r, args, items, stringQueryRules)
 }
 
 type filesArgs struct {
@@ -239,11 +239,11 @@ func (a *API) getRulesFiles(_ context.Context, c *dapi.Call, args filesArgs) (re
 	r := &result.Affected{
 		AllMsg: "All rule files were returned", SomeMsg: "Some rule files were not returned", NoneMsg: "No rule files were returned",
 	}
-	return r, a.tellFiles(c, ruleKind, r, &args)
+	return r, a.getFiles(c, ruleKind, r, &args)
 }
 
 // getFiles implements get_rules_files and get_decoders_files.
-func (a *API) tellFiles(c *dapi.Call, k *kind, r *result.Affected, args *filesArgs) error {
+func (a *API) getFiles(c *dapi.Call, k *kind, r *result.Affected, args *filesArgs) error {
 	if err := args.check(); err != nil {
 		return err
 	}
@@ -255,13 +255,13 @@ func (a *API) tellFiles(c *dapi.Call, k *kind, r *result.Affected, args *filesAr
 	if err != nil {
 		return err
 	}
-	files = slices.DeleteFunc(files, func(f file) bool { return !args.wants(f) })
-	return filesAnswer(r, &args.Args, files, filesRules, true, "filename")
+	files = slices.DeleteFunc(files, func(f file) bool { return !args.matches(f) })
+	return setFilesPage(r, &args.Args, files, fileQueryRules, true, "filename")
 }
 
-func (a *API) getRuleFile(_ context.Context, c *dapi.Call, args wholeArgs) (result.Result, error) {
+func (a *API) getRuleFile(_ context.Context, c *dapi.Call, args getFileArgs) (result.Result, error) {
 	r := &result.Affected{AllMsg: "Selected rule was returned", NoneMsg: "No rule was returned"}
-	return a.wholeFile(c, ruleKind, r, args)
+	return a.getFile(c, ruleKind, r, args)
 }
 
 func (a *API) uploadRules(_ context.Context, c *dapi.Call, args uploadArgs) (result.Result, error) {

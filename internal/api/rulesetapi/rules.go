@@ -27,7 +27,7 @@ var requirements = [...]string{"pci_dss", "gdpr", "hipaa", "nist_800_53", "gpg13
 
 // requirementOrder holds indexes into requirements, in the order of a rule's JSON
 // members.
-var shownOrder = [...]int{0, 4, 1, 2, 3, 5, 6}
+var requirementOrder = [...]int{0, 4, 1, 2, 3, 5, 6}
 
 // patterns are the child elements of a rule that contain a pattern. They may have the
 // attributes "type" and "negate".
@@ -114,14 +114,14 @@ func readRule(f file, e *ossecxml.Element, outer []string, variables map[string]
 		case "mitre":
 			for _, id := range c.Children {
 				if id.Name == "id" {
-					r.require(len(requirements)-1, strings.TrimSpace(id.Text))
+					r.addRequirement(len(requirements)-1, strings.TrimSpace(id.Text))
 				}
 			}
 		default:
 			addDetail(&d, c, variables)
 		}
 	}
-	r.group(append(groups, outer...))
+	r.addGroups(append(groups, outer...))
 	r.json = r.encode(&d, description.String())
 	return r, nil
 }
@@ -151,12 +151,12 @@ func addDetail(d *details, e *ossecxml.Element, variables map[string]string) {
 
 // addGroups adds groups to the rule. A group with the prefix of a compliance standard
 // is added to the rule's requirements instead.
-func (r *rule) group(groups []string) {
+func (r *rule) addGroups(groups []string) {
 next:
 	for _, g := range groups {
 		for i, prefix := range requirements {
 			if value, ok := strings.CutPrefix(g, prefix+"_"); ok {
-				r.require(i, value)
+				r.addRequirement(i, value)
 				continue next
 			}
 		}
@@ -164,7 +164,7 @@ next:
 	}
 }
 
-func (r *rule) require(i int, value string) {
+func (r *rule) addRequirement(i int, value string) {
 	if !slices.Contains(r.requirements[i], value) {
 		r.requirements[i] = append(r.requirements[i], value)
 	}
@@ -185,7 +185,7 @@ func (r *rule) encode(d *details, description string) json.RawMessage {
 	dst := appendFile([]byte{'{'}, r.file, false)
 	dst = fmt.Appendf(dst, `, "id": %d, "level": %d, "status": "%s", "details": `, r.id, r.level, r.file.status())
 	dst = d.append(dst)
-	for _, i := range shownOrder {
+	for _, i := range requirementOrder {
 		dst = append(append(dst, `, "`...), requirements[i]...)
 		dst = appendTexts(append(dst, `": `...), r.requirements[i])
 	}

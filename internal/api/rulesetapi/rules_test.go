@@ -28,7 +28,7 @@ func sameJSON(t *testing.T, what, want, got string) {
 // elements go into "details". Repeated pattern elements are concatenated; other
 // repeated elements become an array.
 func TestGetRules_Item(t *testing.T) {
-	r := newWorld(t).list("rule.get_rules", `{"rule_ids": [2]}`)
+	r := newFixture(t).list("rule.get_rules", `{"rule_ids": [2]}`)
 	sameJSON(t, "rule 2", `{"filename": "0010-base_rules.xml", "relative_dirname": "ruleset/rules", "id": 2, "level": 5, "status": "enabled",
 		"details": {"if_sid": "1", "match": {"pattern": "core_dumped|failure"}, "regex": {"pattern": "^ab$", "type": "pcre2"},
 			"win.system.eventID": {"pattern": "^4625$", "negate": "yes"},
@@ -40,15 +40,15 @@ func TestGetRules_Item(t *testing.T) {
 }
 
 func TestGetDecoders_PlainElements(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.write("etc/decoders/x.xml", `<decoder name="xx"><program_name/><accumulate/><order>a</order><order>b</order>
 		<plugin_decoder offset="after_prematch">JSON_Decoder</plugin_decoder></decoder>`)
 	r := w.list("decoder.get_decoders", `{"names": ["xx"], "select": ["details"], "distinct": true}`)
 	sameJSON(t, "decoder", `{"details": {"program_name": {"pattern": null}, "accumulate": null, "order": "b", "plugin_decoder": "JSON_Decoder"}}`, string(r.Items[0]))
 }
 
-func TestRuleset_AsTheOriginal(t *testing.T) {
-	w := newWorld(t)
+func TestRuleset_WazuhQuirks(t *testing.T) {
+	w := newFixture(t)
 	w.write("etc/rules/x.xml", `<var name="L">7</var><group name="qqa,qqB"><rule id="9" level="$L"><dstip negate="yes">::1</dstip></rule></group>`)
 	for _, c := range []struct{ function, args, want string }{
 		{"rule.get_groups", `{"search_text": "qq", "limit": null}`, `["qqB" "qqa"]`},
@@ -67,14 +67,14 @@ func TestRuleset_AsTheOriginal(t *testing.T) {
 }
 
 func TestGetDecoders_Item(t *testing.T) {
-	r := newWorld(t).list("decoder.get_decoders", `{"names": ["aa-child"]}`)
+	r := newFixture(t).list("decoder.get_decoders", `{"names": ["aa-child"]}`)
 	sameJSON(t, "decoder", `{"filename": "0005-a_decoders.xml", "relative_dirname": "ruleset/decoders", "status": "enabled",
 		"name": "aa-child", "position": 1, "details": {"parent": "aa",
 			"regex": {"pattern": "(\\d) (\\w)"}, "order": "id, user"}}`, string(r.Items[0]))
 }
 
 func TestGetRules_Filters(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for args, want := range map[string][]any{
 		`{}`:                                                       {1., 2., 5., 100001., 100100.},
 		`{"level": "5-9"}`:                                         {2., 5.},
@@ -108,7 +108,7 @@ func TestGetRules_Filters(t *testing.T) {
 }
 
 func TestGetDecoders_Filters(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for args, want := range map[string][]any{
 		`{}`:                                {"aa", "aa-child", "mine"},
 		`{"parents": true}`:                 {"aa", "mine"},
@@ -122,8 +122,8 @@ func TestGetDecoders_Filters(t *testing.T) {
 	}
 }
 
-func TestValues_Sorted(t *testing.T) {
-	w := newWorld(t)
+func TestGroupsAndRequirements_Sorted(t *testing.T) {
+	w := newFixture(t)
 	for _, test := range []struct{ function, args, want string }{
 		{"rule.get_groups", `{}`, `["base", "failed", "local", "policy", "syslog", "web"]`},
 		{"rule.get_groups", `{"sort_by": [""], "sort_ascending": false, "limit": 2}`, `["web", "syslog"]`},
@@ -140,7 +140,7 @@ func TestValues_Sorted(t *testing.T) {
 }
 
 func TestFunctions_Errors(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, test := range []struct {
 		function, args string
 		want           fault.Code
@@ -162,14 +162,14 @@ func TestFunctions_Errors(t *testing.T) {
 		{"cdb_list.get_list_file", `{"filename": ["a", "b"]}`, fault.Unspecified},
 		{"rule.get_rules", `{"rule_ids": ["x"]}`, fault.Unspecified},
 	} {
-		if _, err := w.ask(test.function, test.args); codeOf(err) != test.want {
+		if _, err := w.call(test.function, test.args); codeOf(err) != test.want {
 			t.Errorf("%s %s: got %v, want %d", test.function, test.args, err, test.want)
 		}
 	}
 }
 
 func TestFunctions_FailedItems(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.write("etc/rules/broken_rules.xml", "<group name=\"x\">\n<rule id=\"7\" level=\"XXX\">\n</rule></group>")
 	w.write("etc/decoders/broken.xml", "<decoder name=\"x\">\n")
 	for _, test := range []struct {
@@ -204,10 +204,10 @@ func TestFunctions_FailedItems(t *testing.T) {
 }
 
 func TestRuleset_NoSection(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.write("etc/ossec.conf", "<ossec_config></ossec_config>")
 	for _, f := range []string{"rule.get_rules", "decoder.get_decoders_files"} {
-		if _, err := w.ask(f, `{}`); codeOf(err) != fault.SectionAbsent {
+		if _, err := w.call(f, `{}`); codeOf(err) != fault.SectionAbsent {
 			t.Errorf("%s: %v, want error 1106", f, err)
 		}
 	}
@@ -215,13 +215,13 @@ func TestRuleset_NoSection(t *testing.T) {
 		t.Errorf("%d lists, want 2: they need no section", r.Total)
 	}
 	w.write("etc/ossec.conf", "<ossec_config>")
-	if _, err := w.ask("rule.get_rules", `{}`); codeOf(err) != fault.UnknownComponent {
+	if _, err := w.call("rule.get_rules", `{}`); codeOf(err) != fault.UnknownComponent {
 		t.Errorf("a broken ossec.conf: %v, want error 1101", err)
 	}
 }
 
-func TestRules_PlacesOfConfiguration(t *testing.T) {
-	w := newWorld(t)
+func TestRules_ConfiguredLocations(t *testing.T) {
+	w := newFixture(t)
 	w.write("single/extra_rules.xml", `<group name="x"><rule id="900000" level="1"/></group>`)
 	w.write("etc/ossec.conf", `<ossec_config><ruleset><rule_dir>etc/rules</rule_dir><rule_dir>../outside</rule_dir><rule_dir>/tmp</rule_dir>
 		<rule_dir>etc/rules/</rule_dir></ruleset></ossec_config>
@@ -236,7 +236,7 @@ func TestRules_PlacesOfConfiguration(t *testing.T) {
 	}
 }
 
-func TestDocument(t *testing.T) {
+func TestElementsToJSON(t *testing.T) {
 	for text, want := range map[string]string{
 		`<aa/>`:                           `{"aa": null}`,
 		`<aa> x </aa>`:                    `{"aa": "x"}`,
@@ -250,6 +250,6 @@ func TestDocument(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sameJSON(t, text, want, string(document(roots)))
+		sameJSON(t, text, want, string(elementsToJSON(roots)))
 	}
 }

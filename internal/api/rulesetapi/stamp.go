@@ -29,7 +29,7 @@ func (s stamp) same(now stamp) bool { return !s.fresh && s == now }
 func stampFrom(info os.FileInfo, now time.Time) (stamp, error) {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || !info.Mode().IsRegular() {
-		return stamp{}, errNoFile
+		return stamp{}, errNotRegular
 	}
 	s := stamp{size: info.Size(), mtime: st.Mtim, ctime: st.Ctim, inode: st.Ino, dev: st.Dev}
 	s.fresh = now.Sub(time.Unix(st.Ctim.Unix())) < freshTime
@@ -37,8 +37,8 @@ func stampFrom(info os.FileInfo, now time.Time) (stamp, error) {
 }
 
 var (
-	errNoFile   = errors.New("no regular file")
-	errTooLarge = errors.New("larger than is taken")
+	errNotRegular = errors.New("no regular file")
+	errTooLarge   = errors.New("larger than is taken")
 )
 
 // disk reads files below a directory. now is the clock that decides whether a file is
@@ -60,7 +60,7 @@ func (d disk) stampOf(name string) (stamp, error) {
 
 // readFile reads a regular file of at most limit bytes. The stamp is taken before
 // reading, so a concurrent write invalidates it.
-func (d disk) readFile(name string, most int64) ([]byte, stamp, error) {
+func (d disk) readFile(name string, limit int64) ([]byte, stamp, error) {
 	// Check the file type first: opening a FIFO or a device could block forever.
 	if _, err := d.stampOf(name); err != nil {
 		return nil, stamp{}, err
@@ -78,14 +78,14 @@ func (d disk) readFile(name string, most int64) ([]byte, stamp, error) {
 	if err != nil {
 		return nil, stamp{}, err
 	}
-	if s.size > most {
+	if s.size > limit {
 		return nil, stamp{}, errTooLarge
 	}
-	text, err := io.ReadAll(io.LimitReader(f, most+1))
+	text, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if err != nil {
 		return nil, stamp{}, err
 	}
-	if int64(len(text)) > most {
+	if int64(len(text)) > limit {
 		return nil, stamp{}, errTooLarge
 	}
 	return text, s, nil

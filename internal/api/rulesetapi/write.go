@@ -20,15 +20,15 @@ import (
 )
 
 type uploadArgs struct {
-	Name      oneText `json:"filename" required:"true"`
-	Content   string  `json:"content" required:"true"`
-	Directory string  `json:"relative_dirname"`
-	Overwrite bool    `json:"overwrite"`
+	Name      singleString `json:"filename" required:"true"`
+	Content   string       `json:"content" required:"true"`
+	Directory string       `json:"relative_dirname"`
+	Overwrite bool         `json:"overwrite"`
 }
 
 type deleteArgs struct {
-	Name      oneText `json:"filename" required:"true"`
-	Directory string  `json:"relative_dirname"`
+	Name      singleString `json:"filename" required:"true"`
+	Directory string       `json:"relative_dirname"`
 }
 
 // fileMode matches the mode of the files that Wazuh's API writes.
@@ -38,28 +38,28 @@ const fileMode = 0o660
 type target struct {
 	kind      *kind
 	dir, name string
-	within    string // path relative to kind.userDir
+	relPath   string // path relative to kind.userDir
 }
 
 // resolveTarget validates the directory and name of a file to write or delete.
-func (a *API) target(k *kind, dir, name string) (target, error) {
+func (a *API) resolveTarget(k *kind, dir, name string) (target, error) {
 	if err := k.checkName(name); err != nil {
 		return target{}, err
 	}
-	within, err := a.place(k, dir)
+	within, err := a.writableDir(k, dir)
 	if err != nil {
 		return target{}, err
 	}
-	return target{kind: k, dir: dir, name: name, within: path.Join(within, name)}, nil
+	return target{kind: k, dir: dir, name: name, relPath: path.Join(within, name)}, nil
 }
 
 // openUserDir opens t.kind.userDir, which confines all writes. It fails if the
 // directory of t does not exist.
-func (a *API) open(t target) (*os.Root, error) {
-	root, err := a.cfg.Home.OpenRoot(t.kind.own)
+func (a *API) openUserDir(t target) (*os.Root, error) {
+	root, err := a.cfg.Home.OpenRoot(t.kind.userDir)
 	if err == nil {
 		var info fs.FileInfo
-		if info, err = root.Stat(path.Dir(t.within)); err == nil && info.IsDir() {
+		if info, err = root.Stat(path.Dir(t.relPath)); err == nil && info.IsDir() {
 			return root, nil
 		}
 		root.Close()
@@ -71,7 +71,7 @@ func (a *API) open(t target) (*os.Root, error) {
 }
 
 // requireMaster fails on a worker, where synchronisation would overwrite any change.
-func onMaster(c *dapi.Call) error {
+func requireMaster(c *dapi.Call) error {
 	if !c.Master {
 		return fault.New(fault.Unspecified, "files of the ruleset are changed on the master only")
 	}
@@ -83,23 +83,23 @@ func (a *API) upload(c *dapi.Call, k *kind, args uploadArgs) (result.Result, err
 	if !c.Permissions.Allows(k.action+":update", "*:*:*") {
 		return nil, rbac.Denied("*:*")
 	}
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	if args.Directory == "" {
-		args.Directory = k.own
+		args.Directory = k.userDir
 	}
 	r := &result.Affected{AllMsg: k.uploaded, NoneMsg: k.notUploaded}
 	name := pathOf(args.Directory, string(args.Name))
-	if err := a.put(c, k, &args); err != nil {
-		return answer(r, name, err)
+	if err := a.storeFile(c, k, &args); err != nil {
+		return failFile(r, name, err)
 	}
 	return r, r.Add(name)
 }
 
 // failFile records err in r as a failure of the named file. An error that is not about
 // the file, such as a broken ossec.conf, fails the whole request instead.
-func answer(r *result.Affected, name string, err error) (result.Result, error) {
+func failFile(r *result.Affected, name string, err error) (result.Result, error) {
 	var e *fault.Error
 	if !errors.As(err, &e) || e.Code == fault.SectionAbsent || e.Code == fault.UnknownComponent {
 		return nil, err
@@ -110,8 +110,8 @@ func answer(r *result.Affected, name string, err error) (result.Result, error) {
 
 // storeFile validates an upload completely before it writes anything, and then replaces
 // the file atomically.
-func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
-	t, err := a.target(k, args.Directory, string(args.Name))
+func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
+	t, err := a.resolveTarget(k, args.Directory, string(args.Name))
 	if err != nil {
 		return err
 	}
@@ -121,37 +121,37 @@ func (a *API) put(c *dapi.Call, k *kind, args *uploadArgs) error {
 	a.writing.Lock()
 	defer a.writing.Unlock()
 	if k == listKind {
-		if err := a.onlyHere(t); err != nil {
+		if err := a.checkUniqueListName(t); err != nil {
 			return err
 		}
 	}
-	root, err := a.open(t)
+	root, err := a.openUserDir(t)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	switch info, err := root.Lstat(t.within); {
+	switch info, err := root.Lstat(t.relPath); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
-		return t.failed(err)
+		return t.writeError(err)
 	case info.IsDir() && k == listKind:
 		return fault.New(fault.ListIsFolder, nil)
 	case info.IsDir() || !args.Overwrite:
 		return fault.New(fault.UploadExists, nil)
 	case !c.Permissions.Allows(k.action+":delete", k.resource+":"+t.name):
 		return rbac.Denied(k.resource, t.name)
-	case a.losesLegacyBytes(path.Join(k.own, t.within), args.Content):
+	case a.losesLegacyBytes(path.Join(k.userDir, t.relPath), args.Content):
 		return fault.New(fault.InvalidFileType, "the stored file is in a legacy code page, and the upload has U+FFFD in place of its characters; retype them, or edit the file on the disk")
 	}
-	sweep(root, path.Dir(t.within))
+	removeLeftovers(root, path.Dir(t.relPath))
 	o := atomicfile.Options{Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
 	if a.cfg.Identity != nil && os.Geteuid() == 0 {
 		if uid, gid, ok := a.cfg.Identity(); ok {
 			o.UID, o.GID = uid, gid
 		}
 	}
-	if err := atomicfile.Write(root, t.within, []byte(args.Content), o); err != nil {
-		return t.failed(err)
+	if err := atomicfile.Write(root, t.relPath, []byte(args.Content), o); err != nil {
+		return t.writeError(err)
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (a *API) losesLegacyBytes(name, content string) bool {
 
 // checkUniqueListName rejects a list whose name already exists in another directory,
 // because rules could not tell the two apart.
-func (a *API) onlyHere(t target) error {
+func (a *API) checkUniqueListName(t target) error {
 	all, err := a.listFiles()
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (a *API) onlyHere(t target) error {
 }
 
 // writeError converts a system error from writing t to an API error.
-func (t target) failed(err error) *fault.Error {
+func (t target) writeError(err error) *fault.Error {
 	why := "it could not be written"
 	var number syscall.Errno
 	if errors.As(err, &number) {
@@ -197,7 +197,7 @@ const leftoverAge = 10 * time.Minute
 
 // removeLeftovers removes old temporary files from dir. Errors are ignored: listings
 // never show temporary files.
-func sweep(root *os.Root, dir string) {
+func removeLeftovers(root *os.Root, dir string) {
 	d, err := root.Open(dir)
 	if err != nil {
 		return
@@ -224,33 +224,33 @@ func (a *API) remove(c *dapi.Call, k *kind, args deleteArgs) (result.Result, err
 	if !c.Permissions.Allows(k.action+":delete", k.resource+":"+name) {
 		return nil, rbac.Denied(k.resource, name)
 	}
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	if args.Directory == "" {
-		args.Directory = k.own
+		args.Directory = k.userDir
 	}
 	r := &result.Affected{AllMsg: k.deleted, NoneMsg: k.notDeleted}
 	shown := pathOf(args.Directory, name)
 	if err := a.unlink(k, args.Directory, name); err != nil {
-		return answer(r, shown, err)
+		return failFile(r, shown, err)
 	}
 	return r, r.Add(shown)
 }
 
 func (a *API) unlink(k *kind, dir, name string) error {
-	t, err := a.target(k, dir, name)
+	t, err := a.resolveTarget(k, dir, name)
 	if err != nil {
 		return err
 	}
 	a.writing.Lock()
 	defer a.writing.Unlock()
-	root, err := a.open(t)
+	root, err := a.openUserDir(t)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	info, err := root.Lstat(t.within)
+	info, err := root.Lstat(t.relPath)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return fault.New(fault.UploadAbsent, nil)
@@ -259,18 +259,18 @@ func (a *API) unlink(k *kind, dir, name string) error {
 	case info.IsDir():
 		return fault.New(fault.UploadKept, nil)
 	}
-	removal.Announce(a.cfg.Home, path.Join(k.own, t.within))
+	removal.Announce(a.cfg.Home, path.Join(k.userDir, t.relPath))
 	if k == listKind {
 		// Remove the compiled list first, so that a failure cannot leave it without its
 		// source.
-		if err := root.Remove(t.within + compiledEnding); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := root.Remove(t.relPath + compiledSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fault.Wrap(fault.UploadKept, nil, err)
 		}
 	}
-	if err := root.Remove(t.within); err != nil {
+	if err := root.Remove(t.relPath); err != nil {
 		return fault.Wrap(fault.UploadKept, nil, err)
 	}
-	return syncDirectory(root, path.Dir(t.within))
+	return syncDirectory(root, path.Dir(t.relPath))
 }
 
 // syncDirectory syncs dir to make a deletion durable.

@@ -26,7 +26,7 @@ type step struct {
 	failed   fault.Code
 }
 
-func (w *world) play(steps []step) {
+func (w *fixture) runSteps(steps []step) {
 	w.t.Helper()
 	for i, s := range steps {
 		args, err := json.Marshal(s.args)
@@ -51,9 +51,9 @@ const newRule = `<group name="new"><rule id="111111" level="5"><if_sid>5716</if_
 type m = map[string]any
 
 func TestRules_UploadedAndDeleted(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	up, del := "rule.upload_rule_file", "rule.delete_rule_file"
-	w.play([]step{
+	w.runSteps([]step{
 		{up, m{"filename": "new_rule.xml", "content": newRule}, "etc/rules/new_rule.xml", 0},
 		{up, m{"filename": "new_rule.xml", "content": newRule, "relative_dirname": "etc/rules/web"}, "etc/rules/web/new_rule.xml", 0},
 		{up, m{"filename": "new_rule.xml", "content": newRule}, "etc/rules/new_rule.xml", fault.UploadExists},
@@ -77,11 +77,11 @@ func TestRules_UploadedAndDeleted(t *testing.T) {
 }
 
 func TestDecodersAndLists_UploadedAndDeleted(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.write("etc/lists/audit-keys.cdb", "compiled")
 	up, del := "cdb_list.upload_list_file", "cdb_list.delete_list_file"
 	decoder := `<decoder name="d"><program_name>d</program_name></decoder>`
-	w.play([]step{
+	w.runSteps([]step{
 		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder}, "etc/decoders/d.xml", 0},
 		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder[1:], "overwrite": true}, "etc/decoders/d.xml", fault.InvalidXML},
 		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder, "relative_dirname": "etc/rules"}, "etc/rules/d.xml", fault.DecoderFolderUnknown},
@@ -105,7 +105,7 @@ func TestDecodersAndLists_UploadedAndDeleted(t *testing.T) {
 }
 
 func TestUpload_ModeAndLine(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.list("rule.upload_rule_file", `{"filename": "a.xml", "content": "<aa/>"}`)
 	if info, err := os.Stat(filepath.Join(w.dir, "etc/rules/a.xml")); err != nil || info.Mode().Perm() != 0o660 {
 		t.Errorf("mode of the file: %v, %v", info.Mode(), err)
@@ -121,14 +121,14 @@ func TestUpload_ModeAndLine(t *testing.T) {
 }
 
 func TestWriting_OnMasterOnly(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.c.Master = false
 	for _, f := range []string{"rule.upload_rule_file", "decoder.upload_decoder_file", "cdb_list.upload_list_file"} {
-		if _, err := w.ask(f, `{"filename": "a.xml", "content": "<aa/>"}`); codeOf(err) != fault.Unspecified {
+		if _, err := w.call(f, `{"filename": "a.xml", "content": "<aa/>"}`); codeOf(err) != fault.Unspecified {
 			t.Errorf("%s on a worker: %v", f, err)
 		}
 	}
-	if _, err := w.ask("rule.delete_rule_file", `{"filename": "local_rules.xml"}`); codeOf(err) != fault.Unspecified {
+	if _, err := w.call("rule.delete_rule_file", `{"filename": "local_rules.xml"}`); codeOf(err) != fault.Unspecified {
 		t.Errorf("deletion on a worker: %v", err)
 	}
 	if _, gone := w.read("etc/rules/local_rules.xml"); gone {
@@ -138,7 +138,7 @@ func TestWriting_OnMasterOnly(t *testing.T) {
 
 // A concurrent reader sees either the old or the new file, never a partial one.
 func TestUpload_ReadersSeeWholeFiles(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	content := func(c string) string { return "<aa><!--" + strings.Repeat(c, 100_000) + "--></aa>" }
 	put := func(c string) {
 		args, _ := json.Marshal(m{"filename": "big.xml", "content": content(c), "overwrite": true})
@@ -174,7 +174,7 @@ func TestUpload_ReadersSeeWholeFiles(t *testing.T) {
 
 // Temporary files left by a crash are not listed, and an upload removes the old ones.
 func TestUpload_AfterCrash(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	const old, young = "etc/rules/.local_rules.xml.ABCDEFGHIJKL.tmp~", "etc/rules/.local_rules.xml.ABCDEFGHIJKM.tmp~"
 	w.write(old, "<aa")
 	w.write(young, "<aa")
@@ -201,10 +201,10 @@ func TestUpload_AfterCrash(t *testing.T) {
 // A write that fails midway keeps the old file and leaves no temporary file.
 func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
-		w := newWorld(t)
+		w := newFixture(t)
 		args := m{"filename": "local_rules.xml", "content": "<aa><!--" + strings.Repeat("x", 2<<20) + "--></aa>", "overwrite": true}
 		limit(1<<20, func() {
-			w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", fault.ConfigWrite}})
+			w.runSteps([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", fault.ConfigWrite}})
 		})
 		if text, _ := w.read("etc/rules/local_rules.xml"); !strings.Contains(text, "100001") {
 			t.Errorf("the old file is gone: %q", text)
@@ -213,14 +213,14 @@ func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
 		if err != nil || len(entries) != 2 {
 			t.Errorf("left in the folder: %v, %v", entries, err)
 		}
-		w.play([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", 0}})
+		w.runSteps([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", 0}})
 	})
 }
 
 // While a file is uploaded, replaced and deleted, every concurrent reply reflects one
 // consistent version of it.
-func TestRuleset_AskedWhileItChanges(t *testing.T) {
-	w := newWorld(t)
+func TestRuleset_ConcurrentReadsAndWrites(t *testing.T) {
+	w := newFixture(t)
 	upload := func(level int) string {
 		args, _ := json.Marshal(m{"filename": "z.xml", "overwrite": true, "content": fmt.Sprintf(
 			`<group name="z"><rule id="700" level="%d"/><rule id="701" level="%[1]d"/></group>`, level)})
@@ -236,7 +236,7 @@ func TestRuleset_AskedWhileItChanges(t *testing.T) {
 					return
 				default:
 				}
-				r, err := w.ask("rule.get_rules", args)
+				r, err := w.call("rule.get_rules", args)
 				if err != nil {
 					t.Error(err)
 					return

@@ -44,7 +44,9 @@ func appendText(dst []byte, s string) []byte {
 
 // elementsToJSON encodes elements as one JSON object. The API returns a file in this
 // form unless the request sets "raw" (docs/rulesetfunctions.md §5).
-func document(elements []*ossecxml.Element) []byte { return appendContent(nil, nil, elements, "") }
+func elementsToJSON(elements []*ossecxml.Element) []byte {
+	return appendContent(nil, nil, elements, "")
+}
 
 // appendContent appends an element's content as a JSON object: first the attributes,
 // with "@" before each name, then the child elements, then the text as "#text".

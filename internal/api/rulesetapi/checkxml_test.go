@@ -4,7 +4,7 @@ import "testing"
 
 // The API accepts exactly the uploads that the analysis engine can parse, and can show
 // them afterwards.
-func TestCheckContent_AsTheAnalysis(t *testing.T) {
+func TestCheckXML_MatchesEngine(t *testing.T) {
 	for content, want := range map[string][2]bool{ // accepted by the {embedded, external} engine
 		"<group\n name=\"a\"\n></group>":             {true, true},
 		`<group><match>\<div> & x</match></group>`:   {true, true},

@@ -8,23 +8,25 @@ import (
 
 // maxDecodedBytes limits the total JSON size of the items in a decodeCache. Decoded
 // items take about eight times as much memory.
-const valuesBytes = 8 << 20
+const maxDecodedBytes = 8 << 20
 
 // decodeCache memoises decoded items for requests that search, filter or sort. The key
 // is the address of an item's first byte, which works because items are shared and
 // immutable.
-type values struct {
-	mu   sync.Mutex
-	room int
-	kept map[*byte]any
+type decodeCache struct {
+	mu        sync.Mutex
+	bytesLeft int
+	items     map[*byte]any
 }
 
-func newValues() *values { return &values{room: valuesBytes, kept: map[*byte]any{}} }
+func newDecodeCache() *decodeCache {
+	return &decodeCache{bytesLeft: maxDecodedBytes, items: map[*byte]any{}}
+}
 
 // decode returns the decoded item. Numbers are decoded as json.Number.
-func (v *values) of(item json.RawMessage) (any, error) {
+func (v *decodeCache) decode(item json.RawMessage) (any, error) {
 	v.mu.Lock()
-	known, ok := v.kept[&item[0]]
+	known, ok := v.items[&item[0]]
 	v.mu.Unlock()
 	if ok {
 		return known, nil
@@ -37,9 +39,9 @@ func (v *values) of(item json.RawMessage) (any, error) {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.room >= len(item) {
-		v.room -= len(item)
-		v.kept[&item[0]] = value
+	if v.bytesLeft >= len(item) {
+		v.bytesLeft -= len(item)
+		v.items[&item[0]] = value
 	}
 	return value, nil
 }

@@ -31,16 +31,16 @@ const configuration = `<ossec_config>
 `
 
 // fixture is an installation directory with a small ruleset, and an API that serves it.
-type world struct {
+type fixture struct {
 	t   *testing.T
 	dir string
 	api *API
 	c   *dapi.Call
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), c: &dapi.Call{Node: "m1", Master: true, Permissions: rbac.All()}}
+	w := &fixture{t: t, dir: t.TempDir(), c: &dapi.Call{Node: "m1", Master: true, Permissions: rbac.All()}}
 	w.write("etc/ossec.conf", configuration)
 	w.write("ruleset/rules/0010-base_rules.xml", `<var name="BAD">core_dumped|failure</var>
 <group name="syslog,base,">
@@ -82,7 +82,7 @@ func newWorld(t *testing.T) *world {
 
 // write creates a file in the installation directory, with a modification time one hour
 // ago.
-func (w *world) write(name, text string) {
+func (w *fixture) write(name, text string) {
 	w.t.Helper()
 	at := filepath.Join(w.dir, name)
 	if err := os.MkdirAll(filepath.Dir(at), 0o750); err != nil {
@@ -98,7 +98,7 @@ func (w *world) write(name, text string) {
 }
 
 // read returns the content of a file; gone is true if the file does not exist.
-func (w *world) read(name string) (text string, gone bool) {
+func (w *fixture) read(name string) (text string, gone bool) {
 	w.t.Helper()
 	b, err := os.ReadFile(filepath.Join(w.dir, name))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -108,7 +108,7 @@ func (w *world) read(name string) (text string, gone bool) {
 }
 
 // call runs the named API function.
-func (w *world) ask(function, args string) (result.Result, error) {
+func (w *fixture) call(function, args string) (result.Result, error) {
 	for _, f := range w.api.Functions() {
 		if f.Key() == "wazuh."+function {
 			return f.Run(context.Background(), w.c, json.RawMessage(args))
@@ -118,9 +118,9 @@ func (w *world) ask(function, args string) (result.Result, error) {
 }
 
 // list runs an API function that returns items. It fails the test on an error.
-func (w *world) list(function, args string) *result.Affected {
+func (w *fixture) list(function, args string) *result.Affected {
 	w.t.Helper()
-	r, err := w.ask(function, args)
+	r, err := w.call(function, args)
 	if err != nil {
 		w.t.Fatalf("%s %s: %v", function, args, err)
 	}
@@ -128,7 +128,7 @@ func (w *world) list(function, args string) *result.Affected {
 }
 
 // setPermissions sets the RBAC permissions for the following calls.
-func (w *world) may(permissions string) {
+func (w *fixture) setPermissions(permissions string) {
 	w.t.Helper()
 	p, err := rbac.Parse(json.RawMessage(permissions))
 	if err != nil {
@@ -169,6 +169,6 @@ func codeOf(err error) fault.Code {
 }
 
 // advanceClock moves the API's clock an hour ahead, so that no file counts as fresh.
-func (w *world) later() {
+func (w *fixture) advanceClock() {
 	w.api.disk.now = func() time.Time { return time.Now().Add(time.Hour) }
 }

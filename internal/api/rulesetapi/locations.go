@@ -92,7 +92,7 @@ func reason(err error) string {
 }
 
 // locations holds the paths that ossec.conf configures for rules or for decoders.
-type places struct {
+type locations struct {
 	folders  []string // relative to the installation directory, without duplicates
 	included []string // individual files
 	excluded []string // paths, or base names that match in any directory
@@ -100,7 +100,7 @@ type places struct {
 
 // locationsIn extracts the paths for k from the elements of <ruleset>. It ignores paths
 // outside the installation directory.
-func (k *kind) placesOf(section []*ossecxml.Element) (p places) {
+func (k *kind) locationsIn(section []*ossecxml.Element) (p locations) {
 	add := func(list *[]string, text string) {
 		name := path.Clean(strings.TrimSpace(text))
 		if fs.ValidPath(name) && name != "." && !slices.Contains(*list, name) {
@@ -147,7 +147,7 @@ func (a *API) files(k *kind) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := k.placesOf(section)
+	p := k.locationsIn(section)
 	seen := map[string]bool{}
 	var list []file
 	add := func(name string) {
@@ -190,36 +190,36 @@ func compareText(a, b string) int {
 
 // namesIn returns the sorted names in a directory, or an error if there are more than
 // limit. A directory that is missing or outside home counts as empty.
-func namesIn(home confine.Dir, dir string, most int) ([]string, error) {
+func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 	d, err := home.Open(dir)
 	if err != nil {
-		if leadsNowhere(err) {
+		if isMissingOrOutside(err) {
 			return nil, nil
 		}
 		return nil, fault.Wrap(fault.FileUnreadable, dir+": "+reason(err), err)
 	}
 	defer d.Close()
-	names, err := d.Readdirnames(most + 1)
+	names, err := d.Readdirnames(limit + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
-		if leadsNowhere(err) {
+		if isMissingOrOutside(err) {
 			return nil, nil
 		}
 		return nil, fault.Wrap(fault.FileUnreadable, dir+": "+reason(err), err)
 	}
-	if len(names) > most {
-		return nil, tooManyFiles(dir, most)
+	if len(names) > limit {
+		return nil, tooManyFiles(dir, limit)
 	}
 	slices.Sort(names)
 	return names, nil
 }
 
-func tooManyFiles(place string, most int) error {
-	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; join or remove some", place, most))
+func tooManyFiles(place string, limit int) error {
+	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; join or remove some", place, limit))
 }
 
 // isMissingOrOutside reports whether err means that a path does not exist or resolves
 // to a place outside the installation directory.
-func leadsNowhere(err error) bool {
+func isMissingOrOutside(err error) bool {
 	var number syscall.Errno
 	if errors.As(err, &number) {
 		return number == syscall.ENOENT || number == syscall.ENOTDIR || number == syscall.ELOOP

@@ -44,9 +44,9 @@ var cleanFiles = map[string]string{
 
 // loadBothWays writes cleanFiles, transformed by save. It returns the description of
 // the analysis engine's alert and the items that the API functions list.
-func seen(t *testing.T, save func(string) string) (description, answers string) {
+func loadBothWays(t *testing.T, save func(string) string) (description, answers string) {
 	t.Helper()
-	w := newWorld(t)
+	w := newFixture(t)
 	for name, text := range cleanFiles {
 		w.write(name, save(text))
 	}
@@ -75,7 +75,7 @@ func seen(t *testing.T, save func(string) string) (description, answers string) 
 }
 
 func TestForms_AnalysisAndFunctionsReadThemAlike(t *testing.T) {
-	_, want := seen(t, strings.Clone)
+	_, want := loadBothWays(t, strings.Clone)
 	if strings.Count(want, "OWN.XML") != 3 || !strings.Contains(want, "admin") {
 		t.Fatalf("the clean files: %s", want)
 	}
@@ -95,7 +95,7 @@ func TestForms_AnalysisAndFunctionsReadThemAlike(t *testing.T) {
 		"declared code page": strings.NewReplacer("<group", `<?xml version="1.0" encoding="windows-1252"?>`+"\n<group", "grü", "gr\xfc").Replace,
 	} {
 		t.Run(name, func(t *testing.T) {
-			if description, got := seen(t, save); description != "grüezi jürg" || got != want {
+			if description, got := loadBothWays(t, save); description != "grüezi jürg" || got != want {
 				t.Errorf("the alert says %q\ngot  %swant %s", description, got, want)
 			}
 		})
@@ -103,7 +103,7 @@ func TestForms_AnalysisAndFunctionsReadThemAlike(t *testing.T) {
 }
 
 func TestForms_DamagedFilesFailWithTheirCause(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for name := range cleanFiles {
 		w.write(name, "\xff\xfea\x00\n\x00b")
 	}
@@ -116,16 +116,16 @@ func TestForms_DamagedFilesFailWithTheirCause(t *testing.T) {
 
 func TestForms_UploadKeepsLegacyBytes(t *testing.T) {
 	for name, function := range map[string]string{"etc/rules/OWN.XML": "rule.upload_rule_file", "etc/lists/staff": "cdb_list.upload_list_file"} {
-		w := newWorld(t)
+		w := newFixture(t)
 		with := func(letter string) string { return strings.ReplaceAll(cleanFiles[name], "ü", letter) }
 		upload := func(letter string) m {
 			return m{"filename": path.Base(name), "content": with(letter), "overwrite": true}
 		}
 		w.write(name, with("\xfc"))
-		w.play([]step{{function, upload("\uFFFD"), name, fault.InvalidFileType}})
+		w.runSteps([]step{{function, upload("\uFFFD"), name, fault.InvalidFileType}})
 		if text, _ := w.read(name); text != with("\xfc") {
 			t.Errorf("%s has become %q", name, text)
 		}
-		w.play([]step{{function, upload("ü"), name, 0}, {function, upload("\uFFFD"), name, 0}})
+		w.runSteps([]step{{function, upload("ü"), name, 0}, {function, upload("\uFFFD"), name, 0}})
 	}
 }

@@ -13,21 +13,21 @@ import (
 
 // maxNameBytes limits the name of an uploaded file. It leaves room for the longer names
 // of the temporary file and the compiled list.
-const longestName = 200
+const maxNameBytes = 200
 
-const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
+const nameChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
 
 // checkName validates the name of a file to upload or delete. It rejects paths, hidden
 // files and wrong extensions.
 func (k *kind) checkName(name string) error {
-	stem, more := name, ""
+	stem, extraChars := name, ""
 	if k != listKind {
 		if !isXML(name) {
 			return fault.New(fault.InvalidFileType, clip(name))
 		}
-		stem, more = strings.TrimSuffix(name, path.Ext(name)), "."
+		stem, extraChars = strings.TrimSuffix(name, path.Ext(name)), "."
 	}
-	if stem == "" || len(name) > longestName || stem[0] == '.' || strings.Trim(stem, letters+more) != "" {
+	if stem == "" || len(name) > maxNameBytes || stem[0] == '.' || strings.Trim(stem, nameChars+extraChars) != "" {
 		return fault.New(k.badName(), clip(name))
 	}
 	return nil
@@ -46,16 +46,16 @@ func (k *kind) badName() fault.Code {
 
 // clip truncates user input for use in an error message.
 func clip(text string) string {
-	if len(text) > longestName {
-		return strings.ToValidUTF8(text[:longestName], "")
+	if len(text) > maxNameBytes {
+		return strings.ToValidUTF8(text[:maxNameBytes], "")
 	}
 	return text
 }
 
 // writableDir returns dir relative to k.userDir. It fails unless dir is k.userDir or a
 // directory below it; for rules and decoders, ossec.conf must also name dir.
-func (a *API) place(k *kind, dir string) (within string, err error) {
-	if dir == k.own && k == listKind {
+func (a *API) writableDir(k *kind, dir string) (within string, err error) {
+	if dir == k.userDir && k == listKind {
 		return ".", nil
 	}
 	section, err := a.conf.ruleset(a.disk)
@@ -63,14 +63,14 @@ func (a *API) place(k *kind, dir string) (within string, err error) {
 		return "", err
 	}
 	switch {
-	case dir == k.shipped || strings.HasPrefix(dir, k.shipped+"/"):
+	case dir == k.defaultDir || strings.HasPrefix(dir, k.defaultDir+"/"):
 		return "", fault.New(k.folderShipped, clip(dir))
-	case !slices.Contains(k.placesOf(section).folders, dir):
+	case !slices.Contains(k.locationsIn(section).folders, dir):
 		return "", fault.New(k.folderUnknown, clip(dir))
-	case dir == k.own:
+	case dir == k.userDir:
 		return ".", nil
 	}
-	within, ok := strings.CutPrefix(dir, k.own+"/")
+	within, ok := strings.CutPrefix(dir, k.userDir+"/")
 	if !ok {
 		return "", fault.New(k.folderUnknown, clip(dir))
 	}
@@ -78,12 +78,12 @@ func (a *API) place(k *kind, dir string) (within string, err error) {
 }
 
 // checkContent rejects an upload that is empty, is larger than limit or doesn't parse.
-func (k *kind) checkContent(content string, most int64, isExternal bool) error {
+func (k *kind) checkContent(content string, limit int64, isExternal bool) error {
 	if strings.TrimSpace(content) == "" {
 		return fault.New(fault.EmptyFile, nil)
 	}
-	if int64(len(content)) > most {
-		return fault.New(fault.InvalidFileType, fmt.Sprintf("more than %d bytes", most))
+	if int64(len(content)) > limit {
+		return fault.New(fault.InvalidFileType, fmt.Sprintf("more than %d bytes", limit))
 	}
 	if k == listKind {
 		err := checkList([]byte(content))

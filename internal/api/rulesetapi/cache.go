@@ -9,13 +9,13 @@ import (
 )
 
 // cacheLimits limits the file sizes that a fileCache accepts.
-type libraryLimits struct {
-	kept int64 // bytes in all cached files together
-	file int64 // bytes in one file
+type cacheLimits struct {
+	total int64 // bytes in all cached files together
+	file  int64 // bytes in one file
 }
 
 // parsedFile is the result of parsing one file. It is immutable.
-type book[T any] struct {
+type parsedFile[T any] struct {
 	file  file
 	stamp stamp
 	items []T
@@ -24,99 +24,99 @@ type book[T any] struct {
 
 // fileCache caches the parsed items of files until the files change. It holds only the
 // files of the most recent load.
-type shelf[T any] struct {
-	limits libraryLimits
+type fileCache[T any] struct {
+	limits cacheLimits
 	parse  func(f file, text []byte) ([]T, error)
 	order  func(items []T) // sorts the items of all files; nil keeps file order
 
-	mu     sync.Mutex
-	books  map[string]*book[T]
-	last   []*book[T] // the files of the most recent load
-	all    []T        // the sorted items of last
-	values *values    // decoded JSON of the items in all
+	mu      sync.Mutex
+	byPath  map[string]*parsedFile[T]
+	last    []*parsedFile[T] // the files of the most recent load
+	all     []T              // the sorted items of last
+	decoded *decodeCache     // decoded JSON of the items in all
 }
 
-func newShelf[T any](l libraryLimits, parse func(file, []byte) ([]T, error), order func([]T)) *shelf[T] {
-	return &shelf[T]{limits: l, parse: parse, order: order, books: map[string]*book[T]{}, values: newValues()}
+func newFileCache[T any](l cacheLimits, parse func(file, []byte) ([]T, error), order func([]T)) *fileCache[T] {
+	return &fileCache[T]{limits: l, parse: parse, order: order, byPath: map[string]*parsedFile[T]{}, decoded: newDecodeCache()}
 }
 
 // load returns the items of all files, and the files that could not be read or parsed.
 // The items are shared and must not be modified. load fails only if ctx is done; the
 // files parsed until then stay cached for the next request.
-func (s *shelf[T]) load(ctx context.Context, home disk, files []file) (items []T, broken []*book[T], err error) {
+func (s *fileCache[T]) load(ctx context.Context, home disk, files []file) (items []T, broken []*parsedFile[T], err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := folders{home: home, open: map[string]*os.Root{}}
+	d := openDirs{home: home, open: map[string]*os.Root{}}
 	defer d.close()
 	var kept int64
-	books := make([]*book[T], len(files))
+	parsed := make([]*parsedFile[T], len(files))
 	for i, f := range files {
 		if err := ctx.Err(); err != nil {
-			for _, b := range books[:i] {
-				s.books[b.file.path()] = b
+			for _, b := range parsed[:i] {
+				s.byPath[b.file.path()] = b
 			}
 			return nil, nil, err
 		}
-		b := s.open(&d, f, s.limits.kept-kept)
+		b := s.loadFile(&d, f, s.limits.total-kept)
 		kept += b.stamp.size
-		books[i] = b
+		parsed[i] = b
 		if b.err != nil {
 			broken = append(broken, b)
 		}
 	}
-	if s.all == nil || !slices.Equal(books, s.last) {
-		s.put(books)
+	if s.all == nil || !slices.Equal(parsed, s.last) {
+		s.replace(parsed)
 	}
 	return s.all, broken, nil
 }
 
 // loadFile returns the cached parse of f, or parses f again if it has changed. budget
 // is the number of bytes left in the cache.
-func (s *shelf[T]) open(d *folders, f file, room int64) *book[T] {
+func (s *fileCache[T]) loadFile(d *openDirs, f file, budget int64) *parsedFile[T] {
 	now, err := d.stampOf(f)
 	if err != nil {
-		return &book[T]{file: f, err: err}
+		return &parsedFile[T]{file: f, err: err}
 	}
-	if old := s.books[f.path()]; old != nil && old.file == f && old.stamp.same(now) && now.size <= room {
+	if old := s.byPath[f.path()]; old != nil && old.file == f && old.stamp.same(now) && now.size <= budget {
 		return old
 	}
-	text, now, err := d.home.readFile(f.path(), min(s.limits.file, max(room, 0)))
+	text, now, err := d.home.readFile(f.path(), min(s.limits.file, max(budget, 0)))
 	if err != nil {
-		return &book[T]{file: f, err: err}
+		return &parsedFile[T]{file: f, err: err}
 	}
 	items, err := s.parse(f, text)
-	return &book[T]{file: f, stamp: now, items: items, err: err}
+	return &parsedFile[T]{file: f, stamp: now, items: items, err: err}
 }
 
-// replace makes files the content of the cache and rebuilds the sorted item list.
-func (s *shelf[T]) put(books []*book[T]) {
-	clear(s.books)
+// replace makes parsed the content of the cache and rebuilds the sorted item list.
+func (s *fileCache[T]) replace(parsed []*parsedFile[T]) {
+	clear(s.byPath)
 	all := []T{}
-	for _, b := range books {
-		s.books[b.file.path()] = b
+	for _, b := range parsed {
+		s.byPath[b.file.path()] = b
 		all = append(all, b.items...)
 	}
 	if s.order != nil {
 		s.order(all)
 	}
-	s.last, s.all, s.values = books, all, newValues()
+	s.last, s.all, s.decoded = parsed, all, newDecodeCache()
 }
 
-// decoder returns a function that decodes the cached items and memoises the results.
-func (s *shelf[T]) decoded() func(json.RawMessage) (any, error) {
+// decodeFunc returns a function that decodes the cached items and memoises the results.
+func (s *fileCache[T]) decodeFunc() func(json.RawMessage) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.values.of
+	return s.decoded.decode
 }
 
 // openDirs keeps directories open during a load, so that a stat call doesn't resolve
 // the whole path for each file.
-type folders struct {
+type openDirs struct {
 	home disk
 	open map[string]*os.Root // a nil value means that opening failed
 }
 
-func (d *folders) close() {
+func (d *openDirs) close() {
 	for _, root := range d.open {
 		if root != nil {
 			root.Close()
@@ -126,7 +126,7 @@ func (d *folders) close() {
 
 // stampOf returns the stamp of f. A symbolic link may point outside its directory, but
 // not outside the installation directory.
-func (d *folders) stampOf(f file) (stamp, error) {
+func (d *openDirs) stampOf(f file) (stamp, error) {
 	root, ok := d.open[f.dir]
 	if !ok {
 		root, _ = d.home.root.OpenRoot(f.dir)

@@ -12,18 +12,18 @@ import (
 )
 
 // countingCache returns a cache and a counter of the files that it has parsed.
-func counting() (*shelf[rule], *int) {
+func countingCache() (*fileCache[rule], *int) {
 	n := 0
-	s := newShelf(libraryLimits{kept: 1 << 20, file: 1 << 20}, func(f file, text []byte) ([]rule, error) {
+	s := newFileCache(cacheLimits{total: 1 << 20, file: 1 << 20}, func(f file, text []byte) ([]rule, error) {
 		n++
 		return parseRules(f, text)
 	}, orderRules)
 	return s, &n
 }
 
-func TestShelf_ReadsWhatHasChanged(t *testing.T) {
-	w := newWorld(t)
-	s, read := counting()
+func TestFileCache_ParsesOnlyChangedFiles(t *testing.T) {
+	w := newFixture(t)
+	s, read := countingCache()
 	list := func(names ...string) (files []file) {
 		for _, name := range names {
 			files = append(files, file{dir: "etc/rules", name: name})
@@ -44,7 +44,7 @@ func TestShelf_ReadsWhatHasChanged(t *testing.T) {
 	both := list("local_rules.xml", "web/web_rules.xml")
 	expect("just written", both, 2, 2)
 	expect("still as good as just written", both, 2, 2)
-	w.later()
+	w.advanceClock()
 	expect("read for good", both, 2, 2)
 	expect("the same", both, 0, 2)
 	expect("one of them", both[:1], 0, 1)
@@ -61,7 +61,7 @@ func TestShelf_ReadsWhatHasChanged(t *testing.T) {
 	if err := os.Chtimes(at, info.ModTime(), info.ModTime()); err != nil {
 		t.Fatal(err)
 	}
-	w.later()
+	w.advanceClock()
 	expect("changed in place", both, 1, 1)
 	excluded := list("local_rules.xml", "web/web_rules.xml")
 	excluded[1].disabled = true
@@ -70,12 +70,12 @@ func TestShelf_ReadsWhatHasChanged(t *testing.T) {
 
 // A cancelled load stops between two files, and the next load reuses the files already
 // parsed.
-func TestShelf_AskerGone(t *testing.T) {
-	w := newWorld(t)
-	w.later()
+func TestFileCache_Cancelled(t *testing.T) {
+	w := newFixture(t)
+	w.advanceClock()
 	ctx, cancel := context.WithCancel(context.Background())
 	read := 0
-	s := newShelf(libraryLimits{kept: 1 << 20, file: 1 << 20}, func(f file, text []byte) ([]rule, error) {
+	s := newFileCache(cacheLimits{total: 1 << 20, file: 1 << 20}, func(f file, text []byte) ([]rule, error) {
 		read++
 		cancel()
 		return parseRules(f, text)
@@ -90,19 +90,19 @@ func TestShelf_AskerGone(t *testing.T) {
 }
 
 // A full decodeCache still decodes items but doesn't store them.
-func TestValues_Bounded(t *testing.T) {
-	v := newValues()
-	v.room = 10
+func TestDecodeCache_Bounded(t *testing.T) {
+	v := newDecodeCache()
+	v.bytesLeft = 10
 	first, second := []byte(`{"a": 1}`), []byte(`{"b": 2}`)
 	for range 2 {
 		for _, item := range [][]byte{first, second} {
-			if value, err := v.of(item); err != nil || len(value.(map[string]any)) != 1 {
+			if value, err := v.decode(item); err != nil || len(value.(map[string]any)) != 1 {
 				t.Fatalf("%s: %v, %v", item, value, err)
 			}
 		}
 	}
-	if len(v.kept) != 1 || v.room != 2 {
-		t.Errorf("%d items kept, room for %d more bytes; want 1 and 2", len(v.kept), v.room)
+	if len(v.items) != 1 || v.bytesLeft != 2 {
+		t.Errorf("%d items kept, room for %d more bytes; want 1 and 2", len(v.items), v.bytesLeft)
 	}
 }
 
