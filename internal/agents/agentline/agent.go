@@ -64,9 +64,6 @@ func (a *Agent) Waiting() int {
 	return a.out.waiting
 }
 
-// Reconnect makes the agent close its connection and open a new one.
-func (a *Agent) Reconnect() { a.out.end(reconnect) }
-
 // ErrRefused is passed to a Watcher if the node answers the start-up message with
 // anything but an ack.
 var ErrRefused = errors.New("the node refuses the agent")

@@ -8,7 +8,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"testudo/internal/agents/envelope"
@@ -205,7 +204,7 @@ func (l *link) receive(handle func(envelope.Message) error) error {
 	var err error
 	switch {
 	case l.udp:
-		size, err = receiveDatagram(l.conn, r)
+		size, err = l.conn.Read(r.wire)
 	case size < 1 || size > len(r.wire):
 		return fmt.Errorf("the node sends a message of %d bytes", size)
 	default:
@@ -226,17 +225,4 @@ func mapEOF(err error) error {
 		return ErrClosed
 	}
 	return err
-}
-
-// receiveDatagram waits for a datagram and reads it into r.
-func receiveDatagram(conn net.Conn, r *scratch) (size int, err error) {
-	raw, err := conn.(syscall.Conn).SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	waitErr := raw.Read(func(fd uintptr) bool {
-		size, err = syscall.Read(int(fd), r.wire)
-		return !errors.Is(err, syscall.EAGAIN)
-	})
-	return size, errors.Join(err, waitErr)
 }

@@ -111,19 +111,6 @@ func (h *Handler) track(id agent.ID) *trackedAgent {
 	return m
 }
 
-// Peer returns the source of an agent's latest control message.
-func (h *Handler) Peer(id agent.ID) (p listener.Peer, ok bool) {
-	h.mu.Lock()
-	m := h.agents[id]
-	h.mu.Unlock()
-	if m == nil {
-		return p, false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.peer, true
-}
-
 // take removes and returns an agent's queued changes. If there are none, it marks the
 // agent as no longer busy.
 func (h *Handler) take(m *trackedAgent) ([]change, listener.Peer) {

@@ -294,16 +294,13 @@ func TestStatistics(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
 	c := n.dial("tcp", threeKeys)
-	if _, ok := n.l.LastHeard("001"); ok {
+	if _, ok := n.l.Agent("001"); ok {
 		t.Error("an agent was heard that said nothing")
 	}
 	began := time.Now()
 	c.startUp()
 	c.send("1:a:x")
 	next(t, n.events)
-	if at, ok := n.l.LastHeard("001"); !ok || at.Before(began) {
-		t.Errorf("heard at %v, %v", at, ok)
-	}
 	if s, ok := n.l.Agent("001"); !ok || s.Events != 1 || s.Since.Before(began) {
 		t.Errorf("got %+v, %v", s, ok)
 	}

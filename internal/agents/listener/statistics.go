@@ -68,17 +68,6 @@ func (l *Listener) Agent(id string) (s AgentStatistics, ok bool) {
 	return AgentStatistics{Since: time.Unix(0, a.firstHeard.Load()), Events: a.events.Load()}, true
 }
 
-// LastHeard returns the time of an agent's latest valid message. ok is false if there
-// was none.
-func (l *Listener) LastHeard(id string) (at time.Time, ok bool) {
-	a := l.keys.byID([]byte(id))
-	if a == nil {
-		return at, false
-	}
-	at = a.lastHeard()
-	return at, !at.IsZero()
-}
-
 // Connected calls yield for each connected agent, in no particular order, until yield
 // returns false.
 func (l *Listener) Connected(yield func(Peer) bool) {

@@ -49,7 +49,9 @@ type Agent struct {
 func (a *Agent) Count(k Kind) uint64 { return a.total[k].Load() }
 
 // Received returns the number of control messages from the agent.
-func (a *Agent) Received() uint64 { return received(&a.total) }
+func (a *Agent) Received() uint64 {
+	return a.Count(Startup) + a.Count(Shutdown) + a.Count(Keepalive) + a.Count(Answer)
+}
 
 // Add counts a message.
 func (c *Counts) Add(id agent.ID, k Kind) {
@@ -79,16 +81,6 @@ func (c *Counts) enter(id agent.ID) *Agent {
 
 // Total returns the number of messages of kind k across all agents.
 func (c *Counts) Total(k Kind) uint64 { return c.total[k].Load() }
-
-// Received returns the number of control messages from all agents.
-func (c *Counts) Received() uint64 { return received(&c.total) }
-
-func received(total *[kinds]atomic.Uint64) (sum uint64) {
-	for _, k := range []Kind{Startup, Shutdown, Keepalive, Answer} {
-		sum += total[k].Load()
-	}
-	return sum
-}
 
 // Agent returns the counters of an agent, or nil if it has none.
 func (c *Counts) Agent(id agent.ID) *Agent {
