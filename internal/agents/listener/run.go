@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,27 +52,20 @@ type Listener struct {
 
 // withDefaults returns c with defaults for its zero fields.
 func (c Config) withDefaults() Config {
-	setDefault(&c.Address, ":1514")
-	setDefault(&c.OvertakeAfter, 60*time.Second)
-	setDefault(&c.DisconnectedAfter, 10*time.Minute)
-	setDefault(&c.CounterFlush, 128)
-	setDefault(&c.KeyInterval, time.Second)
-	setDefault(&c.KeyWait, time.Second)
-	setDefault(&c.SendQueue, 128<<10)
-	setDefault(&c.QueueSize, 128<<10)
-	setDefault(&c.KeepAlive, net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 10 * time.Second, Count: 3})
-	setDefault(&c.MaxPending, 4096)
-	setDefault(&c.AuthTimeout, 30*time.Second)
-	setDefault(&c.StopTimeout, 5*time.Second)
-	setDefault(&c.Log, slog.New(slog.DiscardHandler))
+	c.Address = cmp.Or(c.Address, ":1514")
+	c.OvertakeAfter = cmp.Or(c.OvertakeAfter, 60*time.Second)
+	c.DisconnectedAfter = cmp.Or(c.DisconnectedAfter, 10*time.Minute)
+	c.CounterFlush = cmp.Or(c.CounterFlush, 128)
+	c.KeyInterval = cmp.Or(c.KeyInterval, time.Second)
+	c.KeyWait = cmp.Or(c.KeyWait, time.Second)
+	c.SendQueue = cmp.Or(c.SendQueue, 128<<10)
+	c.QueueSize = cmp.Or(c.QueueSize, 128<<10)
+	c.KeepAlive = cmp.Or(c.KeepAlive, net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 10 * time.Second, Count: 3})
+	c.MaxPending = cmp.Or(c.MaxPending, 4096)
+	c.AuthTimeout = cmp.Or(c.AuthTimeout, 30*time.Second)
+	c.StopTimeout = cmp.Or(c.StopTimeout, 5*time.Second)
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	return c
-}
-
-func setDefault[T comparable](value *T, to T) {
-	var zero T
-	if *value == zero {
-		*value = to
-	}
 }
 
 // New binds the port and reads the keys. Connections aren't served until Run is called.

@@ -6,6 +6,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,11 +69,11 @@ type job struct {
 
 // New returns a Pusher. Call Attach before the first Push.
 func New(c Config) *Pusher {
-	setDefault(&c.Interval, time.Second)
-	setDefault(&c.Parallel, 64)
-	setDefault(&c.MaxOpen, 1024)
-	setDefault(&c.MaxQueued, 1<<16)
-	setDefault(&c.StallTimeout, 30*time.Second)
+	c.Interval = cmp.Or(c.Interval, time.Second)
+	c.Parallel = cmp.Or(c.Parallel, 64)
+	c.MaxOpen = cmp.Or(c.MaxOpen, 1024)
+	c.MaxQueued = cmp.Or(c.MaxQueued, 1<<16)
+	c.StallTimeout = cmp.Or(c.StallTimeout, 30*time.Second)
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -83,13 +84,6 @@ func New(c Config) *Pusher {
 	p.jobs, p.slots = make(chan *job, c.MaxQueued), make(chan struct{}, c.Parallel)
 	p.sums = sumCache{home: c.Home, log: p.log, files: make(map[string]cachedSum)}
 	return p
-}
-
-func setDefault[T comparable](value *T, to T) {
-	var zero T
-	if *value == zero {
-		*value = to
-	}
 }
 
 // Attach sets the Line used to send files.

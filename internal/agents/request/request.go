@@ -4,6 +4,7 @@ package request
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,11 +76,11 @@ type call struct {
 
 // New returns a Client. Call Attach before the first request.
 func New(c Config) *Client {
-	setDefault(&c.MaxOpen, 1024)
-	setDefault(&c.WaitTime, 10*time.Second)
-	setDefault(&c.ResponseTime, time.Minute)
-	setDefault(&c.RepeatTime, time.Second)
-	setDefault(&c.Attempts, 4)
+	c.MaxOpen = cmp.Or(c.MaxOpen, 1024)
+	c.WaitTime = cmp.Or(c.WaitTime, 10*time.Second)
+	c.ResponseTime = cmp.Or(c.ResponseTime, time.Minute)
+	c.RepeatTime = cmp.Or(c.RepeatTime, time.Second)
+	c.Attempts = cmp.Or(c.Attempts, 4)
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -91,13 +92,6 @@ func New(c Config) *Client {
 		c: c, log: log, limitedLog: logging.Limited(log), slots: make(chan struct{}, c.MaxOpen),
 		next: rand.Uint32(), //nolint:gosec // agents that answer are authenticated
 		open: make(map[string]*call),
-	}
-}
-
-func setDefault[T comparable](value *T, to T) {
-	var zero T
-	if *value == zero {
-		*value = to
 	}
 }
 
