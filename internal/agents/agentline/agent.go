@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/envelope"
+	"testudo/internal/platform/lifecycle"
 )
 
 // Agent is a simulated agent. Create it with New and connect it with Run. Events may be
@@ -91,16 +92,7 @@ func (a *Agent) Run(ctx context.Context) {
 		if failed++; failed == a.c.Retries {
 			at, failed = (at+1)%len(a.c.Servers), 0
 		}
-		pause(ctx, a.c.RetryInterval)
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
+		lifecycle.Sleep(ctx, a.c.RetryInterval)
 	}
 }
 

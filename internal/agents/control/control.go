@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -283,7 +284,7 @@ func (h *Handler) reset(ctx context.Context) {
 			return
 		}
 		h.reportOutage(err)
-		pause(ctx, retryDelay)
+		lifecycle.Sleep(ctx, retryDelay)
 	}
 }
 

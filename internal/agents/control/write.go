@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -51,7 +52,7 @@ func (h *Handler) write(ctx context.Context) {
 				break
 			}
 			h.reportOutage(err)
-			pause(ctx, retryDelay)
+			lifecycle.Sleep(ctx, retryDelay)
 			if ctx.Err() == nil {
 				h.queue.push(m) // retry after the other agents
 			}
@@ -66,15 +67,6 @@ var errNoRow = errors.New("the database doesn't have the agent yet")
 
 // maxMissing is how many times a missing row is looked up, once per batchInterval.
 const maxMissing = 60
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
-}
 
 // apply writes an agent's changes. If the database is unavailable, it returns the
 // unwritten changes and the error.

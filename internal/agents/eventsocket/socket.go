@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/nonblock"
 )
 
@@ -89,12 +90,7 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 			s.disconnect()
 			s.logDown(err)
 		}
-		pause := time.NewTimer(retryPause)
-		select {
-		case <-ctx.Done():
-		case <-pause.C:
-		}
-		pause.Stop()
+		lifecycle.Sleep(ctx, retryPause)
 	}
 }
 

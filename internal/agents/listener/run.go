@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -239,10 +240,8 @@ func (l *Listener) accept(ctx context.Context) {
 			l.count.acceptFailures.Add(1)
 			l.acceptFailed(err)
 			l.failing.Fail(l.log, slog.LevelError, "Can't accept connections of agents; they will try again", slog.Any("err", err))
-			select {
-			case <-ctx.Done():
+			if !lifecycle.Sleep(ctx, acceptPause) {
 				return
-			case <-time.After(acceptPause):
 			}
 			continue
 		}

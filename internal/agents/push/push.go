@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -168,7 +169,7 @@ func (p *Pusher) dispatch(ctx context.Context, senders *sync.WaitGroup) {
 func (p *Pusher) yield(ctx context.Context, d time.Duration) bool {
 	<-p.slots
 	defer func() { p.slots <- struct{}{} }()
-	return pause(ctx, d)
+	return lifecycle.Sleep(ctx, d)
 }
 
 func (p *Pusher) serve(ctx context.Context, j *job) {
@@ -276,16 +277,4 @@ func (p *Pusher) try(j *job, text []byte) error {
 		return errStopped
 	}
 	return p.line.Reply(j.to, text)
-}
-
-// pause sleeps for d. It returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
 }

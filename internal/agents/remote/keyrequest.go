@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -68,12 +69,8 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 				break
 			}
 			k.failing.Fail(k.log, slog.LevelWarn, "Could not communicate with key request queue. Is the module running?", slog.Any("err", err))
-			timer := time.NewTimer(pause)
-			select {
-			case <-ctx.Done():
-				timer.Stop()
+			if !lifecycle.Sleep(ctx, pause) {
 				return nil
-			case <-timer.C:
 			}
 			k.drop()
 		}

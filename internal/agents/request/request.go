@@ -17,6 +17,7 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -197,12 +198,8 @@ func (d *Client) send(ctx context.Context, to listener.Peer, message []byte) err
 		if !errors.Is(err, listener.ErrQueueFull) || time.Since(began) > d.c.WaitTime {
 			return err
 		}
-		timer := time.NewTimer(fullPause)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !lifecycle.Sleep(ctx, fullPause) {
 			return context.Cause(ctx)
-		case <-timer.C:
 		}
 	}
 }

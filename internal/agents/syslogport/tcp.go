@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"net"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 // acceptPause is the delay after an accept error such as "too many open files".
@@ -20,10 +22,8 @@ func (p *Port) accept() {
 		}
 		if err != nil {
 			p.failing.Fail(p.c.Log, slog.LevelError, "Can't accept syslog connections", slog.Any("err", err))
-			select {
-			case <-p.life.Done():
+			if !lifecycle.Sleep(p.life, acceptPause) {
 				return
-			case <-time.After(acceptPause):
 			}
 			continue
 		}

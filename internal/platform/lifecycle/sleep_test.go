@@ -1,0 +1,30 @@
+package lifecycle
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSleep(t *testing.T) {
+	for _, tc := range []struct {
+		name           string
+		timeout, sleep time.Duration
+		want           bool
+	}{
+		{"full duration", time.Hour, time.Second, true},
+		{"context ends first", time.Second, time.Hour, false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), tc.timeout)
+				defer cancel()
+				began := time.Now()
+				if got := Sleep(ctx, tc.sleep); got != tc.want || time.Since(began) != time.Second {
+					t.Errorf("got %v after %v, want %v after 1s", got, time.Since(began), tc.want)
+				}
+			})
+		})
+	}
+}
