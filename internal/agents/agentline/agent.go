@@ -67,7 +67,7 @@ func (a *Agent) Waiting() int {
 
 // ErrRefused is passed to a Watcher if the node answers the start-up message with
 // anything but an ack.
-var ErrRefused = errors.New("the node refuses the agent")
+var ErrRefused = errors.New("the node refused the agent")
 
 // Run keeps the agent connected until ctx ends. It then sends the queued events, for at
 // most Config.LeaveTime, followed by a shutdown message.
@@ -130,7 +130,7 @@ func (l *link) handshake(timeout time.Duration) error {
 	}
 	err := l.receive(func(m envelope.Message) error {
 		if text, ok := m.IsControl(); !ok || string(text) != ack {
-			return fmt.Errorf("%w: it answers %.200q", ErrRefused, m.Text)
+			return fmt.Errorf("%w: it replied %.200q", ErrRefused, m.Text)
 		}
 		return nil
 	})

@@ -69,7 +69,7 @@ type Watcher interface {
 }
 
 // ErrConfig is returned for an invalid Config.
-var ErrConfig = errors.New("cannot be an agent")
+var ErrConfig = errors.New("invalid agent configuration")
 
 func (c Config) withDefaults() (Config, error) {
 	switch {

@@ -206,7 +206,7 @@ func (l *link) receive(handle func(envelope.Message) error) error {
 	case l.udp:
 		size, err = l.conn.Read(r.wire)
 	case size < 1 || size > len(r.wire):
-		return fmt.Errorf("the node sends a message of %d bytes", size)
+		return fmt.Errorf("the node sent a message with an invalid size of %d bytes", size)
 	default:
 		_, err = io.ReadFull(l.conn, r.wire[:size])
 	}
@@ -215,7 +215,7 @@ func (l *link) receive(handle func(envelope.Message) error) error {
 	}
 	m, err := r.opener.Open(l.a.key, r.wire[:size])
 	if err != nil {
-		return fmt.Errorf("read a message of the node: %w", err)
+		return fmt.Errorf("read a message from the node: %w", err)
 	}
 	return handle(m)
 }

@@ -103,7 +103,7 @@ func (n *node) receive() string {
 		}
 	}
 	if err != nil {
-		n.t.Fatalf("hear the agent: %v", err)
+		n.t.Fatalf("read from the agent: %v", err)
 	}
 	id, sealed, err := envelope.SplitID(wire)
 	if err != nil || string(id) != testKey.Text {

@@ -167,7 +167,7 @@ const (
 func (h *Handler) Control(from listener.Peer, text []byte) {
 	id, err := agent.ParseID(from.ID)
 	if err != nil || id == agent.Manager {
-		h.limitedLog.Warn("An agent with an impossible id sends messages; mend its line in client.keys", slog.String("agent", from.ID))
+		h.limitedLog.Warn("Ignoring messages from an agent with an invalid id; fix its line in client.keys", slog.String("agent", from.ID))
 		return
 	}
 	switch kind, rest := classify(text); kind {
@@ -290,7 +290,7 @@ func (h *Handler) reset(ctx context.Context) {
 
 // reportOutage logs a database failure, suppressing repeats.
 func (h *Handler) reportOutage(err error) {
-	h.outage.Fail(h.log, slog.LevelWarn, "The agent database doesn't take the states of agents; they are answered and wait", slog.Any("err", err))
+	h.outage.Fail(h.log, slog.LevelWarn, "Can't write agent states to the database; agents are still served, and their states are queued", slog.Any("err", err))
 }
 
 // sendStops submits "Agent stopped" events to the analysis until ending is closed and

@@ -104,10 +104,10 @@ func (g *WorkerGroups) ask(ctx context.Context, id agent.ID, sum string) (string
 		Data    struct{ Group string }
 	}
 	if err := json.Unmarshal(answer, &result); err != nil {
-		return "", fmt.Errorf("the master's answer about the groups of agent %v: %w", id, err)
+		return "", fmt.Errorf("parse the master's reply about the groups of agent %v: %w", id, err)
 	}
 	if result.Error != 0 || result.Data.Group == "" {
-		return "", fmt.Errorf("the master gives agent %v no group: error %d, %q", id, result.Error, result.Message)
+		return "", fmt.Errorf("the master assigned no group to agent %v: error %d, %q", id, result.Error, result.Message)
 	}
 	return result.Data.Group, nil
 }

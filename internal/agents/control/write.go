@@ -43,7 +43,7 @@ func (h *Handler) write(ctx context.Context) {
 			}
 			left, err := h.apply(ctx, m, peer, changes)
 			if err == nil {
-				h.outage.Recovered(h.log, "The agent database takes the states of agents again")
+				h.outage.Recovered(h.log, "Agent states can be written to the database again")
 				continue
 			}
 			h.putBack(m, left)
@@ -73,7 +73,7 @@ const maxMissing = 60
 func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer, changes []change) (left []change, err error) {
 	defer func() {
 		if v := recover(); v != nil { // a bug loses only this agent's pending changes
-			h.panics.Fail(h.log, slog.LevelError, "Writing the state of an agent broke off.",
+			h.panics.Fail(h.log, slog.LevelError, "Panic while writing the state of an agent; the update is lost. Please report this bug.",
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 	}()

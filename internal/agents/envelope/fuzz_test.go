@@ -111,7 +111,7 @@ func FuzzOpen(f *testing.F) {
 			t.Fatal(err)
 		}
 		if err == nil && len(again) == 0 {
-			t.Error("nothing is sealed")
+			t.Error("SealAs returned no bytes")
 		}
 	})
 }

@@ -73,6 +73,6 @@ func TestQueue_Waits(t *testing.T) {
 		}
 	}
 	if _, ok := q.Next(nil); ok {
-		t.Error("no end")
+		t.Error("Next returned an event after End")
 	}
 }

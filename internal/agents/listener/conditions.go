@@ -58,8 +58,8 @@ func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCo
 	switch refused := next.refused - last.refused; {
 	case refused >= manyRefusals:
 		l.c.Health.Raise(manyRefused, status.Warning,
-			fmt.Sprintf("%d messages of agents without a valid key were refused within a minute. The last: %s", refused, logging.Cut(*l.keyRefusal.Load())),
-			"Enrol these agents again. If this is a worker, see in 'testudo ctl why' whether it has the master's client.keys.")
+			fmt.Sprintf("Refused %d messages from agents without a valid key in the last minute. The latest: %s", refused, logging.Cut(*l.keyRefusal.Load())),
+			"Enrol these agents again. On a worker, first check with 'testudo ctl why' that it has the master's client.keys.")
 	case refused < fewRefusals:
 		l.c.Health.Clear(manyRefused)
 	}
@@ -67,7 +67,7 @@ func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCo
 }
 
 func lossText(s *Statistics) string {
-	return fmt.Sprintf("Events of agents were lost since the start: %d because the queue for UDP was full, %d that the analysis rejected, %d datagrams that the system dropped.",
+	return fmt.Sprintf("Agent events lost since the start: %d because the UDP queue was full, %d rejected by the analysis, %d datagrams dropped by the kernel.",
 		s.Lost[QueueFull], s.Lost[Rejected], s.Drops)
 }
 
@@ -75,15 +75,15 @@ func lossRemedy(s *Statistics) string {
 	if s.Lost[QueueFull]+s.Drops == 0 {
 		return "See logs/cluster.log for the reason."
 	}
-	return "Let these agents connect over TCP, which holds them back instead. For UDP, raise <queue_size> in the section <remote>, and net.core.rmem_max of the system."
+	return "Switch these agents to TCP, which slows them down instead of dropping events. For UDP, raise <queue_size> in <remote> and the sysctl net.core.rmem_max."
 }
 
 // acceptFailed raises the condition that agents can't connect. updateConditions clears
 // it after a minute without a failure.
 func (l *Listener) acceptFailed(err error) {
-	remedy := "See logs/cluster.log; agents try again by themselves."
+	remedy := "See logs/cluster.log; agents retry automatically."
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
-		remedy = "Raise the limit of open files: LimitNOFILE of the service, or 'ulimit -n' before the start. Each agent takes one."
+		remedy = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting). Each agent needs one file descriptor."
 	}
 	l.c.Health.Raise(cannotAccept, status.Critical, fmt.Sprintf("Agents can't connect: %v.", err), remedy)
 }

@@ -170,7 +170,7 @@ func (n *counters) load(name string) envelope.Counter {
 	}
 	c, ok := envelope.ParseCounter(string(text[:size]))
 	if err != nil || !ok {
-		n.log.Warn("Can't read a message counter; it begins again at 0", slog.String("file", counterDir+"/"+name), slog.Any("err", err))
+		n.log.Warn("Can't read a message counter; restarting it at 0", slog.String("file", counterDir+"/"+name), slog.Any("err", err))
 	}
 	return c
 }
@@ -183,6 +183,6 @@ func (n *counters) save(name string, c envelope.Counter) {
 		err = errors.Join(err, f.Truncate(int64(len(text))), f.Close())
 	}
 	if err != nil {
-		n.failing.Fail(n.log, slog.LevelWarn, "Can't save the counters of messages; agents don't mind unless they are verified", slog.Any("err", err))
+		n.failing.Fail(n.log, slog.LevelWarn, "Can't save the message counters; this only matters if counters are verified", slog.Any("err", err))
 	}
 }

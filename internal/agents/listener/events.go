@@ -167,7 +167,7 @@ func (l *Listener) submit(event []byte) bool {
 	}
 	if err != nil {
 		l.countLost(Rejected, 1)
-		l.failing.Fail(l.log, slog.LevelError, "The analysis refuses events; they are lost", slog.Any("err", err))
+		l.failing.Fail(l.log, slog.LevelError, "The analysis is rejecting events; they are lost", slog.Any("err", err))
 	}
 	return true
 }

@@ -21,7 +21,7 @@ func waitFor(t testing.TB, what string, holds func() bool) {
 	defer tick.Stop()
 	for deadline := time.Now().Add(testTimeout); !holds(); <-tick.C {
 		if time.Now().After(deadline) {
-			t.Fatalf("no %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func TestFrames_Refused(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"empty":                   {0, 0, 0, 0},
 		"too long":                binary.LittleEndian.AppendUint32(nil, envelope.MaxSize+1),
-		"too long for a stranger": binary.LittleEndian.AppendUint32(nil, readSize),
+		"too long before authentication": binary.LittleEndian.AppendUint32(nil, readSize),
 		"text":                    []byte("GET / HTTP/1.1\r\n\r\n"),
 	} {
 		c := n.dial("tcp", threeKeys)
@@ -295,7 +295,7 @@ func TestStatistics(t *testing.T) {
 	n := start(t, threeKeys, nil)
 	c := n.dial("tcp", threeKeys)
 	if _, ok := n.l.Agent("001"); ok {
-		t.Error("an agent was heard that said nothing")
+		t.Error("an agent that sent nothing has statistics")
 	}
 	began := time.Now()
 	c.startUp()

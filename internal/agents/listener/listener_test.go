@@ -142,7 +142,7 @@ func next(t testing.TB, c <-chan string) string {
 	case s := <-c:
 		return s
 	case <-time.After(testTimeout):
-		t.Fatal("nothing comes")
+		t.Fatal("timed out waiting on a channel")
 		return ""
 	}
 }

@@ -231,7 +231,7 @@ func TestRun_StopCountsWhatIsLost(t *testing.T) {
 		t.Errorf("%d events lost of %d", s.Lost[Stopped], s.Events)
 	}
 	if n.l.count.unread.Load() == 0 || !strings.Contains(n.log.String(), "unread_bytes=") {
-		t.Errorf("what wasn't read isn't reported:\n%s", n.log)
+		t.Errorf("unread bytes aren't reported:\n%s", n.log)
 	}
 }
 

@@ -44,7 +44,7 @@ func open(text *[]byte, key *envelope.Key, sealed []byte) (envelope.Message, err
 func (l *Listener) recoverPanic(from netip.AddrPort) {
 	if v := recover(); v != nil {
 		l.count.refused[Malformed].Add(1)
-		l.failing.Fail(l.log, slog.LevelError, "A message of an agent broke off.",
+		l.failing.Fail(l.log, slog.LevelError, "Panic while handling a message from an agent; the message is lost. Please report this bug.",
 			slog.String("from", from.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 	}
 }

@@ -208,7 +208,7 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.kill()
 	helpers.Wait()
 	if lost, unread := l.Statistics().Discarded, l.count.unread.Load(); lost+unread > 0 {
-		l.log.Warn("Events of agents were lost: the analysis was behind", slog.Uint64("events", lost), slog.Uint64("unread_bytes", unread))
+		l.log.Warn("Agent events were lost because the analysis was behind", slog.Uint64("events", lost), slog.Uint64("unread_bytes", unread))
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (l *Listener) accept(ctx context.Context) {
 		if err != nil {
 			l.count.acceptFailures.Add(1)
 			l.acceptFailed(err)
-			l.failing.Fail(l.log, slog.LevelError, "Can't accept connections of agents; they will try again", slog.Any("err", err))
+			l.failing.Fail(l.log, slog.LevelError, "Can't accept agent connections; the agents will retry", slog.Any("err", err))
 			if !lifecycle.Sleep(ctx, acceptPause) {
 				return
 			}

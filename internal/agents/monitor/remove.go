@@ -65,7 +65,7 @@ func RemoveThrough(home string) func(ctx context.Context, id agent.ID) error {
 			Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String()},
 		})
 		if r := answer.Refusal; r != nil {
-			return fmt.Errorf("the enrolment daemon refuses: error %d, %s", r.Code, r.Text)
+			return fmt.Errorf("the enrolment daemon refused: error %d, %s", r.Code, r.Text)
 		}
 		return err
 	}

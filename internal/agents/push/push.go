@@ -204,7 +204,7 @@ const (
 
 var (
 	errStopped = errors.New("the push was stopped")
-	errSlow    = errors.New("the agent doesn't read")
+	errSlow    = errors.New("the agent stopped reading")
 )
 
 // send sends a header with the file's sum, the content in pieces, and an end mark. The

@@ -87,7 +87,7 @@ func (s *sumCache) open(text string) (file *os.File, sum string, err error) {
 	}
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() {
-		err = fmt.Errorf("%s is no regular file", name)
+		err = fmt.Errorf("%s isn't a regular file", name)
 	}
 	if err == nil {
 		sum, err = s.sum(text, file, info)

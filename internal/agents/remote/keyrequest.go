@@ -65,7 +65,7 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 		for pause := firstPause; ; pause = min(2*pause, maxPause) {
 			err := k.send(&conn, query)
 			if err == nil {
-				k.failing.Recovered(k.log, "Key requests are sent again")
+				k.failing.Recovered(k.log, "Key requests can be sent again")
 				break
 			}
 			k.failing.Fail(k.log, slog.LevelWarn, "Could not communicate with key request queue. Is the module running?", slog.Any("err", err))

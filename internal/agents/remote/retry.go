@@ -113,6 +113,6 @@ func (s *Server) recordResult(id string, kind traffic.Kind, err error) {
 		s.log.Debug(fmt.Sprintf("(1245): Sending message to disconnected agent '%s'.", id))
 	default:
 		s.c.Counts.Add(number, traffic.Discarded)
-		s.log.Warn("Package dropped. The agent doesn't read what it is sent", slog.String("agent", id), slog.Any("err", err))
+		s.log.Warn("Package dropped. The agent isn't reading its messages", slog.String("agent", id), slog.Any("err", err))
 	}
 }

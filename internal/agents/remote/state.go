@@ -37,7 +37,7 @@ func (s *Server) runStateFile(ctx context.Context) {
 			s.failing.Fail(s.log, slog.LevelError, "Can't write the listener's state file; retrying", slog.String("file", statePath), slog.Any("err", err))
 			continue
 		}
-		s.failing.Recovered(s.log, "The listener's state file is written again")
+		s.failing.Recovered(s.log, "The listener's state file can be written again")
 	}
 }
 

@@ -252,5 +252,5 @@ func (p *Port) submit(event []byte) {
 		return
 	}
 	p.lost[Rejected].Add(1)
-	p.failing.Fail(p.c.Log, slog.LevelError, "The analysis refuses syslog messages; they are lost", slog.Any("err", err))
+	p.failing.Fail(p.c.Log, slog.LevelError, "The analysis is rejecting syslog messages; they are lost", slog.Any("err", err))
 }

@@ -142,7 +142,7 @@ func TestLines_Bounds(t *testing.T) {
 	}
 	second := dial(t, p, "127.0.0.1")
 	if b, err := io.ReadAll(second); len(b) > 0 || err != nil {
-		t.Errorf("a connection too many got %q, %v", b, err)
+		t.Errorf("a connection over the limit got %q, %v", b, err)
 	}
 }
 

@@ -60,8 +60,8 @@ const healthInterval = time.Minute
 func (p *Port) updateCondition(now time.Time) {
 	s := p.Statistics()
 	p.losses.Update(now, p.Lost()+s.Drops, func() (detail, remedy string) {
-		return fmt.Sprintf("Syslog messages at %s were lost since the start: %d were longer than 64 KiB, %d came while the queue was full, %d were rejected by the analysis, %d were dropped by the system.",
+		return fmt.Sprintf("Syslog messages lost at %s since the start: %d longer than 64 KiB, %d because the queue was full, %d rejected by the analysis, %d dropped by the kernel.",
 				p.Addr(), s.Lost[TooLong], s.Lost[QueueFull], s.Lost[Rejected], s.Drops),
-			"Let devices send over TCP, which holds them back instead. For UDP, raise net.core.rmem_max of the system."
+			"Switch the devices to TCP, which slows them down instead of dropping messages. For UDP, raise the sysctl net.core.rmem_max."
 	})
 }

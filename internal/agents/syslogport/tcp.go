@@ -59,7 +59,7 @@ func (p *Port) enter(conn net.Conn) bool {
 			return p.conns.Add(conn, limit)
 		}
 	}
-	p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; further ones are closed", slog.Int("limit", p.c.Connections))
+	p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; rejecting new ones", slog.Int("limit", p.c.Connections))
 	return false
 }
 

@@ -84,7 +84,7 @@ func TestWrite_IsAtomic(t *testing.T) {
 		{"duplicate key", func(c *Conn) error {
 			return Exec(c, `INSERT INTO pet VALUES('cat', 4)`)
 		}, 0, nil},
-		{"foreign key of nobody", func(c *Conn) error {
+		{"dangling foreign key", func(c *Conn) error {
 			return Exec(c, `INSERT INTO owner VALUES('ann', 'dog')`)
 		}, 0, nil},
 	}
@@ -273,7 +273,7 @@ func TestClose_InterruptsWaitsAndRefuses(t *testing.T) {
 		t.Errorf("second Close: %v", err)
 	}
 	if hasLog(o.Path) {
-		t.Error("the log was not folded into the file")
+		t.Error("the log was not checkpointed")
 	}
 }
 

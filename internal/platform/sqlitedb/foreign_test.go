@@ -124,7 +124,7 @@ func TestText(t *testing.T) {
 		}
 	}
 	if Text(nil) != "" || IsConstraint(nil) || IsFull(nil) {
-		t.Error("nil has a meaning")
+		t.Error("a nil error is misclassified")
 	}
 }
 

@@ -192,7 +192,7 @@ func (db *DB) checkOwner(c *Conn) error {
 		return fmt.Errorf("%w: application id %#x instead of %#x", ErrForeign, id, db.o.AppID)
 	}
 	if version > int64(len(db.o.Migrations)) {
-		return fmt.Errorf("%w: version %d, known are %d", ErrSchema, version, len(db.o.Migrations))
+		return fmt.Errorf("%w: version %d, but the latest known is %d", ErrSchema, version, len(db.o.Migrations))
 	}
 	return nil
 }

@@ -42,8 +42,8 @@ func TestOpen_SaysWhatIsWrongWithTheFile(t *testing.T) {
 		{"text", write(strings.Repeat("not a database ", 1000)), ErrNotDatabase, true},
 		{"a few bytes", write("x"), ErrNotDatabase, true},
 		{"only the first line of a database", write("SQLite format 3\x00"), ErrNotDatabase, true},
-		{"database of somebody else", made(func(o *Options) { o.AppID++ }), ErrForeign, false},
-		{"tables without a mark", made(func(o *Options) { o.AppID = 0 }), ErrForeign, false},
+		{"database of another application", made(func(o *Options) { o.AppID++ }), ErrForeign, false},
+		{"tables without an application id", made(func(o *Options) { o.AppID = 0 }), ErrForeign, false},
 		{"schema of a later release", made(func(o *Options) {
 			o.Migrations = append(o.Migrations[:2:2], `CREATE TABLE later(x)`)
 		}), ErrSchema, false},
@@ -148,7 +148,7 @@ func TestOpen_BrokenMigrationLeavesTheOldSchema(t *testing.T) {
 	db = mustOpen(t, o) // still version 1
 	err = db.Read(t.Context(), func(c *Conn) error { return Exec(c, `SELECT * FROM half`) })
 	if err == nil {
-		t.Error("half a migration stayed")
+		t.Error("a failed migration wasn't rolled back")
 	}
 }
 

@@ -159,7 +159,7 @@ func TestProtect_LogRewound(t *testing.T) {
 		must(t, os.WriteFile(db.Path()+"-shm", earlier, 0o600))
 		countPets(t, db)
 		if len(log) == 0 {
-			t.Error("a commit is lost without a word")
+			t.Error("a lost commit wasn't logged")
 		}
 	})
 }
@@ -252,7 +252,7 @@ func TestGuard_TextInDoubleQuotes(t *testing.T) {
 			return err
 		}))
 		if _, err := selectStrings(c, query); err == nil {
-			t.Error("our own statements may misspell a column")
+			t.Error("double-quoted strings are allowed outside Guard")
 		}
 		return nil
 	}))

@@ -87,7 +87,7 @@ func (db *DB) takeReaders() (slots []*Conn, err error) {
 		case c := <-db.readers:
 			slots = append(slots, c)
 		case <-timeout:
-			return slots, errors.New("a query still runs")
+			return slots, errors.New("a query is still running")
 		}
 	}
 	return slots, nil
