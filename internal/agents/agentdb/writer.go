@@ -56,7 +56,7 @@ func (s *Store) writeInNewTx(ctx context.Context, durable bool, fn func(*tx) err
 }
 
 // runExclusive runs fn on the writer's goroutine, outside any transaction. fn may use
-// s.db.Load().Alone and s.reopen.
+// s.db.Load().WriteWithoutTx and s.reopen.
 func (s *Store) runExclusive(ctx context.Context, fn func(ctx context.Context) error) error {
 	return s.submit(ctx, &op{exclusive: fn})
 }
