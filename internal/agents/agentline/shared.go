@@ -2,7 +2,7 @@ package agentline
 
 import (
 	"bytes"
-	"crypto/md5" //nolint:gosec // what the protocol compares files with
+	"crypto/md5" //nolint:gosec // the protocol requires MD5
 	"encoding/hex"
 	"hash"
 	"strconv"

@@ -37,7 +37,7 @@ type Protection struct {
 type protector struct {
 	Protection
 	files atomic.Pointer[fileSet]
-	mode  fs.FileMode // of the main file
+	mode  fs.FileMode // permissions of the main file
 
 	failing  logging.Recurring
 	failure  error

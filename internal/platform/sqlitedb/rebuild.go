@@ -21,7 +21,7 @@ type rebuild struct {
 	db      *DB
 	p       *protector
 	changes [3]tampering
-	path    string // of the main file
+	path    string // path of the main file
 
 	lossy bool   // the copy may be missing data
 	aside string // where the other program's file was moved, if anywhere
