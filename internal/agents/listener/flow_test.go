@@ -165,10 +165,10 @@ func TestFrames_Refused(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
 	for name, b := range map[string][]byte{
-		"empty":                   {0, 0, 0, 0},
-		"too long":                binary.LittleEndian.AppendUint32(nil, envelope.MaxSize+1),
+		"empty":                          {0, 0, 0, 0},
+		"too long":                       binary.LittleEndian.AppendUint32(nil, envelope.MaxSize+1),
 		"too long before authentication": binary.LittleEndian.AppendUint32(nil, readSize),
-		"text":                    []byte("GET / HTTP/1.1\r\n\r\n"),
+		"text":                           []byte("GET / HTTP/1.1\r\n\r\n"),
 	} {
 		c := n.dial("tcp", threeKeys)
 		if _, err := c.conn.Write(b); err != nil {
