@@ -46,7 +46,7 @@ func (n *Node) addListener(o Options) (err error) {
 		return fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
 	}
 	options := &n.cfg.Remote.Options
-	desk := request.New(request.Config{
+	requests := request.New(request.Config{
 		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
 		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &l.counts, Log: n.log,
 	})
@@ -58,15 +58,15 @@ func (n *Node) addListener(o Options) (err error) {
 	}
 	groups := n.groupsOfNewAgents(files)
 	l.handler = control.New(control.Config{
-		Store: n.agentStore(), Files: files, Groups: groups, Events: n.events(), Counts: &l.counts, Answer: desk.Answer,
+		Store: n.agentStore(), Files: files, Groups: groups, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
 		Node: n.cfg.Cluster.NodeName, Host: host, Version: n.cfg.Testudo.Version, Worker: n.cfg.Cluster.Role == config.Worker,
 		AllowHigher: n.cfg.Remote.Secure.HigherVersions, Log: n.log,
 	})
-	desk.Attach(l.listener)
+	requests.Attach(l.listener)
 	files.Attach(l.listener)
 	l.handler.Attach(l.listener)
 	serve := remote.Config{
-		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: desk, Counts: &l.counts, Orphaned: l.handler.Orphaned,
+		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: requests, Counts: &l.counts, Orphaned: l.handler.Orphaned,
 		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log,
 	}
 	if n.cfg.Cluster.Role != config.Worker {

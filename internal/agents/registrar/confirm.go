@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -85,7 +86,7 @@ func (c *confirmer) run(ctx context.Context) {
 			return
 		case <-c.wake:
 		}
-		if !sleep(ctx, confirmDelay) {
+		if !lifecycle.Sleep(ctx, confirmDelay) {
 			return
 		}
 		for ids := c.take(); len(ids) > 0; ids = c.take() {
@@ -93,7 +94,7 @@ func (c *confirmer) run(ctx context.Context) {
 				continue
 			}
 			c.putBack(ids)
-			if !sleep(ctx, confirmPause) {
+			if !lifecycle.Sleep(ctx, confirmPause) {
 				return
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -81,7 +82,7 @@ func (m *Master) Run(ctx context.Context) error {
 	var counting sync.WaitGroup
 	defer counting.Wait()
 	counting.Go(func() {
-		for sleep(ctx, gaugeInterval) {
+		for lifecycle.Sleep(ctx, gaugeInterval) {
 			m.updateGauges()
 		}
 	})

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -236,7 +237,7 @@ func (r *rowWriter) run(ctx context.Context) {
 		case <-r.wake:
 		}
 		for r.hasBacklog() {
-			if !sleep(ctx, pause) {
+			if !lifecycle.Sleep(ctx, pause) {
 				break
 			}
 			pause = min(2*pause, maxRetryPause)
@@ -322,16 +323,4 @@ func (r *rowWriter) pending() []change {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Concat(r.retrying, r.waiting)
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

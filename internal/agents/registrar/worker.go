@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -105,7 +106,7 @@ var errNoMaster = errors.New("the master does not answer")
 
 func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registration, error) {
 	for attempt := range w.cfg.Attempts {
-		if attempt > 0 && !sleep(ctx, w.cfg.Pause) {
+		if attempt > 0 && !lifecycle.Sleep(ctx, w.cfg.Pause) {
 			break
 		}
 		reg, err := w.attempt(ctx, r)
@@ -206,7 +207,7 @@ func (w *Worker) revoke(ctx context.Context, e keystore.Entry) {
 	m := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: e.ID, Purge: true}}
 	var last error
 	for attempt := range w.cfg.Attempts {
-		if attempt > 0 && !sleep(ctx, w.cfg.Pause) {
+		if attempt > 0 && !lifecycle.Sleep(ctx, w.cfg.Pause) {
 			break
 		}
 		data, err := w.ask(ctx, m)

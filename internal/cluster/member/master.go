@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -109,7 +110,7 @@ func (m *Master) Serve(ctx context.Context, ln net.Listener) error {
 			return fmt.Errorf("accept workers: %w", err)
 		case err != nil: // for example, too many open files: pause and go on
 			m.strangers.Log(m.cfg.Log, slog.LevelError, "Error accepting a connection: "+err.Error())
-			wait(ctx, pause.NextBackOff())
+			lifecycle.Sleep(ctx, pause.NextBackOff())
 			continue
 		}
 		pause.Reset()
@@ -261,15 +262,6 @@ func (m *Master) checkKeepAlives(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
 	}
 }
 

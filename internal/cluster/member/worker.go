@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -90,7 +91,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		if welcome && time.Since(began) >= w.cfg.Retry {
 			pause.Reset()
 		}
-		wait(ctx, min(pause.NextBackOff(), w.cfg.Retry))
+		lifecycle.Sleep(ctx, min(pause.NextBackOff(), w.cfg.Retry))
 	}
 	return nil
 }
@@ -176,7 +177,7 @@ func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
 	failed := 0
 	for {
 		if failed == 0 {
-			wait(ctx, w.cfg.KeepAlive)
+			lifecycle.Sleep(ctx, w.cfg.KeepAlive)
 		}
 		if ctx.Err() != nil {
 			return

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/session"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -83,7 +84,7 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 		for more := true; more; more = w.fill(ctx) { // the first batch is sent even if empty, to report our clock
 			if err := w.deliver(ctx, s); err != nil && ctx.Err() == nil {
 				w.fail(logging.Quote(err.Error()), "See 'testudo ctl why' on the master. This node tries again by itself.")
-				pause(ctx, retryTime)
+				lifecycle.Sleep(ctx, retryTime)
 			}
 		}
 	}
@@ -101,7 +102,7 @@ func (w *Worker) fill(ctx context.Context) bool {
 		}
 		select {
 		case <-w.arrived:
-			pause(ctx, gatherTime)
+			lifecycle.Sleep(ctx, gatherTime)
 		case <-time.After(clockPeriod):
 			return true
 		case <-ctx.Done():
@@ -157,11 +158,4 @@ func (w *Worker) report(reason, remedy string) {
 	w.reported = true
 	w.board.Raise(notCounted, status.Warning, text, remedy)
 	w.failures.Fail(w.log, slog.LevelWarn, text+" "+remedy)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -8,6 +8,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 // Each calls each for every accepted connection, on the calling goroutine. It returns
@@ -25,7 +27,7 @@ func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.Un
 				log.Warn("Could not accept a connection.", "socket", l.Path(), "err", err)
 			}
 			pause = min(max(2*pause, 10*time.Millisecond), time.Second)
-			if !wait(ctx, pause) {
+			if !lifecycle.Sleep(ctx, pause) {
 				return nil
 			}
 			continue
@@ -47,15 +49,4 @@ func isTemporary(err error) bool {
 		}
 	}
 	return false
-}
-
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
