@@ -141,6 +141,9 @@ func (s *Session) answer(frame wire.Frame, r route) {
 
 // respond sends a handler's reply to a request.
 func (s *Session) respond(command string, counter uint32, r route, reply Reply, err error) {
+	if errors.Is(err, ErrClosed) && s.ctx.Err() != nil {
+		return // the session ended during the request, which is not the request's failure
+	}
 	if err != nil {
 		s.logRefusal(command, r, err)
 		reply = ErrorReply(err)

@@ -280,6 +280,21 @@ func TestRequest_HandlerErrors(t *testing.T) {
 	}
 }
 
+// A request that is cut short by the end of its session is not logged as an error.
+func TestRequest_SessionEndsDuringHandler(t *testing.T) {
+	fx := newFixture(t, Config{}).run(func(m *Mux) {
+		m.Handle("last", func(_ context.Context, s *Session, _ []byte) (Reply, error) {
+			s.Close(nil)
+			return Reply{}, ErrClosed
+		})
+	})
+	fx.p.Send(1, "last", "")
+	_ = fx.end()
+	if n := fx.lines.Count("level=ERROR"); n > 0 {
+		t.Errorf("log: %s", fx.lines)
+	}
+}
+
 // Registering a command twice is a programming error, and panics.
 func TestMux_TwoHandlers(t *testing.T) {
 	defer func() {
