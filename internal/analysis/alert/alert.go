@@ -1,10 +1,10 @@
-// Package alert renders events and what the rules say about them: the objects
-// of alerts.json and archives.json, the records of alerts.log, and the lines of
-// archives.log and firewall.log, byte for byte as a 4.7.5 manager writes them.
+// Package alert renders events and their verdicts for alerts.json, archives.json,
+// alerts.log, archives.log and firewall.log, byte for byte as a Wazuh 4.7.5 manager
+// does.
 //
-// A Renderer only appends to buffers. The id of an alert holds its position in
-// the file, which the writer of the file knows. So the renderers leave the
-// position out and return where its digits belong.
+// A Renderer only appends to buffers. An alert's id includes its position in the file,
+// which only the file's writer knows. The rendering methods therefore leave the
+// position out and return the index at which to insert it.
 package alert
 
 import (
@@ -17,14 +17,14 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Options are what all alerts of a node have in common.
+// Options holds the settings that apply to all alerts of a node.
 type Options struct {
 	Manager    string         // full host name of this node
 	Cluster    *Cluster       // nil leaves the cluster out of alerts
-	LogLevel   int            // log_alert_level: rules from this level on make alerts
-	MailLevel  int            // email_alert_level: alerts from this level on are marked for mail
-	Custom     string         // custom_alert_output: format of alerts.log; "" for the usual one
-	Zone       *time.Location // of the times in the texts; nil for the machine's
+	LogLevel   int            // log_alert_level: minimum level for an alert
+	MailLevel  int            // email_alert_level: minimum level for marking an alert for mail
+	Custom     string         // custom_alert_output: format of alerts.log; "" for the default
+	Zone       *time.Location // time zone of the timestamps; nil means local time
 	Techniques Techniques     // nil: alerts show MITRE ids without names
 }
 
@@ -62,7 +62,7 @@ func New(options Options) *Renderer {
 	return r
 }
 
-// IsAlert returns whether an event for which rule fired becomes an alert.
+// IsAlert reports whether an event for which rule fired becomes an alert.
 func (r *Renderer) IsAlert(rule *event.Rule) bool {
 	return rule != nil && rule.Level > 0 && !rule.NoLog &&
 		(rule.AlwaysLog || rule.Level >= r.options.LogLevel)
@@ -72,8 +72,8 @@ func (r *Renderer) isMail(rule *event.Rule) bool {
 	return !rule.NoMail && (rule.Mail || rule.Level >= r.options.MailLevel)
 }
 
-// rule returns what the alerts of a rule have in common. It is rendered for the
-// first alert, and kept for the others.
+// rule returns the pre-rendered text of a rule. It renders it on first use and caches
+// it.
 func (r *Renderer) rule(rule *event.Rule) *ruleText {
 	if text, ok := r.rules.Load(rule); ok {
 		return text.(*ruleText)
@@ -82,10 +82,10 @@ func (r *Renderer) rule(rule *event.Rule) *ruleText {
 	return text.(*ruleText)
 }
 
-// ForgetRules drops what the Renderer keeps of rules, after a change of the ruleset.
+// ForgetRules clears the cache of rendered rules. Call it after a change of ruleset.
 func (r *Renderer) ForgetRules() { r.rules.Clear() }
 
-// moment is one second in the forms in which the texts have it.
+// moment is one second, formatted in each of the ways that the output files need.
 type moment struct {
 	unix  int64
 	epoch string // "1797629619."
@@ -94,8 +94,8 @@ type moment struct {
 	text  string // "2026 Dec 18 21:33:39 "
 }
 
-// moment returns the forms of t's second. Most events share the second of the
-// one before, so the last one is kept.
+// moment returns the formatted second of t. It caches the last result, because most
+// events arrive in the same second as the previous one.
 func (r *Renderer) moment(t time.Time) *moment {
 	unix := t.Unix()
 	if m := r.second.Load(); m != nil && m.unix == unix {

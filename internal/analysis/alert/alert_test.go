@@ -35,7 +35,7 @@ func TestIsAlert(t *testing.T) {
 	}
 }
 
-// rendered returns the object of an event with some member, such as `"data":{`.
+// rendered returns the alerts.json object of an event, with a fixed time and position.
 func rendered(e event.Event, v event.Verdict) string {
 	e.Received = time.Unix(1797629884, 134e6)
 	text, gap := New(Options{Manager: "vm", Zone: time.UTC}).AppendJSON(nil, &e, &v, nil, Alert)
@@ -226,7 +226,7 @@ func TestFirewallAction(t *testing.T) {
 	}
 }
 
-// FuzzAppendJSON checks that whatever a log line holds makes valid JSON.
+// FuzzAppendJSON checks that any event renders as one line of valid JSON.
 func FuzzAppendJSON(f *testing.F) {
 	f.Add("Oct  1 12:00:00 web x", "(a) b->c", "a.b", `[1,{"a":"\u0041"}]`, "A.c")
 	f.Add("\x00\xff\"\\", "(s) u@h->", "", "[", ".")
@@ -246,8 +246,8 @@ func FuzzAppendJSON(f *testing.F) {
 	})
 }
 
-// Archives show a rule of level 0 only if it stands for a child whose ignore time
-// runs.
+// Archives show a rule of level 0 only if it replaces a child that is within its ignore
+// time.
 func TestAppendJSON_ArchivedRule(t *testing.T) {
 	r := New(Options{})
 	for _, isParent := range []bool{false, true} {

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// appendValue appends a decoded field: as the array that it holds, if it is one
-// from its first to its last byte, else as a string.
+// appendValue appends the value of a decoded field: as a JSON array if all of s is one,
+// and otherwise as a string.
 func appendValue(dst []byte, s string) []byte {
 	if strings.HasPrefix(s, "[") {
 		var p cjson.Parser

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// failedLogin is the event that managers see most.
+// failedLogin returns a failed ssh login, the most common kind of alert.
 func failedLogin() (*event.Event, *event.Verdict, *Labels) {
 	e := &event.Event{
 		Kind: '1', AgentID: "001", Location: "(web-01) 10.0.0.5->/var/log/auth.log", Hostname: "web-01",

@@ -7,16 +7,16 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// complianceField begins the names of the fields in which configuration
-// assessment (SCA) says which requirements a check belongs to.
+// complianceField is the prefix of the fields that list the compliance requirements of
+// a security configuration assessment (SCA) check.
 const complianceField = "sca.check.compliance."
 
 func isCompliance(field event.Named) bool { return strings.HasPrefix(field.Name, complianceField) }
 
 func hasCompliance(fields []event.Named) bool { return slices.ContainsFunc(fields, isCompliance) }
 
-// appendCompliance appends the arrays for a group text, with the requirements of
-// an SCA check in them.
+// appendCompliance appends the arrays for a rule's groups, merged with the requirements
+// of an SCA check.
 func appendCompliance(dst []byte, groups string, fields []event.Named) []byte {
 	all := splitGroups(groups)
 	for _, field := range fields {
@@ -32,13 +32,14 @@ func appendCompliance(dst []byte, groups string, fields []event.Named) []byte {
 	return all.append(dst)
 }
 
-// maxBenchmarks is how much of a rootcheck text is searched for compliance data.
+// maxBenchmarks is the number of bytes of a rootcheck log that are searched for
+// compliance data.
 const maxBenchmarks = 1023
 
-// appendBenchmarks appends the compliance data that texts of rootcheck hold in
-// braces: `,"cis":["4.1 Debian","4.2"]` for "{CIS: 4.1 Debian, 4.2}". If the rule
-// has the member as well it is there twice, as in the original; most readers take
-// the last one.
+// appendBenchmarks appends the compliance data that a rootcheck log has in braces:
+// `,"cis":["4.1 Debian","4.2"]` for "{CIS: 4.1 Debian, 4.2}". If the rule has a member
+// of the same name, the key appears twice, as in Wazuh; most JSON readers use the last
+// one.
 func appendBenchmarks(dst []byte, full string) []byte {
 	full = full[:min(len(full), maxBenchmarks)]
 	for {

@@ -7,12 +7,11 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// customToken is a word of custom_alert_output that stands for a part of the
-// alert.
+// customToken is a placeholder in custom_alert_output, such as $RULEID.
 type customToken int
 
 const (
-	tokenText customToken = iota // no token: text as it is
+	tokenText customToken = iota // literal text
 	tokenTimestamp
 	tokenPosition
 	tokenMail
@@ -42,7 +41,7 @@ var customTokens = map[string]customToken{
 	"$RULEGROUP":   tokenGroups,
 }
 
-// customPart is a piece of a custom format: a token or the text between two.
+// customPart is a piece of a custom format: a placeholder or literal text.
 type customPart struct {
 	token customToken
 	text  string
@@ -69,8 +68,8 @@ func parseCustom(format string) (parts []customPart) {
 	return parts
 }
 
-// maxCustom is how much of a name, an address or a description a custom format
-// shows.
+// maxCustom is the length in bytes to which a custom format truncates names, addresses
+// and descriptions.
 const maxCustom = 1023
 
 func (r *Renderer) appendCustom(dst []byte, e *event.Event, v *event.Verdict, t *ruleText) (_ []byte, gap int) {
@@ -118,7 +117,8 @@ func appendOrNone(dst []byte, e *event.Event, field event.Field) []byte {
 	return appendBounded(dst, value)
 }
 
-// appendOneLine appends s with line feeds and carriage returns as \n.
+// appendOneLine appends s with each newline and carriage return replaced by the two
+// characters \n.
 func appendOneLine(dst []byte, s string) []byte {
 	for s != "" {
 		n := strings.IndexAny(s, "\r\n")

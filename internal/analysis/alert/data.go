@@ -7,7 +7,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// staticNames are the fields with a slot of their own, as alerts name them.
+// staticNames holds the JSON names of the static fields.
 var staticNames = [event.FieldCount]string{
 	event.Protocol:   "protocol",
 	event.Action:     "action",
@@ -25,7 +25,7 @@ var staticNames = [event.FieldCount]string{
 	event.SystemName: "system_name",
 }
 
-// appendData appends `,"data":{...}`, or nothing without fields.
+// appendData appends `,"data":{...}`, or nothing if the event has no fields.
 func appendData(dst []byte, e *event.Event) []byte {
 	start := len(dst)
 	dst = append(dst, `,"data":{`...)
@@ -50,22 +50,22 @@ func appendData(dst []byte, e *event.Event) []byte {
 	return append(dst, '}')
 }
 
-// tree holds fields with dots in their names as nested objects. tree[0] is the
-// outermost object. It is passed by value, which keeps small trees off the heap.
+// tree arranges fields with dotted names as nested objects. tree[0] is the top-level
+// object. Passing it by value keeps small trees off the heap.
 type tree []node
 
 // node is an object, or a field with its value.
 type node struct {
 	name, value string
-	next        int32 // next node of the same object, 0 for none
-	first, last int32 // of an object: its first and its last node
+	next        int32 // index of the next sibling, or 0
+	first, last int32 // for an object: indexes of its first and last members
 	isField     bool
 }
 
-// appendNested appends fields as members of the object that dst ends in. Dots in
-// names make nested objects. The first field of a name wins, in any letter case,
-// and the static fields, which dst may end with, win over all others. Empty
-// fields are left out, unless static is nil.
+// appendNested appends fields as members of the open object at the end of dst. Dots in
+// names create nested objects. If names collide, ignoring case, the first field wins,
+// and the static fields already in dst win over all others. Empty fields are omitted
+// unless static is nil.
 func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte {
 	var few [48]node
 	t := append(tree(few[:0]), node{})
@@ -78,13 +78,14 @@ func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte
 	return t.append(dst, t[0].first)
 }
 
-// place is an object of a tree.
+// place identifies an object in a tree.
 type place struct {
-	prefix string // of the names of its fields: "a.b."
+	prefix string // common prefix of its fields' names, such as "a.b."
 	object int32
 }
 
-// insert adds a field. Last is the object of the field before, where most fields go.
+// insert adds a field. The search starts at last, the object of the previous field,
+// because most fields go into the same object.
 func (t tree) insert(field event.Named, static *event.Fields, last *place) tree {
 	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
 	object := int32(0)
@@ -113,8 +114,8 @@ func (t tree) insert(field event.Named, static *event.Fields, last *place) tree 
 	return t
 }
 
-// find returns the node of an object with this name, in any letter case, or 0.
-// Fields mostly come object by object, so it looks at the last one first.
+// find returns the index of an object's member with this name, ignoring case, or 0. It
+// checks the last member first, because fields usually arrive grouped by object.
 func (t tree) find(object int32, name string) int32 {
 	if last := t[object].last; last != 0 && t[last].name == name {
 		return last
@@ -137,8 +138,8 @@ func (t tree) link(object, i int32) {
 	o.last = i
 }
 
-// append appends a node and those after it. It recurses as deep as a name has
-// dots.
+// append appends node i and its later siblings. The recursion depth is the number of
+// dots in a name.
 func (t tree) append(dst []byte, i int32) []byte {
 	for ; i != 0; i = t[i].next {
 		if dst[len(dst)-1] != '{' {
@@ -163,7 +164,7 @@ func hasStatic(static *event.Fields, name string) bool {
 	return false
 }
 
-// equalFold compares names without regard to the case of ASCII letters.
+// equalFold compares two names, ignoring ASCII case.
 func equalFold(a, b string) bool {
 	if len(a) != len(b) {
 		return false

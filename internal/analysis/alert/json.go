@@ -8,22 +8,22 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Form says which object of an event is wanted. They differ in little.
+// Form selects one of three slightly different JSON forms of an event.
 type Form uint8
 
 const (
-	// Alert is the object of alerts.json.
+	// Alert is the form in alerts.json.
 	Alert Form = iota
-	// Archive is the object of archives.json: it always holds the full text, and
-	// the rule only if its level is above 0 or it stands for a child.
+	// Archive is the form in archives.json. It always includes the full log. It
+	// includes the rule only if its level is above 0 or Verdict.IsParent is set.
 	Archive
-	// Trial is the output of the test socket: it holds the rule also for level 0.
+	// Logtest is the form in logtest replies. It includes the rule even at level 0.
 	Trial
 )
 
-// AppendJSON appends e as a JSON object, without a line feed. The id of the
-// alert lacks its last part, the position in the file; its digits belong at
-// index gap of the returned slice.
+// AppendJSON appends e as a JSON object, without a newline. The alert's id lacks its
+// last part, the position in the file, which must be inserted at index gap of the
+// returned slice.
 func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labels *Labels, form Form) (_ []byte, gap int) {
 	m := r.moment(e.Received)
 	dst = append(append(dst, `{"timestamp":"`...), m.json...)
@@ -73,8 +73,8 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 	return append(dst, '}'), gap
 }
 
-// InsertPosition puts an alert's position in the file into the gap that
-// AppendJSON and AppendText leave.
+// InsertPosition inserts an alert's position in the file at the gap returned by
+// AppendJSON or AppendText.
 func InsertPosition(text []byte, gap int, position int64) []byte {
 	var digits [20]byte
 	number := strconv.AppendInt(digits[:0], position, 10)
@@ -84,7 +84,8 @@ func InsertPosition(text []byte, gap int, position int64) []byte {
 	return text
 }
 
-// appendMember appends a name, given with its punctuation, and a string.
+// appendMember appends name, which must include its quotes and punctuation, and then
+// value as a JSON string.
 func appendMember(dst []byte, name, value string) []byte {
 	return jsontext.AppendRaw(append(dst, name...), value)
 }

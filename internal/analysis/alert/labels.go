@@ -12,8 +12,8 @@ type Label struct {
 // ipLabel is the internal label that holds an agent's address.
 const ipLabel = "_agent_ip"
 
-// Labels are an agent's labels, rendered once for all of its alerts. A nil
-// *Labels is an agent without labels.
+// Labels holds an agent's labels, rendered once for all its alerts. A nil *Labels means
+// no labels.
 type Labels struct {
 	ip   string
 	json []byte // `,"labels":{...}`, or empty

@@ -6,11 +6,13 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// maxLocation is how much of a location with a sender is looked at.
+// maxLocation is the number of bytes of an agent's location that shortLocation
+// examines.
 const maxLocation = 1023
 
-// shortLocation returns the place without its sender: "/var/log/auth.log" of
-// "(web-01) 10.0.0.5->/var/log/auth.log". ok is false if there is none.
+// shortLocation strips the sender from a location: "(web-01)
+// 10.0.0.5->/var/log/auth.log" becomes "/var/log/auth.log". It returns ok == false if
+// no arrow follows the sender.
 func shortLocation(location string) (place string, ok bool) {
 	if !strings.HasPrefix(location, "(") {
 		return location, true
@@ -29,8 +31,8 @@ func locationAddress(location string) string {
 	return address
 }
 
-// agentlessDevice returns the parts of "(script) user@host->place", the location
-// of devices that this node watches without an agent.
+// agentlessDevice splits "(script) user@host->place", the location of events from
+// agentless monitoring.
 func agentlessDevice(e *event.Event) (script, user, host string, ok bool) {
 	if e.AgentID != "000" || !strings.HasPrefix(e.Location, "(") {
 		return "", "", "", false
@@ -45,11 +47,11 @@ func agentlessDevice(e *event.Event) (script, user, host string, ok bool) {
 	return script, user, host, ok
 }
 
-// stampedHost returns the word after a syslog time stamp, such as "web" of
-// "Oct  1 12:00:00 web sshd: hello". It is what alerts show as the host name of
-// the pre-decoder, whatever that found.
+// stampedHost returns the word after a syslog timestamp, such as "web" in "Oct 1
+// 12:00:00 web sshd: hello". Alerts show this as predecoder.hostname, regardless of the
+// host name that header parsing found.
 func stampedHost(full string) (host string, ok bool) {
-	const form = "Aaa dn nn:nn:nn " // d is a blank or a digit up to 3
+	const form = "Aaa dn nn:nn:nn " // d is a space or a digit from 0 to 3
 	if len(full) <= len(form) {
 		return "", false
 	}

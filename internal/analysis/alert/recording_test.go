@@ -14,8 +14,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// The tests in this file take an event apart that the original rendered, and
-// render it again.
+// The tests in this file rebuild an event from an alert that Wazuh rendered, render it
+// again, and compare the two.
 
 // member is a member of a JSON object.
 type member struct {
@@ -64,7 +64,7 @@ func decode[T any](t *testing.T, text json.RawMessage) (v T) {
 	return v
 }
 
-// rewrite writes JSON text without blanks and needless escapes.
+// rewrite returns JSON text without white space and unnecessary escapes.
 func rewrite(t *testing.T, text json.RawMessage) string {
 	t.Helper()
 	var b strings.Builder
@@ -98,7 +98,7 @@ func encode(t *testing.T, s string) json.RawMessage {
 	return bytes.TrimSpace(b.Bytes())
 }
 
-// recorded is an event with its verdict, as far as an alert tells them.
+// recorded is an event and its verdict, as far as they can be rebuilt from an alert.
 type recorded struct {
 	event    event.Event
 	verdict  event.Verdict
@@ -107,8 +107,8 @@ type recorded struct {
 	position int64
 }
 
-// parseAlert takes an alert apart. location is the whole one, host the event's
-// host name: neither is in the alert.
+// parseAlert rebuilds an event from an alert. The caller supplies the full location and
+// the host name, which the alert doesn't contain.
 func parseAlert(t *testing.T, text json.RawMessage, location, host string) *recorded {
 	t.Helper()
 	all := decode[object](t, text)
@@ -166,7 +166,7 @@ func parseLabels(t *testing.T, agent object) *Labels {
 	return NewLabels(labels, false)
 }
 
-// appendFlat appends the fields that make a member, with dots in their names.
+// appendFlat flattens a JSON member into fields with dotted names and appends them.
 func appendFlat(t *testing.T, fields []event.Named, name string, value json.RawMessage) []event.Named {
 	t.Helper()
 	switch {
@@ -228,10 +228,10 @@ func (r *recorded) parseRule(t *testing.T, members, all object) {
 				if i < len(members)-1 {
 					t.Skip("the rule has compliance data of the same name, so the original wrote the member twice")
 				}
-				continue // from the text of a rootcheck event
+				continue // this member comes from the log of a rootcheck event
 			}
 			values := decode[[]string](t, m.value)
-			for _, f := range r.event.Dynamic { // added to those of the rule
+			for _, f := range r.event.Dynamic { // remove the values that came from SCA fields rather than the rule
 				if f.Name == complianceField+m.name {
 					values = values[:len(values)-len(strings.Split(f.Value, ","))]
 				}
@@ -243,7 +243,7 @@ func (r *recorded) parseRule(t *testing.T, members, all object) {
 	}
 }
 
-// techniques is MITRE data for one alert.
+// techniques is the MITRE data rebuilt from one alert.
 type techniques map[string]struct {
 	name    string
 	tactics []Tactic
@@ -278,7 +278,7 @@ func (r *recorded) json(form Form) string {
 	return string(InsertPosition(text, gap, r.position))
 }
 
-// TestTrial_Recorded renders the outputs of the original's test socket.
+// TestLogtest_Recorded reproduces the recorded output of Wazuh's logtest socket.
 func TestTrial_Recorded(t *testing.T) {
 	type answer struct {
 		Output json.RawMessage
@@ -315,7 +315,7 @@ func TestTrial_Recorded(t *testing.T) {
 	}
 }
 
-// TestLive_Recorded renders what the original's daemon wrote, in all formats.
+// TestLive_Recorded reproduces the recorded output of wazuh-analysisd in all formats.
 func TestLive_Recorded(t *testing.T) {
 	type recordedEvent struct {
 		Name         string
@@ -363,11 +363,11 @@ func TestLive_Recorded(t *testing.T) {
 			if got, want := r.json(Alert), rewrite(t, want.AlertsJSON[0]); got != want {
 				t.Errorf("alerts.json\n%s\nwant\n%s", got, want)
 			}
-			if archive.get("agentless") != nil { // shows no labels of agent 000
+			if archive.get("agentless") != nil { // the JSON of agentless events omits agent 000's labels
 				r.labels = NewLabels([]Label{{Key: "site", Value: "hq"}}, false)
 			}
 			if slices.ContainsFunc(r.event.Dynamic, func(f event.Named) bool { return f.Value[0] == '[' }) {
-				return // alerts.log has the array with its blanks
+				return // alerts.log keeps the array's original spacing, which the JSON has lost
 			}
 			r.event.Full = full
 			head, _, _ := strings.Cut(want.AlertsLog, "\n")

@@ -9,10 +9,10 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Techniques is the MITRE ATT&CK data that alerts show.
+// Techniques looks up the MITRE ATT&CK data that alerts show.
 type Techniques interface {
-	// Technique returns the name and the tactics of a technique such as
-	// "T1110.001"; known is false if there is none with this id.
+	// Technique returns the name and tactics of a technique such as "T1110.001". It
+	// returns known == false for an unknown id.
 	Technique(id string) (name string, tactics []Tactic, known bool)
 }
 
@@ -21,20 +21,20 @@ type Tactic struct {
 	ID, Name string
 }
 
-// ruleText is what the alerts of a rule have in common.
+// ruleText holds the pre-rendered fragments that all alerts of a rule share.
 type ruleText struct {
-	description string // the description in described
+	description string // the unsubstituted description, as rendered in described
 
 	open      []byte // `"rule":{"level":5,"description":"`
-	described []byte // open and the escaped description
+	described []byte // open followed by the escaped description
 	middle    []byte // `","id":"5760","mitre":{...},"frequency":3`
 	isMail    []byte // `,"mail":false`
 	groups    []byte // `,"groups":[...],"pci_dss":[...]`
-	counter   bool   // alerts show how often the rule fired
-	rootcheck bool   // the full text may hold compliance data
+	counter   bool   // alerts include firedtimes
+	rootcheck bool   // the log may contain compliance data
 
 	mail     string // "mail " or ""
-	logHead  []byte // `: mail  - syslog,sshd,` and a line feed
+	logHead  []byte // `: mail  - syslog,sshd,` and a newline
 	logTitle []byte // `Rule: 5760 (level 5) -> '`
 }
 
@@ -76,14 +76,14 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	return t
 }
 
-// compliancePrefixes are the standards whose requirements stand among the groups
-// of a rule, and in an array of their own in alerts.
+// compliancePrefixes lists the prefixes of rule groups that name compliance
+// requirements. Alerts show these groups in a separate array for each standard.
 var compliancePrefixes = []string{"pci_dss_", "cis_", "gdpr_", "gpg13_", "hipaa_", "nist_800_53_", "tsc_"}
 
-// maxGroups is how much of a group text alerts show.
+// maxGroups is the number of bytes of a rule's groups that alerts show.
 const maxGroups = 1023
 
-// arrays are members that are lists of texts, in the order of their names.
+// arrays is a set of named string arrays, in the order in which the names were added.
 type arrays struct {
 	names  []string
 	values map[string][]string
@@ -103,8 +103,8 @@ func (a *arrays) append(dst []byte) []byte {
 	return dst
 }
 
-// splitGroups returns the arrays for a group text: groups, and one for each
-// compliance standard.
+// splitGroups sorts a rule's comma-separated groups into arrays: "groups", and one for
+// each compliance standard.
 func splitGroups(text string) *arrays {
 	a := &arrays{names: []string{"groups"}, values: map[string][]string{"groups": {}}}
 	for group := range strings.SplitSeq(text[:min(len(text), maxGroups)], ",") {
@@ -134,8 +134,8 @@ func appendArray(dst []byte, name string, values []string) []byte {
 	return append(dst, ']')
 }
 
-// appendMitre appends `,"mitre":{...}`, or nothing if none of the techniques is
-// known. Without MITRE data it shows the ids alone.
+// appendMitre appends `,"mitre":{...}`, or nothing if none of the techniques is known.
+// If known is nil, it appends only the ids.
 func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte {
 	if len(entries) == 0 {
 		return dst
@@ -173,7 +173,7 @@ func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte
 	dst = append(dst, `,"mitre":{`...)
 	start := len(dst)
 	dst = appendArray(dst, "id", ids)
-	dst = slices.Delete(dst, start, start+1) // the comma before the first member
+	dst = slices.Delete(dst, start, start+1) // remove the comma before the first member
 	if known != nil {
 		dst = appendArray(appendArray(dst, "tactic", tactics), "technique", names)
 	}

@@ -7,9 +7,9 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// AppendText appends e's record of alerts.log, or its line if custom_alert_output
-// is set. The digits of the alert's position in the file belong at index gap of
-// the returned slice; gap is -1 if a custom format doesn't show it.
+// AppendText appends e's record for alerts.log, or a single line if custom_alert_output
+// is set. The alert's position in the file must be inserted at index gap of the
+// returned slice; gap is -1 if the custom format doesn't include the position.
 func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labels *Labels) (_ []byte, gap int) {
 	t := r.rule(v.Rule)
 	if r.custom != nil {
@@ -56,7 +56,8 @@ func (r *Renderer) AppendArchive(dst []byte, e *event.Event) []byte {
 	return append(append(dst, e.Full...), '\n')
 }
 
-// appendSource appends the location, after the host's name if it has no sender.
+// appendSource appends the location, prefixed with the host name unless the location
+// names its sender.
 func appendSource(dst []byte, e *event.Event) []byte {
 	if !strings.HasPrefix(e.Location, "(") {
 		dst = append(append(dst, e.Hostname...), "->"...)
@@ -69,7 +70,7 @@ var firewallFields = [...]event.Field{
 	event.Action, event.Protocol, event.SrcIP, event.SrcPort, event.DstIP, event.DstPort,
 }
 
-// HasFirewallFields returns whether firewall.log can have a line of e.
+// HasFirewallFields reports whether e has all fields needed for a line in firewall.log.
 func HasFirewallFields(e *event.Event) bool {
 	return !slices.ContainsFunc(firewallFields[:], func(f event.Field) bool { return !e.Static.Has(f) })
 }
@@ -88,8 +89,9 @@ func (r *Renderer) AppendFirewall(dst []byte, e *event.Event) []byte {
 	return dst
 }
 
-// firewallAction translates the words of many firewalls. Only words that begin
-// otherwise are searched, and "drop" isn't found in them, as in the original.
+// firewallAction normalises the action names of various firewalls, mostly by their
+// first letter. For other first letters it searches for "accept" but, like Wazuh, not
+// for "drop".
 func firewallAction(action string) string {
 	if action == "" {
 		return "UNKNOWN"

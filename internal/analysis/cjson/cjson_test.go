@@ -7,7 +7,7 @@ import (
 )
 
 func TestPrint(t *testing.T) {
-	tests := []struct{ text, plain, formatted string }{ // "" if the text is refused
+	tests := []struct{ text, plain, formatted string }{ // "" if the input is invalid
 		{` [1, "a\/b",{"c" :null,"d":[ ]}] x`, `[1,"a/b",{"c":null,"d":[]}]`, "[1, \"a/b\", {\n\t\t\"c\":\tnull,\n\t\t\"d\":\t[]\n\t}]"},
 		{"{}", "{}", "{\n}"},
 		{"\ufeff[01,1.,-.5,1e3,1e-7,1e999]", "[1,1,-0.5,1000,1e-07,null]", "[1, 1, -0.5, 1000, 1e-07, null]"},
@@ -15,7 +15,7 @@ func TestPrint(t *testing.T) {
 		{"3.141592653589793", "3.1415926535897931", "3.1415926535897931"},
 		{"\"\t\x01\xff\x7f\"", "\"\\t\\u0001\xff\x7f\"", "\"\\t\\u0001\xff\x7f\""},
 		{`"\ud83d\ude00\u0000x"`, `"😀"`, `"😀"`},
-		{`"\u1\\\\"`, `""`, `""`}, // a broken \u takes the backslashes behind it
+		{`"\u1\\\\"`, `""`, `""`}, // an invalid \u swallows the backslashes after it
 		{`"a\u12\\b\"`, "", ""},
 		{`"\ud83d"`, "", ""},
 		{`"\x"`, "", ""},
@@ -40,14 +40,14 @@ func TestPrint(t *testing.T) {
 	}
 }
 
-// FuzzPrint checks that the printed text is valid JSON and stays as it is when it is
-// read again, and that all that is valid by the standard is read.
+// FuzzPrint checks that the output is valid JSON, that printing it again changes
+// nothing, and that all standard JSON is accepted.
 func FuzzPrint(f *testing.F) {
 	f.Add(`{"a":[1.5,-0,1e300,"\u00e9\n",{"b":[]}],"c":true}`)
 	f.Add(`"\u1\\\\"`)
 	f.Add("[01,\"\t\"] x")
 	f.Fuzz(func(t *testing.T, text string) {
-		text, _, _ = strings.Cut(text, "\x00") // events hold no zero byte
+		text, _, _ = strings.Cut(text, "\x00") // events never contain a NUL byte
 		var p Parser
 		p.Reset(text)
 		if !p.Print() {

@@ -1,4 +1,5 @@
-// Package cjson reads and writes JSON as the original's library does, byte for byte.
+// Package cjson reads and writes JSON exactly like cJSON, the C library that Wazuh
+// uses.
 package cjson
 
 import (
@@ -10,27 +11,27 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// maxNesting is how deep objects and arrays can be nested.
+// maxNesting is the maximum nesting depth of objects and arrays.
 const maxNesting = 1000
 
-// Parser reads a JSON text value by value. It is more lenient than the standard:
-// control characters can stand in strings, and numbers such as 01 and 1. are valid.
+// Parser reads JSON one value at a time. It is more lenient than the standard: strings
+// may contain control characters, and numbers such as 01 and 1. are valid.
 //
 // It has its own cursor instead of a jsontext.Scanner, whose methods aren't inlined:
 // BenchmarkDecode/json in package decoder would take a third longer.
 type Parser struct {
-	Printed []byte // what Print has written
+	Printed []byte // output of Print and PrintFormatted
 
 	text  string
 	pos   int
 	depth int
-	plain []byte // memory for a string without its escapes
+	plain []byte // buffer for unescaping strings
 }
 
-// byteOrderMark can stand in front of a text.
+// byteOrderMark is skipped at the start of the input.
 const byteOrderMark = "\xef\xbb\xbf"
 
-// Reset prepares p for another text. It keeps the memory of p.
+// Reset prepares p for new input, reusing its buffers.
 func (p *Parser) Reset(text string) {
 	p.text, p.pos, p.depth, p.Printed = text, 0, 0, p.Printed[:0]
 	if strings.HasPrefix(text, byteOrderMark) {
@@ -38,10 +39,10 @@ func (p *Parser) Reset(text string) {
 	}
 }
 
-// AtEnd returns whether all of the text has been read.
+// AtEnd reports whether all input has been read.
 func (p *Parser) AtEnd() bool { return p.pos == len(p.text) }
 
-// Peek skips blanks and returns the next character, 0 at the end.
+// Peek skips white space and returns the next byte, or 0 at the end.
 func (p *Parser) Peek() byte {
 	for ; p.pos < len(p.text); p.pos++ {
 		if c := p.text[p.pos]; c > ' ' {
@@ -51,7 +52,7 @@ func (p *Parser) Peek() byte {
 	return 0
 }
 
-// accept moves over c if it is the next character.
+// accept consumes c if it is the next character, and reports whether it did.
 func (p *Parser) accept(c byte) bool {
 	if p.Peek() != c {
 		return false
@@ -60,7 +61,8 @@ func (p *Parser) accept(c byte) bool {
 	return true
 }
 
-// Skip moves over text if that comes next, behind blanks.
+// Skip consumes text if it comes next after any white space, and reports whether it
+// did.
 func (p *Parser) Skip(text string) bool {
 	p.Peek()
 	if !strings.HasPrefix(p.text[p.pos:], text) {
@@ -70,8 +72,8 @@ func (p *Parser) Skip(text string) bool {
 	return true
 }
 
-// List reads an object or array up to its last character. It calls item where
-// each item starts.
+// List reads the object or array at the current position, whose closing character is
+// end. It calls item to read each element, and returns false on a syntax error.
 func (p *Parser) List(end byte, item func() bool) bool {
 	if p.depth == maxNesting {
 		return false
@@ -95,7 +97,7 @@ func (p *Parser) List(end byte, item func() bool) bool {
 	return true
 }
 
-// Key reads the name of a member and the colon behind it.
+// Key reads the name of a member and the colon after it.
 func (p *Parser) Key() (string, bool) {
 	if p.Peek() != '"' {
 		return "", false
@@ -104,8 +106,8 @@ func (p *Parser) Key() (string, bool) {
 	return name, ok && p.accept(':')
 }
 
-// Scalar reads a plain value. Kind is its first character, 't', 'f' or 'n' for
-// the words, '0' for numbers, and 0 if there is no value.
+// Scalar reads a string, number, boolean or null. The kind is '"' for a string, '0' for
+// a number, 't', 'f' or 'n' for true, false and null, and 0 if there is no valid value.
 func (p *Parser) Scalar() (text string, kind byte) {
 	c := p.Peek()
 	if c == '"' {
@@ -136,8 +138,8 @@ func (p *Parser) number() string {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// isPlain returns whether a number is written as short as it can be and has at
-// most nine digits, so that it stays as it is.
+// isPlain reports whether a number is an integer of at most nine digits without leading
+// zeros. Such a number needs no reformatting.
 func isPlain(literal string) bool {
 	digits := strings.TrimPrefix(literal, "-")
 	if len(digits) > 9 || digits[0] == '0' && literal != "0" {
@@ -151,27 +153,27 @@ func isPlain(literal string) bool {
 	return true
 }
 
-// numberField returns the text of a number in a field: whole numbers of 32 bits
-// as digits, others with six decimals and at most 63 characters.
+// numberField formats a number as the value of a decoded field: 32-bit integers as
+// digits, and other numbers with six decimals, truncated to 63 characters.
 func numberField(literal string) string {
 	if isPlain(literal) {
 		return literal
 	}
-	value, _ := strconv.ParseFloat(literal, 64) // beyond the range it is infinite, as in C
+	value, _ := strconv.ParseFloat(literal, 64) // out-of-range values become infinite, as in C
 	switch {
 	case math.IsInf(value, 0):
 		return strings.TrimPrefix(strings.ToLower(strconv.FormatFloat(value, 'f', -1, 64)), "+")
 	case value == math.Trunc(value) && value >= math.MinInt32 && value <= math.MaxInt32:
 		return strconv.Itoa(int(value))
-	case value == math.Trunc(value) && math.Abs(value) < 1<<63: // ids and times; FormatFloat is slow for them
+	case value == math.Trunc(value) && math.Abs(value) < 1<<63: // fast path for large ids and timestamps
 		return string(append(strconv.AppendInt(make([]byte, 0, 32), int64(value), 10), ".000000"...))
 	}
 	text := strconv.FormatFloat(value, 'f', 6, 64)
 	return text[:min(63, len(text))]
 }
 
-// quoted reads a string that starts at the position. A zero character ends its
-// text.
+// quoted reads the string at the current position. If the string has escapes, it is
+// truncated at the first NUL character, as in C.
 func (p *Parser) quoted() (string, bool) {
 	rest := p.text[p.pos+1:]
 	end := jsontext.PlainPrefix(rest)

@@ -6,17 +6,17 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Print reads a value and appends its text to Printed, without blanks. Numbers get
-// their shortest form, and characters stand for their escapes. It returns false if
-// there is no valid value.
+// Print reads a value and appends it to Printed without white space. Numbers are
+// reformatted and unnecessary escapes are removed. It returns false if there is no
+// valid value.
 func (p *Parser) Print() bool { return p.print(-1) }
 
-// PrintFormatted is Print with arrays on one line, and in objects a line for each
-// member.
+// PrintFormatted is like Print but puts each object member on its own indented line.
+// Arrays stay on one line.
 func (p *Parser) PrintFormatted() bool { return p.print(0) }
 
-// print reads and prints a value. Indent is the depth of the value, below 0 to print
-// without blanks.
+// print reads and prints a value. The indent is the value's depth, or negative for
+// compact output.
 func (p *Parser) print(indent int) bool {
 	switch c := p.Peek(); c {
 	case '[':
@@ -90,7 +90,8 @@ func (p *Parser) startLine(tabs int) {
 	}
 }
 
-// printNumber prints with 15 digits where these say all, else with 17.
+// printNumber prints a number with 15 significant digits, or with 17 if 15 would lose
+// precision.
 func (p *Parser) printNumber(literal string) {
 	if literal == "" || isPlain(literal) {
 		p.Printed = append(p.Printed, literal...)
