@@ -69,7 +69,7 @@ type node struct {
 func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte {
 	var few [48]node
 	t := append(tree(few[:0]), node{})
-	var last place
+	var last objectRef
 	for _, field := range fields {
 		if field.Value != "" || static == nil {
 			t = t.insert(field, static, &last)
@@ -78,22 +78,22 @@ func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte
 	return t.append(dst, t[0].first)
 }
 
-// place identifies an object in a tree.
-type place struct {
+// objectRef identifies an object in a tree.
+type objectRef struct {
 	prefix string // common prefix of its fields' names, such as "a.b."
 	object int32
 }
 
 // insert adds a field. The search starts at last, the object of the previous field,
 // because most fields go into the same object.
-func (t tree) insert(field event.Named, static *event.Fields, last *place) tree {
+func (t tree) insert(field event.Named, static *event.Fields, last *objectRef) tree {
 	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
 	object := int32(0)
 	if inLast {
 		object = last.object
 	}
 	for more := true; more; {
-		*last = place{field.Name[:len(field.Name)-len(rest)], object}
+		*last = objectRef{field.Name[:len(field.Name)-len(rest)], object}
 		var part string
 		part, rest, more = strings.Cut(rest, ".")
 		if object == 0 && static != nil && !static.IsEmpty() && hasStatic(static, part) {

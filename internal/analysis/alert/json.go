@@ -18,7 +18,7 @@ const (
 	// includes the rule only if its level is above 0 or Verdict.IsParent is set.
 	Archive
 	// Logtest is the form in logtest replies. It includes the rule even at level 0.
-	Trial
+	Logtest
 )
 
 // AppendJSON appends e as a JSON object, without a newline. The alert's id lacks its
@@ -110,7 +110,7 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 	if t.rootcheck {
 		dst = appendBenchmarks(dst, e.Full)
 	}
-	if form == Trial && v.Rule.Level == 0 {
+	if form == Logtest && v.Rule.Level == 0 {
 		dst = append(dst, `,"level":0`...)
 	}
 	return append(dst, `},`...)

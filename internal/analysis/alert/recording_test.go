@@ -279,7 +279,7 @@ func (r *recorded) json(form Form) string {
 }
 
 // TestLogtest_Recorded reproduces the recorded output of Wazuh's logtest socket.
-func TestTrial_Recorded(t *testing.T) {
+func TestLogtest_Recorded(t *testing.T) {
 	type answer struct {
 		Output json.RawMessage
 	}
@@ -295,7 +295,7 @@ func TestTrial_Recorded(t *testing.T) {
 			host = decode[string](t, agent.get("name"))
 			location = "(" + host + ") any->" + location
 		}
-		if want, got := rewrite(t, output), parseAlert(t, output, location, host).json(Trial); got != want {
+		if want, got := rewrite(t, output), parseAlert(t, output, location, host).json(Logtest); got != want {
 			t.Errorf("rendered\n%s\nwant\n%s", got, want)
 		}
 	}

@@ -91,7 +91,7 @@ func (b *harness) decode(t testing.TB, text, location string, received time.Time
 // shown returns the decoder and the fields of e as they appear in an alert.
 func shown(t testing.TB, e *event.Event) (d decoded) {
 	t.Helper()
-	text, _ := alert.New(alert.Options{}).AppendJSON(nil, e, &event.Verdict{}, nil, alert.Trial)
+	text, _ := alert.New(alert.Options{}).AppendJSON(nil, e, &event.Verdict{}, nil, alert.Logtest)
 	if err := json.Unmarshal(text, &d); err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}

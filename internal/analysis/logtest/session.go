@@ -142,7 +142,7 @@ func (t *session) process(line *lineRequest, host string, position int64, trace 
 	}
 	t.worker.Trace = trace
 	v, report := t.explainer.Process(e, line.question)
-	output, gap := t.renderer.AppendJSON(nil, e, &v, nil, alert.Trial)
+	output, gap := t.renderer.AppendJSON(nil, e, &v, nil, alert.Logtest)
 	output = alert.InsertPosition(output, gap, position)
 	// As in Wazuh's logtest, the options log_alert and no_log are ignored here.
 	alerts := v.Rule != nil && v.Rule.Level > 0 && v.Rule.Level >= t.logLevel && !v.Ignored
