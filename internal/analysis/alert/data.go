@@ -7,38 +7,20 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// staticNames holds the JSON names of the static fields.
-var staticNames = [event.FieldCount]string{
-	event.Protocol:   "protocol",
-	event.Action:     "action",
-	event.SrcIP:      "srcip",
-	event.SrcPort:    "srcport",
-	event.SrcUser:    "srcuser",
-	event.DstIP:      "dstip",
-	event.DstPort:    "dstport",
-	event.DstUser:    "dstuser",
-	event.ID:         "id",
-	event.Status:     "status",
-	event.URL:        "url",
-	event.Data:       "data",
-	event.ExtraData:  "extra_data",
-	event.SystemName: "system_name",
-}
-
 // appendData appends `,"data":{...}`, or nothing if the event has no fields.
 func appendData(dst []byte, e *event.Event) []byte {
 	start := len(dst)
 	dst = append(dst, `,"data":{`...)
 	members := len(dst)
-	for field, name := range &staticNames {
-		value, ok := e.Static.Get(event.Field(field))
+	for field := range event.FieldCount {
+		value, ok := e.Static.Get(field)
 		if !ok {
 			continue
 		}
 		if len(dst) > members {
 			dst = append(dst, ',')
 		}
-		dst = append(append(append(dst, '"'), name...), `":`...)
+		dst = append(append(append(dst, '"'), field.Name()...), `":`...)
 		dst = jsontext.AppendRaw(dst, value)
 	}
 	if len(e.Dynamic) > 0 {
@@ -156,8 +138,8 @@ func (t tree) append(dst []byte, i int32) []byte {
 }
 
 func hasStatic(static *event.Fields, name string) bool {
-	for field, known := range &staticNames {
-		if static.Has(event.Field(field)) && equalFold(known, name) {
+	for field := range event.FieldCount {
+		if static.Has(field) && equalFold(field.Name(), name) {
 			return true
 		}
 	}

@@ -144,8 +144,8 @@ func parseAlert(t *testing.T, text json.RawMessage, location, host string) *reco
 		}
 	}
 	for _, m := range decode[object](t, all.get("data")) {
-		if i := slices.Index(staticNames[:], m.name); i >= 0 && m.value[0] == '"' {
-			r.event.Static.Set(event.Field(i), decode[string](t, m.value))
+		if field, ok := event.FieldByName(m.name); ok && m.value[0] == '"' {
+			r.event.Static.Set(field, decode[string](t, m.value))
 			continue
 		}
 		r.event.Dynamic = appendFlat(t, r.event.Dynamic, m.name, m.value)

@@ -51,7 +51,7 @@ func (n *node) config(numbers map[string]int) *jsontext.Object {
 		names := make([]string, len(n.reader.order))
 		for i, t := range n.reader.order {
 			if names[i] = t.dynamic; t.dynamic == "" {
-				names[i] = fieldNames[t.static]
+				names[i] = t.static.Name()
 			}
 		}
 		o.Add("order", names)
@@ -95,20 +95,12 @@ func patternConfig(p *match.Pattern) *jsontext.Object {
 
 var offsetNames = [...]string{afterParent: "after_parent", afterPrematch: "after_prematch", afterRegex: "after_regex"}
 
-// fieldNames are the names of the static fields.
-var fieldNames = [event.FieldCount]string{
-	event.Protocol: "protocol", event.Action: "action", event.SrcIP: "srcip", event.SrcPort: "srcport",
-	event.SrcUser: "srcuser", event.DstIP: "dstip", event.DstPort: "dstport", event.DstUser: "dstuser",
-	event.ID: "id", event.Status: "status", event.URL: "url", event.Data: "data",
-	event.ExtraData: "extra_data", event.SystemName: "system_name",
-}
-
 // firstWatched returns the name of one field in an <fts> element. Wazuh's getconfig
 // shows only this one.
 func firstWatched(f *event.FTS) string {
 	for _, field := range []event.Field{event.DstUser, event.SrcUser, event.SrcIP, event.DstIP, event.ID} {
 		if slices.Contains(f.Static, field) {
-			return fieldNames[field]
+			return field.Name()
 		}
 	}
 	switch {

@@ -8,15 +8,6 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// staticFields maps names in <order> to static fields. All other names are dynamic
-// fields.
-var staticFields = map[string]event.Field{
-	"srcip": event.SrcIP, "dstip": event.DstIP, "srcport": event.SrcPort, "dstport": event.DstPort,
-	"protocol": event.Protocol, "action": event.Action, "srcuser": event.SrcUser, "dstuser": event.DstUser,
-	"user": event.DstUser, "id": event.ID, "url": event.URL, "data": event.Data,
-	"extra_data": event.ExtraData, "status": event.Status, "system_name": event.SystemName,
-}
-
 // ftsFields maps names in <fts> to static fields.
 var ftsFields = map[string]event.Field{
 	"dstuser": event.DstUser, "user": event.DstUser, "srcuser": event.SrcUser, "srcip": event.SrcIP, "dstip": event.DstIP,
@@ -34,7 +25,10 @@ func (d *draft) setOrder(text string) error {
 		if name == "" {
 			return d.Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the order of decoder '%s'", item, d.name))
 		}
-		if static, ok := staticFields[name]; ok {
+		if name == "user" {
+			name = "dstuser"
+		}
+		if static, ok := event.FieldByName(name); ok {
 			d.order = append(d.order, target{static: static})
 		} else {
 			d.order = append(d.order, target{dynamic: name})

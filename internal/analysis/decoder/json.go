@@ -1,8 +1,6 @@
 package decoder
 
 import (
-	"maps"
-
 	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 )
@@ -19,8 +17,10 @@ const maxCSV = 65534
 
 // jsonStatic maps top-level JSON keys to static fields.
 var jsonStatic = func() map[string]event.Field {
-	names := maps.Clone(staticFields)
-	delete(names, "user")
+	names := make(map[string]event.Field, event.FieldCount)
+	for field := range event.FieldCount {
+		names[field.Name()] = field
+	}
 	delete(names, "system_name")
 	names["systemname"] = event.SystemName
 	return names

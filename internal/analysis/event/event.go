@@ -3,7 +3,10 @@
 // which alerts are written.
 package event
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Event is one message being analysed. Its strings point into the same buffer as Full,
 // so retaining one of them retains the whole text.
@@ -60,6 +63,24 @@ const (
 	SystemName
 	FieldCount
 )
+
+var fieldNames = [FieldCount]string{
+	Protocol: "protocol", Action: "action", SrcIP: "srcip", SrcPort: "srcport", SrcUser: "srcuser",
+	DstIP: "dstip", DstPort: "dstport", DstUser: "dstuser", ID: "id", Status: "status", URL: "url",
+	Data: "data", ExtraData: "extra_data", SystemName: "system_name",
+}
+
+// Name returns the name of the field in decoders, rules and alerts.
+func (f Field) Name() string { return fieldNames[f] }
+
+// FieldByName returns the static field with exactly this name. It returns false for any
+// other name, which denotes a dynamic field.
+func FieldByName(name string) (Field, bool) {
+	if i := slices.Index(fieldNames[:], name); i >= 0 {
+		return Field(i), true
+	}
+	return 0, false
+}
 
 // Fields holds the static fields of an event. A field can be present and empty.
 type Fields struct {

@@ -1,6 +1,10 @@
 package rule
 
-import "strings"
+import (
+	"strings"
+
+	"testudo/internal/analysis/event"
+)
 
 // MaxDescription limits field substitution: a description that would reach this length
 // is shown unsubstituted.
@@ -42,8 +46,8 @@ func (s *subjects) described(name string) Subject {
 	case "hostname":
 		return Hostname
 	}
-	if field, ok := staticFields[name]; ok {
-		return field
+	if field, ok := event.FieldByName(name); ok {
+		return Subject(field)
 	}
 	return s.dynamic(name)
 }

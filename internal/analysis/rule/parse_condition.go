@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/match"
 	"testudo/internal/analysis/rulexml"
 )
@@ -78,7 +79,7 @@ func (f *file) field(d *draft, e *rulexml.Element) error {
 	if !ok {
 		return f.Refuse(fmt.Sprintf("Failure to read rule %d. No such attribute 'name' for field.", d.id))
 	}
-	if _, static := staticFields[strings.ToLower(name)]; static || strings.EqualFold(name, "user") ||
+	if _, static := event.FieldByName(strings.ToLower(name)); static || strings.EqualFold(name, "user") ||
 		strings.EqualFold(name, "srcgeoip") || strings.EqualFold(name, "dstgeoip") {
 		return f.Refuse(fmt.Sprintf("Failure to read rule %d. Field '%s' is static.", d.id, name))
 	}
@@ -154,8 +155,8 @@ func (f *file) listSubject(name string) Subject {
 		return Program
 	case "srcuser", "dstuser": // <list> looks these up as dynamic fields, which no decoder produces
 	default:
-		if s, ok := staticFields[lower]; ok {
-			return s
+		if field, ok := event.FieldByName(lower); ok {
+			return Subject(field)
 		}
 	}
 	name, _, _ = strings.Cut(strings.TrimLeft(name, " "), " ")

@@ -22,17 +22,6 @@ const (
 	FirstDynamic
 )
 
-// staticFields maps the names of the static fields to their subjects.
-var staticFields = map[string]Subject{
-	"srcip": Subject(event.SrcIP), "dstip": Subject(event.DstIP),
-	"srcport": Subject(event.SrcPort), "dstport": Subject(event.DstPort),
-	"srcuser": Subject(event.SrcUser), "dstuser": Subject(event.DstUser),
-	"protocol": Subject(event.Protocol), "action": Subject(event.Action),
-	"id": Subject(event.ID), "url": Subject(event.URL),
-	"data": Subject(event.Data), "extra_data": Subject(event.ExtraData),
-	"status": Subject(event.Status), "system_name": Subject(event.SystemName),
-}
-
 // otherSubjects holds the names of the subjects that aren't decoded fields.
 var otherSubjects = map[Subject]string{
 	Log: "log", Program: "program_name", Hostname: "hostname", Location: "location", User: "user", SrcUser: "user", Absent: "geoip",
@@ -43,10 +32,8 @@ func (t *Tree) SubjectName(s Subject) string {
 	if s >= FirstDynamic {
 		return t.Subjects[s-FirstDynamic]
 	}
-	for name, static := range staticFields {
-		if static == s {
-			return name
-		}
+	if s < Subject(event.FieldCount) {
+		return event.Field(s).Name()
 	}
 	return otherSubjects[s]
 }
@@ -70,11 +57,4 @@ func (s *subjects) dynamic(name string) Subject {
 	s.numbers[name] = number
 	s.names = append(s.names, name)
 	return number
-}
-
-// StaticField returns the static field with a lower-case name. It returns false if the
-// name is that of a dynamic field.
-func StaticField(name string) (event.Field, bool) {
-	s, ok := staticFields[name]
-	return event.Field(s), ok
 }

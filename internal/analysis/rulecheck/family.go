@@ -54,7 +54,7 @@ func (f *family) add(d *decoder) {
 			name = "dstuser"
 		}
 		f.names[name] = true
-		if slot, ok := rule.StaticField(name); ok {
+		if slot, ok := event.FieldByName(name); ok {
 			f.static[rule.Subject(slot)] = true
 		} else {
 			f.dynamic[fold.ToLower(name)] = true
@@ -79,7 +79,7 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 // isStaticOnly reports whether a subject refers to a dynamic field whose name events
 // have only as a static field.
 func (f *family) isStaticOnly(s rule.Subject, name string) bool {
-	_, isStatic := rule.StaticField(name)
+	_, isStatic := event.FieldByName(name)
 	return s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name])
 }
 

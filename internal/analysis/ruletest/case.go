@@ -123,7 +123,7 @@ func (x *expectation) actual(e *event.Event, v *event.Verdict) (value string, pr
 // field returns a decoded field, or else a part of the syslog header.
 func field(e *event.Event, name string) (string, bool) {
 	name = strings.ToLower(name)
-	if slot, ok := rule.StaticField(name); ok && e.Static.Has(slot) {
+	if slot, ok := event.FieldByName(name); ok && e.Static.Has(slot) {
 		return e.Static.Get(slot)
 	}
 	for _, f := range e.Dynamic {
