@@ -1,7 +1,6 @@
 package alert
 
 import (
-	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -68,11 +67,6 @@ func appendSource(dst []byte, e *event.Event) []byte {
 // firewallFields are the fields that a line of firewall.log shows.
 var firewallFields = [...]event.Field{
 	event.Action, event.Protocol, event.SrcIP, event.SrcPort, event.DstIP, event.DstPort,
-}
-
-// HasFirewallFields reports whether e has all fields needed for a line in firewall.log.
-func HasFirewallFields(e *event.Event) bool {
-	return !slices.ContainsFunc(firewallFields[:], func(f event.Field) bool { return !e.Static.Has(f) })
 }
 
 // AppendFirewall appends e's line of firewall.log.

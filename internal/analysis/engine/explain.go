@@ -93,4 +93,4 @@ func (w *Worker) Unmet(r *rule.Rule) (unmet []*rule.Condition) {
 }
 
 // NodeDrops reports whether Options.DropFirewall would drop a decoded event.
-func NodeDrops(e *event.Event) bool { return !isWholeFirewallEvent(e) }
+func NodeDrops(e *event.Event) bool { return e.IsFirewall() && !e.HasFirewallFields() }

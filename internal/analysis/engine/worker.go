@@ -72,27 +72,10 @@ func (w *Worker) Process(e *event.Event) event.Verdict {
 	w.rules.scanner.Scan(e.Log, &w.found)
 	w.decoders.Decode(e, &w.found)
 	w.accumulator.Complete(e)
-	if w.engine.options.DropFirewall && !isWholeFirewallEvent(e) {
+	if w.engine.options.DropFirewall && NodeDrops(e) {
 		return event.Verdict{Dropped: true}
 	}
 	return w.evaluate(e)
-}
-
-// firewallFields lists the fields that an event from a firewall decoder must have.
-var firewallFields = [...]event.Field{event.Action, event.SrcIP, event.DstIP, event.SrcPort, event.DstPort, event.Protocol}
-
-// isWholeFirewallEvent returns false for events of a firewall decoder that lack
-// a field.
-func isWholeFirewallEvent(e *event.Event) bool {
-	if e.Decoder == nil || e.Decoder.Type != "firewall" {
-		return true
-	}
-	for _, field := range firewallFields {
-		if !e.Static.Has(field) {
-			return false
-		}
-	}
-	return true
 }
 
 // Evaluate applies the rules to an event that is decoded already.

@@ -110,3 +110,13 @@ func (e *Event) Reset() {
 	clear(e.Dynamic)
 	*e = Event{Dynamic: e.Dynamic[:0]}
 }
+
+// IsFirewall reports whether the event's decoder has the type "firewall".
+func (e *Event) IsFirewall() bool { return e.Decoder != nil && e.Decoder.Type == "firewall" }
+
+// HasFirewallFields reports whether the event has all the fields of a line in
+// firewall.log: action, protocol, and both addresses and ports.
+func (e *Event) HasFirewallFields() bool {
+	const needed = 1<<Action | 1<<Protocol | 1<<SrcIP | 1<<SrcPort | 1<<DstIP | 1<<DstPort
+	return e.Static.present&needed == needed
+}

@@ -14,3 +14,18 @@ func TestFieldByName(t *testing.T) {
 		}
 	}
 }
+
+func TestHasFirewallFields(t *testing.T) {
+	needed := map[Field]bool{Action: true, Protocol: true, SrcIP: true, SrcPort: true, DstIP: true, DstPort: true}
+	for missing := range FieldCount {
+		var e Event
+		for field := range FieldCount {
+			if field != missing {
+				e.Static.Set(field, "")
+			}
+		}
+		if got := e.HasFirewallFields(); got == needed[missing] {
+			t.Errorf("without %s: got %t", missing.Name(), got)
+		}
+	}
+}

@@ -50,7 +50,7 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 		o.statistics.CountDropped()
 		return
 	}
-	if o.use&journal.FirewallLog != 0 && e.Decoder != nil && e.Decoder.Type == "firewall" && alert.HasFirewallFields(e) {
+	if o.use&journal.FirewallLog != 0 && e.IsFirewall() && e.HasFirewallFields() {
 		w.batch.Text = o.renderer.AppendFirewall(w.batch.Text, e)
 		w.batch.End(journal.FirewallLog, -1)
 	}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/output"
@@ -142,7 +141,7 @@ func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	a := s.c.Settings
 	o.alert = s.output.Renderer().IsAlert(v.Rule)
 	o.archived = a.TextArchives || a.JSONArchives
-	o.writtenFirewall = a.Options.LogFirewall && e.Decoder != nil && e.Decoder.Type == "firewall" && alert.HasFirewallFields(e)
+	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()
 }
 
 // refuse logs a malformed message with Wazuh's error numbers, which operators search

@@ -98,7 +98,7 @@ func (s *Statistics) Count(e *event.Event) (excess string) {
 	if e.Kind == kindSyscheck {
 		s.syscheck.Add(1)
 	}
-	if e.Decoder != nil && e.Decoder.Type == "firewall" {
+	if e.IsFirewall() {
 		s.firewall.Add(1)
 	}
 	if n := s.events.Add(1); n > s.limit.Load() {
