@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/fold"
 )
 
 // complianceField is the prefix of the fields that list the compliance requirements of
@@ -77,7 +78,7 @@ func consistsOf(s string, fits func(c byte) bool) bool {
 }
 
 func isWord(c byte) bool {
-	return c == '_' || c >= '0' && c <= '9' || lower(c) >= 'a' && lower(c) <= 'z'
+	return c == '_' || c >= '0' && c <= '9' || fold.IsLetter(fold.Lower[c])
 }
 
 func isListed(c byte) bool { return isWord(c) || c == '.' || c == ',' || c == ' ' }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/fold"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -103,7 +104,7 @@ func (t tree) find(object int32, name string) int32 {
 		return last
 	}
 	for i := t[object].first; i != 0; i = t[i].next {
-		if equalFold(t[i].name, name) {
+		if fold.EqualFold(t[i].name, name) {
 			return i
 		}
 	}
@@ -139,29 +140,9 @@ func (t tree) append(dst []byte, i int32) []byte {
 
 func hasStatic(static *event.Fields, name string) bool {
 	for field := range event.FieldCount {
-		if static.Has(field) && equalFold(field.Name(), name) {
+		if static.Has(field) && fold.EqualFold(field.Name(), name) {
 			return true
 		}
 	}
 	return false
-}
-
-// equalFold compares two names, ignoring ASCII case.
-func equalFold(a, b string) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range len(a) {
-		if lower(a[i]) != lower(b[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-func lower(c byte) byte {
-	if c >= 'A' && c <= 'Z' {
-		return c + 'a' - 'A'
-	}
-	return c
 }

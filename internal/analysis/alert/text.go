@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/fold"
 )
 
 // AppendText appends e's record for alerts.log, or a single line if custom_alert_output
@@ -90,7 +91,7 @@ func firewallAction(action string) string {
 	if action == "" {
 		return "UNKNOWN"
 	}
-	switch lower(action[0]) {
+	switch fold.Lower[action[0]] {
 	case 'd', 'r', 'b':
 		return "DROP"
 	case 'c', 't':
@@ -100,7 +101,7 @@ func firewallAction(action string) string {
 	}
 	const accept = "accept"
 	for i := range max(0, len(action)-len(accept)+1) {
-		if equalFold(action[i:i+len(accept)], accept) {
+		if fold.EqualFold(action[i:i+len(accept)], accept) {
 			return "ALLOW"
 		}
 	}

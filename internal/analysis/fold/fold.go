@@ -65,6 +65,20 @@ func Equal(text, literal string) bool {
 	return len(text) == len(literal) && equal(text, literal)
 }
 
+// EqualFold reports whether a and b are equal, ignoring ASCII case. Unlike with Equal,
+// both may contain upper-case letters.
+func EqualFold(a, b string) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for i := range len(a) {
+		if Lower[a[i]] != Lower[b[i]] {
+			return false
+		}
+	}
+	return true
+}
+
 // HasPrefix reports whether text, in lower case, starts with literal.
 func HasPrefix(text, literal string) bool {
 	return len(text) >= len(literal) && equal(text[:len(literal)], literal)

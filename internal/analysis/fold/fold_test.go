@@ -36,6 +36,9 @@ func TestEqual_AsByteByByte(t *testing.T) {
 		}
 		literal := ToLower(string(b))
 		want := ToLower(a) == literal
+		if got := EqualFold(a, string(b)); got != want {
+			t.Fatalf("EqualFold(%q, %q) = %t", a, b, got)
+		}
 		if got := Equal(a, literal); got != want {
 			t.Fatalf("Equal(%q, %q) = %t", a, literal, got)
 		}

@@ -134,7 +134,7 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 		}
 		want, rest := m.text[from:to], m.text[pos:]
 		if len(rest) < len(want) || rest[:len(want)] != want &&
-			(!in.fold || !equalFold(rest[:len(want)], want)) {
+			(!in.fold || !fold.EqualFold(rest[:len(want)], want)) {
 			return 0, 0, false
 		}
 		return pc + 1, pos + len(want), true
@@ -156,16 +156,6 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 		return in.to, pos, ok
 	}
 	return 0, 0, false // opFail
-}
-
-// equalFold compares two strings of the same length, ignoring ASCII case.
-func equalFold(a, b string) bool {
-	for i := range len(a) {
-		if fold.Lower[a[i]] != fold.Lower[b[i]] {
-			return false
-		}
-	}
-	return true
 }
 
 // save sets a slot and pushes a frame that restores it on backtracking.
