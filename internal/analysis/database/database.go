@@ -15,19 +15,20 @@ type Database interface {
 	Query(ctx context.Context, request string) (answer string, err error)
 }
 
-// Rows sends a request and decodes the JSON rows in the reply. It returns an error if
-// the reply is "err TEXT".
-func Rows[Row any](ctx context.Context, db Database, request string) (rows []Row, err error) {
+// Rows sends a request and decodes the JSON rows in the reply. It also reports whether
+// the database has more rows than fit in the reply. It returns an error if the reply is
+// "err TEXT".
+func Rows[Row any](ctx context.Context, db Database, request string) (rows []Row, more bool, err error) {
 	answer, err := db.Query(ctx, request)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	status, list, _ := strings.Cut(answer, " ")
 	if status != "ok" && status != "due" {
-		return nil, fmt.Errorf("the agent database answered %.200q", answer)
+		return nil, false, fmt.Errorf("the agent database answered %.200q", answer)
 	}
 	if err := json.Unmarshal([]byte(list), &rows); err != nil {
-		return nil, fmt.Errorf("answer of the agent database: %w", err)
+		return nil, false, fmt.Errorf("answer of the agent database: %w", err)
 	}
-	return rows, nil
+	return rows, status == "due", nil
 }

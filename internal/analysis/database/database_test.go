@@ -20,9 +20,9 @@ func TestRows(t *testing.T) {
 		`ok [{"id":1},{"id":2}]`: 2, `due [{"id":1}]`: 1, `ok []`: 0,
 		`err Agent not found`: -1, `ok`: -1, `ok [{"id"`: -1, ``: -1,
 	} {
-		rows, err := Rows[struct{ ID int }](t.Context(), text, "global get-labels 1")
-		if err != nil != (want < 0) || err == nil && len(rows) != want {
-			t.Errorf("%q: %v, %v", text, rows, err)
+		rows, more, err := Rows[struct{ ID int }](t.Context(), text, "global get-labels 1")
+		if err != nil != (want < 0) || err == nil && len(rows) != want || more != (want == 1) {
+			t.Errorf("%q: %v, %t, %v", text, rows, more, err)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 }
 
 func (c *Cache) read(ctx context.Context, id uint64) (*alert.Labels, error) {
-	rows, err := database.Rows[struct{ Key, Value string }](ctx, c.db, "global get-labels "+strconv.FormatUint(id, 10))
+	rows, _, err := database.Rows[struct{ Key, Value string }](ctx, c.db, "global get-labels "+strconv.FormatUint(id, 10))
 	if err != nil {
 		return nil, err
 	}

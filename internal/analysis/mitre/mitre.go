@@ -78,7 +78,7 @@ func Load(ctx context.Context, db database.Database) (Techniques, error) {
 // pages calls add for each row of a query.
 func pages(ctx context.Context, db database.Database, query string, add func(queryRow)) error {
 	for offset := 0; ; offset += pageRows {
-		rows, err := database.Rows[queryRow](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))
+		rows, _, err := database.Rows[queryRow](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))
 		if err != nil {
 			return err
 		}

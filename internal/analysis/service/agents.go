@@ -2,12 +2,12 @@ package service
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"time"
+
+	"testudo/internal/analysis/database"
 )
 
 // errNoDatabase is returned if Config.Database is nil.
@@ -20,24 +20,12 @@ func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int,
 	if s.c.Database == nil {
 		return nil, false, errNoDatabase
 	}
-	answer, err := s.c.Database.Query(ctx, fmt.Sprintf("global get-agents-by-connection-status %d active %s %d", last, s.c.NodeName, limit))
-	if err != nil {
-		return nil, false, err
-	}
-	status, list, _ := strings.Cut(answer, " ")
-	if status != "ok" && status != "due" {
-		return nil, false, fmt.Errorf("the agent database answered %.200q", answer)
-	}
-	var rows []struct {
-		ID int `json:"id"`
-	}
-	if err := json.Unmarshal([]byte(list), &rows); err != nil {
-		return nil, false, fmt.Errorf("answer of the agent database: %w", err)
-	}
+	request := fmt.Sprintf("global get-agents-by-connection-status %d active %s %d", last, s.c.NodeName, limit)
+	rows, more, err := database.Rows[struct{ ID int }](ctx, s.c.Database, request)
 	for _, row := range rows {
 		ids = append(ids, row.ID)
 	}
-	return ids, status == "due", nil
+	return ids, more, err
 }
 
 // forgetTime is the interval at which the counters of disconnected agents are dropped.
