@@ -10,8 +10,8 @@ import (
 // defaultMaxFields is the default of analysisd.decoder_order_size.
 const defaultMaxFields = 256
 
-// localFile is the only decoder file that may be empty.
-const localFile = "etc/decoders/local_decoder.xml"
+// LocalFile is the only decoder file that may be empty.
+const LocalFile = "etc/decoders/local_decoder.xml"
 
 // Options configures a Loader.
 type Options struct {
@@ -67,7 +67,7 @@ func (l *Loader) Read(name string, text []byte) bool {
 	}
 	if len(roots) == 0 {
 		switch {
-		case name == localFile:
+		case name == LocalFile:
 			return true
 		case len(text) == 0:
 			_ = f.RefuseWithOwnText("the decoder file is empty")

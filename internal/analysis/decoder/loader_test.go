@@ -63,7 +63,7 @@ func TestSet_NeedsBothKinds(t *testing.T) {
 
 func TestSet_Has(t *testing.T) {
 	l := NewLoader(Options{})
-	if !l.Read("f.xml", []byte(bothKinds+`<decoder name="child"><parent>n</parent></decoder>`)) || !l.Read(localFile, nil) {
+	if !l.Read("f.xml", []byte(bothKinds+`<decoder name="child"><parent>n</parent></decoder>`)) || !l.Read(LocalFile, nil) {
 		t.Fatal(l.Problems().Err())
 	}
 	set := l.Set()

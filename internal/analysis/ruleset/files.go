@@ -95,7 +95,7 @@ func (d Dir) files(home string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %q of directory %s in <ruleset>: %w", pattern, d.Path, err)
 	}
-	entries, err := os.ReadDir(inHome(home, d.Path))
+	entries, err := os.ReadDir(InHome(home, d.Path))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -114,8 +114,8 @@ func (d Dir) files(home string) ([]string, error) {
 	return files, nil
 }
 
-// inHome resolves a path from the settings against the home directory.
-func inHome(home, name string) string {
+// InHome resolves a path from the settings against the home directory.
+func InHome(home, name string) string {
 	if filepath.IsAbs(name) {
 		return name
 	}

@@ -22,7 +22,7 @@ const (
 // HomePath converts a path from the settings to a clean path relative to the home
 // directory.
 func HomePath(home, name string) string {
-	if relative, err := filepath.Rel(home, inHome(home, name)); err == nil {
+	if relative, err := filepath.Rel(home, InHome(home, name)); err == nil {
 		return relative
 	}
 	return name

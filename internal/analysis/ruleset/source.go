@@ -45,7 +45,7 @@ func Read(home string, s Settings) (*Source, error) {
 func readFiles(home string, names []string) []File {
 	files := make([]File, len(names))
 	for i, name := range names {
-		text, err := os.ReadFile(inHome(home, name))
+		text, err := os.ReadFile(InHome(home, name))
 		files[i] = File{Name: name, Text: text, Err: err}
 	}
 	return files

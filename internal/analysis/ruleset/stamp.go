@@ -28,7 +28,7 @@ func NewStamp(home string, s Settings) Stamp {
 	rules, _ := s.rules().files(home)
 	stamp := Stamp{settings: s}
 	for _, name := range slices.Concat(decoders, rules, s.lists()) {
-		stamp.files = append(stamp.files, NewFileStamp(inHome(home, name)))
+		stamp.files = append(stamp.files, NewFileStamp(InHome(home, name)))
 	}
 	return stamp
 }

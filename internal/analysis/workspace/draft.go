@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 
+	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/rulexml"
 )
@@ -24,7 +25,7 @@ func (w *Workspace) addDraft(path string) error {
 		return fmt.Errorf("%s is no rule, decoder or test file; if it is a new list, name it in <ruleset> of ossec.conf first", path)
 	}
 	files := &w.Source.Rules
-	if hasDecoders(text) || filepath.Base(path) == filepath.Base(localDecoder) {
+	if hasDecoders(text) || filepath.Base(path) == filepath.Base(decoder.LocalFile) {
 		files = &w.Source.Decoders
 	}
 	*files = w.withoutNamesake(*files, path)
@@ -58,20 +59,17 @@ func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []rulese
 // several, it prefers the one that is the same file.
 func (w *Workspace) list(path string) (found *ruleset.File) {
 	for i, f := range w.Source.Lists {
-		if filepath.Base(f.Name) == filepath.Base(path) && (found == nil || resolve(w.inHome(f.Name)) == resolve(path)) {
+		if filepath.Base(f.Name) == filepath.Base(path) && (found == nil || resolve(ruleset.InHome(w.home, f.Name)) == resolve(path)) {
 			found = &w.Source.Lists[i]
 		}
 	}
 	return found
 }
 
-// localDecoder is the one decoder file that may have no decoders.
-const localDecoder = "etc/decoders/local_decoder.xml"
-
-// isUnusedLocalDecoder reports whether f is localDecoder and has no decoders. Such a
-// file must be left out, because the loader rejects it under any other path.
+// isUnusedLocalDecoder reports whether f is decoder.LocalFile and has no decoders. Such
+// a file must be left out, because the loader rejects it under any other path.
 func isUnusedLocalDecoder(f ruleset.File) bool {
-	if f.Name != localDecoder || f.Err != nil {
+	if f.Name != decoder.LocalFile || f.Err != nil {
 		return false
 	}
 	roots, err := rulexml.Parse(f.Name, f.Text)

@@ -43,12 +43,12 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	}
 	w := &Workspace{Source: source, home: home, names: make(map[string]string)}
 	for _, dir := range slices.Concat(s.DecoderDirs, s.RuleDirs) {
-		w.dirs = append(w.dirs, resolve(w.inHome(dir.Path)))
+		w.dirs = append(w.dirs, resolve(ruleset.InHome(w.home, dir.Path)))
 	}
 	source.Decoders = slices.DeleteFunc(source.Decoders, isUnusedLocalDecoder)
 	for _, files := range [][]ruleset.File{source.Decoders, source.Rules} {
 		for i := range files {
-			files[i].Name = shorten(w.inHome(files[i].Name))
+			files[i].Name = shorten(ruleset.InHome(w.home, files[i].Name))
 			w.names[resolve(files[i].Name)] = files[i].Name
 		}
 	}
@@ -72,7 +72,7 @@ func (w *Workspace) Selected(name string) bool {
 	if w.selected != nil {
 		return w.selected[name]
 	}
-	return !strings.HasPrefix(absolute(name), absolute(w.inHome("ruleset"))+"/")
+	return !strings.HasPrefix(absolute(name), absolute(ruleset.InHome(w.home, "ruleset"))+"/")
 }
 
 // findInstalledTests adds the test files next to installed files and in the configured
@@ -168,11 +168,4 @@ func (w *Workspace) selectFile(path string) (err error) {
 		return nil
 	}
 	return w.addDraft(path)
-}
-
-func (w *Workspace) inHome(name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(w.home, name)
 }

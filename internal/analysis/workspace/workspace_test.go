@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/ruleset"
 )
 
@@ -16,7 +17,7 @@ func TestOpen(t *testing.T) {
 	for name, text := range map[string]string{
 		"ruleset/1.xml": "", "ruleset/1.ini": "", "own/3.xml": "", "own/3.ini": "", "own/off.xml": "", "own/off.ini": "", "own/.#3.ini": "",
 		"new/2.xml": "<!-- <decoder > --><group >", "new/2.INI": "", "new/d.xml": "<\x00decoder >", "new/.git/4.xml": "",
-		"edit/3.xml": "", "both/3.xml": "", "both/3.ini": "", "lists/keys": "a:", "none/notes": "", localDecoder: "<!-- none yet -->",
+		"edit/3.xml": "", "both/3.xml": "", "both/3.ini": "", "lists/keys": "a:", "none/notes": "", decoder.LocalFile: "<!-- none yet -->",
 	} {
 		os.MkdirAll(filepath.Dir(name), 0o750)
 		os.WriteFile(name, []byte(text), 0o600)
