@@ -86,6 +86,3 @@ func (l *List) GetAddress(key string) (value string, ok bool) {
 		key = key[:dot+1]
 	}
 }
-
-// Len returns the number of keys.
-func (l *List) Len() int { return len(l.values) }

@@ -27,7 +27,7 @@ func TestParse(t *testing.T) {
 
 func TestParse_LinesLeftOut(t *testing.T) {
 	for _, text := range []string{"", "\n\n", "a", `"a:1`, `"a" 1`, `a:"1`} {
-		if n := Parse(text).Len(); n != 0 {
+		if n := len(Parse(text).values); n != 0 {
 			t.Errorf("%q has %d entries", text, n)
 		}
 	}
