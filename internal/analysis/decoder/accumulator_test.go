@@ -22,7 +22,7 @@ func TestAccumulator(t *testing.T) {
 		{"leaves the url alone", time.Minute, map[event.Field]string{event.URL: "/x"}, nil, "id=7"},
 		{"forgets long values", time.Minute, map[event.Field]string{event.Data: long}, nil, "id=7"},
 		{"keeps for two minutes", accumulateFor, map[event.Field]string{event.Data: "x"}, nil, "id=7 data=x"},
-		{"and no longer", accumulateFor + 1, map[event.Field]string{event.Data: "x"}, nil, "id=7"},
+		{"expires after two minutes", accumulateFor + 1, map[event.Field]string{event.Data: "x"}, nil, "id=7"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

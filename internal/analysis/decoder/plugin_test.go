@@ -103,7 +103,7 @@ func TestJSON(t *testing.T) {
 		{"half a number", "", `{"a":1e}`, ""},
 		{"no number", "", `{"a":-}`, ""},
 		{"later value of a static field", "", `{"id":1,"id":2}`, "id=2"},
-		{"mistake behind a static field", "", `{"id":1,"a":}`, ""},
+		{"syntax error after a static field", "", `{"id":1,"a":}`, ""},
 		{"text of an array", "", `{"a":[1,"x\n\"",{"b":[2.5,0.1],"c":{}}]}`, "a:[1, \"x\\n\\\"\", {\n\t\t\"b\":\t[2.5, 0.1],\n\t\t\"c\":\t{\n\t\t}\n\t}]"},
 		{"joined array", "<json_array_structure>csv</json_array_structure>", `{"a":["x",1.5,true,null,[1],{"b":2}],"e":[],"o":[{}]}`, "a:x,1.500000,true,null,"},
 	}

@@ -25,7 +25,7 @@ func TestCorrelator(t *testing.T) {
 		{"at one node there is one alert", counting("", ask+global), "aaaaaaaa", "3:a:11 7:a:11"},
 		{"a node's alert restarts the count", counting("", ask+global), "baaaaaaaa", "3:master:11 4:a:11 8:a:11"},
 		{"too slow", counting("", ask+global), "a...b...c...d", ""},
-		{"the rule doesn't ask", counting("", global), "abcdabcd", ""},
+		{"the rule is not in the cluster group", counting("", global), "abcdabcd", ""},
 		{"agents stay apart without global_frequency", counting("", ask), "abcdabcd", ""},
 		{"ignore time", counting(` ignore="60"`, ask+global), "abcdabcd", "3:master:11"},
 		{

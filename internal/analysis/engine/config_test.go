@@ -42,7 +42,7 @@ func checkConfig(t *testing.T, got, want []any) {
 	t.Helper()
 	for i := range want {
 		if i == len(got) {
-			t.Errorf("nothing is there for %v", want[i])
+			t.Errorf("no object for %v", want[i])
 			return
 		}
 		g, w := got[i].(map[string]any), want[i].(map[string]any)

@@ -26,7 +26,7 @@ func TestCount(t *testing.T) {
 			[]string{"x", "x", "y", "y", "x", "x", "x"}, "10/1 10/2 20/1 20/2 10/3 10/4 11/1",
 		},
 		{
-			"events of a rule that isn't there",
+			"events of an unknown rule",
 			`<rule id="11" level="5" timeframe="60"><if_sid>10</if_sid><if_matched_sid>99</if_matched_sid><description>c</description></rule>`,
 			[]string{"x", "x", "x"}, "10/1 10/2 10/3",
 		},
@@ -52,7 +52,7 @@ func TestCount(t *testing.T) {
 			[]string{"xz", "xz", "xz"}, "30/1 30/2 11/1",
 		},
 		{
-			"logs that fit a pattern, whatever the event itself says",
+			"earlier logs must match the pattern, the current one need not",
 			`<rule id="11" level="5" frequency="3" timeframe="60"><if_matched_regex>x\d</if_matched_regex><match>y</match><description>c</description></rule>`,
 			[]string{"x1", "x", "y", "x2", "y", "y"}, "10/1 10/2 20/1 10/3 11/1 20/2",
 		},

@@ -45,7 +45,7 @@ func newLastLogs(o Options) (*lastLogs, error) {
 	}
 	dir := filepath.Join(o.Home, diffDir)
 	if err := l.owner.makeDir(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("keeping the logs that check_diff compares: %w", err)
+		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "last-entry"))
 	if err != nil {
@@ -53,7 +53,7 @@ func newLastLogs(o Options) (*lastLogs, error) {
 	}
 	l.count = len(files)
 	if l.root, err = confine.Open(o.Home); err != nil {
-		return nil, fmt.Errorf("keeping the logs that check_diff compares: %w", err)
+		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
 	}
 	return l, nil
 }

@@ -242,7 +242,7 @@ var shippedSettings = ruleset.Settings{
 func TestProcess_ShippedRuleset(t *testing.T) {
 	rules := load(t, shippedFiles(t), shippedSettings)
 	if rules.Rules.Nodes != 6774 { // 6775 with the example rule of a new installation
-		t.Errorf("the rules stand in %d places", rules.Rules.Nodes)
+		t.Errorf("the tree has %d nodes", rules.Rules.Nodes)
 	}
 	replay(t, rules, recording.Lines[answer](t, "golden/analysis/ruleset-stock.jsonl"))
 }

@@ -122,7 +122,7 @@ func TestCount_BusyNodeFindsEveryCorrelation(t *testing.T) {
 	t.Logf("hits by rule: %v", hits)
 	for _, r := range rules {
 		if hits[r.id] < 100 {
-			t.Errorf("rule %d fired only %d times, which shows little", r.id, hits[r.id])
+			t.Errorf("rule %d fired only %d times, too few for a meaningful test", r.id, hits[r.id])
 		}
 	}
 }

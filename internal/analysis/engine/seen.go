@@ -64,7 +64,7 @@ func (s *seen) load(path string, keys *map[uint64]bool) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("reading the keys seen before: %w", err)
+		return fmt.Errorf("read the first-time-seen keys: %w", err)
 	}
 	defer file.Close()
 	lines := bufio.NewReader(file)
@@ -88,7 +88,7 @@ func (s *seen) open() error {
 		err = s.owner.chown(os.Lchown, s.path)
 	}
 	if err != nil {
-		return fmt.Errorf("keeping the keys seen for the first time: %w", err)
+		return fmt.Errorf("open the file of first-time-seen keys: %w", err)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (w *Worker) firstSeen() bool {
 	}
 	isNew, err := w.engine.seen.add(w.key(d), d.Type == "ids")
 	if err != nil {
-		w.engine.report("Can't save what was seen for the first time; it counts as new after a restart", err)
+		w.engine.report("Can't save a first-time-seen key; if_fts rules will fire for it again after a restart", err)
 	}
 	return isNew
 }

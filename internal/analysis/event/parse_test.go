@@ -62,7 +62,7 @@ func TestParse_Header(t *testing.T) {
 		{"no blank behind the colon", "Dec 29 10:00:01 h prog:msg", "Dec 29 10:00:01", "h", "prog", "msg"},
 		{"process id", "Dec 29 10:00:01 h prog[12]: msg", "Dec 29 10:00:01", "h", "prog", "msg"},
 		{"process id without a colon", "Dec 29 10:00:01 h prog[12] msg", "Dec 29 10:00:01", "h", "prog", "msg"},
-		{"process id that is none", "Dec 29 10:00:01 h prog[12x]: msg", "Dec 29 10:00:01", "h", "", "prog[12x]: msg"},
+		{"invalid process id", "Dec 29 10:00:01 h prog[12x]: msg", "Dec 29 10:00:01", "h", "", "prog[12x]: msg"},
 		{"empty program name", "Dec 29 10:00:01 fw : %ASA-6: msg", "Dec 29 10:00:01", "fw", "", "%ASA-6: msg"},
 		{"no program name", "Dec 29 10:00:01 fw %ASA-6: msg", "Dec 29 10:00:01", "fw", "", "%ASA-6: msg"},
 		{"no host name", "Dec 29 10:00:01 prog: msg", "Dec 29 10:00:01", "node", "prog", "msg"},

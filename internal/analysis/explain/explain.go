@@ -149,7 +149,7 @@ func (t *inquiry) reason(v *event.Verdict) string {
 // tookFirst explains that first matched before its sibling second was tried, and why it
 // is tried first.
 func tookFirst(first, second *rule.Rule) string {
-	why := "overwrite or accuracy has left it in front"
+	why := "overwrite or accuracy puts it first"
 	switch {
 	case first.Level == second.Level:
 		why = fmt.Sprintf("both have level %d and %d was loaded earlier", first.Level, first.ID)

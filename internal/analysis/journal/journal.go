@@ -169,13 +169,13 @@ func (j *Journal) reportLoss(f *folder) {
 	if cause == nil {
 		cause = errStuck
 	}
-	j.o.Log.Error("Log files can't be written for too long; further records are lost until there is room.",
+	j.o.Log.Error("Log files have been unwritable for too long; dropping new records until writing works again.",
 		"folder", f.name, "err", cause)
 	j.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
 }
 
 // errStuck is reported when a write hangs instead of failing.
-var errStuck = errors.New("the disk doesn't answer")
+var errStuck = errors.New("writes to the disk are hanging")
 
 // take appends a record to the buffers of its files. For files in full, it counts the
 // record as dropped.

@@ -166,7 +166,7 @@ func TestRotate(t *testing.T) {
 			[]step{{0, 1, "18"}, {10 * time.Second, 1, "18"}, {11 * time.Second, 0, "18-001"}, {30 * time.Second, 0, "18-001"}, {31 * time.Second, 1, "18-001"}, {45 * time.Second, 0, "18-002"}}},
 		{"by size", Options{MaxSize: 10, MinRotateInterval: 10 * time.Second}, nil,
 			[]step{{0, 2, "18"}, {5 * time.Second, 1, "18"}, {11 * time.Second, 0, "18-001"}, {30 * time.Second, 1, "18-001"}}},
-		{"the last number goes on", Options{}, []string{"18", "18-001", "18-002"}, []step{{0, 1, "18-002"}}},
+		{"continues the highest number", Options{}, []string{"18", "18-001", "18-002"}, []step{{0, 1, "18-002"}}},
 		{"too large at the start", Options{MaxSize: 3}, []string{"18"}, []step{{0, 1, "18-001"}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -347,7 +347,7 @@ func TestAppend_DiskFull(t *testing.T) {
 			t.Errorf("without room a record waited %v", wait)
 		}
 		if wait := waits(); wait != 0 {
-			t.Errorf("after the time of patience a record waited %v", wait)
+			t.Errorf("after DropAfter a record waited %v", wait)
 		}
 		if got, want := j.Stats(), (Stats{Alerts: 0, DroppedAlerts: 2}); got.Alerts != want.Alerts || got.DroppedAlerts != want.DroppedAlerts {
 			t.Errorf("%+v, want %+v", got, want)

@@ -36,7 +36,7 @@ func (j *Journal) repair(f *file, open *os.File) (size int64, missing string, er
 		}
 	}
 	if size < info.Size() || missing != "" {
-		j.o.Log.Warn("The last record of a log file was unfinished. Readers see whole records again.",
+		j.o.Log.Warn("Repaired an unfinished record at the end of a log file.",
 			"path", open.Name(), "cut", info.Size()-size)
 	}
 	return size, missing, nil

@@ -104,7 +104,7 @@ func (j *Journal) account(f *file, n int, err error) (report func()) {
 		folder.err = fmt.Errorf("write %s: %w", f.link, err)
 		failure := folder.err
 		return func() {
-			j.o.Log.Error("Can't write log files; records wait in memory. Make room or mend the directory.",
+			j.o.Log.Error("Can't write log files; buffering records in memory. Free disk space or fix the directory's permissions.",
 				"folder", folder.name, "err", failure)
 			j.o.Report(folder.name, failure)
 		}

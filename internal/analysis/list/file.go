@@ -30,10 +30,10 @@ func Read(file string, data []byte) (*List, rulexml.Problems) {
 	case form.Wide != "":
 		warn(1, "The list is in "+form.Wide+", so a 4.7.5 node finds no key in it; save it as UTF-8.")
 	case form.Mark:
-		warn(1, "The list has a byte-order mark, so a 4.7.5 node misses the key behind it; save it as UTF-8 without a mark.")
+		warn(1, "The list has a byte-order mark, so a 4.7.5 node misses the first key; save it as UTF-8 without a mark.")
 	}
 	if strings.Count(text, "\n") != strings.Count(saved, "\n") {
-		warn(1, "Lines of the list end in CR, so a 4.7.5 node misses the keys behind them; save it with LF or CRLF.")
+		warn(1, "Lines of the list end in CR, so a 4.7.5 node misses the keys that follow; save it with LF or CRLF.")
 	}
 	warnOfLines(text, warn)
 	return Parse(text), problems

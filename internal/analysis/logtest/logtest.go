@@ -90,7 +90,7 @@ func (s *Server) Serve(ctx context.Context, listener *unixsock.Listener) error {
 		defer func() { <-s.slots }()
 		reply, err := s.answer(request)
 		if err != nil {
-			s.c.Log.Error(fmt.Sprintf("Can't answer at the test socket: %v", err))
+			s.c.Log.Error(fmt.Sprintf("Can't encode a reply on the logtest socket: %v", err))
 		}
 		return reply
 	})

@@ -13,7 +13,7 @@ var (
 	errNesting   = errors.New("groups can't be nested")
 	errUnopened  = errors.New("a ) has no ( before it; write \\) for the character")
 	errUnclosed  = errors.New("a ( is never closed; write \\( for the character")
-	errGroupBar  = errors.New("a | can't stand inside a group; write \\| for the character")
+	errGroupBar  = errors.New("a | isn't allowed inside a group; write \\| for the character")
 	errBackslash = errors.New("a backslash at the end escapes nothing")
 )
 
@@ -112,5 +112,5 @@ func escaped(c byte) (item, error) {
 	if class, ok := classes[c]; ok {
 		return item{kind: classItem, class: class}, nil
 	}
-	return item{}, fmt.Errorf("\\%c is no character class; the classes are \\d \\w \\s \\t \\p \\. and \\D \\W \\S", c)
+	return item{}, fmt.Errorf("\\%c isn't a character class; the classes are \\d \\w \\s \\t \\p \\. and \\D \\W \\S", c)
 }

@@ -26,7 +26,7 @@ var posix = map[string]set{
 func (p *parser) class() (set, error) {
 	var s set
 	if _, _, ok := bracketed(p.pattern[p.at-1:]); ok {
-		return s, errors.New("a class such as [:digit:] must stand inside of [], as in [[:digit:]]")
+		return s, errors.New("a class such as [:digit:] must be inside [], as in [[:digit:]]")
 	}
 	negative := p.accept("^")
 	for first := true; first || p.next() != ']'; first = false {

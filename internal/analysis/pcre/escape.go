@@ -162,7 +162,7 @@ func (p *parser) bracedNumber(base int) (rune, error) {
 	text, _ := p.until('}')
 	n, err := strconv.ParseUint(text, base, 32)
 	if err != nil || n > unicode.MaxRune || !p.utf && n > 0xff {
-		return 0, errors.New("the number in {} is no character; those above 255 need (*UTF) at the start of the pattern")
+		return 0, errors.New("the number in {} isn't a valid character; those above 255 need (*UTF) at the start of the pattern")
 	}
 	return rune(n), nil
 }
@@ -226,7 +226,7 @@ func (p *parser) namedReference(name string, closed bool) (*node, error) {
 
 func (p *parser) backreference(group int) (*node, error) {
 	if p.open[group] {
-		return nil, unsupported("a reference to group %d inside of it is not supported", group)
+		return nil, unsupported("a reference to group %d from inside that group is not supported", group)
 	}
 	p.highest = max(p.highest, group)
 	return &node{kind: kindBackreference, group: group, fold: p.flags.ignoreCase}, nil
@@ -240,7 +240,7 @@ func (p *parser) literal() (*node, error) {
 	}
 	r, size := utf8.DecodeRuneInString(p.pattern[p.at:])
 	if r == utf8.RuneError {
-		return nil, errors.New("the pattern starts with (*UTF) but is no UTF-8")
+		return nil, errors.New("the pattern starts with (*UTF) but isn't valid UTF-8")
 	}
 	p.at += size
 	return p.char(r)

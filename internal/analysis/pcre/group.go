@@ -75,7 +75,7 @@ func (p *parser) capture(name string, outer flags) (*node, error) {
 	group := p.groups
 	if name != "" {
 		if _, used := p.names[name]; used {
-			return nil, fmt.Errorf("two groups are called %s", name)
+			return nil, fmt.Errorf("two groups are named %s", name)
 		}
 		p.names[name] = group
 	}

@@ -153,7 +153,7 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	}
 	inserted := f.insert(d)
 	if f.places > maxPlaces {
-		return f.RefuseWithOwnText(fmt.Sprintf("Rule '%d' stands below so many rules that the tree has more than %d places; name fewer parents", d.id, maxPlaces))
+		return f.RefuseWithOwnText(fmt.Sprintf("Rule '%d' has so many parents that the rule tree exceeds %d nodes; name fewer parents", d.id, maxPlaces))
 	}
 	if inserted {
 		f.byID[d.id] = d

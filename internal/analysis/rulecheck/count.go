@@ -47,7 +47,7 @@ func (t *tree) checkKey(e *entry) {
 	c, d := e.Counts, e.source
 	switch {
 	case slices.Contains(c.Same, rule.Log):
-		t.report(comparesLogs, d.place("same_field"), "Rule %d counts only identical logs: beside <if_matched_regex> or a comparison of another static field than srcip, <same_field> also compares the logs.", e.ID).
+		t.report(comparesLogs, d.place("same_field"), "Rule %d counts only identical logs: combined with <if_matched_regex> or a comparison of a static field other than srcip, <same_field> also compares the logs.", e.ID).
 			advise("Have the decoder give the other field a dynamic name, and compare it with <same_field> or <different_field>.")
 	case len(c.Same)+len(c.Different) > 0:
 	case c.Global && !d.has("same_agent"):
@@ -141,7 +141,7 @@ func (t *tree) checkCountedGroup(e *entry) {
 		default:
 			counted = append(counted, member)
 			if times := member.CountedBy[i].Times; times > 1 && e.Frequency > 2 && member.Counts == nil {
-				t.report(multipliedCount, at, "Rule %d fires too early: it counts each event of %s %d times, once for each place that the rule has below its parents.", e.ID, member, times).
+				t.report(multipliedCount, at, "Rule %d fires too early: it counts each event of %s %d times, once for each occurrence of that rule in the tree.", e.ID, member, times).
 					advise("Count rule %d with <if_matched_sid>, or give it and its ancestors one parent each.", member.ID).causedBy(member.place())
 			}
 		}

@@ -110,7 +110,7 @@ func (c *checker) checkChildren(top *decoder) {
 		next := first(children[i+1:], func(other *decoder) bool { return other.name == d.name })
 		if continued = next != nil; continued && next != children[i+1] {
 			between := children[i+1]
-			c.report(splitSiblings, next.place(), "Decoder %s doesn't continue its namesake at %s: decoder %s stands between them and is run in its place.", d.name, d.place(), between.name).
+			c.report(splitSiblings, next.place(), "Decoder %s doesn't continue the decoder of the same name at %s: decoder %s is between them and runs instead.", d.name, d.place(), between.name).
 				advise("Keep children of one name together, or give this one another name.").causedBy(between.place())
 		}
 	}

@@ -22,7 +22,7 @@ func TestCheck_Decoders(t *testing.T) {
 			intent:   "log = {shop\ndecoder = shop",
 		},
 		{
-			name: splitSiblings, about: "a stranger in between",
+			name: splitSiblings, about: "another decoder in between",
 			decoders: `<decoder name="c"><parent>kv</parent><prematch>a=</prematch><regex>a=(\w+)</regex><order>a</order></decoder>
 				«<decoder name="d"><parent>kv</parent><prematch>x=</prematch></decoder>→»
 				<decoder name="c"><parent>kv</parent><regex>b=(\w+)</regex><order>b</order></decoder>`,

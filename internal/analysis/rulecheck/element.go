@@ -62,7 +62,7 @@ func (c *checker) checkIgnored(d *definition) {
 	for _, byPrecedence := range [][]string{{"if_sid", "if_level", "if_group"}, append([]string{"check_diff"}, countingElements...)} {
 		present := slices.DeleteFunc(byPrecedence, func(name string) bool { return !d.has(name) })
 		if len(present) > 1 {
-			c.report(noEffect, d.place(present[1]), "<%s> is no condition in a rule that has <%s>.", present[1], present[0]).
+			c.report(noEffect, d.place(present[1]), "<%s> is ignored in a rule that has <%s>.", present[1], present[0]).
 				advise("Remove one of them, or write two rules.")
 		}
 	}

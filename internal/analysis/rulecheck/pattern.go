@@ -123,7 +123,7 @@ func (c *checker) checkCharacters(p *pattern) {
 			continue
 		}
 		c.report(oddCharacter, p.at, "<%s> has %s, which matches only itself.", p.element, what).
-			advise("Unless the logs have this very character, type the pattern again with plain ones.")
+			advise("Unless the logs contain exactly this character, type the pattern again with plain ones.")
 		return
 	}
 	// Allow entities in <field>, since the agent leaves them in the fields of Windows
@@ -148,7 +148,7 @@ const classSyntax = `\[\^[^\]]+\]|\[[^\] ]*(?:\d-\d|a-[fz]|A-[FZ])[^\] ]*\]`
 func (c *checker) checkSyntax(p *pattern) {
 	if p.plain {
 		if strings.ContainsAny(p.text, "|^$") {
-			c.report(wrongSyntax, p.at, "<action> must equal the text %q; without a type it is no pattern.", p.text).advise(`Add type="osmatch".`)
+			c.report(wrongSyntax, p.at, "<action> must equal the text %q; without a type it isn't a pattern.", p.text).advise(`Add type="osmatch".`)
 		}
 		return
 	}

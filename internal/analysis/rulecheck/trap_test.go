@@ -88,7 +88,7 @@ func proveTraps(t *testing.T, traps []trap) {
 				t.Errorf("findings:\n%s", show(found))
 			}
 			if failures(t, tr.source(false), tr.intent) == nil {
-				t.Error("the trap does no harm")
+				t.Error("the test case passes despite the mistake")
 			}
 			if found := Check(tr.source(true), tr.options); found != nil {
 				t.Errorf("findings after the remedy:\n%s", show(found))

@@ -44,6 +44,6 @@ func (c *checker) checkUndefinedVariable(p *pattern) {
 	defines := func(f *file) bool { return f.variables[strings.ToLower(p.text[1:])] > 0 }
 	if loneVariable.MatchString(p.text) && first(c.files, defines) == nil {
 		c.report(misreadValue, p.at, "%s isn't replaced: no file defines this variable.", p.text).
-			advise("Unless the logs have this very text, put <var name=%q> at the top of this file.", p.text[1:])
+			advise("Unless the logs contain exactly this text, put <var name=%q> at the top of this file.", p.text[1:])
 	}
 }

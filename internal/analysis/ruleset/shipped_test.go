@@ -109,7 +109,7 @@ func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 		}
 	}
 	for name := range listed {
-		t.Errorf("%s is listed as a difference but is none", name)
+		t.Errorf("%s is listed as a difference but gives the same rule", name)
 	}
 }
 

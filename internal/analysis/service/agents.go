@@ -45,7 +45,7 @@ func (s *Service) forgetAgents(ctx context.Context) error {
 			continue
 		}
 		if err := s.forgetGone(ctx); err != nil && ctx.Err() == nil {
-			s.askFailures.Fail(s.log, slog.LevelWarn, "Can't ask which agents are connected; counters of agents that are gone stay", slog.Any("error", err))
+			s.askFailures.Fail(s.log, slog.LevelWarn, "Can't query the connected agents; keeping the counters of disconnected agents for now", slog.Any("error", err))
 		}
 	}
 }

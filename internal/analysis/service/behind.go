@@ -58,13 +58,13 @@ func (s *Service) examine(score int, waited, limited time.Duration) int {
 		if waited < muchWaiting {
 			break
 		}
-		text, remedy := "More events come than this node can analyse", "Let agents connect to other nodes too, or give this one more processors. See logs/cluster.log whether log files can't be written."
+		text, remedy := "Events arrive faster than this node can analyse them", "Spread the agents over more nodes, or give this node more processors. Check logs/cluster.log for errors in writing log files."
 		if limited >= waited/2 {
-			text = fmt.Sprintf("More events come than the limit of %d a second allows", s.c.Settings.EPS.Maximum)
+			text = fmt.Sprintf("Events arrive faster than the limit of %d a second allows", s.c.Settings.EPS.Maximum)
 			remedy = "Raise <maximum> in <limits><eps> of etc/ossec.conf, or have agents send less."
 		}
 		s.c.Health.Raise(analysisBehind, status.Warning,
-			fmt.Sprintf("%s: agents and programs had to wait %d s of the last minute. Nothing is lost while they have room for their events.", text, int(waited.Seconds())), remedy)
+			fmt.Sprintf("%s: agents and programs had to wait %d s of the last minute. No events are lost unless their own buffers fill up.", text, int(waited.Seconds())), remedy)
 	}
 	return score
 }

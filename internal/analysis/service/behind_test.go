@@ -41,7 +41,7 @@ func TestExamine_NamesTheLimit(t *testing.T) {
 	for _, c := range []struct {
 		limited time.Duration
 		want    string
-	}{{0, "More events come than this node can analyse"}, {50 * time.Second, "the limit of 500 a second"}} {
+	}{{0, "Events arrive faster than this node can analyse them"}, {50 * time.Second, "the limit of 500 a second"}} {
 		s.examine(checksToChange, time.Minute, c.limited)
 		if all := s.c.Health.All(); len(all) != 1 || !strings.Contains(all[0].Detail, c.want) || !strings.Contains(all[0].Detail, "wait 60 s") {
 			t.Errorf("%+v, want %q", all, c.want)

@@ -44,7 +44,7 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 	c.correlator.Update()
 	for _, record := range records {
 		if err := c.count(record, skew); err != nil {
-			c.failures.Fail(s.log, slog.LevelWarn, "Rules that count over the cluster can miss an event of another node", slog.Any("error", err))
+			c.failures.Fail(s.log, slog.LevelWarn, "Cluster-wide frequency rules may miss an event from another node", slog.Any("error", err))
 		}
 	}
 	return nil

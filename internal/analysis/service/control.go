@@ -56,7 +56,7 @@ func (s *Service) reply(ctx context.Context, request []byte) []byte {
 		Data    any    `json:"data"`
 	}{code, controlTexts[code], data})
 	if err != nil {
-		s.log.Error("Can't answer at the control socket", "error", err)
+		s.log.Error("Can't encode a reply on the analysis socket", "error", err)
 		return nil
 	}
 	return reply
@@ -130,7 +130,7 @@ func (s *Service) agentsStats(ctx context.Context, parameters map[string]any) (c
 		}
 		ids, more, err := s.activeAgents(ctx, int(last), maxAsked)
 		if err != nil {
-			s.log.Error(fmt.Sprintf("Can't tell the statistics of all agents: %v", err))
+			s.log.Error(fmt.Sprintf("Can't list the connected agents for getagentsstats: %v", err))
 			return controlNoAnswer, nil
 		}
 		if more || len(ids) >= maxAsked {

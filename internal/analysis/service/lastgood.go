@@ -76,8 +76,8 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 	state := *l.state.Load()
 	// A warning keeps /healthz at 200: a load balancer must not drop a node that is
 	// still analysing events.
-	severity, effect := status.Warning, "The last good ruleset stays in use, the changed one is broken: "
-	remedy := "Correct the file, on the master if this is a worker. The node then loads it by itself."
+	severity, effect := status.Warning, "The changed ruleset is broken, so the last good one stays in use: "
+	remedy := "Correct the file (on the master, if this node is a worker). The node then reloads it automatically."
 	if state.Rules == 0 {
 		severity, effect = status.Critical, "No events are analysed: "
 		remedy += " Events wait until then."
@@ -120,7 +120,7 @@ func (l *loader) save() {
 		return
 	}
 	if err := l.unsaved.Save(l.c.Home, l.c.UID, l.c.GID); err != nil {
-		l.saveFailures.Fail(l.log, slog.LevelWarn, "Can't save the ruleset, which a start with a broken rule file needs; retrying", slog.Any("error", err))
+		l.saveFailures.Fail(l.log, slog.LevelWarn, "Can't save the last good ruleset, the fallback for a start with broken rule files; retrying", slog.Any("error", err))
 		return
 	}
 	l.unsaved = nil

@@ -31,7 +31,7 @@ func TestLimiter(t *testing.T) {
 			}
 		}
 		if flushed == 0 {
-			t.Error("waited without handing over what is ready")
+			t.Error("take blocked without calling idle")
 		}
 		cancel()
 		for l.take(ctx, 1, func() {}); l.credits > 0; {

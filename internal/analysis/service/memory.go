@@ -38,7 +38,7 @@ func (s *Service) watchMemory(ctx context.Context) error {
 			return nil
 		case <-calm:
 			s.c.Health.Clear(memoryFull)
-			failures.Recovered(s.log, "The memory of frequency rules has room again.")
+			failures.Recovered(s.log, "The memory of frequency rules is no longer full.")
 		case <-ticks.C:
 		}
 		for i, u := range s.engine.MemoryUsage() {
@@ -46,7 +46,7 @@ func (s *Service) watchMemory(ctx context.Context) error {
 				continue
 			}
 			reported[i], calm = u.Evicted, time.After(calmTime)
-			text := fmt.Sprintf("The memory of frequency rules is full at %v. Rule %d takes the most room; it forgets its idle keys early and can miss slow attacks.",
+			text := fmt.Sprintf("The memory of frequency rules is full at %v. Rule %d uses the most; its oldest events are evicted early, so it can miss slow attacks.",
 				config.ByteSize(u.Limit), u.EvictedFrom)
 			const remedy = "Shorten the rule's timeframe, or raise correlation.memory_bytes in etc/testudo.yaml."
 			s.c.Health.Raise(memoryFull, status.Warning, text, remedy)

@@ -59,7 +59,7 @@ func (s *Service) reportFolder(folder string, err error) {
 		return
 	}
 	s.c.Health.Raise(name, status.Critical, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err),
-		"Make room on the disk or give the directory back to the node's account. Events wait for half a minute; after that, these files lack them.")
+		"Free disk space, or make the directory writable for the node's account. Events wait for 30 seconds; after that, they are left out of these files.")
 }
 
 // serveTests serves the logtest socket until ctx ends.

@@ -187,7 +187,7 @@ func TestLoader_WaitsForWholeRuleset(t *testing.T) {
 		writeFile(t, c.Home, testRuleFile, testRules)
 		return false
 	}
-	poll("replaced behind the question", false, true)
+	poll("replaced right after the call of Replacing", false, true)
 	replacing = func() bool { return false }
 	poll("seen for the first time", false, true)
 	poll("settled", true, false)

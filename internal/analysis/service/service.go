@@ -124,7 +124,7 @@ func New(c Config) (*Service, error) {
 	s.log = s.log.With(logging.Tag("Analysis"))
 	var err error
 	if s.host, err = os.Hostname(); err != nil {
-		return nil, fmt.Errorf("name of this machine: %w", err)
+		return nil, fmt.Errorf("get the host name: %w", err)
 	}
 	s.shortHost, _, _ = strings.Cut(s.host, ".")
 	options := &c.Settings.Options

@@ -56,7 +56,7 @@ func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 	for {
 		messages, err := r.receive(false)
 		if err != nil {
-			return fmt.Errorf("empty queue/sockets/queue: %w", err)
+			return fmt.Errorf("drain queue/sockets/queue: %w", err)
 		}
 		if len(messages) == 0 {
 			return nil

@@ -26,12 +26,12 @@ func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool
 		err := s.open(rules)
 		if err == nil {
 			s.c.Health.Clear(notStarted)
-			s.startFailures.Recovered(s.log, "The analysis has its files")
+			s.startFailures.Recovered(s.log, "The analysis has opened its files and sockets")
 			return true
 		}
 		s.startFailures.Fail(s.log, slog.LevelError, "No events are analysed, since a file or socket can't be opened; trying again", slog.Any("err", err))
 		s.c.Health.Raise(notStarted, status.Critical, "No events are analysed: "+err.Error(),
-			"Make room on the disk, give the file back to the node's account, or end the other program. The analysis then starts by itself; events wait until then.")
+			"Free disk space, make the file writable for the node's account, or stop the program that uses the socket. The analysis then starts automatically; events wait until then.")
 		select {
 		case <-retry.C:
 		case <-ctx.Done():

@@ -101,7 +101,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		if v := recover(); v != nil { // a bug of ours; lose only this event
 			w.output.Cut()
 			w.counter.refuse(len(message))
-			w.service.refusals.Fail(w.service.log, slog.LevelError, "The analysis of an event broke off.",
+			w.service.refusals.Fail(w.service.log, slog.LevelError, "Analysing an event caused a panic; the event is skipped.",
 				slog.Any("panic", v), slog.String("message", logging.Cut(message)), slog.String("stack", string(debug.Stack())))
 		}
 	}()

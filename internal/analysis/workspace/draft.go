@@ -22,7 +22,7 @@ func (w *Workspace) addDraft(path string) error {
 		return err
 	}
 	if !hasExt(path, xmlExt) && !bytes.Contains(text, []byte("<")) {
-		return fmt.Errorf("%s is no rule, decoder or test file; if it is a new list, name it in <ruleset> of ossec.conf first", path)
+		return fmt.Errorf("%s isn't a rule, decoder or test file; if it is a new list, name it in <ruleset> of ossec.conf first", path)
 	}
 	files := &w.Source.Rules
 	if hasDecoders(text) || filepath.Base(path) == filepath.Base(decoder.LocalFile) {
