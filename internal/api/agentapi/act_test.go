@@ -25,7 +25,7 @@ const (
 	deleting  = "wazuh.agent.delete_agents"
 )
 
-// version gives an agent a version.
+// setVersion sets an agent's version in the database.
 func (w *changeWorld) version(id agent.ID, version string) {
 	w.Helper()
 	must(w.T, w.store.UpdateStatusCode(w.Context(), id, 0, "synced", &version))
@@ -80,7 +80,7 @@ func TestActs_WhoIsLeftOut(t *testing.T) {
 		}
 	}
 	w.expect(asked{function: reconnect, args: `{}`}, `"001" "002" "003" "004" "005" "006" "008" "009" "010" "011" `)
-	// An agent that has just been enrolled has a key, and no row yet.
+	// A newly enrolled agent has a key but no database row yet.
 	w.put("etc/client.keys", w.read("etc/client.keys")+"050 new any key\n051 !gone any key\n")
 	w.expect(asked{function: restart, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051] `)
 	w.expect(asked{function: reconnect, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051 050] `)
@@ -116,15 +116,15 @@ func TestActs_WithoutListener(t *testing.T) {
 	if o := w.ask(ask); !strings.HasPrefix(fmt.Sprint(o.Err), absent) {
 		t.Errorf("got %v", o.Err)
 	}
-	w.put(listenerQueue, "") // a file, and no socket
+	w.put(listenerQueue, "") // a regular file instead of a socket
 	if o := w.ask(ask); !strings.HasPrefix(fmt.Sprint(o.Err), absent) {
 		t.Errorf("got %v", o.Err)
 	}
-	// Nobody to be told: nobody is missed.
+	// With no message to send, the missing socket is not an error.
 	w.expect(asked{function: restart, args: `{"agent_list": ["099", "007"]}`}, `| 1701 [099] | 1707 [007] `)
 }
 
-// A listener that takes nothing holds up a request once, not for each agent.
+// A full queue costs a request one timeout, not one per agent.
 func TestActs_FullQueue(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(listenerQueue), Net: "unixgram"})
@@ -139,7 +139,7 @@ func TestActs_FullQueue(t *testing.T) {
 	}
 	w.expect(asked{function: restart, args: `{}`}, `| 1011 [001 002 003 004 005 006 008 009 010 011] `)
 
-	// Who is asked to stop waits no longer.
+	// Cancelling the request ends the wait.
 	w.changes.cfg.Send = time.Hour
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
@@ -153,8 +153,7 @@ func TestActs_FullQueue(t *testing.T) {
 	}
 }
 
-// daemon is a stand-in for a daemon: it notes requests and answers with what
-// answer says.
+// fakeDaemon records the requests that a fake daemon's socket receives.
 type daemon struct {
 	mu       sync.Mutex
 	requests []string
@@ -198,7 +197,7 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// told is a database that another program has.
+// fakeStates implements States, like a database that another process owns.
 type told map[agent.ID]agent.Status
 
 func (s told) EachState(_ context.Context, ids []agent.ID, f func(agent.ID, agent.Status, string)) error {

@@ -15,20 +15,21 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// listenerQueue is the datagram socket of the program that agents are connected
-// to; what is written there goes to them (docs/agentfunctions.md §3).
+// agentQueuePath is the datagram socket of the daemon that agents connect to
+// (wazuh-remoted). The daemon forwards each message to its agent
+// (docs/agentfunctions.md §3).
 const listenerQueue = "queue/alerts/ar"
 
-// listener is the way to the agents that are connected to this node.
+// agentQueue sends messages to the agents that are connected to this node.
 type listener struct {
 	conn  net.Conn
 	stop  func() bool
-	spent error // set when nothing more can be sent
+	spent error // once set, every send fails with this error
 }
 
-// listener connects to the socket. The error is 1010 when nobody is there. All
-// messages have a few seconds together: a listener that takes nothing holds up
-// nobody for long.
+// dialQueue connects to agentQueuePath. It fails with error 1010 if no process listens
+// there. All messages share one deadline, so a stalled daemon delays a request by at
+// most ChangeConfig.SendTimeout.
 func (x *Changes) listener(ctx context.Context) (*listener, error) {
 	path := filepath.Join(x.cfg.Dir, listenerQueue)
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
@@ -42,14 +43,14 @@ func (x *Changes) listener(ctx context.Context) (*listener, error) {
 	return &listener{conn: conn, stop: stop}, nil
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (l *listener) Close() error {
 	l.stop()
 	return l.conn.Close()
 }
 
-// send writes one message. After a failure that the next message would meet as
-// well, the others fail at once.
+// send writes one message. After any failure other than an oversized message, later
+// calls fail immediately.
 func (l *listener) send(text string) error {
 	if l.spent != nil {
 		return l.spent
@@ -68,8 +69,8 @@ func (l *listener) send(text string) error {
 	return l.spent
 }
 
-// tell sends each agent its message and makes those reached the items. An agent
-// for whom there is no message fails.
+// sendToAgents sends each agent the message that text builds for it. Agents whose
+// message was sent become affected items of r; the others become failed items.
 func (x *Changes) tell(ctx context.Context, r *result.Affected, agents []state, text func(a state) (string, error)) error {
 	if len(agents) == 0 {
 		return nil
@@ -97,8 +98,8 @@ func (x *Changes) tell(ctx context.Context, r *result.Affected, agents []state, 
 	return affect(r, reached)
 }
 
-// active parts agents into those that are connected and, as failures, the
-// others.
+// keepActive returns the active agents and records the others in r as failed items. It
+// modifies all in place.
 func active(r *result.Affected, all []state) []state {
 	return slices.DeleteFunc(all, func(a state) bool {
 		if a.status != agent.Active {

@@ -17,22 +17,22 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// commandsFile lists the commands that agents have, a line each: name, program,
+// commandsFile lists the active response commands, one per line: name, program,
 // timeout.
 const commandsFile = sharedDir + "/" + rulesFile
 
-// maxCommands bounds the bytes that are read of commandsFile.
+// maxCommandsBytes limits the size of commandsFile.
 const maxCommands = 1 << 20
 
 type commandArgs struct {
 	Agents    list            `json:"agent_list"`
 	Command   string          `json:"command"`
-	Custom    bool            `json:"custom"` // a program of the agent that commandsFile does not list
+	Custom    bool            `json:"custom"` // allow a program that commandsFile does not list
 	Arguments []string        `json:"arguments"`
 	Alert     json.RawMessage `json:"alert"`
 }
 
-// runCommand has agents run a command of their active response.
+// runCommand implements run_command: it sends an active response command to agents.
 func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg:  "AR command was sent to all agents",
@@ -70,7 +70,8 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 	return r, nil
 }
 
-// commandText is the command as agents read it: one line of JSON.
+// commandText encodes the command as one line of JSON, the format for agents from 4.2.0
+// on.
 func commandText(a commandArgs, node string) (string, error) {
 	if err := checkCommand(a); err != nil {
 		return "", err
@@ -97,8 +98,9 @@ func commandText(a commandArgs, node string) (string, error) {
 	return string(append(text, "}}"...)), nil
 }
 
-// oldCommandText is the command for agents before jsonSince: words, the first of
-// them a command that is listed.
+// oldCommandText encodes the command for agents older than jsonSince: its name and
+// arguments, separated by spaces. Unless a.Custom is set, commandsFile must list the
+// command.
 func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 	listed, err := x.commands()
 	if err != nil {
@@ -117,8 +119,8 @@ func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 	return a.Command + " " + arguments, nil
 }
 
-// checkCommand makes sure that a command is a name below the directory of the
-// agent's commands.
+// checkCommand rejects an empty command, and a name that could escape the agent's
+// directory of active response programs.
 func checkCommand(a commandArgs) error {
 	if a.Command == "" {
 		return fault.New(fault.CommandMissing, nil)

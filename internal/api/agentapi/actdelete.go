@@ -19,13 +19,14 @@ import (
 
 type deleteArgs struct {
 	Agents  list    `json:"agent_list"`
-	Purge   bool    `json:"purge"` // nothing of the agent is kept in client.keys
+	Purge   bool    `json:"purge"` // don't keep a "removed" line in client.keys
 	Filters filters `json:"filters"`
 	Q       string  `json:"q"`
 }
 
-// deleteAgents has the enrolment daemon remove agents that meet the conditions.
-// It removes the keys; the database follows them.
+// deleteAgents implements delete_agents: it asks the enrolment daemon to remove the
+// agents that match the filters. The daemon removes their keys, and the database is
+// then updated from the keys.
 func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) (result.Result, error) {
 	if err := onMaster(c); err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 	return r, nil
 }
 
-// enrolmentThere is error 1726 unless the enrolment daemon takes connections.
+// probeEnrolment fails with error 1726 unless the enrolment daemon accepts connections.
 func (x *Changes) enrolmentThere(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, x.cfg.Talk)
 	defer cancel()
@@ -72,12 +73,12 @@ func (x *Changes) enrolmentThere(ctx context.Context) error {
 	return nil
 }
 
-// deletesAtOnce is how many agents the enrolment daemon is asked to remove at a
-// time: it writes client.keys once for all that come together.
+// maxParallelDeletes limits the concurrent removal requests to the enrolment daemon.
+// The daemon writes client.keys once for all requests that arrive together.
 const deletesAtOnce = 64
 
-// deleteEach has agents removed, some at a time. The first is asked for alone: a
-// daemon that does not answer once is not asked again.
+// deleteEach removes agents concurrently and returns the IDs of the removed ones. It
+// sends the first request alone, and sends no more once the daemon has failed to reply.
 func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agent.ID, purge bool) (gone []agent.ID, err error) {
 	var silent atomic.Pointer[error]
 	failures := make([]error, len(ids))
@@ -103,7 +104,7 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 			return nil
 		})
 	}
-	_ = group.Wait() // the functions return no error
+	_ = group.Wait() // the goroutines always return nil
 	if ctx.Err() != nil && slices.ContainsFunc(failures, func(err error) bool { return err != nil }) {
 		return nil, context.Cause(ctx)
 	}
@@ -117,7 +118,8 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 	return gone, nil
 }
 
-// deleteOne has one agent removed; said is that a failure is the daemon's answer.
+// deleteOne removes one agent. refused reports whether failure came from the daemon's
+// reply rather than from the connection.
 func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failure error, said bool) {
 	request := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String(), Purge: purge}}
 	_, failure = x.enrolment(ctx, request, func(r *enrolment.Refusal) error {
@@ -130,8 +132,8 @@ func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failu
 	return failure, said
 }
 
-// matching gives those of the agents that meet filters and a query; the others
-// fail with 1731.
+// matching returns the agents in ids that match the filters and the query. It records
+// the others in r as failed items with error 1731.
 func (x *Changes) matching(ctx context.Context, r *result.Affected, ids []agent.ID, f filters, q string) ([]agent.ID, error) {
 	if len(ids) == 0 || len(f) == 0 && q == "" {
 		return ids, nil

@@ -19,24 +19,25 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// enrolSocket is where the master's enrolment daemon takes requests
+// enrolSocket is the local socket of the master's enrolment daemon
 // (docs/agentfunctions.md §4).
 const enrolSocket = registrar.SocketPath
 
 const (
 	maxAgentName = 128
-	keyLength    = 64 // of a key at least
+	keyLength    = 64 // shortest key that add_agent accepts
 )
 
-// agentName is what names of agents are made of: the daemon takes anything, and
-// its file would suffer.
+// agentName matches valid agent names. Wazuh's enrolment daemon accepts any name, even
+// one that would corrupt client.keys.
 var agentName = regexp.MustCompile(`^[A-Za-z0-9_.%-]+$`)
 
-// enrolKey is what keys are made of: they stand in the same line.
+// enrolKey matches valid agent keys, which are written to client.keys as well.
 var enrolKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 
-// enrolment asks the daemon one thing, on a connection of its own. Without a
-// daemon it is error 1726; refusal makes an error of what the daemon does not do.
+// askEnrolment sends one request to the enrolment daemon on a new connection. It fails
+// with error 1726 if the daemon is not running. If the daemon rejects the request,
+// refusal converts the rejection to an error.
 func (x *Changes) enrolment(ctx context.Context, request enrolment.Message, refusal func(*enrolment.Refusal) error) (enrolment.Answer, error) {
 	answer, err := registrar.Ask(ctx, x.cfg.Dir, x.cfg.Talk, request)
 	switch {
@@ -50,7 +51,7 @@ func (x *Changes) enrolment(ctx context.Context, request enrolment.Message, refu
 	return answer, nil
 }
 
-// compact encodes without what JSON in web pages needs.
+// marshalUnescaped is like json.Marshal but does not escape HTML characters.
 func compact(v any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -67,7 +68,7 @@ type addArgs struct {
 	Force *forceArgs `json:"force"`
 }
 
-// forceArgs says when an agent in the way is replaced.
+// forceArgs are the conditions under which a new agent replaces a conflicting one.
 type forceArgs struct {
 	Enabled      *bool `json:"enabled"`
 	Disconnected *struct {
@@ -77,8 +78,9 @@ type forceArgs struct {
 	Registered json.RawMessage `json:"after_registration_time"`
 }
 
-// addAgent enrols an agent and gives its id and what it needs to import its key.
-// The row in the database is the daemon's to write, and follows its key.
+// addAgent implements add_agent: it enrols an agent and returns its ID and its key in
+// import format. The enrolment daemon writes the database row after it has stored the
+// key.
 func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result.Result, error) {
 	if err := onMaster(c); err != nil {
 		return nil, err
@@ -113,8 +115,8 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 	}})
 }
 
-// check makes the daemon's arguments of ours. It takes nothing that would spoil
-// client.keys, which the original's daemon does not look after.
+// check validates a and converts it to the enrolment daemon's arguments. It rejects
+// anything that would corrupt client.keys, because Wazuh's daemon does not.
 func (a addArgs) check() (n enrolment.Arguments, err error) {
 	wrong := func(argument, meaning string) (enrolment.Arguments, error) {
 		reason := fmt.Sprintf("argument %q is no %s of an agent", argument, meaning)
@@ -158,8 +160,8 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 	return n, nil
 }
 
-// complete gives what the daemon must be told once it is told anything: one hour
-// where nothing else is said. ok is false when a time is none.
+// withDefaults fills in the missing settings, because the daemon needs all or none.
+// Durations default to one hour. ok is false if a duration is invalid.
 func (f *forceArgs) complete() (e enrolment.Force, ok bool) {
 	e, ok = enrolment.DefaultForce(), true
 	if f.Enabled != nil {

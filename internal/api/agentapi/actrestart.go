@@ -12,18 +12,18 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// What agents are sent (docs/agentfunctions.md §3).
+// Parts of the messages to agents (docs/agentfunctions.md §3).
 const (
 	toAgent     = "(msg_to_agent) [] "
 	restartNew  = `{"version": 1, "origin": {"module": "framework"}, "command": "restart-wazuh0", "parameters": {"extra_args": [], "alert": {}}}`
-	restartOld  = "restart-ossec0" // before version 4.2.0
+	restartOld  = "restart-ossec0" // for agents older than 4.2.0
 	restartTail = " - null (from_the_server) (no_rule_id)"
 )
 
-// jsonSince is the first version of agents that understand commands in JSON.
+// jsonSince is the first agent version that understands JSON commands.
 var jsonSince = dotted.Number{4, 2, 0}
 
-// restartText is the message that restarts an agent.
+// restartText returns the message that restarts an agent.
 func restartText(a state) (string, error) {
 	command := restartNew
 	if before(a.version, jsonSince) {
@@ -32,13 +32,13 @@ func restartText(a state) (string, error) {
 	return toAgent + "NNS " + a.id.String() + " " + command + restartTail, nil
 }
 
-// reconnectText is the message that has an agent connect anew.
+// reconnectText returns the message that makes an agent reconnect.
 func reconnectText(a state) (string, error) {
 	return toAgent + "N!S " + a.id.String() + " force_reconnect", nil
 }
 
-// before tells whether a version, such as "Wazuh v4.7.5", is an earlier one. What
-// is no version is not.
+// olderThan reports whether a version such as "Wazuh v4.7.5" is older than limit. It
+// returns false for a version that doesn't parse.
 func before(version string, than dotted.Number) bool {
 	own, ok := dotted.Version(version)
 	return ok && own.Compare(than) < 0
@@ -56,8 +56,8 @@ func restarted() *result.Affected {
 	}
 }
 
-// restart restarts agents. Those that have a key but are not in this node's
-// database are passed over: the node that they report to has them.
+// restart implements restart_agents. It skips agents that have a key but are not in
+// this node's database: they report to another node, which restarts them.
 func (x *Changes) restart(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
 	r := restarted()
 	s, err := x.scope(ctx, c, "agent:restart", agentID, a.Agents)
@@ -83,8 +83,8 @@ func (x *Changes) restartAll(ctx context.Context, r *result.Affected, s *scope) 
 	return x.tell(ctx, r, active(r, found), restartText)
 }
 
-// restartByNode restarts the agents that report to this node. The list of them
-// is made where the request is routed.
+// restartByNode implements restart_agents_by_node. The node that routes the request
+// supplies the list of agents that report to this node.
 func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
 	if !c.Permissions.Allows("cluster:read", nodeID+":"+c.Node) {
 		return nil, rbac.Denied(nodeID, c.Node)
@@ -92,13 +92,14 @@ func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a reachArgs) 
 	return x.restartByGroup(ctx, c, a)
 }
 
-// restartByGroup restarts the agents of a group, who are listed by the asker.
-// Nobody has named them, so those that cannot be restarted are not told.
+// restartByGroup implements restart_agents_by_group. The caller supplies the group's
+// agents in agent_list. The user did not name them, so unknown and inactive agents are
+// not reported as failures.
 func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
-	if !a.Agents.given { // nobody means all agents here
+	if !a.Agents.given { // a missing list would select all agents
 		return nil, &dapi.ArgumentError{Function: "restart_agents_by_group", Reason: "argument \"agent_list\" is missing"}
 	}
-	// Of the manager nobody asks whether it may be restarted.
+	// Drop the manager before the permission check, so it is never reported as denied.
 	a.Agents.names = slices.DeleteFunc(a.Agents.names, func(id string) bool { return id == agent.Manager.String() })
 	r := restarted()
 	s, err := x.scope(ctx, c, "agent:restart", agentID, a.Agents)
@@ -114,8 +115,8 @@ func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a reachArgs)
 	return r, nil
 }
 
-// reconnect has agents connect anew. Those that are not in this node's database
-// are unknown.
+// reconnect implements reconnect_agents. Agents that are not in this node's database
+// fail as unknown.
 func (x *Changes) reconnect(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg:  "Force reconnect command was sent to all agents",
@@ -137,8 +138,8 @@ func (x *Changes) reconnect(ctx context.Context, c *dapi.Call, a reachArgs) (res
 	return r, nil
 }
 
-// reportingHere gives the agents of a scope that this node's database has. All
-// others fail.
+// localAgents returns the agents of s that are in this node's database. It records all
+// others in r as failed items.
 func (x *Changes) reportingHere(ctx context.Context, r *result.Affected, s *scope) ([]state, error) {
 	ids, err := x.enrolled(s.ids, r)
 	if err != nil || len(ids) == 0 {
@@ -149,7 +150,7 @@ func (x *Changes) reportingHere(ctx context.Context, r *result.Affected, s *scop
 		return nil, err
 	}
 	slices.Sort(ids)
-	rest := found // both are by id
+	rest := found // found and ids are both sorted by ID
 	for _, id := range ids {
 		if len(rest) > 0 && rest[0].id == id {
 			rest = rest[1:]

@@ -15,8 +15,8 @@ const (
 	moduleRootcheck = "wazuh.rootcheck"
 )
 
-// scanText is the message that has an agent look through its files. One scan
-// does both kinds of checks.
+// scanText returns the message that starts a scan on an agent. The same message starts
+// both syscheck and rootcheck.
 func scanText(a state) (string, error) {
 	return toAgent + "N!S " + a.id.String() + " syscheck restart", nil
 }
@@ -40,9 +40,9 @@ func (x *Changes) scanFunctions() []dapi.Function {
 	}
 }
 
-// scan has agents start a scan. An agent with a key that this node's database
-// does not have is told as well, and so is the manager: as the original does,
-// only those fail of which the node knows that they are not connected.
+// scan returns the handler of syscheck.run or rootcheck.run. Like Wazuh, the handler
+// also sends the message to the manager and to enrolled agents that are not in this
+// node's database. Of the enrolled agents, it fails only those known to be inactive.
 func (x *Changes) scan(action string, words result.Affected) func(context.Context, *dapi.Call, reachArgs) (result.Result, error) {
 	return func(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
 		r := words
@@ -70,7 +70,7 @@ func (x *Changes) scan(action string, words result.Affected) func(context.Contex
 				one, found = found[0], found[1:]
 			}
 			if id == agent.Manager {
-				one.status = agent.Active // it is this node
+				one.status = agent.Active // the manager is this node, so it is reachable
 			}
 			to = append(to, one)
 		}

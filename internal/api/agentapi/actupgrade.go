@@ -18,23 +18,24 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// upgradeSocket is where a node's upgrade module takes requests
+// upgradeSocket is the socket of the node's agent upgrade module
 // (docs/agentfunctions.md §5).
 const upgradeSocket = "queue/tasks/upgrade"
 
-// How many agents one request to the module names at first.
+// Initial number of agents per request to the upgrade module.
 const (
 	upgradeChunk = 500
 	resultChunk  = 97
 )
 
-// Errors of the module.
+// Error codes of the upgrade module.
 const (
-	moduleTooMany = fault.Upgrade + 4 // it could not pass the request on; fewer agents may do
-	moduleNoTask  = fault.Upgrade + 3 // the agent has no task
+	moduleTooMany = fault.Upgrade + 4 // forwarding to the task manager failed; retry with fewer agents
+	moduleNoTask  = fault.Upgrade + 3 // the agent has no upgrade task
 )
 
-// moduleAgents are the errors for which an agent is to blame, and not the module.
+// perAgentErrors are the upgrade errors that fail one agent instead of the whole
+// request.
 var moduleAgents = []fault.Code{fault.Upgrade + 9, fault.Upgrade + 10, fault.Upgrade + 11, fault.Upgrade + 12}
 
 type upgradeArgs struct {
@@ -43,7 +44,7 @@ type upgradeArgs struct {
 	Version   *string `json:"version"`
 	HTTP      bool    `json:"use_http"`
 	Force     bool    `json:"force"`
-	File      *string `json:"file_path"` // of the user's own package
+	File      *string `json:"file_path"` // path of a custom WPK package
 	Installer *string `json:"installer"`
 	Filters   filters `json:"filters"`
 	Q         string  `json:"q"`
@@ -59,7 +60,8 @@ type upgradeParameters struct {
 	Installer *string    `json:"installer,omitempty"`
 }
 
-// upgrade has this node's module upgrade agents that report to it.
+// upgrade implements upgrade_agents: it asks this node's upgrade module to upgrade
+// agents that report to this node.
 func (x *Changes) upgrade(ctx context.Context, c *dapi.Call, a upgradeArgs) (result.Result, error) {
 	r := &result.Affected{
 		SortFields: []string{"agent"},
@@ -83,7 +85,7 @@ type upgradeResultArgs struct {
 	Q       string  `json:"q"`
 }
 
-// upgradeResult tells what has become of upgrades.
+// upgradeResult implements get_upgrade_result: it returns the status of upgrade tasks.
 func (x *Changes) upgradeResult(ctx context.Context, c *dapi.Call, a upgradeResultArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg:  "All upgrade tasks were returned",
@@ -94,7 +96,9 @@ func (x *Changes) upgradeResult(ctx context.Context, c *dapi.Call, a upgradeResu
 	return x.upgrading(ctx, c, r, args, "upgrade_result", resultChunk, upgradeParameters{}, moduleNoTask)
 }
 
-// upgrading asks the module about the active agents that meet the conditions.
+// runUpgradeCommand sends a command to the upgrade module for the active agents that
+// match the filters, at most chunk agents per request. The errors in perAgent become
+// failed items; any other error fails the request.
 func (x *Changes) upgrading(ctx context.Context, c *dapi.Call, r *result.Affected, a upgradeArgs, command string, chunk int, p upgradeParameters, told ...fault.Code) (result.Result, error) {
 	s, err := x.scope(ctx, c, "agent:upgrade", agentID, a.Agents)
 	if err != nil {
@@ -111,7 +115,7 @@ func (x *Changes) upgrading(ctx context.Context, c *dapi.Call, r *result.Affecte
 	if meet, err = x.matching(ctx, r, meet, a.Filters, a.Q); err != nil {
 		return nil, err
 	}
-	found = slices.DeleteFunc(found, func(f state) bool { // both are by id
+	found = slices.DeleteFunc(found, func(f state) bool { // found and matched are both sorted by ID
 		if len(meet) > 0 && meet[0] == f.id {
 			meet = meet[1:]
 			return false
@@ -143,7 +147,7 @@ func (x *Changes) upgrading(ctx context.Context, c *dapi.Call, r *result.Affecte
 	return r, nil
 }
 
-// upgradeTask is what the module says of one agent.
+// upgradeTask is the upgrade module's reply for one agent.
 type upgradeTask struct {
 	agent   agent.ID
 	code    fault.Code
@@ -151,8 +155,8 @@ type upgradeTask struct {
 	members result.Object
 }
 
-// module asks the upgrade module. What it refuses as a whole is the error, number
-// 1810 plus its own.
+// askUpgradeModule sends one request to the upgrade module. If the module rejects the
+// whole request, the error code is 1810 plus the module's error number.
 func (x *Changes) module(ctx context.Context, command string, p upgradeParameters) ([]upgradeTask, error) {
 	ctx, cancel := context.WithTimeout(ctx, x.cfg.Talk)
 	defer cancel()
@@ -176,7 +180,7 @@ func (x *Changes) module(ctx context.Context, command string, p upgradeParameter
 	return readTasks(reply)
 }
 
-// readTasks reads an answer of the module.
+// readTasks parses a reply of the upgrade module.
 func readTasks(reply []byte) ([]upgradeTask, error) {
 	var answer struct {
 		Error   *int              `json:"error"`
@@ -216,8 +220,8 @@ func moduleError(number int, text string) *fault.Error {
 	return fault.New(fault.Upgrade+fault.Code(number), text)
 }
 
-// addTasks makes items of the agents that have a task, and failed ones of those
-// with an error that is told of agents. Any other error is that of the request.
+// addTasks adds the tasks to r, sorted by agent. A task with one of the errors in
+// perAgent becomes a failed item; any other error is returned.
 func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code, zone *time.Location) error {
 	slices.SortFunc(tasks, func(a, b upgradeTask) int { return cmp.Compare(a.agent, b.agent) })
 	for _, t := range tasks {
@@ -238,7 +242,7 @@ func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code, zone *
 				continue
 			}
 			if m.Name == "error" || m.Name == "message" && !t.members.Has("status") {
-				continue // only results have words of their own
+				continue // keep "message" only in upgrade results, which have "status"
 			}
 			if m.Name == "create_time" || m.Name == "update_time" {
 				m.Value = inUTC(m.Value, zone)
@@ -252,7 +256,8 @@ func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code, zone *
 	return nil
 }
 
-// inUTC converts a time of the module, which is local to zone. Other values stay.
+// inUTC converts a timestamp of the upgrade module from zone to UTC. It returns any
+// other value unchanged.
 func inUTC(value json.RawMessage, zone *time.Location) json.RawMessage {
 	at, err := time.ParseInLocation(`"2006/01/02 15:04:05"`, string(value), zone)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// benchAgents is a node with so many agents.
+// benchAgents returns an API whose database has n agents.
 func benchAgents(b *testing.B, n int) *API {
 	b.Helper()
 	dir := b.TempDir()
@@ -66,8 +66,8 @@ func benchAgents(b *testing.B, n int) *API {
 	return New(Config{Home: home, Database: Embedded{store}})
 }
 
-// BenchmarkAgents is what one request costs with 10,000 agents, its answer
-// written.
+// BenchmarkAgents measures one request against 10,000 agents, including encoding the
+// reply.
 func BenchmarkAgents(b *testing.B) {
 	api := benchAgents(b, 10000)
 	white, err := rbac.Parse(json.RawMessage(`{"rbac_mode":"white","agent:read":{"agent:id:*":"allow","agent:id:004":"deny"}}`))
@@ -112,8 +112,8 @@ func BenchmarkAgents(b *testing.B) {
 	}
 }
 
-// processorTime is what the process has used, in nanoseconds: on a busy machine
-// it says more than the clock.
+// processorTime returns the CPU time of the process in nanoseconds. On a busy machine
+// it is more stable than wall time.
 func processorTime(b *testing.B) int64 {
 	b.Helper()
 	var u syscall.Rusage

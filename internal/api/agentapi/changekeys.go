@@ -17,19 +17,19 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// keysSettle is how old a client.keys must be to be remembered: a younger one
-// may change again without a change of its time.
+// keysSettle is the minimum age at which client.keys is cached. A newer file could
+// change again without getting a new modification time.
 const keysSettle = 2 * time.Second
 
-// keyFile remembers which agents client.keys has.
+// keyFile caches the set of agent IDs in client.keys.
 type keyFile struct {
 	mu   sync.Mutex
-	of   os.FileInfo // what was read, nil for nothing that may be kept
+	of   os.FileInfo // metadata of the cached file; nil if the cache is invalid
 	have map[agent.ID]struct{}
 }
 
-// enrolled gives the agents that have a key, and the manager. The map is not to
-// be changed.
+// enrolled returns the IDs of the manager and of all agents that have a key. The caller
+// must not modify the map.
 func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -59,7 +59,7 @@ func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 	return have, nil
 }
 
-// allAgents lists the agents that have a key, and the manager.
+// allAgents returns the sorted IDs of the manager and of all agents that have a key.
 func (x *Changes) allAgents() ([]string, error) {
 	have, err := x.keys.enrolled(x.cfg.Home)
 	if err != nil {
@@ -73,8 +73,8 @@ func (x *Changes) allAgents() ([]string, error) {
 	return names, nil
 }
 
-// known tells whether a text is the id of an agent that has a key. Only the
-// form with three digits or more counts.
+// lookupID parses text and reports whether the ID is in have. It accepts only the
+// canonical form, padded to three digits.
 func known(have map[agent.ID]struct{}, text string) (agent.ID, bool) {
 	id, err := agent.ParseID(text)
 	if err != nil || id.String() != text {
@@ -84,8 +84,8 @@ func known(have map[agent.ID]struct{}, text string) (agent.ID, bool) {
 	return id, ok
 }
 
-// enrolled gives the agents among texts that have a key; the manager (1703) and
-// the others (1701) fail.
+// enrolled returns the IDs in texts that have a key. It records the manager (error
+// 1703) and unknown IDs (error 1701) in r as failed items.
 func (x *Changes) enrolled(texts []string, r *result.Affected) ([]agent.ID, error) {
 	have, err := x.keys.enrolled(x.cfg.Home)
 	if err != nil {
@@ -106,7 +106,7 @@ func (x *Changes) enrolled(texts []string, r *result.Affected) ([]agent.ID, erro
 	return ids, nil
 }
 
-// isGroup tells whether there is a group of the name.
+// isGroup reports whether a group with the given name exists.
 func (x *Changes) isGroup(name string) bool {
 	if !agent.IsGroupDirectory(name) {
 		return false

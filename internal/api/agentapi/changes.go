@@ -14,10 +14,10 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// moduleResponse is where the function is that has agents run commands.
+// moduleResponse is the Python module of run_command.
 const moduleResponse = "wazuh.active_response"
 
-// Permissions that changes ask for.
+// RBAC resources and actions of the functions in Changes.
 const (
 	nodeID     = "node:id"
 	noResource = "*:*"
@@ -26,8 +26,8 @@ const (
 	modifyMember = "group:modify_assignments"
 )
 
-// Memberships is the groups in a node's agent database: agentdb.Store, or
-// wdb.External where another program has it.
+// Memberships accesses the groups in a node's agent database. It is implemented by
+// agentdb.Store, and by wdb.External if another process owns the database.
 type Memberships interface {
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 	GroupNames(ctx context.Context) ([]string, error)
@@ -36,34 +36,35 @@ type Memberships interface {
 	DeleteGroup(ctx context.Context, name string) error
 }
 
-// States tells how agents are, wdb.External.
+// States looks up the connection status and version of agents. wdb.External implements
+// it.
 type States interface {
-	// EachState calls f with those of the agents that exist.
+	// EachState calls f for each agent in ids that exists.
 	EachState(ctx context.Context, ids []agent.ID, f func(id agent.ID, status agent.Status, version string)) error
 }
 
-// ChangeConfig is what changes need of the node.
+// ChangeConfig describes the node that Changes operates on.
 type ChangeConfig struct {
 	Home   confine.Dir
-	Dir    string        // the path of the home, for sockets
-	Reader *API          // over the same home
-	Groups Memberships   // nil: what needs them is error 2005
-	States States        // nil: the Reader's database is asked
-	Owner  groups.Owner  // of what is written
-	Send   time.Duration // for all messages of one request to go to the listener; 5 s unless set
-	Talk   time.Duration // for one exchange with a daemon; 30 s unless set
-	Log    *slog.Logger  // nil: nothing is logged
+	Dir    string        // path of Home, needed for sockets
+	Reader *API          // must use the same Home
+	Groups Memberships   // if nil, functions that need it fail with error 2005
+	States States        // if nil, Reader's database is queried
+	Owner  groups.Owner  // owner of new files and directories
+	Send   time.Duration // for sending all messages of one request to agents; default 5 s
+	Talk   time.Duration // for one exchange with a daemon; default 30 s
+	Log    *slog.Logger  // if nil, nothing is logged
 }
 
-// Changes is the functions that change groups and agents, or have agents do
-// something (docs/agentfunctions.md).
+// Changes implements the API functions that modify groups and agents or send commands
+// to agents (docs/agentfunctions.md).
 type Changes struct {
 	cfg   ChangeConfig
 	keys  keyFile
-	turns chan struct{} // held by whoever changes groups: one at a time
+	turns chan struct{} // serialises changes to groups; see lockGroups
 }
 
-// NewChanges returns the functions of a node.
+// NewChanges returns a Changes for the node that cfg describes.
 func NewChanges(cfg ChangeConfig) *Changes {
 	if cfg.Send <= 0 {
 		cfg.Send = 5 * time.Second
@@ -77,7 +78,7 @@ func NewChanges(cfg ChangeConfig) *Changes {
 	return &Changes{cfg: cfg, turns: make(chan struct{}, 1)}
 }
 
-// Functions lists the functions.
+// Functions returns the functions to register with the distributed API.
 func (x *Changes) Functions() []dapi.Function {
 	return slices.Concat(x.groupFunctions(), x.agentFunctions(), x.scanFunctions())
 }
@@ -122,8 +123,7 @@ func (x *Changes) agentFunctions() []dapi.Function {
 	}
 }
 
-// memberships is the groups in the agent database, or an error where this
-// process does not have it.
+// memberships returns cfg.Groups, or error 2005 if it is nil.
 func (x *Changes) memberships() (Memberships, error) {
 	if x.cfg.Groups == nil {
 		return nil, fault.New(fault.DatabaseUnreachable, nil)
@@ -131,8 +131,8 @@ func (x *Changes) memberships() (Memberships, error) {
 	return x.cfg.Groups, nil
 }
 
-// turn waits until nobody else changes groups. What follows looks first and
-// writes then, and nobody may come between.
+// lockGroups acquires the lock on groups, or fails when ctx is done. Group changes read
+// before they write, so they must not interleave.
 func (x *Changes) turn(ctx context.Context) (done func(), err error) {
 	select {
 	case x.turns <- struct{}{}:
@@ -142,8 +142,8 @@ func (x *Changes) turn(ctx context.Context) (done func(), err error) {
 	}
 }
 
-// onMaster refuses what a worker must not do: its groups are the master's, and
-// what it changed would be undone by the next synchronisation.
+// requireMaster fails on a worker. A worker's groups and keys are copies of the
+// master's, so the next synchronisation would undo any change.
 func onMaster(c *dapi.Call) error {
 	if !c.Master {
 		return fault.New(fault.Unspecified, "groups and agents are changed on the master, and "+c.Node+" is a worker")

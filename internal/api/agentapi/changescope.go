@@ -16,14 +16,14 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// list is an argument that names agents or groups. "*" is as good as nothing:
-// all that there are.
+// nameList is an argument that names agents or groups. "*" is equivalent to omitting
+// the argument and selects all.
 type list struct {
 	given bool
 	names []string
 }
 
-// UnmarshalJSON reads a list of texts, or "*".
+// UnmarshalJSON accepts an array of strings or the string "*".
 func (l *list) UnmarshalJSON(data []byte) error {
 	if string(data) == `"*"` {
 		return nil
@@ -35,7 +35,7 @@ func (l *list) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// one is the only name, for functions that are about one group or agent.
+// single returns the only name in l. It fails unless l has exactly one.
 func (l *list) one(function, argument string) (string, error) {
 	if len(l.names) != 1 {
 		return "", &dapi.ArgumentError{Function: function, Reason: fmt.Sprintf("argument %q must have one element", argument)}
@@ -43,16 +43,16 @@ func (l *list) one(function, argument string) (string, error) {
 	return l.names[0], nil
 }
 
-// scope is what a request is about, as far as the user may.
+// scope holds the agents or groups of a request, split into permitted and denied.
 type scope struct {
 	kind   string
 	ids    []string
 	denied []string
-	named  bool // by the user: what fails of it is told to him
+	named  bool // the user named them, so all failures are reported
 }
 
-// scope parts what an argument names. The error is 4000 when nothing is left of
-// what the user named.
+// resolveScope applies the user's permissions to the agents or groups in asked. It
+// fails with error 4000 if the user named some and all of them are denied.
 func (x *Changes) scope(ctx context.Context, c *dapi.Call, action, kind string, asked list) (*scope, error) {
 	ask := rbac.Query{Action: action, Type: kind}
 	if asked.given {
@@ -81,8 +81,8 @@ func (x *Changes) scope(ctx context.Context, c *dapi.Call, action, kind string, 
 	return s, nil
 }
 
-// finish adds what was refused, or takes away what nobody named: of agents that
-// the user did not name these errors are not told.
+// finish completes the failed items of r. If the user named the items, it adds the
+// denied ones. Otherwise it removes the failures with the hidden codes.
 func (s *scope) finish(r *result.Affected, hidden ...fault.Code) {
 	if !s.named {
 		r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return slices.Contains(hidden, f.Err.Code) })
@@ -93,8 +93,8 @@ func (s *scope) finish(r *result.Affected, hidden ...fault.Code) {
 	}
 }
 
-// fail adds a failed item. There may be very many, so that equal errors are told
-// by their number alone.
+// fail adds a failed item to r. There can be very many, so it finds an existing failure
+// by its code alone and allocates no new error.
 func fail(r *result.Affected, code fault.Code, id string) {
 	for i := range r.Failed {
 		if f := &r.Failed[i]; f.Err.Code == code && f.Err.Extra == nil {
@@ -105,7 +105,7 @@ func fail(r *result.Affected, code fault.Code, id string) {
 	r.Fail(fault.New(code, nil), fault.TextID(id))
 }
 
-// affect makes texts the items, agents in the order of their numbers.
+// addAffected sorts ids and adds them to r as affected items.
 func affect(r *result.Affected, ids []agent.ID) error {
 	slices.Sort(ids)
 	for _, id := range ids {
@@ -116,14 +116,14 @@ func affect(r *result.Affected, ids []agent.ID) error {
 	return nil
 }
 
-// state is what the node's database says of an agent.
+// agentState is an agent's connection status and version in this node's database.
 type state struct {
 	id      agent.ID
 	status  agent.Status
 	version string
 }
 
-// states gives those of the agents that the database has, by id.
+// agentStates returns the agents in ids that exist in the database, sorted by ID.
 func (x *Changes) states(ctx context.Context, ids []agent.ID) (found []state, err error) {
 	if x.cfg.States != nil {
 		err = x.cfg.States.EachState(ctx, ids, func(id agent.ID, status agent.Status, version string) {

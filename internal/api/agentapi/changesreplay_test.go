@@ -13,8 +13,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recorded is one request of the original's API process, with what it sent to
-// other nodes.
+// recorded is a request recorded from Wazuh's API process, with the sub-requests that
+// it sent to other nodes.
 type recorded struct {
 	Note      string          `json:"note"`
 	Role      string          `json:"role"`
@@ -38,12 +38,13 @@ func recordings(t *testing.T, name string) []recorded {
 	return recording.Lines[recorded](t, "golden/dapi/"+name)
 }
 
-// ours tells whether Changes has the function.
+// hasFunction reports whether Changes implements the function.
 func (w *changeWorld) ours(function string) bool {
 	return slices.ContainsFunc(w.changes.Functions(), func(f dapi.Function) bool { return f.Key() == function })
 }
 
-// ordered is an answer with its errors and their ids in order: they have none.
+// normalised decodes an outcome for comparison. It sorts the failed items and their
+// IDs, whose order is unspecified.
 func ordered(t *testing.T, o result.Outcome) any {
 	t.Helper()
 	var v map[string]any
@@ -75,8 +76,8 @@ func decoded(t *testing.T, reply json.RawMessage) result.Outcome {
 	return o
 }
 
-// TestChanges_Recorded makes the recorded changes of groups, one after the
-// other, on a node like the recorded one.
+// TestChanges_Recorded replays the recorded group changes in order, on a node set up
+// like the recorded one.
 func TestChanges_Recorded(t *testing.T) {
 	w := newChangeWorld(t, "m3", func(int) bool { return true })
 	compared := 0
@@ -95,14 +96,14 @@ func TestChanges_Recorded(t *testing.T) {
 	}
 }
 
-// TestActs_Recorded has each node answer the part of each recorded request that
-// it was sent, and compares it and what the parts become together.
+// TestCommands_Recorded replays each recorded sub-request on its node. It compares each
+// node's reply and the merged reply with the recording.
 func TestActs_Recorded(t *testing.T) {
 	all := func(int) bool { return true }
 	worlds := map[string]*changeWorld{}
 	for _, node := range []string{"m3", "w3", "w4"} {
 		worlds[node] = newChangeWorld(t, node, all)
-		// In the first of the recordings the workers' databases had no agents.
+		// In the earliest recordings, the workers' databases had no agents.
 		worlds[node+" at first"] = newChangeWorld(t, node, func(int) bool { return node == "m3" })
 	}
 	for _, w := range worlds {
@@ -124,7 +125,7 @@ func TestActs_Recorded(t *testing.T) {
 	}
 }
 
-// replayParts compares the parts of one request.
+// replayParts replays the sub-requests of r and returns the number of replies compared.
 func replayParts(t *testing.T, r recorded, world func(node string) *changeWorld) (compared int) {
 	t.Helper()
 	whole := asked{r.Function, string(r.Arguments), string(r.Options.Permissions), r.Options.Broadcasting, false}
@@ -159,14 +160,14 @@ func replayParts(t *testing.T, r recorded, world func(node string) *changeWorld)
 		whole.args = arguments(t, ownPart(t, r, elsewhere))
 		sum = merged(w.ask(whole), sum)
 	}
-	// Of all nodes that are asked by no name the original takes the first answer,
-	// and of a single node there is only one.
+	// Skip the merged reply if nothing was merged: Wazuh returns the first reply to a
+	// request without arguments, and a request with node_id has only one.
 	if sum == (result.Outcome{}) || string(r.Arguments) == "{}" || strings.Contains(string(r.Arguments), "node_id") {
 		return compared
 	}
 	want := decoded(t, r.Reply)
 	for _, o := range []result.Outcome{want, sum} {
-		if a, ok := o.Result.(*result.Affected); ok { // what of nodes fails is routing's to tell
+		if a, ok := o.Result.(*result.Affected); ok { // failures of nodes come from routing, not from this package
 			a.Failed = slices.DeleteFunc(a.Failed, func(f result.Failure) bool {
 				return slices.ContainsFunc(f.IDs, func(id result.ID) bool { return strings.HasPrefix(id.String(), "w") })
 			})
@@ -197,7 +198,7 @@ func arguments(t *testing.T, ids []string) string {
 	return string(text)
 }
 
-// ownPart is which agents of a request the master looked after.
+// ownPart returns the agents of a request that the master handled itself.
 func ownPart(t *testing.T, r recorded, elsewhere []string) (own []string) {
 	var a struct {
 		Agents list `json:"agent_list"`

@@ -21,8 +21,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// changeWorld is one node with its files, its database and stand-ins for its
-// daemons.
+// fixture is one node with its files, its agent database and fake daemons.
 type changeWorld struct {
 	*testing.T
 	node    string
@@ -30,20 +29,20 @@ type changeWorld struct {
 	root    *os.Root
 	store   *agentdb.Store
 	changes *Changes
-	sent    chan string // what the listener of agents got
+	sent    chan string // messages received on the agent queue
 }
 
-// recordedGroups are the groups of the recorded agents 001 to 012 before the
-// first of the recorded changes.
+// recordedGroups holds the groups of agents 001 to 012 at the start of the recording.
 var recordedGroups = [][]string{
 	{"default", "web"}, {"default", "db"}, {"default", "web", "db"}, {"default"},
 	{"default"}, {"default", "web"}, {"default", "db"}, {"default", "web", "db"},
 	{"default"}, {"default"}, {"default", "web"}, {"default", "db"},
 }
 
-// newChangeWorld makes a node with the recorded agents: 1 to 4 report to m3, 5 to
-// 8 to w3, 9 and 10 to w4, 11 to an absent w9; 7 is disconnected, 12 has never
-// connected. Its database has those for which has says so.
+// newFixture creates a node with the recorded agents: 1 to 4 report to m3, 5 to 8 to
+// w3, 9 and 10 to w4, and 11 to the absent w9. Agent 7 is disconnected and 12 has never
+// connected. All have keys, but the database contains only the agents for which has
+// returns true.
 func newChangeWorld(t *testing.T, node string, has func(id int) bool) *changeWorld {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -141,7 +140,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// groups puts an agent into groups, which are made.
+// setGroups sets an agent's groups, creating their database rows as needed.
 func (w *changeWorld) groups(id agent.ID, names ...string) {
 	w.Helper()
 	have, err := w.store.GroupNames(w.Context())
@@ -178,7 +177,7 @@ func (w *changeWorld) read(name string) string {
 	return string(text)
 }
 
-// listen is the listener of agents: it takes what is sent.
+// listen creates the agent queue and forwards its messages to w.sent.
 func (w *changeWorld) listen() {
 	w.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(listenerQueue), Net: "unixgram"})
@@ -198,7 +197,7 @@ func (w *changeWorld) listen() {
 	w.Cleanup(func() { conn.Close(); <-ended })
 }
 
-// got gives the next n messages that agents were sent.
+// receive returns the next n messages sent to agents.
 func (w *changeWorld) got(n int) (all []string) {
 	w.Helper()
 	for range n {
@@ -212,7 +211,7 @@ func (w *changeWorld) got(n int) (all []string) {
 	return all
 }
 
-// asked is one request.
+// apiCall describes one call of an API function.
 type asked struct {
 	function     string
 	args         string
@@ -221,7 +220,7 @@ type asked struct {
 	worker       bool
 }
 
-// ask runs a function as the node would.
+// ask runs an API function on the node.
 func (w *changeWorld) ask(a asked) result.Outcome {
 	w.Helper()
 	list := w.changes.Functions()
@@ -239,8 +238,8 @@ func (w *changeWorld) ask(a asked) result.Outcome {
 	return result.Outcome{Result: r}
 }
 
-// brief is an outcome in one line: the items, then each error with its ids; or
-// the error; or the message.
+// summary formats an outcome as one line: the items followed by each error code with
+// its IDs, or the body of a plain result, or the error.
 func (w *changeWorld) brief(o result.Outcome) string {
 	w.Helper()
 	switch r := o.Result.(type) {

@@ -20,7 +20,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// confLimit bounds a file of a group that is shown.
+// maxGroupFileBytes limits the size of a group file that the API returns.
 const confLimit = 16 << 20
 
 type agentConfArgs struct {
@@ -30,7 +30,7 @@ type agentConfArgs struct {
 	Raw bool `json:"raw"`
 }
 
-// agentConf shows the configuration that the agents of a group get.
+// agentConf implements get_agent_conf: it returns a group's shared configuration.
 func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (result.Result, error) {
 	page := query.Args{Page: args.Page}
 	req, err := page.Request(defaultLimit)
@@ -54,7 +54,7 @@ func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (re
 	return data(shown)
 }
 
-// data is the answer of functions that show one thing.
+// dataResult returns the result {"data": v}.
 func data(v any) (result.Result, error) {
 	var o result.Object
 	if err := o.Set("data", v); err != nil {
@@ -63,12 +63,12 @@ func data(v any) (result.Result, error) {
 	return result.NewPlain(o)
 }
 
-// configuration is an agent.conf as users see it: a piece of its parts, and how
-// many there are.
+// agentConfPage parses an agent.conf and returns the requested page of its
+// <agent_config> blocks, with their total number.
 func configuration(text []byte, req *query.Request) (result.Object, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{})
 	if err != nil {
-		read, problem := rulexml.ParseStrict(text) // as agents do
+		read, problem := rulexml.ParseStrict(text) // fall back to the parser that agents use
 		if problem != nil || len(read) == 0 || errors.Is(err, ossecxml.ErrLimit) {
 			return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
 		}
@@ -86,7 +86,8 @@ func configuration(text []byte, req *query.Request) (result.Object, error) {
 	return o, o.Set("affected_items", append([]json.RawMessage{}, items...))
 }
 
-// groupFile reads a file of the group named; ar.conf is that of all groups.
+// groupFile reads a file of the first group in groups. If the group has no ar.conf, it
+// reads the one that all groups share.
 func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, error) {
 	group, err := a.oneGroup(c, groupRead, groups)
 	if err != nil {
@@ -121,11 +122,11 @@ type fileConfArgs struct {
 	Groups []string `json:"group_list" required:"true"`
 	Name   string   `json:"filename"`
 	Type   texts    `json:"type_conf"`
-	Format string   `json:"return_format"` // "xml": agent.conf as text
+	Format string   `json:"return_format"` // "xml" returns agent.conf as text
 	Raw    bool     `json:"raw"`
 }
 
-// Types of files of a group.
+// Values of the type_conf argument.
 const (
 	typeConf    = "conf"
 	typeFiles   = "rootkit_files"
@@ -133,7 +134,8 @@ const (
 	typeRCL     = "rcl"
 )
 
-// fileConf shows a file of a group, taken apart after its type.
+// fileConf implements get_file_conf: it returns a group file, parsed according to its
+// type.
 func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (result.Result, error) {
 	if args.Name == "" {
 		args.Name = confFile
@@ -166,8 +168,8 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	return data(allLines(string(text)))
 }
 
-// fileType is the type that is asked for, or the one that goes with the name;
-// rulesFile for that file.
+// fileType returns the requested file type or, if there is none, derives it from the
+// file name. The type of ar.conf is arConfFile.
 func fileType(name string, asked texts) (string, error) {
 	if len(asked) > 0 && asked[0] != "" {
 		known := []string{typeConf, typeFiles, typeTrojans, typeRCL}

@@ -1,6 +1,7 @@
-// Package agentapi has the functions of the distributed API about agents and
-// their groups (docs/functions.md): what the node's agent database, the
-// directories of the groups and client.keys say.
+// Package agentapi implements the distributed API functions for agents and groups
+// (docs/functions.md). [API] has the functions that only read; [Changes] has those that
+// modify agents and groups or send commands to agents. They work on the node's agent
+// database, the group directories and client.keys.
 package agentapi
 
 import (
@@ -15,7 +16,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Names of what requests are about.
+// Python module names, RBAC resource types and RBAC actions.
 const (
 	moduleAgent = "wazuh.agent"
 	moduleCore  = "wazuh.core.agent"
@@ -28,24 +29,24 @@ const (
 
 // Database is a node's agent database.
 type Database interface {
-	// EachNode calls f with the agents of ids that exist, or with all for nil, the
-	// manager among them.
+	// EachNode calls f for each agent in ids that exists, with the node it reports to.
+	// If ids is nil, it visits all agents, including the manager.
 	EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
-	// Rows calls each with the rows of a statement that reads.
+	// Rows runs a read-only statement and calls each for every row.
 	Rows(ctx context.Context, s query.Statement, each func(Row) error) error
 }
 
-// sized is a Database that knows how many agents it has.
+// sized is implemented by a Database that knows its number of agents without a query.
 type sized interface{ Size() int }
 
-// Row is one row of an answer; it is valid during the call only.
+// Row is one row of a query result. It is valid only during the callback.
 type Row interface {
 	Null(column int) bool
 	Int64(column int) int64
 	AppendText(dst []byte, column int) []byte
 }
 
-// Embedded is the database of this process.
+// Embedded adapts this process's agent database to Database.
 type Embedded struct{ *agentdb.Store }
 
 // Rows implements Database.
@@ -65,20 +66,20 @@ func (r *storedRow) AppendText(dst []byte, column int) []byte {
 	return sqlitedb.AppendColumn(dst, r.s, column)
 }
 
-// Config is what the functions need of the node.
+// Config describes the node that the functions run on.
 type Config struct {
 	Home     confine.Dir
 	Database Database
-	Tasks    Asked            // nil: there is no database of tasks
-	Now      func() time.Time // nil: time.Now
+	Tasks    Asked            // the task database; nil if there is none
+	Now      func() time.Time // defaults to time.Now
 }
 
-// API is the functions about agents and groups.
+// API implements the read-only functions for agents and groups.
 type API struct {
 	cfg Config
 }
 
-// New returns the functions of a node.
+// New returns an API for the node that cfg describes.
 func New(cfg Config) *API {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -86,10 +87,10 @@ func New(cfg Config) *API {
 	return &API{cfg}
 }
 
-// Functions lists the functions.
+// Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function { return a.readers() }
 
-// readers lists those that change nothing.
+// readers returns the read-only functions.
 func (a *API) readers() []dapi.Function {
 	agents := []dapi.Permission{{Action: agentRead, Resource: agentID}}
 	groups := []dapi.Permission{{Action: groupRead, Resource: groupID}}

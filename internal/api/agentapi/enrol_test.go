@@ -35,7 +35,8 @@ func TestAddAgent(t *testing.T) {
 	}
 }
 
-// The daemon checks nothing: what would spoil client.keys must not reach it.
+// Wazuh's enrolment daemon does no validation, so arguments that would corrupt
+// client.keys must never reach it.
 func TestAddAgent_WhatTheDaemonMustNotSee(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	r := w.enrolment(func(string) string { return `{"error":9001,"message":"Internal error"}` })
@@ -95,7 +96,7 @@ func TestDeleteAgents(t *testing.T) {
 		t.Error(diff)
 	}
 	r.requests = nil
-	// Two conditions at once, for all agents: what they leave out is not told.
+	// Filters and a query combine. With "*", agents that don't match are not reported.
 	w.expect(asked{function: deleting, args: `{"agent_list": "*", "filters": {"status": "all", "older_than": "0s"}, "q": "id<9;group=web"}`}, `"001" "003" "006" "008" `)
 	w.expect(asked{function: deleting, args: `{"agent_list": ["001"], "filters": {"older_than": "1x"}}`}, "Error 1411 - Invalid time frame: 1x")
 	if len(r.requests) != 4 {
@@ -107,7 +108,7 @@ func TestDeleteAgents(t *testing.T) {
 	}
 }
 
-// A daemon that goes away is asked no more.
+// After the daemon fails to reply once, no further requests are sent.
 func TestDeleteAgents_SilentDaemon(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	r := w.enrolment(func(string) string { return "" })
@@ -117,11 +118,10 @@ func TestDeleteAgents_SilentDaemon(t *testing.T) {
 	}
 }
 
-// Many are removed together, for the daemon writes its file once for all that it
-// is asked for at the time.
+// Removals run concurrently, so that the daemon can batch its writes to client.keys.
 func TestDeleteAgents_SomeAtATime(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
-	var together sync.WaitGroup // of all but the first
+	var together sync.WaitGroup // a barrier for all requests except the first
 	together.Add(3)
 	w.enrolment(func(request string) string {
 		if !strings.Contains(request, `"001"`) {

@@ -14,33 +14,34 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Asked is a database that is asked by texts.
+// SQLQuerier is a database that accepts only plain SQL text, without parameters.
 type Asked interface {
-	// SQL gives the rows of a statement, whole, as a JSON array of objects; columns
-	// without a value are left out. The error is fault.DatabaseTooLarge for more
-	// than an answer holds.
+	// SQL returns all rows of a statement as a JSON array of objects, omitting NULL
+	// columns. It fails with fault.DatabaseTooLarge if the rows don't fit into one
+	// reply.
 	SQL(ctx context.Context, statement string) ([]byte, error)
 }
 
-// Foreign is an agent database that another program serves, wdb.External.
+// Foreign is an agent database that another process serves. wdb.External implements it.
 type Foreign interface {
 	Asked
 	EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
 }
 
-// External is a database that another program serves, of whatever version of
-// SQLite. Its rows come a piece at a time: what changes meanwhile may be seen
-// twice or not at all, as in the original.
+// External adapts a Foreign database, of any SQLite version, to Database. It fetches
+// rows page by page, so a row that changes meanwhile may appear twice or not at all, as
+// in Wazuh.
 type External struct{ Foreign }
 
 const (
-	// valuesAtOnce is how many values are asked for at first. An answer that does
-	// not hold them halves it.
+	// valuesPerPage is the initial page size, in rows times columns. The page size is
+	// halved whenever a reply is too large.
 	valuesAtOnce = 2000
-	// keysAtOnce is how many rows are asked for by their keys, so that the request
-	// is of usual length.
+	// keysPerQuery limits the primary keys in one statement, to keep the statement
+	// short.
 	keysAtOnce = 2000
-	// longestStatement is what fits a request (docs/agentdb.md §3).
+	// maxStatementBytes is the longest statement that fits into a request
+	// (docs/agentdb.md §3).
 	longestStatement = 65000
 )
 
@@ -49,7 +50,7 @@ func (e External) Rows(ctx context.Context, s query.Statement, each func(Row) er
 	return asking{e.Foreign}.Rows(ctx, s, each)
 }
 
-// asking gives the rows of what is asked.
+// pagedSource adapts an SQLQuerier to source by fetching rows page by page.
 type asking struct{ Asked }
 
 // Rows implements source.
@@ -62,7 +63,7 @@ func (e asking) Rows(ctx context.Context, s query.Statement, each func(Row) erro
 	for i := range names {
 		names[i] = "c" + strconv.Itoa(i)
 	}
-	// Columns of the statement itself may have no name, or that of another.
+	// Rename the columns: the statement's own names may be missing or duplicated.
 	text = "WITH q(" + strings.Join(names, ", ") + ") AS (" + text + ") SELECT * FROM q"
 	if len(text) > longestStatement {
 		return fault.New(fault.DatabaseRefused, "the request is about more agents than one question to the database can name")
@@ -99,7 +100,8 @@ func (e asking) piece(ctx context.Context, statement string) (rows []map[string]
 	return rows, nil
 }
 
-// written writes the values of a statement into it: requests have no parameters.
+// inlineArgs returns the SQL of s with each ? replaced by its argument, because
+// wazuh-db's protocol has no bound parameters.
 func written(s query.Statement) (string, error) {
 	var b strings.Builder
 	rest, used := s.SQL, 0
@@ -111,7 +113,7 @@ func written(s query.Statement) (string, error) {
 			return b.String(), nil
 		case at < 0 || rest[at] == '?' && used == len(s.Args):
 			return "", fmt.Errorf("statement with %d values and as many parameters as it wants", len(s.Args))
-		case rest[at] == '\'': // our own texts have no quote in them
+		case rest[at] == '\'': // skip a string literal; ours contain no escaped quotes
 			at += 1 + strings.IndexByte(rest[at+1:], '\'')
 			b.WriteString(rest[:at+1])
 		default:
@@ -125,14 +127,14 @@ func written(s query.Statement) (string, error) {
 	}
 }
 
-// literal writes a value as statements have it.
+// writeLiteral writes value to b as an SQL literal.
 func literal(b *strings.Builder, value any) error {
 	switch v := value.(type) {
 	case int64:
 		b.WriteString(strconv.FormatInt(v, 10))
 	case string:
 		v = strings.ReplaceAll(v, "'", "''")
-		v = strings.ReplaceAll(v, "\x00", "'||char(0)||'") // with which a request would end
+		v = strings.ReplaceAll(v, "\x00", "'||char(0)||'") // a NUL byte would end the request
 		b.WriteString("('" + v + "')")
 	default:
 		return fmt.Errorf("a value of type %T in a statement", value)
@@ -140,7 +142,7 @@ func literal(b *strings.Builder, value any) error {
 	return nil
 }
 
-// foreignRow is a row as JSON.
+// foreignRow implements Row for a row that arrived as a JSON object.
 type foreignRow struct {
 	names  []string
 	values map[string]json.RawMessage
@@ -154,7 +156,7 @@ func (r *foreignRow) Null(column int) bool {
 	return len(v) == 0 || string(v) == "null"
 }
 
-// Int64 implements Row. As in SQLite, what is no number is 0.
+// Int64 implements Row. As in SQLite, a non-numeric value is 0.
 func (r *foreignRow) Int64(column int) int64 {
 	text := string(r.AppendText(nil, column))
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
@@ -177,7 +179,7 @@ func (r *foreignRow) AppendText(dst []byte, column int) []byte {
 		return append(dst, v...)
 	}
 	var text string
-	if json.Unmarshal(v, &text) != nil { // it has been decoded once
+	if json.Unmarshal(v, &text) != nil { // cannot happen: v was already parsed as JSON
 		return dst
 	}
 	return append(dst, text...)

@@ -17,13 +17,13 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// foreign is a database whose answers have a limit.
+// fakeForeign is a Foreign database with a limit on its reply size.
 type foreign struct {
 	*agentdb.Store
-	most  int // bytes of an answer
+	most  int // bytes per reply
 	asked int
 	fails error
-	says  string // instead of rows
+	says  string // if set, returned instead of rows
 }
 
 func (f *foreign) SQL(ctx context.Context, statement string) ([]byte, error) {
@@ -45,8 +45,8 @@ func run(t *testing.T, a *API, name, args string) (result.Result, error) {
 	return list[i].Run(t.Context(), &dapi.Call{Permissions: rbac.All()}, json.RawMessage(args))
 }
 
-// Answers that do not hold all rows are asked for in smaller pieces, and what is
-// made of them is the same.
+// If a reply is too large, External fetches smaller pages and still returns the same
+// result as Embedded.
 func TestExternal_InPieces(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	own := New(Config{Home: w.root, Database: Embedded{w.store}})
@@ -94,7 +94,7 @@ func TestExternal_Errors(t *testing.T) {
 	}
 }
 
-// What users send cannot end the text that it stands in.
+// No argument can break out of its SQL string literal.
 func TestWritten(t *testing.T) {
 	store := newChangeWorld(t, "m3", everybody).store
 	for _, value := range []string{"", "a", "it's", "''", "a\x00b", "\x00", "?", `\`, "ü'--", "'||char(0)||'"} {

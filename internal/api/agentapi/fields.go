@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/query"
 )
 
-// agentTable is the table of agents as users see it (docs/functions.md §3).
+// agentTable describes the agent table for API queries (docs/functions.md §3).
 func (a *API) agentTable() *query.Table {
 	_, external := a.cfg.Database.(External)
 	return &query.Table{
@@ -15,7 +15,8 @@ func (a *API) agentTable() *query.Table {
 	}
 }
 
-// Rows are written in this order: the parts of "os" must stand together.
+// agentFields lists the fields in output order. The "os." fields must be adjacent,
+// because they form one nested object.
 var agentFields = []query.Field{
 	{Name: "os.arch", Column: "os_arch"},
 	{Name: "os.build", Column: "os_build", Version: &query.Version{Text: "os_build", Parts: 2}},
@@ -45,16 +46,18 @@ var agentFields = []query.Field{
 	{Name: "group_config_status", Column: "group_config_status"},
 	{Name: "mergedSum", Column: "merged_sum"},
 	{Name: "configSum", Column: "config_sum"},
-	// The original lets users ask which key an agent has, bit by bit.
+	// Hidden, because Wazuh's filter on this field lets a user guess a key piece by
+	// piece.
 	{Name: "internal_key", Column: "internal_key", Hidden: true},
 }
 
-// agentVersion finds the numbers in "Wazuh v4.7.5", and in "Wazuh 4.7.5".
+// agentVersion extracts the version number from "Wazuh v4.7.5" or "Wazuh 4.7.5".
 var agentVersion = query.Version{Text: "ltrim(substr(version, instr(version, 'v') + 1), 'Wazuh ')", Parts: 3}
 
 var versionForm = regexp.MustCompile(`(?i)^(?:wazuh )?v?(\d+\.\d+\.\d+)$`)
 
-// valueOf writes a version as the table has it, whichever way it was asked for.
+// normaliseValue converts a version in a filter to the stored form, "Wazuh v4.7.5". It
+// returns other values unchanged.
 func valueOf(f *query.Field, value string) string {
 	if f.Name == "version" {
 		if m := versionForm.FindStringSubmatch(value); m != nil {
@@ -64,16 +67,16 @@ func valueOf(f *query.Field, value string) string {
 	return value
 }
 
-// calendar writes times as answers have it. It remembers the day of the last
-// one: rows side by side are mostly of the same.
+// timeEncoder encodes timestamps for replies. It caches the formatted date, because
+// consecutive rows usually fall on the same day.
 type calendar struct {
-	day  int64 // since 1970
+	day  int64 // days since the Unix epoch
 	text string
 }
 
 const daySeconds = 24 * 60 * 60
 
-// append appends a time that is not before 1970.
+// append appends a Unix time, which must not be negative.
 func (c *calendar) append(dst []byte, seconds int64) []byte {
 	if day := seconds / daySeconds; c.text == "" || day != c.day {
 		c.day, c.text = day, time.Unix(seconds, 0).UTC().Format(`{"__wazuh_datetime__":"2006-01-02T`)

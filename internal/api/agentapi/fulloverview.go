@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// fullOverview counts agents in every way at once. The original asks its
-// database six times; here one pass over the agents is enough.
+// fullOverview implements get_full_overview. Wazuh runs six queries for it; here one
+// scan of the agents yields all counts.
 func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (result.Result, error) {
 	p, err := a.readable(ctx, c, nil)
 	if err != nil {
@@ -41,7 +41,7 @@ func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (resul
 	})
 }
 
-// array writes a list of values.
+// jsonArray joins items into a JSON array.
 func array(items []json.RawMessage) json.RawMessage {
 	return append(append([]byte{'['}, bytes.Join(asBytes(items), []byte(", "))...), ']')
 }
@@ -54,22 +54,22 @@ func asBytes(items []json.RawMessage) [][]byte {
 	return list
 }
 
-// overviewCounts is what one pass over the agents finds.
+// overviewCounts holds the results of one scan of the agents.
 type overviewCounts struct {
 	nodes, systems, versions groupCount
 	states                   states
 	any                      bool
-	last                     agent.ID // that was added last; of equal ones the first
+	last                     agent.ID // the most recently added agent; the lowest ID wins a tie
 }
 
-// groupCount counts rows by texts, in the order in which they are first met.
+// groupCount counts rows by the values of some columns, in order of first appearance.
 type groupCount struct {
 	places map[string]int
 	counts []int
-	key    []byte // of the row at hand, as the JSON that the item begins with
+	key    []byte // scratch: the current row's values as a JSON object
 }
 
-// add counts a row; its values begin at column.
+// add counts a row by the values that start at column.
 func (g *groupCount) add(w *rowWriter, r Row, column int) {
 	g.key = w.append(g.key[:0], shifted{r, column})
 	at, known := g.places[string(g.key)]
@@ -90,7 +90,7 @@ func (g *groupCount) items() []json.RawMessage {
 	return items
 }
 
-// shifted is a row seen from a later column on.
+// shifted is a view of a Row that skips the first columns.
 type shifted struct {
 	Row
 	by int
@@ -102,7 +102,7 @@ func (s shifted) AppendText(dst []byte, column int) []byte {
 	return s.Row.AppendText(dst, column+s.by)
 }
 
-// census passes over the permitted agents.
+// scanOverview computes the overview counts for the permitted agents.
 func (a *API) census(ctx context.Context, p *permit) (*overviewCounts, error) {
 	table := a.agentTable()
 	o := &overviewCounts{states: states{connection: map[agent.Status]int{}}}
@@ -146,7 +146,7 @@ func (a *API) census(ctx context.Context, p *permit) (*overviewCounts, error) {
 	return o, refused(err)
 }
 
-// agentsWith is the agent with all fields, as a list.
+// agentItem returns one agent with all fields, as a list of at most one item.
 func (a *API) agentsWith(ctx context.Context, id agent.ID) ([]json.RawMessage, error) {
 	table := a.agentTable()
 	fields, err := table.Selected(nil, nil)

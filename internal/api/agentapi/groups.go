@@ -18,12 +18,12 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Files and directories of groups.
+// Names of the groups' files and directories.
 const (
 	sharedDir  = "etc/shared"
 	confFile   = "agent.conf"
 	mergedFile = "merged.mg"
-	rulesFile  = "ar.conf" // of all groups, in sharedDir
+	rulesFile  = "ar.conf" // in sharedDir; shared by all groups
 )
 
 type groupsArgs struct {
@@ -32,7 +32,7 @@ type groupsArgs struct {
 	Algorithm string   `json:"hash_algorithm"`
 }
 
-// groupList gives the names of the groups that there are: directories.
+// groupList returns the names of all groups that have a directory.
 func (a *API) groupList() ([]string, error) {
 	names, err := groups.List(a.cfg.Home)
 	if err != nil {
@@ -41,8 +41,8 @@ func (a *API) groupList() ([]string, error) {
 	return names, nil
 }
 
-// permittedGroups parts the groups named, or all for nil, by what the user may
-// read. The error is that of one who may read none of those he named.
+// permittedGroups applies the user's permissions to the named groups, or to all groups
+// if named is nil. It fails if all named groups are denied.
 func (a *API) permittedGroups(c *dapi.Call, action string, named []string) (rbac.Verdict, error) {
 	v, err := c.Permissions.Filter(rbac.Query{Action: action, Type: groupID, Named: named, All: a.groupList})
 	if err == nil && v.Refused() {
@@ -51,7 +51,8 @@ func (a *API) permittedGroups(c *dapi.Call, action string, named []string) (rbac
 	return v, err
 }
 
-// oneGroup is the group that a request is about: the first named.
+// firstGroup returns the first named group after checking that the user may access it
+// and that it exists.
 func (a *API) oneGroup(c *dapi.Call, action string, named []string) (string, error) {
 	if len(named) == 0 {
 		return "", errors.New("no group is named")
@@ -101,8 +102,8 @@ func (a *API) listGroups(ctx context.Context, c *dapi.Call, args groupsArgs) (*r
 	return r, err
 }
 
-// wantedGroups tells which groups may be listed. Those that were named and may
-// not, or do not exist, are taken down in r.
+// wantedGroups returns a predicate for the groups to list. It records named groups that
+// are denied or don't exist in r as failed items.
 func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (func(name string) bool, error) {
 	if named == nil && c.Permissions.AllowsAll(groupRead, groupID) {
 		return func(string) bool { return true }, nil
@@ -126,8 +127,8 @@ func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (fu
 	return func(name string) bool { return slices.Contains(v.Allowed, name) }, nil
 }
 
-// groupItems lists the groups of the table with how many agents they have and
-// the hashes of their files, by name. One without a directory has no hashes.
+// groupItems returns the wanted groups in the database, sorted by name, each with its
+// agent count and file hashes. A group without a directory has no hashes.
 func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum sumFunc) ([]json.RawMessage, error) {
 	if a.cfg.Database == nil {
 		return nil, errNoDatabase
@@ -171,7 +172,8 @@ type groupFilesArgs struct {
 	Algorithm string   `json:"hash_algorithm"`
 }
 
-// groupFiles lists the files that agents of one group get.
+// groupFiles implements get_group_files: it lists the files that a group's agents
+// receive.
 func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupFilesArgs) (result.Result, error) {
 	req, err := args.Request(0)
 	if err != nil {
@@ -233,5 +235,5 @@ func (a *API) fileItems(ctx context.Context, group string, sum sumFunc) (items [
 	return items, add(rulesFile, path.Join(sharedDir, rulesFile))
 }
 
-// absent tells whether an error says that there is no such file.
+// isNotExist reports whether err means that a file does not exist.
 func absent(err error) bool { return errors.Is(err, os.ErrNotExist) }

@@ -22,7 +22,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// sumFunc makes what a hash is calculated with.
+// sumFunc creates a hash.
 type sumFunc func() (hash.Hash, error)
 
 func plainSum(f func() hash.Hash) sumFunc { return func() (hash.Hash, error) { return f(), nil } }
@@ -39,7 +39,8 @@ var algorithms = map[string]sumFunc{
 	"blake2s": func() (hash.Hash, error) { return blake2s.New256(nil) },
 }
 
-// hasher finds an algorithm by its name; "" is md5. The error is number 1723.
+// hasher returns the named hash algorithm, or MD5 if name is empty. An unknown name
+// results in error 1723.
 func hasher(name string) (sumFunc, error) {
 	if name == "" {
 		name = "md5"
@@ -52,11 +53,11 @@ func hasher(name string) (sumFunc, error) {
 	return sum, nil
 }
 
-// hashPiece is how much of a file is read between two looks at the context.
+// hashChunkBytes is how much of a file is hashed between checks for cancellation.
 const hashPiece = 1 << 20
 
-// fileHash is the hash of a file below the home in hexadecimal digits, "" for
-// one that is not there, or is no file.
+// fileHash returns the hexadecimal hash of a file in the installation directory, or ""
+// if the file is missing or not a regular file.
 func (a *API) fileHash(ctx context.Context, name string, sum sumFunc) (string, error) {
 	info, err := a.cfg.Home.Lstat(name)
 	if absent(err) || err == nil && !info.Mode().IsRegular() {

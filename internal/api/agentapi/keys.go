@@ -14,8 +14,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// withoutManager takes the manager out of those permitted: it fails with error
-// 1703 if it was named.
+// withoutManager removes the manager from p.ids and, if it was there, records it in r
+// as a failed item with error 1703.
 func (p *permit) withoutManager(r *result.Affected) {
 	for i, id := range p.ids {
 		if id == agent.Manager {
@@ -26,7 +26,8 @@ func (p *permit) withoutManager(r *result.Affected) {
 	}
 }
 
-// eachOf answers with something of each agent but the manager.
+// listColumns queries columns for the permitted agents except the manager, and adds one
+// item per agent to r.
 func (a *API) eachOf(ctx context.Context, c *dapi.Call, named []string, r *result.Affected, columns []string, item func(Row) json.RawMessage) (result.Result, error) {
 	p, err := a.readable(ctx, c, named)
 	if err != nil {
@@ -49,7 +50,8 @@ func (a *API) eachOf(ctx context.Context, c *dapi.Call, named []string, r *resul
 
 func idOf(r Row) string { return agent.ID(r.Int64(0)).String() }
 
-// keys gives the keys of agents in the form in which agents import them.
+// keys implements get_agents_keys: it returns agent keys in the format that agents
+// import.
 func (a *API) keys(ctx context.Context, c *dapi.Call, args namedArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg: "Obtained keys for all selected agents", SomeMsg: "Some agent keys were not obtained",
@@ -65,7 +67,8 @@ func (a *API) keys(ctx context.Context, c *dapi.Call, args namedArgs) (result.Re
 	})
 }
 
-// syncGroup tells whether agents have the file that their groups have now.
+// syncGroup implements get_agents_sync_group: it reports whether each agent has the
+// current merged.mg of its groups.
 func (a *API) syncGroup(ctx context.Context, c *dapi.Call, args namedArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg:  "Sync info was returned for all selected agents",
@@ -76,7 +79,7 @@ func (a *API) syncGroup(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	now := map[string]string{} // hashes by the text of groups
+	now := map[string]string{} // current hash by comma-separated group list
 	return a.eachOf(ctx, c, args.Agents, r, []string{"id", "`group`", "merged_sum"}, func(row Row) json.RawMessage {
 		text, has := string(row.AppendText(nil, 1)), string(row.AppendText(nil, 2))
 		wanted, known := now[text]
@@ -92,8 +95,8 @@ func (a *API) syncGroup(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 	})
 }
 
-// mergedHash is the hash of the file that agents with the groups get, "" when it
-// cannot be read.
+// mergedHash returns the hash of merged.mg for a comma-separated list of groups, or ""
+// if the file cannot be read.
 func (a *API) mergedHash(ctx context.Context, groups string, sum sumFunc) string {
 	dir := path.Join(sharedDir, groups)
 	if strings.Contains(groups, ",") {

@@ -12,16 +12,17 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// defaultLimit is how many agents a list has unless the user says.
+// defaultLimit is the page size for a request without a limit.
 const defaultLimit = 500
 
-// filters are values of fields; a list of them are alternatives.
+// filters maps a field name to its accepted values. A row must match one of them.
 type filters map[string]texts
 
-// texts is a text or a list of them.
+// stringList is an argument that accepts a single value or an array of values.
 type texts []string
 
-// UnmarshalJSON takes texts, numbers and lists of both. null becomes query.Null.
+// UnmarshalJSON accepts a string, a number or an array of them. null becomes
+// query.Null.
 func (t *texts) UnmarshalJSON(data []byte) error {
 	var list []json.RawMessage
 	if err := json.Unmarshal(data, &list); err != nil || list == nil {
@@ -59,14 +60,14 @@ func (a *API) agents(ctx context.Context, c *dapi.Call, args agentsArgs) (result
 	return a.list(ctx, c, args, listing{always: []string{"id"}})
 }
 
-// listing is what lists of agents differ in.
+// listing holds the settings that differ between the functions that list agents.
 type listing struct {
-	selected []string // unless the user selects
+	selected []string // default fields if the request selects none
 	always   []string
-	also     func(w *query.Where) error // a condition beside those of the user
+	also     func(w *query.Where) error // extra condition; may be nil
 }
 
-// list answers with agents.
+// list returns the page of agents that args requests.
 func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing) (result.Result, error) {
 	req, err := args.Request(defaultLimit)
 	if err != nil {
@@ -101,22 +102,22 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 	return r, err
 }
 
-// source gives the rows of statements.
+// source runs SQL queries.
 type source interface {
 	Rows(ctx context.Context, s query.Statement, each func(Row) error) error
 }
 
-// rows makes lists of what a source has.
+// rowReader reads rows from a source and encodes them as items.
 type rows struct{ source }
 
-// rows is the agent database as lists see it.
+// rowReader returns a rowReader for the agent database.
 func (a *API) rows() rows { return rows{a.cfg.Database} }
 
-// writer appends a row as a JSON object.
+// rowEncoder appends a row to dst as a JSON object.
 type writer func(dst []byte, r Row) []byte
 
-// piece reads the rows that a request wants, and counts them all. With none
-// there are no rows, but what is wrong with the request is still told.
+// page returns the requested page of rows and the total number of matching rows. If
+// none is true, it only validates the request and returns no rows.
 func (d rows) piece(ctx context.Context, t *query.Table, w *query.Where, req *query.Request, fields []*query.Field, item writer, none bool) (items []json.RawMessage, total int, err error) {
 	if req.Distinct || w.Plain(req) {
 		s, err := w.Rows(req, fields)
@@ -129,7 +130,8 @@ func (d rows) piece(ctx context.Context, t *query.Table, w *query.Where, req *qu
 		total, err = d.total(ctx, w, req, fields, len(items))
 		return items, total, err
 	}
-	// Keys alone are quickly sorted, and counted by the way.
+	// Sort only the primary keys, which is fast and also yields the total. Then fetch
+	// the rows of the requested page.
 	s, err := w.Keys(req)
 	if err != nil || none {
 		return nil, 0, err
@@ -148,7 +150,7 @@ func (d rows) piece(ctx context.Context, t *query.Table, w *query.Where, req *qu
 	return items, total, err
 }
 
-// of reads the rows of the keys, in their order.
+// byKeys returns the rows with the given primary keys, in the order of keys.
 func (d rows) of(ctx context.Context, t *query.Table, keys []int64, fields []*query.Field, item writer) (items []json.RawMessage, err error) {
 	atOnce := len(keys)
 	if t.Plain {
@@ -168,7 +170,8 @@ func (d rows) of(ctx context.Context, t *query.Table, keys []int64, fields []*qu
 	return items, nil
 }
 
-// where joins all conditions of a request.
+// where builds the WHERE clause from the permissions, filters, query and search of a
+// request.
 func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request, also func(*query.Where) error) (*query.Where, error) {
 	w := table.Where()
 	if err := p.narrow(w); err != nil {
@@ -196,7 +199,7 @@ func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request
 	return w, nil
 }
 
-// filter adds the condition of one filter.
+// filter adds the condition of one filter to w.
 func (a *API) filter(w *query.Where, name string, values texts) error {
 	if name != "older_than" {
 		return w.Filter(name, values)
@@ -211,14 +214,15 @@ func (a *API) filter(w *query.Where, name string, values texts) error {
 		}
 		if seconds > 0 {
 			before := a.cfg.Now().Unix() - seconds
-			// What has never connected has no last keep-alive. wazuh-db stores an unknown date as 0.
+			// An agent that never connected has no keep-alive, so use its registration
+			// date. wazuh-db stores an unknown date as 0.
 			w.And("id <> 0 AND CASE connection_status WHEN 'never_connected' THEN nullif(date_add, 0) ELSE last_keepalive END < ?", before)
 		}
 	}
 	return nil
 }
 
-// write reads the rows of a statement as JSON objects.
+// encode runs a statement and returns its rows as JSON objects.
 func (d rows) write(ctx context.Context, s query.Statement, item writer) (items []json.RawMessage, err error) {
 	var kept shelf
 	err = d.Rows(ctx, s, func(r Row) error {
@@ -228,16 +232,16 @@ func (d rows) write(ctx context.Context, s query.Statement, item writer) (items 
 	return items, refused(err)
 }
 
-// shelf keeps many small texts in a few large pieces.
+// arena stores many small byte slices in a few large allocations.
 type shelf struct{ free []byte }
 
 const (
 	leastPiece = 4 << 10
 	mostPiece  = 256 << 10
-	usualRow   = 1 << 10 // room for most texts
+	usualRow   = 1 << 10 // enough for most rows
 )
 
-// add keeps what is appended.
+// add calls text to append to the arena and returns the appended bytes.
 func (s *shelf) add(text func(dst []byte) []byte) []byte {
 	if cap(s.free)-len(s.free) < usualRow {
 		s.free = make([]byte, 0, max(min(2*cap(s.free), mostPiece), leastPiece))
@@ -247,14 +251,14 @@ func (s *shelf) add(text func(dst []byte) []byte) []byte {
 	return s.free[start:len(s.free):len(s.free)]
 }
 
-// total counts the rows that the request would have without its limit; got is
-// how many it has.
+// total returns the number of rows that match the request, ignoring its limit. got is
+// the number of rows in the page, which often makes a query unnecessary.
 func (d rows) total(ctx context.Context, w *query.Where, req *query.Request, fields []*query.Field, got int) (int, error) {
 	if (got > 0 || req.Offset == 0) && (req.Limit == 0 || got < req.Limit) {
 		return req.Offset + got, nil
 	}
 	if !req.Distinct {
-		if n, ok := d.source.(sized); ok && w.Empty() { // to count the rows takes as long as to read a hundred
+		if n, ok := d.source.(sized); ok && w.Empty() { // count(*) costs as much as reading 100 rows
 			return n.Size(), nil
 		}
 		fields = nil
@@ -275,7 +279,7 @@ type inGroupArgs struct {
 	Groups []string `json:"group_list" required:"true"`
 }
 
-// inGroup lists the agents of one group.
+// inGroup implements get_agents_in_group.
 func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (result.Result, error) {
 	name, err := a.oneGroup(c, groupRead, args.Groups)
 	if err != nil {
@@ -287,8 +291,8 @@ func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (resu
 	}})
 }
 
-// outdated lists agents of another version than the manager's own row, unless
-// theirs is higher.
+// outdated implements get_outdated_agents: it lists the agents whose version differs
+// from the manager's and is not higher.
 func (a *API) outdated(ctx context.Context, c *dapi.Call, args agentsArgs) (result.Result, error) {
 	return a.list(ctx, c, args, listing{
 		selected: []string{"version", "id", "name"},

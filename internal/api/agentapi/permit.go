@@ -12,21 +12,20 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// errNoDatabase is the answer of functions about agents on a node that has no
-// way to them.
+// errNoDatabase is returned by the agent functions on a node without an agent database.
 var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent database to ask")
 
-// permit is which agents a user may read of.
+// permit is the set of agents that a request may read.
 type permit struct {
-	all    bool       // all there are; ids is then empty
-	ids    []agent.ID // else these, which exist
-	but    []agent.ID // if agents were not named: all others; meant only where it is the shorter list
-	absent []string   // were named and do not exist
-	denied []string   // were named and are refused
+	all    bool       // all agents; ids is then empty
+	ids    []agent.ID // otherwise these agents, all of which exist
+	but    []agent.ID // complement of ids if no agents were named; used if it is shorter
+	absent []string   // named in the request but nonexistent
+	denied []string   // named in the request but not permitted
 }
 
-// readable says which agents a user may read of: of those named, or of all for
-// nil. The error is that of one who may read of none that he named.
+// readable returns the named agents that the user may read, or all readable agents if
+// named is nil. It fails if all named agents are denied.
 func (a *API) readable(ctx context.Context, c *dapi.Call, named []string) (permit, error) {
 	if a.cfg.Database == nil {
 		return permit{}, errNoDatabase
@@ -55,7 +54,7 @@ func (a *API) readable(ctx context.Context, c *dapi.Call, named []string) (permi
 	if named != nil {
 		return p, a.sort(ctx, &p, verdict.Allowed)
 	}
-	// Allowed is in the order of all.
+	// verdict.Allowed is a subsequence of all, so one pass splits all.
 	for _, id := range all {
 		if len(p.ids) < len(verdict.Allowed) && verdict.Allowed[len(p.ids)] == id.String() {
 			p.ids = append(p.ids, id)
@@ -66,10 +65,10 @@ func (a *API) readable(ctx context.Context, c *dapi.Call, named []string) (permi
 	return p, nil
 }
 
-// none tells whether there is no agent to read of.
+// isEmpty reports whether p contains no agents.
 func (p *permit) none() bool { return !p.all && len(p.ids) == 0 }
 
-// narrow adds to a condition that an agent is permitted.
+// restrict limits w to the agents in p.
 func (p *permit) narrow(w *query.Where) error {
 	switch {
 	case p.all:
@@ -80,7 +79,8 @@ func (p *permit) narrow(w *query.Where) error {
 	return w.In("id", numbers(p.ids))
 }
 
-// sort parts the allowed ids into those that exist and the others.
+// splitByExistence adds each allowed ID to p.ids if the agent exists, and to p.unknown
+// otherwise.
 func (a *API) sort(ctx context.Context, p *permit, allowed []string) error {
 	ids := make([]agent.ID, 0, len(allowed))
 	for _, text := range allowed {
@@ -106,7 +106,7 @@ func (a *API) sort(ctx context.Context, p *permit, allowed []string) error {
 	return nil
 }
 
-// members lists the agents of a group, of any group for "*".
+// members returns the IDs of the agents in a group. The group "*" matches every group.
 func (a *API) members(ctx context.Context, group string) (ids []string, err error) {
 	s := query.Statement{SQL: "SELECT DISTINCT id_agent FROM belongs ORDER BY 1", Columns: 1}
 	if group != "*" {
@@ -120,8 +120,8 @@ func (a *API) members(ctx context.Context, group string) (ids []string, err erro
 	return ids, refused(err)
 }
 
-// fail takes down what was named and cannot be told: what was refused last, as
-// everywhere (docs/dapi.md §4).
+// addFailures records the unknown and the denied agents in r as failed items. The
+// denied ones come last, as in every reply (docs/dapi.md §4).
 func (p *permit) fail(r *result.Affected) {
 	if len(p.absent) > 0 {
 		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(p.absent...)...)
@@ -131,7 +131,7 @@ func (p *permit) fail(r *result.Affected) {
 	}
 }
 
-// numbers are ids as the database has them.
+// int64IDs converts agent IDs to SQL arguments.
 func numbers(ids []agent.ID) []int64 {
 	list := make([]int64, len(ids))
 	for i, id := range ids {
@@ -140,7 +140,8 @@ func numbers(ids []agent.ID) []int64 {
 	return list
 }
 
-// refused makes what the database says of a statement an answer of the request.
+// dbError wraps a database error in fault.DatabaseRefused. It returns nil, API errors
+// and context errors unchanged.
 func refused(err error) error {
 	var numbered *fault.Error
 	if err == nil || errors.As(err, &numbered) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {

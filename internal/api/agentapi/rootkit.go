@@ -7,10 +7,10 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// The files by which agents look for rootkits and audit a system
-// (docs/functions.md §4).
+// This file parses the rootcheck files of a group: rootkit signatures and system audit
+// policies (docs/functions.md §4).
 
-// allLines returns the lines of a text without their ends.
+// allLines splits text into lines, without line endings.
 func allLines(text string) []string {
 	lines := []string{}
 	for line := range strings.Lines(textfile.UnixLines(text)) {
@@ -19,7 +19,7 @@ func allLines(text string) []string {
 	return lines
 }
 
-// contentLines returns the lines that are no comments, without their indentation.
+// contentLines returns the lines that are not comments, without their indentation.
 func contentLines(text string) (lines []string) {
 	for _, line := range allLines(text) {
 		if line = strings.TrimLeft(line, " \t"); !strings.HasPrefix(line, "#") {
@@ -52,7 +52,7 @@ type rootkitFile struct {
 	Link string `json:"link"`
 }
 
-// rootkitFiles reads lines "FILE ! NAME ::LINK". Like the original, it leaves out
+// rootkitFiles parses lines of the form "FILE ! NAME ::LINK". Like Wazuh, it skips
 // lines without a link.
 func rootkitFiles(text string) []rootkitFile {
 	list := []rootkitFile{}
@@ -70,7 +70,7 @@ type rootkitTrojan struct {
 	Description *string `json:"description,omitempty"`
 }
 
-// rootkitTrojans reads lines "FILE !SIGNS! DESCRIPTION".
+// rootkitTrojans parses lines of the form "FILE !SIGNATURES! DESCRIPTION".
 func rootkitTrojans(text string) []rootkitTrojan {
 	list := []rootkitTrojan{}
 	for _, line := range contentLines(text) {
@@ -83,8 +83,8 @@ func rootkitTrojans(text string) []rootkitTrojan {
 	return list
 }
 
-// audit is a file of checks. The first control is empty: it would hold checks
-// before the first title.
+// audit is a parsed system audit policy. The first control has no name: it holds the
+// checks that precede the first title and is usually empty.
 type audit struct {
 	Vars     map[string]string `json:"vars"`
 	Controls []auditControl    `json:"controls"`
@@ -104,8 +104,8 @@ var (
 	auditMark  = regexp.MustCompile(`\{\s*(\w+):\s*([^}]*)\}`)
 )
 
-// auditFile reads variables "$NAME=VALUE;", titles "[NAME] [CONDITION]
-// [REFERENCE]" and the checks below each title.
+// auditFile parses an audit policy: variables "$NAME=VALUE;", titles "[NAME]
+// [CONDITION] [REFERENCE]" and the checks below each title.
 func auditFile(text string) audit {
 	a := audit{Vars: map[string]string{}, Controls: []auditControl{{}}}
 	for _, line := range contentLines(text) {
@@ -125,7 +125,8 @@ func auditFile(text string) audit {
 	return a
 }
 
-// newControl takes marks such as {CIS: 1.1} out of a title.
+// newControl builds a control from a title, moving tags such as {CIS: 1.1} from its
+// name to their own fields.
 func newControl(name, condition, reference string) auditControl {
 	c := auditControl{Condition: condition, Reference: reference, CIS: []string{}, PCI: []string{}, Checks: []string{}}
 	for _, mark := range auditMark.FindAllStringSubmatch(name, -1) {

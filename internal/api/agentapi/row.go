@@ -10,23 +10,22 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// lastMoment is the last second of the year 9999: what lies behind it has no
-// date.
+// maxTimestamp is the last second of the year 9999. Later timestamps are omitted.
 const lastMoment = 253402300799
 
-// rowWriter writes rows as JSON objects.
+// rowWriter encodes agent rows as JSON objects.
 type rowWriter struct {
 	members []rowMember
-	missing bool // what has no value is written as "unknown"
+	missing bool // encode NULL as "unknown" instead of omitting it
 	times   calendar
 	scratch []byte
 }
 
-// rowMember is a column and where its value goes.
+// rowMember describes the JSON member for one column.
 type rowMember struct {
 	query.Field
 	label  string // the quoted name and a colon
-	nested bool   // in the object "os"
+	nested bool   // belongs in the nested object "os"
 }
 
 func newRowWriter(fields []*query.Field) *rowWriter {
@@ -40,13 +39,13 @@ func newRowWriter(fields []*query.Field) *rowWriter {
 	return w
 }
 
-// unknown makes it write "unknown" for what has no value.
+// withUnknown makes w encode NULL as "unknown", and returns w.
 func (w *rowWriter) unknown() *rowWriter {
 	w.missing = true
 	return w
 }
 
-// append appends a row; columns without a value are left out.
+// append appends r to dst as a JSON object, omitting columns without a value.
 func (w *rowWriter) append(dst []byte, r Row) []byte {
 	dst = append(dst, '{')
 	nested, first := false, true
@@ -76,13 +75,14 @@ func (w *rowWriter) append(dst []byte, r Row) []byte {
 	return append(dst, '}')
 }
 
-// value appends the value of a column, nothing for one that has none.
+// value appends the value of a column. It appends nothing if the member is to be
+// omitted.
 func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 	if m.Kind == query.Text {
 		start := len(dst) + 1
 		dst = r.AppendText(append(dst, '"'), column)
 		switch {
-		case len(dst) == start && r.Null(column): // to ask each text first would take longer
+		case len(dst) == start && r.Null(column): // test for NULL only if empty: it saves a call per column
 			return w.none(dst[:start-1])
 		case plain(dst[start:]):
 			return append(dst, '"')
@@ -112,7 +112,7 @@ func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 	return w.times.append(dst, at)
 }
 
-// appendID appends an agent's id as agent.ID's String is.
+// appendID appends an agent ID in the format of agent.ID.String.
 func appendID(dst []byte, id int64) []byte {
 	if id >= 0 && id < 100 {
 		return twoDigits(append(dst, '0'), id)
@@ -120,7 +120,7 @@ func appendID(dst []byte, id int64) []byte {
 	return strconv.AppendInt(dst, id, 10)
 }
 
-// none is what stands for no value.
+// appendNull appends the representation of NULL: "unknown" or nothing.
 func (w *rowWriter) none(dst []byte) []byte {
 	if w.missing {
 		return append(dst, `"unknown"`...)
@@ -128,12 +128,12 @@ func (w *rowWriter) none(dst []byte) []byte {
 	return dst
 }
 
-// plain tells whether a text stands in JSON as it is.
+// isPlain reports whether text can go into a JSON string without escaping.
 func plain(text []byte) bool {
 	return jsontext.IsPlainASCII(text) || jsontext.IsPlain(text) && utf8.Valid(text)
 }
 
-// appendText appends a text in quotes.
+// appendText appends text as a JSON string.
 func appendText(dst, text []byte) []byte {
 	if plain(text) {
 		return append(append(append(dst, '"'), text...), '"')
@@ -141,7 +141,7 @@ func appendText(dst, text []byte) []byte {
 	return jsontext.AppendUTF8(dst, text)
 }
 
-// appendNames appends a list of the names in a text.
+// appendNames appends a comma-separated list as a JSON array of strings.
 func appendNames(dst, text []byte) []byte {
 	dst = append(dst, '[')
 	for i := 0; len(text) > 0; i++ {

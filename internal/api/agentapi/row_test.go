@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// values is a row of integers, texts and nils.
+// fakeRow implements Row with ints, strings and nils.
 type values []any
 
 func (v values) Null(column int) bool { return v[column] == nil }
@@ -86,7 +86,7 @@ func TestCalendar(t *testing.T) {
 	}
 }
 
-// However many texts are kept, none changes another.
+// Slices from an arena never overwrite each other, even when one is appended to.
 func TestShelf(t *testing.T) {
 	var s shelf
 	var kept [][]byte
@@ -104,8 +104,8 @@ func TestShelf(t *testing.T) {
 	}
 }
 
-// A text stands in JSON as it is when it has neither quotes, backslashes nor
-// control characters and is UTF-8, wherever in it something else may stand.
+// isPlain accepts valid UTF-8 and detects a quote, backslash, control character or
+// invalid byte at any position.
 func TestPlain(t *testing.T) {
 	for size := range 20 {
 		text := bytes.Repeat([]byte("a"), size)

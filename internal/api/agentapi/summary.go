@@ -12,15 +12,15 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// notManager leaves out the manager's own row.
+// notManager is the SQL condition that excludes the manager's row.
 const notManager = "id <> 0"
 
 type namedArgs struct {
 	Agents []string `json:"agent_list"`
 }
 
-// states counts agents: by connection and by whether they have their group's
-// files.
+// statusCounts counts agents by connection status and by whether their group
+// configuration is synchronised.
 type states struct {
 	connection     map[agent.Status]int
 	synced, behind int
@@ -28,7 +28,7 @@ type states struct {
 
 func (s *states) total() int { return s.synced + s.behind }
 
-// JSON is the object of the answer.
+// JSON encodes the counts as in the reply to get_agents_summary_status.
 func (s *states) JSON() json.RawMessage {
 	dst := []byte(`{"connection": {`)
 	for _, status := range []agent.Status{agent.Active, agent.Disconnected, agent.NeverConnected, agent.Pending} {
@@ -80,7 +80,7 @@ func (a *API) states(ctx context.Context, p *permit) (*states, error) {
 	return s, refused(err)
 }
 
-// agentsOf is the condition that an agent is permitted, and not the manager.
+// permittedWhere returns a WHERE clause for the agents in p, excluding the manager.
 func (a *API) agentsOf(p *permit) (*query.Where, error) {
 	w := a.agentTable().Where().And(notManager)
 	return w, p.narrow(w)
@@ -131,11 +131,12 @@ func (a *API) distinct(ctx context.Context, c *dapi.Call, args distinctArgs) (re
 	return r, err
 }
 
-// countField is the column behind the fields of a group.
+// countField is the count column that follows the grouping fields.
 var countField = query.Field{Name: "count", Column: "count(*)", Kind: query.Number}
 
-// grouped counts agents by the values of fields, all for none. total is the
-// number of agents. Groups come in the order of their first agent.
+// grouped counts agents by the values of the named fields, or of all fields if names is
+// empty. The items are ordered by their first agent. total is the number of agents, not
+// of items.
 func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names []string, also func(*query.Where) error) (items []json.RawMessage, total int, err error) {
 	table := a.agentTable()
 	if len(names) == 0 {
@@ -166,9 +167,10 @@ type overviewArgs struct {
 	Filters filters  `json:"filters"`
 }
 
-// overview is the list of the original's command line.
+// overview implements Agent.get_agents_overview, the agent list that Wazuh's
+// command-line tools request.
 func (a *API) overview(ctx context.Context, c *dapi.Call, args overviewArgs) (result.Result, error) {
-	for name, values := range args.Filters { // which the command line joins
+	for name, values := range args.Filters { // the tools join filter values with commas
 		if len(values) > 0 {
 			args.Filters[name] = strings.Split(strings.Join(values, ","), ",")
 		}
@@ -177,7 +179,7 @@ func (a *API) overview(ctx context.Context, c *dapi.Call, args overviewArgs) (re
 	if err != nil {
 		return nil, err
 	}
-	r := list.(*result.Affected) //nolint:forcetypeassert // what list gives
+	r := list.(*result.Affected) //nolint:forcetypeassert // list always returns this type
 	size := len(`{"items": [], "totalItems": 2147483647}`)
 	for _, item := range r.Items {
 		size += len(item) + 2

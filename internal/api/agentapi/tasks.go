@@ -15,10 +15,10 @@ import (
 
 const taskStatus = "task:status"
 
-// errNoTasks is the answer of a node whose database has none.
+// errNoTasks is returned on a node without a task database.
 var errNoTasks = fault.New(fault.DatabaseUnreachable, "this node keeps no tasks: they are another program's")
 
-// taskFields are the table of tasks as users see it (docs/functions.md §4.1).
+// taskFields describes the task table for API queries (docs/functions.md §4.1).
 var taskFields = []query.Field{
 	{Name: "task_id", Column: "TASK_ID", Kind: query.Number},
 	{Name: "agent_id", Column: "AGENT_ID", Kind: query.Number},
@@ -31,7 +31,7 @@ var taskFields = []query.Field{
 	{Name: "error_message", Column: "ERROR_MESSAGE"},
 }
 
-// taskFilters are filters whose name is not that of a field.
+// taskFilters maps the filters that are not named after a field to their fields.
 var taskFilters = map[string]string{"task_list": "task_id", "agent_list": "agent_id"}
 
 type tasksArgs struct {
@@ -39,7 +39,7 @@ type tasksArgs struct {
 	Filters filters `json:"filters"`
 }
 
-// tasks lists the tasks of the module that upgrades agents.
+// tasks implements get_task_status: it lists agent upgrade tasks.
 func (a *API) tasks(ctx context.Context, c *dapi.Call, args tasksArgs) (result.Result, error) {
 	if !c.Permissions.Allows(taskStatus, noResource+":*") {
 		return nil, rbac.Denied(noResource)
@@ -94,8 +94,8 @@ func tasksWhere(t *query.Table, f filters, req *query.Request) (*query.Where, er
 	return w, nil
 }
 
-// taskWriter writes tasks with the fields; what has no value is left out. Times
-// are texts here.
+// taskWriter returns an encoder for task rows. It omits NULL columns and, unlike
+// rowWriter, encodes timestamps as plain strings.
 func taskWriter(fields []*query.Field) writer {
 	var scratch []byte
 	return func(dst []byte, r Row) []byte {

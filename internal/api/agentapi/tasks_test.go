@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// taskDB answers as a database service of the original does.
+// taskDB implements SQLQuerier with replies in the format of wazuh-db.
 type taskDB struct{ *sqlitedb.DB }
 
 func (d taskDB) SQL(ctx context.Context, statement string) ([]byte, error) {
@@ -46,7 +46,7 @@ func (d taskDB) SQL(ctx context.Context, statement string) ([]byte, error) {
 	return text, errors.Join(err, wrong)
 }
 
-// listed is the items of a result and how many there are.
+// listed formats a result as its items followed by their total.
 func listed(r result.Result) string {
 	a := r.(*result.Affected)
 	var items []string
@@ -56,7 +56,7 @@ func listed(r result.Result) string {
 	return fmt.Sprintf("%s of %d", strings.Join(items, " "), a.Total)
 }
 
-// The five tasks with which the original was asked.
+// fiveTasks creates the tasks that Wazuh had when the expected replies were recorded.
 const fiveTasks = `CREATE TABLE TASKS (TASK_ID INTEGER PRIMARY KEY AUTOINCREMENT, AGENT_ID INT NOT NULL, NODE TEXT NOT NULL, MODULE TEXT NOT NULL,
 	COMMAND TEXT NOT NULL, CREATE_TIME INTEGER NOT NULL, LAST_UPDATE_TIME INTEGER, STATUS TEXT NOT NULL, ERROR_MESSAGE TEXT DEFAULT NULL);
 	INSERT INTO TASKS VALUES (1, 2, 'w2', 'upgrade_module', 'upgrade', 1700086400, 1700000501, 'Updated', NULL),
@@ -65,7 +65,7 @@ const fiveTasks = `CREATE TABLE TASKS (TASK_ID INTEGER PRIMARY KEY AUTOINCREMENT
 	(4, 8, 'w1', 'upgrade_module', 'upgrade', 1700345600, NULL, 'Updated', NULL),
 	(5, 10, 'w2', 'upgrade_module', 'upgrade', 1700432000, 1700000505, 'Updated', NULL)`
 
-// The answers are the original's to the same requests.
+// The expected replies were recorded from Wazuh.
 func TestTasks(t *testing.T) {
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: filepath.Join(t.TempDir(), "tasks.db"), AppID: 1, Migrations: []string{fiveTasks}})
 	must(t, err)

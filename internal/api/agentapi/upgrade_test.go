@@ -67,7 +67,8 @@ func TestUpgradeResult(t *testing.T) {
 	}
 }
 
-// A module that cannot pass on so many is asked about fewer.
+// If the upgrade module cannot forward a request, it is retried with fewer agents. A
+// persistent or malformed error fails the request.
 func TestUpgrade_ModuleInTrouble(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	w.expect(asked{function: upgraded, args: `{}`}, "Error 1013 - "+strings.TrimPrefix(w.brief(w.ask(asked{function: upgraded, args: `{}`})), "Error 1013 - "))
@@ -113,7 +114,8 @@ func FuzzBefore(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, version string) { before(version, jsonSince) })
 }
 
-// Whatever is asked for, an agent gets one line that says no more than that.
+// FuzzCommandText checks that no input can inject a second line or change the structure
+// of the JSON command.
 func FuzzCommandText(f *testing.F) {
 	f.Add("!x", "a\nb", `{"a": "\n"}`)
 	f.Add("!a/b", "\xff", `{}`)

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// uploading is a request that gives the group web another agent.conf.
+// uploadCall returns a call that replaces the agent.conf of the group web.
 func uploading(t *testing.T, text string) asked {
 	t.Helper()
 	data, err := json.Marshal(text)
@@ -73,7 +73,7 @@ func TestUpload_Refused(t *testing.T) {
 	}
 }
 
-// What lies in the way is neither followed nor lost.
+// An upload neither follows nor replaces a symbolic link.
 func TestUpload_Links(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	w.put("outside", "precious")

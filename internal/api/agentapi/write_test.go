@@ -25,7 +25,7 @@ const (
 
 func everybody(int) bool { return true }
 
-// files lists what is below a directory.
+// files returns the names in a directory.
 func (w *changeWorld) files(dir string) (names []string) {
 	w.Helper()
 	entries, err := os.ReadDir(w.path(dir))
@@ -60,7 +60,7 @@ func TestGroup_FromItsMakingToItsEnd(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	w.put("etc/shared/agent-template.conf", "<agent_config>\n</agent_config>\n")
 	w.expect(asked{function: create, args: `{"group_id": "new"}`}, `{"message":"Group 'new' created."}`)
-	// At once: nobody waits for the comparison of directories and rows.
+	// Agents can be assigned immediately, without waiting for reconciliation.
 	w.expect(asked{function: assign, args: `{"group_list": ["new"], "agent_list": ["009", "010"]}`}, `"009" "010" `)
 	w.expect(asked{function: assign, args: `{"group_list": ["new"], "agent_list": ["005"], "replace": true, "replace_list": "*"}`}, `"005" `)
 	if diff := cmp.Diff([][]string{{"new"}, {"default", "new"}}, [][]string{w.groupsOf(5), w.groupsOf(9)}); diff != "" {
@@ -76,8 +76,8 @@ func TestGroup_FromItsMakingToItsEnd(t *testing.T) {
 	}
 }
 
-// A process that dies between directory and row leaves one of them: the next
-// request about the group makes do with either.
+// A crash can leave a group with only its directory or only its database row. Later
+// requests cope with either.
 func TestGroup_HalfThere(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	w.put("etc/shared/directory/agent.conf", "")
@@ -104,7 +104,8 @@ func TestAssign_MostGroups(t *testing.T) {
 	last := names[agent.MaxGroups]
 	w.expect(asked{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `"009" | 1737 [010] `)
 	w.expect(asked{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `| 1737 [010] | 1751 [009] `)
-	// All at once: what nobody named is told only when he can do something about it.
+	// With "*", agents that are already in the group are not reported, but agents with
+	// too many groups are.
 	w.expect(asked{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": "*"}`},
 		`"001" "002" "003" "004" "005" "006" "007" "008" "011" "012" | 1737 [010] `)
 }
@@ -138,7 +139,7 @@ func TestLeave(t *testing.T) {
 	w.expect(one("004", "db"), "Error 1734 - Error removing agent from group")
 	w.expect(one("004", "web"), `{"message":"Agent '004' removed from 'web'. Agent reassigned to group default."}`)
 	w.expect(one("003", "default"), `{"message":"Agent '003' removed from 'default'."}`)
-	// The default group goes last, when the others are gone already.
+	// The default group is handled last, whatever its position in the request.
 	w.groups(5, "default", "web", "db")
 	w.expect(asked{function: leaveAll, args: `{"agent_list": ["005"], "group_list": ["default", "web"]}`}, `"default" "web" `)
 	w.expect(asked{function: leaveAll, args: `{"agent_list": ["005"]}`}, `"db" `)
@@ -148,8 +149,8 @@ func TestLeave(t *testing.T) {
 		`"001" "002" "006" "007" "008" "011" "012" | 1745 [004 005 009 010] `)
 }
 
-// What a request asks for by another name than its user may is refused, also
-// when it says that it concerns all nodes.
+// Requests for agents or groups that the user has no permission for, or with malformed
+// arguments, change nothing, even when they are broadcast.
 func TestChanges_Refused(t *testing.T) {
 	w := newChangeWorld(t, "m3", everybody)
 	const white = `{"rbac_mode": "white", "agent:modify_group": {"agent:id:001": "allow"}, "group:modify_assignments": {"group:id:web": "allow"}}`
@@ -176,7 +177,7 @@ func TestChanges_Refused(t *testing.T) {
 		function, args, _ := strings.Cut(args, " ")
 		for _, broadcasting := range []bool{false, true} {
 			o := w.ask(asked{function: function, args: args, permissions: white, broadcasting: broadcasting})
-			if broadcasting && o.Err == nil { // nothing of it was done
+			if broadcasting && o.Err == nil { // the result must be empty
 				if got := w.brief(o); got != "" {
 					t.Errorf("%s %s, of all nodes: got %s", function, args, got)
 				}
@@ -219,7 +220,8 @@ func TestChanges_WithoutDatabase(t *testing.T) {
 	}
 }
 
-// racing is a database in which somebody else changes something just before.
+// racing wraps Memberships and calls before ahead of each SetGroups, to simulate a
+// concurrent change.
 type racing struct {
 	Memberships
 	before func()

@@ -13,17 +13,18 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// toSend marks agents whose groups have to be sent to the workers.
+// syncRequired is the sync status of an agent whose groups must be sent to the workers.
 const toSend = "syncreq"
 
 type assignArgs struct {
 	Groups      list `json:"group_list" required:"true"`
 	Agents      list `json:"agent_list"`
 	Replace     bool `json:"replace"`
-	ReplaceList list `json:"replace_list"` // groups that may be taken from agents
+	ReplaceList list `json:"replace_list"` // groups that Replace may remove agents from
 }
 
-// assignAgents puts agents into a group, with Replace into that group only.
+// assignAgents implements assign_agents_to_group. With Replace, it also removes the
+// agents from all other groups.
 func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) (result.Result, error) {
 	group, err := groupToChange(c, "assign_agents_to_group", a.Groups)
 	if err != nil {
@@ -69,8 +70,7 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 	return r, nil
 }
 
-// groupToChange is the one group that a function is about. Only a master changes
-// any.
+// groupToChange returns the single group that a request names. It fails on a worker.
 func groupToChange(c *dapi.Call, function string, named list) (string, error) {
 	group, err := named.one(function, "group_list")
 	if err == nil {
@@ -79,7 +79,7 @@ func groupToChange(c *dapi.Call, function string, named list) (string, error) {
 	return group, err
 }
 
-// movable says which agents the user may put into a group or take out of it.
+// movable returns the agents that the user may add to or remove from group.
 func (x *Changes) movable(ctx context.Context, c *dapi.Call, group string, agents list) (*scope, error) {
 	if !c.Permissions.Allows(modifyMember, groupID+":"+group) {
 		return nil, rbac.Denied(groupID, group)
@@ -100,8 +100,8 @@ func assigned(group string, replace bool) *result.Affected {
 	return r
 }
 
-// mayJoin tells whether an agent that has the groups can get one more, or have
-// it in place of them all.
+// mayJoin reports whether an agent with the groups in has can join group, and if not,
+// the error code. With replace, all its current groups must be in leavable.
 func mayJoin(has []string, group string, replace bool, leavable []string) (fault.Code, bool) {
 	if replace {
 		for _, g := range has {
@@ -120,16 +120,17 @@ func mayJoin(has []string, group string, replace bool, leavable []string) (fault
 	return 0, true
 }
 
-// membership is a change of the groups of agents. Nobody else makes one until
-// done is called.
+// membership is a change to group memberships in progress. It holds the lock on groups
+// until unlock is called.
 type membership struct {
 	db     Memberships
-	ids    []agent.ID // that the database has
+	ids    []agent.ID // the requested agents that exist in the database
 	groups map[agent.ID][]string
 	done   func()
 }
 
-// membership looks up the agents of a scope. Those that there are not fail.
+// beginMembership locks the groups and loads the current groups of the agents in s.
+// Unknown agents are recorded in r as failed items.
 func (x *Changes) membership(ctx context.Context, s *scope, r *result.Affected) (*membership, error) {
 	db, err := x.memberships()
 	if err != nil {
@@ -157,10 +158,10 @@ func (x *Changes) membership(ctx context.Context, s *scope, r *result.Affected) 
 	return w, nil
 }
 
-// set makes the change and tells of each agent whether it has come about, which
-// is the case when its groups are as they should be. Who has gone meanwhile is
-// unknown; anybody else for whom the database did not do it fails with the code
-// given.
+// set applies the change and records each agent's outcome in r. If the database reports
+// a partial failure, set reads the groups again: an agent succeeded if asWanted accepts
+// its groups, is unknown if it was deleted meanwhile, and fails with the code otherwise
+// in any other case.
 func (w *membership) set(ctx context.Context, r *result.Affected, mode string, data []agentdb.AgentGroups, otherwise fault.Code, asWanted func(now []string) bool) error {
 	if len(data) == 0 {
 		return nil

@@ -20,9 +20,9 @@ type createArgs struct {
 	Group string `json:"group_id" required:"true"`
 }
 
-// createGroup makes the directory of a group, and its row so that agents can be
-// assigned at once. A crash in between does no harm: the row follows the
-// directory (docs/agentdb.md §15).
+// createGroup implements create_group. It creates the directory and then the database
+// row, so that agents can be assigned immediately. A crash in between is harmless: rows
+// are reconciled with the directories (docs/agentdb.md §15).
 func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (result.Result, error) {
 	if err := onMaster(c); err != nil {
 		return nil, err
@@ -58,14 +58,14 @@ func message(text string) (result.Result, error) {
 	return result.NewPlain(map[string]string{"message": text})
 }
 
-// ensureRow inserts the row of a group that has none yet. Whatever hinders it,
-// the row comes when directories and rows are compared the next time.
+// ensureRow inserts a group's database row if it is missing. A failure is only logged,
+// because the next reconciliation with the directories adds the row.
 func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
 	names, err := db.GroupNames(ctx)
 	if err == nil && !slices.Contains(names, name) {
 		err = db.InsertGroup(ctx, name)
 	}
-	var refused *agentdb.QueryError // somebody else was faster
+	var refused *agentdb.QueryError // a concurrent insert won
 	if err != nil && !errors.As(err, &refused) {
 		x.cfg.Log.Warn("a new group is not in the agent database yet", slog.String("group", name), slog.Any("error", err))
 	}
@@ -75,8 +75,9 @@ type deleteGroupsArgs struct {
 	Groups list `json:"group_list" required:"true"`
 }
 
-// deleteGroups removes directories, and then the rows, which takes the agents
-// out of the groups. When the process dies in between, the row follows.
+// deleteGroups implements delete_groups. It removes each directory and then its
+// database row, which unassigns the agents. After a crash in between, reconciliation
+// removes the row.
 func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroupsArgs) (result.Result, error) {
 	if err := onMaster(c); err != nil {
 		return nil, err
@@ -99,7 +100,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 			return nil, context.Cause(ctx)
 		}
 		err := groups.Remove(x.cfg.Home, name)
-		if errors.Is(err, groups.ErrLeft) { // the group is gone all the same
+		if errors.Is(err, groups.ErrLeft) { // the group is deleted despite the leftover files
 			x.cfg.Log.Warn("a deleted group has left files behind", slog.String("group", name), slog.Any("error", err))
 			err = nil
 		}
@@ -125,11 +126,11 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 	return r, nil
 }
 
-// forget deletes the row of a group whose directory is gone.
+// deleteRow deletes the database row of a group whose directory was removed.
 func (x *Changes) forget(ctx context.Context, name string) {
 	db, err := x.memberships()
 	if err != nil {
-		return // whoever has the database looks after its rows
+		return // the process that owns the database reconciles its rows
 	}
 	if err := db.DeleteGroup(ctx, name); err != nil {
 		x.cfg.Log.Warn("a deleted group is still in the agent database", slog.String("group", name), slog.Any("error", err))

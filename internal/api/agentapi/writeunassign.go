@@ -16,8 +16,8 @@ type removeArgs struct {
 	Agents list `json:"agent_list"`
 }
 
-// mayLeave tells whether an agent that has the groups can leave one. Nobody
-// leaves the default group for nothing.
+// mayLeave reports whether an agent with the groups in has can leave group, and if not,
+// the error code. An agent cannot leave the default group if that is its only group.
 func mayLeave(has []string, group string) (fault.Code, bool) {
 	switch {
 	case !slices.Contains(has, group):
@@ -28,8 +28,8 @@ func mayLeave(has []string, group string) (fault.Code, bool) {
 	return 0, true
 }
 
-// without gives the groups of an agent that has left one, as the database
-// changes them: whoever has none left is in the default group.
+// without returns has without group. Like the database, it falls back to the default
+// group if no group remains.
 func without(has []string, group string) []string {
 	left := slices.DeleteFunc(slices.Clone(has), func(g string) bool { return g == group })
 	if len(left) == 0 {
@@ -38,8 +38,8 @@ func without(has []string, group string) []string {
 	return left
 }
 
-// removeFromGroup takes one agent out of one group. What hinders it is the
-// error of the whole request.
+// removeFromGroup implements remove_agent_from_group, for one agent and one group. Any
+// failure fails the whole request.
 func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArgs) (result.Result, error) {
 	const function = "remove_agent_from_group"
 	group, err := groupToChange(c, function, a.Groups)
@@ -59,7 +59,7 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 		return nil, err
 	}
 	defer w.done()
-	if len(w.ids) == 0 { // not refused, as the user named nobody: he asks for all nodes
+	if len(w.ids) == 0 { // a broadcast request drops a denied agent silently
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
 	if !x.isGroup(group) {
@@ -83,8 +83,8 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 	return message(text)
 }
 
-// soleMembership is the membership of the one agent of a request; what hinders it
-// is the error of the whole request.
+// beginSingleMembership is like beginMembership for a single agent, but returns a
+// failed item as an error.
 func (x *Changes) soleMembership(ctx context.Context, s *scope) (*membership, error) {
 	r := &result.Affected{}
 	w, err := x.membership(ctx, s, r)
@@ -98,7 +98,7 @@ func (x *Changes) soleMembership(ctx context.Context, s *scope) (*membership, er
 	return w, nil
 }
 
-// firstFailure makes the error of an item that of the request.
+// firstFailure returns the error of the first failed item in r, or nil.
 func firstFailure(r *result.Affected) error {
 	if len(r.Failed) > 0 {
 		return r.Failed[0].Err
@@ -106,15 +106,17 @@ func firstFailure(r *result.Affected) error {
 	return nil
 }
 
-// leave takes agents out of the groups given with them, all of which they have.
+// leave removes each agent in data from its listed groups, of which it must be a
+// member.
 func (w *membership) leave(ctx context.Context, r *result.Affected, data []agentdb.AgentGroups) error {
-	// A group can have been deleted meanwhile: then nobody is in it.
+	// A group that was deleted meanwhile has no members, which counts as success.
 	return w.set(ctx, r, agentdb.GroupsRemove, data, fault.NotInGroup, func(now []string) bool {
 		return !slices.Contains(now, data[0].Groups[0]) || data[0].Groups[0] == agent.DefaultGroup
 	})
 }
 
-// removeFromGroups takes one agent out of several groups, or out of all.
+// removeFromGroups implements remove_agent_from_groups: it removes one agent from
+// several groups, or from all.
 func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeArgs) (result.Result, error) {
 	if _, err := a.Agents.one("remove_agent_from_groups", "agent_list"); err != nil {
 		return nil, err
@@ -159,9 +161,9 @@ func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeAr
 	return r, nil
 }
 
-// leaves parts groups into those that an agent leaves, in the order in which it
-// does, and those that fail. The default group comes last: the others may have
-// been what let the agent leave it.
+// groupsToLeave returns the groups in asked that the agent can leave, in order of
+// removal, and records the others in r as failed items. It handles the default group
+// last, because leaving it depends on which groups remain.
 func (x *Changes) leaves(has, asked []string, r *result.Affected) (leaves []string) {
 	asked = slices.Clone(asked)
 	if i := slices.Index(asked, agent.DefaultGroup); i >= 0 {
@@ -182,7 +184,8 @@ func (x *Changes) leaves(has, asked []string, r *result.Affected) (leaves []stri
 	return leaves
 }
 
-// removeAgents takes several agents, or all, out of one group.
+// removeAgents implements remove_agents_from_group: it removes several agents, or all,
+// from one group.
 func (x *Changes) removeAgents(ctx context.Context, c *dapi.Call, a removeArgs) (result.Result, error) {
 	group, err := groupToChange(c, "remove_agents_from_group", a.Groups)
 	if err != nil {

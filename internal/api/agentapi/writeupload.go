@@ -26,18 +26,16 @@ const (
 	confRoot = "agent_config"
 	confMode = 0o660
 
-	// checker is the original's program that judges an agent.conf. A home without
-	// it is fine.
+	// checker is Wazuh's program that validates an agent.conf. It is optional.
 	checker = "bin/verify-agent-conf"
-	// checkTime bounds the run of the checker, checkText what is kept of its words.
+	// Limits on the checker's run time and on the bytes kept of its output.
 	checkTime = 20 * time.Second
 	checkText = 4 << 10
 
-	// savedDir keeps the agent.conf that was replaced last, a directory for each
-	// group.
+	// backupDir holds each group's previous agent.conf, in one directory per group.
 	savedDir = "backup/shared"
 
-	// maxConf is the size of an agent.conf, in bytes.
+	// maxConf limits the size of an uploaded agent.conf, in bytes.
 	maxConf = 10 << 20
 )
 
@@ -47,8 +45,8 @@ type uploadArgs struct {
 	Name   *string `json:"file_name"`
 }
 
-// uploadGroupFile replaces the agent.conf of a group. What was there is kept
-// under savedDir; the file is replaced in one step or not at all.
+// uploadGroupFile implements upload_group_file: it atomically replaces a group's
+// agent.conf and keeps the previous file in backupDir.
 func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArgs) (result.Result, error) {
 	group, err := a.Groups.one("upload_group_file", "group_list")
 	if err != nil {
@@ -83,8 +81,8 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	return message("Agent configuration was successfully updated")
 }
 
-// checkConf makes sure that agents can read the text: XML of their dialect, all
-// roots of which are configurations of agents.
+// checkConf checks that agents can read text: it must be in Wazuh's XML dialect, and
+// every root element must be <agent_config>.
 func checkConf(text string) error {
 	switch {
 	case strings.TrimSpace(text) == "":
@@ -109,7 +107,7 @@ func checkConf(text string) error {
 	return nil
 }
 
-// replaceConf writes the file, after it has saved the one that is there.
+// replaceConf backs up the group's current agent.conf and writes the new one.
 func (x *Changes) replaceConf(group, text string) error {
 	name := path.Join(sharedDir, group, confFile)
 	saved := path.Join(savedDir, group)
@@ -119,7 +117,7 @@ func (x *Changes) replaceConf(group, text string) error {
 		return fault.Wrap(fault.BackupFailed, name, err)
 	}
 	if err == nil && string(old) == text {
-		return nil // agents need not fetch it again
+		return nil // unchanged, so agents need not download it again
 	}
 	if err == nil {
 		if err := x.cfg.Home.MkdirAll(saved, 0o770); err != nil {
@@ -138,7 +136,8 @@ func (x *Changes) replaceConf(group, text string) error {
 	return nil
 }
 
-// regular reads a file that is no link and of a bearable size.
+// readRegular reads a regular file of at most twice maxConf bytes. It rejects symbolic
+// links.
 func (x *Changes) regular(name string) ([]byte, error) {
 	info, err := x.cfg.Home.Lstat(name)
 	if err != nil {
@@ -150,7 +149,7 @@ func (x *Changes) regular(name string) ([]byte, error) {
 	return x.cfg.Home.ReadFile(name)
 }
 
-// runChecker has the original's checker judge the text, where it is installed.
+// runChecker validates text with Wazuh's checker, if that is installed.
 func (x *Changes) runChecker(ctx context.Context, text string) error {
 	program := filepath.Join(x.cfg.Dir, checker)
 	if _, err := os.Stat(program); errors.Is(err, fs.ErrNotExist) {
@@ -168,7 +167,7 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
 	words := &head{}
-	run := exec.CommandContext(ctx, program, "-f", file.Name()) //nolint:gosec // a program of the home
+	run := exec.CommandContext(ctx, program, "-f", file.Name()) //nolint:gosec // a fixed program in the installation directory
 	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = x.cfg.Dir, words, words, time.Second
 	var exit *exec.ExitError
 	switch err := run.Run(); {
@@ -185,7 +184,8 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	}
 }
 
-// head keeps the beginning of what is written.
+// prefixWriter keeps the first maxCheckerOutput bytes written to it and discards the
+// rest.
 type head struct{ text []byte }
 
 // Write implements io.Writer.
@@ -194,8 +194,8 @@ func (h *head) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// complaints are the different lines of the checker, without the name of our
-// temporary file.
+// checkerErrors joins the distinct lines of the checker's output, with the temporary
+// file's name replaced by agent.conf.
 func complaints(text, file string) string {
 	var lines []string
 	for line := range strings.Lines(text) {

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write the tables of docs/protocol/funct
 
 const page = "../../../docs/protocol/functions.md"
 
-// original lists the functions that the API of 4.7.5 asks for.
+// wazuhFunctions lists, by module, the functions that the API of Wazuh 4.7.5 calls.
 var original = map[string]string{
 	"api.authentication":         "check_token check_user_master get_security_conf",
 	"wazuh.rbac.preprocessor":    "get_permissions",
@@ -54,7 +54,7 @@ var original = map[string]string{
 		"update_security_config update_user wrapper_revoke_tokens",
 }
 
-// everyFunction is the table of a node.
+// fullRegistry returns a registry with all functions that a node serves.
 func everyFunction(t *testing.T) *dapi.Registry {
 	t.Helper()
 	agents := agentapi.New(agentapi.Config{})
@@ -67,7 +67,7 @@ func everyFunction(t *testing.T) *dapi.Registry {
 	return registry
 }
 
-// ofLists are the arguments that lists have in common.
+// listParams are the arguments that all listing functions share.
 var ofLists = []string{
 	"offset", "limit", "sort", "search", "select", "distinct", "q", "sort_by", "sort_ascending", "search_text", "complementary_search", "search_in_fields",
 }
@@ -124,7 +124,8 @@ func absentTable(list []dapi.Function) string {
 	return b.String()
 }
 
-// docs/protocol/functions.md shows the functions that there are, and those that are not.
+// TestDocs checks that docs/protocol/functions.md lists the implemented and the missing
+// functions. With -update, it rewrites the tables.
 func TestDocs(t *testing.T) {
 	list := everyFunction(t).Functions()
 	text, err := os.ReadFile(page)
@@ -151,7 +152,8 @@ func TestDocs(t *testing.T) {
 	}
 }
 
-// A function is one of the original's, so that nobody relies on others.
+// Every function also exists in Wazuh, so that no client comes to depend on an
+// extension.
 func TestTable_NoStrangers(t *testing.T) {
 	for _, f := range everyFunction(t).Functions() {
 		if !slices.Contains(strings.Fields(original[f.Module]), f.Name) {
