@@ -26,71 +26,71 @@ const (
 )
 
 // setVersion sets an agent's version in the database.
-func (w *changeWorld) version(id agent.ID, version string) {
+func (w *fixture) setVersion(id agent.ID, version string) {
 	w.Helper()
 	must(w.T, w.store.UpdateStatusCode(w.Context(), id, 0, "synced", &version))
 }
 
-func TestActs_WhatAgentsAreSent(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestCommands_Messages(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.listen()
 	for id, version := range map[agent.ID]string{2: "Wazuh v4.1.5", 3: "Wazuh v3.13.6", 4: "Wazuh v4.2.0", 5: "Wazuh v5.0.0-alpha", 6: "unknown"} {
-		w.version(id, version)
+		w.setVersion(id, version)
 	}
 	const tail = " - null (from_the_server) (no_rule_id)"
 	const inJSON = `{"version": 1, "origin": {"module": "framework"}, "command": "restart-wazuh0", "parameters": {"extra_args": [], "alert": {}}}` + tail
-	w.expect(asked{function: restart, args: `{"agent_list": ["002", "003", "004", "005", "006"]}`}, `"002" "003" "004" "005" "006" `)
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["002", "003", "004", "005", "006"]}`}, `"002" "003" "004" "005" "006" `)
 	want := []string{
 		"(msg_to_agent) [] NNS 002 restart-ossec0" + tail, "(msg_to_agent) [] NNS 003 restart-ossec0" + tail,
 		"(msg_to_agent) [] NNS 004 " + inJSON, "(msg_to_agent) [] NNS 005 " + inJSON, "(msg_to_agent) [] NNS 006 " + inJSON,
 	}
-	if diff := cmp.Diff(want, w.got(5)); diff != "" {
+	if diff := cmp.Diff(want, w.receive(5)); diff != "" {
 		t.Error(diff)
 	}
-	w.expect(asked{function: reconnect, args: `{"agent_list": ["010", "001"]}`}, `"001" "010" `)
-	if diff := cmp.Diff([]string{"(msg_to_agent) [] N!S 001 force_reconnect", "(msg_to_agent) [] N!S 010 force_reconnect"}, w.got(2)); diff != "" {
+	w.expect(apiCall{function: reconnect, args: `{"agent_list": ["010", "001"]}`}, `"001" "010" `)
+	if diff := cmp.Diff([]string{"(msg_to_agent) [] N!S 001 force_reconnect", "(msg_to_agent) [] N!S 010 force_reconnect"}, w.receive(2)); diff != "" {
 		t.Error(diff)
 	}
-	w.expect(asked{function: command, args: `{"agent_list": ["001", "002"], "command": "block10", "arguments": ["-", "a \"b\"\nü"], "alert": {"data":  {"srcip": "10.0.0.1"}}}`},
+	w.expect(apiCall{function: command, args: `{"agent_list": ["001", "002"], "command": "block10", "arguments": ["-", "a \"b\"\nü"], "alert": {"data":  {"srcip": "10.0.0.1"}}}`},
 		`"001" | 1012 [002] `)
-	w.expect(asked{function: command, args: `{"agent_list": ["001", "002"], "command": "!mine"}`}, `"001" | 1652 [002] `)
-	w.expect(asked{function: command, args: `{"agent_list": ["002"], "command": "block10", "arguments": ["-", "a b"]}`}, `"002" `)
-	w.expect(asked{function: command, args: `{"agent_list": ["002"], "command": "block10"}`}, `"002" `)
+	w.expect(apiCall{function: command, args: `{"agent_list": ["001", "002"], "command": "!mine"}`}, `"001" | 1652 [002] `)
+	w.expect(apiCall{function: command, args: `{"agent_list": ["002"], "command": "block10", "arguments": ["-", "a b"]}`}, `"002" `)
+	w.expect(apiCall{function: command, args: `{"agent_list": ["002"], "command": "block10"}`}, `"002" `)
 	want = []string{`(msg_to_agent) [] NNS 001 {"version": 1, "origin": {"name": "m3", "module": "API"}, "command": "block10", ` +
 		`"parameters": {"extra_args": ["-", "a \"b\"\n\u00fc"], "alert": {"data":{"srcip":"10.0.0.1"}}}}`,
 		`(msg_to_agent) [] NNS 001 {"version": 1, "origin": {"name": "m3", "module": "API"}, "command": "!mine", "parameters": {"extra_args": [], "alert": {}}}`,
 		`(msg_to_agent) [] NNS 002 block10 - a b`, `(msg_to_agent) [] NNS 002 block10 - -`}
-	if diff := cmp.Diff(want, w.got(4)); diff != "" {
+	if diff := cmp.Diff(want, w.receive(4)); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestActs_WhoIsLeftOut(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestCommands_SkippedAgents(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.listen()
-	w.expect(asked{function: restart, args: `{"agent_list": ["1", "0001", "-1", "x", "007", "000", "012"]}`}, `| 1701 [1 0001 -1 x] | 1703 [000] | 1707 [007 012] `)
-	w.expect(asked{function: restart, args: `{"agent_list": []}`}, ``)
-	w.expect(asked{function: restart, args: `{"agent_list": ["007", "001"]}`, broadcasting: true}, `"001" `)
-	w.expect(asked{function: "wazuh.agent.restart_agents_by_node", args: `{"agent_list": ["000", "007", "099", "001"]}`}, `"001" `)
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["1", "0001", "-1", "x", "007", "000", "012"]}`}, `| 1701 [1 0001 -1 x] | 1703 [000] | 1707 [007 012] `)
+	w.expect(apiCall{function: restart, args: `{"agent_list": []}`}, ``)
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["007", "001"]}`, broadcasting: true}, `"001" `)
+	w.expect(apiCall{function: "wazuh.agent.restart_agents_by_node", args: `{"agent_list": ["000", "007", "099", "001"]}`}, `"001" `)
 	for _, all := range []string{`{}`, `{"agent_list": "*"}`, `{"agent_list": null}`} {
 		for _, function := range []string{"wazuh.agent.restart_agents_by_group", "wazuh.agent.restart_agents_by_node"} {
-			if o := w.ask(asked{function: function, args: all}); o.Err == nil {
-				t.Errorf("%s %s restarts %s", function, all, w.brief(o))
+			if o := w.ask(apiCall{function: function, args: all}); o.Err == nil {
+				t.Errorf("%s %s restarts %s", function, all, w.summary(o))
 			}
 		}
 	}
-	w.expect(asked{function: reconnect, args: `{}`}, `"001" "002" "003" "004" "005" "006" "008" "009" "010" "011" `)
+	w.expect(apiCall{function: reconnect, args: `{}`}, `"001" "002" "003" "004" "005" "006" "008" "009" "010" "011" `)
 	// A newly enrolled agent has a key but no database row yet.
 	w.put("etc/client.keys", w.read("etc/client.keys")+"050 new any key\n051 !gone any key\n")
-	w.expect(asked{function: restart, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051] `)
-	w.expect(asked{function: reconnect, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051 050] `)
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051] `)
+	w.expect(apiCall{function: reconnect, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051 050] `)
 }
 
 func TestCommand_Refused(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	w.listen()
-	ask := func(rest string) asked {
-		return asked{function: command, args: `{"agent_list": ["001"], ` + rest + `}`}
+	ask := func(rest string) apiCall {
+		return apiCall{function: command, args: `{"agent_list": ["001"], ` + rest + `}`}
 	}
 	w.expect(ask(`"command": ""`), `| 1650 [001] `)
 	for _, name := range []string{"../block10", "!../x", "!/bin/sh", "!", "!a b", "!a\\n", "a//b", "!.", "!a\\\\b"} {
@@ -105,47 +105,47 @@ func TestCommand_Refused(t *testing.T) {
 	}
 	w.expect(ask(`"command": "block10", "arguments": ["`+strings.Repeat("a", 1<<20)+`"]`), `| 1012 [001] `)
 	must(t, os.Remove(w.path("etc/shared/ar.conf")))
-	w.version(1, "Wazuh v4.1.5")
+	w.setVersion(1, "Wazuh v4.1.5")
 	w.expect(ask(`"command": "block10"`), `| 1652 [001] `)
 }
 
-func TestActs_WithoutListener(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestCommands_WithoutQueue(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	const absent = "Error 1010 - "
-	ask := asked{function: restart, args: `{"agent_list": ["001"]}`}
+	ask := apiCall{function: restart, args: `{"agent_list": ["001"]}`}
 	if o := w.ask(ask); !strings.HasPrefix(fmt.Sprint(o.Err), absent) {
 		t.Errorf("got %v", o.Err)
 	}
-	w.put(listenerQueue, "") // a regular file instead of a socket
+	w.put(agentQueuePath, "") // a regular file instead of a socket
 	if o := w.ask(ask); !strings.HasPrefix(fmt.Sprint(o.Err), absent) {
 		t.Errorf("got %v", o.Err)
 	}
 	// With no message to send, the missing socket is not an error.
-	w.expect(asked{function: restart, args: `{"agent_list": ["099", "007"]}`}, `| 1701 [099] | 1707 [007] `)
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["099", "007"]}`}, `| 1701 [099] | 1707 [007] `)
 }
 
 // A full queue costs a request one timeout, not one per agent.
-func TestActs_FullQueue(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(listenerQueue), Net: "unixgram"})
+func TestCommands_FullQueue(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})
 	must(t, err)
 	defer conn.Close()
-	filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(listenerQueue), Net: "unixgram"})
+	filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})
 	must(t, err)
 	defer filler.Close()
 	must(t, filler.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
 	for err == nil {
 		_, err = filler.Write([]byte("x"))
 	}
-	w.expect(asked{function: restart, args: `{}`}, `| 1011 [001 002 003 004 005 006 008 009 010 011] `)
+	w.expect(apiCall{function: restart, args: `{}`}, `| 1011 [001 002 003 004 005 006 008 009 010 011] `)
 
 	// Cancelling the request ends the wait.
-	w.changes.cfg.Send = time.Hour
+	w.changes.cfg.SendTimeout = time.Hour
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() {
 		s := &scope{kind: agentID, ids: []string{"001"}, named: true}
-		ended <- w.changes.restartAll(ctx, restarted(), s)
+		ended <- w.changes.restartAll(ctx, newRestartResult(), s)
 	}()
 	cancel()
 	if err := <-ended; err == nil {
@@ -154,20 +154,20 @@ func TestActs_FullQueue(t *testing.T) {
 }
 
 // fakeDaemon records the requests that a fake daemon's socket receives.
-type daemon struct {
+type fakeDaemon struct {
 	mu       sync.Mutex
 	requests []string
 }
 
-func (w *changeWorld) enrolment(answer func(request string) string) *daemon {
+func (w *fixture) enrolment(answer func(request string) string) *fakeDaemon {
 	w.Helper()
 	return w.daemon(enrolSocket, answer)
 }
 
-func (w *changeWorld) daemon(socket string, answer func(request string) string) *daemon {
+func (w *fixture) daemon(socket string, answer func(request string) string) *fakeDaemon {
 	w.Helper()
 	must(w.T, os.MkdirAll(filepath.Dir(w.path(socket)), 0o770))
-	r := &daemon{}
+	r := &fakeDaemon{}
 	ln, err := unixsock.Listen(w.path(socket), 0o660, -1, -1)
 	must(w.T, err)
 	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{}, nil)
@@ -187,20 +187,20 @@ func (w *changeWorld) daemon(socket string, answer func(request string) string) 
 }
 
 func TestScan(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	w.listen()
 	for _, function := range []string{"wazuh.syscheck.run", "wazuh.rootcheck.run"} {
-		w.expect(asked{function: function, args: `{"agent_list": ["001", "000", "099", "007"]}`}, `"000" "001" | 1701 [099] | 1707 [007] `)
-		if diff := cmp.Diff([]string{"(msg_to_agent) [] N!S 000 syscheck restart", "(msg_to_agent) [] N!S 001 syscheck restart"}, w.got(2)); diff != "" {
+		w.expect(apiCall{function: function, args: `{"agent_list": ["001", "000", "099", "007"]}`}, `"000" "001" | 1701 [099] | 1707 [007] `)
+		if diff := cmp.Diff([]string{"(msg_to_agent) [] N!S 000 syscheck restart", "(msg_to_agent) [] N!S 001 syscheck restart"}, w.receive(2)); diff != "" {
 			t.Error(diff)
 		}
 	}
 }
 
 // fakeStates implements States, like a database that another process owns.
-type told map[agent.ID]agent.Status
+type fakeStates map[agent.ID]agent.Status
 
-func (s told) EachState(_ context.Context, ids []agent.ID, f func(agent.ID, agent.Status, string)) error {
+func (s fakeStates) EachState(_ context.Context, ids []agent.ID, f func(agent.ID, agent.Status, string)) error {
 	for _, id := range ids {
 		if status, ok := s[id]; ok {
 			f(id, status, "Wazuh v4.7.5")
@@ -209,11 +209,11 @@ func (s told) EachState(_ context.Context, ids []agent.ID, f func(agent.ID, agen
 	return nil
 }
 
-func TestActs_DatabaseOfAnother(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestCommands_ExternalDatabase(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.listen()
-	w.changes = NewChanges(ChangeConfig{Home: w.root, Dir: w.dir, Reader: New(Config{Home: w.root}), States: told{1: agent.Active, 2: agent.Disconnected}})
-	w.expect(asked{function: restart, args: `{"agent_list": ["003", "002", "001"]}`}, `"001" | 1707 [002] `)
-	w.expect(asked{function: restart, args: `{"agent_list": ["001"]}`,
+	w.changes = NewChanges(ChangeConfig{Home: w.root, Dir: w.dir, Reader: New(Config{Home: w.root}), States: fakeStates{1: agent.Active, 2: agent.Disconnected}})
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["003", "002", "001"]}`}, `"001" | 1707 [002] `)
+	w.expect(apiCall{function: restart, args: `{"agent_list": ["001"]}`,
 		permissions: `{"rbac_mode": "white", "agent:restart": {"agent:group:web": "allow"}}`}, "Error 1000 - Wazuh Internal Error: this node has no agent database to ask")
 }

@@ -18,42 +18,42 @@ import (
 // agentQueuePath is the datagram socket of the daemon that agents connect to
 // (wazuh-remoted). The daemon forwards each message to its agent
 // (docs/agentfunctions.md §3).
-const listenerQueue = "queue/alerts/ar"
+const agentQueuePath = "queue/alerts/ar"
 
 // agentQueue sends messages to the agents that are connected to this node.
-type listener struct {
-	conn  net.Conn
-	stop  func() bool
-	spent error // once set, every send fails with this error
+type agentQueue struct {
+	conn   net.Conn
+	stop   func() bool
+	broken error // once set, every send fails with this error
 }
 
 // dialQueue connects to agentQueuePath. It fails with error 1010 if no process listens
 // there. All messages share one deadline, so a stalled daemon delays a request by at
 // most ChangeConfig.SendTimeout.
-func (x *Changes) listener(ctx context.Context) (*listener, error) {
-	path := filepath.Join(x.cfg.Dir, listenerQueue)
+func (x *Changes) dialQueue(ctx context.Context) (*agentQueue, error) {
+	path := filepath.Join(x.cfg.Dir, agentQueuePath)
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
-		return nil, fault.Wrap(fault.QueueUnreachable, listenerQueue, err)
+		return nil, fault.Wrap(fault.QueueUnreachable, agentQueuePath, err)
 	}
-	if err := conn.SetWriteDeadline(time.Now().Add(x.cfg.Send)); err != nil {
-		return nil, fault.Wrap(fault.QueueUnreachable, listenerQueue, errors.Join(err, conn.Close()))
+	if err := conn.SetWriteDeadline(time.Now().Add(x.cfg.SendTimeout)); err != nil {
+		return nil, fault.Wrap(fault.QueueUnreachable, agentQueuePath, errors.Join(err, conn.Close()))
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetWriteDeadline(time.Unix(1, 0)) })
-	return &listener{conn: conn, stop: stop}, nil
+	return &agentQueue{conn: conn, stop: stop}, nil
 }
 
 // Close closes the connection.
-func (l *listener) Close() error {
+func (l *agentQueue) Close() error {
 	l.stop()
 	return l.conn.Close()
 }
 
 // send writes one message. After any failure other than an oversized message, later
 // calls fail immediately.
-func (l *listener) send(text string) error {
-	if l.spent != nil {
-		return l.spent
+func (l *agentQueue) send(text string) error {
+	if l.broken != nil {
+		return l.broken
 	}
 	_, err := l.conn.Write([]byte(text))
 	switch {
@@ -62,20 +62,20 @@ func (l *listener) send(text string) error {
 	case errors.Is(err, syscall.EMSGSIZE):
 		return fault.Wrap(fault.QueueMessage, "longer than the queue takes", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		l.spent = fault.Wrap(fault.QueueSend, listenerQueue+" is full", err)
+		l.broken = fault.Wrap(fault.QueueSend, agentQueuePath+" is full", err)
 	default:
-		l.spent = fault.Wrap(fault.QueueSend, listenerQueue, err)
+		l.broken = fault.Wrap(fault.QueueSend, agentQueuePath, err)
 	}
-	return l.spent
+	return l.broken
 }
 
 // sendToAgents sends each agent the message that text builds for it. Agents whose
 // message was sent become affected items of r; the others become failed items.
-func (x *Changes) tell(ctx context.Context, r *result.Affected, agents []state, text func(a state) (string, error)) error {
+func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents []agentState, text func(a agentState) (string, error)) error {
 	if len(agents) == 0 {
 		return nil
 	}
-	l, err := x.listener(ctx)
+	l, err := x.dialQueue(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,13 +95,13 @@ func (x *Changes) tell(ctx context.Context, r *result.Affected, agents []state, 
 		}
 		reached = append(reached, a.id)
 	}
-	return affect(r, reached)
+	return addAffected(r, reached)
 }
 
 // keepActive returns the active agents and records the others in r as failed items. It
 // modifies all in place.
-func active(r *result.Affected, all []state) []state {
-	return slices.DeleteFunc(all, func(a state) bool {
+func keepActive(r *result.Affected, all []agentState) []agentState {
+	return slices.DeleteFunc(all, func(a agentState) bool {
 		if a.status != agent.Active {
 			fail(r, fault.AgentInactive, a.id.String())
 			return true

@@ -19,13 +19,13 @@ import (
 
 // commandsFile lists the active response commands, one per line: name, program,
 // timeout.
-const commandsFile = sharedDir + "/" + rulesFile
+const commandsFile = sharedDir + "/" + arConfFile
 
 // maxCommandsBytes limits the size of commandsFile.
-const maxCommands = 1 << 20
+const maxCommandsBytes = 1 << 20
 
 type commandArgs struct {
-	Agents    list            `json:"agent_list"`
+	Agents    nameList        `json:"agent_list"`
 	Command   string          `json:"command"`
 	Custom    bool            `json:"custom"` // allow a program that commandsFile does not list
 	Arguments []string        `json:"arguments"`
@@ -39,7 +39,7 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 		SomeMsg: "AR command was not sent to some agents",
 		NoneMsg: "AR command was not sent to any agent",
 	}
-	s, err := x.scope(ctx, c, "active-response:command", agentID, a.Agents)
+	s, err := x.resolveScope(ctx, c, "active-response:command", agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
@@ -52,13 +52,13 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 	if errors.As(refusal, &malformed) {
 		return nil, refusal
 	}
-	found, err := x.reportingHere(ctx, r, s)
+	found, err := x.localAgents(ctx, r, s)
 	if err != nil {
 		return nil, err
 	}
-	err = x.tell(ctx, r, active(r, found), func(to state) (string, error) {
+	err = x.sendToAgents(ctx, r, keepActive(r, found), func(to agentState) (string, error) {
 		text, err := inJSON, refusal
-		if err == nil && before(to.version, jsonSince) {
+		if err == nil && olderThan(to.version, jsonSince) {
 			text, err = x.oldCommandText(a)
 		}
 		return toAgent + "NNS " + to.id.String() + " " + text, err
@@ -141,8 +141,8 @@ func (x *Changes) commands() (names []string, err error) {
 		return nil, fault.Wrap(fault.FileUnreadable, commandsFile, err)
 	}
 	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxCommands+1))
-	if len(content) > maxCommands {
+	content, err := io.ReadAll(io.LimitReader(file, maxCommandsBytes+1))
+	if len(content) > maxCommandsBytes {
 		return nil, fault.New(fault.FileUnreadable, commandsFile+" is larger than 1 MiB")
 	}
 	if err != nil {

@@ -18,23 +18,23 @@ import (
 )
 
 type deleteArgs struct {
-	Agents  list    `json:"agent_list"`
-	Purge   bool    `json:"purge"` // don't keep a "removed" line in client.keys
-	Filters filters `json:"filters"`
-	Q       string  `json:"q"`
+	Agents  nameList `json:"agent_list"`
+	Purge   bool     `json:"purge"` // don't keep a "removed" line in client.keys
+	Filters filters  `json:"filters"`
+	Q       string   `json:"q"`
 }
 
 // deleteAgents implements delete_agents: it asks the enrolment daemon to remove the
 // agents that match the filters. The daemon removes their keys, and the database is
 // then updated from the keys.
 func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) (result.Result, error) {
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	r := &result.Affected{
 		AllMsg: "All selected agents were deleted", SomeMsg: "Some agents were not deleted", NoneMsg: "No agents were deleted",
 	}
-	s, err := x.scope(ctx, c, "agent:delete", agentID, a.Agents)
+	s, err := x.resolveScope(ctx, c, "agent:delete", agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 		s.finish(r)
 		return r, nil
 	}
-	if err := x.enrolmentThere(ctx); err != nil {
+	if err := x.probeEnrolment(ctx); err != nil {
 		return nil, err
 	}
 	ids, err := x.enrolled(s.ids, r)
@@ -56,7 +56,7 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 	if err != nil {
 		return nil, err
 	}
-	if err := affect(r, gone); err != nil {
+	if err := addAffected(r, gone); err != nil {
 		return nil, err
 	}
 	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.AgentFiltered)
@@ -64,8 +64,8 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 }
 
 // probeEnrolment fails with error 1726 unless the enrolment daemon accepts connections.
-func (x *Changes) enrolmentThere(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, x.cfg.Talk)
+func (x *Changes) probeEnrolment(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, x.cfg.SocketTimeout)
 	defer cancel()
 	if err := unixsock.Probe(ctx, filepath.Join(x.cfg.Dir, enrolSocket)); err != nil {
 		return fault.Wrap(fault.RegistrarAbsent, nil, err)
@@ -75,7 +75,7 @@ func (x *Changes) enrolmentThere(ctx context.Context) error {
 
 // maxParallelDeletes limits the concurrent removal requests to the enrolment daemon.
 // The daemon writes client.keys once for all requests that arrive together.
-const deletesAtOnce = 64
+const maxParallelDeletes = 64
 
 // deleteEach removes agents concurrently and returns the IDs of the removed ones. It
 // sends the first request alone, and sends no more once the daemon has failed to reply.
@@ -87,13 +87,13 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 			failures[i] = *before
 			return
 		}
-		failure, said := x.deleteOne(ctx, ids[i], purge)
-		if failures[i] = failure; failure != nil && !said {
+		failure, refused := x.deleteOne(ctx, ids[i], purge)
+		if failures[i] = failure; failure != nil && !refused {
 			silent.CompareAndSwap(nil, &failure)
 		}
 	}
 	var group errgroup.Group
-	group.SetLimit(deletesAtOnce)
+	group.SetLimit(maxParallelDeletes)
 	for i := range ids {
 		if i == 0 {
 			remove(i)
@@ -120,16 +120,16 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 
 // deleteOne removes one agent. refused reports whether failure came from the daemon's
 // reply rather than from the connection.
-func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failure error, said bool) {
+func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failure error, refused bool) {
 	request := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String(), Purge: purge}}
-	_, failure = x.enrolment(ctx, request, func(r *enrolment.Refusal) error {
-		said = true
+	_, failure = x.askEnrolment(ctx, request, func(r *enrolment.Refusal) error {
+		refused = true
 		if r.Code == enrolment.CodeUnknownID {
 			return fault.New(fault.UnknownAgent, nil)
 		}
 		return fault.New(fault.RemoveFailed, r.Text)
 	})
-	return failure, said
+	return failure, refused
 }
 
 // matching returns the agents in ids that match the filters and the query. It records
@@ -156,17 +156,17 @@ func (x *Changes) matching(ctx context.Context, r *result.Affected, ids []agent.
 	if err != nil {
 		return nil, err
 	}
-	meet := make(map[agent.ID]bool, len(ids))
+	matched := make(map[agent.ID]bool, len(ids))
 	err = a.cfg.Database.Rows(ctx, statement, func(row Row) error {
-		meet[agent.ID(row.Int64(0))] = true
+		matched[agent.ID(row.Int64(0))] = true
 		return nil
 	})
 	if err != nil {
-		return nil, refused(err)
+		return nil, dbError(err)
 	}
 	kept := ids[:0:0]
 	for _, id := range ids {
-		if meet[id] {
+		if matched[id] {
 			kept = append(kept, id)
 		} else {
 			fail(r, fault.AgentFiltered, id.String())

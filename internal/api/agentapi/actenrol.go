@@ -25,7 +25,7 @@ const enrolSocket = registrar.SocketPath
 
 const (
 	maxAgentName = 128
-	keyLength    = 64 // shortest key that add_agent accepts
+	minKeyLength = 64 // shortest key that add_agent accepts
 )
 
 // agentName matches valid agent names. Wazuh's enrolment daemon accepts any name, even
@@ -38,8 +38,8 @@ var enrolKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 // askEnrolment sends one request to the enrolment daemon on a new connection. It fails
 // with error 1726 if the daemon is not running. If the daemon rejects the request,
 // refusal converts the rejection to an error.
-func (x *Changes) enrolment(ctx context.Context, request enrolment.Message, refusal func(*enrolment.Refusal) error) (enrolment.Answer, error) {
-	answer, err := registrar.Ask(ctx, x.cfg.Dir, x.cfg.Talk, request)
+func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, refusal func(*enrolment.Refusal) error) (enrolment.Answer, error) {
+	answer, err := registrar.Ask(ctx, x.cfg.Dir, x.cfg.SocketTimeout, request)
 	switch {
 	case unixsock.IsDialError(err):
 		return enrolment.Answer{}, fault.Wrap(fault.RegistrarAbsent, nil, err)
@@ -52,7 +52,7 @@ func (x *Changes) enrolment(ctx context.Context, request enrolment.Message, refu
 }
 
 // marshalUnescaped is like json.Marshal but does not escape HTML characters.
-func compact(v any) ([]byte, error) {
+func marshalUnescaped(v any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -82,7 +82,7 @@ type forceArgs struct {
 // import format. The enrolment daemon writes the database row after it has stored the
 // key.
 func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result.Result, error) {
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	if !c.Permissions.Allows("agent:create", noResource+":*") {
@@ -92,7 +92,7 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 	if err != nil {
 		return nil, err
 	}
-	made, err := x.enrolment(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: wanted}, func(r *enrolment.Refusal) error {
+	made, err := x.askEnrolment(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: wanted}, func(r *enrolment.Refusal) error {
 		switch r.Code {
 		case enrolment.CodeNameUsed:
 			return fault.New(fault.AgentNameTaken, wanted.Name)
@@ -142,7 +142,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 		n.ID = id.String()
 	}
 	if a.Key != nil {
-		if len(*a.Key) < keyLength {
+		if len(*a.Key) < minKeyLength {
 			return n, fault.New(fault.AgentKeyShort, nil)
 		}
 		if !enrolKey.MatchString(*a.Key) {
@@ -151,7 +151,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 		n.Key = agent.NewSecret(*a.Key)
 	}
 	if a.Force != nil {
-		rules, ok := a.Force.complete()
+		rules, ok := a.Force.withDefaults()
 		if !ok {
 			return wrong("force", "rule for the replacement")
 		}
@@ -162,7 +162,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 
 // withDefaults fills in the missing settings, because the daemon needs all or none.
 // Durations default to one hour. ok is false if a duration is invalid.
-func (f *forceArgs) complete() (e enrolment.Force, ok bool) {
+func (f *forceArgs) withDefaults() (e enrolment.Force, ok bool) {
 	e, ok = enrolment.DefaultForce(), true
 	if f.Enabled != nil {
 		e.Enabled = *f.Enabled

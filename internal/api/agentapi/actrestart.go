@@ -24,31 +24,31 @@ const (
 var jsonSince = dotted.Number{4, 2, 0}
 
 // restartText returns the message that restarts an agent.
-func restartText(a state) (string, error) {
+func restartText(a agentState) (string, error) {
 	command := restartNew
-	if before(a.version, jsonSince) {
+	if olderThan(a.version, jsonSince) {
 		command = restartOld
 	}
 	return toAgent + "NNS " + a.id.String() + " " + command + restartTail, nil
 }
 
 // reconnectText returns the message that makes an agent reconnect.
-func reconnectText(a state) (string, error) {
+func reconnectText(a agentState) (string, error) {
 	return toAgent + "N!S " + a.id.String() + " force_reconnect", nil
 }
 
 // olderThan reports whether a version such as "Wazuh v4.7.5" is older than limit. It
 // returns false for a version that doesn't parse.
-func before(version string, than dotted.Number) bool {
+func olderThan(version string, limit dotted.Number) bool {
 	own, ok := dotted.Version(version)
-	return ok && own.Compare(than) < 0
+	return ok && own.Compare(limit) < 0
 }
 
-type reachArgs struct {
-	Agents list `json:"agent_list"`
+type agentListArgs struct {
+	Agents nameList `json:"agent_list"`
 }
 
-func restarted() *result.Affected {
+func newRestartResult() *result.Affected {
 	return &result.Affected{
 		AllMsg:  "Restart command was sent to all agents",
 		SomeMsg: "Restart command was not sent to some agents",
@@ -58,9 +58,9 @@ func restarted() *result.Affected {
 
 // restart implements restart_agents. It skips agents that have a key but are not in
 // this node's database: they report to another node, which restarts them.
-func (x *Changes) restart(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
-	r := restarted()
-	s, err := x.scope(ctx, c, "agent:restart", agentID, a.Agents)
+func (x *Changes) restart(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
+	r := newRestartResult()
+	s, err := x.resolveScope(ctx, c, "agent:restart", agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
@@ -76,16 +76,16 @@ func (x *Changes) restartAll(ctx context.Context, r *result.Affected, s *scope) 
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	found, err := x.states(ctx, ids)
+	found, err := x.agentStates(ctx, ids)
 	if err != nil {
 		return err
 	}
-	return x.tell(ctx, r, active(r, found), restartText)
+	return x.sendToAgents(ctx, r, keepActive(r, found), restartText)
 }
 
 // restartByNode implements restart_agents_by_node. The node that routes the request
 // supplies the list of agents that report to this node.
-func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
+func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
 	if !c.Permissions.Allows("cluster:read", nodeID+":"+c.Node) {
 		return nil, rbac.Denied(nodeID, c.Node)
 	}
@@ -95,14 +95,14 @@ func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a reachArgs) 
 // restartByGroup implements restart_agents_by_group. The caller supplies the group's
 // agents in agent_list. The user did not name them, so unknown and inactive agents are
 // not reported as failures.
-func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
+func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
 	if !a.Agents.given { // a missing list would select all agents
 		return nil, &dapi.ArgumentError{Function: "restart_agents_by_group", Reason: "argument \"agent_list\" is missing"}
 	}
 	// Drop the manager before the permission check, so it is never reported as denied.
 	a.Agents.names = slices.DeleteFunc(a.Agents.names, func(id string) bool { return id == agent.Manager.String() })
-	r := restarted()
-	s, err := x.scope(ctx, c, "agent:restart", agentID, a.Agents)
+	r := newRestartResult()
+	s, err := x.resolveScope(ctx, c, "agent:restart", agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
@@ -117,21 +117,21 @@ func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a reachArgs)
 
 // reconnect implements reconnect_agents. Agents that are not in this node's database
 // fail as unknown.
-func (x *Changes) reconnect(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
+func (x *Changes) reconnect(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg:  "Force reconnect command was sent to all agents",
 		SomeMsg: "Force reconnect command was not sent to some agents",
 		NoneMsg: "Force reconnect command was not sent to any agent",
 	}
-	s, err := x.scope(ctx, c, "agent:reconnect", agentID, a.Agents)
+	s, err := x.resolveScope(ctx, c, "agent:reconnect", agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
-	found, err := x.reportingHere(ctx, r, s)
+	found, err := x.localAgents(ctx, r, s)
 	if err != nil {
 		return nil, err
 	}
-	if err := x.tell(ctx, r, active(r, found), reconnectText); err != nil {
+	if err := x.sendToAgents(ctx, r, keepActive(r, found), reconnectText); err != nil {
 		return nil, err
 	}
 	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive)
@@ -140,12 +140,12 @@ func (x *Changes) reconnect(ctx context.Context, c *dapi.Call, a reachArgs) (res
 
 // localAgents returns the agents of s that are in this node's database. It records all
 // others in r as failed items.
-func (x *Changes) reportingHere(ctx context.Context, r *result.Affected, s *scope) ([]state, error) {
+func (x *Changes) localAgents(ctx context.Context, r *result.Affected, s *scope) ([]agentState, error) {
 	ids, err := x.enrolled(s.ids, r)
 	if err != nil || len(ids) == 0 {
 		return nil, err
 	}
-	found, err := x.states(ctx, ids)
+	found, err := x.agentStates(ctx, ids)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ const (
 
 // scanText returns the message that starts a scan on an agent. The same message starts
 // both syscheck and rootcheck.
-func scanText(a state) (string, error) {
+func scanText(a agentState) (string, error) {
 	return toAgent + "N!S " + a.id.String() + " syscheck restart", nil
 }
 
@@ -43,10 +43,10 @@ func (x *Changes) scanFunctions() []dapi.Function {
 // scan returns the handler of syscheck.run or rootcheck.run. Like Wazuh, the handler
 // also sends the message to the manager and to enrolled agents that are not in this
 // node's database. Of the enrolled agents, it fails only those known to be inactive.
-func (x *Changes) scan(action string, words result.Affected) func(context.Context, *dapi.Call, reachArgs) (result.Result, error) {
-	return func(ctx context.Context, c *dapi.Call, a reachArgs) (result.Result, error) {
-		r := words
-		s, err := x.scope(ctx, c, action, agentID, a.Agents)
+func (x *Changes) scan(action string, messages result.Affected) func(context.Context, *dapi.Call, agentListArgs) (result.Result, error) {
+	return func(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
+		r := messages
+		s, err := x.resolveScope(ctx, c, action, agentID, a.Agents)
 		if err != nil {
 			return nil, err
 		}
@@ -58,23 +58,23 @@ func (x *Changes) scan(action string, words result.Affected) func(context.Contex
 			r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return f.Err.Code == fault.ManagerAgent })
 			ids = append(ids, agent.Manager)
 		}
-		found, err := x.states(ctx, ids)
+		found, err := x.agentStates(ctx, ids)
 		if err != nil {
 			return nil, err
 		}
 		slices.Sort(ids)
-		to := make([]state, 0, len(ids))
+		to := make([]agentState, 0, len(ids))
 		for _, id := range ids {
-			one := state{id: id, status: agent.Active}
+			target := agentState{id: id, status: agent.Active}
 			if len(found) > 0 && found[0].id == id {
-				one, found = found[0], found[1:]
+				target, found = found[0], found[1:]
 			}
 			if id == agent.Manager {
-				one.status = agent.Active // the manager is this node, so it is reachable
+				target.status = agent.Active // the manager is this node, so it is reachable
 			}
-			to = append(to, one)
+			to = append(to, target)
 		}
-		if err := x.tell(ctx, &r, active(&r, to), scanText); err != nil {
+		if err := x.sendToAgents(ctx, &r, keepActive(&r, to), scanText); err != nil {
 			return nil, err
 		}
 		s.finish(&r, fault.UnknownAgent, fault.AgentInactive)

@@ -36,18 +36,18 @@ const (
 
 // perAgentErrors are the upgrade errors that fail one agent instead of the whole
 // request.
-var moduleAgents = []fault.Code{fault.Upgrade + 9, fault.Upgrade + 10, fault.Upgrade + 11, fault.Upgrade + 12}
+var perAgentErrors = []fault.Code{fault.Upgrade + 9, fault.Upgrade + 10, fault.Upgrade + 11, fault.Upgrade + 12}
 
 type upgradeArgs struct {
-	Agents    list    `json:"agent_list"`
-	Repo      *string `json:"wpk_repo"`
-	Version   *string `json:"version"`
-	HTTP      bool    `json:"use_http"`
-	Force     bool    `json:"force"`
-	File      *string `json:"file_path"` // path of a custom WPK package
-	Installer *string `json:"installer"`
-	Filters   filters `json:"filters"`
-	Q         string  `json:"q"`
+	Agents    nameList `json:"agent_list"`
+	Repo      *string  `json:"wpk_repo"`
+	Version   *string  `json:"version"`
+	HTTP      bool     `json:"use_http"`
+	Force     bool     `json:"force"`
+	File      *string  `json:"file_path"` // path of a custom WPK package
+	Installer *string  `json:"installer"`
+	Filters   filters  `json:"filters"`
+	Q         string   `json:"q"`
 }
 
 type upgradeParameters struct {
@@ -76,13 +76,13 @@ func (x *Changes) upgrade(ctx context.Context, c *dapi.Call, a upgradeArgs) (res
 	if a.File != nil && *a.File != "" || a.Installer != nil && *a.Installer != "" {
 		command, p = "upgrade_custom", upgradeParameters{File: a.File, Installer: a.Installer, Force: &a.Force, HTTP: &a.HTTP}
 	}
-	return x.upgrading(ctx, c, r, a, command, upgradeChunk, p, moduleAgents...)
+	return x.runUpgradeCommand(ctx, c, r, a, command, upgradeChunk, p, perAgentErrors...)
 }
 
 type upgradeResultArgs struct {
-	Agents  list    `json:"agent_list"`
-	Filters filters `json:"filters"`
-	Q       string  `json:"q"`
+	Agents  nameList `json:"agent_list"`
+	Filters filters  `json:"filters"`
+	Q       string   `json:"q"`
 }
 
 // upgradeResult implements get_upgrade_result: it returns the status of upgrade tasks.
@@ -93,44 +93,44 @@ func (x *Changes) upgradeResult(ctx context.Context, c *dapi.Call, a upgradeResu
 		NoneMsg: "No upgrade task was returned",
 	}
 	args := upgradeArgs{Agents: a.Agents, Filters: a.Filters, Q: a.Q}
-	return x.upgrading(ctx, c, r, args, "upgrade_result", resultChunk, upgradeParameters{}, moduleNoTask)
+	return x.runUpgradeCommand(ctx, c, r, args, "upgrade_result", resultChunk, upgradeParameters{}, moduleNoTask)
 }
 
 // runUpgradeCommand sends a command to the upgrade module for the active agents that
 // match the filters, at most chunk agents per request. The errors in perAgent become
 // failed items; any other error fails the request.
-func (x *Changes) upgrading(ctx context.Context, c *dapi.Call, r *result.Affected, a upgradeArgs, command string, chunk int, p upgradeParameters, told ...fault.Code) (result.Result, error) {
-	s, err := x.scope(ctx, c, "agent:upgrade", agentID, a.Agents)
+func (x *Changes) runUpgradeCommand(ctx context.Context, c *dapi.Call, r *result.Affected, a upgradeArgs, command string, chunk int, p upgradeParameters, perAgent ...fault.Code) (result.Result, error) {
+	s, err := x.resolveScope(ctx, c, "agent:upgrade", agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
-	found, err := x.reportingHere(ctx, r, s)
+	found, err := x.localAgents(ctx, r, s)
 	if err != nil {
 		return nil, err
 	}
-	meet := make([]agent.ID, len(found))
+	matched := make([]agent.ID, len(found))
 	for i, f := range found {
-		meet[i] = f.id
+		matched[i] = f.id
 	}
-	if meet, err = x.matching(ctx, r, meet, a.Filters, a.Q); err != nil {
+	if matched, err = x.matching(ctx, r, matched, a.Filters, a.Q); err != nil {
 		return nil, err
 	}
-	found = slices.DeleteFunc(found, func(f state) bool { // found and matched are both sorted by ID
-		if len(meet) > 0 && meet[0] == f.id {
-			meet = meet[1:]
+	found = slices.DeleteFunc(found, func(f agentState) bool { // found and matched are both sorted by ID
+		if len(matched) > 0 && matched[0] == f.id {
+			matched = matched[1:]
 			return false
 		}
 		return true
 	})
 	var ids []agent.ID
-	for _, f := range active(r, found) {
+	for _, f := range keepActive(r, found) {
 		ids = append(ids, f.id)
 	}
 	var tasks []upgradeTask
 	for len(ids) > 0 {
 		n := min(chunk, len(ids))
 		p.Agents = ids[:n]
-		part, err := x.module(ctx, command, p)
+		part, err := x.askUpgradeModule(ctx, command, p)
 		if fault.Has(err, moduleTooMany) && n > 1 {
 			chunk = n / 2
 			continue
@@ -140,10 +140,10 @@ func (x *Changes) upgrading(ctx context.Context, c *dapi.Call, r *result.Affecte
 		}
 		tasks, ids = append(tasks, part...), ids[n:]
 	}
-	if err := addTasks(r, tasks, told, x.cfg.Reader.cfg.Now().Location()); err != nil {
+	if err := addTasks(r, tasks, perAgent, x.cfg.Reader.cfg.Now().Location()); err != nil {
 		return nil, err
 	}
-	s.finish(r, append([]fault.Code{fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive, fault.AgentFiltered}, told...)...)
+	s.finish(r, append([]fault.Code{fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive, fault.AgentFiltered}, perAgent...)...)
 	return r, nil
 }
 
@@ -157,10 +157,10 @@ type upgradeTask struct {
 
 // askUpgradeModule sends one request to the upgrade module. If the module rejects the
 // whole request, the error code is 1810 plus the module's error number.
-func (x *Changes) module(ctx context.Context, command string, p upgradeParameters) ([]upgradeTask, error) {
-	ctx, cancel := context.WithTimeout(ctx, x.cfg.Talk)
+func (x *Changes) askUpgradeModule(ctx context.Context, command string, p upgradeParameters) ([]upgradeTask, error) {
+	ctx, cancel := context.WithTimeout(ctx, x.cfg.SocketTimeout)
 	defer cancel()
-	body, err := compact(struct {
+	body, err := marshalUnescaped(struct {
 		Version    int               `json:"version"`
 		Origin     map[string]string `json:"origin"`
 		Command    string            `json:"command"`
@@ -222,12 +222,12 @@ func moduleError(number int, text string) *fault.Error {
 
 // addTasks adds the tasks to r, sorted by agent. A task with one of the errors in
 // perAgent becomes a failed item; any other error is returned.
-func addTasks(r *result.Affected, tasks []upgradeTask, told []fault.Code, zone *time.Location) error {
+func addTasks(r *result.Affected, tasks []upgradeTask, perAgent []fault.Code, zone *time.Location) error {
 	slices.SortFunc(tasks, func(a, b upgradeTask) int { return cmp.Compare(a.agent, b.agent) })
 	for _, t := range tasks {
 		if t.code != 0 {
 			err := fault.New(t.code, t.message)
-			if !slices.Contains(told, t.code) {
+			if !slices.Contains(perAgent, t.code) {
 				return err
 			}
 			r.Fail(err, fault.TextID(t.agent.String()))

@@ -24,8 +24,8 @@ const keysSettle = 2 * time.Second
 // keyFile caches the set of agent IDs in client.keys.
 type keyFile struct {
 	mu   sync.Mutex
-	of   os.FileInfo // metadata of the cached file; nil if the cache is invalid
-	have map[agent.ID]struct{}
+	info os.FileInfo // metadata of the cached file; nil if the cache is invalid
+	ids  map[agent.ID]struct{}
 }
 
 // enrolled returns the IDs of the manager and of all agents that have a key. The caller
@@ -41,8 +41,8 @@ func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 		return nil, fmt.Errorf("read the agents' keys: %w", err)
 	}
 	defer file.Close()
-	if k.of != nil && os.SameFile(k.of, info) && k.of.Size() == info.Size() && k.of.ModTime().Equal(info.ModTime()) {
-		return k.have, nil
+	if k.info != nil && os.SameFile(k.info, info) && k.info.Size() == info.Size() && k.info.ModTime().Equal(info.ModTime()) {
+		return k.ids, nil
 	}
 	have := map[agent.ID]struct{}{agent.Manager: {}}
 	if _, err := agent.ReadKeys(file, agent.KeyLimits{}, func(key agent.Key) {
@@ -52,9 +52,9 @@ func (k *keyFile) enrolled(root confine.Dir) (map[agent.ID]struct{}, error) {
 	}); err != nil {
 		return nil, fmt.Errorf("read the agents' keys: %w", err)
 	}
-	k.have, k.of = have, nil
+	k.ids, k.info = have, nil
 	if time.Since(info.ModTime()).Abs() > keysSettle {
-		k.of = info
+		k.info = info
 	}
 	return have, nil
 }
@@ -75,7 +75,7 @@ func (x *Changes) allAgents() ([]string, error) {
 
 // lookupID parses text and reports whether the ID is in have. It accepts only the
 // canonical form, padded to three digits.
-func known(have map[agent.ID]struct{}, text string) (agent.ID, bool) {
+func lookupID(have map[agent.ID]struct{}, text string) (agent.ID, bool) {
 	id, err := agent.ParseID(text)
 	if err != nil || id.String() != text {
 		return 0, false
@@ -96,7 +96,7 @@ func (x *Changes) enrolled(texts []string, r *result.Affected) ([]agent.ID, erro
 	}
 	ids := make([]agent.ID, 0, len(texts))
 	for _, text := range texts {
-		switch id, ok := known(have, text); {
+		switch id, ok := lookupID(have, text); {
 		case !ok:
 			fail(r, fault.UnknownAgent, text)
 		case id != agent.Manager:

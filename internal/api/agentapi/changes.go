@@ -45,37 +45,37 @@ type States interface {
 
 // ChangeConfig describes the node that Changes operates on.
 type ChangeConfig struct {
-	Home   confine.Dir
-	Dir    string        // path of Home, needed for sockets
-	Reader *API          // must use the same Home
-	Groups Memberships   // if nil, functions that need it fail with error 2005
-	States States        // if nil, Reader's database is queried
-	Owner  groups.Owner  // owner of new files and directories
-	Send   time.Duration // for sending all messages of one request to agents; default 5 s
-	Talk   time.Duration // for one exchange with a daemon; default 30 s
-	Log    *slog.Logger  // if nil, nothing is logged
+	Home          confine.Dir
+	Dir           string        // path of Home, needed for sockets
+	Reader        *API          // must use the same Home
+	Groups        Memberships   // if nil, functions that need it fail with error 2005
+	States        States        // if nil, Reader's database is queried
+	Owner         groups.Owner  // owner of new files and directories
+	SendTimeout   time.Duration // for sending all messages of one request to agents; default 5 s
+	SocketTimeout time.Duration // for one exchange with a daemon; default 30 s
+	Log           *slog.Logger  // if nil, nothing is logged
 }
 
 // Changes implements the API functions that modify groups and agents or send commands
 // to agents (docs/agentfunctions.md).
 type Changes struct {
-	cfg   ChangeConfig
-	keys  keyFile
-	turns chan struct{} // serialises changes to groups; see lockGroups
+	cfg       ChangeConfig
+	keys      keyFile
+	groupLock chan struct{} // serialises changes to groups; see lockGroups
 }
 
 // NewChanges returns a Changes for the node that cfg describes.
 func NewChanges(cfg ChangeConfig) *Changes {
-	if cfg.Send <= 0 {
-		cfg.Send = 5 * time.Second
+	if cfg.SendTimeout <= 0 {
+		cfg.SendTimeout = 5 * time.Second
 	}
-	if cfg.Talk <= 0 {
-		cfg.Talk = 30 * time.Second
+	if cfg.SocketTimeout <= 0 {
+		cfg.SocketTimeout = 30 * time.Second
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Changes{cfg: cfg, turns: make(chan struct{}, 1)}
+	return &Changes{cfg: cfg, groupLock: make(chan struct{}, 1)}
 }
 
 // Functions returns the functions to register with the distributed API.
@@ -133,10 +133,10 @@ func (x *Changes) memberships() (Memberships, error) {
 
 // lockGroups acquires the lock on groups, or fails when ctx is done. Group changes read
 // before they write, so they must not interleave.
-func (x *Changes) turn(ctx context.Context) (done func(), err error) {
+func (x *Changes) lockGroups(ctx context.Context) (done func(), err error) {
 	select {
-	case x.turns <- struct{}{}:
-		return func() { <-x.turns }, nil
+	case x.groupLock <- struct{}{}:
+		return func() { <-x.groupLock }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -144,7 +144,7 @@ func (x *Changes) turn(ctx context.Context) (done func(), err error) {
 
 // requireMaster fails on a worker. A worker's groups and keys are copies of the
 // master's, so the next synchronisation would undo any change.
-func onMaster(c *dapi.Call) error {
+func requireMaster(c *dapi.Call) error {
 	if !c.Master {
 		return fault.New(fault.Unspecified, "groups and agents are changed on the master, and "+c.Node+" is a worker")
 	}

@@ -18,13 +18,13 @@ import (
 
 // nameList is an argument that names agents or groups. "*" is equivalent to omitting
 // the argument and selects all.
-type list struct {
+type nameList struct {
 	given bool
 	names []string
 }
 
 // UnmarshalJSON accepts an array of strings or the string "*".
-func (l *list) UnmarshalJSON(data []byte) error {
+func (l *nameList) UnmarshalJSON(data []byte) error {
 	if string(data) == `"*"` {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (l *list) UnmarshalJSON(data []byte) error {
 }
 
 // single returns the only name in l. It fails unless l has exactly one.
-func (l *list) one(function, argument string) (string, error) {
+func (l *nameList) single(function, argument string) (string, error) {
 	if len(l.names) != 1 {
 		return "", &dapi.ArgumentError{Function: function, Reason: fmt.Sprintf("argument %q must have one element", argument)}
 	}
@@ -53,7 +53,7 @@ type scope struct {
 
 // resolveScope applies the user's permissions to the agents or groups in asked. It
 // fails with error 4000 if the user named some and all of them are denied.
-func (x *Changes) scope(ctx context.Context, c *dapi.Call, action, kind string, asked list) (*scope, error) {
+func (x *Changes) resolveScope(ctx context.Context, c *dapi.Call, action, kind string, asked nameList) (*scope, error) {
 	ask := rbac.Query{Action: action, Type: kind}
 	if asked.given {
 		ask.Named = append([]string{}, asked.names...)
@@ -106,7 +106,7 @@ func fail(r *result.Affected, code fault.Code, id string) {
 }
 
 // addAffected sorts ids and adds them to r as affected items.
-func affect(r *result.Affected, ids []agent.ID) error {
+func addAffected(r *result.Affected, ids []agent.ID) error {
 	slices.Sort(ids)
 	for _, id := range ids {
 		if err := r.Add(id.String()); err != nil {
@@ -117,26 +117,26 @@ func affect(r *result.Affected, ids []agent.ID) error {
 }
 
 // agentState is an agent's connection status and version in this node's database.
-type state struct {
+type agentState struct {
 	id      agent.ID
 	status  agent.Status
 	version string
 }
 
 // agentStates returns the agents in ids that exist in the database, sorted by ID.
-func (x *Changes) states(ctx context.Context, ids []agent.ID) (found []state, err error) {
+func (x *Changes) agentStates(ctx context.Context, ids []agent.ID) (found []agentState, err error) {
 	if x.cfg.States != nil {
 		err = x.cfg.States.EachState(ctx, ids, func(id agent.ID, status agent.Status, version string) {
-			found = append(found, state{id, status, version})
+			found = append(found, agentState{id, status, version})
 		})
 	} else {
 		found, err = x.readStates(ctx, ids)
 	}
-	slices.SortFunc(found, func(a, b state) int { return cmp.Compare(a.id, b.id) })
-	return found, refused(err)
+	slices.SortFunc(found, func(a, b agentState) int { return cmp.Compare(a.id, b.id) })
+	return found, dbError(err)
 }
 
-func (x *Changes) readStates(ctx context.Context, ids []agent.ID) (found []state, err error) {
+func (x *Changes) readStates(ctx context.Context, ids []agent.ID) (found []agentState, err error) {
 	db := x.cfg.Reader.cfg.Database
 	if db == nil {
 		return nil, errNoDatabase
@@ -149,7 +149,7 @@ func (x *Changes) readStates(ctx context.Context, ids []agent.ID) (found []state
 		SQL:  "SELECT id, connection_status, version FROM agent WHERE id IN (SELECT value FROM json_each(?))",
 		Args: []any{string(wanted)}, Columns: 3,
 	}, func(row Row) error {
-		found = append(found, state{agent.ID(row.Int64(0)), agent.Status(row.AppendText(nil, 1)), string(row.AppendText(nil, 2))})
+		found = append(found, agentState{agent.ID(row.Int64(0)), agent.Status(row.AppendText(nil, 1)), string(row.AppendText(nil, 2))})
 		return nil
 	})
 	return found, err

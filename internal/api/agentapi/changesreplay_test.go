@@ -39,13 +39,13 @@ func recordings(t *testing.T, name string) []recorded {
 }
 
 // hasFunction reports whether Changes implements the function.
-func (w *changeWorld) ours(function string) bool {
+func (w *fixture) hasFunction(function string) bool {
 	return slices.ContainsFunc(w.changes.Functions(), func(f dapi.Function) bool { return f.Key() == function })
 }
 
 // normalised decodes an outcome for comparison. It sorts the failed items and their
 // IDs, whose order is unspecified.
-func ordered(t *testing.T, o result.Outcome) any {
+func normalised(t *testing.T, o result.Outcome) any {
 	t.Helper()
 	var v map[string]any
 	must(t, json.Unmarshal(o.JSON(), &v))
@@ -79,15 +79,15 @@ func decoded(t *testing.T, reply json.RawMessage) result.Outcome {
 // TestChanges_Recorded replays the recorded group changes in order, on a node set up
 // like the recorded one.
 func TestChanges_Recorded(t *testing.T) {
-	w := newChangeWorld(t, "m3", func(int) bool { return true })
+	w := newFixture(t, "m3", func(int) bool { return true })
 	compared := 0
 	for _, r := range recordings(t, "groups.jsonl") {
-		if !w.ours(r.Function) {
+		if !w.hasFunction(r.Function) {
 			continue
 		}
 		compared++
-		got := w.ask(asked{function: r.Function, args: string(r.Arguments), permissions: string(r.Options.Permissions)})
-		if diff := cmp.Diff(ordered(t, decoded(t, r.Reply)), ordered(t, got)); diff != "" {
+		got := w.ask(apiCall{function: r.Function, args: string(r.Arguments), permissions: string(r.Options.Permissions)})
+		if diff := cmp.Diff(normalised(t, decoded(t, r.Reply)), normalised(t, got)); diff != "" {
 			t.Errorf("%s %s (-recorded +ours):\n%s", r.Function, r.Arguments, diff)
 		}
 	}
@@ -98,27 +98,27 @@ func TestChanges_Recorded(t *testing.T) {
 
 // TestCommands_Recorded replays each recorded sub-request on its node. It compares each
 // node's reply and the merged reply with the recording.
-func TestActs_Recorded(t *testing.T) {
+func TestCommands_Recorded(t *testing.T) {
 	all := func(int) bool { return true }
-	worlds := map[string]*changeWorld{}
+	worlds := map[string]*fixture{}
 	for _, node := range []string{"m3", "w3", "w4"} {
-		worlds[node] = newChangeWorld(t, node, all)
+		worlds[node] = newFixture(t, node, all)
 		// In the earliest recordings, the workers' databases had no agents.
-		worlds[node+" at first"] = newChangeWorld(t, node, func(int) bool { return node == "m3" })
+		worlds[node+" at first"] = newFixture(t, node, func(int) bool { return node == "m3" })
 	}
 	for _, w := range worlds {
 		w.listen()
 	}
 	compared := 0
 	for _, r := range slices.Concat(recordings(t, "agents-distributed.jsonl"), recordings(t, "rbac.jsonl")) {
-		if r.Role != "master" || r.Asked == "" || !worlds["m3"].ours(r.Function) {
+		if r.Role != "master" || r.Asked == "" || !worlds["m3"].hasFunction(r.Function) {
 			continue
 		}
 		at := ""
 		if r.Note != "" {
 			at = " at first"
 		}
-		compared += replayParts(t, r, func(node string) *changeWorld { return worlds[node+at] })
+		compared += replayParts(t, r, func(node string) *fixture { return worlds[node+at] })
 	}
 	if compared < 30 {
 		t.Errorf("only %d compared", compared)
@@ -126,9 +126,9 @@ func TestActs_Recorded(t *testing.T) {
 }
 
 // replayParts replays the sub-requests of r and returns the number of replies compared.
-func replayParts(t *testing.T, r recorded, world func(node string) *changeWorld) (compared int) {
+func replayParts(t *testing.T, r recorded, world func(node string) *fixture) (compared int) {
 	t.Helper()
-	whole := asked{r.Function, string(r.Arguments), string(r.Options.Permissions), r.Options.Broadcasting, false}
+	whole := apiCall{r.Function, string(r.Arguments), string(r.Options.Permissions), r.Options.Broadcasting, false}
 	sum := result.Outcome{}
 	elsewhere := []string{"011"}
 	for _, part := range r.Local {
@@ -149,7 +149,7 @@ func replayParts(t *testing.T, r recorded, world func(node string) *changeWorld)
 		ask := whole
 		ask.worker, ask.args = true, arguments(t, request.Arguments.Agents)
 		got := w.ask(ask)
-		if diff := cmp.Diff(ordered(t, decoded(t, part.Reply)), ordered(t, got)); diff != "" {
+		if diff := cmp.Diff(normalised(t, decoded(t, part.Reply)), normalised(t, got)); diff != "" {
 			t.Errorf("%s %s on %s (-recorded +ours):\n%s", r.Function, ask.args, part.To, diff)
 		}
 		compared++
@@ -173,7 +173,7 @@ func replayParts(t *testing.T, r recorded, world func(node string) *changeWorld)
 			})
 		}
 	}
-	if diff := cmp.Diff(ordered(t, want), ordered(t, sum)); diff != "" {
+	if diff := cmp.Diff(normalised(t, want), normalised(t, sum)); diff != "" {
 		t.Errorf("%s %s, all parts (-recorded +ours):\n%s", r.Function, r.Arguments, diff)
 	}
 	return compared + 1
@@ -201,7 +201,7 @@ func arguments(t *testing.T, ids []string) string {
 // ownPart returns the agents of a request that the master handled itself.
 func ownPart(t *testing.T, r recorded, elsewhere []string) (own []string) {
 	var a struct {
-		Agents list `json:"agent_list"`
+		Agents nameList `json:"agent_list"`
 	}
 	must(t, json.Unmarshal(r.Arguments, &a))
 	ids := a.Agents.names

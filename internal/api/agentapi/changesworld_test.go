@@ -22,7 +22,7 @@ import (
 )
 
 // fixture is one node with its files, its agent database and fake daemons.
-type changeWorld struct {
+type fixture struct {
 	*testing.T
 	node    string
 	dir     string
@@ -43,7 +43,7 @@ var recordedGroups = [][]string{
 // w3, 9 and 10 to w4, and 11 to the absent w9. Agent 7 is disconnected and 12 has never
 // connected. All have keys, but the database contains only the agents for which has
 // returns true.
-func newChangeWorld(t *testing.T, node string, has func(id int) bool) *changeWorld {
+func newFixture(t *testing.T, node string, has func(id int) bool) *fixture {
 	t.Helper()
 	dir := shortdir.New(t)
 	for _, d := range []string{"etc/shared/default", "etc/shared/web", "etc/shared/db", "queue/db", "queue/alerts", "queue/sockets", "tmp"} {
@@ -55,7 +55,7 @@ func newChangeWorld(t *testing.T, node string, has func(id int) bool) *changeWor
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &changeWorld{T: t, node: node, dir: dir, root: root, sent: make(chan string, 1000)}
+	w := &fixture{T: t, node: node, dir: dir, root: root, sent: make(chan string, 1000)}
 	t.Cleanup(func() { w.root.Close() })
 	w.put("etc/shared/ar.conf", "restart-wazuh0 - restart-wazuh - 0\nblock10 - block.sh - 10\n")
 	w.startStore()
@@ -64,15 +64,15 @@ func newChangeWorld(t *testing.T, node string, has func(id int) bool) *changeWor
 	return w
 }
 
-func (w *changeWorld) open(members Memberships) *Changes {
+func (w *fixture) open(members Memberships) *Changes {
 	reader := New(Config{Home: w.root, Database: Embedded{w.store}})
 	return NewChanges(ChangeConfig{
 		Home: w.root, Dir: w.dir, Reader: reader, Groups: members, Owner: groups.Owner{UID: -1, GID: -1},
-		Send: 200 * time.Millisecond, Talk: 5 * time.Second,
+		SendTimeout: 200 * time.Millisecond, SocketTimeout: 5 * time.Second,
 	})
 }
 
-func (w *changeWorld) startStore() {
+func (w *fixture) startStore() {
 	w.store = openStore(w, filepath.Join(w.dir, "queue/db/global.db"))
 }
 
@@ -93,7 +93,7 @@ func openStore(t testing.TB, path string) *agentdb.Store {
 	return store
 }
 
-func (w *changeWorld) enrol(has func(id int) bool) {
+func (w *fixture) enrol(has func(id int) bool) {
 	keys := ""
 	var reports []map[string]any
 	for i, names := range recordedGroups {
@@ -103,7 +103,7 @@ func (w *changeWorld) enrol(has func(id int) bool) {
 			continue
 		}
 		must(w.T, w.store.InsertAgent(w.Context(), agentdb.NewAgent{ID: agent.ID(id), Name: fmt.Sprintf("agent-%06d", id), DateAdd: 1700000000}))
-		w.groups(agent.ID(id), names...)
+		w.setGroups(agent.ID(id), names...)
 		if id < 12 {
 			status := agent.Active
 			if id == 7 {
@@ -141,7 +141,7 @@ func must(t *testing.T, err error) {
 }
 
 // setGroups sets an agent's groups, creating their database rows as needed.
-func (w *changeWorld) groups(id agent.ID, names ...string) {
+func (w *fixture) setGroups(id agent.ID, names ...string) {
 	w.Helper()
 	have, err := w.store.GroupNames(w.Context())
 	must(w.T, err)
@@ -155,22 +155,22 @@ func (w *changeWorld) groups(id agent.ID, names ...string) {
 	}))
 }
 
-func (w *changeWorld) groupsOf(id agent.ID) []string {
+func (w *fixture) groupsOf(id agent.ID) []string {
 	w.Helper()
 	all, err := w.store.GroupsOf(w.Context(), []agent.ID{id})
 	must(w.T, err)
 	return all[id]
 }
 
-func (w *changeWorld) path(name string) string { return filepath.Join(w.dir, name) }
+func (w *fixture) path(name string) string { return filepath.Join(w.dir, name) }
 
-func (w *changeWorld) put(name, text string) {
+func (w *fixture) put(name, text string) {
 	w.Helper()
 	must(w.T, os.MkdirAll(filepath.Dir(w.path(name)), 0o770))
 	must(w.T, os.WriteFile(w.path(name), []byte(text), 0o660))
 }
 
-func (w *changeWorld) read(name string) string {
+func (w *fixture) read(name string) string {
 	w.Helper()
 	text, err := os.ReadFile(w.path(name))
 	must(w.T, err)
@@ -178,9 +178,9 @@ func (w *changeWorld) read(name string) string {
 }
 
 // listen creates the agent queue and forwards its messages to w.sent.
-func (w *changeWorld) listen() {
+func (w *fixture) listen() {
 	w.Helper()
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(listenerQueue), Net: "unixgram"})
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})
 	must(w.T, err)
 	ended := make(chan struct{})
 	go func() {
@@ -198,7 +198,7 @@ func (w *changeWorld) listen() {
 }
 
 // receive returns the next n messages sent to agents.
-func (w *changeWorld) got(n int) (all []string) {
+func (w *fixture) receive(n int) (all []string) {
 	w.Helper()
 	for range n {
 		select {
@@ -212,7 +212,7 @@ func (w *changeWorld) got(n int) (all []string) {
 }
 
 // apiCall describes one call of an API function.
-type asked struct {
+type apiCall struct {
 	function     string
 	args         string
 	permissions  string
@@ -221,7 +221,7 @@ type asked struct {
 }
 
 // ask runs an API function on the node.
-func (w *changeWorld) ask(a asked) result.Outcome {
+func (w *fixture) ask(a apiCall) result.Outcome {
 	w.Helper()
 	list := w.changes.Functions()
 	i := slices.IndexFunc(list, func(f dapi.Function) bool { return f.Key() == a.function })
@@ -240,7 +240,7 @@ func (w *changeWorld) ask(a asked) result.Outcome {
 
 // summary formats an outcome as one line: the items followed by each error code with
 // its IDs, or the body of a plain result, or the error.
-func (w *changeWorld) brief(o result.Outcome) string {
+func (w *fixture) summary(o result.Outcome) string {
 	w.Helper()
 	switch r := o.Result.(type) {
 	case *result.Plain:
@@ -260,9 +260,9 @@ func (w *changeWorld) brief(o result.Outcome) string {
 	return o.Err.Error()
 }
 
-func (w *changeWorld) expect(a asked, want string) {
+func (w *fixture) expect(a apiCall, want string) {
 	w.Helper()
-	if got := w.brief(w.ask(a)); got != want {
+	if got := w.summary(w.ask(a)); got != want {
 		w.Errorf("%s %s: got %s, want %s", a.function, a.args, got, want)
 	}
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // maxGroupFileBytes limits the size of a group file that the API returns.
-const confLimit = 16 << 20
+const maxGroupFileBytes = 16 << 20
 
 type agentConfArgs struct {
 	Groups []string `json:"group_list" required:"true"`
@@ -45,17 +45,17 @@ func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (re
 		return nil, err
 	}
 	if args.Raw {
-		return data(string(text))
+		return dataResult(string(text))
 	}
-	shown, err := configuration(text, &req)
+	shown, err := agentConfPage(text, &req)
 	if err != nil {
 		return nil, err
 	}
-	return data(shown)
+	return dataResult(shown)
 }
 
 // dataResult returns the result {"data": v}.
-func data(v any) (result.Result, error) {
+func dataResult(v any) (result.Result, error) {
 	var o result.Object
 	if err := o.Set("data", v); err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func data(v any) (result.Result, error) {
 
 // agentConfPage parses an agent.conf and returns the requested page of its
 // <agent_config> blocks, with their total number.
-func configuration(text []byte, req *query.Request) (result.Object, error) {
+func agentConfPage(text []byte, req *query.Request) (result.Object, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{})
 	if err != nil {
 		read, problem := rulexml.ParseStrict(text) // fall back to the parser that agents use
@@ -89,7 +89,7 @@ func configuration(text []byte, req *query.Request) (result.Object, error) {
 // groupFile reads a file of the first group in groups. If the group has no ar.conf, it
 // reads the one that all groups share.
 func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, error) {
-	group, err := a.oneGroup(c, groupRead, groups)
+	group, err := a.firstGroup(c, groupRead, groups)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 		return nil, fault.New(fault.FileAbsent, name)
 	}
 	file := path.Join(sharedDir, group, name)
-	if _, err := a.cfg.Home.Lstat(file); absent(err) && name == rulesFile {
+	if _, err := a.cfg.Home.Lstat(file); isNotExist(err) && name == arConfFile {
 		file = path.Join(sharedDir, name)
 	}
 	info, err := a.cfg.Home.Lstat(file)
@@ -108,22 +108,22 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 	if err != nil {
 		return nil, fault.Wrap(fault.FileAbsent, file, err)
 	}
-	text, err := io.ReadAll(io.LimitReader(f, confLimit+1))
+	text, err := io.ReadAll(io.LimitReader(f, maxGroupFileBytes+1))
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, fault.Wrap(fault.FileUnreadable, file, err)
 	}
-	if len(text) > confLimit {
+	if len(text) > maxGroupFileBytes {
 		return nil, fault.New(fault.FileUnreadable, file+" is too large")
 	}
 	return bytes.ToValidUTF8(text, []byte("\uFFFD")), nil
 }
 
 type fileConfArgs struct {
-	Groups []string `json:"group_list" required:"true"`
-	Name   string   `json:"filename"`
-	Type   texts    `json:"type_conf"`
-	Format string   `json:"return_format"` // "xml" returns agent.conf as text
-	Raw    bool     `json:"raw"`
+	Groups []string   `json:"group_list" required:"true"`
+	Name   string     `json:"filename"`
+	Type   stringList `json:"type_conf"`
+	Format string     `json:"return_format"` // "xml" returns agent.conf as text
+	Raw    bool       `json:"raw"`
 }
 
 // Values of the type_conf argument.
@@ -149,28 +149,28 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 		return nil, err
 	}
 	if args.Raw || kind == typeConf && args.Name == confFile && strings.EqualFold(args.Format, "xml") {
-		return data(string(text))
+		return dataResult(string(text))
 	}
 	switch kind {
 	case typeConf:
-		shown, err := configuration(text, &query.Request{})
+		shown, err := agentConfPage(text, &query.Request{})
 		if err != nil {
 			return nil, err
 		}
-		return data(shown)
+		return dataResult(shown)
 	case typeFiles:
-		return data(rootkitFiles(string(text)))
+		return dataResult(rootkitFiles(string(text)))
 	case typeTrojans:
-		return data(rootkitTrojans(string(text)))
+		return dataResult(rootkitTrojans(string(text)))
 	case typeRCL:
-		return data(auditFile(string(text)))
+		return dataResult(auditFile(string(text)))
 	}
-	return data(allLines(string(text)))
+	return dataResult(allLines(string(text)))
 }
 
 // fileType returns the requested file type or, if there is none, derives it from the
 // file name. The type of ar.conf is arConfFile.
-func fileType(name string, asked texts) (string, error) {
+func fileType(name string, asked stringList) (string, error) {
 	if len(asked) > 0 && asked[0] != "" {
 		known := []string{typeConf, typeFiles, typeTrojans, typeRCL}
 		if !slices.Contains(known, asked[0]) {
@@ -185,8 +185,8 @@ func fileType(name string, asked texts) (string, error) {
 		return typeFiles, nil
 	case "rootkit_trojans.txt":
 		return typeTrojans, nil
-	case rulesFile:
-		return rulesFile, nil
+	case arConfFile:
+		return arConfFile, nil
 	}
 	return typeRCL, nil
 }

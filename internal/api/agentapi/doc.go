@@ -70,7 +70,7 @@ func (r *storedRow) AppendText(dst []byte, column int) []byte {
 type Config struct {
 	Home     confine.Dir
 	Database Database
-	Tasks    Asked            // the task database; nil if there is none
+	Tasks    SQLQuerier       // the task database; nil if there is none
 	Now      func() time.Time // defaults to time.Now
 }
 

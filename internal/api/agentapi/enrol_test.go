@@ -12,7 +12,7 @@ import (
 )
 
 func TestAddAgent(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	key := strings.Repeat("1a", 32)
 	r := w.enrolment(func(string) string {
 		return `{"error":0,"data":{"id":"013","name":"h13","ip":"10.9.0.0/16","key":"` + key + `"}}`
@@ -23,7 +23,7 @@ func TestAddAgent(t *testing.T) {
 		`{"name": "h13", "ip": "10.9.0.0/16", "force": {"enabled": false}}`,
 		`{"name": "h13", "agent_id": "13", "key": "` + key + `", "ip": "fdb9::99cd", "force": {"disconnected_time": {"value": "1d"}, "after_registration_time": 5}}`,
 	} {
-		w.expect(asked{function: add, args: args}, want)
+		w.expect(apiCall{function: add, args: args}, want)
 	}
 	diff := cmp.Diff([]string{
 		`{"arguments":{"name":"h13","ip":"any"},"function":"add"}`,
@@ -37,8 +37,8 @@ func TestAddAgent(t *testing.T) {
 
 // Wazuh's enrolment daemon does no validation, so arguments that would corrupt
 // client.keys must never reach it.
-func TestAddAgent_WhatTheDaemonMustNotSee(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestAddAgent_InvalidArguments(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	r := w.enrolment(func(string) string { return `{"error":9001,"message":"Internal error"}` })
 	for args, want := range map[string]string{
 		`"name": ""`: "1000", `"name": "a b"`: "1000", `"name": "a\nb"`: "1000", `"name": "#a"`: "1000", `"name": "` + strings.Repeat("a", 129) + `"`: "1738",
@@ -48,7 +48,7 @@ func TestAddAgent_WhatTheDaemonMustNotSee(t *testing.T) {
 		`"name": "a", "key": "short"`: "1709", `"name": "a", "key": "` + strings.Repeat("a b ", 16) + `"`: "1000",
 		`"name": "a", "force": 7`: "1000", `"name": "a", "force": {"after_registration_time": "1w"}`: "1000", `"name": "a", "force": {"disconnected_time": {"value": true}}`: "1000",
 	} {
-		if got := fmt.Sprint(w.ask(asked{function: add, args: "{" + args + "}"}).Err); !strings.HasPrefix(got, "Error "+want) {
+		if got := fmt.Sprint(w.ask(apiCall{function: add, args: "{" + args + "}"}).Err); !strings.HasPrefix(got, "Error "+want) {
 			t.Errorf("%s: got %s, want %s", args, got, want)
 		}
 	}
@@ -58,10 +58,10 @@ func TestAddAgent_WhatTheDaemonMustNotSee(t *testing.T) {
 }
 
 func TestAddAgent_Refused(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	answer := ""
 	w.enrolment(func(string) string { return answer })
-	for said, want := range map[string]string{
+	for reply, want := range map[string]string{
 		`{"error":9008,"message":"Duplicate name"}`:   "Error 1705 - There is an agent with the same name: h",
 		`{"error":9007,"message":"Duplicate IP"}`:     "Error 1706 - There is an agent with the same address, or the address is malformed: any",
 		`{"error":9012,"message":"Duplicate ID"}`:     "Error 1708 - There is an agent with the same ID: 001",
@@ -71,15 +71,15 @@ func TestAddAgent_Refused(t *testing.T) {
 		`{}`:                     "Error 1014",
 		`{"error":0,"data":"x"}`: "Error 1014",
 	} {
-		answer = said
-		if got := fmt.Sprint(w.ask(asked{function: add, args: `{"name": "h", "agent_id": "001"}`}).Err); !strings.HasPrefix(got, want) {
-			t.Errorf("%s: got %s, want %s", said, got, want)
+		answer = reply
+		if got := fmt.Sprint(w.ask(apiCall{function: add, args: `{"name": "h", "agent_id": "001"}`}).Err); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %s, want %s", reply, got, want)
 		}
 	}
 }
 
 func TestDeleteAgents(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	r := w.enrolment(func(request string) string {
 		if strings.Contains(request, `"009"`) {
 			return `{"error":9011,"message":"Agent ID not found"}`
@@ -89,7 +89,7 @@ func TestDeleteAgents(t *testing.T) {
 		}
 		return `{"error":0,"data":"Agent deleted successfully."}`
 	})
-	w.expect(asked{function: deleting, args: `{"agent_list": ["001", "007", "009", "010", "099", "000", "002"], "purge": true, "filters": {"status": ["active"]}}`},
+	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001", "007", "009", "010", "099", "000", "002"], "purge": true, "filters": {"status": ["active"]}}`},
 		`"001" "002" | 1701 [099 009] | 1703 [000] | 1731 [007] | 1757 [010] `)
 	slices.Sort(r.requests)
 	if diff := cmp.Diff(`{"arguments":{"id":"001","purge":true},"function":"remove"}`, r.requests[0]); diff != "" {
@@ -97,12 +97,12 @@ func TestDeleteAgents(t *testing.T) {
 	}
 	r.requests = nil
 	// Filters and a query combine. With "*", agents that don't match are not reported.
-	w.expect(asked{function: deleting, args: `{"agent_list": "*", "filters": {"status": "all", "older_than": "0s"}, "q": "id<9;group=web"}`}, `"001" "003" "006" "008" `)
-	w.expect(asked{function: deleting, args: `{"agent_list": ["001"], "filters": {"older_than": "1x"}}`}, "Error 1411 - Invalid time frame: 1x")
+	w.expect(apiCall{function: deleting, args: `{"agent_list": "*", "filters": {"status": "all", "older_than": "0s"}, "q": "id<9;group=web"}`}, `"001" "003" "006" "008" `)
+	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001"], "filters": {"older_than": "1x"}}`}, "Error 1411 - Invalid time frame: 1x")
 	if len(r.requests) != 4 {
 		t.Errorf("asked %q", r.requests)
 	}
-	o := w.ask(asked{function: deleting, args: `{"agent_list": ["001"], "q": "nope=1"}`})
+	o := w.ask(apiCall{function: deleting, args: `{"agent_list": ["001"], "q": "nope=1"}`})
 	if o.Err == nil {
 		t.Error("an unknown field was taken")
 	}
@@ -110,17 +110,17 @@ func TestDeleteAgents(t *testing.T) {
 
 // After the daemon fails to reply once, no further requests are sent.
 func TestDeleteAgents_SilentDaemon(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	r := w.enrolment(func(string) string { return "" })
-	w.expect(asked{function: deleting, args: `{"agent_list": ["001", "002", "003"]}`}, `| 1014 [001 002 003] `)
+	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001", "002", "003"]}`}, `| 1014 [001 002 003] `)
 	if len(r.requests) != 1 {
 		t.Errorf("asked %q", r.requests)
 	}
 }
 
 // Removals run concurrently, so that the daemon can batch its writes to client.keys.
-func TestDeleteAgents_SomeAtATime(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestDeleteAgents_Concurrent(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	var together sync.WaitGroup // a barrier for all requests except the first
 	together.Add(3)
 	w.enrolment(func(request string) string {
@@ -130,5 +130,5 @@ func TestDeleteAgents_SomeAtATime(t *testing.T) {
 		}
 		return `{"error":0,"data":"Agent deleted successfully."}`
 	})
-	w.expect(asked{function: deleting, args: `{"agent_list": ["001", "002", "003", "005"]}`}, `"001" "002" "003" "005" `)
+	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001", "002", "003", "005"]}`}, `"001" "002" "003" "005" `)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // SQLQuerier is a database that accepts only plain SQL text, without parameters.
-type Asked interface {
+type SQLQuerier interface {
 	// SQL returns all rows of a statement as a JSON array of objects, omitting NULL
 	// columns. It fails with fault.DatabaseTooLarge if the rows don't fit into one
 	// reply.
@@ -24,7 +24,7 @@ type Asked interface {
 
 // Foreign is an agent database that another process serves. wdb.External implements it.
 type Foreign interface {
-	Asked
+	SQLQuerier
 	EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
 }
 
@@ -36,26 +36,26 @@ type External struct{ Foreign }
 const (
 	// valuesPerPage is the initial page size, in rows times columns. The page size is
 	// halved whenever a reply is too large.
-	valuesAtOnce = 2000
+	valuesPerPage = 2000
 	// keysPerQuery limits the primary keys in one statement, to keep the statement
 	// short.
-	keysAtOnce = 2000
+	keysPerQuery = 2000
 	// maxStatementBytes is the longest statement that fits into a request
 	// (docs/agentdb.md §3).
-	longestStatement = 65000
+	maxStatementBytes = 65000
 )
 
 // Rows implements Database.
 func (e External) Rows(ctx context.Context, s query.Statement, each func(Row) error) error {
-	return asking{e.Foreign}.Rows(ctx, s, each)
+	return pagedSource{e.Foreign}.Rows(ctx, s, each)
 }
 
 // pagedSource adapts an SQLQuerier to source by fetching rows page by page.
-type asking struct{ Asked }
+type pagedSource struct{ SQLQuerier }
 
 // Rows implements source.
-func (e asking) Rows(ctx context.Context, s query.Statement, each func(Row) error) error {
-	text, err := written(s)
+func (e pagedSource) Rows(ctx context.Context, s query.Statement, each func(Row) error) error {
+	text, err := inlineArgs(s)
 	if err != nil {
 		return err
 	}
@@ -65,12 +65,12 @@ func (e asking) Rows(ctx context.Context, s query.Statement, each func(Row) erro
 	}
 	// Rename the columns: the statement's own names may be missing or duplicated.
 	text = "WITH q(" + strings.Join(names, ", ") + ") AS (" + text + ") SELECT * FROM q"
-	if len(text) > longestStatement {
+	if len(text) > maxStatementBytes {
 		return fault.New(fault.DatabaseRefused, "the request is about more agents than one question to the database can name")
 	}
 	row := &foreignRow{names: names}
-	for offset, limit := 0, max(valuesAtOnce/s.Columns, 1); ; {
-		rows, err := e.piece(ctx, text+" LIMIT "+strconv.Itoa(limit)+" OFFSET "+strconv.Itoa(offset))
+	for offset, limit := 0, max(valuesPerPage/s.Columns, 1); ; {
+		rows, err := e.fetchPage(ctx, text+" LIMIT "+strconv.Itoa(limit)+" OFFSET "+strconv.Itoa(offset))
 		if errors.Is(err, fault.New(fault.DatabaseTooLarge, nil)) && limit > 1 {
 			limit /= 2
 			continue
@@ -89,7 +89,7 @@ func (e asking) Rows(ctx context.Context, s query.Statement, each func(Row) erro
 	}
 }
 
-func (e asking) piece(ctx context.Context, statement string) (rows []map[string]json.RawMessage, err error) {
+func (e pagedSource) fetchPage(ctx context.Context, statement string) (rows []map[string]json.RawMessage, err error) {
 	answer, err := e.SQL(ctx, statement)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (e asking) piece(ctx context.Context, statement string) (rows []map[string]
 
 // inlineArgs returns the SQL of s with each ? replaced by its argument, because
 // wazuh-db's protocol has no bound parameters.
-func written(s query.Statement) (string, error) {
+func inlineArgs(s query.Statement) (string, error) {
 	var b strings.Builder
 	rest, used := s.SQL, 0
 	for {
@@ -118,7 +118,7 @@ func written(s query.Statement) (string, error) {
 			b.WriteString(rest[:at+1])
 		default:
 			b.WriteString(rest[:at])
-			if err := literal(&b, s.Args[used]); err != nil {
+			if err := writeLiteral(&b, s.Args[used]); err != nil {
 				return "", err
 			}
 			used++
@@ -128,7 +128,7 @@ func written(s query.Statement) (string, error) {
 }
 
 // writeLiteral writes value to b as an SQL literal.
-func literal(b *strings.Builder, value any) error {
+func writeLiteral(b *strings.Builder, value any) error {
 	switch v := value.(type) {
 	case int64:
 		b.WriteString(strconv.FormatInt(v, 10))

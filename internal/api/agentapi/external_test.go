@@ -18,21 +18,21 @@ import (
 )
 
 // fakeForeign is a Foreign database with a limit on its reply size.
-type foreign struct {
+type fakeForeign struct {
 	*agentdb.Store
-	most  int // bytes per reply
-	asked int
-	fails error
-	says  string // if set, returned instead of rows
+	maxReply int // bytes per reply
+	queries  int
+	err      error
+	reply    string // if set, returned instead of rows
 }
 
-func (f *foreign) SQL(ctx context.Context, statement string) ([]byte, error) {
-	f.asked++
-	if f.fails != nil || f.says != "" {
-		return []byte(f.says), f.fails
+func (f *fakeForeign) SQL(ctx context.Context, statement string) ([]byte, error) {
+	f.queries++
+	if f.err != nil || f.reply != "" {
+		return []byte(f.reply), f.err
 	}
 	p, err := f.Store.SQL(ctx, statement, false)
-	if err == nil && len(p.JSON) > f.most {
+	if err == nil && len(p.JSON) > f.maxReply {
 		return nil, fault.New(fault.DatabaseTooLarge, nil)
 	}
 	return p.JSON, err
@@ -47,10 +47,10 @@ func run(t *testing.T, a *API, name, args string) (result.Result, error) {
 
 // If a reply is too large, External fetches smaller pages and still returns the same
 // result as Embedded.
-func TestExternal_InPieces(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestExternal_Paging(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	own := New(Config{Home: w.root, Database: Embedded{w.store}})
-	db := &foreign{Store: w.store, most: 1000}
+	db := &fakeForeign{Store: w.store, maxReply: 1000}
 	other := New(Config{Home: w.root, Database: External{db}})
 	for _, c := range []struct{ function, args string }{
 		{"get_agents", `{}`},
@@ -61,30 +61,30 @@ func TestExternal_InPieces(t *testing.T) {
 	} {
 		want, err := run(t, own, c.function, c.args)
 		must(t, err)
-		before := db.asked
+		before := db.queries
 		got, err := run(t, other, c.function, c.args)
 		must(t, err)
 		if g, w := string(result.Outcome{Result: got}.JSON()), string(result.Outcome{Result: want}.JSON()); g != w {
 			t.Errorf("%s %s\ngives %s\nwant  %s", c.function, c.args, g, w)
 		}
-		if c.function == "get_agents" && db.asked-before < 4 {
-			t.Errorf("%s %s: asked only %d times", c.function, c.args, db.asked-before)
+		if c.function == "get_agents" && db.queries-before < 4 {
+			t.Errorf("%s %s: asked only %d times", c.function, c.args, db.queries-before)
 		}
 	}
 }
 
 func TestExternal_Errors(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	away := fault.New(fault.DatabaseUnreachable, "queue/db/wdb")
 	for name, c := range map[string]struct {
-		db   foreign
+		db   fakeForeign
 		args string
 		want fault.Code
 	}{
-		"away":                  {foreign{fails: away}, `{}`, fault.DatabaseUnreachable},
-		"no rows in the answer": {foreign{says: "nonsense"}, `{}`, fault.DatabaseRead},
-		"a row that never fits": {foreign{most: 10}, `{}`, fault.DatabaseTooLarge},
-		"too long a question":   {foreign{most: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", longestStatement) + `", "negation": false}}`, fault.DatabaseRefused},
+		"away":                  {fakeForeign{err: away}, `{}`, fault.DatabaseUnreachable},
+		"no rows in the answer": {fakeForeign{reply: "nonsense"}, `{}`, fault.DatabaseRead},
+		"a row that never fits": {fakeForeign{maxReply: 10}, `{}`, fault.DatabaseTooLarge},
+		"too long a question":   {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", maxStatementBytes) + `", "negation": false}}`, fault.DatabaseRefused},
 	} {
 		c.db.Store = w.store
 		_, err := run(t, New(Config{Home: w.root, Database: External{&c.db}}), "get_agents", c.args)
@@ -95,10 +95,10 @@ func TestExternal_Errors(t *testing.T) {
 }
 
 // No argument can break out of its SQL string literal.
-func TestWritten(t *testing.T) {
-	store := newChangeWorld(t, "m3", everybody).store
+func TestInlineArgs(t *testing.T) {
+	store := newFixture(t, "m3", allInDatabase).store
 	for _, value := range []string{"", "a", "it's", "''", "a\x00b", "\x00", "?", `\`, "ü'--", "'||char(0)||'"} {
-		text, err := written(query.Statement{SQL: "SELECT '?' || ? || '?'", Args: []any{value}})
+		text, err := inlineArgs(query.Statement{SQL: "SELECT '?' || ? || '?'", Args: []any{value}})
 		must(t, err)
 		p, err := store.SQL(t.Context(), "WITH q(c) AS ("+text+") SELECT hex(c) AS h FROM q", false)
 		must(t, err)
@@ -106,11 +106,11 @@ func TestWritten(t *testing.T) {
 			t.Errorf("%q: %s gives %s, want %s", value, text, p.JSON, want)
 		}
 	}
-	if text, err := written(query.Statement{SQL: "a ? b ?", Args: []any{int64(-7), int64(8)}}); text != "a -7 b 8" || err != nil {
+	if text, err := inlineArgs(query.Statement{SQL: "a ? b ?", Args: []any{int64(-7), int64(8)}}); text != "a -7 b 8" || err != nil {
 		t.Errorf("numbers: %q, %v", text, err)
 	}
 	for _, s := range []query.Statement{{SQL: "?"}, {SQL: "x", Args: []any{"a"}}, {SQL: "?", Args: []any{1.5}}} {
-		if text, err := written(s); err == nil {
+		if text, err := inlineArgs(s); err == nil {
 			t.Errorf("%v: %q", s, text)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 func (a *API) agentTable() *query.Table {
 	_, external := a.cfg.Database.(External)
 	return &query.Table{
-		From: "agent", Key: "id", Fields: agentFields, TimestampFilter: "id <> 0", Value: valueOf, Now: a.cfg.Now, Plain: external,
+		From: "agent", Key: "id", Fields: agentFields, TimestampFilter: "id <> 0", Value: normaliseValue, Now: a.cfg.Now, Plain: external,
 	}
 }
 
@@ -58,7 +58,7 @@ var versionForm = regexp.MustCompile(`(?i)^(?:wazuh )?v?(\d+\.\d+\.\d+)$`)
 
 // normaliseValue converts a version in a filter to the stored form, "Wazuh v4.7.5". It
 // returns other values unchanged.
-func valueOf(f *query.Field, value string) string {
+func normaliseValue(f *query.Field, value string) string {
 	if f.Name == "version" {
 		if m := versionForm.FindStringSubmatch(value); m != nil {
 			return "Wazuh v" + m[1]
@@ -69,7 +69,7 @@ func valueOf(f *query.Field, value string) string {
 
 // timeEncoder encodes timestamps for replies. It caches the formatted date, because
 // consecutive rows usually fall on the same day.
-type calendar struct {
+type timeEncoder struct {
 	day  int64 // days since the Unix epoch
 	text string
 }
@@ -77,7 +77,7 @@ type calendar struct {
 const daySeconds = 24 * 60 * 60
 
 // append appends a Unix time, which must not be negative.
-func (c *calendar) append(dst []byte, seconds int64) []byte {
+func (c *timeEncoder) append(dst []byte, seconds int64) []byte {
 	if day := seconds / daySeconds; c.text == "" || day != c.day {
 		c.day, c.text = day, time.Unix(seconds, 0).UTC().Format(`{"__wazuh_datetime__":"2006-01-02T`)
 	}

@@ -20,7 +20,7 @@ func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (resul
 	if err != nil {
 		return nil, err
 	}
-	o, err := a.census(ctx, &p)
+	o, err := a.scanOverview(ctx, &p)
 	if err != nil {
 		return nil, err
 	}
@@ -29,20 +29,20 @@ func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (resul
 		return nil, err
 	}
 	var last []json.RawMessage
-	if o.any {
-		if last, err = a.agentsWith(ctx, o.last); err != nil {
+	if o.found {
+		if last, err = a.agentItem(ctx, o.last); err != nil {
 			return nil, err
 		}
 	}
-	return data(result.Object{
-		{Name: "nodes", Value: array(o.nodes.items())}, {Name: "groups", Value: array(groups.Items)},
-		{Name: "agent_os", Value: array(o.systems.items())}, {Name: "agent_status", Value: o.states.JSON()},
-		{Name: "agent_version", Value: array(o.versions.items())}, {Name: "last_registered_agent", Value: array(last)},
+	return dataResult(result.Object{
+		{Name: "nodes", Value: jsonArray(o.nodes.items())}, {Name: "groups", Value: jsonArray(groups.Items)},
+		{Name: "agent_os", Value: jsonArray(o.systems.items())}, {Name: "agent_status", Value: o.states.JSON()},
+		{Name: "agent_version", Value: jsonArray(o.versions.items())}, {Name: "last_registered_agent", Value: jsonArray(last)},
 	})
 }
 
 // jsonArray joins items into a JSON array.
-func array(items []json.RawMessage) json.RawMessage {
+func jsonArray(items []json.RawMessage) json.RawMessage {
 	return append(append([]byte{'['}, bytes.Join(asBytes(items), []byte(", "))...), ']')
 }
 
@@ -57,14 +57,14 @@ func asBytes(items []json.RawMessage) [][]byte {
 // overviewCounts holds the results of one scan of the agents.
 type overviewCounts struct {
 	nodes, systems, versions groupCount
-	states                   states
-	any                      bool
+	states                   statusCounts
+	found                    bool
 	last                     agent.ID // the most recently added agent; the lowest ID wins a tie
 }
 
 // groupCount counts rows by the values of some columns, in order of first appearance.
 type groupCount struct {
-	places map[string]int
+	index  map[string]int
 	counts []int
 	key    []byte // scratch: the current row's values as a JSON object
 }
@@ -72,10 +72,10 @@ type groupCount struct {
 // add counts a row by the values that start at column.
 func (g *groupCount) add(w *rowWriter, r Row, column int) {
 	g.key = w.append(g.key[:0], shifted{r, column})
-	at, known := g.places[string(g.key)]
+	at, known := g.index[string(g.key)]
 	if !known {
 		at = len(g.counts)
-		g.places[string(g.key)] = at
+		g.index[string(g.key)] = at
 		g.counts = append(g.counts, 0)
 	}
 	g.counts[at]++
@@ -83,7 +83,7 @@ func (g *groupCount) add(w *rowWriter, r Row, column int) {
 
 func (g *groupCount) items() []json.RawMessage {
 	items := make([]json.RawMessage, len(g.counts))
-	for key, at := range g.places {
+	for key, at := range g.index {
 		item := append([]byte(strings.TrimSuffix(key, "}")), `,"count":`...)
 		items[at] = append(strconv.AppendInt(item, int64(g.counts[at]), 10), '}')
 	}
@@ -103,9 +103,9 @@ func (s shifted) AppendText(dst []byte, column int) []byte {
 }
 
 // scanOverview computes the overview counts for the permitted agents.
-func (a *API) census(ctx context.Context, p *permit) (*overviewCounts, error) {
+func (a *API) scanOverview(ctx context.Context, p *permit) (*overviewCounts, error) {
 	table := a.agentTable()
-	o := &overviewCounts{states: states{connection: map[agent.Status]int{}}}
+	o := &overviewCounts{states: statusCounts{connection: map[agent.Status]int{}}}
 	columns, at := []string{"id", "date_add", "connection_status", "group_config_status"}, []int{}
 	groups := []*groupCount{&o.nodes, &o.systems, &o.versions}
 	var writers []*rowWriter
@@ -114,13 +114,13 @@ func (a *API) census(ctx context.Context, p *permit) (*overviewCounts, error) {
 		if err != nil {
 			return nil, err
 		}
-		*groups[i] = groupCount{places: map[string]int{}}
-		writers, at = append(writers, newRowWriter(fields).unknown()), append(at, len(columns))
+		*groups[i] = groupCount{index: map[string]int{}}
+		writers, at = append(writers, newRowWriter(fields).withUnknown()), append(at, len(columns))
 		for _, f := range fields {
 			columns = append(columns, f.Column)
 		}
 	}
-	w, err := a.agentsOf(p)
+	w, err := a.permittedWhere(p)
 	if err != nil {
 		return nil, err
 	}
@@ -128,30 +128,30 @@ func (a *API) census(ctx context.Context, p *permit) (*overviewCounts, error) {
 	var text []byte
 	s := query.Statement{SQL: "SELECT " + strings.Join(columns, ", ") + " FROM agent" + w.String() + " ORDER BY id", Args: w.Args(), Columns: len(columns)}
 	err = a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		if added := r.Int64(1); !o.any || added > newest {
-			o.any, o.last, newest = true, agent.ID(r.Int64(0)), added
+		if added := r.Int64(1); !o.found || added > newest {
+			o.found, o.last, newest = true, agent.ID(r.Int64(0)), added
 		}
 		text = r.AppendText(text[:0], 2)
 		o.states.connection[agent.Status(text)]++
 		if text = r.AppendText(text[:0], 3); string(text) == "synced" {
 			o.states.synced++
 		} else {
-			o.states.behind++
+			o.states.notSynced++
 		}
 		for i, g := range groups {
 			g.add(writers[i], r, at[i])
 		}
 		return nil
 	})
-	return o, refused(err)
+	return o, dbError(err)
 }
 
 // agentItem returns one agent with all fields, as a list of at most one item.
-func (a *API) agentsWith(ctx context.Context, id agent.ID) ([]json.RawMessage, error) {
+func (a *API) agentItem(ctx context.Context, id agent.ID) ([]json.RawMessage, error) {
 	table := a.agentTable()
 	fields, err := table.Selected(nil, nil)
 	if err != nil {
 		return nil, err
 	}
-	return a.rows().of(ctx, table, []int64{int64(id)}, fields, newRowWriter(fields).append)
+	return a.rowReader().byKeys(ctx, table, []int64{int64(id)}, fields, newRowWriter(fields).append)
 }

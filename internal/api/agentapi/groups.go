@@ -23,7 +23,7 @@ const (
 	sharedDir  = "etc/shared"
 	confFile   = "agent.conf"
 	mergedFile = "merged.mg"
-	rulesFile  = "ar.conf" // in sharedDir; shared by all groups
+	arConfFile = "ar.conf" // in sharedDir; shared by all groups
 )
 
 type groupsArgs struct {
@@ -53,7 +53,7 @@ func (a *API) permittedGroups(c *dapi.Call, action string, named []string) (rbac
 
 // firstGroup returns the first named group after checking that the user may access it
 // and that it exists.
-func (a *API) oneGroup(c *dapi.Call, action string, named []string) (string, error) {
+func (a *API) firstGroup(c *dapi.Call, action string, named []string) (string, error) {
 	if len(named) == 0 {
 		return "", errors.New("no group is named")
 	}
@@ -146,7 +146,7 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 		return nil
 	})
 	if err != nil {
-		return nil, refused(err)
+		return nil, dbError(err)
 	}
 	items := make([]json.RawMessage, 0, len(list))
 	for _, g := range list {
@@ -187,7 +187,7 @@ func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupFilesArgs)
 		AllMsg: "All selected groups files were returned", SomeMsg: "Some groups files were not returned",
 		NoneMsg: "No groups files were returned",
 	}
-	name, err := a.oneGroup(c, groupRead, args.Groups)
+	name, err := a.firstGroup(c, groupRead, args.Groups)
 	if errors.Is(err, fault.New(fault.GroupAbsent, nil)) {
 		r.Fail(fault.New(fault.GroupAbsent, nil), fault.TextID(args.Groups[0]))
 		return r, nil
@@ -232,8 +232,8 @@ func (a *API) fileItems(ctx context.Context, group string, sum sumFunc) (items [
 			return nil, err
 		}
 	}
-	return items, add(rulesFile, path.Join(sharedDir, rulesFile))
+	return items, add(arConfFile, path.Join(sharedDir, arConfFile))
 }
 
 // isNotExist reports whether err means that a file does not exist.
-func absent(err error) bool { return errors.Is(err, os.ErrNotExist) }
+func isNotExist(err error) bool { return errors.Is(err, os.ErrNotExist) }

@@ -27,14 +27,14 @@ type sumFunc func() (hash.Hash, error)
 
 func plainSum(f func() hash.Hash) sumFunc { return func() (hash.Hash, error) { return f(), nil } }
 
-func sponge(f func() *sha3.SHA3) sumFunc { return func() (hash.Hash, error) { return f(), nil } }
+func sha3Sum(f func() *sha3.SHA3) sumFunc { return func() (hash.Hash, error) { return f(), nil } }
 
 var algorithms = map[string]sumFunc{
 	"md5": plainSum(md5.New), "sha1": plainSum(sha1.New),
 	"sha224": plainSum(sha256.New224), "sha256": plainSum(sha256.New),
 	"sha384": plainSum(sha512.New384), "sha512": plainSum(sha512.New),
-	"sha3_224": sponge(sha3.New224), "sha3_256": sponge(sha3.New256),
-	"sha3_384": sponge(sha3.New384), "sha3_512": sponge(sha3.New512),
+	"sha3_224": sha3Sum(sha3.New224), "sha3_256": sha3Sum(sha3.New256),
+	"sha3_384": sha3Sum(sha3.New384), "sha3_512": sha3Sum(sha3.New512),
 	"blake2b": func() (hash.Hash, error) { return blake2b.New512(nil) },
 	"blake2s": func() (hash.Hash, error) { return blake2s.New256(nil) },
 }
@@ -54,20 +54,20 @@ func hasher(name string) (sumFunc, error) {
 }
 
 // hashChunkBytes is how much of a file is hashed between checks for cancellation.
-const hashPiece = 1 << 20
+const hashChunkBytes = 1 << 20
 
 // fileHash returns the hexadecimal hash of a file in the installation directory, or ""
 // if the file is missing or not a regular file.
 func (a *API) fileHash(ctx context.Context, name string, sum sumFunc) (string, error) {
 	info, err := a.cfg.Home.Lstat(name)
-	if absent(err) || err == nil && !info.Mode().IsRegular() {
+	if isNotExist(err) || err == nil && !info.Mode().IsRegular() {
 		return "", nil
 	}
 	if err != nil {
 		return "", fault.Wrap(fault.FileUnreadable, nil, err)
 	}
 	f, err := a.cfg.Home.Open(name)
-	if absent(err) {
+	if isNotExist(err) {
 		return "", nil
 	}
 	if err != nil {
@@ -79,7 +79,7 @@ func (a *API) fileHash(ctx context.Context, name string, sum sumFunc) (string, e
 			err = context.Cause(ctx)
 			break
 		}
-		_, err = io.CopyN(h, f, hashPiece)
+		_, err = io.CopyN(h, f, hashChunkBytes)
 	}
 	if closed := f.Close(); errors.Is(err, io.EOF) {
 		err = closed

@@ -28,14 +28,14 @@ func (p *permit) withoutManager(r *result.Affected) {
 
 // listColumns queries columns for the permitted agents except the manager, and adds one
 // item per agent to r.
-func (a *API) eachOf(ctx context.Context, c *dapi.Call, named []string, r *result.Affected, columns []string, item func(Row) json.RawMessage) (result.Result, error) {
+func (a *API) listColumns(ctx context.Context, c *dapi.Call, named []string, r *result.Affected, columns []string, item func(Row) json.RawMessage) (result.Result, error) {
 	p, err := a.readable(ctx, c, named)
 	if err != nil {
 		return nil, err
 	}
 	p.withoutManager(r)
-	p.fail(r)
-	w, err := a.agentsOf(&p)
+	p.addFailures(r)
+	w, err := a.permittedWhere(&p)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (a *API) eachOf(ctx context.Context, c *dapi.Call, named []string, r *resul
 		r.Total++
 		return nil
 	})
-	return r, refused(err)
+	return r, dbError(err)
 }
 
 func idOf(r Row) string { return agent.ID(r.Int64(0)).String() }
@@ -57,7 +57,7 @@ func (a *API) keys(ctx context.Context, c *dapi.Call, args namedArgs) (result.Re
 		AllMsg: "Obtained keys for all selected agents", SomeMsg: "Some agent keys were not obtained",
 		NoneMsg: "No agent keys were obtained",
 	}
-	return a.eachOf(ctx, c, args.Agents, r, []string{"id", "name", "register_ip", "internal_key"}, func(row Row) json.RawMessage {
+	return a.listColumns(ctx, c, args.Agents, r, []string{"id", "name", "register_ip", "internal_key"}, func(row Row) json.RawMessage {
 		id := idOf(row)
 		line := append([]byte(id), ' ')
 		line = append(row.AppendText(line, 1), ' ')
@@ -79,13 +79,13 @@ func (a *API) syncGroup(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	now := map[string]string{} // current hash by comma-separated group list
-	return a.eachOf(ctx, c, args.Agents, r, []string{"id", "`group`", "merged_sum"}, func(row Row) json.RawMessage {
+	hashes := map[string]string{} // current hash by comma-separated group list
+	return a.listColumns(ctx, c, args.Agents, r, []string{"id", "`group`", "merged_sum"}, func(row Row) json.RawMessage {
 		text, has := string(row.AppendText(nil, 1)), string(row.AppendText(nil, 2))
-		wanted, known := now[text]
+		wanted, known := hashes[text]
 		if !known {
 			wanted = a.mergedHash(ctx, text, sum)
-			now[text] = wanted
+			hashes[text] = wanted
 		}
 		synced := "false"
 		if has != "" && has == wanted {

@@ -16,14 +16,14 @@ import (
 const defaultLimit = 500
 
 // filters maps a field name to its accepted values. A row must match one of them.
-type filters map[string]texts
+type filters map[string]stringList
 
 // stringList is an argument that accepts a single value or an array of values.
-type texts []string
+type stringList []string
 
 // UnmarshalJSON accepts a string, a number or an array of them. null becomes
 // query.Null.
-func (t *texts) UnmarshalJSON(data []byte) error {
+func (t *stringList) UnmarshalJSON(data []byte) error {
 	var list []json.RawMessage
 	if err := json.Unmarshal(data, &list); err != nil || list == nil {
 		list = []json.RawMessage{data}
@@ -62,9 +62,9 @@ func (a *API) agents(ctx context.Context, c *dapi.Call, args agentsArgs) (result
 
 // listing holds the settings that differ between the functions that list agents.
 type listing struct {
-	selected []string // default fields if the request selects none
-	always   []string
-	also     func(w *query.Where) error // extra condition; may be nil
+	selected  []string // default fields if the request selects none
+	always    []string
+	condition func(w *query.Where) error // extra condition; may be nil
 }
 
 // list returns the page of agents that args requests.
@@ -90,15 +90,15 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 		return nil, err
 	}
 	r := agentMessages()
-	p.fail(r)
-	w, err := a.where(table, &p, args.Filters, &req, l.also)
+	p.addFailures(r)
+	w, err := a.where(table, &p, args.Filters, &req, l.condition)
 	if err != nil {
 		return nil, err
 	}
 	if req.Distinct {
 		w.Filled(fields)
 	}
-	r.Items, r.Total, err = a.rows().piece(ctx, table, w, &req, fields, newRowWriter(fields).append, p.none())
+	r.Items, r.Total, err = a.rowReader().page(ctx, table, w, &req, fields, newRowWriter(fields).append, p.isEmpty())
 	return r, err
 }
 
@@ -108,23 +108,23 @@ type source interface {
 }
 
 // rowReader reads rows from a source and encodes them as items.
-type rows struct{ source }
+type rowReader struct{ source }
 
 // rowReader returns a rowReader for the agent database.
-func (a *API) rows() rows { return rows{a.cfg.Database} }
+func (a *API) rowReader() rowReader { return rowReader{a.cfg.Database} }
 
 // rowEncoder appends a row to dst as a JSON object.
-type writer func(dst []byte, r Row) []byte
+type rowEncoder func(dst []byte, r Row) []byte
 
 // page returns the requested page of rows and the total number of matching rows. If
 // none is true, it only validates the request and returns no rows.
-func (d rows) piece(ctx context.Context, t *query.Table, w *query.Where, req *query.Request, fields []*query.Field, item writer, none bool) (items []json.RawMessage, total int, err error) {
+func (d rowReader) page(ctx context.Context, t *query.Table, w *query.Where, req *query.Request, fields []*query.Field, item rowEncoder, none bool) (items []json.RawMessage, total int, err error) {
 	if req.Distinct || w.Plain(req) {
 		s, err := w.Rows(req, fields)
 		if err != nil || none {
 			return nil, 0, err
 		}
-		if items, err = d.write(ctx, s, item); err != nil {
+		if items, err = d.encode(ctx, s, item); err != nil {
 			return nil, 0, err
 		}
 		total, err = d.total(ctx, w, req, fields, len(items))
@@ -144,24 +144,24 @@ func (d rows) piece(ctx context.Context, t *query.Table, w *query.Where, req *qu
 		return nil
 	})
 	if err != nil || len(keys) == 0 {
-		return nil, total, refused(err)
+		return nil, total, dbError(err)
 	}
-	items, err = d.of(ctx, t, keys, fields, item)
+	items, err = d.byKeys(ctx, t, keys, fields, item)
 	return items, total, err
 }
 
 // byKeys returns the rows with the given primary keys, in the order of keys.
-func (d rows) of(ctx context.Context, t *query.Table, keys []int64, fields []*query.Field, item writer) (items []json.RawMessage, err error) {
+func (d rowReader) byKeys(ctx context.Context, t *query.Table, keys []int64, fields []*query.Field, item rowEncoder) (items []json.RawMessage, err error) {
 	atOnce := len(keys)
 	if t.Plain {
-		atOnce = keysAtOnce
+		atOnce = keysPerQuery
 	}
 	for some := range slices.Chunk(keys, atOnce) {
 		s, err := t.RowsOf(some, fields)
 		if err != nil {
 			return nil, err
 		}
-		some, err := d.write(ctx, s, item)
+		some, err := d.encode(ctx, s, item)
 		if err != nil {
 			return nil, err
 		}
@@ -174,7 +174,7 @@ func (d rows) of(ctx context.Context, t *query.Table, keys []int64, fields []*qu
 // request.
 func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request, also func(*query.Where) error) (*query.Where, error) {
 	w := table.Where()
-	if err := p.narrow(w); err != nil {
+	if err := p.restrict(w); err != nil {
 		return nil, err
 	}
 	names := make([]string, 0, len(f))
@@ -200,7 +200,7 @@ func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request
 }
 
 // filter adds the condition of one filter to w.
-func (a *API) filter(w *query.Where, name string, values texts) error {
+func (a *API) filter(w *query.Where, name string, values stringList) error {
 	if name != "older_than" {
 		return w.Filter(name, values)
 	}
@@ -223,28 +223,28 @@ func (a *API) filter(w *query.Where, name string, values texts) error {
 }
 
 // encode runs a statement and returns its rows as JSON objects.
-func (d rows) write(ctx context.Context, s query.Statement, item writer) (items []json.RawMessage, err error) {
-	var kept shelf
+func (d rowReader) encode(ctx context.Context, s query.Statement, item rowEncoder) (items []json.RawMessage, err error) {
+	var kept arena
 	err = d.Rows(ctx, s, func(r Row) error {
 		items = append(items, kept.add(func(dst []byte) []byte { return item(dst, r) }))
 		return nil
 	})
-	return items, refused(err)
+	return items, dbError(err)
 }
 
 // arena stores many small byte slices in a few large allocations.
-type shelf struct{ free []byte }
+type arena struct{ free []byte }
 
 const (
-	leastPiece = 4 << 10
-	mostPiece  = 256 << 10
-	usualRow   = 1 << 10 // enough for most rows
+	minArenaBlock   = 4 << 10
+	maxArenaBlock   = 256 << 10
+	typicalRowBytes = 1 << 10 // enough for most rows
 )
 
 // add calls text to append to the arena and returns the appended bytes.
-func (s *shelf) add(text func(dst []byte) []byte) []byte {
-	if cap(s.free)-len(s.free) < usualRow {
-		s.free = make([]byte, 0, max(min(2*cap(s.free), mostPiece), leastPiece))
+func (s *arena) add(text func(dst []byte) []byte) []byte {
+	if cap(s.free)-len(s.free) < typicalRowBytes {
+		s.free = make([]byte, 0, max(min(2*cap(s.free), maxArenaBlock), minArenaBlock))
 	}
 	start := len(s.free)
 	s.free = text(s.free)
@@ -253,7 +253,7 @@ func (s *shelf) add(text func(dst []byte) []byte) []byte {
 
 // total returns the number of rows that match the request, ignoring its limit. got is
 // the number of rows in the page, which often makes a query unnecessary.
-func (d rows) total(ctx context.Context, w *query.Where, req *query.Request, fields []*query.Field, got int) (int, error) {
+func (d rowReader) total(ctx context.Context, w *query.Where, req *query.Request, fields []*query.Field, got int) (int, error) {
 	if (got > 0 || req.Offset == 0) && (req.Limit == 0 || got < req.Limit) {
 		return req.Offset + got, nil
 	}
@@ -266,12 +266,12 @@ func (d rows) total(ctx context.Context, w *query.Where, req *query.Request, fie
 	return d.count(ctx, w.Count(fields))
 }
 
-func (d rows) count(ctx context.Context, s query.Statement) (n int, err error) {
+func (d rowReader) count(ctx context.Context, s query.Statement) (n int, err error) {
 	err = d.Rows(ctx, s, func(r Row) error {
 		n = int(r.Int64(0))
 		return nil
 	})
-	return n, refused(err)
+	return n, dbError(err)
 }
 
 type inGroupArgs struct {
@@ -281,11 +281,11 @@ type inGroupArgs struct {
 
 // inGroup implements get_agents_in_group.
 func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (result.Result, error) {
-	name, err := a.oneGroup(c, groupRead, args.Groups)
+	name, err := a.firstGroup(c, groupRead, args.Groups)
 	if err != nil {
 		return nil, err
 	}
-	return a.list(ctx, c, args.agentsArgs, listing{always: []string{"id"}, also: func(w *query.Where) error {
+	return a.list(ctx, c, args.agentsArgs, listing{always: []string{"id"}, condition: func(w *query.Where) error {
 		w.HasName("`group`", name)
 		return nil
 	}})
@@ -296,7 +296,7 @@ func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (resu
 func (a *API) outdated(ctx context.Context, c *dapi.Call, args agentsArgs) (result.Result, error) {
 	return a.list(ctx, c, args, listing{
 		selected: []string{"version", "id", "name"},
-		also: func(w *query.Where) error {
+		condition: func(w *query.Where) error {
 			w.And("id <> 0 AND version IS NOT (SELECT version FROM agent WHERE id = 0) AND version IS NOT NULL")
 			numbers := agentVersion.Columns()
 			w.And("coalesce((" + numbers + ") <= (SELECT " + numbers + " FROM agent WHERE id = 0), 1)")

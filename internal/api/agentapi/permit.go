@@ -17,11 +17,11 @@ var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent databas
 
 // permit is the set of agents that a request may read.
 type permit struct {
-	all    bool       // all agents; ids is then empty
-	ids    []agent.ID // otherwise these agents, all of which exist
-	but    []agent.ID // complement of ids if no agents were named; used if it is shorter
-	absent []string   // named in the request but nonexistent
-	denied []string   // named in the request but not permitted
+	all     bool       // all agents; ids is then empty
+	ids     []agent.ID // otherwise these agents, all of which exist
+	except  []agent.ID // complement of ids if no agents were named; used if it is shorter
+	unknown []string   // named in the request but nonexistent
+	denied  []string   // named in the request but not permitted
 }
 
 // readable returns the named agents that the user may read, or all readable agents if
@@ -52,36 +52,36 @@ func (a *API) readable(ctx context.Context, c *dapi.Call, named []string) (permi
 	}
 	p := permit{denied: verdict.Denied}
 	if named != nil {
-		return p, a.sort(ctx, &p, verdict.Allowed)
+		return p, a.splitByExistence(ctx, &p, verdict.Allowed)
 	}
 	// verdict.Allowed is a subsequence of all, so one pass splits all.
 	for _, id := range all {
 		if len(p.ids) < len(verdict.Allowed) && verdict.Allowed[len(p.ids)] == id.String() {
 			p.ids = append(p.ids, id)
 		} else {
-			p.but = append(p.but, id)
+			p.except = append(p.except, id)
 		}
 	}
 	return p, nil
 }
 
 // isEmpty reports whether p contains no agents.
-func (p *permit) none() bool { return !p.all && len(p.ids) == 0 }
+func (p *permit) isEmpty() bool { return !p.all && len(p.ids) == 0 }
 
 // restrict limits w to the agents in p.
-func (p *permit) narrow(w *query.Where) error {
+func (p *permit) restrict(w *query.Where) error {
 	switch {
 	case p.all:
 		return nil
-	case p.but != nil && len(p.but) < len(p.ids):
-		return w.NotIn("id", numbers(p.but))
+	case p.except != nil && len(p.except) < len(p.ids):
+		return w.NotIn("id", int64IDs(p.except))
 	}
-	return w.In("id", numbers(p.ids))
+	return w.In("id", int64IDs(p.ids))
 }
 
 // splitByExistence adds each allowed ID to p.ids if the agent exists, and to p.unknown
 // otherwise.
-func (a *API) sort(ctx context.Context, p *permit, allowed []string) error {
+func (a *API) splitByExistence(ctx context.Context, p *permit, allowed []string) error {
 	ids := make([]agent.ID, 0, len(allowed))
 	for _, text := range allowed {
 		if id, err := agent.ParseID(text); err == nil && id.String() == text {
@@ -100,7 +100,7 @@ func (a *API) sort(ctx context.Context, p *permit, allowed []string) error {
 	}
 	for _, text := range allowed {
 		if !known[text] {
-			p.absent = append(p.absent, text)
+			p.unknown = append(p.unknown, text)
 		}
 	}
 	return nil
@@ -117,14 +117,14 @@ func (a *API) members(ctx context.Context, group string) (ids []string, err erro
 		ids = append(ids, agent.ID(r.Int64(0)).String())
 		return nil
 	})
-	return ids, refused(err)
+	return ids, dbError(err)
 }
 
 // addFailures records the unknown and the denied agents in r as failed items. The
 // denied ones come last, as in every reply (docs/dapi.md §4).
-func (p *permit) fail(r *result.Affected) {
-	if len(p.absent) > 0 {
-		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(p.absent...)...)
+func (p *permit) addFailures(r *result.Affected) {
+	if len(p.unknown) > 0 {
+		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(p.unknown...)...)
 	}
 	if len(p.denied) > 0 {
 		r.Fail(rbac.Denied(agentID, p.denied...), fault.TextIDs(p.denied...)...)
@@ -132,7 +132,7 @@ func (p *permit) fail(r *result.Affected) {
 }
 
 // int64IDs converts agent IDs to SQL arguments.
-func numbers(ids []agent.ID) []int64 {
+func int64IDs(ids []agent.ID) []int64 {
 	list := make([]int64, len(ids))
 	for i, id := range ids {
 		list[i] = int64(id)
@@ -142,7 +142,7 @@ func numbers(ids []agent.ID) []int64 {
 
 // dbError wraps a database error in fault.DatabaseRefused. It returns nil, API errors
 // and context errors unchanged.
-func refused(err error) error {
+func dbError(err error) error {
 	var numbered *fault.Error
 	if err == nil || errors.As(err, &numbered) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err

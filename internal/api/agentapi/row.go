@@ -11,14 +11,14 @@ import (
 )
 
 // maxTimestamp is the last second of the year 9999. Later timestamps are omitted.
-const lastMoment = 253402300799
+const maxTimestamp = 253402300799
 
 // rowWriter encodes agent rows as JSON objects.
 type rowWriter struct {
-	members []rowMember
-	missing bool // encode NULL as "unknown" instead of omitting it
-	times   calendar
-	scratch []byte
+	members       []rowMember
+	nullAsUnknown bool // encode NULL as "unknown" instead of omitting it
+	times         timeEncoder
+	scratch       []byte
 }
 
 // rowMember describes the JSON member for one column.
@@ -40,8 +40,8 @@ func newRowWriter(fields []*query.Field) *rowWriter {
 }
 
 // withUnknown makes w encode NULL as "unknown", and returns w.
-func (w *rowWriter) unknown() *rowWriter {
-	w.missing = true
+func (w *rowWriter) withUnknown() *rowWriter {
+	w.nullAsUnknown = true
 	return w
 }
 
@@ -83,18 +83,18 @@ func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 		dst = r.AppendText(append(dst, '"'), column)
 		switch {
 		case len(dst) == start && r.Null(column): // test for NULL only if empty: it saves a call per column
-			return w.none(dst[:start-1])
-		case plain(dst[start:]):
+			return w.appendNull(dst[:start-1])
+		case isPlain(dst[start:]):
 			return append(dst, '"')
 		}
 		w.scratch = append(w.scratch[:0], dst[start:]...)
 		return appendText(dst[:start-1], w.scratch)
 	}
 	if r.Null(column) {
-		if w.missing && m.Kind == query.Names {
+		if w.nullAsUnknown && m.Kind == query.Names {
 			return append(dst, `["unknown"]`...)
 		}
-		return w.none(dst)
+		return w.appendNull(dst)
 	}
 	switch {
 	case m.Name == "id":
@@ -106,7 +106,7 @@ func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 		return appendNames(dst, w.scratch)
 	}
 	at := r.Int64(column)
-	if at < 0 || at > lastMoment || at == 0 && m.Name == "disconnection_time" {
+	if at < 0 || at > maxTimestamp || at == 0 && m.Name == "disconnection_time" {
 		return dst
 	}
 	return w.times.append(dst, at)
@@ -121,21 +121,21 @@ func appendID(dst []byte, id int64) []byte {
 }
 
 // appendNull appends the representation of NULL: "unknown" or nothing.
-func (w *rowWriter) none(dst []byte) []byte {
-	if w.missing {
+func (w *rowWriter) appendNull(dst []byte) []byte {
+	if w.nullAsUnknown {
 		return append(dst, `"unknown"`...)
 	}
 	return dst
 }
 
 // isPlain reports whether text can go into a JSON string without escaping.
-func plain(text []byte) bool {
+func isPlain(text []byte) bool {
 	return jsontext.IsPlainASCII(text) || jsontext.IsPlain(text) && utf8.Valid(text)
 }
 
 // appendText appends text as a JSON string.
 func appendText(dst, text []byte) []byte {
-	if plain(text) {
+	if isPlain(text) {
 		return append(append(append(dst, '"'), text...), '"')
 	}
 	return jsontext.AppendUTF8(dst, text)

@@ -21,15 +21,15 @@ type namedArgs struct {
 
 // statusCounts counts agents by connection status and by whether their group
 // configuration is synchronised.
-type states struct {
-	connection     map[agent.Status]int
-	synced, behind int
+type statusCounts struct {
+	connection        map[agent.Status]int
+	synced, notSynced int
 }
 
-func (s *states) total() int { return s.synced + s.behind }
+func (s *statusCounts) total() int { return s.synced + s.notSynced }
 
 // JSON encodes the counts as in the reply to get_agents_summary_status.
-func (s *states) JSON() json.RawMessage {
+func (s *statusCounts) JSON() json.RawMessage {
 	dst := []byte(`{"connection": {`)
 	for _, status := range []agent.Status{agent.Active, agent.Disconnected, agent.NeverConnected, agent.Pending} {
 		dst = append(append(append(dst, '"'), status...), `": `...)
@@ -40,7 +40,7 @@ func (s *states) JSON() json.RawMessage {
 	}
 	count(`"total": `, s.total(), "}, ")
 	count(`"configuration": {"synced": `, s.synced, ", ")
-	count(`"not_synced": `, s.behind, ", ")
+	count(`"not_synced": `, s.notSynced, ", ")
 	count(`"total": `, s.total(), "}}")
 	return dst
 }
@@ -50,15 +50,15 @@ func (a *API) summaryStatus(ctx context.Context, c *dapi.Call, args namedArgs) (
 	if err != nil {
 		return nil, err
 	}
-	s, err := a.states(ctx, &p)
+	s, err := a.countStatuses(ctx, &p)
 	if err != nil {
 		return nil, err
 	}
 	return result.NewPlain(result.Object{{Name: "data", Value: s.JSON()}})
 }
 
-func (a *API) states(ctx context.Context, p *permit) (*states, error) {
-	w, err := a.agentsOf(p)
+func (a *API) countStatuses(ctx context.Context, p *permit) (*statusCounts, error) {
+	w, err := a.permittedWhere(p)
 	if err != nil {
 		return nil, err
 	}
@@ -67,23 +67,23 @@ func (a *API) states(ctx context.Context, p *permit) (*states, error) {
 	for _, status := range list {
 		statement += ", total(connection_status = '" + string(status) + "')"
 	}
-	s := &states{connection: map[agent.Status]int{}}
+	s := &statusCounts{connection: map[agent.Status]int{}}
 	q := query.Statement{SQL: statement + " FROM agent" + w.String(), Args: w.Args(), Columns: 2 + len(list)}
 	err = a.cfg.Database.Rows(ctx, q, func(r Row) error {
 		s.synced = int(r.Int64(0))
-		s.behind = int(r.Int64(1)) - s.synced
+		s.notSynced = int(r.Int64(1)) - s.synced
 		for i, status := range list {
 			s.connection[status] = int(r.Int64(2 + i))
 		}
 		return nil
 	})
-	return s, refused(err)
+	return s, dbError(err)
 }
 
 // permittedWhere returns a WHERE clause for the agents in p, excluding the manager.
-func (a *API) agentsOf(p *permit) (*query.Where, error) {
+func (a *API) permittedWhere(p *permit) (*query.Where, error) {
 	w := a.agentTable().Where().And(notManager)
-	return w, p.narrow(w)
+	return w, p.restrict(w)
 }
 
 func (a *API) summaryOS(ctx context.Context, c *dapi.Call, args namedArgs) (result.Result, error) {
@@ -96,8 +96,8 @@ func (a *API) summaryOS(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 		SomeMsg: "Could not get the operative system of some agents",
 		NoneMsg: "Could not get the operative system of the agents",
 	}
-	p.fail(r)
-	w, err := a.agentsOf(&p)
+	p.addFailures(r)
+	w, err := a.permittedWhere(&p)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (a *API) summaryOS(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 		r.Total++
 		return nil
 	})
-	return r, refused(err)
+	return r, dbError(err)
 }
 
 type distinctArgs struct {
@@ -122,7 +122,7 @@ func (a *API) distinct(ctx context.Context, c *dapi.Call, args distinctArgs) (re
 		return nil, err
 	}
 	r := agentMessages()
-	p.fail(r)
+	p.addFailures(r)
 	req, err := args.Request(defaultLimit)
 	if err != nil {
 		return nil, err
@@ -151,13 +151,13 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 		return nil, 0, err
 	}
 	s, err := w.Groups(req, fields)
-	if err != nil || p.none() {
+	if err != nil || p.isEmpty() {
 		return nil, 0, err
 	}
-	if items, err = a.rows().write(ctx, s, newRowWriter(append(fields, &countField)).unknown().append); err != nil {
+	if items, err = a.rowReader().encode(ctx, s, newRowWriter(append(fields, &countField)).withUnknown().append); err != nil {
 		return nil, 0, err
 	}
-	total, err = a.rows().count(ctx, w.Count(nil))
+	total, err = a.rowReader().count(ctx, w.Count(nil))
 	return items, total, err
 }
 

@@ -67,7 +67,7 @@ func (a *API) tasks(ctx context.Context, c *dapi.Call, args tasksArgs) (result.R
 	r := &result.Affected{
 		AllMsg: "All specified task's status were returned", SomeMsg: "Some status were not returned", NoneMsg: "No status was returned",
 	}
-	r.Items, r.Total, err = rows{asking{a.cfg.Tasks}}.piece(ctx, t, w, &req, fields, taskWriter(fields), false)
+	r.Items, r.Total, err = rowReader{pagedSource{a.cfg.Tasks}}.page(ctx, t, w, &req, fields, taskWriter(fields), false)
 	return r, err
 }
 
@@ -96,7 +96,7 @@ func tasksWhere(t *query.Table, f filters, req *query.Request) (*query.Where, er
 
 // taskWriter returns an encoder for task rows. It omits NULL columns and, unlike
 // rowWriter, encodes timestamps as plain strings.
-func taskWriter(fields []*query.Field) writer {
+func taskWriter(fields []*query.Field) rowEncoder {
 	var scratch []byte
 	return func(dst []byte, r Row) []byte {
 		dst = append(dst, '{')

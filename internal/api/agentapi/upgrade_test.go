@@ -21,7 +21,7 @@ const (
 )
 
 func TestUpgrade(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	r := w.daemon(upgradeSocket, func(request string) string {
 		var asked struct {
 			Parameters struct {
@@ -39,9 +39,9 @@ func TestUpgrade(t *testing.T) {
 		}
 		return fmt.Sprintf(upgradeOK, strings.Join(each, ","))
 	})
-	w.expect(asked{function: upgrade, args: `{"agent_list": ["003", "001", "007", "000", "099", "002"], "version": "4.7.5", "filters": {"group": ["web"]}}`},
+	w.expect(apiCall{function: upgrade, args: `{"agent_list": ["003", "001", "007", "000", "099", "002"], "version": "4.7.5", "filters": {"group": ["web"]}}`},
 		`{"agent":"001","task_id":40} | 1701 [099] | 1703 [000] | 1731 [002 007] | 1821 [003] `)
-	w.expect(asked{function: upgrade, args: `{"agent_list": ["005"], "file_path": "/x.wpk", "installer": "run.sh"}`}, `{"agent":"005","task_id":40} `)
+	w.expect(apiCall{function: upgrade, args: `{"agent_list": ["005"], "file_path": "/x.wpk", "installer": "run.sh"}`}, `{"agent":"005","task_id":40} `)
 	diff := cmp.Diff([]string{
 		`{"version":1,"origin":{"module":"api"},"command":"upgrade","parameters":{"agents":[1,3],"version":"v4.7.5","force_upgrade":false,"use_http":false}}`,
 		`{"version":1,"origin":{"module":"api"},"command":"upgrade_custom","parameters":{"agents":[5],"force_upgrade":false,"use_http":false,"file_path":"/x.wpk","installer":"run.sh"}}`,
@@ -49,17 +49,17 @@ func TestUpgrade(t *testing.T) {
 	if diff != "" {
 		t.Error(diff)
 	}
-	w.expect(asked{function: upgrade, args: `{"agent_list": ["099"]}`}, `| 1701 [099] `)
+	w.expect(apiCall{function: upgrade, args: `{"agent_list": ["099"]}`}, `| 1701 [099] `)
 }
 
 func TestUpgradeResult(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	w.changes.cfg.Reader.cfg.Now = func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }
 	r := w.daemon(upgradeSocket, func(string) string {
 		return fmt.Sprintf(upgradeOK, `{"error":0,"message":"Success","agent":1,"task_id":4,"node":"m3","module":"upgrade_module","command":"upgrade",`+
 			`"status":"Updated","create_time":"2024/03/01 08:00:00","update_time":"2024/03/01 08:01:00"},{"error":3,"message":"No task","agent":2}`)
 	})
-	w.expect(asked{function: upgraded, args: `{"agent_list": ["001", "002"]}`},
+	w.expect(apiCall{function: upgraded, args: `{"agent_list": ["001", "002"]}`},
 		`{"message":"Success","agent":"001","task_id":4,"node":"m3","module":"upgrade_module","command":"upgrade",`+
 			`"status":"Updated","create_time":"2024-02-29T23:00:00Z","update_time":"2024-02-29T23:01:00Z"} | 1813 [002] `)
 	if diff := cmp.Diff([]string{`{"version":1,"origin":{"module":"api"},"command":"upgrade_result","parameters":{"agents":[1,2]}}`}, r.requests); diff != "" {
@@ -69,9 +69,9 @@ func TestUpgradeResult(t *testing.T) {
 
 // If the upgrade module cannot forward a request, it is retried with fewer agents. A
 // persistent or malformed error fails the request.
-func TestUpgrade_ModuleInTrouble(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
-	w.expect(asked{function: upgraded, args: `{}`}, "Error 1013 - "+strings.TrimPrefix(w.brief(w.ask(asked{function: upgraded, args: `{}`})), "Error 1013 - "))
+func TestUpgrade_ModuleErrors(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	w.expect(apiCall{function: upgraded, args: `{}`}, "Error 1013 - "+strings.TrimPrefix(w.summary(w.ask(apiCall{function: upgraded, args: `{}`})), "Error 1013 - "))
 	answer := ""
 	r := w.daemon(upgradeSocket, func(request string) string {
 		if strings.Contains(request, ",4,") || answer != "" {
@@ -79,16 +79,16 @@ func TestUpgrade_ModuleInTrouble(t *testing.T) {
 		}
 		return fmt.Sprintf(upgradeOK, "")
 	})
-	w.expect(asked{function: upgraded, args: `{}`}, ``)
+	w.expect(apiCall{function: upgraded, args: `{}`}, ``)
 	if len(r.requests) < 3 {
 		t.Errorf("asked %q", r.requests)
 	}
 	answer = " "
-	if got := w.brief(w.ask(asked{function: upgraded, args: `{}`})); !strings.HasPrefix(got, "Error 1814") {
+	if got := w.summary(w.ask(apiCall{function: upgraded, args: `{}`})); !strings.HasPrefix(got, "Error 1814") {
 		t.Errorf("got %s", got)
 	}
 	answer = "nonsense "
-	if got := w.brief(w.ask(asked{function: upgraded, args: `{}`})); !strings.HasPrefix(got, "Error 1014") {
+	if got := w.summary(w.ask(apiCall{function: upgraded, args: `{}`})); !strings.HasPrefix(got, "Error 1014") {
 		t.Errorf("got %s", got)
 	}
 }
@@ -101,17 +101,17 @@ func FuzzReadTasks(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if err := addTasks(&result.Affected{}, tasks, moduleAgents, time.UTC); err != nil && err.Error() == "" {
+		if err := addTasks(&result.Affected{}, tasks, perAgentErrors, time.UTC); err != nil && err.Error() == "" {
 			t.Error("an error without words")
 		}
 	})
 }
 
-func FuzzBefore(f *testing.F) {
+func FuzzOlderThan(f *testing.F) {
 	for _, v := range []string{"Wazuh v4.7.5", "v4.2.0-rc1", "", "v", "v4", "v4..1", "vv"} {
 		f.Add(v)
 	}
-	f.Fuzz(func(_ *testing.T, version string) { before(version, jsonSince) })
+	f.Fuzz(func(_ *testing.T, version string) { olderThan(version, jsonSince) })
 }
 
 // FuzzCommandText checks that no input can inject a second line or change the structure
@@ -140,12 +140,12 @@ func FuzzCommandText(f *testing.F) {
 	})
 }
 
-func FuzzKnown(f *testing.F) {
+func FuzzLookupID(f *testing.F) {
 	have := map[agent.ID]struct{}{0: {}, 1: {}, 1000: {}}
 	f.Add("001")
 	f.Add("1000")
 	f.Fuzz(func(t *testing.T, text string) {
-		if id, ok := known(have, text); ok && id.String() != text {
+		if id, ok := lookupID(have, text); ok && id.String() != text {
 			t.Errorf("%q is agent %s", text, id)
 		}
 	})

@@ -23,10 +23,10 @@ const (
 	leaving  = "wazuh.agent.remove_agents_from_group"
 )
 
-func everybody(int) bool { return true }
+func allInDatabase(int) bool { return true }
 
 // files returns the names in a directory.
-func (w *changeWorld) files(dir string) (names []string) {
+func (w *fixture) files(dir string) (names []string) {
 	w.Helper()
 	entries, err := os.ReadDir(w.path(dir))
 	must(w.T, err)
@@ -36,8 +36,8 @@ func (w *changeWorld) files(dir string) (names []string) {
 	return names
 }
 
-func TestCreateGroup_NameThatCannotBe(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestCreateGroup_InvalidName(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.put("etc/shared/file", "")
 	must(t, os.Symlink("../../..", w.path("etc/shared/link")))
 	before := w.files("etc/shared")
@@ -46,7 +46,7 @@ func TestCreateGroup_NameThatCannotBe(t *testing.T) {
 		`a,b`: "1722", strings.Repeat("a", 256): "1722", `a'; DROP TABLE agent; --`: "1722",
 		`all`: "1713", `.git`: "1713", `file`: "1713", `link`: "1713", `default`: "1711", `DeFault`: "1711", `web`: "1711",
 	} {
-		o := w.ask(asked{function: create, args: `{"group_id": "` + name + `"}`})
+		o := w.ask(apiCall{function: create, args: `{"group_id": "` + name + `"}`})
 		if got := fmt.Sprint(o.Err); !strings.HasPrefix(got, "Error "+want) {
 			t.Errorf("%q: got %s, want %s", name, got, want)
 		}
@@ -56,21 +56,21 @@ func TestCreateGroup_NameThatCannotBe(t *testing.T) {
 	}
 }
 
-func TestGroup_FromItsMakingToItsEnd(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestGroup_Lifecycle(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.put("etc/shared/agent-template.conf", "<agent_config>\n</agent_config>\n")
-	w.expect(asked{function: create, args: `{"group_id": "new"}`}, `{"message":"Group 'new' created."}`)
+	w.expect(apiCall{function: create, args: `{"group_id": "new"}`}, `{"message":"Group 'new' created."}`)
 	// Agents can be assigned immediately, without waiting for reconciliation.
-	w.expect(asked{function: assign, args: `{"group_list": ["new"], "agent_list": ["009", "010"]}`}, `"009" "010" `)
-	w.expect(asked{function: assign, args: `{"group_list": ["new"], "agent_list": ["005"], "replace": true, "replace_list": "*"}`}, `"005" `)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["new"], "agent_list": ["009", "010"]}`}, `"009" "010" `)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["new"], "agent_list": ["005"], "replace": true, "replace_list": "*"}`}, `"005" `)
 	if diff := cmp.Diff([][]string{{"new"}, {"default", "new"}}, [][]string{w.groupsOf(5), w.groupsOf(9)}); diff != "" {
 		t.Error(diff)
 	}
-	w.expect(asked{function: remove, args: `{"group_list": ["new", "../../etc", "default", "file"]}`}, `"new" | 1710 [../../etc file] | 1712 [default] `)
+	w.expect(apiCall{function: remove, args: `{"group_list": ["new", "../../etc", "default", "file"]}`}, `"new" | 1710 [../../etc file] | 1712 [default] `)
 	if diff := cmp.Diff([][]string{{"default"}, {"default"}}, [][]string{w.groupsOf(5), w.groupsOf(9)}); diff != "" {
 		t.Error(diff)
 	}
-	w.expect(asked{function: remove, args: `{"group_list": "*"}`}, `"db" "web" `)
+	w.expect(apiCall{function: remove, args: `{"group_list": "*"}`}, `"db" "web" `)
 	if diff := cmp.Diff([]string{"agent-template.conf", "ar.conf", "default"}, w.files("etc/shared")); diff != "" {
 		t.Error(diff)
 	}
@@ -78,43 +78,43 @@ func TestGroup_FromItsMakingToItsEnd(t *testing.T) {
 
 // A crash can leave a group with only its directory or only its database row. Later
 // requests cope with either.
-func TestGroup_HalfThere(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestGroup_AfterCrash(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.put("etc/shared/directory/agent.conf", "")
 	must(t, w.store.InsertGroup(t.Context(), "row"))
-	w.expect(asked{function: create, args: `{"group_id": "directory"}`}, "Error 1711 - The group already exists: directory")
-	w.expect(asked{function: assign, args: `{"group_list": ["directory"], "agent_list": ["009"]}`}, `"009" `)
-	w.expect(asked{function: assign, args: `{"group_list": ["row"], "agent_list": ["009"]}`}, "Error 1710 - The group does not exist")
-	w.expect(asked{function: create, args: `{"group_id": "row"}`}, `{"message":"Group 'row' created."}`)
-	w.expect(asked{function: assign, args: `{"group_list": ["row"], "agent_list": ["009"]}`}, `"009" `)
+	w.expect(apiCall{function: create, args: `{"group_id": "directory"}`}, "Error 1711 - The group already exists: directory")
+	w.expect(apiCall{function: assign, args: `{"group_list": ["directory"], "agent_list": ["009"]}`}, `"009" `)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["row"], "agent_list": ["009"]}`}, "Error 1710 - The group does not exist")
+	w.expect(apiCall{function: create, args: `{"group_id": "row"}`}, `{"message":"Group 'row' created."}`)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["row"], "agent_list": ["009"]}`}, `"009" `)
 	must(t, os.RemoveAll(w.path("etc/shared/row")))
-	w.expect(asked{function: leaveAll, args: `{"group_list": ["row", "directory"], "agent_list": ["009"]}`}, `"directory" | 1710 [row] `)
+	w.expect(apiCall{function: leaveAll, args: `{"group_list": ["row", "directory"], "agent_list": ["009"]}`}, `"directory" | 1710 [row] `)
 }
 
-func TestAssign_MostGroups(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestAssign_MaxGroups(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	names := []string{agent.DefaultGroup}
 	for i := range agent.MaxGroups {
 		name := fmt.Sprintf("g%d", i)
 		names = append(names, name)
 		w.put("etc/shared/"+name+"/agent.conf", "")
 	}
-	w.groups(9, names[:agent.MaxGroups-1]...)
-	w.groups(10, names[:agent.MaxGroups]...)
+	w.setGroups(9, names[:agent.MaxGroups-1]...)
+	w.setGroups(10, names[:agent.MaxGroups]...)
 	last := names[agent.MaxGroups]
-	w.expect(asked{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `"009" | 1737 [010] `)
-	w.expect(asked{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `| 1737 [010] | 1751 [009] `)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `"009" | 1737 [010] `)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `| 1737 [010] | 1751 [009] `)
 	// With "*", agents that are already in the group are not reported, but agents with
 	// too many groups are.
-	w.expect(asked{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": "*"}`},
+	w.expect(apiCall{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": "*"}`},
 		`"001" "002" "003" "004" "005" "006" "007" "008" "011" "012" | 1737 [010] `)
 }
 
 func TestAssign_ToOneGroupOnly(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	white := `{"rbac_mode": "white", "agent:modify_group": {"agent:id:*": "allow"}, "group:modify_assignments": {"group:id:web": "allow", "group:id:default": "allow"}}`
-	ask := func(list string) asked {
-		return asked{function: assign, permissions: white,
+	ask := func(list string) apiCall {
+		return apiCall{function: assign, permissions: white,
 			args: `{"group_list": ["web"], "agent_list": ["001", "002", "003", "077", "000"], "replace": true, "replace_list": ` + list + `}`}
 	}
 	w.expect(ask(`["db"]`), "Error 4000 - Permission denied: Resource type: group:id")
@@ -126,10 +126,10 @@ func TestAssign_ToOneGroupOnly(t *testing.T) {
 }
 
 func TestLeave(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
-	w.groups(4, "web")
-	one := func(id, group string) asked {
-		return asked{function: leaveOne, args: `{"agent_list": ["` + id + `"], "group_list": ["` + group + `"]}`}
+	w := newFixture(t, "m3", allInDatabase)
+	w.setGroups(4, "web")
+	one := func(id, group string) apiCall {
+		return apiCall{function: leaveOne, args: `{"agent_list": ["` + id + `"], "group_list": ["` + group + `"]}`}
 	}
 	w.expect(one("000", "web"), "Error 1703 - Action not available for Manager (agent 000)")
 	w.expect(one("077", "web"), "Error 1701 - Agent does not exist")
@@ -140,19 +140,19 @@ func TestLeave(t *testing.T) {
 	w.expect(one("004", "web"), `{"message":"Agent '004' removed from 'web'. Agent reassigned to group default."}`)
 	w.expect(one("003", "default"), `{"message":"Agent '003' removed from 'default'."}`)
 	// The default group is handled last, whatever its position in the request.
-	w.groups(5, "default", "web", "db")
-	w.expect(asked{function: leaveAll, args: `{"agent_list": ["005"], "group_list": ["default", "web"]}`}, `"default" "web" `)
-	w.expect(asked{function: leaveAll, args: `{"agent_list": ["005"]}`}, `"db" `)
-	w.expect(asked{function: leaveAll, args: `{"agent_list": ["005"], "group_list": ["default"]}`}, `| 1745 [default] `)
-	w.expect(asked{function: leaveAll, args: `{"agent_list": ["000"]}`}, "Error 1703 - Action not available for Manager (agent 000)")
-	w.expect(asked{function: leaving, args: `{"agent_list": "*", "group_list": ["default"]}`},
+	w.setGroups(5, "default", "web", "db")
+	w.expect(apiCall{function: leaveAll, args: `{"agent_list": ["005"], "group_list": ["default", "web"]}`}, `"default" "web" `)
+	w.expect(apiCall{function: leaveAll, args: `{"agent_list": ["005"]}`}, `"db" `)
+	w.expect(apiCall{function: leaveAll, args: `{"agent_list": ["005"], "group_list": ["default"]}`}, `| 1745 [default] `)
+	w.expect(apiCall{function: leaveAll, args: `{"agent_list": ["000"]}`}, "Error 1703 - Action not available for Manager (agent 000)")
+	w.expect(apiCall{function: leaving, args: `{"agent_list": "*", "group_list": ["default"]}`},
 		`"001" "002" "006" "007" "008" "011" "012" | 1745 [004 005 009 010] `)
 }
 
 // Requests for agents or groups that the user has no permission for, or with malformed
 // arguments, change nothing, even when they are broadcast.
 func TestChanges_Refused(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	const white = `{"rbac_mode": "white", "agent:modify_group": {"agent:id:001": "allow"}, "group:modify_assignments": {"group:id:web": "allow"}}`
 	for args, want := range map[string]string{
 		create + ` {"group_id": "new"}`:                                               "4000",
@@ -176,9 +176,9 @@ func TestChanges_Refused(t *testing.T) {
 	} {
 		function, args, _ := strings.Cut(args, " ")
 		for _, broadcasting := range []bool{false, true} {
-			o := w.ask(asked{function: function, args: args, permissions: white, broadcasting: broadcasting})
+			o := w.ask(apiCall{function: function, args: args, permissions: white, broadcasting: broadcasting})
 			if broadcasting && o.Err == nil { // the result must be empty
-				if got := w.brief(o); got != "" {
+				if got := w.summary(o); got != "" {
 					t.Errorf("%s %s, of all nodes: got %s", function, args, got)
 				}
 				continue
@@ -188,21 +188,21 @@ func TestChanges_Refused(t *testing.T) {
 			}
 		}
 	}
-	w.expect(asked{function: leaveAll, permissions: white, args: `{"agent_list": ["001"], "group_list": ["default", "web", "db"]}`},
+	w.expect(apiCall{function: leaveAll, permissions: white, args: `{"agent_list": ["001"], "group_list": ["default", "web", "db"]}`},
 		`"web" | 4000 [default db] `)
-	w.expect(asked{function: assign, permissions: white, args: `{"agent_list": ["002", "001"], "group_list": ["web"]}`},
+	w.expect(apiCall{function: assign, permissions: white, args: `{"agent_list": ["002", "001"], "group_list": ["web"]}`},
 		`"001" | 4000 [002] `)
 }
 
 func TestChanges_OnAWorker(t *testing.T) {
-	w := newChangeWorld(t, "w3", everybody)
+	w := newFixture(t, "w3", allInDatabase)
 	for _, f := range w.changes.groupFunctions() {
-		o := w.ask(asked{function: f.Key(), args: `{"group_id": "new", "group_list": ["web"], "agent_list": ["001"], "file_data": "<agent_config/>"}`, worker: true})
+		o := w.ask(apiCall{function: f.Key(), args: `{"group_id": "new", "group_list": ["web"], "agent_list": ["001"], "file_data": "<agent_config/>"}`, worker: true})
 		if o.Err == nil {
 			t.Errorf("%s: done", f.Name)
 		}
 	}
-	w.expect(asked{function: create, args: `{"group_id": "new"}`, worker: true},
+	w.expect(apiCall{function: create, args: `{"group_id": "new"}`, worker: true},
 		"Error 1000 - Wazuh Internal Error: groups and agents are changed on the master, and w3 is a worker")
 	if diff := cmp.Diff([]string{"ar.conf", "db", "default", "web"}, w.files("etc/shared")); diff != "" {
 		t.Error(diff)
@@ -210,11 +210,11 @@ func TestChanges_OnAWorker(t *testing.T) {
 }
 
 func TestChanges_WithoutDatabase(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+	w := newFixture(t, "m3", allInDatabase)
 	w.changes = w.open(nil)
-	w.expect(asked{function: create, args: `{"group_id": "new"}`}, `{"message":"Group 'new' created."}`)
-	w.expect(asked{function: remove, args: `{"group_list": ["new"]}`}, `"new" `)
-	o := w.ask(asked{function: assign, args: `{"group_list": ["web"], "agent_list": ["009"]}`})
+	w.expect(apiCall{function: create, args: `{"group_id": "new"}`}, `{"message":"Group 'new' created."}`)
+	w.expect(apiCall{function: remove, args: `{"group_list": ["new"]}`}, `"new" `)
+	o := w.ask(apiCall{function: assign, args: `{"group_list": ["web"], "agent_list": ["009"]}`})
 	if !strings.HasPrefix(fmt.Sprint(o.Err), "Error 2005") {
 		t.Errorf("got %v", o.Err)
 	}
@@ -232,23 +232,23 @@ func (r *racing) SetGroups(ctx context.Context, c agentdb.GroupChange) error {
 	return r.Memberships.SetGroups(ctx, c)
 }
 
-func TestAssign_WhileAgentsGo(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestAssign_ConcurrentDeletion(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	w.changes = w.open(&racing{w.store, func() { must(t, w.store.DeleteAgent(t.Context(), 9)) }})
-	w.expect(asked{function: assign, args: `{"group_list": ["web"], "agent_list": ["005", "009", "010"]}`}, `"005" "010" | 1701 [009] `)
+	w.expect(apiCall{function: assign, args: `{"group_list": ["web"], "agent_list": ["005", "009", "010"]}`}, `"005" "010" | 1701 [009] `)
 	w.changes = w.open(&racing{w.store, func() { must(t, w.store.DeleteGroup(t.Context(), "db")) }})
-	w.expect(asked{function: leaving, args: `{"group_list": ["db"], "agent_list": ["002", "003"]}`}, `"002" "003" `)
+	w.expect(apiCall{function: leaving, args: `{"group_list": ["db"], "agent_list": ["002", "003"]}`}, `"002" "003" `)
 }
 
-func TestGroups_ManyAtOnce(t *testing.T) {
-	w := newChangeWorld(t, "m3", everybody)
+func TestGroups_Concurrent(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
 	done := make(chan string)
 	for i := range 8 {
 		go func() {
 			name := fmt.Sprintf("g%d", i/2)
-			w.ask(asked{function: create, args: `{"group_id": "` + name + `"}`})
-			w.ask(asked{function: assign, args: `{"group_list": ["` + name + `"], "agent_list": "*"}`})
-			done <- w.brief(w.ask(asked{function: remove, args: `{"group_list": ["` + name + `"]}`}))
+			w.ask(apiCall{function: create, args: `{"group_id": "` + name + `"}`})
+			w.ask(apiCall{function: assign, args: `{"group_list": ["` + name + `"], "agent_list": "*"}`})
+			done <- w.summary(w.ask(apiCall{function: remove, args: `{"group_list": ["` + name + `"]}`}))
 		}()
 	}
 	deleted := 0

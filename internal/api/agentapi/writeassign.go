@@ -14,13 +14,13 @@ import (
 )
 
 // syncRequired is the sync status of an agent whose groups must be sent to the workers.
-const toSend = "syncreq"
+const syncRequired = "syncreq"
 
 type assignArgs struct {
-	Groups      list `json:"group_list" required:"true"`
-	Agents      list `json:"agent_list"`
-	Replace     bool `json:"replace"`
-	ReplaceList list `json:"replace_list"` // groups that Replace may remove agents from
+	Groups      nameList `json:"group_list" required:"true"`
+	Agents      nameList `json:"agent_list"`
+	Replace     bool     `json:"replace"`
+	ReplaceList nameList `json:"replace_list"` // groups that Replace may remove agents from
 }
 
 // assignAgents implements assign_agents_to_group. With Replace, it also removes the
@@ -32,7 +32,7 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 	}
 	leavable := &scope{}
 	if a.Replace {
-		if leavable, err = x.scope(ctx, c, modifyMember, groupID, a.ReplaceList); err != nil {
+		if leavable, err = x.resolveScope(ctx, c, modifyMember, groupID, a.ReplaceList); err != nil {
 			return nil, err
 		}
 	}
@@ -43,12 +43,12 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 	if !x.isGroup(group) {
 		return nil, fault.New(fault.GroupAbsent, nil)
 	}
-	r := assigned(group, a.Replace)
-	w, err := x.membership(ctx, s, r)
+	r := newAssignResult(group, a.Replace)
+	w, err := x.beginMembership(ctx, s, r)
 	if err != nil {
 		return nil, err
 	}
-	defer w.done()
+	defer w.unlock()
 	mode := agentdb.GroupsAppend
 	if a.Replace {
 		mode = agentdb.GroupsOverride
@@ -71,23 +71,23 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 }
 
 // groupToChange returns the single group that a request names. It fails on a worker.
-func groupToChange(c *dapi.Call, function string, named list) (string, error) {
-	group, err := named.one(function, "group_list")
+func groupToChange(c *dapi.Call, function string, named nameList) (string, error) {
+	group, err := named.single(function, "group_list")
 	if err == nil {
-		err = onMaster(c)
+		err = requireMaster(c)
 	}
 	return group, err
 }
 
 // movable returns the agents that the user may add to or remove from group.
-func (x *Changes) movable(ctx context.Context, c *dapi.Call, group string, agents list) (*scope, error) {
+func (x *Changes) movable(ctx context.Context, c *dapi.Call, group string, agents nameList) (*scope, error) {
 	if !c.Permissions.Allows(modifyMember, groupID+":"+group) {
 		return nil, rbac.Denied(groupID, group)
 	}
-	return x.scope(ctx, c, modifyGroup, agentID, agents)
+	return x.resolveScope(ctx, c, modifyGroup, agentID, agents)
 }
 
-func assigned(group string, replace bool) *result.Affected {
+func newAssignResult(group string, replace bool) *result.Affected {
 	r := &result.Affected{
 		AllMsg:  "All selected agents were assigned to " + group,
 		SomeMsg: "Some agents were not assigned to " + group,
@@ -126,12 +126,12 @@ type membership struct {
 	db     Memberships
 	ids    []agent.ID // the requested agents that exist in the database
 	groups map[agent.ID][]string
-	done   func()
+	unlock func()
 }
 
 // beginMembership locks the groups and loads the current groups of the agents in s.
 // Unknown agents are recorded in r as failed items.
-func (x *Changes) membership(ctx context.Context, s *scope, r *result.Affected) (*membership, error) {
+func (x *Changes) beginMembership(ctx context.Context, s *scope, r *result.Affected) (*membership, error) {
 	db, err := x.memberships()
 	if err != nil {
 		return nil, err
@@ -141,12 +141,12 @@ func (x *Changes) membership(ctx context.Context, s *scope, r *result.Affected) 
 		return nil, err
 	}
 	w := &membership{db: db}
-	if w.done, err = x.turn(ctx); err != nil {
+	if w.unlock, err = x.lockGroups(ctx); err != nil {
 		return nil, err
 	}
 	if w.groups, err = db.GroupsOf(ctx, enrolled); err != nil {
-		w.done()
-		return nil, refused(err)
+		w.unlock()
+		return nil, dbError(err)
 	}
 	for _, id := range enrolled {
 		if _, ok := w.groups[id]; ok {
@@ -170,16 +170,16 @@ func (w *membership) set(ctx context.Context, r *result.Affected, mode string, d
 	for i, d := range data {
 		ids[i] = d.ID
 	}
-	err := w.db.SetGroups(ctx, agentdb.GroupChange{Mode: mode, Sync: toSend, Data: data})
+	err := w.db.SetGroups(ctx, agentdb.GroupChange{Mode: mode, Sync: syncRequired, Data: data})
 	if err == nil {
-		return affect(r, ids)
+		return addAffected(r, ids)
 	}
 	if !errors.Is(err, agentdb.ErrSetGroups) {
-		return refused(err)
+		return dbError(err)
 	}
 	now, err := w.db.GroupsOf(ctx, ids)
 	if err != nil {
-		return refused(err)
+		return dbError(err)
 	}
 	ids = slices.DeleteFunc(ids, func(id agent.ID) bool {
 		has, ok := now[id]
@@ -193,5 +193,5 @@ func (w *membership) set(ctx context.Context, r *result.Affected, mode string, d
 		}
 		return true
 	})
-	return affect(r, ids)
+	return addAffected(r, ids)
 }

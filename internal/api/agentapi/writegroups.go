@@ -24,13 +24,13 @@ type createArgs struct {
 // row, so that agents can be assigned immediately. A crash in between is harmless: rows
 // are reconciled with the directories (docs/agentdb.md §15).
 func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (result.Result, error) {
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	if !c.Permissions.Allows("group:create", noResource+":*") {
 		return nil, rbac.Denied(noResource)
 	}
-	done, err := x.turn(ctx)
+	done, err := x.lockGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -51,10 +51,10 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 	if db, err := x.memberships(); err == nil {
 		x.ensureRow(ctx, db, a.Group)
 	}
-	return message("Group '" + a.Group + "' created.")
+	return messageResult("Group '" + a.Group + "' created.")
 }
 
-func message(text string) (result.Result, error) {
+func messageResult(text string) (result.Result, error) {
 	return result.NewPlain(map[string]string{"message": text})
 }
 
@@ -72,24 +72,24 @@ func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
 }
 
 type deleteGroupsArgs struct {
-	Groups list `json:"group_list" required:"true"`
+	Groups nameList `json:"group_list" required:"true"`
 }
 
 // deleteGroups implements delete_groups. It removes each directory and then its
 // database row, which unassigns the agents. After a crash in between, reconciliation
 // removes the row.
 func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroupsArgs) (result.Result, error) {
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	r := &result.Affected{
 		AllMsg: "All selected groups were deleted", SomeMsg: "Some groups were not deleted", NoneMsg: "No group was deleted",
 	}
-	s, err := x.scope(ctx, c, "group:delete", groupID, a.Groups)
+	s, err := x.resolveScope(ctx, c, "group:delete", groupID, a.Groups)
 	if err != nil {
 		return nil, err
 	}
-	done, err := x.turn(ctx)
+	done, err := x.lockGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 			r.Fail(fault.Wrap(fault.FileUnreadable, sharedDir+"/"+name, err), fault.TextID(name))
 		default:
 			gone = append(gone, name)
-			x.forget(ctx, name)
+			x.deleteRow(ctx, name)
 		}
 	}
 	slices.Sort(gone)
@@ -127,7 +127,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 }
 
 // deleteRow deletes the database row of a group whose directory was removed.
-func (x *Changes) forget(ctx context.Context, name string) {
+func (x *Changes) deleteRow(ctx context.Context, name string) {
 	db, err := x.memberships()
 	if err != nil {
 		return // the process that owns the database reconciles its rows

@@ -12,8 +12,8 @@ import (
 )
 
 type removeArgs struct {
-	Groups list `json:"group_list"`
-	Agents list `json:"agent_list"`
+	Groups nameList `json:"group_list"`
+	Agents nameList `json:"agent_list"`
 }
 
 // mayLeave reports whether an agent with the groups in has can leave group, and if not,
@@ -46,7 +46,7 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 	if err != nil {
 		return nil, err
 	}
-	id, err := a.Agents.one(function, "agent_list")
+	id, err := a.Agents.single(function, "agent_list")
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +54,11 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 	if err != nil {
 		return nil, err
 	}
-	w, err := x.soleMembership(ctx, s)
+	w, err := x.beginSingleMembership(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	defer w.done()
+	defer w.unlock()
 	if len(w.ids) == 0 { // a broadcast request drops a denied agent silently
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
@@ -80,19 +80,19 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 	if len(has) == 1 {
 		text += " Agent reassigned to group default."
 	}
-	return message(text)
+	return messageResult(text)
 }
 
 // beginSingleMembership is like beginMembership for a single agent, but returns a
 // failed item as an error.
-func (x *Changes) soleMembership(ctx context.Context, s *scope) (*membership, error) {
+func (x *Changes) beginSingleMembership(ctx context.Context, s *scope) (*membership, error) {
 	r := &result.Affected{}
-	w, err := x.membership(ctx, s, r)
+	w, err := x.beginMembership(ctx, s, r)
 	if err != nil {
 		return nil, err
 	}
 	if err := firstFailure(r); err != nil {
-		w.done()
+		w.unlock()
 		return nil, err
 	}
 	return w, nil
@@ -118,25 +118,25 @@ func (w *membership) leave(ctx context.Context, r *result.Affected, data []agent
 // removeFromGroups implements remove_agent_from_groups: it removes one agent from
 // several groups, or from all.
 func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeArgs) (result.Result, error) {
-	if _, err := a.Agents.one("remove_agent_from_groups", "agent_list"); err != nil {
+	if _, err := a.Agents.single("remove_agent_from_groups", "agent_list"); err != nil {
 		return nil, err
 	}
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
-	agents, err := x.scope(ctx, c, modifyGroup, agentID, a.Agents)
+	agents, err := x.resolveScope(ctx, c, modifyGroup, agentID, a.Agents)
 	if err != nil {
 		return nil, err
 	}
-	s, err := x.scope(ctx, c, modifyMember, groupID, a.Groups)
+	s, err := x.resolveScope(ctx, c, modifyMember, groupID, a.Groups)
 	if err != nil {
 		return nil, err
 	}
-	w, err := x.soleMembership(ctx, agents)
+	w, err := x.beginSingleMembership(ctx, agents)
 	if err != nil {
 		return nil, err
 	}
-	defer w.done()
+	defer w.unlock()
 	r := &result.Affected{
 		AllMsg:  "Specified agent was removed from returned groups",
 		SomeMsg: "Specified agent was not removed from some groups",
@@ -145,7 +145,7 @@ func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeAr
 	if len(w.ids) == 0 {
 		return r, nil
 	}
-	leaves := x.leaves(w.groups[w.ids[0]], s.ids, r)
+	leaves := x.groupsToLeave(w.groups[w.ids[0]], s.ids, r)
 	if len(leaves) > 0 {
 		if err := w.leave(ctx, &result.Affected{}, []agentdb.AgentGroups{{ID: w.ids[0], Groups: leaves}}); err != nil {
 			return nil, err
@@ -164,7 +164,7 @@ func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeAr
 // groupsToLeave returns the groups in asked that the agent can leave, in order of
 // removal, and records the others in r as failed items. It handles the default group
 // last, because leaving it depends on which groups remain.
-func (x *Changes) leaves(has, asked []string, r *result.Affected) (leaves []string) {
+func (x *Changes) groupsToLeave(has, asked []string, r *result.Affected) (leaves []string) {
 	asked = slices.Clone(asked)
 	if i := slices.Index(asked, agent.DefaultGroup); i >= 0 {
 		asked = append(slices.Delete(asked, i, i+1), agent.DefaultGroup)
@@ -203,11 +203,11 @@ func (x *Changes) removeAgents(ctx context.Context, c *dapi.Call, a removeArgs) 
 		SomeMsg: "Some agents were not removed from group " + group,
 		NoneMsg: "No agent was removed from group " + group,
 	}
-	w, err := x.membership(ctx, s, r)
+	w, err := x.beginMembership(ctx, s, r)
 	if err != nil {
 		return nil, err
 	}
-	defer w.done()
+	defer w.unlock()
 	var data []agentdb.AgentGroups
 	for _, id := range w.ids {
 		if code, ok := mayLeave(w.groups[id], group); ok {

@@ -29,30 +29,30 @@ const (
 	// checker is Wazuh's program that validates an agent.conf. It is optional.
 	checker = "bin/verify-agent-conf"
 	// Limits on the checker's run time and on the bytes kept of its output.
-	checkTime = 20 * time.Second
-	checkText = 4 << 10
+	checkerTimeout   = 20 * time.Second
+	maxCheckerOutput = 4 << 10
 
 	// backupDir holds each group's previous agent.conf, in one directory per group.
-	savedDir = "backup/shared"
+	backupDir = "backup/shared"
 
 	// maxConf limits the size of an uploaded agent.conf, in bytes.
 	maxConf = 10 << 20
 )
 
 type uploadArgs struct {
-	Groups list    `json:"group_list" required:"true"`
-	Data   string  `json:"file_data" required:"true"`
-	Name   *string `json:"file_name"`
+	Groups nameList `json:"group_list" required:"true"`
+	Data   string   `json:"file_data" required:"true"`
+	Name   *string  `json:"file_name"`
 }
 
 // uploadGroupFile implements upload_group_file: it atomically replaces a group's
 // agent.conf and keeps the previous file in backupDir.
 func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArgs) (result.Result, error) {
-	group, err := a.Groups.one("upload_group_file", "group_list")
+	group, err := a.Groups.single("upload_group_file", "group_list")
 	if err != nil {
 		return nil, err
 	}
-	if err := onMaster(c); err != nil {
+	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
 	if !c.Permissions.Allows("group:update_config", groupID+":"+group) {
@@ -70,7 +70,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if err := x.runChecker(ctx, a.Data); err != nil {
 		return nil, err
 	}
-	done, err := x.turn(ctx)
+	done, err := x.lockGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if err := x.replaceConf(group, a.Data); err != nil {
 		return nil, err
 	}
-	return message("Agent configuration was successfully updated")
+	return messageResult("Agent configuration was successfully updated")
 }
 
 // checkConf checks that agents can read text: it must be in Wazuh's XML dialect, and
@@ -110,9 +110,9 @@ func checkConf(text string) error {
 // replaceConf backs up the group's current agent.conf and writes the new one.
 func (x *Changes) replaceConf(group, text string) error {
 	name := path.Join(sharedDir, group, confFile)
-	saved := path.Join(savedDir, group)
+	saved := path.Join(backupDir, group)
 	o := atomicfile.Options{Mode: confMode, UID: x.cfg.Owner.UID, GID: x.cfg.Owner.GID, Sync: true}
-	old, err := x.regular(name)
+	old, err := x.readRegular(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fault.Wrap(fault.BackupFailed, name, err)
 	}
@@ -138,7 +138,7 @@ func (x *Changes) replaceConf(group, text string) error {
 
 // readRegular reads a regular file of at most twice maxConf bytes. It rejects symbolic
 // links.
-func (x *Changes) regular(name string) ([]byte, error) {
+func (x *Changes) readRegular(name string) ([]byte, error) {
 	info, err := x.cfg.Home.Lstat(name)
 	if err != nil {
 		return nil, err
@@ -164,19 +164,19 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	if err := errors.Join(err, file.Close()); err != nil {
 		return fault.Wrap(fault.TemporaryUnusable, "tmp", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	ctx, cancel := context.WithTimeout(ctx, checkerTimeout)
 	defer cancel()
-	words := &head{}
+	output := &prefixWriter{}
 	run := exec.CommandContext(ctx, program, "-f", file.Name()) //nolint:gosec // a fixed program in the installation directory
-	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = x.cfg.Dir, words, words, time.Second
+	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = x.cfg.Dir, output, output, time.Second
 	var exit *exec.ExitError
 	switch err := run.Run(); {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		return fault.Wrap(fault.CheckerFailed, "it took too long", err)
-	case errors.As(err, &exit) && len(words.text) > 0:
-		return fault.Wrap(fault.InvalidMeaning, complaints(string(words.text), file.Name()), err)
+	case errors.As(err, &exit) && len(output.text) > 0:
+		return fault.Wrap(fault.InvalidMeaning, checkerErrors(string(output.text), file.Name()), err)
 	case errors.As(err, &exit):
 		return fault.Wrap(fault.CheckerFailed, err.Error(), err)
 	default:
@@ -186,17 +186,17 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 
 // prefixWriter keeps the first maxCheckerOutput bytes written to it and discards the
 // rest.
-type head struct{ text []byte }
+type prefixWriter struct{ text []byte }
 
 // Write implements io.Writer.
-func (h *head) Write(p []byte) (int, error) {
-	h.text = append(h.text, p[:min(len(p), checkText-len(h.text))]...)
+func (h *prefixWriter) Write(p []byte) (int, error) {
+	h.text = append(h.text, p[:min(len(p), maxCheckerOutput-len(h.text))]...)
 	return len(p), nil
 }
 
 // checkerErrors joins the distinct lines of the checker's output, with the temporary
 // file's name replaced by agent.conf.
-func complaints(text, file string) string {
+func checkerErrors(text, file string) string {
 	var lines []string
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(strings.ReplaceAll(line, file, confFile))

@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "write the tables of docs/protocol/funct
 const page = "../../../docs/protocol/functions.md"
 
 // wazuhFunctions lists, by module, the functions that the API of Wazuh 4.7.5 calls.
-var original = map[string]string{
+var wazuhFunctions = map[string]string{
 	"api.authentication":         "check_token check_user_master get_security_conf",
 	"wazuh.rbac.preprocessor":    "get_permissions",
 	"wazuh.active_response":      "run_command",
@@ -55,7 +55,7 @@ var original = map[string]string{
 }
 
 // fullRegistry returns a registry with all functions that a node serves.
-func everyFunction(t *testing.T) *dapi.Registry {
+func fullRegistry(t *testing.T) *dapi.Registry {
 	t.Helper()
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
@@ -68,7 +68,7 @@ func everyFunction(t *testing.T) *dapi.Registry {
 }
 
 // listParams are the arguments that all listing functions share.
-var ofLists = []string{
+var listParams = []string{
 	"offset", "limit", "sort", "search", "select", "distinct", "q", "sort_by", "sort_ascending", "search_text", "complementary_search", "search_in_fields",
 }
 
@@ -78,8 +78,8 @@ func presentTable(list []dapi.Function) string {
 	for _, f := range list {
 		var params, needs []string
 		for _, p := range f.Params {
-			switch common := slices.Contains(ofLists, p.Name) && len(f.Params) >= len(ofLists); {
-			case common && p.Name == ofLists[0]:
+			switch common := slices.Contains(listParams, p.Name) && len(f.Params) >= len(listParams); {
+			case common && p.Name == listParams[0]:
 				params = append(params, "*list*")
 			case common:
 			case p.Required:
@@ -108,14 +108,14 @@ func absentTable(list []dapi.Function) string {
 		there[f.Key()] = true
 	}
 	var modules []string
-	for module := range original {
+	for module := range wazuhFunctions {
 		modules = append(modules, module)
 	}
 	slices.Sort(modules)
 	var b strings.Builder
 	b.WriteString("| Module | Functions |\n|---|---|\n")
 	for _, module := range modules {
-		names := slices.DeleteFunc(strings.Fields(original[module]), func(name string) bool { return there[module+"."+name] })
+		names := slices.DeleteFunc(strings.Fields(wazuhFunctions[module]), func(name string) bool { return there[module+"."+name] })
 		slices.Sort(names)
 		if len(names) > 0 {
 			fmt.Fprintf(&b, "| %s | %s |\n", module, strings.Join(names, ", "))
@@ -127,7 +127,7 @@ func absentTable(list []dapi.Function) string {
 // TestDocs checks that docs/protocol/functions.md lists the implemented and the missing
 // functions. With -update, it rewrites the tables.
 func TestDocs(t *testing.T) {
-	list := everyFunction(t).Functions()
+	list := fullRegistry(t).Functions()
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -154,9 +154,9 @@ func TestDocs(t *testing.T) {
 
 // Every function also exists in Wazuh, so that no client comes to depend on an
 // extension.
-func TestTable_NoStrangers(t *testing.T) {
-	for _, f := range everyFunction(t).Functions() {
-		if !slices.Contains(strings.Fields(original[f.Module]), f.Name) {
+func TestTable_OnlyWazuhFunctions(t *testing.T) {
+	for _, f := range fullRegistry(t).Functions() {
+		if !slices.Contains(strings.Fields(wazuhFunctions[f.Module]), f.Name) {
 			t.Errorf("%s is no function of the original", f.Key())
 		}
 	}
