@@ -201,15 +201,13 @@ func TestExternal_Requests(t *testing.T) {
 		`global update-keepalive {"id":1,"connection_status":"active","sync_status":"syncreq"}`: func() error {
 			return e.UpdateKeepalive(ctx, 1, "active", "syncreq")
 		},
-		`global delete-agent 7`:                                                        func() error { return e.DeleteAgent(ctx, 7) },
-		`wazuhdb remove 007 1234`:                                                      func() error { return e.RemoveFiles(ctx, []agent.ID{7, 1234}) },
-		`global disconnect-agents 3 100 synced`:                                        func() error { _, _, err := e.DisconnectAgents(ctx, 3, 100, "synced"); return err },
-		`global reset-agents-connection synced`:                                        func() error { return e.ResetConnections(ctx, "synced") },
-		`global insert-agent-group web`:                                                func() error { return e.InsertGroup(ctx, "web") },
-		`global delete-group web`:                                                      func() error { return e.DeleteGroup(ctx, "web") },
-		`global get-all-agents last_id -1`:                                             func() error { _, err := e.AllAgents(ctx, -1); return err },
-		`global sync-agent-info-set [{"id":1}]`:                                        func() error { return e.SetSyncInfo(ctx, []byte(`[{"id":1}]`)) },
-		`global recalculate-agent-group-hashes`:                                        func() error { return e.RecalculateGroupHashes(ctx) },
+		`global delete-agent 7`:                 func() error { return e.DeleteAgent(ctx, 7) },
+		`wazuhdb remove 007 1234`:               func() error { return e.RemoveFiles(ctx, []agent.ID{7, 1234}) },
+		`global reset-agents-connection synced`: func() error { return e.ResetConnections(ctx, "synced") },
+		`global insert-agent-group web`:         func() error { return e.InsertGroup(ctx, "web") },
+		`global delete-group web`:               func() error { return e.DeleteGroup(ctx, "web") },
+		`global sync-agent-info-set [{"id":1}]`: func() error { return e.SetSyncInfo(ctx, []byte(`[{"id":1}]`)) },
+		`global recalculate-agent-group-hashes`: func() error { return e.RecalculateGroupHashes(ctx) },
 		`global set-agent-groups {"mode":"override","sync_status":"synced","data":[]}`: func() error { return e.SetSyncGroups(ctx, []byte("[]")) },
 		`global sql UPDATE agent SET sync_status = 'syncreq' WHERE id > 0 AND node_name = 'o''brien'`: func() error {
 			return e.ReportAll(ctx, "o'brien")

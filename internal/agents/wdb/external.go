@@ -157,40 +157,14 @@ func (e *External) RemoveFiles(ctx context.Context, ids []agent.ID) error {
 	return nil
 }
 
-// AllAgents returns a page of the agent ids greater than after.
-func (e *External) AllAgents(ctx context.Context, after agent.ID) (agentdb.Page, error) {
-	return e.page(ctx, fmt.Sprintf("global get-all-agents last_id %d", after))
-}
-
-// AgentName returns a row with the agent's name.
-func (e *External) AgentName(ctx context.Context, id agent.ID) (agentdb.Page, error) {
-	return e.page(ctx, fmt.Sprintf("global select-agent-name %d", id))
-}
-
 // AgentInfo returns the agent's whole row.
 func (e *External) AgentInfo(ctx context.Context, id agent.ID) (agentdb.Page, error) {
 	return e.page(ctx, fmt.Sprintf("global get-agent-info %d", id))
 }
 
-// DisconnectAgents marks agents as disconnected if their id is greater than after and
-// their last keep-alive is older than the Unix time before. It returns a page of their
-// ids; more reports whether other agents remain.
-func (e *External) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (list []byte, more bool, err error) {
-	p, err := e.page(ctx, fmt.Sprintf("global disconnect-agents %d %d %s", after, before, sync))
-	return p.JSON, p.More, err
-}
-
 // ResetConnections sets all connected agents to disconnected.
 func (e *External) ResetConnections(ctx context.Context, sync string) error {
 	return e.client.run(ctx, "global reset-agents-connection "+sync)
-}
-
-// FindGroup returns a row with the group's id.
-func (e *External) FindGroup(ctx context.Context, name string) (agentdb.Page, error) {
-	if err := checkName(name); err != nil {
-		return agentdb.Page{}, err
-	}
-	return e.page(ctx, "global find-group "+name)
 }
 
 // InsertGroup adds a group.

@@ -91,10 +91,6 @@ func checkExternal(t *testing.T, e *External) {
 		t.Errorf("%q, %v, %v", hash, ok, err)
 	}
 	checkPending(t, e)
-	list, more, err := e.DisconnectAgents(ctx, 0, 1<<31-1, "synced")
-	if err != nil || more || string(list) != `[{"id":7}]` {
-		t.Errorf("%s, %v, %v", list, more, err)
-	}
 	must(e.RemoveFiles(ctx, []agent.ID{agents}))
 }
 

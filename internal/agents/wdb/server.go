@@ -122,9 +122,6 @@ func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	return nil
 }
 
-// Stats returns the socket's counters.
-func (s *Server) Stats() unixsock.Stats { return s.socket.Stats() }
-
 // handle answers one message.
 func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte) []byte {
 	if len(message) == 0 {

@@ -57,7 +57,7 @@ func couple(t *testing.T) (w, m *Session, wire [2]*tap, arrived chan string) {
 				return
 			}
 			text, _ := io.ReadAll(u.Reader())
-			if u.Sum() != [32]byte{} {
+			if !u.sealed {
 				text = append(text, " with a digest"...)
 			}
 			_ = u.Close()

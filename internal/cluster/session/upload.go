@@ -44,8 +44,7 @@ type Upload struct {
 	path     string // relative to the home
 	size     int64
 	digest   hash.Hash
-	sealed   bool // the bytes arrive in sealed frames
-	sum      [sha256.Size]byte
+	sealed   bool   // the bytes arrive in sealed frames
 	number   uint64 // sequence number within the session
 	complete bool
 	dropped  bool // the upload failed or was discarded
@@ -57,10 +56,6 @@ func (u *Upload) Reader() io.Reader { return io.NewSectionReader(u.file, 0, u.si
 
 // Size returns the file's length in bytes.
 func (u *Upload) Size() int64 { return u.size }
-
-// Sum returns the SHA-256 of the file. It is zero for a file that arrived sealed, which
-// is not hashed.
-func (u *Upload) Sum() [sha256.Size]byte { return u.sum }
 
 // Path returns the file's path, relative to the home.
 func (u *Upload) Path() string { return u.path }
@@ -233,9 +228,6 @@ func (st *uploadStore) finish(wirePath string, sum []byte, sealed bool) error {
 		return err
 	}
 	computed := u.digest.Sum(nil)
-	if !u.sealed {
-		u.sum = [sha256.Size]byte(computed)
-	}
 	u.complete, u.touched = true, time.Now()
 	st.progress = u.touched
 	if !bytes.Equal(sum, computed) {

@@ -39,7 +39,7 @@ func TestUpload_WholeFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := io.ReadAll(u.Reader())
-	if err != nil || string(got) != text || u.Size() != int64(len(text)) || u.Sum() != sha256.Sum256([]byte(text)) {
+	if err != nil || string(got) != text || u.Size() != int64(len(text)) {
 		t.Errorf("%q, %v, size %d", got, err, u.Size())
 	}
 	if err := u.Close(); err != nil {

@@ -15,9 +15,6 @@ type Tree struct {
 	Seed         uint64
 }
 
-// Bytes returns the total size of all files.
-func (t Tree) Bytes() int64 { return int64(t.Files) * t.Size }
-
 // perDirectory is the number of files per directory, chosen to be realistic.
 const perDirectory = 500
 

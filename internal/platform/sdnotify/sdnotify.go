@@ -1,5 +1,5 @@
-// Package sdnotify reports the service's state to systemd: ready, stopping, and a
-// status line. It does nothing if NOTIFY_SOCKET is not set.
+// Package sdnotify reports to systemd that the service is ready or stopping. It
+// does nothing if NOTIFY_SOCKET is not set.
 package sdnotify
 
 import (
@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"strings"
 	"time"
 )
 
@@ -17,26 +16,11 @@ var ErrAddress = errors.New("NOTIFY_SOCKET is neither an absolute path nor an ab
 // timeout bounds the wait for a service manager that does not read.
 const timeout = time.Second
 
-// maxStatus bounds the status line, in bytes.
-const maxStatus = 512
-
 // Ready reports that the service has started.
 func Ready() error { return send("READY=1") }
 
 // Stopping reports that the service has begun to stop.
 func Stopping() error { return send("STOPPING=1") }
-
-// Status sets the line that `systemctl status` shows. It replaces control characters
-// with spaces and cuts the text to 512 bytes.
-func Status(text string) error {
-	text = strings.Map(func(r rune) rune {
-		if r < ' ' {
-			return ' '
-		}
-		return r
-	}, strings.ToValidUTF8(text[:min(len(text), maxStatus)], ""))
-	return send("STATUS=" + text)
-}
 
 func send(state string) (err error) {
 	address := os.Getenv("NOTIFY_SOCKET")

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"testing"
 	"time"
 
@@ -52,8 +51,6 @@ func TestNotify_SaysHowTheServiceFares(t *testing.T) {
 				want string
 			}{
 				{Ready, "READY=1"},
-				{func() error { return Status("in step\nREADY=1") }, "STATUS=in step READY=1"},
-				{func() error { return Status(strings.Repeat("é", 1000)) }, "STATUS=" + strings.Repeat("é", maxStatus/2)},
 				{Stopping, "STOPPING=1"},
 			}
 			for _, s := range steps {
@@ -70,7 +67,7 @@ func TestNotify_SaysHowTheServiceFares(t *testing.T) {
 
 func TestNotify_NobodyListens(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", "")
-	if err := errors.Join(Ready(), Status("x"), Stopping()); err != nil {
+	if err := errors.Join(Ready(), Stopping()); err != nil {
 		t.Errorf("without systemd: %v", err)
 	}
 	t.Setenv("NOTIFY_SOCKET", "relative")
